@@ -1,6 +1,6 @@
 #pragma once
 
-// The sessions of one io role, and what has to be done for them from time to time.
+// The sessions of one io role, and their periodic housekeeping.
 
 #include <memory>
 #include <unordered_map>
@@ -10,7 +10,7 @@
 
 namespace graft::server {
 
-// That role only, unless a method says otherwise.
+// Call only on that io role, unless a method says otherwise.
 class IoSessions {
  public:
   explicit IoSessions(SessionServices services) : services_(std::make_shared<SessionServices>(std::move(services))) {}
@@ -20,7 +20,7 @@ class IoSessions {
 
   std::shared_ptr<Session> add(std::shared_ptr<env::Connection> connection, uint64_t number, bool forwarded);
   void remove(uint64_t number);
-  std::shared_ptr<Session> find(uint64_t number) const;  // null: it has ended
+  std::shared_ptr<Session> find(uint64_t number) const;  // null if the session has ended
 
   // Call periodically. Sends keep-alives, and enforces time limits, changed passwords and stopped databases.
   void sweep();
@@ -28,19 +28,19 @@ class IoSessions {
   struct Holder {
     uint64_t number = 0, bytes = 0;
   };
-  // The session with the most Session::reclaimable_bytes. No bytes: there is none.
+  // The session with the most Session::reclaimable_bytes. The result's `bytes` is 0 if no session has any.
   Holder largest_holder(const Tenant* tenant) const;
 
-  // Closes the sessions that have no request or transaction under way. False: there are others.
+  // Closes the sessions that have no request or transaction in progress. Returns false if busy sessions remain.
   bool close_unless_busy();
   env::Duration longest_route_lifetime() const;  // see Session::route_lifetime
   void close_all();
   bool all_are_silent(env::Duration time) const;
-  // For a stop. Now and periodically, rolls back the transactions that have been idle for this time.
+  // For shutdown: rolls back transactions that have been idle for `time`, now and periodically from now on.
   void end_idle_work(env::Duration time);
 
  private:
-  std::vector<std::shared_ptr<Session>> open() const;  // a copy: closing one changes the map
+  std::vector<std::shared_ptr<Session>> open() const;  // returns a copy, because closing a session modifies sessions_
   void check_logins(const std::vector<std::shared_ptr<Session>>& sessions) const;
 
   const std::shared_ptr<SessionServices> services_;  // sessions and their tasks may outlive this object

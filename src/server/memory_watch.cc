@@ -25,7 +25,7 @@ void MemoryWatch::look() {
     uncharged_.force(held - std::min(held, charged));
   }
   const bool tight = budget.is_tight();
-  // Caches go only if the allocator's free memory was not enough.
+  // Drop caches only if returning the allocator's free memory in the previous round was not enough.
   const bool drops_caches = std::exchange(was_tight_, tight) && budget.is_under_pressure();
   if (!tight || freeing_.exchange(true)) return;
   services_.worker.post([this, drops_caches] {

@@ -1,7 +1,7 @@
 #pragma once
 
-// Charges the budget for what the process holds beyond all charges, and takes the first steps under pressure
-// (ADR 0026). Watch role.
+// Periodically measures the process's memory, and charges the untracked part to the budget. Under memory pressure,
+// returns free memory to the system and drops caches (ADR 0026). Runs on the watch role.
 
 #include <atomic>
 #include <cstdint>
@@ -23,7 +23,7 @@ class MemoryWatch {
     std::function<uint64_t()> anonymous_bytes;
     std::function<void()> drop_caches;
   };
-  // Destroy it after both roles have stopped.
+  // Stop the watch and worker roles before destroying this object.
   explicit MemoryWatch(Services services) : services_(std::move(services)), uncharged_(&services_.budget.other) {}
 
   void start();  // any thread

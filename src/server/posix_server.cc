@@ -26,11 +26,11 @@ uint64_t descriptors_of_members(uint64_t limit) { return limit - limit / 16; }
 
 // More threads than processors: long statements must not block short ones, and the OS schedules threads fairly.
 size_t worker_threads() { return std::max<size_t>(16, 4 * env::processor_count()); }
-// One database may occupy two thirds of them.
+// One database may occupy up to two thirds of the worker threads.
 size_t max_worker_threads() { return 12 * worker_threads(); }
 
 // Short reads run on these threads. Half of the processors are left to the roles that commit, the workers and the
-// kernel's network code. Each read takes a few locks that all share, so ever more threads would only wait for those.
+// kernel's network code. Each read takes a few global locks, so more threads would only contend.
 size_t io_threads(const Config& config) {
   return config.io_threads != 0 ? config.io_threads : std::clamp<size_t>(env::processor_count() / 2, 1, 16);
 }
@@ -110,7 +110,7 @@ Status PosixServer::probe(bool running) {
     GRAFT_TRY(try_port("bolt_port", config_.bolt_port, nullptr));
     GRAFT_TRY(try_port("port", config_.port, nullptr));
   }
-  return try_port("bolt_port", 0, tls_files(config_).get());  // any port will do for host and certificates
+  return try_port("bolt_port", 0, tls_files(config_).get());  // port 0 checks only the host and the certificates
 }
 
 Status PosixServer::try_port(const char* key, uint16_t port, const env::TlsFiles* tls) {
@@ -138,7 +138,7 @@ Status PosixServer::try_port(const char* key, uint16_t port, const env::TlsFiles
 }
 
 Status PosixServer::start(std::string_view first_password) {
-  // Their tasks are short and latency-critical: heartbeats, for example.
+  // These roles run short, latency-critical tasks, such as heartbeats.
   for (env::TaskRunner* role : std::initializer_list<env::TaskRunner*>{&log_, &raft_transport_.runner()})
     role->post(env::raise_thread_priority);
   for (env::TaskRunner* role : bolt_transport_.runners()) role->post(env::wait_briefly_for_memory_here);
@@ -159,7 +159,7 @@ void PosixServer::stop() {
   env::trace(env::TraceLevel::kInfo, "server", "stopped");
 }
 
-// Repeats on the load role, as it waits for the disk.
+// Repeats on the load role, because reading the files may block.
 void PosixServer::renew_certificates() {
   server_.certificates().note(bolt_transport_.renew_certificates());
   load_.post_after(kCertificateInterval, [this] { renew_certificates(); });

@@ -1,6 +1,6 @@
 #pragma once
 
-// The server of lgraph_server: on the operating system's doors, with threads for its roles.
+// The production Server, as lgraph_server runs it: with the real clock, files and sockets, and threads for the roles.
 
 #include <cstdint>
 
@@ -19,12 +19,12 @@ class PosixServer {
  public:
   using AddProcedures = decltype(ServerPlatform::add_procedures);
 
-  // descriptors: how many files may be open.
+  // `descriptors` is the limit on open file descriptors.
   PosixServer(const Config& config, uint64_t descriptors, AddProcedures add_procedures = nullptr);
 
-  // Preflight checks, made before anything is written. running: this server already holds its ports.
+  // Preflight checks, made before anything is written. `running` skips the check that the ports are free.
   Status probe(bool running = false);
-  // first_password: of the default user, if this start founds the cluster.
+  // `first_password` becomes the default user's password if this start founds the cluster.
   Status start(std::string_view first_password);
   std::string status() const { return server_.status(); }  // any thread, after start
   // Main thread, after env::take_signals. Returns when the server has stopped.
@@ -48,10 +48,10 @@ class PosixServer {
   env::ThreadRunner log_{"log"}, lane_{"lane"}, apply_{"apply"}, background_{"background"};
   env::ThreadRunner helper_, worker_, control_{"control"}, login_, watch_{"watch"}, load_{"load"}, audit_{"audit"},
       backup_{"backup"}, vector_{"vector"}, identity_{"identity"};
-  // The raft role is the thread of the members' transport: nearly all that it does begins or ends with a message.
+  // The raft role runs on raft_transport_'s thread, because nearly all its work starts or ends with a message.
   env::AsioTransport raft_transport_, bolt_transport_;
   env::WebSocketTransport web_sockets_;
-  Server server_;  // last: it stops the threads before anything else is destroyed
+  Server server_;  // declared last, so that its destructor stops the threads before other fields are destroyed
 };
 
 }  // namespace graft::server

@@ -233,7 +233,7 @@ std::vector<SessionServices> Server::session_services(const SharedServices& shar
 // The replica serves until the clients have gone: it forwards their last writes, and answers their last reads.
 void Server::stop(std::function<void()> done) {
   env::trace(env::TraceLevel::kInfo, "server", "stopping");
-  // Returns a step's callback. `next` follows on the io role, at the latest after the timeout.
+  // Returns a completion callback. `next` runs once on the io role, after that callback or after the timeout.
   const auto within = [this](env::Duration timeout, std::function<void()> next) {
     const auto once = [next = std::make_shared<std::function<void()>>(std::move(next))] {
       if (*next) std::exchange(*next, nullptr)();
@@ -245,7 +245,7 @@ void Server::stop(std::function<void()> done) {
     closing_connections_ = true;
     bolt_->drain(kLastAnswersTime, kLastAnswersTime, [this, done] {
       http_->stop();
-      bolt_->stop(done);  // its tasks follow the one that closes the HTTP connections
+      bolt_->stop(done);  // queued after the task that closes the HTTP connections
     });
   };
   const auto stop_replica = [=, this] { replica_->stop(within(kReplicaStopTime, close_connections)); };
@@ -363,7 +363,7 @@ void Server::watch_memory(std::shared_ptr<PastVersions> past) {
       .start();
 }
 
-// Login role, as it hashes.
+// Runs on the login role, because hashing a password is slow.
 void Server::warn_of_default_password() {
   const replication::ReadVersion applied = replica_->applied();
   const std::string record =

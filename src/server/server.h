@@ -1,7 +1,7 @@
 #pragma once
 
-// A whole server, put together from doors and roles that are passed in: the program (posix_server.h) and the simulator
-// run the same object.
+// A complete server. Its access to the outside (the doors: clock, random numbers, files, network) and its task runners
+// (the roles) are injected, so that lgraph_server (posix_server.h) and the simulator run the same code.
 
 #include <atomic>
 #include <deque>
@@ -31,7 +31,7 @@
 
 namespace graft::server {
 
-// All outlive the server.
+// The server's interfaces to the outside. All must outlive the server.
 struct ServerDoors {
   env::Clock& clock;
   env::Random& random;
@@ -39,11 +39,11 @@ struct ServerDoors {
   env::DiskMeter& disk;
   env::MemberTransport& members;          // its handlers run on the role `members_io`
   env::Transport& bolt;                   // its handlers run on the `io_roles`
-  env::Transport& http;                   // its handlers run on the first of them
+  env::Transport& http;                   // its handlers run on the first io role
   env::Downloader* downloader = nullptr;  // needed if the configuration has import_hosts or oidc
 };
 
-// See docs/architecture.md. All outlive the server.
+// The server's task runners, described in docs/architecture.md. All must outlive the server.
 struct ServerRoles : replication::Roles {
   env::TaskRunner& members_io;
   env::TaskRunner& helper;
@@ -53,31 +53,31 @@ struct ServerRoles : replication::Roles {
   env::TaskRunner& load;
   env::TaskRunner& audit;
   env::TaskRunner& backup;
-  // Bolt connections are spread over these. The first is `io`: it also serves HTTP and the clients that other members
-  // forward, and owns the authenticator's state.
+  // Bolt connections are spread over these roles. The first must be `io`, which also serves HTTP and forwarded clients,
+  // and owns the authenticator's state.
   std::vector<env::TaskRunner*> io_roles;
   env::TaskRunner* vector = nullptr;    // null: the role `load` builds vector indexes too
   env::TaskRunner* identity = nullptr;  // needed if the configuration has oidc
 };
 
-// What the server knows of the machine under it.
+// Properties of the machine, and hooks into the operating system.
 struct ServerPlatform {
   size_t processors = 1;  // the role `helper` has one thread fewer
   size_t login_threads = 1;
-  uint64_t descriptors = UINT64_MAX;  // how many files may be open
+  uint64_t descriptors = UINT64_MAX;  // the limit on open file descriptors
   std::function<uint64_t()> available_memory_bytes;
   std::function<int64_t()> disk_waits;  // how often the calling thread has waited for a page
-  // What the role `lane` or `apply` has used so far. Called on the watch role.
+  // Returns the CPU time that the lane or apply role has used so far. Called on the watch role.
   std::function<env::Duration(env::TaskRunner& role)> processor_time;
-  // Waits for the role's running tasks and drops the others. Afterwards no task or handler runs there.
+  // Waits for the role's running tasks, and drops its queued tasks. Afterwards no task or handler runs on the role.
   std::function<void(env::TaskRunner& role)> stop_role;
-  std::function<uint64_t()> anonymous_bytes;                     // see MemoryWatch
-  size_t max_workers = UINT32_MAX;                               // threads of the role `worker`
-  bool workers_can_wait = true;                                  // for other members' rows
-  void (*add_procedures)(cypher::ProcedureRegistry&) = nullptr;  // those that the program brings from higher layers
+  std::function<uint64_t()> anonymous_bytes;  // see MemoryWatch
+  size_t max_workers = UINT32_MAX;            // the most threads that the worker role may have
+  bool workers_can_wait = true;               // whether a worker may block on rows from another member
+  void (*add_procedures)(cypher::ProcedureRegistry&) = nullptr;  // registers procedures from higher layers
 };
 
-// The replica's options as far as the configuration decides them. default_password_record is the caller's to set.
+// Derives the replica's options from the configuration. The caller must set default_password_record.
 replication::ReplicaOptions replica_options(const Config& config);
 
 // Null if the configuration offers no TLS.
@@ -85,14 +85,14 @@ std::unique_ptr<env::TlsFiles> tls_files(const Config& config);
 
 class Server {
  public:
-  // Touches no door or role.
+  // Does no I/O and posts no task.
   Server(Config config, const ServerDoors& doors, const ServerRoles& roles, ServerPlatform platform);
-  // Stops all roles. Not from one of them.
+  // Stops all roles, and therefore must not run on one.
   ~Server();
   Server(const Server&) = delete;
   Server& operator=(const Server&) = delete;
 
-  // Recovers the data and listens on all ports. Once; after an error, destroy the server.
+  // Recovers the data and listens on all ports. Call once. After an error, destroy the server.
   Status start(replication::ReplicaOptions options);
   // Hands over leadership while clients are still served, and then ends their connections. Any thread, once, after a
   // successful start. `done` runs on the first io role; then destroy the server.
@@ -102,7 +102,8 @@ class Server {
   std::string status() const;  // for `-d status`
   replication::Replica& replica() { return *replica_; }
   CertificateWatch& certificates() { return certificates_; }
-  // Whether a browser's page may connect. With authentication any may: it has to know a password.
+  // Checks the Origin of a browser's connection. With authentication on, any origin is allowed, since the page must
+  // still log in.
   Status check_page_origin(std::string_view origin, std::string_view host) const;
 
  private:
@@ -126,7 +127,7 @@ class Server {
   const ServerPlatform platform_;
   env::Processors processors_;
   std::deque<env::Processors> fewer_processors_;       // for databases with queryThreads
-  std::shared_ptr<replication::MemoryBudget> memory_;  // the replica's
+  std::shared_ptr<replication::MemoryBudget> memory_;  // shared with the replica
   std::shared_ptr<Tenants> tenants_;
   std::optional<MemoryWatch> memory_watch_;
   const cypher::ImportDirectory imports_{&doors_.files, config_.import_directory};

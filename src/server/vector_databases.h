@@ -9,11 +9,11 @@
 
 namespace graft::server {
 
-// The databases whose vector indexes the builder looks after. Only those that have changed are examined again. One
-// role.
+// Tracks which databases have vector indexes, for the index builder. Each call examines only the databases that have
+// changed. Not thread-safe.
 class VectorDatabases {
  public:
-  // Database 0, and the others that have a vector index.
+  // Returns views of database 0 and of every other database that has a vector index.
   std::vector<graph::GraphView> views(const storage::VersionRef& newest) {
     for (const graph::DatabaseNo database : newest.changed_roots(&seen_)) {
       const graph::GraphView view(newest.in(database));

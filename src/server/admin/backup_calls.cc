@@ -7,7 +7,7 @@ namespace {
 
 constexpr env::Duration kBackupConfirmTime = std::chrono::seconds(5);
 
-// Worker role. Returns the call's only value; null: it has no row.
+// Runs on a worker. Returns the procedure's single value, or null for no row.
 using BackupStep = Result<graph::Value> (*)(backup::Sessions&, const std::vector<graph::Value>& arguments);
 
 Result<graph::Value> begin_backup(backup::Sessions& sessions, const std::vector<graph::Value>&) {

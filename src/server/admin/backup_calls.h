@@ -1,6 +1,6 @@
 #pragma once
 
-// The handlers of dbms.backup.begin, read and end: how lgraph_backup reaches a member.
+// The handlers of dbms.backup.begin, dbms.backup.read and dbms.backup.end, which lgraph_backup calls.
 
 #include "server/statement/server_call.h"
 

@@ -1,6 +1,6 @@
 #pragma once
 
-// Announces that server_cert or client_ca expires, from 30 days ahead.
+// Warns about the expiry of server_cert and client_ca, starting 30 days ahead.
 
 #include <optional>
 #include <string>
@@ -14,23 +14,23 @@
 namespace graft::server {
 
 struct CertificateWarning {
-  bool invalid = false;  // now; otherwise soon
-  std::string text;      // with the remedy
+  bool invalid = false;  // true: the certificate is invalid now; false: it expires soon
+  std::string text;      // the message, including the remedy
   bool operator==(const CertificateWarning&) const = default;
 };
 std::vector<CertificateWarning> certificate_warnings(const Config& config, const env::TlsValidity& validity,
                                                      env::Duration now);
 
-// Knows the certificates in use, which differ from the files after a reload has been refused. Any thread.
+// Tracks the certificates in use, which differ from the files on disk after a failed reload. Thread-safe.
 class CertificateWatch {
  public:
-  // Both outlive the watch.
+  // `config` and `clock` must outlive this object.
   CertificateWatch(const Config& config, const env::Clock& clock) : config_(config), clock_(clock) {}
 
-  // Call periodically. Traces the warnings when they change, and once a day.
+  // Call periodically. Logs the warnings when they change, and once a day.
   void note(const std::optional<env::TlsValidity>& validity);
 
-  std::optional<env::TlsValidity> validity() const;  // nothing without TLS
+  std::optional<env::TlsValidity> validity() const;  // nullopt without TLS
   std::vector<CertificateWarning> warnings() const;
 
  private:

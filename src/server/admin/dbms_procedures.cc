@@ -49,7 +49,7 @@ DbmsRows list_config(const ProcedureCall& call) {
   return cypher::make_rows(std::move(rows));
 }
 
-// A user sees the connections of those whose transactions in `default` they may see.
+// A user sees the connections of the users for whom they have SHOW TRANSACTION on the database `default`.
 DbmsRows list_connections(const ProcedureCall& call, const ConnectionRegistry& connections,
                           const std::string& address) {
   const graph::AccessRights* rights = call.caller.rights;

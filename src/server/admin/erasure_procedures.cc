@@ -30,7 +30,7 @@ ErasureRows members_in_erasure(const replication::ReplicaStatus& status, uint64_
   return rows;
 }
 
-// view: of the database.
+// `view` is bound to the database to report on.
 ErasureRows erasure_report(const graph::GraphView& view, const replication::ReplicaStatus& status) {
   std::map<graph::DatabaseNo, graph::Erasure> erasures = graph::last_erasures(view);
   const graph::Erasure erasure = erasures[view.database()];

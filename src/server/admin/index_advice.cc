@@ -17,7 +17,7 @@ using graph::IndexKind;
 
 constexpr size_t kAdviceSample = 256;
 constexpr uint64_t kFewestAdvisedEntities = 50;
-// An index leads to its entities in random order, which costs about this many rows of a scan for each.
+// An index fetches entities in random order, so one fetch costs about as much as scanning this many rows.
 constexpr uint64_t kScannedForEachKept = 4;
 constexpr size_t kFewestDistinctValues = 8;
 
@@ -53,18 +53,18 @@ class EntitySample {
 
 // Empty: no index is likely to help.
 std::vector<std::string> advised_keys(const IndexCandidate& candidate, const EntitySample& sample) {
-  // A key that nearly identifies an entity serves more statements alone than together with others.
+  // An index on a single, nearly unique key serves more statements than a composite index.
   std::pair<size_t, std::string> best;
   for (const std::string& key : candidate.equal_keys) best = std::max(best, {sample.distinct({key}), key});
   if (best.first > sample.size() * 9 / 10) return {best.second};
   std::vector<std::string> keys = candidate.equal_keys;
   if (!candidate.last_key.empty()) keys.push_back(candidate.last_key);
-  // The other conditions may have done the work.
+  // With few distinct values, the other conditions probably did most of the filtering.
   if (candidate.other_conditions && sample.distinct(keys) < kFewestDistinctValues) return {};
   return keys;
 }
 
-// One that the planner could use, now or once it is built.
+// Whether an index exists that the planner could use for the candidate, now or once the index is built.
 bool is_indexed(const graph::Catalog& catalog, const IndexCandidate& candidate) {
   return std::ranges::any_of(
       graph::indexes_on(catalog, candidate.entity, {candidate.label_or_type}),

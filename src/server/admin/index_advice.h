@@ -14,7 +14,8 @@ struct AdvisedIndex {
   uint64_t scanned = 0, kept = 0;
 };
 
-// The indexes that would have spared most of these rows and do not exist, the most useful first. view: unrestricted.
+// Suggests missing indexes, ordered by the number of scanned rows that each would have saved. `view` must be
+// unrestricted.
 std::vector<AdvisedIndex> advise_indexes(const graph::GraphView& view,
                                          const std::vector<cypher::ScanTallies::Tally>& tallies);
 

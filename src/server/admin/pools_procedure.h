@@ -6,7 +6,7 @@
 
 namespace graft::server {
 
-// Neo4j's dbms.listPools. Budget and tenants outlive its calls.
+// Registers Neo4j's dbms.listPools. `budget` and `tenants` must outlive all calls of the procedure.
 void add_pools_procedure(cypher::ProcedureRegistry& registry, const replication::MemoryBudget& budget,
                          Tenants& tenants);
 

@@ -8,7 +8,7 @@
 namespace graft::server {
 namespace {
 
-// A change set could otherwise write system records, or the parts of others' commits.
+// Without this check, a client's change set could write system records or the staged parts of other commits.
 Status check_only_creates(std::string_view change_set) {
   namespace change = graph::change;
   graph::ChangeReader reader(change_set);
@@ -31,7 +31,7 @@ class RestoreStep final : public replication::ClientWrite {
   Result<Outcome> run(graph::GraphTransaction& transaction, Budget) override {
     if (!cypher::restore_in_progress(transaction.view(), database())) return cypher::restore_is_gone();
     const auto is_applied = [&] { return restored_sums(transaction.view()) == arguments_[2].as_string(); };
-    if (is_applied()) return Outcome::kDone;  // the client has not learnt the outcome of its last call
+    if (is_applied()) return Outcome::kDone;  // a retry of a call whose outcome the client did not learn
     Status applied = check_only_creates(arguments_[1].as_bytes());
     if (applied.ok()) applied = transaction.replay(arguments_[1].as_bytes(), true);
     if (applied.ok() && !is_applied()) applied = Error{ErrorCode::kArgument, "The state sums differ."};

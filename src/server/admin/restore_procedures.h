@@ -11,7 +11,7 @@ namespace graft::server {
 
 void add_restore_procedures(cypher::ProcedureRegistry& registry);
 
-// What dbms.graph.continueRestore compares after each change set: the state sums of the data and the schema.
+// The state sums of the data and schema, which dbms.graph.continueRestore verifies after each change set.
 std::string restored_sums(const graph::GraphView& view);
 
 }  // namespace graft::server

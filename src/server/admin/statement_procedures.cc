@@ -22,7 +22,8 @@ using SharedStatistics = std::shared_ptr<StatementStatistics>;
 using MemberPart = List (*)(StatementStatistics&, const ProcedureCall&);
 using StatisticsRows = std::vector<std::vector<Value>>;
 
-constexpr size_t kStatementsWithPlans = 100;  // the costliest of each member
+// Each member returns plans only for this many of its costliest statements.
+constexpr size_t kStatementsWithPlans = 100;
 constexpr uint64_t StatementTotals::* kTotalsFields[] = {
     &StatementTotals::calls,    &StatementTotals::errors, &StatementTotals::conflicts,       &StatementTotals::rows,
     &StatementTotals::total_ns, &StatementTotals::max_ns, &StatementTotals::max_memory_bytes};
@@ -37,7 +38,7 @@ Value list_of_strings(const Texts& texts) {
   return Value::list(std::move(list));
 }
 
-// Reads a list from another member. What is missing or of another type is zero or empty.
+// Reads a list from another member. Missing items and items of the wrong type read as zero or empty.
 class PartReader {
  public:
   explicit PartReader(const Value& list)
@@ -73,7 +74,7 @@ List own_part(const SharedStatistics& statistics, MemberPart part, const Procedu
                       "This member keeps no statistics of statements: set statement_statistics to true.");
 }
 
-// False: the member has not answered in time, or cannot.
+// Returns false if the member fails or does not answer by the deadline.
 bool take_member_part(cypher::MemberRows& rows, const ProcedureCall& call, env::Duration deadline, List* items) {
   List row;
   while (call.query.monotonic() < deadline) {

@@ -7,8 +7,8 @@
 
 namespace graft::server {
 
-// db.stats.statements, indexAdvice and clear, and the section QUERIES of db.stats.retrieve, each over all members.
-// statistics: null if this member keeps none.
+// Registers db.stats.statements, db.stats.indexAdvice, db.stats.clear and the QUERIES section of db.stats.retrieve.
+// Each covers all members. `statistics` is null if this member collects no statistics.
 void add_statement_procedures(cypher::ProcedureRegistry& registry,
                               const std::shared_ptr<StatementStatistics>& statistics);
 

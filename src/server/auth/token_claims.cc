@@ -27,12 +27,12 @@ const nlohmann::json* find_claim(const nlohmann::json& claims, const std::string
   return nullptr;
 }
 
-// Of a claim that is a text or a list.
+// Returns the strings of a claim that is a string or a list.
 std::vector<std::string> claim_texts(const nlohmann::json& claims, const std::string& name) {
   std::vector<std::string> texts;
   const nlohmann::json* claim = find_claim(claims, name);
   if (claim == nullptr || claim->is_object()) return texts;
-  for (const nlohmann::json& item : *claim)  // a text is its own one item
+  for (const nlohmann::json& item : *claim)  // iterating over a JSON string yields the string itself
     if (item.is_string()) texts.push_back(item.get<std::string>());
   return texts;
 }
@@ -56,8 +56,8 @@ bool has_audience(const nlohmann::json& claims, const OidcProvider& provider) {
   return std::ranges::find_first_of(given, provider.audiences) != given.end();
 }
 
-// Not every provider marks such tokens in the header. Logout tokens and other security events have the claim events
-// (RFC 8417), and Keycloak states the purpose in the claim typ.
+// Not every provider marks tokens that are not meant for logins in the header. Logout tokens and other security events
+// have the claim events (RFC 8417), and Keycloak states the purpose in the claim typ.
 bool has_other_purpose(const nlohmann::json& claims) {
   const std::string type = claim_text(claims, "typ");
   return (claims.contains("events") && claims["events"].is_object()) || type == "Logout" || type == "Refresh" ||

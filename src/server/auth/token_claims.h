@@ -1,6 +1,6 @@
 #pragma once
 
-// What a token's claims make of its bearer.
+// Validates the claims of a JSON Web Token, and maps them to a user and roles.
 
 #include <optional>
 #include <span>
@@ -11,11 +11,12 @@
 
 namespace graft::server {
 
-// The position of the provider that the claims name as their issuer; of several, one with their audience.
+// Returns the index of the provider whose issuer matches the claims. If several match, prefers one whose audience
+// matches too.
 std::optional<size_t> provider_of(std::string_view claims, std::span<const OidcProvider> providers);
 
-// For claims that this provider has signed. now: since 1970. Errors: kUnauthorized, which names the claim;
-// kTokenExpired.
+// The caller must have verified the provider's signature. `now` is the time since 1970. Fails with kTokenExpired, or
+// with kUnauthorized and a message that names the offending claim.
 Result<User> user_of_claims(std::string_view claims, const OidcProvider& provider, env::Duration now);
 
 Error token_expired_error();

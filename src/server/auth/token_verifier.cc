@@ -16,7 +16,7 @@ namespace {
 using std::chrono::seconds;
 
 constexpr env::Duration kKeyRefreshInterval = seconds(300), kKeyRetryInterval = seconds(10);
-// Strangers choose the keys that their tokens name, and must not be able to flood the provider through us.
+// Rate limits. Unauthenticated clients can name any key, and must not be able to make us flood the provider.
 constexpr env::Duration kKeyDemandInterval = seconds(10), kFirstKeyDemandInterval = seconds(1);
 constexpr env::Duration kKeyDownloadTime = seconds(5);
 constexpr uint64_t kKeyDocumentBytes = 1 << 20;
@@ -66,7 +66,7 @@ std::optional<Result<User>> TokenVerifier::check(Attempt& attempt) {
                                                          "' could not be loaded. The server's log has the cause."});
 }
 
-// False: there will be no others than those that it has tried.
+// Queues the attempt for another check with newer keys than `tried`. Returns false if the attempt may not wait.
 bool TokenVerifier::wait_for_keys(size_t provider, const std::vector<SigningKey>* tried, Attempt& attempt) {
   if (std::exchange(attempt.has_waited, true)) return false;
   const env::Duration now = services_.clock.monotonic();
@@ -88,7 +88,7 @@ bool TokenVerifier::wait_for_keys(size_t provider, const std::vector<SigningKey>
   return true;
 }
 
-// Records the login before the reply is sent. Nothing of a refused token is written down.
+// Audits the login before the reply is sent. No part of a refused token is logged.
 void TokenVerifier::finish(const Attempt& attempt, Result<User> user) const {
   if (!user.ok() && user.error().code == ErrorCode::kUnauthorized)
     user = token_refused("The token is refused: " + user.error().message + ".");

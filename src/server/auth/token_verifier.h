@@ -1,8 +1,8 @@
 #pragma once
 
-// Logs users in by the tokens of OpenID Connect providers. Their keys are downloaded at the start, every few minutes,
-// and when a token names an unknown one. Any well-formed key set replaces the last one, even if it has no usable key.
-// Otherwise the last set is kept, so logins go on while a provider is down.
+// Authenticates users by OpenID Connect tokens. A provider's keys are downloaded at start-up, every few minutes, and
+// when a token names an unknown key. Any well-formed key set replaces the previous set, even if it has no usable key.
+// After a failed download the previous set is kept, so logins continue while a provider is down.
 
 #include <atomic>
 #include <functional>
@@ -23,7 +23,7 @@ namespace graft::server {
 
 class AuditLog;
 
-// Thread-safe. Must outlive its posted tasks: cancel(), and stop the runners first.
+// Thread-safe. Posted tasks refer to this object, so call cancel() and stop both runners before destroying it.
 class TokenVerifier {
  public:
   struct Services {
@@ -31,17 +31,17 @@ class TokenVerifier {
     env::FileSystem& files;
     env::Downloader& downloader;
     env::TaskRunner& verifying;
-    env::TaskRunner& downloading;  // providers may keep it waiting
+    env::TaskRunner& downloading;  // may block on a slow provider
     AuditLog* audit = nullptr;
   };
-  // Any role. Errors: kUnauthorized, kTokenExpired; kUnavailable while none of the provider's keys is known.
+  // Called on any role. Errors: kUnauthorized, kTokenExpired, or kUnavailable until the provider's keys are loaded.
   using Done = std::function<void(Result<User>)>;
 
   TokenVerifier(std::vector<OidcProvider> providers, const Services& services)
       : providers_(std::move(providers)), services_(services), keys_(providers_.size()) {}
 
   void start();
-  void cancel() { cancelled_ = true; }  // ends a download
+  void cancel() { cancelled_ = true; }  // aborts a download in progress
   void verify(Secret token, std::string client, Done done);
 
  private:
@@ -49,17 +49,17 @@ class TokenVerifier {
     Secret token;
     std::string client;
     Done done;
-    bool has_waited = false;  // for a download
+    bool has_waited = false;  // an attempt waits for a key download at most once
   };
   struct Keys {
-    std::shared_ptr<const std::vector<SigningKey>> known;  // null: none yet
+    std::shared_ptr<const std::vector<SigningKey>> known;  // null until the first successful download
     bool downloading = false;
-    std::optional<env::Duration> demanded_at;  // the last time by a token
+    std::optional<env::Duration> demanded_at;  // when a token last triggered a download
     std::vector<Attempt> waiting;
   };
 
   void post_check(Attempt attempt);
-  // nullopt: it waits for new keys.
+  // Returns nullopt if the attempt was queued to wait for new keys.
   std::optional<Result<User>> check(Attempt& attempt);
   bool wait_for_keys(size_t provider, const std::vector<SigningKey>* tried, Attempt& attempt);
   void finish(const Attempt& attempt, Result<User> user) const;
@@ -73,7 +73,7 @@ class TokenVerifier {
   const Services services_;
   std::atomic<bool> cancelled_{false};
   Mutex mutex_;
-  std::vector<Keys> keys_ ABSL_GUARDED_BY(mutex_);  // by provider
+  std::vector<Keys> keys_ ABSL_GUARDED_BY(mutex_);  // parallel to providers_
 };
 
 }  // namespace graft::server

@@ -8,17 +8,17 @@
 
 namespace graft::server {
 
-// What an identity provider's token grants. Nothing of it is replicated.
+// The roles that an identity provider's token grants, and the token's expiry. Not replicated.
 struct ExternalLogin {
-  std::vector<std::string> roles;  // sorted; they need not exist
+  std::vector<std::string> roles;  // sorted; may name roles that do not exist
   env::Duration expiry{0};         // since 1970
 };
 
-// Whom a login has found.
+// An authenticated user.
 struct User {
   std::string name;
   bool has_default_password = false;
-  std::shared_ptr<const ExternalLogin> external = nullptr;  // null: a user with a record
+  std::shared_ptr<const ExternalLogin> external = nullptr;  // null for a local user
 };
 
 }  // namespace graft::server

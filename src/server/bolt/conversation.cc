@@ -69,7 +69,8 @@ std::string_view BoltReply::text(std::string_view key) const {
   return field != nullptr && field->type() == graph::ValueType::kString ? field->as_string() : "";
 }
 
-std::string_view BoltReply::status() const { return text(body.find("neo4j_code") ? "neo4j_code" : "code"); }  // 5.7
+// Bolt 5.7 renamed `code` to `neo4j_code`.
+std::string_view BoltReply::status() const { return text(body.find("neo4j_code") ? "neo4j_code" : "code"); }
 
 Error BoltReply::error() const {
   Error error{ErrorCode::kInternal, std::string(text("message"))};

@@ -1,6 +1,6 @@
 #pragma once
 
-// A client's side of a Bolt connection, without I/O: the caller carries the bytes. One thread at a time.
+// The client side of the Bolt protocol, without I/O: the caller sends and receives the bytes. Not thread-safe.
 //
 //   talk.send(bolt_request::run("RETURN 1"));       talk.receive(bytes from the server);
 //   talk.send(bolt_request::pull());                while (talk.has_reply()) use(BoltReply::decode(talk.take_reply()));
@@ -17,15 +17,15 @@
 
 namespace graft::server {
 
-// Requests as of Bolt 5.1. encode_request (messages.h) makes any other.
+// Encoders for common Bolt 5.1 requests. Use encode_request (messages.h) for other requests.
 namespace bolt_request {
 
-struct Options {                   // of a transaction
+struct Options {                   // transaction options
   std::string database, bookmark;  // empty: not sent
   bool read_only = false;
   graph::Map more;  // such as tx_timeout
 };
-// routing_address: how a client that finds the leader itself has reached the server; empty for other clients.
+// A routing client passes the address at which it reached the server as `routing_address`. Other clients pass "".
 std::string hello(std::string_view agent, std::string_view routing_address = {});
 std::string logon(std::string_view user, std::string_view password);
 std::string logon_by_token(std::string_view token);
@@ -44,11 +44,12 @@ inline bool is_reply(std::string_view message, ReplyTag tag) {
 }
 
 struct BoltReply {
-  // kUnavailable: it is no reply. kRequestInvalid: decode_value refuses a value, such as a node or a path.
+  // Fails with kUnavailable if the message is not a reply, and with kRequestInvalid if it contains a value that
+  // decode_value does not support, such as a node or path.
   static Result<BoltReply> decode(std::string_view message);
-  std::string_view text(std::string_view key) const;  // of the metadata; empty if there is none
-  std::string_view status() const;                    // of a FAILURE: "Neo.ClientError..."
-  Error error() const;                                // of a FAILURE, with the first code that has its status
+  std::string_view text(std::string_view key) const;  // a string field of the metadata; empty if absent
+  std::string_view status() const;                    // a FAILURE's status code: "Neo.ClientError..."
+  Error error() const;  // a FAILURE as an Error, using the first ErrorCode that maps to its status
 
   ReplyTag tag = ReplyTag::kSuccess;
   graph::Value body;  // a RECORD's list of values, or the map of metadata
@@ -58,7 +59,7 @@ class BoltConversation {
  public:
   static constexpr size_t kVersionBytes = 4;  // the server's answer to the handshake
 
-  // The output begins with the handshake, which proposes this version alone. Requests need not wait for its answer.
+  // Queues a handshake that proposes only `version`. Requests may be sent before the server answers the handshake.
   explicit BoltConversation(BoltVersion version);
   void send(std::string_view request) { append_message(request, &output_); }
   std::string take_output() { return std::exchange(output_, {}); }
@@ -71,7 +72,7 @@ class BoltConversation {
   std::string take_reply();
 
  private:
-  std::string version_awaited_;  // what has yet to arrive of it
+  std::string version_awaited_;  // the bytes of the handshake's answer that are still expected
   std::string output_;
   MessageReader reader_;
   std::deque<std::string> replies_;

@@ -1,6 +1,6 @@
 #pragma once
 
-// Where drivers differ in ways that the server has to allow for.
+// Differences between drivers that the server has to work around.
 
 #include <cstdint>
 #include <string_view>
@@ -10,18 +10,19 @@
 namespace graft::server {
 
 struct DriverTraits {
-  // Its receive timeout also runs while the application keeps the event loop busy, and it repeats a transaction whose
-  // COMMIT has timed out. A short timeout would make it write twice.
+  // The driver's receive timeout also runs while the application blocks the event loop, and the driver retries a
+  // transaction whose COMMIT timed out. A short timeout would therefore cause duplicate writes.
   bool needs_long_timeout = false;
-  // The least lifetime of its routing tables (cluster/route_lifetime.h). The Go driver treats a table that lives 0 s as
-  // stale, and its VerifyConnectivity fails.
+  // The minimum TTL of the driver's routing tables (cluster/route_lifetime.h). The Go driver treats a table that lives
+  // 0 s as stale, and its VerifyConnectivity fails.
   int64_t routing_table_seconds = 0;
-  bool follows_routing_table = true;  // if it sends `routing`: the JDBC driver does, but never asks for a table
+  bool follows_routing_table = true;  // false for JDBC, which sends `routing` but never requests a table
   bool reads_java_zones = true;       // see ValueFormat
-  // When the table of a cached home database has expired, it asks for the home again without naming the impersonated
-  // user, and binds that user's session to the answer.
+  // When the routing table of a cached home database expires, the driver resolves the home database again without
+  // naming the impersonated user, and then binds that user's session to the result.
   bool routes_home_as_login = false;
-  bool session_per_request = false;   // its connections to the leader are worth keeping (cluster/leader_pool.h)
+  // Each request is a new session, so connections to the leader are pooled (cluster/leader_pool.h).
+  bool session_per_request = false;
   bool reads_whole_entities = false;  // see ValueFormat
 };
 
@@ -29,7 +30,7 @@ struct DriverTraits {
 inline constexpr std::string_view kQueryApiProduct = "graft-query-api";
 inline constexpr std::string_view kTransactionalApiProduct = "graft-transactional-api";
 
-// By bolt_agent, which only the driver sets; where that names no known driver, by user_agent.
+// Identifies the driver by bolt_agent, which applications cannot override, and falls back to user_agent.
 DriverTraits driver_traits(const HelloRequest& hello);
 
 }  // namespace graft::server

@@ -6,10 +6,11 @@ namespace {
 struct StatusRow {
   ErrorCode code;
   GqlStatus status;
-  std::string_view begins = {}, holds = {};  // the message, where one code stands for several statuses
+  // A prefix and a substring of the message, for codes that map to several statuses.
+  std::string_view begins = {}, holds = {};
 };
 
-// The first matching row wins. Only faults of the server have none.
+// The first matching row wins. Only internal server errors have no row.
 constexpr StatusRow kStatusRows[] = {
     // Not 40003: its class, 40, says that the transaction was rolled back.
     {ErrorCode::kUnknownOutcome, {"08007", "error: connection exception - transaction resolution unknown"}},
@@ -134,7 +135,7 @@ constexpr StatusRow kStatusRows[] = {
 };
 
 struct CauseRow {
-  std::string_view begins, holds;  // the message
+  std::string_view begins, holds;  // a prefix and a substring of the message
   GqlStatus status;
 };
 

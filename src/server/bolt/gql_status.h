@@ -17,7 +17,8 @@ struct GqlStatus {
 
 GqlStatus gql_status(const Error& error);
 
-// The status of the cause behind a failure, if it says more than the failure's own. message: without its position.
+// Returns a more specific status to report as the cause of `failure`, if there is one. `message` is the error's text
+// without the source position.
 std::optional<GqlStatus> gql_cause(std::string_view message, GqlStatus failure);
 
 }  // namespace graft::server

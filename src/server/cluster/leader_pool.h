@@ -29,7 +29,7 @@ class LeaderPool {
     close_unused(now);
   }
 
-  // Null: there is no such connection.
+  // Takes an idle connection for this leader and login out of the pool. Returns null if there is none.
   std::shared_ptr<RemoteBoltClient> acquire(raft::MemberId leader, const std::string& login) {
     const auto found = std::find_if(idle_.rbegin(), idle_.rend(), [&](const Idle& idle) {
       return idle.leader == leader && idle.login == login && idle.remote->is_idle();

@@ -42,7 +42,7 @@ Result<replication::Member> new_member(const std::vector<Value>& arguments, bool
   return member;
 }
 
-// change: begins the change; or returns an error, and then does not call back.
+// `change` either starts the change, or returns an error without calling its callback.
 ServerCallHandler member_change(std::function<Status(Replica&, const std::vector<Value>&, MemberChangeDone)> change) {
   auto run = [change = std::move(change)](const StatementSetting& setting, const cypher::ServerCall& call,
                                           const cypher::PreparedQuery&, const ServerCallHandler::Done& done) {

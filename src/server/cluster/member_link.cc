@@ -5,7 +5,7 @@
 namespace graft::server {
 namespace {
 
-// Limits and refusals keep their codes.
+// Errors about limits, privileges and availability keep their codes. All other errors become kProcedureCallFailed.
 Error error_in_failure(const BoltReply& reply) {
   for (const ErrorCode code : {ErrorCode::kForbidden, ErrorCode::kQueryMemory, ErrorCode::kOutOfMemory,
                                ErrorCode::kTimeout, ErrorCode::kTransactionTerminated, ErrorCode::kUnavailable}) {
@@ -57,7 +57,8 @@ void MemberLink::pull() {
 }
 
 void MemberLink::finish(Status status) {
-  const std::shared_ptr<MemberLink> self = shared_from_this();  // the reader may release it
+  // The reader's callback may drop the last reference to this link.
+  const std::shared_ptr<MemberLink> self = shared_from_this();
   const std::shared_ptr<const Reader> reader = std::exchange(reader_, nullptr);
   if (reader == nullptr) return;
   if (!status.ok()) remote_->hang_up();

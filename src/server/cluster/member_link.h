@@ -1,7 +1,7 @@
 #pragma once
 
-// A connection on which this member runs statements on another one, one at a time, under a client's login: the other
-// member checks the password and the privileges itself. Any failure ends it. Io role.
+// A Bolt connection on which this member runs statements on another member, one at a time, with a client's credentials.
+// The other member checks the password and privileges itself. Any failure closes the link. Runs on an io role.
 
 #include <functional>
 #include <memory>
@@ -14,13 +14,15 @@ namespace graft::server {
 
 class MemberLink : public std::enable_shared_from_this<MemberLink> {
  public:
-  // Takes what one statement returns.
+  // Callbacks that receive one statement's result.
   struct Reader {
-    int64_t records_at_once = -1;  // -1: all. Otherwise on_pause is called after so many, and pull() asks for more
+    // The fetch size; -1: all. After each batch on_pause is called, and pull() fetches the next.
+    int64_t records_at_once = -1;
     std::function<void(const graph::Value& names)> on_columns;
     std::function<void(std::string_view record)> on_record;
     std::function<void()> on_pause;
-    std::function<void(Status)> on_end;  // once. kUnavailable: the member cannot be reached, or cannot serve
+    // Called once. kUnavailable means that the member is unreachable or cannot serve.
+    std::function<void(Status)> on_end;
   };
 
   // client: "address:port".
@@ -31,7 +33,7 @@ class MemberLink : public std::enable_shared_from_this<MemberLink> {
 
   bool is_busy() const { return reader_ != nullptr; }
   bool is_ready() const { return !is_busy() && is_open(); }
-  // request: a RUN. The link must be ready, or new. Never calls the reader from inside this call.
+  // Sends `request`, an encoded RUN message. The link must be ready or new. Never calls the reader before returning.
   void run(std::string request, Reader reader);
   void pull();
   // Ends the statement under way, if there is one.
@@ -41,7 +43,7 @@ class MemberLink : public std::enable_shared_from_this<MemberLink> {
   bool is_open() const { return !remote_->has_ended(); }
   void log_in(std::shared_ptr<env::Connection> connection);
   void send();
-  // then: takes the metadata of a SUCCESS.
+  // Sends a request, and passes the metadata of its SUCCESS reply to `then`.
   void ask(std::string_view request, std::function<void(const graph::Value&)> then);
 
   const ClientLogin login_;

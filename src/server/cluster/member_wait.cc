@@ -39,7 +39,7 @@ class MemberWait : public std::enable_shared_from_this<MemberWait> {
     clients->collect(member, "SHOW CURRENT USER", {}, std::move(answered), bookmark_);
   }
 
-  // failure: empty if it has caught up.
+  // `failure` is empty if the member has caught up.
   void note(raft::MemberId member, std::string failure) {
     using graph::Value;
     failures_[member] = std::move(failure);

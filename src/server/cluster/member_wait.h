@@ -1,6 +1,6 @@
 #pragma once
 
-// WAIT, of the commands for databases.
+// Implements the WAIT clause of database commands.
 
 #include <functional>
 #include <string>
@@ -9,8 +9,8 @@
 
 namespace graft::server {
 
-// Calls back when each member has applied the bookmark, is away, or has used up the time, with a row for each: address,
-// state, message, success. Io role.
+// Waits until every member has applied the bookmark, is unreachable, or has timed out. `done` receives one row for each
+// member: address, state, message, success. Runs on an io role.
 void wait_for_members(const StatementSetting& setting, std::string bookmark, env::Duration time,
                       std::function<void(cypher::RowBatch)> done);
 

@@ -1,10 +1,10 @@
 #pragma once
 
-// How long a driver may keep a routing table.
+// Chooses the time to live (TTL) of a routing table.
 //
-// With 0 s it asks before every transaction, and so never sends one to a member that has died meanwhile. That is worth
-// the round trip to an application that is mostly idle. One that is nearly always in a transaction meets the failure
-// anyway, and would pay the round trip hundreds of times a second: its tables live for one second.
+// With a TTL of 0 s, a driver fetches a table before every transaction, and so avoids members that have died meanwhile.
+// For a mostly idle application that is worth the round trip. A busy application is hit by a failure anyway, and would
+// pay for hundreds of round trips a second, so its tables get a TTL of one second.
 
 #include <cstdint>
 
@@ -12,13 +12,13 @@
 
 namespace graft::server {
 
-// One for each connection.
+// Tracks the rate of one connection's routing requests.
 class RouteLifetime {
  public:
   static constexpr env::Duration kBusyInterval = std::chrono::milliseconds(10);
   static constexpr uint32_t kBusyRequests = 8;
 
-  // Call for each request. settled: there is a leader, and no member is away.
+  // Call for each routing request; returns the TTL. `settled` means that there is a leader and no member is away.
   int64_t seconds(env::Duration now, bool settled) {
     in_a_row_ = settled && now - last_ < kBusyInterval ? in_a_row_ + 1 : 0;
     last_ = now;

@@ -19,7 +19,7 @@ TEST(RouteLifetime, OnlyABusyClientOfASettledClusterKeepsItsTable) {
   EXPECT_EQ(after_requests(lifetime, &now, RouteLifetime::kBusyInterval, true), 0);
   EXPECT_EQ(after_requests(lifetime, &now, often, false), 0);
   EXPECT_EQ(after_requests(lifetime, &now, often, true), 1);
-  EXPECT_EQ(lifetime.seconds(now + std::chrono::seconds(1), true), 0);  // it may have become idle
+  EXPECT_EQ(lifetime.seconds(now + std::chrono::seconds(1), true), 0);  // the client may have become idle
 }
 
 }  // namespace

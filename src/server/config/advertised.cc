@@ -27,7 +27,7 @@ std::optional<env::Address> parse_advertised(std::string_view text) {
   const bool bracketed = text.starts_with('[') && text.ends_with(']');
   if (bracketed) text = text.substr(1, text.size() - 2);
   const bool v6 = text.find(':') != std::string_view::npos;
-  const bool scoped = text.find('%') != std::string_view::npos;  // an interface of this machine
+  const bool scoped = text.find('%') != std::string_view::npos;  // an IPv6 zone id is meaningless on other machines
   if (v6 != bracketed || scoped || !env::is_host(text) || env::is_wildcard_address(text)) return std::nullopt;
   address.host = text;
   return address;

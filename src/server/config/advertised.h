@@ -1,6 +1,6 @@
 #pragma once
 
-// The addresses that clients are told, which differ from those that the server listens on behind mapped ports.
+// The addresses advertised to clients. Behind NAT or port mapping they differ from the listen addresses.
 
 #include <optional>
 #include <string>
@@ -11,15 +11,15 @@
 
 namespace graft::server {
 
-// "HOST:PORT", "HOST", ":PORT" or nothing; IPv6 in brackets. What is left out is empty or 0. Nothing: the text is
-// malformed, or names an address that nobody can connect to.
+// Parses "HOST:PORT", "HOST", ":PORT" or "", with IPv6 addresses in brackets. An omitted host is empty, and an omitted
+// port is 0. Returns nullopt for malformed text, or for an address that clients cannot connect to, such as 0.0.0.0.
 std::optional<env::Address> parse_advertised(std::string_view text);
 
-// Of a configuration that has been checked. The host is empty if none was given; the port is always set.
+// `config` must be validated. The result's host is empty if none was configured; the port is always set.
 env::Address advertised_bolt(const Config& config);
 env::Address advertised_http(const Config& config);
 
-// What this node tells the other members; empty without advertised_bolt_address.
+// The Bolt address that this member announces to the other members. Empty if advertised_bolt_address is not set.
 std::string advertised_to_members(const Config& config);
 
 // A standalone server without an advertised host is listed in routing tables under the address that the client used.

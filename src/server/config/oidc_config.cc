@@ -35,7 +35,7 @@ bool is_plain_word(std::string_view word, std::string_view also) {
   });
 }
 
-// A text, or a list of them; empty if it is neither.
+// Accepts a string or a list of strings. Returns an empty vector for any other value.
 std::vector<std::string> one_or_more_texts(const nlohmann::json& value) {
   if (value.is_string()) return {value.get<std::string>()};
   if (!value.is_array() || !std::ranges::all_of(value, [](const nlohmann::json& item) { return item.is_string(); }))
@@ -43,7 +43,7 @@ std::vector<std::string> one_or_more_texts(const nlohmann::json& value) {
   return value.get<std::vector<std::string>>();
 }
 
-// Neo4j's: "a" = role1, role2; b = role3
+// Parses Neo4j's mapping syntax: "a" = role1, role2; b = role3
 nlohmann::json mapping_from_text(const std::string& text) {
   const auto bare = [](absl::string_view part) {
     part = absl::StripAsciiWhitespace(part);

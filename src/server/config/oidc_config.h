@@ -12,7 +12,7 @@
 namespace graft::server {
 
 struct OidcProvider {
-  std::string name;  // stands before the names of its users
+  std::string name;  // the prefix of user names, as in "name:alice"
   std::string issuer;
   std::vector<std::string> audiences;
   std::string discovery_uri;
@@ -20,17 +20,17 @@ struct OidcProvider {
   std::string username_claim = "sub", groups_claim = "groups";
   std::map<std::string, std::vector<std::string>> roles_of_group;
 
-  // For the browser page.
-  std::string client_id;  // empty: it does not offer this provider
+  // The remaining fields configure the login on the browser page.
+  std::string client_id;  // empty: the page does not offer this provider
   std::string display_name, scope = "openid", token_type = "access_token", token_endpoint;
   std::map<std::string, std::string> params, token_params;  // added to the authorization and the token requests
 };
 
-// json: a list. kInvalidArgument names the field and the remedy.
+// Parses a JSON list of providers. Fails with kInvalidArgument, naming the invalid field and the remedy.
 Result<std::vector<OidcProvider>> parse_oidc_providers(std::string_view json);
 
-// "https://host[:port]" of a URL that nobody on the network can answer in the provider's place: https, or http on
-// loopback. Empty for any other text.
+// Returns the origin ("https://host[:port]") of a URL that is safe from spoofing: https, or http on loopback. Returns
+// "" for any other text.
 std::string secure_origin(std::string_view url);
 
 }  // namespace graft::server

@@ -12,8 +12,8 @@ namespace graft::server {
 // "Application/JSON; charset=utf-8" -> "application/json"
 std::string media_type(std::string_view text);
 
-// The offered type with the highest weight; of equal ones, the one that the header names first, then the one offered
-// first. An empty header accepts everything. Nothing: none is acceptable.
+// Returns the offered type with the highest q-value, or nullopt if none is acceptable. Ties go to the type that the
+// header names first, then to the type offered first. An empty header accepts all types.
 std::optional<std::string_view> negotiate(std::string_view accept, std::span<const std::string_view> offered);
 
 }  // namespace graft::server

@@ -11,7 +11,7 @@
 namespace graft::server {
 namespace {
 
-// A node or relationship in a RECORD. The readers stand at its fields.
+// A node or relationship in a RECORD. The PackReaders are positioned at the corresponding fields.
 struct PackedEntity {
   bool is_node = true, deleted = false;
   int64_t id = 0, start = 0, end = 0;
@@ -35,7 +35,7 @@ PackedEntity read_entity(const PackItem& head, PackReader* in) {
   return e;
 }
 
-// Nodes and relationships in turn. Empty: the walk names a part that the path lacks.
+// Returns a path's nodes and relationships in alternation, or an empty vector if an index is out of range.
 std::vector<PackedEntity> read_walk(PackReader* in) {
   std::vector<PackedEntity> nodes, relationships;
   for (auto* parts : {&nodes, &relationships})
@@ -94,7 +94,7 @@ class TransactionalRow {
     value(&in, false);
   }
 
-  // Reads an entity or path. For another value it reads nothing, and returns nothing.
+  // Reads an entity or path. For any other value, consumes no input and returns an empty vector.
   std::vector<PackedEntity> entities_at(PackReader* in) {
     const PackItem head = PackReader(*in).next();
     if (head.type != PackType::kStructure || (head.tag != 'N' && head.tag != 'R' && head.tag != 'P')) return {};

@@ -12,8 +12,8 @@
 
 namespace graft::server {
 
-// record: at the list of a RECORD. database_url: the start of the links in the format `rest`. Like append_json, this
-// stops soon after *out exceeds max_bytes, which the caller must check.
+// `record` is positioned at a RECORD's list of values. `database_url` is the prefix of the links in the `rest` format.
+// Like append_json, the function stops soon after *out exceeds max_bytes, which the caller must check.
 Status append_transactional_row(PackReader record, const ResultContents& contents, std::string_view database_url,
                                 size_t max_bytes, std::string* out);
 

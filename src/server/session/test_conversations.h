@@ -7,7 +7,7 @@
 
 namespace graft::server {
 
-// One of each message that a driver sends, and a few that it does not.
+// One example of each message that drivers send, and a few invalid ones.
 inline std::vector<std::string> some_messages() {
   const auto text = [](const char* s) { return Value::string(s); };
   const auto map = [](graph::Map entries) { return Value::map(std::move(entries)); };
@@ -47,7 +47,7 @@ class BoltConversations : public SessionTest {
     connection_ = std::make_shared<FakeConnection>();
     session_ = std::make_shared<Session>(services_, connection_, number);
   }
-  // Messages in any order, some of them spoilt, in pieces of any size.
+  // Returns a byte stream of messages in random order, some of them corrupted.
   std::string conversation(Mutator& random) {
     static const std::string kHandshakes[] = {handshake(), handshake(4, 4, 0), manifest_handshake()};
     std::string stream = kHandshakes[random.next(8) < 6 ? 0 : 1 + random.next(2)];
@@ -60,7 +60,7 @@ class BoltConversations : public SessionTest {
     if (random.next(5) == 0) random.mutate(&stream, corpus_);
     return stream;
   }
-  // What the replica and time bring.
+  // Completes the fake replica's pending requests with random outcomes, and sometimes advances the clock.
   void answer_some(Mutator& random) {
     auto reads = std::exchange(replica_->reads, {});
     for (auto& [request, done] : reads) {

@@ -19,7 +19,7 @@ Status check_runs_in(const DatabaseChoice& database, const Statement& statement,
                  "No write operations are allowed: '" + database.full_name() +
                      "' is the past. Use db.undo, db.snapshot.restore, or CREATE DATABASE ... AS COPY OF ... AT."};
   }
-  // A write runs on the present, whatever it changes.
+  // Writes always run on the current version, even writes of system records.
   if (database.is_past() && effects.changes_records()) {
     return Error{ErrorCode::kDatabaseReadOnly, "A statement that reads the past, '" + database.full_name() +
                                                    "', cannot change users or databases: use two statements."};

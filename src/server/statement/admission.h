@@ -9,15 +9,15 @@
 
 namespace graft::server {
 
-// Checks all that may keep it from running: an expired password, the kind and state of its database, the access mode,
-// and an audit log that cannot be written.
+// Checks the conditions that can forbid a statement: an expired password, the kind and state of the database,
+// impersonation, the access mode, and an unwritable audit log.
 Status admit(const StatementSetting& setting, const Statement& statement, const cypher::PreparedQuery& query,
              AccessMode mode);
-// Puts an admitted statement under the limits of the setting's tenant. Errors, which drivers retry: it has too many
+// Applies the tenant's limits to an admitted statement. Fails with a retryable error if the tenant has too many
 // transactions, or no memory for the parameters.
 Status admit_to_tenant(const StatementSetting& setting, Statement* statement);
 
-// Before each further commit of a statement that has many: brings the setting up to date, and admits the write again.
+// For a statement that commits several times. Call before each further commit, to refresh *setting and repeat admit().
 Status admit_again(StatementSetting* setting, const Statement& statement, const cypher::PreparedQuery& query);
 
 AuditEntry audit_entry(AuditEvent event, const StatementSetting& setting, const Statement& statement,

@@ -7,8 +7,8 @@
 namespace graft::server {
 namespace {
 
-// A member that is cut off applies nothing, just as if nothing changed. So after this much silence, and at the
-// deadline, it asks the leader.
+// A partitioned member cannot distinguish missing commits from an idle database. The member therefore confirms with the
+// leader after this long without a commit, and at the deadline.
 constexpr env::Duration kSilenceToConfirm = std::chrono::seconds(1);
 constexpr env::Duration kTimeToConfirm = std::chrono::seconds(2);  // longer than an election
 

@@ -8,13 +8,13 @@
 
 namespace graft::server {
 
-// Whether the statement's last run ended in order to wait.
+// Whether the statement's last run ended in order to wait for a commit.
 inline bool wants_commit(const Statement& statement) {
   return statement.change_wait != nullptr && statement.change_wait->seen && !statement.canceller->cancelled();
 }
 
-// Calls back when this member has applied a commit that may concern the statement, or at its deadline. kUnavailable:
-// the member is not current, so that silence proves nothing. Io role.
+// Calls `done` when this member has applied a commit that may concern the statement, or at the wait's deadline. Passes
+// kUnavailable if the member cannot confirm that it is up to date, and so may have missed changes. Runs on an io role.
 void await_commit(RequestFlow& flow, const StatementSetting& setting, std::shared_ptr<cypher::ChangeWait> wait,
                   std::function<void(Status)> done);
 

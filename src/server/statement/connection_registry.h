@@ -15,13 +15,13 @@ namespace graft::server {
 
 struct OpenConnection {
   uint64_t number = 0;
-  env::Duration wall{0};  // of the login
+  env::Duration wall{0};  // the wall-clock time of the login
   std::string user, user_agent, client_address;
 };
 
 class ConnectionRegistry {
  public:
-  // Lists a connection for as long as it lives.
+  // Keeps a connection registered for the Entry's lifetime.
   class Entry {
    public:
     Entry(std::shared_ptr<ConnectionRegistry> registry, OpenConnection connection)

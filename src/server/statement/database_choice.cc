@@ -21,9 +21,9 @@ Status check_impersonation(const graph::GraphView& newest, const StatementSettin
                                           " needs the privilege IMPERSONATE."};
 }
 
-// Rights go by name. The password tells whether the name still belongs to the user who has logged in.
+// Rights are looked up by user name. The password stamp detects that the name now belongs to a different login.
 Status take_rights(const graph::GraphView& newest, const std::string& database, StatementSetting* setting) {
-  // An impersonation begins with the rights of the login, which are exchanged here.
+  // An impersonating session starts with the authenticated user's rights, which are replaced here.
   const bool hold = setting->rights->hold_in(newest) && setting->rights->user() == setting->user;
   if (!hold && setting->password_stamp != 0) {
     const uint64_t now = password_stamp(newest.system_record(graph::user_key(setting->authenticated_user())));
@@ -46,13 +46,14 @@ Status renew_database(const graph::GraphView& newest, StatementSetting* setting)
   return {};
 }
 
-// The same answer as for a database that exists, unless the user may know the difference.
+// Returns the same error as for a forbidden database, unless the user may learn that the database does not exist.
 Error refuse_unknown(const graph::GraphView& newest, std::string_view name, const StatementSetting& setting) {
   if (setting.rights == nullptr || setting.rights->may_know_of(name)) return graph::no_such_database(name);
   const Status allowed = graph::AccessRights(newest, setting.user, name,
                                              setting.rights->is_external() ? &setting.external->roles : nullptr)
                              .check_access();
-  return allowed.ok() ? graph::no_such_database(name) : allowed.error();  // the two differ if pages are damaged
+  // may_know_of() and check_access() can disagree if pages are damaged.
+  return allowed.ok() ? graph::no_such_database(name) : allowed.error();
 }
 
 }  // namespace
@@ -80,7 +81,8 @@ Status choose_database(const graph::GraphView& newest, std::string_view name, St
     return refuse_unknown(newest, name, *setting);
   }
   setting->database = choice;
-  GRAFT_TRY(renew_rights(newest, setting));  // first: no other error may tell that the database exists
+  // Check rights first, so that no other error reveals that the database exists.
+  GRAFT_TRY(renew_rights(newest, setting));
   if (moment.empty()) return {};
   if (choice->system)
     return choice->homeless.value_or(Error{ErrorCode::kArgument, "The database 'system' has no history."});

@@ -1,6 +1,6 @@
 #pragma once
 
-// The one resolver of database names: those of sessions, of USE and of ROUTE, aliases, the home database and `system`.
+// Resolves database names for sessions, USE and ROUTE, including aliases, the home database and `system`.
 
 #include <limits>
 #include <memory>
@@ -15,16 +15,17 @@ struct StatementSetting;
 
 // The database in which a statement runs.
 struct DatabaseChoice {
-  graph::DatabaseRecord record;  // `system` commits in database 0, whether or not that still has a graph
+  // For `system`, a default record: its commits go to root 0 even if database 0 was dropped.
+  graph::DatabaseRecord record;
   bool system = false;
-  // The user's home database does not exist. Statements about the server run nevertheless, as in `system`.
+  // Set if the user's home database does not exist. Statements about the server still run, as they do in `system`.
   std::optional<Error> homeless;
-  // Of a name with @, for the database's past; else empty and null.
+  // The part after the @ in "name@moment", as text and parsed. Empty and null when the present is read.
   std::string moment_text;
-  graph::Value moment;  // a string: the name of a snapshot
+  graph::Value moment;  // a txId, datetime or duration, or a snapshot's name as a string
 
   graph::DatabaseNo number() const { return record.number; }
-  // Where its graph is read. That of `system` is empty: no database has the highest number.
+  // The root from which the graph is read. `system` reads the highest root number, which is always empty.
   graph::DatabaseNo graph_root() const { return system ? std::numeric_limits<graph::DatabaseNo>::max() : number(); }
   std::string_view name() const { return system ? graph::kSystemDatabase : record.name; }  // as reported to clients
   bool is_past() const { return !moment.is_null(); }
@@ -36,24 +37,24 @@ struct DatabaseChoice {
   static const std::shared_ptr<const DatabaseChoice>& first();  // database 0
 };
 
-// Sets the database of a statement, and its user's rights there, as of `newest`. name: empty for the home database.
-// Errors: kForbidden, also for a missing database that the user may not know of; kDatabaseNotFound; kArgument for
-// a malformed moment.
+// Sets the database in *setting, and the user's rights in that database, as of `newest`. An empty `name` selects the
+// home database. Errors: kForbidden (also for a missing database whose absence the user may not learn),
+// kDatabaseNotFound, and kArgument for a malformed moment.
 Status choose_database(const graph::GraphView& newest, std::string_view name, StatementSetting* setting);
-// The name that a session without a database stands for. A driver binds such a session to the name that it is told.
+// The database of a session that names none. Drivers bind such a session to the name that the server reports.
 std::string home_database_name(const StatementSetting& setting);
-// Whether a refusal of that name may be due to a version that lacks the latest commits.
+// Whether a failure to resolve `name` may be due to replica lag. False for the built-in names.
 bool may_be_new(std::string_view name);
 
-// Brings the rights up to `newest`. Errors: the user is gone, or may not use the database at all;
-// kAuthorizationExpired.
+// Updates the rights in *setting to the version `newest`. Fails if the user was dropped or lost access to the database,
+// and with kAuthorizationExpired if the password has changed.
 Status renew_rights(const graph::GraphView& newest, StatementSetting* setting);
-// Brings them, and the record of the chosen database, up to this member's newest version. Further errors: the database
-// has been dropped.
+// Updates the rights and the database record to this member's newest version. Fails like renew_rights(), or if the
+// database has been dropped.
 Status renew_setting(StatementSetting* setting);
-// The root of the chosen snapshot. kArgument: it has been dropped.
+// The root of the chosen snapshot. Fails with kArgument if the snapshot has been dropped.
 Result<graph::DatabaseNo> snapshot_root(const graph::GraphView& view, const DatabaseChoice& choice);
-// For a transaction whose database of this name is gone. Transient if another one has the name now.
+// The error for a transaction whose database was dropped. The error is retryable if another database now has `name`.
 Error lost_database_error(const graph::GraphView& newest, std::string_view name);
 
 }  // namespace graft::server

@@ -10,8 +10,8 @@
 
 namespace graft::server {
 
-// Decides whether reads may run on one io role. Disk waits there block other clients, so reads stay off it for a while
-// after one. While much of the data is not in memory, one read per second is tried. Io role.
+// Decides whether reads may run directly on an io role. A major page fault there blocks other clients, so after a
+// fault, reads go to workers for an exponentially growing time of up to one second. Used only on that io role.
 class DiskWaitBackoff {
  public:
   // disk_waits: how often the calling thread has waited for a page.
@@ -20,7 +20,8 @@ class DiskWaitBackoff {
 
   bool may_run(env::Duration now) const { return now >= until_; }
   void ran(env::Duration begun, env::Duration now) {
-    const int64_t waits = now - begun < kShortestDiskWait ? waits_ : disk_waits_();  // a system call
+    // Skip the system call if the read was too short for a disk wait.
+    const int64_t waits = now - begun < kShortestDiskWait ? waits_ : disk_waits_();
     const bool waited = std::exchange(waits_, waits) != waits;
     pause_ = waited ? std::min(2 * pause_, kLongest) : std::max(pause_ / 2, kFirst);
     if (waited) until_ = now + pause_;

@@ -6,7 +6,8 @@
 namespace graft::server {
 namespace {
 
-// Whether it can follow from a missing record, name, index or entity. None of these leaves an outcome open.
+// Whether the error can result from a missing record, name, index or entity. None of these codes means that a commit's
+// outcome is unknown.
 bool may_be_symptom_of_damage(ErrorCode code) {
   switch (code) {
     case ErrorCode::kCorruption:
@@ -28,7 +29,7 @@ Error failure_cause(const Error& error, const replication::Replica& replica, con
   const bool lost_database = error.code == ErrorCode::kDatabaseNotFound || error.code == ErrorCode::kUnavailable;
   if (!lost_database && !may_be_symptom_of_damage(error.code)) return error;
   const storage::VersionRef newest = replica.applied().version;
-  // A member gives up its version soon after it has found damage.
+  // A member that finds damage soon discards its version, so `newest` may be null.
   if (newest ? storage::is_damaged(newest) : replica.status().state == replication::ReplicaState::kHealing)
     return is_retryable(error.code) ? error : graph::damaged_pages();
   const std::optional<graph::DatabaseNo> used = failed == nullptr ? std::nullopt : failed->used_graph();

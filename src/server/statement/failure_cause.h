@@ -1,7 +1,7 @@
 #pragma once
 
-// Some errors are only symptoms: damaged pages read as absent, and a database that is replaced loses its number. A
-// client is told the cause instead, as an error that drivers retry.
+// Some errors are only symptoms. For example, "not found" can result from damaged pages, which read as absent, or from
+// the replacement of a database. failure_cause() maps such an error to its cause, which drivers can retry.
 
 #include "base/result.h"
 #include "replication/replica.h"
@@ -9,7 +9,7 @@
 
 namespace graft::server {
 
-// failed: the transaction that has the error; may be null.
+// `failed` is the transaction in which the error occurred, or null.
 Error failure_cause(const Error& error, const replication::Replica& replica, const RunningTransaction* failed);
 
 }  // namespace graft::server

@@ -1,6 +1,6 @@
 #pragma once
 
-// The statement that is running on one io role, so that another role can end it when clients get no answers.
+// Tracks the statement that is running on an io role, so that the watch role can cancel it if the io role stalls.
 
 #include <memory>
 
@@ -27,7 +27,7 @@ class IoStatement {
     IoStatement* statement_;
   };
 
-  // Ends it with an error that drivers do not retry: it must not visit the next leader. Any thread.
+  // Cancels the statement with a non-retryable error, since a retry would stall the next leader too. Any thread.
   void cancel() {
     MutexLock lock(mutex_);
     if (running_ != nullptr) running_->cancel(ErrorCode::kTimeout);

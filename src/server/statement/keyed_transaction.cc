@@ -16,7 +16,7 @@ namespace {
 
 using graph::WriteCounters;
 
-// A receipt's content is stored: these two only grow at their ends.
+// Receipts are stored on disk: only ever append to their format and to this list of counters.
 constexpr uint8_t kReceiptForm = 1;
 constexpr uint64_t WriteCounters::* kReceiptCounters[] = {
     &WriteCounters::nodes_created,         &WriteCounters::nodes_deleted,  &WriteCounters::relationships_created,
@@ -24,14 +24,15 @@ constexpr uint64_t WriteCounters::* kReceiptCounters[] = {
     &WriteCounters::labels_removed};
 constexpr size_t kLeastAnswerBytes = 17;  // digest, counters, end and no rows
 
-// Not a fast hash: nobody may find a key that stands for another user's.
+// Uses a cryptographic hash, so that a user cannot craft a key that collides with another user's key.
 graph::ReceiptId receipt_id(std::string_view user, std::string_view key) {
   std::string text;
   ByteWriter out(&text);
   out.bytes(user);
   out.bytes(key);
   unsigned char sum[SHA256_DIGEST_LENGTH];
-  static const EVP_MD* const kSha256 = EVP_MD_fetch(nullptr, "SHA256", nullptr);  // slower than the hash itself
+  // Fetched once, since the look-up is slower than the hash.
+  static const EVP_MD* const kSha256 = EVP_MD_fetch(nullptr, "SHA256", nullptr);
   GRAFT_CHECK(EVP_Digest(text.data(), text.size(), sum, nullptr, kSha256, nullptr) == 1);
   graph::ReceiptId id;
   std::memcpy(id.data(), sum, id.size());
@@ -52,7 +53,7 @@ uint64_t digest_of_word(uint64_t word, uint64_t seed) {
 
 uint64_t digest_of_value(const graph::Value& value, uint64_t seed, std::string* buffer);
 
-// In any order: Go's driver sends the entries of a map in a new one each time.
+// Independent of the entries' order, because the Go driver sends map entries in random order.
 uint64_t digest_of_entries(const graph::Map& entries, uint64_t seed, std::string* buffer) {
   uint64_t sum = 0;
   for (const auto& [name, value] : entries) sum += digest_of_value(value, checksum64(name), buffer);
@@ -89,7 +90,7 @@ Error key_used_otherwise() {
           "this one has had no effect. Give other work another key, and compute parameters before the first try."};
 }
 
-// A new cluster raises its format within moments.
+// Unless the format is held, the error is retryable, because a new cluster raises its format within moments.
 Status check_receipt_format(const graph::GraphView& view) {
   if (graph::may_write_format(view, graph::kFormatWithReceipts)) return {};
   return Error{replication::format_held(view) ? ErrorCode::kUnsupported : ErrorCode::kUnavailable,
@@ -134,7 +135,7 @@ bool KeyedTransaction::covers(const cypher::PreparedQuery& query) {
          (!query.is_server_call() || query.type() != cypher::QueryType::kRead);
 }
 
-// What cannot be read counts as not kept.
+// Results that cannot be decoded are treated as not stored.
 KeyedTransaction::First KeyedTransaction::decode(std::string_view content) {
   ByteReader in(content);
   if (in.u8() != kReceiptForm) in.fail();
@@ -212,7 +213,8 @@ Result<std::optional<graph::Receipt>> KeyedTransaction::receipt() const {
   return std::optional(std::move(receipt));
 }
 
-// A receipt's time is only near that of its commit, so the commits' metadata decides.
+// A receipt's time only approximates its commit's time, so later receipts are identified by the keys in the commits'
+// metadata.
 Result<graph::ReceiptFilter> receipts_up_to(const graph::GraphView& present, graph::TxId tx) {
   constexpr uint64_t kClocksDifferMs = 1000;
   std::set<graph::ReceiptId> later;

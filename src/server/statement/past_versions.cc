@@ -16,7 +16,7 @@
 namespace graft::server {
 namespace {
 
-// The limits of a statement, for the work on a state of the past.
+// Applies a statement's time and memory limits while a past state is being built.
 class PastBudget {
  public:
   PastBudget(const StatementSetting& setting, const Statement& statement, graph::TxId tx)
@@ -50,7 +50,8 @@ struct ChargedLabels {
   std::shared_ptr<const graph::LaterLabels> labels;
 };
 
-// Owns a view of the past. As the pointer's deleter it goes wherever the view goes, and visible_part finds it there.
+// Owns a view of the past. Stored as the shared_ptr's deleter, so that visible_part() can retrieve it from any copy of
+// the pointer.
 struct PastOwner {
   std::shared_ptr<const PastVersion> past;
   std::shared_ptr<const graph::LaterLabels> later;
@@ -59,7 +60,7 @@ struct PastOwner {
 
 }  // namespace
 
-// One state of the past, and what has become of its nodes' labels.
+// One past state, with the latest labels of its nodes.
 class PastVersion {
  public:
   PastVersion(cypher::MemoryPool* pool, graph::TxId tx) : pool_(*pool), memory_(pool), trail_{tx} {}
@@ -90,7 +91,7 @@ class PastVersion {
     return half_full(&pool_) || half_full(pool_.parent());
   }
 
-  // As of `present`, or of a newer version that another statement has brought.
+  // The nodes' labels as of `present`, or of a newer version if another statement has already advanced the trail.
   Result<std::shared_ptr<const graph::LaterLabels>> later_labels(const graph::GraphView& present,
                                                                  const PastBudget& budget) {
     const graph::LabelTrail known = [&] {
@@ -110,7 +111,7 @@ class PastVersion {
     return trail.labels;
   }
 
-  // The same for a snapshot.
+  // Like later_labels(), for a snapshot.
   Result<std::shared_ptr<const graph::LaterLabels>> present_labels(const graph::GraphView& present,
                                                                    const PastBudget& budget) {
     if (MutexLock lock(mutex_); compared_nodes_ == present.meta().sums.nodes) return trail_.labels;
@@ -129,7 +130,7 @@ class PastVersion {
   std::optional<graph::GraphView> view_;
   Mutex mutex_;
   graph::LabelTrail trail_ ABSL_GUARDED_BY(mutex_);
-  std::optional<Sum128> compared_nodes_ ABSL_GUARDED_BY(mutex_);  // the sum of the nodes that trail_ leads to
+  std::optional<Sum128> compared_nodes_ ABSL_GUARDED_BY(mutex_);  // the nodes' state sum for which trail_ was computed
 };
 
 Result<PastVersions::View> PastVersions::at(const StatementSetting& setting, const Statement& statement,
@@ -161,7 +162,8 @@ Result<PastVersions::View> PastVersions::at(const StatementSetting& setting, con
                                     : PastVersion::make(*view, tx, budget));
     keep({key, past, clock.monotonic()});
   }
-  if (snapshot && setting.read_access() == nullptr) return View(past, &past->view());  // comparing takes time
+  // Unrestricted users need no label comparison, which is slow.
+  if (snapshot && setting.read_access() == nullptr) return View(past, &past->view());
   GRAFT_TRY_ASSIGN(auto later, snapshot ? past->present_labels(*view, budget) : past->later_labels(*view, budget));
   return View(&past->view(), PastOwner{past, std::move(later)});
 }
@@ -176,7 +178,7 @@ std::shared_ptr<PastVersion> PastVersions::find(const Key& key, env::Duration no
   return nullptr;
 }
 
-// What it replaces is freed with the argument, outside the lock.
+// An evicted entry is swapped into `made`, and is thus freed after the lock is released.
 void PastVersions::keep(Kept made) {
   MutexLock lock(mutex_);
   if (closed_) return;

@@ -1,7 +1,7 @@
 #pragma once
 
-// Versions of databases as they were (docs/history.md). Making one takes time in proportion to all that has changed
-// since, so they are kept for a while. Their pages count as memory of their database's queries. Thread-safe.
+// Builds and caches past states of databases (docs/history.md). Building a state takes time proportional to all changes
+// since then. A state's pages are charged to its database's query memory. Thread-safe.
 
 #include <memory>
 #include <vector>
@@ -20,13 +20,14 @@ class PastVersions {
  public:
   using View = std::shared_ptr<const graph::GraphView>;  // unrestricted
 
-  // The setting's database at its moment. present: bound to that database. On a worker, under the statement's limits.
+  // Returns setting.database as of the chosen moment. `present` must be bound to that database. Call on a worker; the
+  // statement's limits apply.
   Result<View> at(const StatementSetting& setting, const Statement& statement, const storage::VersionRef& present);
 
-  // These return what is no longer kept, which may take long to free. Unused are also those in a pool that is half
-  // full: running statements need the room more.
+  // Evicts states that have been idle for kKeptFor, or whose memory pool is more than half full. Returns the evicted
+  // states, because freeing them may take long.
   std::vector<View> take_unused(env::Duration now);
-  std::vector<View> close();  // nothing is kept from now on
+  std::vector<View> close();  // evicts all states, and disables the cache
 
  private:
   static constexpr size_t kMaxKept = 4;
@@ -34,10 +35,10 @@ class PastVersions {
 
   struct Key {
     graph::DatabaseNo database;
-    uint64_t tx;  // of a snapshot: the number of its root
+    uint64_t tx;  // the txId; for a snapshot, its root number
     bool snapshot;
-    Sum128 system;  // a version shows the users and databases of the one that it was made from
-    size_t labels;  // and knows its labels, by which rules may hide nodes
+    Sum128 system;  // the checksum of the system records, which a past state takes from the present
+    size_t labels;  // the number of labels, which a past state also takes from the present, for access rules
     bool operator==(const Key&) const = default;
   };
   struct Kept {
@@ -53,11 +54,11 @@ class PastVersions {
   bool closed_ ABSL_GUARDED_BY(mutex_) = false;
 };
 
-// What the setting's user may see of a view. Keeps it alive. A view of the past must be a result of PastVersions::at,
-// or a copy of that pointer.
+// Restricts `all` to the data that the setting's user may see. The result keeps `all` alive. A view of the past must be
+// the pointer that PastVersions::at returned, or a copy of that pointer.
 PastVersions::View visible_part(PastVersions::View all, const StatementSetting& setting);
 
-// The setting's moment of the history, for one thread at a time. Unlike PastVersions::at, this spills to disk.
+// Like PastVersions::at, but can spill to disk. The returned view is not thread-safe.
 Result<PastVersions::View> past_for_copy(const StatementSetting& setting, const Statement& statement,
                                          const storage::VersionRef& present);
 

@@ -4,7 +4,7 @@
 
 namespace graft::server {
 
-// Frees, on a worker, what libraries keep and nobody may use any more, such as projections. Call periodically.
+// Frees library state that is no longer reachable, such as orphaned graph projections, on a worker. Call periodically.
 inline void sweep_projections(const SharedServices& services) {
   if (services.registry == nullptr) return;
   for (const cypher::Library& library : services.registry->libraries()) {

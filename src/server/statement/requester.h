@@ -1,6 +1,6 @@
 #pragma once
 
-// What the replica's reservations (replication/commit/reservations.h) are told of a client's write.
+// Describes a client's write to the reservation table (replication/commit/reservations.h).
 
 #include <memory>
 
@@ -8,8 +8,8 @@
 
 namespace graft::server {
 
-// first: the first statement of the transaction. Its waits end when `canceller` is cancelled, when the transaction is
-// terminated, and when it has been open for `limit`.
+// `first` is the transaction's first statement. A wait for a reservation is aborted when `canceller` fires, when the
+// transaction is terminated, or when the transaction has been open for `limit`.
 replication::Requester requester_of(const StatementSetting& setting, const Statement& first,
                                     std::shared_ptr<const Canceller> canceller, TimeLimit limit);
 

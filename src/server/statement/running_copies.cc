@@ -65,7 +65,8 @@ void RunningCopies::sweep(const SharedServices& services) {
       MutexLock lock(self->mutex_);
       self->clean_records_ = graph::read_meta(version.reader_of(0)).sums.system;
     } else if (!std::ranges::all_of(copies, [&](const auto& copy) { return self->fills(copy.number); })) {
-      replica.autocommit(self->cleanup(), [](const Result<replication::CommitOutcome>&) {});  // or the next sweep
+      // On failure, the next sweep tries again.
+      replica.autocommit(self->cleanup(), [](const Result<replication::CommitOutcome>&) {});
     }
   });
 }

@@ -1,8 +1,8 @@
 #pragma once
 
-// The copies of databases that this member is making. A copy runs on the leader and ends with its statement, so an
-// unfinished one that the leader does not know is abandoned, and is dropped. A restore is none of these: it goes on
-// with the next leader.
+// Tracks the database copies in progress on this member. A copy runs on the leader and ends with its statement, so an
+// unfinished copy that the leader is not tracking was abandoned, and is dropped. Restores are exempt, because they
+// continue under the next leader.
 
 #include <atomic>
 #include <memory>
@@ -22,10 +22,10 @@ namespace graft::server {
 
 struct SharedServices;
 
-// Counts as running for as long as it exists.
+// One copy in progress. The copy counts as running until this object is destroyed or given_up is set.
 struct RunningCopy {
   std::shared_ptr<const graph::GraphView> source;
-  std::optional<graph::DatabaseNo> root;  // in place of that: see cypher::DatabaseCopy
+  std::optional<graph::DatabaseNo> root;  // set instead of `source` for a copy that shares pages (cypher::DatabaseCopy)
   std::string source_name;
   graph::ReceiptFilter receipts;
   graph::DatabaseNo first_possible_target = 0;
@@ -36,10 +36,10 @@ struct RunningCopy {
 // Thread-safe.
 class RunningCopies : public std::enable_shared_from_this<RunningCopies> {
  public:
-  void add(const std::shared_ptr<RunningCopy>& copy);  // before its target is created
-  // Drops all abandoned copies, whoever may drop databases.
+  void add(const std::shared_ptr<RunningCopy>& copy);  // call before creating the target database
+  // Returns a write that drops all abandoned copies, without checking privileges.
   std::shared_ptr<replication::ClientWrite> cleanup();
-  // Submits a cleanup if this member leads and there is need. Call periodically.
+  // Submits cleanup() if this member is the leader and a copy was abandoned. Call periodically.
   void sweep(const SharedServices& services);
 
  private:
@@ -48,7 +48,8 @@ class RunningCopies : public std::enable_shared_from_this<RunningCopies> {
 
   Mutex mutex_;
   std::vector<std::weak_ptr<RunningCopy>> copies_ ABSL_GUARDED_BY(mutex_);
-  std::optional<Sum128> clean_records_ ABSL_GUARDED_BY(mutex_);  // the sum of system records with no unfinished copy
+  // The checksum of the system records when they last showed no unfinished copy.
+  std::optional<Sum128> clean_records_ ABSL_GUARDED_BY(mutex_);
 };
 
 }  // namespace graft::server

@@ -1,7 +1,7 @@
 #pragma once
 
-// A procedure that has to wait for the cluster is run by the server. It registers one of these as its
-// ProcedureInfo::server_handler.
+// A procedure that has to wait for the cluster is run by the server instead of the query engine. Such a procedure
+// registers a ServerCallHandler as its ProcedureInfo::server_handler.
 
 #include <any>
 #include <functional>
@@ -12,16 +12,16 @@
 namespace graft::server {
 
 struct ServerCallHandler {
-  // Any role, once. The rows have the columns of the query.
+  // Call once, on any role. The rows must have the query's columns.
   using Done = std::function<void(Result<cypher::RowBatch>)>;
-  // Io role. The references are valid until it returns. No argument is null.
+  // Called on an io role. The references are valid only during the call. No procedure argument is null.
   std::function<void(const StatementSetting&, const cypher::ServerCall&, const cypher::PreparedQuery&, Done)> run;
-  // kCommit: the call changes something, so its client gets the outcome even after a RESET.
+  // Use kCommit if the procedure makes changes, so that the client gets the outcome even after a RESET.
   RequestFlow::Wait wait = RequestFlow::Wait::kVersion;
-  bool in_transactions = false;  // explicit ones may call it too; it has no rows
+  bool in_transactions = false;  // also allowed in explicit transactions; such a procedure returns no rows
 };
 
-// Null: the call is a bulk change.
+// Returns null if the call is a bulk change, which has no handler.
 inline const ServerCallHandler* handler_of(const cypher::ServerCall& call) {
   return std::any_cast<ServerCallHandler>(&call.handler);
 }

@@ -5,7 +5,7 @@ namespace {
 
 bool newer_version_may_admit(const StartFacts& facts) {
   if (facts.refusal == Refusal::kByOwnVersion) return true;
-  // A client that accepts any version accepts its refusals too, and gets them without a quorum.
+  // A client that accepts stale reads also accepts a stale refusal, which needs no quorum.
   return facts.refusal == Refusal::kByRecords && facts.wants_latest && facts.freshness < Freshness::kLinearizable;
 }
 

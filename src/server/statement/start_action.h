@@ -1,7 +1,7 @@
 #pragma once
 
-// What happens next to a statement that has not begun to run, in either kind of transaction. statement_start.cc gathers
-// the facts and carries the decision out.
+// Decides the next step for a statement that has not started to run, in an auto-commit or explicit transaction.
+// statement_start.cc gathers the facts and carries out the decision.
 //
 //          ┌───────────── wait: for a version, the leadership, an index ──┐
 //          ▼                                                              │
@@ -9,17 +9,17 @@
 //          ▲                                                              │
 //          └───────────── move: to the control role, to a worker ─────────┴──► run
 //
-// Every attempt starts from the beginning, so nothing that was found out on an older version is relied on.
+// Every attempt starts from the beginning, so no decision relies on an older version.
 
 #include <cstdint>
 
 namespace graft::server {
 
-// An io role serves many clients, and the control role has to answer when all workers are busy. So both run only what
-// is short. The lane counts as a worker.
+// Where a statement runs. An io role serves many clients, and the control role must respond even when all workers are
+// busy, so both run only short statements. The lane counts as a worker.
 enum class RunOn : uint8_t { kIo, kControl, kWorker };
 
-// What a version is known to contain. Each includes the one before it.
+// How recent a version is known to be. Each level implies the previous one.
 enum class Freshness : uint8_t { kUnknown, kBookmarks, kLinearizable };
 
 enum class Refusal : uint8_t {
@@ -33,15 +33,15 @@ struct StartFacts {
   RunOn role = RunOn::kIo;
   Refusal refusal = Refusal::kNone;
 
-  // Of the transaction.
+  // Facts about the transaction.
   Freshness freshness = Freshness::kUnknown;
-  bool may_restart = false;   // it has read nothing yet, so it can move to a newer version
-  bool wants_latest = false;  // its access mode is WRITE, or it has bookmarks
+  bool may_restart = false;   // the transaction has not read yet, and can move to a newer version
+  bool wants_latest = false;  // the access mode is WRITE, or the client sent bookmarks
 
-  // Of the statement. One that could not be planned on this role fits nothing but, perhaps, the control role.
+  // Facts about the statement. If it could not be planned on this role, only fits_control can be set.
   Freshness needed = Freshness::kUnknown;
   bool needs_leadership = false;  // a write that was not planned on a leader's version
-  bool awaits_indexes = false;    // it searches one that is being built, and has not waited yet
+  bool awaits_indexes = false;    // the statement searches an index that is being built, and has not waited for it yet
   bool fits_io = false, fits_control = false;
 };
 

@@ -67,7 +67,7 @@ TEST(StartAction, EveryStatementRunsOrIsRefusedInTheEnd) {
     }
     taken.insert(action);
   }
-  EXPECT_EQ(taken.size(), static_cast<size_t>(StartAction::kAwaitCommit));  // all before it
+  EXPECT_EQ(taken.size(), static_cast<size_t>(StartAction::kAwaitCommit));  // every action before kAwaitCommit
 }
 
 TEST(StartAction, OnlyAClientThatWantsTheLatestWaitsToLearnOfANewDatabase) {

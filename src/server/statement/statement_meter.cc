@@ -7,7 +7,7 @@
 namespace graft::server {
 namespace {
 
-// Not what asks about the server, these statistics included, and no change stream, which waits on purpose.
+// Excludes statements about the server, such as reading these statistics, and change streams, which wait on purpose.
 bool is_measured(const cypher::PreparedQuery& query) {
   const cypher::Effects effects = query.effects();
   return effects.needs_graph() && query.mode() != cypher::QueryMode::kExplain &&
@@ -15,7 +15,7 @@ bool is_measured(const cypher::PreparedQuery& query) {
          (!effects.has(cypher::Effect::kAsksMember) || effects.has(cypher::Effect::kWritesGraph));
 }
 
-// The leader counts what it gets instead.
+// A statement that is redirected to the leader is counted there.
 bool is_sent_elsewhere(std::optional<ErrorCode> error) { return error == ErrorCode::kNotLeader; }
 
 }  // namespace

@@ -9,12 +9,13 @@ namespace graft::server {
 
 using cypher::Effect;
 
-// Of a tenant's statements, and of all; beyond it, clients are asked to retry later.
+// The limit on the tenant's queue plus the workers' shared queue. Beyond it, clients are asked to retry later.
 constexpr size_t kMaxWaitingForWorkers = 4096;
 
 // Handing a short statement to a worker and back costs more than running it, so the first attempt is on the io role.
 void StatementStart::start() {
-  const std::shared_ptr<StatementStart> self = keep_alive();  // the client's callback may release it
+  // The client's callback may drop the last reference to this object.
+  const std::shared_ptr<StatementStart> self = keep_alive();
   proceed(attempt(RunOn::kIo));
 }
 
@@ -65,7 +66,7 @@ Status StatementStart::plan_and_admit(const Footing& footing, StartFacts* facts,
   const std::shared_ptr<const DatabaseChoice> entered = setting_.database;
   PastVersions::View seen = visible_part(present(), setting_);
   if (prepared_ == nullptr) {
-    // Until the plan tells, the first words count: see begins_with_server_command.
+    // There is no plan yet, so choose the tenant by the statement's first words (begins_with_server_command).
     setting_.choose_tenant(facts->role == RunOn::kControl);
     const Result<bool> planned = plan(*seen, facts->role);
     setting_.about_server = nullptr;
@@ -96,7 +97,7 @@ Status StatementStart::plan_and_admit(const Footing& footing, StartFacts* facts,
   return {};
 }
 
-// False: not on this role.
+// Returns false if the statement cannot be planned on this role.
 Result<bool> StatementStart::plan(const graph::GraphView& view, RunOn role) {
   const uint64_t version = view.catalog().version();
   if (prepared_ != nullptr && catalog_version_ == version && planned_in_ == view.database()) return true;
@@ -116,8 +117,8 @@ void StatementStart::describe(const Footing& footing, const graph::GraphView& vi
   const bool in_past = setting_.database->is_past() && effects.needs_graph();
   const bool plain = !explains && !query.is_server_call() && !query.asks_member_only();
   if (in_past || (plain && !writes)) {
-    // Members must agree on what a moment names. And successive polls of a change stream reach different members: one
-    // that lags would move the client's cursor back, or take it for one from the future.
+    // Reads of the past must be linearizable, so that all members resolve a moment alike. So must polls of a change
+    // stream: a lagging member would move the client's cursor back, or reject the cursor as being in the future.
     const bool latest = request_.mode == AccessMode::kWrite || in_past || effects.has(Effect::kFollowsChanges);
     facts->needed = latest ? Freshness::kLinearizable : Freshness::kBookmarks;
   }
@@ -127,7 +128,7 @@ void StatementStart::describe(const Footing& footing, const graph::GraphView& vi
     facts->awaits_indexes = !awaited_indexes_.empty();
   }
   facts->fits_io = plain && !in_past && !(writes && footing.writes_in_place) && !footing.has_written &&
-                   (writes || request_.idempotency_key.empty() || started_.memory == nullptr);  // its digest takes long
+                   (writes || request_.idempotency_key.empty() || started_.memory == nullptr);  // slow to hash if large
   facts->fits_control =
       !explains && !writes && !in_past &&
       effects.only({Effect::kAsksMember, Effect::kReadsRecords, Effect::kListsSchema, Effect::kChangesMembers});
@@ -137,7 +138,7 @@ Result<PastVersions::View> StatementStart::past() {
   return services_.past->at(setting_, started_, setting_.bound(present()->version()));
 }
 
-// False: it takes too long for this role, and has had no effect that a second run would repeat.
+// Returns false if the statement takes too long for this role. It has then had no effect, and can run again.
 Result<bool> StatementStart::run(PastVersions::View view, const StartFacts& facts) {
   if (started_.change_wait != nullptr) started_.change_wait->seen.reset();
   if (setting_.database->is_past() && prepared_->effects().needs_graph()) {

@@ -1,10 +1,10 @@
 #pragma once
 
-// The one way into a statement, in an autocommit or an explicit transaction: it chooses the database, plans, admits,
-// and waits or moves as start_action.h decides. It makes the result of a read or of EXPLAIN; writes and server calls
-// are left to the transaction, which derives from this class.
+// Starts every statement, in both auto-commit and explicit transactions: chooses the database, plans and admits the
+// statement, and waits or changes roles as start_action.h decides. This class creates the result of a read or EXPLAIN.
+// Each kind of transaction has a subclass, which runs writes and server calls.
 //
-// Io role, except for attempt() and the methods that it calls. Tasks and waits keep the object alive.
+// Runs on the io role, except for attempt() and its callees. Pending tasks and waits keep the object alive.
 
 #include <functional>
 #include <memory>
@@ -23,7 +23,7 @@ class StatementStart {
   using Done = std::function<void(Status)>;
   virtual ~StatementStart() = default;
 
-  // Ends in started().
+  // Starts the statement, and eventually calls started().
   void start();
 
  protected:
@@ -35,45 +35,46 @@ class StatementStart {
         started_(statement),
         request_(extra) {}
 
-  // One attempt on the calling thread. Error: the statement is refused, or has failed. kRun: it has begun.
+  // Makes one attempt on the calling thread. Returns kRun if the statement has begun, an error if it was refused or
+  // failed, and otherwise the next step.
   Result<StartAction> attempt(RunOn role);
-  // Carries out what an attempt has returned.
+  // Carries out the result of attempt().
   void proceed(const Result<StartAction>& action);
 
-  // ---- what attempt() asks of the transaction
+  // ---- hooks that attempt() calls
 
-  // The version on which the statement would run.
+  // Describes the version on which the statement would run.
   struct Footing {
     Freshness freshness = Freshness::kUnknown;
     bool may_restart = false;
-    bool behind = false;           // this member has applied a newer one
-    bool may_write = false;        // false: only a leader's version is sure to have the current database and rights
+    bool behind = false;     // this member has applied a newer version
+    bool may_write = false;  // false: a write must first get a leader's version, to see current databases and rights
     bool writes_in_place = false;  // a write runs within attempt(), not on the lane
-    bool has_written = false;      // a read is validated too, which may take long
-    std::optional<Error> cut_off;  // why this member answers only questions about itself
+    bool has_written = false;      // the transaction has changes, so even a read is validated, which may take long
+    std::optional<Error> cut_off;  // if set, statements fail with this error unless they only ask about this member
   };
   virtual Result<Footing> footing() = 0;
-  // These set the database and the rights in setting_: those of the session or transaction, and then those that the
-  // statement asks for. used: empty if it has no USE.
+  // Both set the database and rights in setting_: first those of the session or transaction, then those that the
+  // statement's USE clause selects. `used` is empty without USE.
   virtual Status enter_database() = 0;
   virtual Status follow_use(const std::string& used, cypher::Effects effects) = 0;
-  // Fails if that database is not usable in the transaction's own version.
+  // Fails if the chosen database is not usable in the transaction's own version.
   virtual Status check_own_version(std::string_view /*used*/) const { return {}; }
-  // The setting's database, unrestricted.
+  // Unrestricted views of the chosen database, now and at the chosen moment.
   virtual PastVersions::View present() const = 0;
   virtual Result<PastVersions::View> past();
-  // What a read runs on: the view that it was planned with, or another one of the same graph.
+  // The view on which a read runs: the view used for planning, or another view of the same graph.
   virtual PastVersions::View view_for_read(PastVersions::View planned) { return planned; }
   // Sets result_ if the statement has run before under its idempotency key.
   virtual Status repeat_answer() { return {}; }
-  // Called last, with result_ of a read, or call_, or neither for a write.
+  // Called last. result_ is set for a read, call_ for a server call, and neither for a write.
   virtual Status run_in_transaction() { return {}; }
 
-  // ---- what proceed() asks of it
+  // ---- hooks that proceed() calls
 
   virtual std::shared_ptr<StatementStart> keep_alive() = 0;
   virtual void release_version() {}  // before a wait
-  // Takes a new version that is at least this fresh, and no less so than the former.
+  // Acquires a new version that is at least as fresh as both `needed` and the previous version.
   virtual void renew_version(Freshness needed, Done done) = 0;
   virtual void await_leadership(Done done);
   virtual void started(Status status) = 0;
@@ -82,13 +83,13 @@ class StatementStart {
   StatementSetting setting_;
   const StatementServices& services_;
   Prepared prepared_;                       // null: not planned yet
-  uint64_t catalog_version_ = 0;            // with which it was planned
-  Freshness needed_ = Freshness::kUnknown;  // of the version that it reads; kUnknown: it reads none, or any
+  uint64_t catalog_version_ = 0;            // the catalog version for which prepared_ was planned
+  Freshness needed_ = Freshness::kUnknown;  // the freshness that the statement requires; kUnknown: any
   std::optional<cypher::ServerCall> call_;
   std::shared_ptr<StatementResult> result_;
 
  private:
-  // *view: what the user sees of the present; stays null if the statement cannot be planned on this role.
+  // Sets *view to the user's view of the current graph, or leaves it null if planning is not possible on this role.
   Status plan_and_admit(const Footing& footing, StartFacts* facts, PastVersions::View* view);
   Result<bool> plan(const graph::GraphView& view, RunOn role);
   void describe(const Footing& footing, const graph::GraphView& view, StartFacts* facts);

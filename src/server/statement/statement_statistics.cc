@@ -61,10 +61,11 @@ StatementTotals& StatementStatistics::Shard::totals_of(const StatementRun& run, 
   return entries_.emplace(key, std::make_unique<Entry>(Entry{user, shape.text, {}})).first->second->totals;
 }
 
-// A tenth, from the databases that have most: one tenant's flood of statements leaves the others' alone.
+// Evicts a tenth of the entries: the cheapest ones of the databases with the most entries. One tenant's flood of
+// statements thus does not evict the entries of other tenants.
 void StatementStatistics::Shard::drop_cheapest() {
   struct Ranked {
-    size_t costlier;  // statements of its database
+    size_t costlier;  // how many statements of the same database cost more
     uint64_t total_ns;
     Key key;
   };
@@ -92,7 +93,7 @@ void StatementStatistics::Shard::record(const StatementRun& run, const std::stri
     for (const auto& [index, reads] : index_reads_) oldest = std::min(oldest, reads.last);
     absl::erase_if(index_reads_, [&](const auto& reads) { return reads.second.last <= oldest + (began - oldest) / 2; });
   }
-  auto* const counted = &index_reads_;  // the analysis of locks does not look into lambdas
+  auto* const counted = &index_reads_;  // Clang's thread safety analysis does not see the lock inside a lambda
   run.report.each_index([&](graph::IndexId index) {
     Reads& reads = (*counted)[{run.database, index}];
     reads = {reads.statements + 1, std::max(reads.last, began)};
@@ -114,7 +115,7 @@ std::map<std::string, StatementTotals> StatementStatistics::of(
     graph::DatabaseNo database, absl::FunctionRef<bool(const std::string&)> includes) const {
   std::map<std::string, StatementTotals> by_shape;
   for (const Shard& shard : shards_) {
-    std::vector<Shard::Entry> copies;  // the io role waits for no more than this
+    std::vector<Shard::Entry> copies;  // copy first, to block the io role as briefly as possible
     {
       const MutexLock lock(shard.mutex_);
       for (const auto& [key, entry] : shard.entries_)

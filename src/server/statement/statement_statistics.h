@@ -1,7 +1,7 @@
 #pragma once
 
-// What statements have cost on this member since it started, by database, user and text without values
-// (docs/slow-statements.md).
+// Cumulative statistics of the statements on this member since it started, grouped by database, user and shape. A shape
+// is a statement's text without its literals (docs/slow-statements.md).
 
 #include <array>
 #include <deque>
@@ -19,22 +19,22 @@
 namespace graft::server {
 
 struct StatementTotals {
-  // Four for each doubling of the time, from a microsecond on.
+  // The latency histogram has four buckets for each power of two, starting at one microsecond.
   static constexpr size_t kBuckets = 112;
 
   uint64_t calls = 0, errors = 0, conflicts = 0, rows = 0, total_ns = 0, max_ns = 0, max_memory_bytes = 0;
   std::array<uint64_t, kBuckets> calls_by_time{};
-  std::weak_ptr<const cypher::PreparedQuery> plan;  // of the last call
+  std::weak_ptr<const cypher::PreparedQuery> plan;  // the plan of the last call
 
   void add_call(env::Duration time);
-  void add(const StatementTotals& more);  // without the plan
-  uint64_t p99_ns() const;                // at most a quarter too high
+  void add(const StatementTotals& more);  // leaves `plan` unchanged
+  uint64_t p99_ns() const;                // overestimates by at most 25%
 };
 
 // One statement, from RUN to its last row. The report is thread-safe; the rest belongs to its session's io role.
 struct StatementRun {
   cypher::RunReport report;
-  std::shared_ptr<const cypher::PreparedQuery> prepared;  // null: it has not been admitted
+  std::shared_ptr<const cypher::PreparedQuery> prepared;  // null until the statement is admitted
   graph::DatabaseNo database = 0;
   env::Duration time{0};  // without the pauses between the client's requests
   uint64_t rows = 0;
@@ -48,7 +48,7 @@ struct StatementRun {
 // Thread-safe.
 class StatementStatistics {
  public:
-  // Each io role writes to its own, so their locks meet only those who read the statistics.
+  // Each io role writes to its own shard, so a shard's lock is contended only by readers of the statistics.
   class Shard {
    public:
     explicit Shard(size_t max_entries) : max_entries_(max_entries) {}
@@ -59,7 +59,7 @@ class StatementStatistics {
 
    private:
     friend class StatementStatistics;
-    using Key = std::tuple<graph::DatabaseNo, uint64_t, uint64_t>;  // with the hashes of the user and the shape
+    using Key = std::tuple<graph::DatabaseNo, uint64_t, uint64_t>;  // database, hash of the user, hash of the shape
     struct Entry {
       std::string user, shape;
       StatementTotals totals;
@@ -84,11 +84,11 @@ class StatementStatistics {
   Shard& shard(size_t io_role) { return shards_[io_role]; }
   cypher::ScanTallies& scans() { return scans_; }
 
-  // By shape.
+  // The database's totals by shape, summed over the users for whom `includes` returns true.
   std::map<std::string, StatementTotals> of(graph::DatabaseNo database,
                                             absl::FunctionRef<bool(const std::string& user)> includes) const;
   cypher::ServerInformation::IndexUse index_use(graph::DatabaseNo database, graph::IndexId index) const;
-  void clear(graph::DatabaseNo database);  // but for the use of indexes
+  void clear(graph::DatabaseNo database);  // keeps the counts of index use
 
  private:
   const env::Duration started_;

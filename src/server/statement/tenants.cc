@@ -31,7 +31,7 @@ Tenants::Tenants(env::TaskRunner& workers, size_t threads, env::MemoryPool* memo
       memory_(memory),
       administration_(*this, kSystem, memory == nullptr ? env::MemoryPool::kUnlimited : memory->limit(), nullptr, {}) {}
 
-// ---- finding them
+// ---- look-up
 
 Tenant* Tenants::lookup(graph::DatabaseNo database) const {
   Tenant* tenant = buckets_[database % kBuckets].load(std::memory_order_acquire);
@@ -86,7 +86,7 @@ bool Tenants::may_start(const Tenant& tenant) const {
 }
 
 void Tenants::post(Tenant& tenant, env::Task task) {
-  const env::Expendable must_not_fail(false);  // or the worker would stay counted
+  const env::Expendable must_not_fail(false);  // a failed allocation here would leave running_ too high
   {
     const MutexLock lock(mutex_);
     if (closed_) return;
@@ -103,12 +103,12 @@ void Tenants::post(Tenant& tenant, env::Task task) {
 
 void Tenants::start(Tenant& tenant, env::Task task) {
   workers_.post([this, &tenant, task = std::move(task)]() mutable {
-    std::exchange(task, {})();  // freeing what it holds is part of the work
+    std::exchange(task, {})();  // destroy the task's captures before releasing the worker
     finish(tenant);
   });
 }
 
-// A tenant waits only while it runs something, so one of its own tasks will come here.
+// Starts queued tasks. A tenant queues tasks only while one of its tasks runs, so no queue is left stranded.
 void Tenants::finish(Tenant& tenant) {
   std::vector<std::pair<Tenant*, env::Task>> next;
   {

@@ -1,6 +1,6 @@
 #pragma once
 
-// What each database uses of this member: memory, transactions and workers (ADR 0026). Thread-safe.
+// Tracks and limits each database's use of this member's memory, transactions and workers (ADR 0026). Thread-safe.
 
 #include <array>
 #include <atomic>
@@ -20,7 +20,8 @@ namespace graft::server {
 
 class Tenants;
 
-// Lives as long as its Tenants, even if the database is dropped: what is charged to it needs no reference count.
+// The resources of one database. A Tenant lives as long as its Tenants, even after the database is dropped, so pointers
+// to it need no reference count.
 class Tenant {
  public:
   Tenant(Tenants& all, graph::DatabaseNo database, uint64_t memory_limit, env::MemoryPool* above,
@@ -31,21 +32,21 @@ class Tenant {
   env::MemoryPool& memory() { return memory_; }
   const env::MemoryPool& memory() const { return memory_; }
 
-  // False: it has `most` transactions already.
+  // Returns false if the tenant already has `most` transactions.
   bool add_transaction(uint64_t most);
   void remove_transaction() { transactions_.fetch_sub(1, std::memory_order_relaxed); }
   uint64_t transactions() const { return transactions_.load(std::memory_order_relaxed); }
 
-  // Runs work that may take long on a worker, when the tenant's share of them allows.
+  // Runs a possibly long task on a worker. The task is queued while the tenant uses its full share of the workers.
   void post(env::Task task);
-  size_t backlog() const { return backlog_.load(std::memory_order_relaxed); }  // tasks that wait for that
+  size_t backlog() const { return backlog_.load(std::memory_order_relaxed); }  // the number of queued tasks
 
  private:
   friend class Tenants;
 
   Tenants& all_;
   const graph::DatabaseNo database_;
-  Tenant* next_ = nullptr;  // in its bucket; fixed once others can see it
+  Tenant* next_ = nullptr;  // the next tenant in the hash bucket; immutable once published
   env::MemoryPool memory_;
   std::atomic<uint64_t> transactions_{0};
   // Changed under the mutex of all_.
@@ -56,24 +57,25 @@ class Tenant {
 
 class Tenants {
  public:
-  // Stands for the statements about the server of users who are no administrators.
+  // The pseudo-database that is charged for non-administrators' statements about the server.
   static constexpr graph::DatabaseNo kSystem = std::numeric_limits<graph::DatabaseNo>::max();
 
-  // threads: the most that `workers` may have. memory: of all statements; null: no limit. Both outlive this object.
+  // `threads` is the maximum number of worker threads. `memory` is the pool of all statements, or null for no limit.
+  // `workers` and `memory` must outlive this object.
   explicit Tenants(env::TaskRunner& workers, size_t threads = std::numeric_limits<uint32_t>::max(),
                    env::MemoryPool* memory = nullptr);
 
   Tenant& of(graph::DatabaseNo database);                // takes no lock, except at a database's first use
-  const Tenant* find(graph::DatabaseNo database) const;  // null: it has not been used here
+  const Tenant* find(graph::DatabaseNo database) const;  // null if the database has not been used on this member
   std::vector<Tenant*> all();
   // For administrators' statements about the server. No other tenant can use up its memory or its worker.
   Tenant& administration() { return administration_; }
 
-  // Those who should give memory back because of refusals since the last call: who has met its own limit, and, if a
-  // common limit was met, who holds most. One caller.
+  // The tenants that should release memory because of charges refused since the last call: each tenant that hit its own
+  // limit and, if a shared limit was hit, the largest tenant. Only one caller may use this method.
   std::vector<const Tenant*> causes_of_refusals();
 
-  // Drops the tasks that wait, and all later ones. Call when the workers have stopped.
+  // Drops all queued and future tasks. Call after the workers have stopped.
   void close();
 
  private:
@@ -90,12 +92,12 @@ class Tenants {
   const size_t threads_;
   env::MemoryPool* const memory_;
   Tenant administration_;
-  std::array<std::atomic<Tenant*>, kBuckets> buckets_{};  // lists that only grow, at their front
+  std::array<std::atomic<Tenant*>, kBuckets> buckets_{};  // a hash table with prepend-only lists, read without a lock
   uint64_t refusals_ = 0;                                 // as of the last causes_of_refusals()
 
   Mutex mutex_;
   std::deque<Tenant> tenants_ ABSL_GUARDED_BY(mutex_);
-  std::list<Tenant*> turns_ ABSL_GUARDED_BY(mutex_);  // those whose tasks wait
+  std::list<Tenant*> turns_ ABSL_GUARDED_BY(mutex_);  // the tenants with queued tasks, in round-robin order
   size_t running_ ABSL_GUARDED_BY(mutex_) = 0;
   bool closed_ ABSL_GUARDED_BY(mutex_) = false;
 };

@@ -10,7 +10,7 @@ namespace {
 
 class TenantsTest : public testing::Test {
  protected:
-  // Returns how many of them have got a worker.
+  // Posts `tasks` tasks, and returns how many were handed to the workers.
   size_t flood(Tenant& tenant, size_t tasks) {
     const size_t before = workers_.backlog();
     for (size_t i = 0; i < tasks; ++i) tenant.post([this] { ++done_; });

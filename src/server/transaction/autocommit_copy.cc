@@ -1,6 +1,6 @@
-// CREATE DATABASE ... AS COPY OF. The present and a snapshot are copied by the statement itself. For a moment of the
-// history, and before format 4, it makes an unfinished database (graph/write/database_changes.h). Many short commits
-// then fill that from a pinned version of the source, and a last one opens it.
+// CREATE DATABASE ... AS COPY OF. The statement itself copies the current state or a snapshot, by sharing pages. For a
+// past moment, or before format 4, the statement creates an unfinished database (graph/write/database_changes.h). Many
+// short commits then fill that database from a pinned version of the source, and a last commit opens it.
 
 #include <fmt/format.h>
 
@@ -21,7 +21,8 @@ Status check_may_manage(const graph::AccessRights* rights, graph::PrivilegeActio
                fmt::format("{} is not allowed for {}.", words_of(graph::info_of(action)), rights->description())};
 }
 
-// The copy has none of the source's rules for reading. rights: those in the source.
+// A copy does not inherit the source's read restrictions, so the user must be allowed to read the whole source.
+// `rights` are the user's rights in the source.
 Status check_may_copy(const graph::AccessRights* rights) {
   GRAFT_TRY(check_may_manage(rights, graph::PrivilegeAction::kCreateDatabase));
   if (rights == nullptr || (rights->read_access() == nullptr && rights->check_access().ok())) return {};
@@ -52,7 +53,7 @@ class CopyStep final : public replication::ClientWrite {
   const graph::CopyPosition& reached() const { return to_; }
 
  private:
-  // A commit by itself, so that no part of the copy gets into the new history.
+  // Runs as a separate commit, so that no copied data enters the new database's history.
   Status open(graph::GraphTransaction& transaction, const graph::AccessRights* rights) const {
     const std::optional<graph::DatabaseRecord> unfinished = graph::database_by_number(transaction.view(), database());
     if (!unfinished) return graph::dropped_database();
@@ -62,7 +63,7 @@ class CopyStep final : public replication::ClientWrite {
     GRAFT_TRY(check_may_manage(rights, graph::PrivilegeAction::kDropDatabase));
     opened.name.resize(opened.name.size() - graph::kCopyingSuffix.size());
     GRAFT_TRY_ASSIGN(const auto replaced, graph::database_to_replace(transaction.view(), *unfinished, opened.name));
-    if (!replaced) {  // and with it the denials that were to protect the copy
+    if (!replaced) {  // the drop also removed the DENY privileges that would have protected the copy
       return Error{ErrorCode::kDatabaseNotFound,
                    fmt::format("The database '{}' was dropped before its replacement was complete.", opened.name)};
     }
@@ -129,7 +130,7 @@ void AutocommitStatement::run_copy(std::string source) {
     if (!copy.ok()) return self->finish(copy.error());
     self->copied_ = std::move(copy).value();
     self->statement_.copy = std::make_shared<cypher::DatabaseCopy>(cypher::DatabaseCopy{.root = self->copied_->root});
-    // An earlier attempt may have left its name taken.
+    // First drop abandoned copies, since an earlier attempt may still occupy the name.
     self->services_.replica.autocommit(self->services_.copies->cleanup(),
                                        self->flow_.callback<replication::CommitOutcome>(
                                            RequestFlow::Wait::kCommit, cleaned, self->statement_.canceller));

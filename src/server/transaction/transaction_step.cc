@@ -47,7 +47,7 @@ void ClientTransaction::Step::take_time_and_sources() {
 Result<StatementStart::Footing> ClientTransaction::Step::footing() {
   const ClientTransaction& tx = *transaction_;
   attempted_at_ = services_.clock.monotonic();
-  // BEGIN has waited for the leadership, if there was any to wait for. Without it, run_write() names the leader.
+  // BEGIN has already waited for leadership where possible. On a follower, run_write() fails and names the leader.
   return Footing{.freshness = tx.linearizable_ ? Freshness::kLinearizable : Freshness::kBookmarks,
                  .may_restart = is_first(),
                  .behind = is_first() && tx.position_.index < services_.replica.applied().position.index,
@@ -64,7 +64,7 @@ Status ClientTransaction::Step::enter_database() {
   return renewed;
 }
 
-// The first statement may choose the transaction's database. One that needs no graph may name any.
+// The first statement may choose the transaction's database. A statement that needs no graph may name any database.
 Status ClientTransaction::Step::follow_use(const std::string& used, cypher::Effects effects) {
   ClientTransaction& tx = *transaction_;
   if (used.empty() && (!tx.used_ || !effects.needs_graph())) return {};
@@ -179,8 +179,8 @@ Status ClientTransaction::Step::run_write() {
   return result_->run_write(*statement_, tx.graph_->writer->graph());
 }
 
-// The rows of a statement that has written count only with the commit, which proves them. Any other answer has to be
-// confirmed first, since a client may act on it and never commit.
+// The rows of a write take effect only with the commit, which proves leadership. For any other answer, leadership must
+// be confirmed first, since the client may act on the answer and never commit.
 void ClientTransaction::Step::started(Status status) {
   ClientTransaction& tx = *transaction_;
   if (auto why = tx.over()) return answer(*std::move(why));
@@ -197,7 +197,8 @@ void ClientTransaction::Step::answer(Status status) {
   if (status.ok()) return call_ ? run_handler() : opened();
   record(status);
   ClientTransaction& tx = *transaction_;
-  if (result_ != nullptr) tx.results_[tx.next_result_++] = std::move(result_);  // ends with what it reads
+  // Destroy the result together with the graph that it reads.
+  if (result_ != nullptr) tx.results_[tx.next_result_++] = std::move(result_);
   done_(status.error());
 }
 
@@ -209,7 +210,7 @@ void ClientTransaction::Step::run_handler() {
     self->record(*why);
     self->done_(*why);
   };
-  transaction_->set_idle(true);  // it may wait for an index whose build waits for this transaction
+  transaction_->set_idle(true);  // the handler may wait for an index whose build waits for this transaction
   const ServerCallHandler& handler = *handler_of(*call_);
   handler.run(setting_, *call_, *prepared_, flow_.callback<cypher::RowBatch>(handler.wait, std::move(then)));
 }
@@ -242,7 +243,8 @@ void ClientTransaction::Step::record(const Status& status) {
 
 // ---- reservations ----
 
-// At the transaction's first statement on the graph, this tells the writer whose it is. True: it has to be renewed.
+// At the transaction's first statement on the graph, sets the writer's requester, and reserves in advance if the
+// statement has conflicted recently. Returns true if the caller must then renew().
 bool ClientTransaction::Step::reserve_as_remembered() {
   ClientTransaction& tx = *transaction_;
   if (tx.graph_->writer == nullptr || tx.commit_canceller_ != nullptr) return false;
@@ -256,8 +258,9 @@ bool ClientTransaction::Step::can_run_again() const {
   return reruns_ < replication::kMaxWorkerRuns && transaction_->results_.empty() && transaction_->history_->complete();
 }
 
-// Others are changing data that the statement used, and none of its output has been sent yet. The transaction waits for
-// them under a reservation, and continues on the newest version, provided its earlier replies still hold there.
+// Other transactions are changing data that the statement used, and none of its output has been sent yet. The
+// transaction waits for them under a reservation, and continues on the newest version, provided its earlier replies
+// still hold there.
 void ClientTransaction::Step::renew() {
   using Writer = std::unique_ptr<replication::ExplicitTransaction>;
   transaction_->awaits_renewal_ = true;
@@ -282,15 +285,15 @@ Result<StartAction> ClientTransaction::Step::run_renewed(std::unique_ptr<replica
   ClientTransaction& tx = *transaction_;
   if (claim_ == Claim::kBlocked) {
     claim_ = tx.graph_->writer->claim();
-    // The run may have stayed valid. And a second loss widens the reservation, which takes another wait.
+    // Do not rerun here if the run is still valid, or after a second conflict: the wider reservation needs a new wait.
     if (claim_ != Claim::kStale || reruns_ > 0 || !can_run_again()) return StartAction::kRun;
   }
   if (result_ != nullptr) ++reruns_;
   writer->requester = tx.graph_->writer->requester;
-  writer->graph().repeat_ids(tx.graph_->writer->graph().given_ids());  // its client may know them
+  writer->graph().repeat_ids(tx.graph_->writer->graph().given_ids());  // the client may have seen these ids
   if (const auto repeated = tx.history_->run(writer->graph(), TransactionHistory::Budget::kWorker); !repeated.ok()) {
-    GRAFT_CHECK(result_ != nullptr);        // nothing was told before the first statement
-    reruns_ = replication::kMaxWorkerRuns;  // it continues as it is
+    GRAFT_CHECK(result_ != nullptr);        // a null result_ means the first statement, which has no history to repeat
+    reruns_ = replication::kMaxWorkerRuns;  // give up renewing, and continue on the old version
     return StartAction::kRun;
   }
   claim_ = Claim::kFirm;

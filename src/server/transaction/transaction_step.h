@@ -1,6 +1,6 @@
 #pragma once
 
-// A statement of an explicit transaction, until its first reply. Roles: as in statement_start.h.
+// Runs one statement of an explicit transaction up to its first reply. The threading rules of statement_start.h apply.
 
 #include <functional>
 #include <memory>
@@ -11,7 +11,7 @@ namespace graft::server {
 
 class ClientTransaction::Step final : public StatementStart, public std::enable_shared_from_this<Step> {
  public:
-  // done: gets the number of the result.
+  // `done` receives the number by which PULL and DISCARD refer to the result.
   Step(std::shared_ptr<ClientTransaction> transaction, std::shared_ptr<Statement> statement,
        std::function<void(Result<int64_t>)> done);
 
@@ -47,7 +47,8 @@ class ClientTransaction::Step final : public StatementStart, public std::enable_
   const std::shared_ptr<Statement> statement_;
   const std::function<void(Result<int64_t>)> done_;
   env::Duration attempted_at_{0}, took_{0};
-  replication::Claim claim_ = replication::Claim::kFirm;  // kStale without a result: it has yet to run
+  // KStale with a null result_ means that the statement has not run yet.
+  replication::Claim claim_ = replication::Claim::kFirm;
   int reruns_ = 0;
   bool unrecorded_ = false;  // result_ is one of the UnrecordedReads
   bool repeated_ = false;    // result_ is from a receipt

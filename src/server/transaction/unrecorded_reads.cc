@@ -8,7 +8,7 @@
 namespace graft::server {
 namespace {
 
-constexpr size_t kMaxUnrecordedBytes = size_t{1} << 20;  // they are not charged
+constexpr size_t kMaxUnrecordedBytes = size_t{1} << 20;  // small, because this memory is not charged to any pool
 constexpr uint64_t kRowsDroppedAtOnce = 1024;
 
 }  // namespace

@@ -1,9 +1,9 @@
 #pragma once
 
-// Large reads of a transaction that may write, but has not yet. Most such transactions never do, and then nobody looks
-// at their read set. So these reads go to the version on which the transaction began, where they record nothing and may
-// use all processors. Before its first write they are run again in the transaction, whose graph is still that version.
-// They are deterministic, so the read set is then the one that they would have left.
+// Defers read-set tracking for the large reads of a transaction that may write but has not written yet. Most such
+// transactions never write, and then need no read set. The reads therefore run directly on the transaction's base
+// version, untracked and in parallel. Before the first write, record() repeats them inside the transaction. The graph
+// is still unchanged and the reads are deterministic, so this yields the read set that they would have produced.
 
 #include <memory>
 #include <vector>
@@ -15,11 +15,11 @@ namespace graft::server {
 // Used by one thread at a time, like its transaction.
 class UnrecordedReads {
  public:
-  // False: keeping the statement would take too much memory.
+  // Returns false if keeping the statement would take too much memory.
   bool has_room_for(const Statement& statement, const cypher::PreparedQuery& prepared) const;
   void add(const StatementSetting& setting, std::shared_ptr<const Statement> statement, const StatementResult& result);
-  // Runs each as far as it has run, under the time limit and the canceller of `write`. No result may still be running.
-  // Error: the transaction has to be rolled back.
+  // Repeats each read up to the row that it had reached, under the time limit and canceller of `write`. No result may
+  // still be running. After an error the transaction must be rolled back.
   Status record(const graph::GraphTransaction& transaction, const Statement& write);
 
  private:
