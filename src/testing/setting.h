@@ -4,7 +4,7 @@
 
 namespace graft {
 
-// A number from the environment, by which a random test runs longer or begins at another seed.
+// Reads a number from an environment variable. Randomised tests use this to override their length or first seed.
 template <typename Number>
 Number test_setting(const char* variable, Number otherwise) {
   const char* text = std::getenv(variable);
