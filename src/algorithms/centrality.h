@@ -1,6 +1,6 @@
 #pragma once
 
-// Scores of nodes.
+// Centrality algorithms, which give each node a score.
 
 #include <span>
 #include <vector>
@@ -14,11 +14,11 @@ std::vector<double> weighted_degrees(Workers& workers, const Graph& graph);
 // Brin and Page 1998.
 struct PageRankOptions {
   enum class Rule : uint8_t {
-    // Ranks start as 1 / n and sum to 1: that of nodes without outgoing relationships goes to all nodes. All iterations
-    // are run.
+    // Ranks start as 1 / n and sum to 1. The rank of a node without outgoing relationships is spread over all nodes.
+    // All iterations are run.
     kProbability,
-    // Ranks start as 1 - damping, which counts as the first iteration. A node passes on what it has gained, unless that
-    // is within the tolerance.
+    // Ranks start as 1 - damping, which counts as the first iteration. A node passes on the increase of its rank,
+    // unless the increase is within the tolerance.
     kIncrements,
   };
   Rule rule = Rule::kIncrements;
@@ -26,7 +26,7 @@ struct PageRankOptions {
   int64_t iterations = 20;
   // Only for kIncrements.
   double tolerance = 1e-7;
-  double added_degree = 0;        // to each node's; ArticleRank (Li and Willett 2009) adds the average
+  double added_degree = 0;        // added to each degree; ArticleRank (Li and Willett 2009) adds the average
   std::span<const Node> sources;  // the only nodes that start with a rank; empty: all
 };
 struct Ranks {
@@ -36,19 +36,20 @@ struct Ranks {
 };
 Ranks page_rank(Workers& workers, const Graph& graph, const Graph& incoming, const PageRankOptions& options);
 
-// Bonacich 1972, by power iteration; the scores have length 1. Weights count as shares of their source's total. Of the
-// options it takes the iterations, the tolerance and the sources.
+// Eigenvector centrality (Bonacich 1972), by power iteration. The vector of scores has length 1. Each weight is divided
+// by the total weight of its source node. Uses only the options `iterations`, `tolerance` and `sources`.
 Ranks eigenvector(Workers& workers, const Graph& graph, const Graph& incoming, const PageRankOptions& options);
 
 // Brandes 2001, over the shortest paths that start at `sources`. Parallel relationships are different paths. In an
 // undirected graph each path counts from both its ends.
 std::vector<double> betweenness(Workers& workers, const Graph& graph, std::span<const Node> sources);
 
-// Of a node, over the distances in hops from the k other nodes that reach it, among n nodes.
+// The formula for a node's closeness. The graph has n nodes, of which k other nodes reach this node. Distances are
+// counted in hops.
 enum class Closeness : uint8_t {
-  kPlain,           // k / their sum
-  kWassermanFaust,  // times k / (n - 1)
-  kHarmonic,        // the sum of their inverses / (n - 1)
+  kPlain,           // k / the sum of the distances
+  kWassermanFaust,  // kPlain * k / (n - 1)
+  kHarmonic,        // the sum of the inverse distances / (n - 1)
 };
 std::vector<double> closeness(Workers& workers, const Graph& graph, Closeness kind);
 

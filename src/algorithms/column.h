@@ -16,7 +16,7 @@ struct Column {
   bool of_floats = false;
   std::vector<int64_t> integers;
   std::vector<double> floats;
-  std::vector<uint64_t> offsets;  // of the lists, one more than there are nodes; empty: the values are numbers
+  std::vector<uint64_t> offsets;  // where each node's list begins, plus the end; empty if the values are not lists
 
   static Column of(std::vector<int64_t> values) { return {.integers = std::move(values)}; }
   static Column of(std::vector<double> values) { return {.of_floats = true, .floats = std::move(values)}; }

@@ -1,7 +1,8 @@
 #pragma once
 
-// Community detection. Nodes decide in blocks: all of a block in parallel, on the state before it. Then the decisions
-// take effect one by one, and a node decides again if a neighbour has changed in the meantime.
+// Community detection. Nodes are processed in blocks. All nodes of a block choose a community in parallel, based on the
+// state before the block. The choices are then applied in order, and a node chooses again if a neighbour has moved in
+// the meantime.
 
 #include <span>
 #include <vector>
@@ -14,16 +15,17 @@ namespace graft::algorithms {
 struct ModularityOptions {
   bool refine = false;
   int64_t levels = 10;
-  int64_t rounds = 10;          // over the nodes of one level
-  double tolerance = 1e-4;      // a smaller gain of modularity ends the rounds, and is no level of its own
+  int64_t rounds = 10;          // the most passes over the nodes of one level
+  double tolerance = 1e-4;      // a smaller gain of modularity ends the rounds, and does not count as a level
   double resolution = 1;        // gamma: higher for smaller communities
   double randomness = 0.01;     // theta, of the refinement
   uint64_t seed = 0;            // of the refinement
-  std::span<const Node> start;  // each node's first community, below the number of nodes; empty: its own
+  std::span<const Node> start;  // each node's initial community, below the node count; empty: each node is alone
   bool keep_levels = false;
 };
 struct Communities {
-  // By level, or only the last one: for each node the first node of its community. Communities are connected.
+  // For each level, maps every node to the first node of its community. Without keep_levels, only the last level is
+  // present. Communities are connected.
   std::vector<std::vector<Node>> levels;
   std::vector<double> modularities;  // by level
   bool converged = false;
@@ -43,7 +45,7 @@ struct Labels {
   int64_t iterations = 0;
   bool converged = false;
 };
-// start: below the number of nodes.
+// `start` has each node's initial label, which must be less than the number of nodes.
 Labels propagate_labels(Workers& workers, const Graph& graph, const Graph& incoming, std::vector<Node> start,
                         const PropagationOptions& options);
 

@@ -1,6 +1,6 @@
 #pragma once
 
-// Connected parts. A part is named by its smallest node.
+// Connected components and related structures. A component ("part") is identified by its smallest node.
 
 #include <atomic>
 #include <optional>
@@ -12,7 +12,8 @@
 
 namespace graft::algorithms {
 
-// Threads may unite at the same time. The larger root is always put below the smaller, so their order does not matter.
+// A union-find structure in which several threads may call unite() at once. The larger root is always linked below the
+// smaller root, so the result does not depend on the order of the calls.
 class DisjointSets {
  public:
   explicit DisjointSets(Node nodes) : parent_(all_nodes(nodes)) {}
@@ -26,7 +27,7 @@ class DisjointSets {
     }
     return v;
   }
-  // Returns a member of the union that was its root a moment ago.
+  // Returns the root of the merged set. Another thread may already have linked that root below a new one.
   Node unite(Node a, Node b) {
     while (true) {
       a = find(a);
@@ -58,32 +59,33 @@ class DisjointSets {
   std::vector<Node> parent_;
 };
 
-// Directions are ignored. threshold: only greater weights join. joined: for each node, one that is in its component
-// anyway; or empty.
+// Ignores directions. With a `threshold`, only relationships of greater weight connect nodes. `joined`, unless empty,
+// names for each node a node that belongs to the same component regardless of relationships.
 std::vector<Node> weak_components(Workers& workers, const Graph& graph, std::optional<double> threshold = {},
                                   std::span<const Node> joined = {});
 
 // Tarjan 1972. In boost_graph.cc.
 std::vector<Node> strong_components(const Graph& graph);
 
-// Of an undirected graph: the largest k for which the node is in a subgraph whose degrees are all at least k (Batagelj
-// and Zaversnik 2003). In boost_graph.cc.
+// Returns for each node of an undirected graph the largest k for which the node is in a subgraph whose degrees are all
+// at least k (Batagelj and Zaversnik 2003). Defined in boost_graph.cc.
 std::vector<uint64_t> core_numbers(const Graph& graph);
 
-// Of an undirected graph: each node in turn takes the lowest number that no neighbour has. In boost_graph.cc.
+// Colours an undirected graph: each node in turn takes the lowest number that no neighbour has. Defined in
+// boost_graph.cc.
 std::vector<Node> greedy_colours(const Graph& graph);
 
-// What splits a component of an undirected graph if it is taken away (Hopcroft and Tarjan 1973).
+// The relationships and nodes whose removal splits a component of an undirected graph (Hopcroft and Tarjan 1973).
 struct Cuts {
   std::vector<std::pair<Node, Node>> bridges;  // the smaller node first
   std::vector<int64_t> articulates;            // by node: 1 for an articulation point, else 0
 };
 Cuts find_cuts(const Graph& graph);
 
-// Numbers the parts from 0, in the order of their first nodes, and returns how many there are. Their present names must
-// be below the number of nodes.
+// `parts` maps each node to a part id below the number of nodes. Renumbers the parts from 0, in the order of their
+// first nodes, and returns the number of parts.
 Node number_parts(std::vector<Node>* parts);
-// Gives each part the name of its first node.
+// Replaces each part id by the first node of that part.
 void name_by_first_node(std::vector<Node>* parts);
 
 }  // namespace graft::algorithms

@@ -21,7 +21,7 @@ struct FastRpOptions {
   std::span<const Column* const> features;  // without missing values; lists of equal lengths
   uint64_t seed = 0;
 };
-// keys: a node's random vector depends on its key, so that it keeps it when others are added.
+// Each node's random vector is derived from its entry in `keys`, so adding other nodes does not change that vector.
 Column fast_rp(Workers& workers, const Graph& graph, std::span<const uint64_t> keys, const FastRpOptions& options);
 
 // Grover and Leskovec 2016: skip-gram with negative sampling (Mikolov et al. 2013) over biased random walks.

@@ -12,7 +12,7 @@
 
 namespace graft::algorithms {
 
-// What kernels read. It owns nothing.
+// A read-only view of a graph, as the algorithms take it. The view does not own its arrays.
 struct Graph {
   std::span<const uint64_t> offsets;  // one more than there are nodes
   std::span<const Node> targets;
@@ -22,7 +22,7 @@ struct Graph {
   uint64_t degree(Node v) const { return offsets[v + 1] - offsets[v]; }
   double weight(uint64_t edge) const { return weights.empty() ? 1 : weights[edge]; }
   std::span<const Node> list(Node v) const { return targets.subspan(offsets[v], degree(v)); }
-  // These count the steps of reading the list.
+  // Unlike list(), the next two methods charge the length of the list to the WorkMeter.
   std::span<const Node> neighbours(Node v) const {
     WorkMeter::steps(degree(v) + 1);
     return list(v);
@@ -54,7 +54,8 @@ struct Adjacency {
 
   void end_list() { offsets.push_back(targets.size()); }
   void sort_lists();  // stable; fast for lists that consist of a few sorted runs
-  // Of sorted lists: makes one of all entries with the same neighbour. how: for each column. NaN is left out.
+  // Merges the entries of a list that have the same neighbour. The lists must be sorted. `how` gives the aggregation
+  // for each column. NaN values are ignored.
   void merge_parallel(std::span<const Aggregation> how);
 };
 
@@ -64,16 +65,16 @@ struct EdgeList {
   std::vector<std::vector<double>> columns;
 };
 
-// Joins the lists that `fill` makes for each chunk. It gets an empty part with that many columns.
-// expected: a guess of the number of entries.
+// Calls `fill` for each chunk of nodes, and concatenates the lists. `fill` receives an empty Adjacency with `columns`
+// columns. `expected` estimates the total number of entries.
 Adjacency build_lists(Workers& workers, Node nodes, Node chunk_size, size_t columns, uint64_t expected,
                       const std::function<void(const Chunk&, Adjacency*)>& fill);
 
 Adjacency from_edges(Node nodes, const EdgeList& edges, bool undirected);
 Adjacency transposed(const Graph& graph);  // the incoming lists, with the weights as their column
 
-// The union of graphs on the same nodes, all with weights or all without. kept: sorted; only these nodes stay, and are
-// numbered anew. Null: all.
+// Returns the union of graphs on the same nodes. Either all graphs have weights, or none has. If the sorted list `kept`
+// is given, only its nodes stay, and they are renumbered.
 Adjacency united(Workers& workers, Node nodes, std::span<const Graph> graphs, const std::vector<Node>* kept = nullptr);
 
 // Sums by key, for one node's neighbourhood at a time.
@@ -84,7 +85,7 @@ class Tally {
   void expect(size_t values) {
     if (keys_.size() < count_ + values) keys_.resize(2 * (count_ + values));
   }
-  // Values are not negative. A key whose sum is still 0 may be listed again, and then comes with the sum 0.
+  // `value` must not be negative. After a zero was added, drain() may report the key a second time, with the sum 0.
   void add(Node key, double value) {
     keys_[count_] = key;
     count_ += sums_[key] == 0 ? 1 : 0;

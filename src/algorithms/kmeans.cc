@@ -59,7 +59,7 @@ std::vector<double> cluster_sizes(const Clusters& clusters) {
   return sizes;
 }
 
-// That of an empty cluster stays where it is.
+// The centroid of an empty cluster does not move.
 void move_centroids(const Points& points, Clusters* clusters) {
   const size_t dimension = points.dimension;
   const std::vector<double> sizes = cluster_sizes(*clusters);

@@ -13,7 +13,7 @@ namespace graft::algorithms {
 struct Path {
   std::vector<Node> nodes;
   std::vector<uint64_t> edges;  // positions in Graph::targets
-  std::vector<double> costs;    // up to each node
+  std::vector<double> costs;    // the cumulative cost up to each node
 };
 
 // Shortest paths from one source at a time. The searches are in boost_graph.cc.
@@ -29,8 +29,8 @@ class PathTree {
   // no path.
   bool search_toward(Node source, Node target, const std::function<double(Node)>& remaining);
 
-  const std::vector<Node>& settled() const { return settled_; }  // by distance
-  // Of a settled node.
+  const std::vector<Node>& settled() const { return settled_; }  // in order of distance
+  // The next two methods require a node from settled().
   double distance(Node v) const { return distance_[v]; }
   Path path_to(Node v) const;
 
@@ -53,8 +53,8 @@ enum class Traversal : uint8_t { kBreadthFirst, kDepthFirst };
 std::vector<Node> traverse(const Graph& graph, Traversal order, Node source, std::span<const Node> targets,
                            uint64_t max_depth);
 
-// For each node, those that a breadth-first search first reaches in its last step. Step i follows steps[i].
-// loops: the search may return to its source, once.
+// Connects each node to the nodes that a breadth-first search from there first reaches in its last step. Step i follows
+// the relationships of steps[i]. With `loops`, the search may return to its source once.
 Adjacency collapse_paths(Workers& workers, std::span<const Graph> steps, bool loops);
 
 }  // namespace graft::algorithms

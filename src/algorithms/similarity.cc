@@ -18,7 +18,7 @@ double sum_of_pairs(std::span<const double> a, std::span<const double> b, const 
   return (sums[0] + sums[1]) + (sums[2] + sums[3]);
 }
 
-// Does once for a list what every comparison needs.
+// Preprocesses a list for the metric, so that the work is not repeated in every comparison.
 void prepare_list(Metric metric, std::span<double> values) {
   WorkMeter::steps(values.size() + 1);
   if (metric == Metric::kJaccard || metric == Metric::kOverlap)

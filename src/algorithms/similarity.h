@@ -18,17 +18,19 @@ enum class Metric : uint8_t {
   kPearson,
 };
 
-// Of two lists: as multisets for the first two metrics, else as vectors of equal length. 0 where it is not defined.
+// Compares two lists: as multisets for kJaccard and kOverlap, otherwise as vectors of equal length. Returns 0 where the
+// metric is undefined.
 double similarity(Metric metric, std::vector<double> a, std::vector<double> b);
 
-// Which nodes get matches, and which may be one. By node; empty: all.
+// `sources` marks the nodes that get matches, and `targets` the nodes that may be matched. Both are indexed by node. An
+// empty vector allows all nodes.
 struct PairFilter {
   std::vector<bool> sources, targets;
   bool is_source(Node v) const { return sources.empty() || sources[v]; }
   bool is_target(Node v) const { return targets.empty() || targets[v]; }
 };
 
-// By common neighbours. Loops are ignored, and of parallel relationships the first counts.
+// Options for similarity by common neighbours. Loops are ignored, and only the first of parallel relationships counts.
 struct NeighbourhoodOptions {
   Metric metric = Metric::kJaccard;  // or kOverlap, kCosine
   uint64_t min_degree = 1, max_degree = ~uint64_t{0};
@@ -45,8 +47,9 @@ struct Matches {
 Matches similar_neighbourhoods(Workers& workers, const Graph& graph, const NeighbourhoodOptions& options,
                                const PairFilter& filter = {});
 
-// By properties: the mean similarity of the features, each scaled to lie between 0 and 1. Approximate, by NN-descent
-// (Dong, Charikar and Li 2011); exact if a filter leaves few pairs.
+// A property by which nearest_neighbours() compares nodes. The similarity of two nodes is the mean over all features,
+// each scaled to lie between 0 and 1. The search is approximate, by NN-descent (Dong, Charikar and Li 2011), unless a
+// filter leaves few pairs.
 struct Feature {
   const Column* column = nullptr;  // without missing values; for kCosine, kEuclidean and kPearson of equal lengths
   Metric metric = Metric::kEuclidean;
@@ -55,8 +58,8 @@ struct NearestOptions {
   uint64_t per_node = 10;
   double cutoff = 0;
   int64_t iterations = 100;
-  double sample_rate = 0.5;   // of a list's length: how many of the nodes that list a node are followed
-  double min_change = 0.001;  // it ends when a smaller share of the matches has changed
+  double sample_rate = 0.5;   // scales the number of reverse neighbours that are followed
+  double min_change = 0.001;  // iteration ends when a smaller share of the matches has changed
   uint64_t random_joins = 10;
   uint64_t seed = 0;
 };

@@ -17,26 +17,26 @@ struct Forest {
     parent[v] = to;
     weight[v] = by;
   }
-  // From the node's root, or once around if the parents lead back to it. Without Path::edges.
+  // Returns the path from the root to `v`, or the cycle if the parents lead back to `v`. Path::edges stays empty.
   Path path_to(Node v) const;
 
-  std::vector<Node> parent;    // a root is its own
+  std::vector<Node> parent;    // a root is its own parent
   std::vector<double> weight;  // of the relationship from the parent
 };
 
 // Prim 1957, in the source's component of an undirected graph. Weights may be negative.
 Forest spanning_tree(const Graph& graph, Node source, bool heaviest);
 
-// A light tree from the source to those targets (sorted) that it reaches: the nearest one is joined next (Takahashi and
-// Matsuyama 1980). reroute: afterwards nodes move to parents within the tree that cost less.
+// Approximates the cheapest tree from the source to the reachable `targets` (sorted), by always joining the nearest
+// target next (Takahashi and Matsuyama 1980). With `reroute`, nodes then move to cheaper parents within the tree.
 Forest steiner_tree(const Graph& graph, Node source, std::span<const Node> targets, bool reroute);
 
 struct PathForest : Forest {
   explicit PathForest(Node nodes) : Forest(nodes), root(all_nodes(nodes)), distance(filled<double>(nodes)) {}
   std::vector<Node> root;
   std::vector<double> distance;
-  std::vector<Node> ends;        // of the paths that were found
-  bool negative_cycles = false;  // the paths are some of those, instead of cheapest ones
+  std::vector<Node> ends;        // the last node of each path that was found
+  bool negative_cycles = false;  // true: the paths are negative cycles instead of cheapest paths
 };
 
 // Cheapest paths with any weights (Bellman 1958, Moore 1959).

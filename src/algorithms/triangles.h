@@ -10,7 +10,8 @@
 
 namespace graft::algorithms {
 
-// By node, in an undirected graph. Nodes with a degree above max_degree are left out, and get -1.
+// Counts the triangles at each node of an undirected graph. Nodes with a degree above max_degree are left out, and get
+// -1.
 std::vector<int64_t> count_triangles(Workers& workers, const Graph& graph,
                                      uint64_t max_degree = std::numeric_limits<uint64_t>::max());
 
@@ -23,8 +24,8 @@ class TriangleCursor {
  private:
   const Adjacency lists_;
   Node first_ = 0;
-  uint64_t edge_ = 0;         // behind the side at hand
-  std::vector<Node> thirds_;  // the corners opposite to it
+  uint64_t edge_ = 0;         // the position in lists_ after the current edge
+  std::vector<Node> thirds_;  // the remaining nodes that form a triangle with the current edge
 };
 
 // The share of the pairs of a node's neighbours that are connected, in an undirected graph.

@@ -15,7 +15,8 @@ struct WalkOptions {
   uint64_t seed = 0;
 };
 
-// A walk depends on its number alone, so it can be made again instead of being kept.
+// A walk is determined by the seed, its round and its start node, so callers can recompute a walk instead of storing
+// it.
 class BiasedWalks {
  public:
   BiasedWalks(const Graph& graph, const WalkOptions& options);
@@ -40,7 +41,7 @@ struct Sample {
   std::vector<Node> nodes;  // sorted
   size_t starts = 0;
 };
-// strata: for each node a number below the count of nodes; the ratio is met in each stratum.
+// `strata` assigns each node to a group, numbered below the node count. The sampling ratio is met in each group.
 Sample sample_by_walks(const Graph& graph, std::vector<Node> starts, std::span<const Node> strata,
                        const SampleOptions& options);
 

@@ -1,8 +1,8 @@
 #pragma once
 
-// How kernels use threads and memory. Work is cut into chunks whose bounds depend on the input alone, and results are
-// combined in the order of the chunks, so the number of threads cannot change a result. Kernels count their steps and
-// announce their arrays in base/work_meter.h, through which any of them may throw.
+// Threads and memory for the algorithms ("kernels"). Work is cut into chunks whose bounds depend on the input alone,
+// and results are combined in the order of the chunks, so the number of threads cannot change a result. Kernels report
+// their steps and allocations to base/work_meter.h, which throws when a limit of the statement is exceeded.
 
 #include <algorithm>
 #include <cstdint>
@@ -20,7 +20,7 @@ using Node = uint32_t;
 inline constexpr Node kNoNode = ~Node{0};
 
 struct Chunk {
-  size_t thread = 0;  // below Workers::threads(); no two chunks with one number run at once
+  size_t thread = 0;  // below Workers::threads(); chunks with the same `thread` never run at once
   size_t number = 0;
   Node begin = 0, end = 0;
 };
@@ -35,12 +35,12 @@ class Workers {
   size_t threads() const { return processors_ == nullptr ? 1 : processors_->threads_per_loop(); }
   static size_t chunks(size_t count, size_t size) { return (count + size - 1) / size; }
 
-  // Calls `produce` for the chunks of 0 to count, on any threads, and `consume` with their numbers, in order and on the
-  // caller's thread.
+  // Divides the range [0, count) into chunks of `size`. Calls `produce` for each chunk on any thread. Calls `consume`
+  // with each chunk's number, in order and on the caller's thread.
   void for_chunks(Node count, Node size, const std::function<void(const Chunk&)>& produce,
                   const std::function<void(size_t)>& consume = nullptr);
 
-  // On the caller's thread. fraction: of the whole kernel, from 0 to 1.
+  // Reports the finished fraction of the whole kernel, from 0 to 1. Called on the caller's thread.
   virtual void progress(double /*fraction*/) {}
 
  protected:
@@ -72,7 +72,7 @@ void reserve_room(std::vector<T>* items, size_t count) {
   items->reserve(count);
 }
 
-// Touching fresh memory is slow enough to need checks in between.
+// Fills the vector in slices: touching fresh memory is slow, so the statement's limits are checked in between.
 template <class T>
 std::vector<T> filled(size_t count, T value = T()) {
   constexpr size_t kSlice = 1 << 16;

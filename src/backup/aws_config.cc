@@ -107,7 +107,7 @@ std::string AwsConfig::endpoint(const std::string& service) const {
                       ini_value(services_, service + ".endpoint_url"), setting("AWS_ENDPOINT_URL", "endpoint_url")});
 }
 
-// The keys and the token always come from one place: a mixture would belong to nobody.
+// The keys and the token always come from the same source, because a mixture would not be valid credentials.
 Result<env::AwsCredentials> AwsConfig::credentials() const {
   env::AwsCredentials found{environment_("AWS_ACCESS_KEY_ID"), environment_("AWS_SECRET_ACCESS_KEY"),
                             environment_("AWS_SESSION_TOKEN")};

@@ -167,7 +167,7 @@ Result<std::string> add_key(ObjectStore& files, const RepositoryKey& key, const 
   return id;
 }
 
-// Like a lease: it writes first and looks afterwards, so of two that race at least one sees the other.
+// Writes the key first and checks for competing files afterwards, so at least one of two racing callers sees the other.
 Result<std::string> add_first_key(ObjectStore& files, const Passphrase& passphrase, env::Random& random) {
   const Error mixed = repository_refusal(files, "has plain backups, which cannot be encrypted: give a new location");
   GRAFT_TRY_ASSIGN(const bool used, has_plain_files(files));

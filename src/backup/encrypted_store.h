@@ -1,6 +1,7 @@
 #pragma once
 
-// A repository is encrypted if it has files in keys/. Then everything but those and the leases is (docs/encryption.md).
+// A repository is encrypted if it has files in keys/. All its files except the keys and the leases are then encrypted
+// (docs/encryption.md).
 
 #include <memory>
 #include <optional>
@@ -12,7 +13,8 @@
 
 namespace graft::backup {
 
-// The repository in `files`, as its plain content. key_file holds the passphrase, and is empty for a plain repository.
+// Wraps `files` in a store that encrypts on writing and decrypts on reading. `key_file` names the file with the
+// passphrase, and is empty for an unencrypted repository.
 //
 // An operator may replace the repository or the key file at any time, so each put() and list() first checks that the
 // two agree, and otherwise fails with kInvalidArgument and the remedy. If the repository key has changed, one call
@@ -23,7 +25,7 @@ Result<std::unique_ptr<ObjectStore>> with_encryption(std::unique_ptr<ObjectStore
 std::unique_ptr<ObjectStore> with_encryption(std::unique_ptr<ObjectStore> files, RepositoryKey key,
                                              env::Random& random);
 
-// The rest takes a store without with_encryption(). Keys go by ids, which are the names of their files.
+// The functions below take the raw store, not the result of with_encryption(). A key's id is the name of its file.
 Result<std::vector<std::string>> list_keys(ObjectStore& files);
 
 struct UnlockedKey {
@@ -33,11 +35,11 @@ struct UnlockedKey {
 };
 Result<UnlockedKey> unlock(ObjectStore& files, const Passphrase& passphrase);
 
-// Makes an empty repository an encrypted one. Both return the new id.
+// add_first_key() turns an empty repository into an encrypted one. Both functions return the id of the new key.
 Result<std::string> add_first_key(ObjectStore& files, const Passphrase& passphrase, env::Random& random);
 Result<std::string> add_key(ObjectStore& files, const RepositoryKey& key, const Passphrase& passphrase,
                             env::Random& random);
-// Never the one that `passphrase` opens, so that a key remains.
+// Refuses to remove the key that `passphrase` unlocks, so at least one key remains.
 Status remove_key(ObjectStore& files, const std::string& id, const Passphrase& passphrase);
 
 }  // namespace graft::backup

@@ -9,13 +9,13 @@
 namespace graft::backup {
 namespace {
 
-// 0: the member cannot read it from its log.
+// Returns 0 if the member cannot read the entry from its log.
 uint64_t checksum_on_member(const Source& source, raft::LogIndex index) {
   const Result<std::vector<raft::LogEntry>> entries = source.log(index);
   return entries.ok() && !entries->empty() ? entry_checksum(entries->front()) : 0;
 }
 
-// 0: no readable segment has it.
+// Returns 0 if no readable segment has the entry.
 uint64_t checksum_in_archive(Repository& repository, const ClusterFiles& files, raft::LogIndex index) {
   for (const LogRange& segment : files.segments) {
     if (index < segment.first || index > segment.last) continue;

@@ -11,17 +11,19 @@
 
 namespace graft::backup {
 
-// Before writing. `files` were listed before the source's version was confirmed and pinned. kInvalidArgument: the
-// source's history is not theirs. Damaged files prove nothing, and do not prevent a backup.
+// Call before writing to a repository. `files` must have been listed before the source's version was confirmed and
+// pinned. Fails with kInvalidArgument if the source's history contradicts the files. Damaged files prove nothing, and
+// do not prevent a backup.
 Status check_same_history(const Source& source, Repository& repository, const ClusterFiles& files);
 
-// While reading: add the backups, then the segments' entries in the order of ClusterFiles.
+// Detects mixed histories while a repository is read. Add the backups first, then the segments' entries in the order of
+// ClusterFiles.
 class HistoryCheck {
  public:
   explicit HistoryCheck(std::string cluster) : cluster_(std::move(cluster)) {}
 
   void add_backup(const Manifest& backup) { backups_[backup.moment.position.index] = {backup.mark, backup.last_entry}; }
-  Status add_entry(const raft::LogEntry& entry, const LogRange& segment);  // kCorruption: it contradicts the others
+  Status add_entry(const raft::LogEntry& entry, const LogRange& segment);  // kCorruption: the histories differ
 
  private:
   struct BackupEnd {
@@ -36,7 +38,7 @@ class HistoryCheck {
 
   const std::string cluster_;
   std::map<raft::LogIndex, BackupEnd> backups_;
-  std::map<raft::LogIndex, SeenEntry> entries_;  // those that a further segment may repeat or follow
+  std::map<raft::LogIndex, SeenEntry> entries_;  // the entries that a later segment may repeat or follow
 };
 
 }  // namespace graft::backup

@@ -1,6 +1,6 @@
 #pragma once
 
-// The random key of an encrypted repository, and the files of keys/, each of which holds it under one passphrase
+// The random key of an encrypted repository. Each file in keys/ holds that key, encrypted with one passphrase
 // (docs/file-formats.md).
 
 #include <optional>
@@ -19,7 +19,7 @@ struct Passphrase {
   Secret text;
 };
 
-// All of the file, without a byte order mark and white space at its end. An empty path gives nullopt.
+// Reads the whole file, and strips a byte order mark and trailing white space. Returns nullopt for an empty path.
 Result<std::optional<Passphrase>> read_passphrase(env::FileSystem& fs, const std::string& file);
 
 // Any thread.
@@ -30,17 +30,18 @@ class RepositoryKey {
 
   // The content of a file in keys/. kInvalidArgument: the passphrase is too short.
   Result<std::string> wrap(const Passphrase& passphrase, env::Random& random) const;
-  // nullopt: it is for another passphrase. kCorruption; kUnsupported.
+  // Returns nullopt if the file was written for another passphrase. Fails with kCorruption or kUnsupported.
   static Result<std::optional<RepositoryKey>> unwrap(std::string_view file, const Passphrase& passphrase);
 
-  // name: "folder/file" as the repository knows it. The result opens under that name only.
+  // Encrypts a file. `name` is its plain name in the repository, "folder/file"; open() succeeds only with the same
+  // name.
   std::string seal(std::string_view name, std::string_view content, env::Random& random) const;
   std::optional<std::string> open(std::string_view name, std::string_view sealed) const;
 
   // Encrypted files have folders of their own, in which older programs do not look. The name of a blob is the hash of
   // its content, so it is enciphered too.
   std::string stored_name(std::string_view name) const;
-  std::optional<std::string> name_of(std::string_view stored) const;  // nullopt: it is in no such folder
+  std::optional<std::string> name_of(std::string_view stored) const;  // nullopt: not in an encrypted folder
 
  private:
   explicit RepositoryKey(Secret bytes) : bytes_(std::move(bytes)) {}
@@ -51,7 +52,7 @@ class RepositoryKey {
 
 inline constexpr std::string_view kEncryptedFolderPrefix = "encrypted-";
 
-// For a file that RepositoryKey::open refuses. where: its whole path.
+// The error for a file that RepositoryKey::open refuses. `where` is the file's full path.
 Error changed_file(const std::string& where);
 
 }  // namespace graft::backup

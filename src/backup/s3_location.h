@@ -18,13 +18,13 @@ struct S3Location {
 };
 Result<S3Location> parse_s3_location(const std::string& text);  // kInvalidArgument
 
-// Without a slash at its end. kInvalidArgument: the region or the addressing style cannot be used.
+// Returns the URL without a trailing slash. Fails with kInvalidArgument for an unusable region or addressing style.
 Result<std::string> s3_bucket_url(const std::string& bucket, const AwsConfig& config);
 // The address of the Security Token Service, by default in the configured region.
 std::string sts_url(const AwsConfig& config);
 
-// Whether it has only letters, digits and - . _ ~ /, like the keys of all our files. Every version of libcurl signs
-// these correctly.
+// Whether the key has only letters, digits and - . _ ~ /, like the keys of all Graft's files. Every version of libcurl
+// signs such keys correctly.
 bool is_plain_key(std::string_view key);
 std::string percent_encoded(std::string_view text);
 

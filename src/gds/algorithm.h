@@ -1,7 +1,7 @@
 #pragma once
 
-// An algorithm is declared once. Its procedures (stream, stats, mutate, write, and the estimate of each) follow from
-// that: modes.cc.
+// Each algorithm is declared once, as an Algorithm. modes.cc derives its procedures from that declaration: stream,
+// stats, mutate, write, and the estimate of each.
 
 #include <functional>
 #include <memory>
@@ -16,7 +16,7 @@ namespace graft::cypher::gds {
 
 enum class Mode : uint8_t { kStream, kStats, kMutate, kWrite };
 
-// What the results are, and so what mutate and write make of them.
+// The shape of an algorithm's results, which determines how the modes mutate and write store them.
 enum class Results : uint8_t {
   kNodeValues,    // a node property
   kSimilarities,  // rows (node1, node2, similarity): a relationship each
@@ -24,23 +24,23 @@ enum class Results : uint8_t {
   kTraversal,     // a row (sourceNode, nodeIds, path): a relationship from each node to the next
   kTree,          // rows (nodeId, parentId, weight): a relationship from each parent
   kPairs,         // rows of two ids: a relationship each
-  kRows,          // they cannot be stored
+  kRows,          // rows that can only be streamed
 };
 
 struct Outcome {
-  RowSource rows;                       // of stream; for kNodeValues null if they are (nodeId, value)
+  RowSource rows;                       // for the mode stream; null for kNodeValues means rows of (nodeId, value)
   std::function<graph::Map()> summary;  // null: there is none
   // For kNodeValues.
   std::shared_ptr<Column> values;
-  std::vector<bool> omitted;  // by node; empty: none
-  std::string seed_property;  // if that is written, then only where it changes
+  std::vector<bool> omitted;  // marks the nodes without a result; may be empty
+  std::string seed_property;  // a write to this property skips the nodes whose value is unchanged
 };
 
 struct Input {
   Selection& selection;  // outlives the outcome
   algorithms::Workers& workers;
   Mode mode;
-  bool wants_routes = true;  // for kPaths: the nodes and costs along each
+  bool wants_routes = true;  // for kPaths: whether the nodes and costs along each path are needed
 
   algorithms::Graph outgoing() const { return selection.outgoing(workers); }
   algorithms::Graph incoming() const { return selection.incoming(workers); }
@@ -48,20 +48,20 @@ struct Input {
 
 struct Computation {
   std::function<Outcome(const Input&)> run;
-  uint64_t bytes_per_node = 16, bytes_per_relationship = 0;  // roughly, of its arrays with one thread
+  uint64_t bytes_per_node = 16, bytes_per_relationship = 0;  // estimates of the working memory with one thread
 };
 
 struct Algorithm {
   std::string name;  // without "gds."
   std::string description;
   Results results = Results::kNodeValues;
-  std::string_view stream, summary;  // columns(): of stream, and the own ones of the other modes
-  Names without;                     // the usual columns of those modes that it lacks
+  std::string_view stream, summary;  // for columns(): the columns of stream, and the extra columns of other modes
+  Names without;                     // standard columns of the other modes that this algorithm lacks
   std::vector<Mode> modes{Mode::kStream, Mode::kStats, Mode::kMutate, Mode::kWrite};
   bool mode_in_name = true;
   Weights weights = Weights::kNone;
   bool needs_undirected = false;
-  std::function<Computation(Config&)> configure;  // reads its keys
+  std::function<Computation(Config&)> configure;  // reads the algorithm's configuration keys
 };
 
 std::vector<Algorithm> centrality_algorithms();
@@ -72,14 +72,14 @@ std::vector<Algorithm> similarity_algorithms();  // with the embeddings
 std::vector<Algorithm> structure_algorithms();
 std::vector<Algorithm> tree_algorithms();
 
-// min, max, mean and these percentiles, by nearest rank: 999 is "p999". NaN is left out.
+// Returns a map of min, max, mean and the percentiles in `per_mille`, by nearest rank: 999 gives "p999". Ignores NaN.
 Value distribution(std::vector<double> values, std::initializer_list<int> per_mille, bool integers);
 
 inline Value size_distribution(std::vector<double> sizes) {
   return distribution(std::move(sizes), {10, 50, 100, 250, 500, 750, 900, 950, 990, 999}, true);
 }
 
-// row_of(item) for each item, when it is asked for.
+// Returns a source that lazily computes row_of(item) for each item.
 template <class Item>
 RowSource rows_for(std::vector<Item> items, auto row_of) {
   return [all = std::make_shared<const std::vector<Item>>(std::move(items)), row_of = std::move(row_of),

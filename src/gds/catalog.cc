@@ -15,8 +15,8 @@ uint64_t access_id(const std::shared_ptr<const graph::ReadAccess>& access) {
   return access == nullptr ? 0 : access->id();
 }
 
-// Projections stay until they are dropped, so they must leave room for statements, and for those of other databases.
-// pool: a database's.
+// Projections stay until they are dropped, so they must leave memory for statements and for other databases'
+// projections. `pool` is the memory pool of a database.
 uint64_t limit_of_database(const MemoryPool* pool) {
   return pool == nullptr ? MemoryPool::kUnlimited : pool->lowest_limit() / 2;
 }
@@ -26,7 +26,7 @@ uint64_t limit_of_member(const MemoryPool* pool) {
 
 }  // namespace
 
-// What projections take.
+// The bytes that projections occupy.
 struct Taken {
   uint64_t in_database = 0, on_member = 0;
   void add(uint64_t bytes, bool same_database) {
@@ -58,7 +58,7 @@ class Catalog final : public LibraryState {
     SharedProjection projection;
     std::vector<std::pair<std::string, std::shared_ptr<const Adjacency>>> derived;  // the newest last
   };
-  // What is to be freed once the lock is released.
+  // Objects to free after the lock is released.
   using Garbage = std::vector<std::shared_ptr<const void>>;
 
   // Charges an entry for this projection and its derived lists.
@@ -121,7 +121,7 @@ Catalog::Key key_of(const QueryContext& query, const std::string& user, const st
   return {query.view().database(), user, name};
 }
 
-// Null also if it was made under other rights.
+// Returns null if the projection does not exist, or if the caller's read rights have changed since it was made.
 Catalog::Entry* usable_entry(Catalog& catalog, const QueryContext& query, const std::string& user,
                              const std::string& name) ABSL_EXCLUSIVE_LOCKS_REQUIRED(catalog.mutex) {
   const auto found = catalog.entries.find(key_of(query, user, name));
@@ -132,7 +132,7 @@ Catalog::Entry* usable_entry(Catalog& catalog, const QueryContext& query, const 
 
 using SharedEffect = std::shared_ptr<const Effect>;
 
-// Null: it is another library's.
+// Returns null if another library recorded the effect.
 SharedEffect as_effect(const std::any& recorded) {
   const auto* effect = std::any_cast<SharedEffect>(&recorded);
   return effect == nullptr ? nullptr : *effect;

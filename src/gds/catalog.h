@@ -31,21 +31,23 @@ class Projections {
   SharedProjection find(const std::string& name) const;  // null: there is none on this member
   SharedProjection get(const std::string& name, const std::string& remark = {}) const;
   Names names() const;
-  // The other users' in this database, for an administrator from whom nothing is hidden; else none.
+  // of_others() lists other users' projections in this database. The list is empty unless the caller is an
+  // administrator from whom no data is hidden.
   struct OfOther {
     std::string user, name;
     SharedProjection projection;
   };
   std::vector<OfOther> of_others() const;
 
-  // Refuses a projection of this size that the statement could not build, or the member not keep.
+  // Throws if the statement lacks the memory to build a projection of this size or, with `kept`, the member to keep it.
   void require_room(uint64_t bytes, bool kept) const;
   void add(const std::string& name, Projection projection);
-  // Changes the newest state of the projection that `base` is a state of. `change` runs under a lock.
+  // Applies `change`, under a lock, to the current state of the projection. `base` is the state that the caller read.
   void update(const std::string& name, const Projection& base, const std::function<void(Projection*)>& change);
   SharedProjection drop(const std::string& name);  // null: there was none
 
-  // Lists that follow from a projection's, such as the incoming ones. The last few are kept while there is room.
+  // Caches adjacency lists that are derived from a projection, such as the incoming lists. The last few are kept while
+  // memory allows.
   std::shared_ptr<const Adjacency> derived(const Projection& projection, const std::string& key,
                                            const std::function<Adjacency()>& make);
 
@@ -58,8 +60,9 @@ class Projections {
 [[noreturn]] void refuse_existing(const std::string& name);
 [[noreturn]] void refuse_unknown(const QueryContext& query, const std::string& name, const std::string& remark);
 
-// The server may run a statement again, for instance after a conflict. Its later runs get the rows of an earlier one's
-// changes to projections, and until then find the projection as it was.
+// A recorded change to a projection. The server may run a statement again, for instance after a conflict, but must not
+// change the projection twice. A later run therefore sees the projection `before` until it reaches the same call, and
+// then gets the recorded `rows`.
 struct Effect {
   std::string procedure, graph_name;
   SharedProjection before;
@@ -68,7 +71,7 @@ struct Effect {
 std::shared_ptr<const Effect> repeated_effect(QueryContext& query, std::string_view procedure, const std::string& name);
 void record_effect(QueryContext& query, Effect effect);
 
-// Listed by gds.listProgress while it exists.
+// A running algorithm or projection. gds.listProgress lists the job for the lifetime of this object.
 class Job {
  public:
   struct State {
@@ -85,7 +88,8 @@ class Job {
   const std::string& id() const { return state_->id; }
   void progress(double fraction) { state_->progress.store(fraction, std::memory_order_relaxed); }
 
-  // In the statement's database: its user's, and those of users whose transactions it may see.
+  // Returns the jobs in the statement's database that belong to the caller, or to users whose transactions the caller
+  // may see.
   static std::vector<std::shared_ptr<const State>> running(QueryContext& query);
 
  private:

@@ -88,7 +88,7 @@ RowSource project_by_queries(const Call& call) {
   return keep_projection(call, std::move(rows).finish({}), config, &watch, queries);
 }
 
-// It runs the queries, and keeps nothing of their rows.
+// Runs the queries to count their rows, without storing the rows.
 RowSource estimate_by_queries(const Call& call) {
   const Value parameters = Config(call.arguments[2]).any("parameters", Value::map({}));
   if (parameters.type() != ValueType::kMap) refuse("`parameters` must be a map.");
@@ -221,7 +221,8 @@ Names other_owners(const Call& drop) {
   return owners;
 }
 
-// Where the call would fail otherwise, it means the one other user who has a projection of that name.
+// If the caller has no projection of that name and the call would fail, drops another user's projection instead,
+// provided that exactly one user has a projection of that name.
 RowSource combine_drops(const Call& call, const std::vector<Row>& rows, const std::string& silent) {
   if (!rows.empty() || !call.arguments[1].as_boolean()) return rows_from(rows);
   const Names owners = call.arguments[3].as_string().empty() ? other_owners(call) : Names();

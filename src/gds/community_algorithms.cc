@@ -12,7 +12,7 @@ namespace {
 
 using algorithms::tabulate;
 
-// The communities that nodes have from an earlier run. Those without one get a new number.
+// The initial communities, read from `seedProperty`. Each node without a value gets a new community number.
 class Seeds {
  public:
   Seeds(const Selection& selection, const std::string& name) {

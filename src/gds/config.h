@@ -1,7 +1,7 @@
 #pragma once
 
-// A procedure's map of configuration. Reading a key declares it: finish() refuses those that nobody has read. Keys
-// ignore case, and null stands for the default. Everything here throws QueryError, and names the key.
+// A procedure's configuration map. Reading a key marks the key as known, and finish() refuses all other keys. Keys
+// ignore case, and null stands for the default. Errors are thrown as QueryError, and name the key.
 
 #include <limits>
 #include <optional>
@@ -48,7 +48,7 @@ class Config {
   bool flag(std::string_view key, bool otherwise = false);
   std::string text(std::string_view key, bool mandatory = false);  // empty: it is not given
   Names names(std::string_view key, const Names& otherwise);
-  // The position among the choices, which ignore case. The first is the default.
+  // Returns the position of the key's value in `choices`, ignoring case. The first choice is the default.
   size_t choice(std::string_view key, const Names& choices);
   uint64_t seed(std::string_view key);
   std::vector<uint64_t> node_ids(std::string_view key);  // one or a list; empty: it is not given

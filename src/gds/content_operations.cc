@@ -84,7 +84,7 @@ RowSource stream_node_properties(const Call& call, bool with_names) {
   };
 }
 
-// 'a', {a: 'key'}, or a list of those.
+// The second argument names the properties: 'a', {a: 'key'}, or a list of either form.
 RowSource write_node_properties(const Call& call) {
   const Value configuration = read_config(call);
   const Value& given = call.arguments[1];
@@ -261,7 +261,7 @@ RowSource estimate_undirected(const Call& call) {
   return estimate_row(call, base->nodes(), lists.targets.size(), 4 * lists.bytes());
 }
 
-// Algorithms build incoming lists when they need them. This builds them ahead, and they are kept like theirs.
+// Algorithms build and cache the incoming lists on demand. This procedure fills the same cache in advance.
 RowSource index_inverse(const Call& call) {
   Stopwatch watch(call.query);
   Selection::Choice choice;

@@ -10,7 +10,7 @@
 
 namespace graft::cypher::gds {
 
-// parameters: a map. The result is by node, or by position in the type's lists.
+// `parameters` is a map. The result has a flag for each node, or for each position in the type's adjacency lists.
 std::vector<bool> filter_nodes(const Projection& projection, std::string_view text, const Value& parameters);
 std::vector<bool> filter_relationships(const Projection& projection, const ProjectedType& type, std::string_view text,
                                        const Value& parameters);

@@ -54,7 +54,7 @@ class ProjectAggregator final : public Aggregator {
  private:
   static constexpr std::string_view kName = "gds.graph.project";
 
-  // The first row gives the name and the configuration. It takes the same right as the procedure.
+  // The first row gives the name and the configuration. The function needs the same privilege as the procedure.
   void begin(QueryContext& query, Arguments args) {
     query.refuse_briefly();
     require_executable({.name = std::string(kName)}, query.options().procedure_context);

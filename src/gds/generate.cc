@@ -10,7 +10,7 @@
 namespace graft::cypher::gds {
 namespace {
 
-// kUniform: all nodes have the same outgoing degree. kNormal: it varies. kPowerLaw: so does the incoming one, widely.
+// kUniform: all nodes have the same out-degree. kNormal: the out-degree varies. kPowerLaw: the in-degree varies widely.
 enum class Degrees : uint8_t { kUniform, kNormal, kPowerLaw };
 
 struct RandomGraph {

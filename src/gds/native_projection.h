@@ -46,9 +46,10 @@ struct ProjectionSpec {
 struct ProjectionSize {
   uint64_t nodes = 0, relationships = 0, bytes = 0;
 };
-// From the counts, without reading the graph: upper bounds, apart from the length of lists.
+// Estimates the size from the graph's counts, without a scan. The figures are upper bounds, except that the length of
+// list properties is unknown.
 ProjectionSize expected_size(const graph::GraphView& view, const ProjectionSpec& spec);
-// The same, unless the configuration has nodeCount and relationshipCount. Reads the rest of its keys.
+// Like expected_size(), but uses nodeCount and relationshipCount if `config` has them. Reads the remaining keys too.
 ProjectionSize size_for_estimate(QueryContext& query, const ProjectionSpec& spec, Config* config);
 
 Projection project(QueryContext& query, const graph::GraphView& view, const ProjectionSpec& spec, Job* job);

@@ -146,7 +146,7 @@ class SourcedRows final : public ProcedureRows {
   const RowSource rows_;
 };
 
-// What members call on one another. Rows travel in parts of some kilobytes.
+// Implements gds.internal.runHere, by which one member runs an operation on another. Rows are sent in parts.
 std::unique_ptr<ProcedureRows> run_here(const ProcedureCall& outer) {
   constexpr size_t kPartBytes = size_t{64} << 10;
   outer.query.refuse_briefly();

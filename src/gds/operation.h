@@ -1,7 +1,8 @@
 #pragma once
 
-// Every gds procedure is an operation in two steps. The first runs where the projection is, and its rows are plain
-// values. The second runs on the client's member: it writes them, or makes paths of them. Throws QueryError.
+// Every gds procedure is an operation in two steps. The first step runs on the member that holds the projection, and
+// yields rows of plain values. The second step runs on the client's member, and writes those rows to the database or
+// turns them into paths. Throws QueryError.
 
 #include <functional>
 #include <map>
@@ -12,7 +13,7 @@
 
 namespace graft::cypher::gds {
 
-inline constexpr std::string_view kVersion = "2.13.9";  // of the interface; clients choose their calls by it
+inline constexpr std::string_view kVersion = "2.13.9";  // the imitated GDS version; clients choose their calls by it
 
 using RowSource = std::function<bool(Row*)>;  // false: there are no more
 RowSource rows_from(std::vector<Row> rows);
@@ -32,16 +33,16 @@ struct Call {
 enum class Place : uint8_t {
   kHere,
   kAtGraph,     // on the member with the projection that the first argument names; here if that is no string
-  kAtSource,    // makes that projection, on the member with the one that the second argument names
-  kEverywhere,  // on all members that answer, with the rows of one after the other
+  kAtSource,    // on the member with the projection in the second argument, from which a new projection is made
+  kEverywhere,  // on all members that answer; their rows are concatenated
 };
 
 struct Operation {
   ProcedureInfo info;  // without `call`
   Place place = Place::kHere;
-  bool changes_projection = false;  // the one that the first argument names
-  bool takes_entities = false;      // its arguments stay as they are; only for kHere
-  bool listed = true;               // false: it is no procedure
+  bool changes_projection = false;  // the first argument names that projection
+  bool takes_entities = false;      // nodes in the arguments are not replaced by ids; only for kHere
+  bool listed = true;               // false: an internal operation, not registered as a procedure
   std::function<RowSource(const Call&)> run;
   // silent: names the members that did not answer, in whole sentences.
   std::function<RowSource(const Call&, const std::vector<Row>& rows, const std::string& silent)> combine;
@@ -64,7 +65,7 @@ void add_generate_operation(Operations* all);
 void add_learning_operations(Operations* all);   // gds.model.*, gds.pipeline.*
 void add_algorithm_operations(Operations* all);  // gds.pageRank.* ...
 
-// Runs an operation's first step in its place.
+// Runs an operation's first step on the members that Operation::place selects.
 RowSource perform(QueryContext& query, std::string_view operation, std::vector<Value> arguments,
                   const std::vector<bool>* yielded = nullptr);
 bool exists_anywhere(QueryContext& query, const std::string& name);
@@ -74,9 +75,11 @@ Value with_ids_for_nodes(const Value& value);
 // The first step of an operation that writes. Each row of `changes` has a node's id, or with `type` the ids of a new
 // relationship's ends, and then a value for each key; null is left out.
 RowSource changes_to_write(graph::Map summary, const std::string& type, const Names& keys, RowSource changes);
-// Keys of the summary that instruct the second step: to skip the values that nodes already have; to give them a label.
+// Keys of the summary that instruct the second step. kOnlyChanges skips values that the nodes already have, and
+// kLabelToWrite gives the nodes a label.
 inline constexpr std::string_view kOnlyChanges = "onlyChanges", kLabelToWrite = "labelToWrite";
-// Its second step commits them in batches, and adds writeMillis and the counts to the summary.
+// Gives the operation a second step that commits the rows of changes_to_write() in batches, and adds writeMillis and
+// the counts to the summary.
 void make_writing(Operation* operation);
 
 class Stopwatch {

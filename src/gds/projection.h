@@ -1,7 +1,7 @@
 #pragma once
 
-// A copy of a part of the graph, in arrays. It does not change: a changed projection is a new one that shares the
-// arrays.
+// A projection is an immutable copy of a part of the graph, in arrays. A change creates a new Projection that shares
+// the unchanged arrays.
 
 #include <memory>
 #include <string>
@@ -31,7 +31,7 @@ struct ProjectedLabel {
 struct NodeProperty {
   std::string name;
   std::shared_ptr<const Column> column;
-  Names labels;         // that have it
+  Names labels;         // the labels whose nodes have this property
   bool stored = false;  // it was read from the database
   Value otherwise;      // its default value
 };
@@ -64,7 +64,7 @@ struct Projection {
   uint64_t relationships() const;
   size_t bytes() const;
 
-  // By names that may include kEverything. They throw QueryError for an unknown one.
+  // Look-ups by name. A list of names may include kEverything. An unknown name throws QueryError.
   std::vector<const ProjectedLabel*> labels_named(const Names& names) const;
   std::vector<const ProjectedType*> types_named(const Names& names) const;
   const ProjectedType& type_named(const std::string& name) const;
@@ -94,10 +94,10 @@ bool has_values(const ProjectedLabel& label, const Column& column);
 class ColumnBuilder {
  public:
   explicit ColumnBuilder(std::string name) : name_(std::move(name)) {}
-  // Not null. Throws QueryError for anything but numbers, or lists or vectors of numbers.
+  // `value` must not be null. Throws QueryError for anything but numbers, or lists or vectors of numbers.
   void set(Node node, const Value& value);
   bool has(Node node) const { return node < row_.size() && row_[node] != kNoNode; }
-  // from: for each node of the result, the number under which it was set.
+  // Node i of the result gets the value that was passed to set() for node from[i].
   Column finish(std::span<const Node> from) const;
 
  private:

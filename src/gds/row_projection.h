@@ -15,8 +15,8 @@ namespace graft::cypher::gds {
 
 class RowProjection {
  public:
-  // node: a node, or any integer that is not negative. labels: a name, a list of names, or null. properties: a map or
-  // null. Of a node's properties the first value counts.
+  // `node` is a node or a non-negative integer. `labels` is a name, a list of names or null. `properties` is a map or
+  // null. If a node is added several times, each property keeps its first value.
   Node add_node(const Value& node, const Value& labels, const Value& properties);
   Node find(const Value& node) const;  // kNoNode: it was not added
   // type: a name or null.

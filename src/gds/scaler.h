@@ -10,7 +10,8 @@ namespace graft::cypher::gds {
 class Scaler {
  public:
   explicit Scaler(Config& config);
-  // Returns the statistics that it has used, by name. NaN stays, and counts for none of them.
+  // Scales the values in place, and returns the statistics used, by name. NaN stays NaN, and is left out of the
+  // statistics.
   graph::Map scale(std::span<double> values) const;
 
  private:

@@ -21,13 +21,13 @@ class Selection {
     std::string weight;  // empty: none
     Weights weights = Weights::kNotNegative;
   };
-  // source: for a projection that was made for this call, where its node properties are read.
+  // `source` is given if the projection was made for this call alone. Node properties are then read from that view.
   Selection(QueryContext& query, SharedProjection projection, Choice choice,
             std::optional<graph::GraphView> source = {});
 
   const Projection& projection() const { return *projection_; }
   Node nodes() const { return static_cast<Node>(ids().size()); }
-  uint64_t relationships() const;  // at most
+  uint64_t relationships() const;  // an upper bound
   std::span<const uint64_t> ids() const { return all_ ? *projection_->ids : ids_; }
   Value id(Node node) const { return count_value(ids()[node]); }
   Node node(uint64_t id, std::string_view key) const;  // key: of the configuration, for the error
@@ -41,19 +41,19 @@ class Selection {
   bool weighted() const { return !choice_.weight.empty(); }
   Names directed_types() const;
   bool undirected() const { return directed_types().empty(); }
-  // They stay valid as long as the selection.
+  // The returned graphs stay valid for the lifetime of the selection.
   algorithms::Graph outgoing(algorithms::Workers& workers);
   algorithms::Graph incoming(algorithms::Workers& workers);
   algorithms::Graph both_ways(algorithms::Workers& workers);  // undirected
 
   std::shared_ptr<const Column> property(const std::string& name) const;
-  // With a value for every node, and all of one length.
+  // Like property(), but throws unless every node has a value and all lists have the same length.
   std::shared_ptr<const Column> complete_property(const std::string& name) const;
   Column for_projection(Column values, const std::vector<bool>& omitted) const;  // omitted: by node, or empty
 
  private:
   algorithms::Graph derived(std::string_view kind, const std::function<Adjacency()>& make);
-  bool check_weights(const algorithms::Graph& graph) const;  // returns whether one is negative
+  bool check_weights(const algorithms::Graph& graph) const;  // returns whether any weight is negative
 
   QueryContext& query_;
   const SharedProjection projection_;

@@ -110,7 +110,7 @@ Computation configure_node_similarity(Config& config, bool filtered) {
 
 using NamedMetrics = std::vector<std::pair<std::string, std::optional<Metric>>>;
 
-// 'a', {a: 'COSINE'}, or a list of those.
+// `nodeProperties` is 'a', {a: 'COSINE'}, or a list of either form.
 NamedMetrics read_metrics(Config& config) {
   const Names names{"JACCARD", "OVERLAP", "COSINE", "EUCLIDEAN", "PEARSON", "DEFAULT"};
   const Value given = config.any("nodeProperties", std::nullopt);

@@ -12,8 +12,8 @@ namespace graft::cypher::gds {
 
 class StatementWorkers final : public algorithms::Workers {
  public:
-  // job: null if nobody is told the progress. view: what the threads read, if anything; a transaction's is read by the
-  // caller alone.
+  // `job` receives the progress, and may be null. `view` is the graph that the threads read, if any. Only the calling
+  // thread may read the view of a transaction.
   StatementWorkers(QueryContext& query, Job* job, const graph::GraphView* view = nullptr);
 
   const graph::GraphView& view(const algorithms::Chunk& chunk) const {

@@ -183,7 +183,7 @@ RowSource write_label(const Call& call) {
   return changes_to_write(job.summary, "", {}, rows_for(accepted_nodes(job.accepted), row_of));
 }
 
-// A label that exists keeps its nodes. It gains the properties of the new ones.
+// An existing label keeps its nodes, and gains the properties of the added nodes.
 RowSource mutate_label(const Call& call) {
   Stopwatch watch(call.query);
   Labelling job(call);

@@ -1,7 +1,6 @@
 #pragma once
 
-// The engine's procedures and functions together with those of APOC, GDS and TuGraph: what servers, tools and tests
-// use.
+// Combines the engine's procedures and functions with those of APOC, GDS and TuGraph, for servers, tools and tests.
 
 #include <memory>
 #include <span>
@@ -10,14 +9,15 @@
 
 namespace graft::cypher {
 
-// For one engine, whose projections it holds. vector_indexes: speeds up vector search; null: every vector is compared.
+// Each engine needs its own registry, because the registry holds the engine's projections. If `vector_indexes` is null,
+// a vector search compares every vector.
 std::shared_ptr<ProcedureRegistry> make_procedure_registry(
     const std::shared_ptr<VectorIndexes>& vector_indexes = nullptr, Dialect dialect = Dialect::kCypher);
 
 // Lets apoc.export.* write files below the directory. Call it before an engine uses the registry.
 void allow_exports(ProcedureRegistry& registry, env::FileSystem& files, const std::string& directory);
 
-// For take_secrets(), which works on a client's message before any engine sees it.
+// The procedures that take passwords. take_secrets() needs this list before any engine sees a client's message.
 std::span<const SecretCall> secret_calls();
 
 }  // namespace graft::cypher

@@ -10,8 +10,8 @@
 
 namespace graft::cypher {
 
-const FunctionTable& tugraph_functions();  // those whose names Cypher does not have
-// Forms of Cypher's functions that take more, and give the same answers.
+const FunctionTable& tugraph_functions();  // the functions whose names Cypher does not have
+// Variants of Cypher's functions that accept more kinds of arguments, and otherwise give the same answers.
 const FunctionTable& wider_functions();
 // Forms of Cypher's functions that answer differently in TuGraph's dialect.
 const FunctionTable& dialect_functions();
@@ -20,7 +20,7 @@ const FunctionTable& dialect_functions();
 std::string relationship_uid(QueryContext& context, graph::RelationshipId id);
 std::optional<graph::RelationshipId> parse_relationship_uid(std::string_view text);
 
-// The value with each zoned datetime in it replaced by the local one in UTC. TuGraph has no other kind.
+// Converts each zoned datetime within the value to a local datetime in UTC, because TuGraph has no time zones.
 graph::Value without_zones(const graph::Value& value);
 
 }  // namespace graft::cypher

@@ -8,8 +8,8 @@
 
 namespace graft::cypher {
 
-// The segment that such paths consist of. Its conditions are made in `arena`, and find the relationship in the local
-// slot `relationship`. Throws kArgument; in TuGraph's dialect unknown keys are ignored.
+// Builds the path segment that `config` describes. The segment's conditions are allocated in `arena`, and read the
+// relationship from the local slot `relationship`. Throws kArgument; in TuGraph's dialect unknown keys are ignored.
 PathSegment configured_segment(const graph::Value& config, Dialect dialect, Slot relationship, Arena* arena);
 
 }  // namespace graft::cypher

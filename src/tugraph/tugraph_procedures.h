@@ -1,6 +1,7 @@
 #pragma once
 
-// The families of TuGraph's procedures, what they share, and what its dialect changes in all of them.
+// Registers the groups of TuGraph's procedures, and declares their shared helpers and the adaptation to TuGraph's
+// dialect.
 
 #include <memory>
 #include <string>

@@ -1,5 +1,5 @@
-// TuGraph's vector search, on the indexes of CREATE VECTOR INDEX. It names an index by label and field, and gives
-// distances instead of scores.
+// TuGraph's vector search, on the indexes of CREATE VECTOR INDEX. TuGraph identifies an index by label and field, and
+// returns distances instead of scores.
 
 #include <algorithm>
 
@@ -21,7 +21,7 @@ bool is_vertex_vector_index(const IndexDefinition& index) {
          index.labels_or_types.size() == 1;
 }
 
-// By the first two arguments.
+// Finds the index by the call's first two arguments, the label and the field.
 const IndexDefinition& vertex_vector_index(const ProcedureCall& call) {
   const graph::Catalog& catalog = call.caller.view->catalog();
   const std::string label(call.arguments[0].as_string()), field(call.arguments[1].as_string());
@@ -154,7 +154,7 @@ class VertexVectorSearch {
     return rows;
   }
 
-  // Asks for ever more neighbours, until one lies outside.
+  // Fetches more and more neighbours, until a neighbour lies outside the radius.
   std::vector<Row> within(double radius, size_t limit) const {
     for (size_t count = std::min<size_t>(limit, 128);; count = std::min(limit, count * 8)) {
       std::vector<Row> rows = nearest(count);

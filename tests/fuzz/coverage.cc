@@ -1,5 +1,5 @@
-// GCC reports coverage by a call in each basic block, which libFuzzer does not take. It does take an array of counters,
-// so this counts the edges between blocks there.
+// GCC reports coverage by a call in each basic block, which libFuzzer does not support. libFuzzer does read an array of
+// extra counters, so this file counts the edges between blocks in that array.
 
 #include <cstddef>
 #include <cstdint>

@@ -1,4 +1,4 @@
-// What clients send: Bolt with PackStream, HTTP with the Query API's JSON, and WebSocket.
+// Fuzz targets for clients' input: Bolt with PackStream, HTTP with the Query API's JSON, and WebSocket.
 
 #include <netinet/in.h>
 #include <poll.h>
@@ -167,8 +167,8 @@ class QueryApiTarget final : public Target, server::SessionTest {
       [](std::string_view origin, std::string_view host) { return server::check_origin(origin, host, {"a"}); }};
 };
 
-// The bytes of one connection to a listener of this process, which echoes what it understands. It has to end the
-// connection when the client has.
+// Sends the input over one connection to an echoing listener in this process. The listener must close the connection
+// after the client has closed its side.
 class WebSocketTarget final : public Target {
   Inputs seeds() override {
     const std::string upgrade =

@@ -28,7 +28,7 @@ class QueryTarget : public Target {
   uint64_t statements_ = 0;
 };
 
-// Bolt and HTTP let no other strings in.
+// Bolt and HTTP accept only valid UTF-8, so other strings cannot reach the engine.
 bool is_text(std::string_view input) { return valid_utf8_bytes(input) == input.size(); }
 
 Inputs cypher_strings(const char* script) {

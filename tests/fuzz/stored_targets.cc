@@ -1,4 +1,4 @@
-// What members and backups store and send: change sets, the page file, snapshots, and the parts of a backup.
+// Fuzz targets for stored and replicated data: change sets, the page file, snapshots, and the parts of a backup.
 
 #include "backup/create.h"
 #include "backup/log_entry.h"

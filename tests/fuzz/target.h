@@ -23,8 +23,8 @@ std::unique_ptr<Target> token_target(), keyset_target(), tls_target(), member_ta
 std::unique_ptr<Target> import_target();
 std::unique_ptr<Target> changes_target(), pages_target(), backup_target();
 
-// What stands between two `quote`s on a line, or between triple ones, in the tests below a folder of the tree whose
-// names have this ending.
+// Collects string literals as seeds from the files below `folder` whose names end in `ending`. A literal stands between
+// two `quote`s on one line, or between triple quotes.
 Inputs literals_of_tests(const std::string& folder, const std::string& ending, std::string_view quote);
 
 // Removes and returns the first byte, by which a target chooses among `count` readers.
@@ -39,7 +39,7 @@ inline std::string with_choice(size_t choice, std::string_view input) {
   return static_cast<char>(choice) + std::string(input);
 }
 
-// Removes and returns what stands before the first `separator`.
+// Removes and returns the text before the first `separator`.
 inline std::string take_until(std::string_view* input, char separator) {
   std::string part(input->substr(0, input->find(separator)));
   input->remove_prefix(std::min(part.size() + 1, input->size()));

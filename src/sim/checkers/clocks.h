@@ -8,17 +8,18 @@
 
 namespace graft::sim {
 
-// What the machines' wall clocks show, taken from the clocks themselves and not from what the members believe. Times
-// are milliseconds since 1970.
+// Reads the simulated machines' wall clocks directly, so that checks do not rely on the members' own reports. Times are
+// milliseconds since 1970.
 class ClockWitness {
  public:
   explicit ClockWitness(SimCluster& cluster) : cluster_(cluster) {}
 
-  // The clocks of a majority of the voters have never been later than this. Call it after every change of the members.
+  // An upper bound on the latest time that a majority of the voters' clocks has ever reached. Call this after every
+  // change of membership.
   int64_t reached_ms();
-  // They are at least so late now. 0 without a leader.
+  // The time that a majority of the voters' clocks has reached now. Returns 0 if there is no leader.
   int64_t majority_ms();
-  // No member's clock has been earlier than this since that moment of the simulation.
+  // A lower bound on the times that the members' clocks have shown since `moment` of the simulation.
   int64_t earliest_since_ms(Duration moment);
 
  private:
@@ -26,8 +27,8 @@ class ClockWitness {
   Voters voters_known_to(int machine);
 
   SimCluster& cluster_;
-  std::map<raft::MemberId, std::set<int>> machines_;  // that have ever had the id
-  std::set<Voters> configurations_;                   // that the members had at the last look
+  std::map<raft::MemberId, std::set<int>> machines_;  // all machines that have ever had each member id
+  std::set<Voters> configurations_;                   // the members' sets of voters at the last reached_ms()
   Duration looked_at_{-1}, reached_{0};
 };
 

@@ -91,7 +91,7 @@ class CopySearch {
       const CopyOperation& operation = operations_[i];
       if (done_[i] || operation.began > due->answered) continue;
       for (CopyState& next : fitting_states(state, operation)) {
-        // What only looks loses nothing by coming first.
+        // An operation that changes nothing can always be ordered first, so no alternative needs to be tried.
         if ((operation.refused || operation.kind == CopyKind::kRead) && next == state) return take(i, state, depth);
         steps.emplace_back(i, std::move(next));
       }

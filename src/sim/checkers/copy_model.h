@@ -1,8 +1,8 @@
 #pragma once
 
-// A reference for a few databases with their snapshots and dropped predecessors. What the clients were told has to fit
-// some order of their operations, in which none overtakes one that was answered before it began: a search after Wing
-// and Gong. An operation whose outcome is unknown may take effect at any later time, or never.
+// A reference model of a few databases with their snapshots and dropped predecessors, and a linearizability check after
+// Wing and Gong. The clients' answers must fit some serial order in which each operation follows all operations that
+// were answered before it began. An operation with an unknown outcome may take effect at any later time, or never.
 
 #include <array>
 #include <compare>
@@ -17,9 +17,9 @@ namespace graft::sim {
 inline constexpr size_t kCopyNames = 3, kSnapshotNames = 2;
 inline constexpr int64_t kDigestFactor = 48'271, kDigestModulus = 2'147'483'647;
 
-// All that a graph holds follows from this.
+// These numbers determine the whole content of a graph in the workload.
 struct CopyContent {
-  int64_t digest = 0;           // of the chain of writes that led to it; 0: none
+  int64_t digest = 0;           // a digest of the sequence of writes so far; 0: no write
   int64_t base = 0, cells = 0;  // the digest after the last write that changed the cells, and their number
   auto operator<=>(const CopyContent&) const = default;
   std::string to_string() const;
@@ -29,7 +29,7 @@ struct CopyState {
   struct Database {
     CopyContent content = {};
     std::array<std::optional<CopyContent>, kSnapshotNames> snapshots = {};
-    std::optional<CopyContent> before = {};  // the last commit, if its history has that
+    std::optional<CopyContent> before = {};  // the content before the last commit, if that commit can be undone
     auto operator<=>(const Database&) const = default;
   };
   std::array<std::optional<Database>, kCopyNames> databases = {};
@@ -45,7 +45,7 @@ struct CopyOperation {
     kRead,
     kCreate,
     kCopy,
-    kSnapshot,  // then it writes, if it has a number for that
+    kSnapshot,  // followed by a write if `write` is not 0
     kDropSnapshot,
     kRestore,
     kDrop,
@@ -62,16 +62,17 @@ struct CopyOperation {
   size_t source = 0;  // the name that is copied or undropped
   std::optional<size_t> snapshot = {};
   bool replaces = false;
-  int64_t write = 0, cells = 0;  // the number of a write, from 1; 0 cells: it leaves them alone
+  int64_t write = 0, cells = 0;  // writes are numbered from 1; with cells == 0 the cells stay unchanged
 
-  uint64_t began = 0, answered = kUnanswered;  // by any one clock
+  uint64_t began = 0, answered = kUnanswered;  // all operations must use the same clock
   bool refused = false;                        // because of the state, not of a fault
   std::optional<CopyContent> seen = {};        // by a read, or after a write
   std::optional<CopyState> all_seen = {};      // without `before`
   std::string text = {};
 };
 
-// The states that an operation may lead to, whatever its answer was. None: it has to be refused.
+// Returns the states that the operation may lead to, regardless of its answer. If there is none, the server must refuse
+// the operation.
 std::vector<CopyState> states_after(const CopyState& state, const CopyOperation& operation);
 
 // The violation, if there is one. Leave out operations that have failed because of a fault.

@@ -4,8 +4,9 @@
 
 namespace graft::sim {
 
-// Whenever two members take themselves for the leader, writes on the newer one and then reads linearizably on the older
-// one, which must not answer from its old state. A workload's clients rarely do that: they are waiting for the old one.
+// Detects stale reads. Whenever two members both believe that they lead, the checker writes on the new leader and then
+// reads linearizably on the old leader, which must not answer from its old state. A workload's clients rarely produce
+// this sequence, because they are still waiting for the old leader.
 class DeposedLeaderChecker {
  public:
   DeposedLeaderChecker(SimCluster& cluster, uint64_t seed)

@@ -7,7 +7,8 @@
 
 namespace graft::sim {
 
-// What a member still holds in memory or on its disk, although all data has been dropped and no client works.
+// Describes the memory or disk space that a member has leaked, if any. Call when all data has been dropped and no
+// client is active.
 std::optional<std::string> leftover_of(const Machine& machine);
 
 }  // namespace graft::sim

@@ -1,6 +1,7 @@
 #pragma once
 
-// Graphs and changes in the mirror's terms. Entities are named by kind and numeric id, so a copy has the same facts.
+// Converts graphs and change events to the Facts of mirror.h. Entities are named by kind and numeric id, so a copy of a
+// database has the same facts as the original.
 
 #include <string_view>
 
@@ -17,7 +18,7 @@ inline constexpr std::string_view kGraphFactsQuery =
 GraphFacts facts_of_row(const graph::List& row);
 GraphFacts facts_of_view(const graph::GraphView& view);
 
-// event: that column of db.cdc.query.
+// `event` is the value of the column `event` of db.cdc.query.
 StreamedChange streamed_change(int64_t tx, int64_t seq, const graph::Value& event);
 
 }  // namespace graft::sim

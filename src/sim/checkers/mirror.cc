@@ -17,7 +17,7 @@ std::optional<std::string> fact_of(const Facts& facts, const std::string& key) {
   return found != facts.end() ? std::optional(found->second) : std::nullopt;
 }
 
-// The facts after an update. nullopt: it is no update of these.
+// Returns the facts after an update, or nullopt if the update changes nothing or does not fit `facts`.
 std::optional<Facts> updated_facts(Facts facts, const Facts& before, const Facts& after) {
   if (before == after || !std::ranges::includes(facts, before)) return std::nullopt;
   for (const auto& [key, value] : before) facts.erase(key);

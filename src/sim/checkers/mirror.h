@@ -1,6 +1,6 @@
 #pragma once
 
-// What a consumer of a change stream rebuilds: the graph after each commit.
+// Rebuilds the graph after each commit from a change stream, as a consumer of the stream would.
 
 #include <cstdint>
 #include <map>
@@ -13,7 +13,7 @@
 
 namespace graft::sim {
 
-// Of one entity: its properties as text, ":Label" or ":TYPE" with an empty value, and a relationship's two ends.
+// The state of one entity: its properties as text, ":Label" or ":TYPE" with an empty value, and a relationship's ends.
 using Facts = std::map<std::string, std::string>;
 inline constexpr const char *kStartFact = "(start)", *kEndFact = "(end)";
 using GraphFacts = std::map<std::string, Facts>;  // by entity
@@ -27,9 +27,9 @@ struct StreamedChange {
 // Each error is a violation.
 class Mirror {
  public:
-  // Fails unless it is the next change of the stream, and fits the graph so far.
+  // Fails unless `change` is the next in the stream's order, and is consistent with the graph so far.
   Status apply(const StreamedChange& change);
-  // The stream has no further change of the commits so far, nor of any up to `tx`.
+  // Records that the commits seen so far, and all commits up to `tx`, have been received completely.
   void note_end(int64_t tx = 0);
   int64_t last_whole_tx() const { return whole_tx_; }
 

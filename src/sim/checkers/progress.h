@@ -1,7 +1,7 @@
 #pragma once
 
-// Writes make progress on a busy graph: a transaction of one statement never gets a conflict, and one of several gets
-// at most two. Judged from what its client saw.
+// Checks, from a client's point of view, that writes make progress on a busy graph. A transaction of one statement must
+// never get a conflict, and a transaction of several statements may get at most two.
 
 #include <optional>
 #include <string>
@@ -10,7 +10,7 @@
 
 namespace graft::sim {
 
-// Says how the transaction was starved, if it was. reservation_timeout: the servers'.
+// Describes how the transaction was starved, or returns nullopt. `reservation_timeout` is the servers' setting.
 std::optional<std::string> check_progress(size_t statements, const Completion& completion,
                                           Duration reservation_timeout);
 

@@ -1,7 +1,7 @@
 #pragma once
 
-// Every state can be backed up and restored: whole, from an earlier backup and the archived log, and one database at a
-// time. It uses the code of lgraph_backup, on a disk of its own that has no faults.
+// Checks that a member's state can be backed up and restored: whole, from an earlier backup and the archived log, and
+// one database at a time. The checker runs the code of lgraph_backup on a separate disk without faults.
 
 #include <memory>
 

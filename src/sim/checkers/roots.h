@@ -8,11 +8,11 @@
 
 namespace graft::sim {
 
-// The roots of the view's version, ascending. Without shadows, which hold half a transaction.
+// Returns the roots of the view's version in ascending order. Omits shadows, which hold partly applied transactions.
 std::vector<graph::DatabaseNo> whole_roots(const graph::GraphView& view);
 bool has_shadow(const graph::GraphView& view);
 
-// The violation: a root that no record names, or a snapshot of nothing. Neither would ever be freed.
+// Reports a root that no record names, or a snapshot without a database. Neither would ever be freed.
 std::optional<std::string> check_roots(const graph::GraphView& view);
 
 }  // namespace graft::sim

@@ -4,8 +4,8 @@
 
 namespace graft::sim {
 
-// What has to hold soon after the last fault, whatever the members have been through: each is ready, counts no other
-// as away, and its routing table names the leader as the writer and all members as routers. The error says what does
+// Checks the conditions that must hold soon after the last fault: each member is ready, counts no other member as away,
+// and has a routing table with the leader as writer and all members as routers. The error names a condition that does
 // not hold yet.
 Status check_routing(SimCluster& cluster);
 

@@ -83,7 +83,7 @@ void TenantModel::add_write(int64_t item, const TenantAccess& access, Batch batc
 
 void TenantModel::add_read(const TenantAccess& access, Items items) { reads_.emplace_back(access, std::move(items)); }
 
-// What its name stood for while it could choose its database.
+// Returns the databases to which the access's name may have referred when the server resolved that name.
 std::vector<std::optional<Incarnation>> TenantModel::meanings(const TenantAccess& access) const {
   std::vector<std::optional<Incarnation>> found;
   for (size_t i = 0; i < steps_.size() && steps_[i].command <= access.commands_sent; i++) {
@@ -135,7 +135,7 @@ TenantModel::Presence TenantModel::presence(const Write& write, Incarnation data
   return presence(write, copy.source, copy.latest) == Presence::kNo ? own : Presence::kMaybe;
 }
 
-// Empty: the database may have held just these items.
+// Explains why the database cannot have held exactly these items at `index`. Returns an empty string if it can have.
 std::string TenantModel::fault_of(Incarnation database, raft::LogIndex index, const Items& items) const {
   const std::multiset<int64_t> there(items.begin(), items.end());
   for (const int64_t item : items) {

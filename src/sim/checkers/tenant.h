@@ -2,8 +2,9 @@
 
 // A model of two database names and an alias, and of the items in the databases that bear those names over time.
 //
-// Commands come one at a time, and none after one whose outcome is unknown, since that may take effect at any later
-// time. So the tenant goes through one sequence of states, and log indexes place the reads and writes in it.
+// Commands are sent one at a time. A command with an unknown outcome is the last, since it may take effect at any later
+// time. The tenant therefore goes through a single sequence of states, and log indexes place the reads and writes in
+// that sequence.
 
 #include <array>
 #include <cstdint>
@@ -20,7 +21,7 @@ namespace graft::sim {
 
 inline constexpr size_t kAliasName = 2;  // names 0 and 1 are the databases'
 
-// Tells the databases of one name apart: the number of the command that created it.
+// Distinguishes successive databases of the same name, by the number of the command that created each.
 using Incarnation = size_t;
 
 struct TenantState {
@@ -37,7 +38,7 @@ struct TenantState {
 };
 
 struct TenantCommand {
-  // kCopy copies the other database. kAlias points the alias at this one.
+  // kCopy makes the database `name` a copy of the other database. kAlias points the alias at `name`.
   enum class Kind { kCreate, kReplace, kCopy, kDrop, kDropWithAlias, kStop, kStart, kAlias, kDropAlias };
   Kind kind = Kind::kCreate;
   size_t name = 0;
@@ -46,11 +47,11 @@ struct TenantCommand {
 // A client's transaction under one of the names.
 struct TenantAccess {
   size_t name = 0;
-  raft::LogIndex sees = 0;                                    // it has to see the commits up to here
-  size_t commands_sent = std::numeric_limits<size_t>::max();  // by the time that it had chosen its database
+  raft::LogIndex sees = 0;                                    // commits up to this index must be visible
+  size_t commands_sent = std::numeric_limits<size_t>::max();  // when the transaction had chosen its database
   Outcome outcome = Outcome::kUnknown;
   raft::LogIndex index = 0;     // of its bookmark
-  bool not_found = false;       // it was told that there is no such database
+  bool not_found = false;       // the server answered that the database does not exist
   bool leader_changed = false;  // during a write: see Completion
 
   raft::LogIndex earliest() const { return leader_changed ? sees : index; }
@@ -59,14 +60,15 @@ struct TenantAccess {
 class TenantModel {
  public:
   using Items = std::vector<int64_t>;
-  // An item of a statement's first batch is committed before the bookmark's index; the next item needs it.
+  // A statement may write two items in two batches. The first item commits before the bookmark's index. The second item
+  // may exist only if the first exists.
   enum class Batch { kOnly, kFirst, kSecond };
 
-  // The state after a command that is sent now. nullopt: it has to be refused.
+  // Returns the state after a command that is sent now, or nullopt if the server must refuse the command.
   std::optional<TenantState> after(const TenantCommand& command) const;
   // Returns the command's number. acknowledged: the newest commit that any client has been told of.
   size_t send(const TenantCommand& command, raft::LogIndex acknowledged);
-  // refused: it failed because of the tenant's state, not because of a fault.
+  // Records the answer to the last command. `refused`: the command failed because of the tenant's state, not a fault.
   void answer(Outcome outcome, raft::LogIndex index, bool refused, bool leader_changed = false);
   size_t commands_sent() const { return commands_sent_; }
   bool takes_commands() const { return takes_commands_; }
@@ -75,7 +77,7 @@ class TenantModel {
   void add_write(int64_t item, const TenantAccess& access, Batch batch = Batch::kOnly);
   void add_read(const TenantAccess& access, Items items);
 
-  // The violations. `items`: those of the two databases at the end.
+  // Returns the violations. `items` has the final content of the two databases.
   std::vector<std::string> check(const TenantState& end, const std::array<Items, 2>& items);
 
  private:
@@ -83,7 +85,7 @@ class TenantModel {
   struct Step {
     TenantState state;
     size_t command = 0;
-    raft::LogIndex earliest = 0, latest = 0;  // of the commit that led to it
+    raft::LogIndex earliest = 0, latest = 0;  // bounds on the index of the commit that led to this state
   };
   struct Copy {
     Incarnation source = 0;
@@ -92,7 +94,7 @@ class TenantModel {
   struct Write {
     TenantAccess access;
     Batch batch = Batch::kOnly;
-    std::set<Incarnation> homes;  // where it may have gone
+    std::set<Incarnation> homes;  // the databases that may have received the write
   };
   enum class Presence { kNo, kMaybe, kYes };
 

@@ -14,7 +14,8 @@
 namespace graft::sim {
 namespace {
 
-// Those of kept graphs are summed up with their roots. A number is used up even by a copy that fails.
+// System records that are not compared. The records of kept graphs are summarised with their roots, and even a failed
+// copy uses up a database number.
 constexpr std::string_view kOtherRecords[] = {"database-dropped/", "database-snapshot/", "database-shadow/",
                                               "database-kept/",    "database-counts",    "cluster/member/",
                                               "cluster/removed/"};

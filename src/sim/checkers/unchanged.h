@@ -1,7 +1,7 @@
 #pragma once
 
-// What a failed command must leave as it was: data, schemas, and the records of users and databases. What the leader
-// does by itself is left out: expiry, the trimming of histories, and the end of what is kept for a time.
+// Summarises the state that a failed command must not change: data, schemas, and the records of users and databases.
+// The leader's background work is ignored: expiry, the trimming of histories, and the purging of kept graphs.
 
 #include <map>
 #include <optional>
@@ -23,7 +23,7 @@ class StateSummary {
 
  private:
   std::map<std::string, std::string> parts_;
-  std::set<std::string> passing_;  // parts that may go by themselves
+  std::set<std::string> passing_;  // the parts that may disappear without a command
   bool at_rest_ = true;
 };
 

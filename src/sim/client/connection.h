@@ -18,13 +18,13 @@ using Rows = std::vector<graph::List>;
 
 // The answer to one request.
 struct Response {
-  Rows rows;  // one with a node, relationship or path is empty
+  Rows rows;  // a row that contains a node, relationship or path is left empty
   server::BoltReply summary;
 };
 
 class ClientConnection final : public env::ConnectionHandler, public std::enable_shared_from_this<ClientConnection> {
  public:
-  // An error: the connection is lost, and the server may have carried out any of the requests.
+  // An error means that the connection is lost. The server may have carried out any of the requests.
   using Answered = std::function<void(Result<std::vector<Response>>)>;
 
   explicit ClientConnection(SimScheduler& scheduler);

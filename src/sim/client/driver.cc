@@ -22,7 +22,7 @@ bool drivers_retry(std::string_view status) {
   return status.starts_with("Neo.TransientError.") || status == neo4j_status(ErrorCode::kNotLeader);
 }
 
-// No fault explains these: the workload's statement is wrong, or the server has misread it.
+// No injected fault explains these errors: the workload's statement is wrong, or the server has misread it.
 bool is_never_right(std::string_view status) {
   constexpr ErrorCode kCodes[] = {ErrorCode::kSyntax, ErrorCode::kSemantic, ErrorCode::kParameterMissing,
                                   ErrorCode::kAccessMode, ErrorCode::kRequestInvalid};

@@ -28,12 +28,12 @@ struct Transaction {
   bool read_only = false;  // access mode READ; a read in access mode WRITE is linearizable
   bool sends_bookmark = true;
   bool in_batches = false;    // has CALL { } IN TRANSACTIONS: it may fail after some batches have committed
-  bool rolls_back = false;    // an explicit one
+  bool rolls_back = false;    // only for an explicit transaction
   Duration timeout{0};        // 0: none
   std::string database = {};  // empty: the default one
   graph::Map metadata = {};
   std::string host = {};  // empty: the driver chooses
-  // An explicit one: in place of its commit, the client is silent for so long, and then its connection breaks.
+  // For an explicit transaction: instead of committing, the client stays silent for this time and then disconnects.
   std::optional<Duration> dies_after = {};
   std::string user = std::string(kUser);  // all users have one password
   std::string impersonated = {};
@@ -46,14 +46,14 @@ struct Completion {
   Outcome outcome = Outcome::kFailed;
   std::vector<Rows> results;  // by query; complete only if it has committed
   raft::LogIndex index = 0;   // of its bookmark
-  // While it ran. A write's bookmark may then name a later entry than its commit: a former leader that learns the
-  // outcome from its successor, or from a snapshot, does not learn the index.
+  // Whether the leader changed during the transaction. A write's bookmark may then name a later entry than its commit:
+  // a former leader that learns the outcome from its successor, or from a snapshot, does not learn the index.
   bool leader_changed = false;
   std::string server;               // host of the last attempt
   std::string status;               // of the last attempt's FAILURE, if it had one
   std::string message;              // likewise
   std::string received;             // the bytes that servers sent, in all attempts
-  std::vector<Duration> conflicts;  // for each attempt that ended in one, how long it took
+  std::vector<Duration> conflicts;  // the duration of each attempt that ended in a conflict
 };
 
 class Driver {
@@ -63,7 +63,7 @@ class Driver {
 
   Driver(SimCluster& cluster, SimRandom& random, Scheme scheme) : cluster_(cluster), random_(random), scheme_(scheme) {}
 
-  // One at a time. `done` is called once, as an event of its own.
+  // Runs one transaction at a time. `done` is called once, in a separate event of the scheduler.
   void execute(Transaction transaction, std::function<void(const Completion&)> done);
   std::string describe() const;  // the transaction under way; empty without one
 
@@ -110,13 +110,13 @@ class Driver {
   // The transaction under way, and its current attempt.
   Transaction transaction_;
   std::function<void(const Completion&)> done_;
-  raft::Term first_term_ = 0;  // of the leader when it was handed in
+  raft::Term first_term_ = 0;  // the leader's term when execute() was called
   int attempts_ = 0;
   Duration attempt_began_{0};
   Completion completion_;
   std::shared_ptr<ClientConnection> connection_;
   bool logged_in_ = false;
-  bool commit_sent_ = false;  // or an auto-commit statement
+  bool commit_sent_ = false;  // COMMIT or an auto-commit statement has been sent
   int64_t fetch_size_ = -1;
 };
 

@@ -122,7 +122,7 @@ void BulkWorkload::check_sweep(size_t number) {
   const auto times_marked = [&](const Cell& cell) {
     return std::ranges::count(cell.marks, static_cast<int64_t>(number));
   };
-  // One that marked nothing has no commit. Each came after the cells that it has marked.
+  // A sweep that marked nothing has no commit. Any other sweep committed after the cells that it marked.
   const bool placed = sweep.outcome == Outcome::kCommitted && sweep.counted > 0;
   raft::LogIndex earliest = placed ? sweep.earliest : 0;
   int64_t marked = 0;

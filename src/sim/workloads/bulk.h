@@ -6,10 +6,10 @@
 
 namespace graft::sim {
 
-// Writes that touch many nodes. A sweep scans a label and adds its mark to each cell, while other clients create cells,
-// singly or with CALL { } IN TRANSACTIONS. Invariants: a sweep has marked exactly the cells that were committed before
-// it, each once, and has counted them; a statement's batches are whole, in order and there once, and a tally that they
-// all change agrees with them.
+// Writes that touch many nodes ("cells"). A sweep scans a label and adds its mark to each cell, while other clients
+// create cells, singly or with CALL { } IN TRANSACTIONS. Invariants: a sweep marks and counts exactly the cells that
+// were committed before the sweep, each once. A statement's batches commit atomically, in order and once. A tally that
+// every batch updates agrees with the committed batches.
 class BulkWorkload final : public Workload {
  public:
   BulkWorkload(SimCluster& cluster, uint64_t seed);
@@ -25,8 +25,8 @@ class BulkWorkload final : public Workload {
     raft::LogIndex earliest = 0, latest = std::numeric_limits<raft::LogIndex>::max();  // of its commit
     bool follows = false;        // the cell before it belongs to the same statement
     bool shares_batch = false;   // and to the same batch
-    int times = 0;               // at the end
-    std::vector<int64_t> marks;  // at the end
+    int times = 0;               // how often the cell exists at the end of the run
+    std::vector<int64_t> marks;  // the cell's marks at the end of the run
   };
   struct Sweep {
     size_t group = 0;

@@ -31,7 +31,7 @@ class BusyWorkload final : public Workload {
 
   int64_t counters_, jobs_ = 0;
   int64_t visits_committed_ = 0, visits_unknown_ = 0;
-  std::map<int64_t, int> takers_;  // by job: the clients that were told it is theirs
+  std::map<int64_t, int> takers_;  // for each job, the number of clients that were told that they had taken it
 };
 
 }  // namespace graft::sim

@@ -21,7 +21,7 @@ constexpr size_t kMostGroupOperations = 250;
 constexpr uint64_t kMostCopyCells = 10;
 constexpr Duration kLookAgainTime = std::chrono::milliseconds(50);
 
-// By kind.
+// Indexed by CopyOperation::Kind.
 constexpr const char* kActNames[] = {"writes",    "undos",          "reads",    "creations", "copies",
                                      "snapshots", "snapshot drops", "restores", "drops",     "destructions",
                                      "dropDBs",   "undrops",        "purges"};
@@ -178,7 +178,8 @@ void CopiesWorkload::note_answer(int client, Group& group, CopyOperation operati
     if (!operation.refused && (!command || operation.write != 0))
       operation.seen = content_of_row(completion.results.back(), operation.text);
   } else if (completion.outcome == Outcome::kFailed) {
-    // Others may also lose their database because it is being replaced.
+    // "Not found" counts as a refusal only for commands. Reads and writes also get it while a database is being
+    // replaced.
     operation.refused = has_status(completion, {ErrorCode::kArgument, ErrorCode::kDatabaseExists}) ||
                         (command && has_status(completion, {ErrorCode::kDatabaseNotFound}));
   }

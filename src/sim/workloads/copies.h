@@ -9,9 +9,9 @@
 namespace graft::sim {
 
 // Two teams of clients work on three databases each. One client of a team copies, replaces, drops, clears, undrops and
-// purges them, and makes, restores and drops snapshots; the others write, undo and read. Invariants: the answers and
-// the end fit the reference (checkers/copy_model.h), no graph has a part of a transaction, no snapshot changes, and
-// dropping everything leaves only root 0.
+// purges the databases, and makes, restores and drops snapshots. The other clients write, undo and read. Invariants:
+// the answers and the final state fit the model (checkers/copy_model.h), no graph holds a partial transaction, no
+// snapshot changes, and dropping everything leaves only root 0.
 class CopiesWorkload final : public Workload {
  public:
   static constexpr const char* kPurgedForRoom = "dropped databases purged for their room";  // a count
@@ -24,7 +24,8 @@ class CopiesWorkload final : public Workload {
   void check_end(const graph::GraphView& view) override;
 
  private:
-  // A team moves on to new names before unknown outcomes make the search for an order long.
+  // The operations on one set of database names. A team moves on to a new group before unknown outcomes make the
+  // linearizability check slow.
   struct Group {
     size_t number = 0;
     std::vector<CopyOperation> operations = {};
@@ -46,8 +47,8 @@ class CopiesWorkload final : public Workload {
   void drop_next();
 
   std::deque<Group> groups_;
-  std::vector<size_t> teams_;         // their groups
-  std::vector<uint64_t> bookmarked_;  // by client: it sees all that was answered before this time
+  std::vector<size_t> teams_;         // each team's current group
+  std::vector<uint64_t> bookmarked_;  // each client must see the operations that were answered before this time
   uint64_t time_ = 0;                 // counts requests and answers
   int64_t writes_ = 0;
   raft::LogIndex acknowledged_ = 0;                     // the newest commit that any client has been told of

@@ -33,7 +33,7 @@ constexpr const char* kTenantSetUp[] = {
     "GRANT ROLE {0}_viewers TO {0}_viewer",
 };
 
-// {1} is one of its databases.
+// {0} is a tenant, and {1} is one of the tenant's databases.
 constexpr const char* kRepair[] = {
     "CREATE DATABASE {1} IF NOT EXISTS",
     "START DATABASE {1}",
@@ -292,7 +292,7 @@ void CrossingWorkload::try_next(int left, Duration waited) {
   });
 }
 
-// What a failed command has begun, such as a copy, may be removed after its answer.
+// Polls, because the server may clean up after a failed command, such as a copy, only after it has answered.
 void CrossingWorkload::await_unchanged(const StateSummary& before, const std::string& failure, int left,
                                        Duration waited) {
   const std::optional<graph::GraphView> view = leaders_view(acknowledged_);

@@ -1,7 +1,8 @@
 #pragma once
 
-// All features at once. An administrator and the users of two tenants send any command, procedure, write and read, also
-// several in one transaction. There is no model of the answers; what is checked must hold whatever was sent.
+// Exercises all features at once. An administrator and the users of two tenants send arbitrary commands, procedure
+// calls, writes and reads, also several in one transaction. There is no model of the answers, so the workload checks
+// only invariants that hold for any statement.
 //
 // The audit goes on without faults, one transaction at a time, and compares the state before and after each failure.
 // Then it drops everything, and waits until memory and disk are free.
@@ -31,9 +32,9 @@ class CrossingWorkload final : public Workload {
  private:
   struct Operation {
     Transaction transaction;
-    int64_t number = 0;                   // its marks have it
+    int64_t number = 0;                   // stored in the marks that the operation writes
     std::vector<std::string> unseen;      // texts that its user must not get
-    std::vector<std::string> procedures;  // the writing ones
+    std::vector<std::string> procedures;  // the writing procedures that the operation calls
     std::string describe() const;
   };
 
@@ -52,7 +53,7 @@ class CrossingWorkload final : public Workload {
   CrossingStatements statements_{random()};
   RestoreChecker restores_;
   const std::shared_ptr<const cypher::ProcedureRegistry> registry_;
-  std::deque<Transaction> repairs_;  // they undo what would make most statements fail
+  std::deque<Transaction> repairs_;  // revert changes, such as a stopped database, that make most statements fail
   int64_t operations_ = 0;
   std::set<int64_t> failed_;
   raft::LogIndex acknowledged_ = 0;

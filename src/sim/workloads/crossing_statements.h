@@ -16,7 +16,7 @@ inline constexpr std::string_view kCrossingTenants[] = {"ann", "bob"};
 
 class CrossingStatements {
  public:
-  // Its rows go to set_procedures.
+  // Pass the rows of this statement to set_procedures().
   static constexpr const char* kListProcedures =
       "SHOW PROCEDURES YIELD name, mode, argumentDescription, returnDescription";
 
@@ -31,8 +31,8 @@ class CrossingStatements {
   std::string expand(std::string_view pattern, std::string_view tenant);
   void set_procedures(Rows rows) { procedures_ = std::move(rows); }
   bool has_procedures() const { return !procedures_.empty(); }
-  // Of any procedure, but mostly one that is not a mere read. Its arguments are guessed from their names and types, so
-  // many calls fail.
+  // Returns a call of a random procedure, preferring procedures that do more than read. The arguments are guessed from
+  // their names and types, so many calls fail.
   Call any_call(std::string_view tenant);
 
  private:

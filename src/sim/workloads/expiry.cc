@@ -65,7 +65,7 @@ std::vector<std::string> ExpiryWorkload::set_up() const {
 
 // ---- clients
 
-// $due, and the value $seen that makes it so.
+// Returns the parameters $due, the time of expiry, and $seen, the property value that leads to that time.
 graph::Map ExpiryWorkload::choose_time(bool for_lease, bool may_last) {
   if (may_last && random().chance(0.06)) {
     const std::vector<graph::Value> values = lasting_values();

@@ -7,10 +7,10 @@
 
 namespace graft::sim {
 
-// Clients create and refresh nodes (sessions) and relationships (leases) that expire, while clocks jump. Each belongs
-// to an owner, a node that stays and that the same statements tell when it is due. One session is a hub, which takes
-// several commits to delete. Invariants: nothing goes before the clocks of a majority of the voters have passed its
-// time, no acknowledged refresh is lost, and in the end all that is due is gone.
+// Clients create and refresh nodes (sessions) and relationships (leases) that expire, while clocks jump. Each session
+// or lease has an owner: a permanent node in which the same statements record the due time. One session is a hub, which
+// takes several commits to delete. Invariants: no entity is deleted before a majority of the voters' clocks has passed
+// its due time, no acknowledged refresh is lost, and all due entities are deleted in the end.
 class ExpiryWorkload final : public Workload {
  public:
   static constexpr const char *kExpired = "sessions and leases expired", *kHubExpired = "hubs expired";  // counts

@@ -239,7 +239,7 @@ void HistoryWorkload::audit_past(Driver& driver) {
 
 // ---- checks
 
-// The stream and the past both come from the history's table. These samples do not.
+// Samples the graph itself as an independent check: the stream and past states both come from the history table.
 void HistoryWorkload::inspect(const graph::GraphView& view, const std::string& where) {
   const std::optional<graph::DatabaseRecord> record = graph::find_database(view, database_);
   if (!record) return;

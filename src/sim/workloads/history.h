@@ -9,9 +9,10 @@
 
 namespace graft::sim {
 
-// Writers change a small graph in every way, also with db.undo. One client follows the change stream into a mirror,
-// and another reads and copies the past. Invariants: the stream has each write once, whole and in order; and the
-// mirror's state after a commit is the one that the replicas had then, that AT shows, and that a copy of it holds.
+// Writers change a small graph in every way, also with db.undo. One client follows the change stream into a mirror, and
+// another reads and copies past states. Invariants: the stream has each write once, whole and in order. The mirror's
+// state after a commit equals the replicas' state at that commit, the state that AT shows, and the content of a copy of
+// that moment.
 class HistoryWorkload final : public Workload {
  public:
   HistoryWorkload(SimCluster& cluster, uint64_t seed);
@@ -25,8 +26,8 @@ class HistoryWorkload final : public Workload {
   struct Write {
     Outcome outcome = Outcome::kUnknown;
     size_t most_commits = 1;
-    bool has_changed = false;        // for certain, by its result
-    int64_t undone = -1;             // the txId, if it is an undo that was acknowledged
+    bool has_changed = false;        // the write's result proves that the graph changed
+    int64_t undone = -1;             // for an acknowledged undo, the txId of the undone commit
     std::set<int64_t> commits = {};  // in the stream
   };
   struct PastRead {
@@ -53,8 +54,8 @@ class HistoryWorkload final : public Workload {
   std::vector<Write> writes_;  // by the number in their metadata
   Mirror mirror_;
   std::string cursor_;                                             // empty: before the first poll
-  std::map<int64_t, std::pair<std::string, GraphFacts>> sampled_;  // by txId: where, and what
-  std::optional<int64_t> unread_copy_;                             // its txId
+  std::map<int64_t, std::pair<std::string, GraphFacts>> sampled_;  // by txId: the sample's origin and content
+  std::optional<int64_t> unread_copy_;                             // the txId that was copied
   int copies_ = 0;
   std::vector<PastRead> unaudited_;
 };

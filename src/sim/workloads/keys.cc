@@ -65,7 +65,7 @@ KeysWorkload::Key& KeysWorkload::choose_key() {
   const size_t database = random().below(keys_.size());
   std::deque<Key>& keys = keys_[database];
   if (!keys.empty() && random().chance(0.35)) {
-    // The newest one is usually still under way.
+    // Prefer the newest key, whose transaction is usually still running.
     Key& used = random().chance(0.5) ? keys.back() : keys[random().below(keys.size())];
     if (is_within_window(used, kWindowMarginMs)) return used;
   }

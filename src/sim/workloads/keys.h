@@ -9,10 +9,10 @@
 
 namespace graft::sim {
 
-// Clients increment the counters of two databases under idempotency keys, which have the same texts in both. They
-// repeat a key until it has an answer, and also afterwards, and take up each other's keys. One database keeps its
-// receipts so briefly that they are dropped during the run. Invariants: within its window a key takes effect once and
-// always gets the value of that effect, no value belongs to two keys, and the counter is the number of effects.
+// Clients increment the counters of two databases under idempotency keys, using the same keys in both. Clients repeat a
+// key before and after they get an answer, and also repeat each other's keys. One database keeps its receipts so
+// briefly that they are dropped during the run. Invariants: within its window, a key increments once and always returns
+// the same value. No two keys return the same value, and the counter equals the number of increments.
 class KeysWorkload final : public Workload {
  public:
   static constexpr const char* kDropped = "receipts dropped";  // a count

@@ -1,6 +1,6 @@
 #pragma once
 
-// What a commit did, read from its change set alone: docs/file-formats.md.
+// Counts the changes of a commit from its change set alone (docs/file-formats.md).
 
 #include <cstdint>
 #include <map>
@@ -12,9 +12,9 @@
 namespace graft::tools {
 
 struct ChangeCounts {
-  std::string database;  // the one that it changed, created or dropped; empty: none
+  std::string database;  // the database that the commit changed, created or dropped; may be empty
   uint64_t nodes_created = 0, nodes_deleted = 0, relationships_created = 0, relationships_deleted = 0;
-  uint64_t properties_set = 0;  // or removed; not those of new entities
+  uint64_t properties_set = 0;  // includes removed properties, but not the properties of new entities
   uint64_t labels_added = 0, labels_removed = 0;
   uint64_t schema_changes = 0;  // indexes, constraints and the schemas of labels
   uint64_t access_changes = 0;  // users and roles
@@ -24,19 +24,21 @@ struct ChangeCounts {
   uint64_t graph_drops = 0;       // the log does not say how much a drop removed
   uint64_t unread_bytes = 0;      // of changes that could not be counted: the first parts of the commit are missing
 
-  // Orders commits by size. 0: it only prepares or completes others, as the slices of an index build do.
+  // A measure for ordering commits by size. Returns 0 for a commit that only prepares or completes another commit, such
+  // as a slice of an index build.
   uint64_t size() const;
   std::string text() const;  // "3 nodes deleted, 2 relationships deleted"
   std::string json() const;  // the members of an object, without its braces
 };
 
-// Give it the change sets in the order of the log: it keeps the parts of large commits until they take effect.
+// Pass the change sets in log order, because the counter keeps the parts of a large commit until the commit takes
+// effect.
 class ChangeCounter {
  public:
   explicit ChangeCounter(std::map<uint64_t, std::string> databases = {}) : databases_(std::move(databases)) {}
 
-  ChangeCounts count(std::string_view change_set, graph::DatabaseNo database);  // safe on any bytes
-  size_t databases() const { return databases_.size(); }                        // those that were dropped too
+  ChangeCounts count(std::string_view change_set, graph::DatabaseNo database);             // safe on any bytes
+  size_t databases() const { return databases_.size(); }                                   // includes dropped databases
   const std::string& name_of(graph::DatabaseNo database) { return databases_[database]; }  // empty: unknown
 
  private:
@@ -44,7 +46,7 @@ class ChangeCounter {
   void add_record(std::string_view key, std::string_view value, ChangeCounts* counts);
 
   std::map<uint64_t, std::string> databases_;     // names by number
-  std::map<graph::StagedId, std::string> parts_;  // joined
+  std::map<graph::StagedId, std::string> parts_;  // the concatenated parts of each unfinished large commit
 };
 
 }  // namespace graft::tools

@@ -16,8 +16,8 @@ struct CommitQuery {
   bool json = false;
 };
 
-// Prints the archived commits whose previous state can be restored. `files` has a backup. A commit of format 1 has
-// neither time nor user, and passes the filters for them.
+// Prints the archived commits whose previous state can be restored. `files` must contain a backup. A commit of format 1
+// has neither time nor user, and passes the filters on time and user.
 Status print_commits(backup::Repository& repository, const backup::ClusterFiles& files, const CommitQuery& query);
 
 }  // namespace graft::tools

@@ -15,18 +15,20 @@ namespace graft::tools {
 class DatabaseRestore {
  public:
   DatabaseRestore(Client client, bool replace) : client_(std::move(client)), replace_(replace) {}
-  ~DatabaseRestore();  // drops what is unfinished
+  ~DatabaseRestore();  // drops the partly restored database, if there is one
   DatabaseRestore(const DatabaseRestore&) = delete;
   DatabaseRestore& operator=(const DatabaseRestore&) = delete;
 
   Status begin(const std::string& name);
-  // The own name of the database that will be replaced; empty: there is none.
+  // The name (never an alias) of the database that will be replaced. Empty if no database is replaced.
   const std::string& replaced() const { return replaced_; }
-  // scratch: holds the source, and gets a copy of it, whose change sets are sent.
+  // Copies the database `source` within `scratch`, and sends the change sets of that copy to the cluster.
   Status send(replication::SeedWriter& scratch, graph::DatabaseNo source);
-  // A database that replaces none gets the options and states of `source`. Returns its name as stored.
+  // Completes the restore, and returns the database's name as stored. Unless the database replaces another, it gets the
+  // options and states of `source`.
   Result<std::string> finish(const graph::DatabaseRecord& source);
-  // Instead: replaces the database in one transaction with `check`, which reads it through `client`.
+  // An alternative to finish(): runs `check` and replaces the database in one transaction. `check` reads the old
+  // database through `client`.
   Status finish_if(Client& client, const std::function<Status()>& check);
 
  private:
@@ -35,7 +37,7 @@ class DatabaseRestore {
   Client client_;
   const bool replace_;
   std::string unfinished_, replaced_;  // names
-  graph::Value id_;                    // null: nothing is unfinished
+  graph::Value id_;                    // identifies the restore in progress; null if there is none
 };
 
 }  // namespace graft::tools

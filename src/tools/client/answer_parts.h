@@ -1,7 +1,7 @@
 #pragma once
 
-// Parts of an answer whose shape depends on the server's product and version. What is missing or of another type is
-// empty. The results live as long as the argument.
+// Tolerant accessors for an answer whose shape depends on the server's product and version. A part that is missing or
+// has another type is returned as empty. The results live as long as the argument.
 
 #include <span>
 #include <string_view>

@@ -6,7 +6,7 @@
 
 namespace graft::tools {
 
-// They tune Neo4j's importer, or allow what Graft always does.
+// These options tune Neo4j's importer, or enable behaviour that Graft always has.
 inline constexpr const char* kIgnoredNeo4jOptions[] = {"--multiline-fields",
                                                        "--multiline-fields-format",
                                                        "--auto-skip-subsequent-headers",
@@ -30,8 +30,8 @@ inline constexpr const char* kIgnoredNeo4jOptions[] = {"--multiline-fields",
 
 struct Neo4jOption {
   const char* name;
-  std::string_view usual;  // the value that asks for what Graft does, in lower case
-  const char* advice;      // for any other
+  std::string_view usual;  // the value that matches Graft's behaviour, in lower case
+  const char* advice;      // shown for any other value
 };
 inline constexpr Neo4jOption kOtherNeo4jOptions[] = {
     {"--skip-bad-relationships", "false", "give --continue-on-error, which skips and lists all bad rows"},

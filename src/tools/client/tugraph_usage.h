@@ -7,7 +7,7 @@
 
 namespace graft::tools {
 
-// They tune TuGraph's importer, and change no graph.
+// These options tune TuGraph's importer, and do not affect the imported graph.
 inline constexpr const char* kIgnoredImportOptions[] = {"--log",
                                                         "-v,--verbose",
                                                         "--v3",
@@ -32,8 +32,9 @@ inline constexpr const char* kOverwriteAdvice =
 inline constexpr const char* kSecondGraphAdvice =
     "To add a database to a data directory, start its server, run CREATE DATABASE, and import with --online.\n";
 
-// TuGraph's lgraph_export and lgraph_backup read a data directory; ours ask a running server. For a command line of
-// TuGraph's, these say what to type instead. Empty: it is not one. arguments: as main gets them.
+// TuGraph's lgraph_export and lgraph_backup read a data directory, whereas Graft's connect to a running server. Given
+// main's arguments in TuGraph's form, these functions return advice on the command to use instead. For any other
+// command line they return an empty string.
 std::string tugraph_export_advice(std::span<char* const> arguments);
 std::string tugraph_backup_advice(std::span<char* const> arguments);
 

@@ -15,19 +15,19 @@ struct SchemaRule {
   std::string title;       // "index `name`"
   std::string name;        // empty: the source has none, so the copy may have any
   std::string definition;  // without the name and the settings; the same for every server that has the rule
-  graph::Map settings;     // those that affect answers: of a full-text or vector index
-  std::string statement;   // creates it in Graft
-  std::string needless;    // why a copy loses nothing without it; empty: it is needed
+  graph::Map settings;     // the settings of a full-text or vector index that affect answers
+  std::string statement;   // creates the rule in Graft
+  std::string needless;    // the reason why a copy does not need the rule; empty if the rule is needed
 
-  bool is_met_by(const SchemaRule& copy) const;  // which may have further settings
+  bool is_met_by(const SchemaRule& copy) const;  // `copy` may have further settings
 };
 
 SchemaRule typed_schema_rule(const std::string& name, const graph::LabelSchema& schema);
 
 using AskNamedRows = std::function<Result<graph::List>(const std::string& statement)>;  // as Client::named_rows
 
-// In an order in which they can be created. catalog: a Graft's; null for a Neo4j, whose token lookup indexes are not
-// listed, since Graft needs none.
+// Returns the rules in an order in which they can be created. `catalog` is the source's catalog if the source is Graft,
+// and null for Neo4j. Neo4j's token lookup indexes are omitted, since Graft needs none.
 Result<std::vector<SchemaRule>> read_schema_rules(const AskNamedRows& ask, const graph::CatalogData* catalog);
 
 }  // namespace graft::tools

@@ -39,7 +39,7 @@ std::string significant_digits(std::string_view decimal) {
 
 bool parses_as(std::string_view text, ValueType type) { return parse_field(text, {type}, kArrayDelimiter).ok(); }
 
-// kText: no number as programs write them.
+// Returns kText unless the text is a number in the notation of programs.
 FieldShape number_shape(std::string_view text) {
   const std::string_view digits = text.substr(text.starts_with('-') || text.starts_with('+') ? 1 : 0);
   if (is_all_digits(digits)) return FieldShape::kCode;
@@ -81,7 +81,7 @@ FieldShape other_spelling_shape(std::string_view text) {
   return RE2::FullMatch(piece, kNumber) ? FieldShape::kOtherNumber : FieldShape::kText;
 }
 
-// kText: it is not in brackets, or is a remark in them.
+// Returns kText if the text is not in brackets, or is only a remark in brackets.
 FieldShape list_shape(std::string_view text) {
   using enum FieldShape;
   if (text[0] != '[' && text[0] != '{') return kText;

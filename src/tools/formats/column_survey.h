@@ -1,6 +1,6 @@
 #pragma once
 
-// What the fields of a CSV column look like, and the type that follows from it. Any thread.
+// Classifies the fields of a CSV column by their shape, and infers the column's type. Any thread.
 
 #include <bitset>
 #include <initializer_list>
@@ -28,7 +28,7 @@ enum class FieldShape : uint8_t {
   kFloatList,
   kBooleanList,
   kStringList,
-  kBraced,       // {word}: a list only beside other lists
+  kBraced,       // {word}: counts as a list only if the column has other lists
   kEmptyBraces,  // the same
   // These can only be strings.
   kOtherList,    // [a, b], [1, "a"] or [[1], [2]]
@@ -43,7 +43,7 @@ enum class FieldShape : uint8_t {
 
 // Stricter than parsing, which takes "2020" for a date and "n" for false.
 FieldShape shape_of(std::string_view field);
-// Whether the float nearest to a decimal number gives its digits back.
+// Whether a decimal number survives the conversion to a float and back without losing digits.
 bool float_keeps_digits(std::string_view decimal);
 // The narrowest type that holds all of the items.
 graph::ValueType element_type(const std::vector<ListItem>& items);
@@ -65,10 +65,11 @@ class ColumnSurvey {
   // The narrowest type that holds all fields without loss.
   ColumnType type() const;
   ColumnType id_type() const;  // integer or string: the ids 1.1 and 1.10 differ
-  // If the type is string, though most fields look like numbers, dates, booleans or lists: the first that is none.
+  // If the type is string although most fields look like numbers, dates, booleans or lists, returns the first field
+  // that rules out that type. Otherwise returns null.
   const Example* obstacle() const;
-  // The first number such as 3.10, if others have fewer decimals: then no program has padded it, and its zero may
-  // count.
+  // Returns the first number with a trailing zero, such as 3.10, if other numbers have fewer decimals. The zero is then
+  // not padding, and may be significant, as in a version number.
   const Example* meaningful_zero() const;
   const Example* find(FieldShape shape) const;
   uint64_t count(std::initializer_list<FieldShape> shapes) const;
@@ -78,7 +79,7 @@ class ColumnSurvey {
   bool holds_versions() const;
 
   std::vector<Example> examples_;
-  // Of the floats.
+  // Statistics about the fields that are floats.
   size_t fewest_decimals_ = SIZE_MAX, most_decimals_ = 0;
   bool all_whole_ = true;
   std::optional<Example> padded_;                  // the first whose fraction ends in a zero, and is not zero

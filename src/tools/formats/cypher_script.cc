@@ -11,7 +11,7 @@ namespace {
 
 bool ends_script_line(int c) { return c == '\n' || c == '\r' || c == TextStream::kEnd; }
 
-// These begin after the opening character. False: the file ends first.
+// Call the next functions after the opening character. They return false if the file ends before the closing character.
 bool take_script_literal(TextStream& in, int quote, std::string* text) {
   for (int c = in.take(); c != TextStream::kEnd && text->size() <= TextStream::kMaxPartBytes; c = in.take()) {
     if (c == '\r' && in.peek() == '\n' && quote != '`') continue;
@@ -32,7 +32,7 @@ bool skip_script_comment(TextStream& in) {
   return false;
 }
 
-// Null: it is none of neo4j-shell's lines.
+// Returns null if the text is not a command of neo4j-shell.
 const char* respelled_shell_line(const std::string& text) {
   if (absl::EqualsIgnoreCase(text, "BEGIN")) return ":begin";
   if (absl::EqualsIgnoreCase(text, "COMMIT")) return ":commit";

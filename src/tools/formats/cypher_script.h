@@ -15,13 +15,14 @@ struct ScriptStatement {
   std::string text;  // without comments and the semicolon; empty at the end of the file
 };
 
-// A statement, or a line of the shell's such as :begin. neo4j-shell's BEGIN, COMMIT and SCHEMA AWAIT are respelled.
+// Returns the next statement, or shell command such as :begin. neo4j-shell's BEGIN, COMMIT and SCHEMA AWAIT are
+// translated to their current forms.
 Result<ScriptStatement> next_statement(TextStream& in);
 
 // A pattern of RE2 for a name, in backticks or not.
 inline constexpr const char* kCypherNamePattern = "(?:`(?:[^`]|``)*`|[\\pL\\pN_]+)";
 std::string without_backticks(std::string_view name);
-// At the commas outside brackets and quotes; without blanks around the parts.
+// Splits at the commas outside brackets and quotes, and trims the parts.
 std::vector<std::string> split_at_commas(std::string_view text);
 
 }  // namespace graft::tools

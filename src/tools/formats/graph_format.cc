@@ -19,7 +19,7 @@ constexpr const char* kConvertTriples =
     "save its triples as CSV, for example with a SPARQL query, and give that with --relationships, --type-column and "
     "--create-nodes";
 
-// What may precede the first word of a text format, and the root of XML.
+// Patterns for the text that may precede a format's first word, or the root element of XML.
 constexpr const char* kComments = R"((?:\s|(?:#|//|%)[^\r\n]*[\r\n]|/\*(?s:.*?)\*/)*)";
 constexpr const char* kXmlProlog = R"((?:\s|<\?(?s:.*?)\?>|<!--(?s:.*?)-->|<!DOCTYPE[^\[>]*(?:\[(?s:.*?)\])?\s*>)*)";
 

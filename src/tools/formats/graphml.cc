@@ -235,7 +235,7 @@ class GraphmlHandler final : public XmlHandler {
   std::vector<GraphmlEntity> open_;  // a node may contain a graph
   std::vector<bool> owners_;         // the open elements that can have data: whether each is a node or edge
 
-  // Of the open <data> or <default>.
+  // The state of the open <data> or <default> element.
   size_t inner_depth_ = 0;
   std::string data_key_, text_, caption_;
   bool has_markup_ = false, in_caption_ = false;

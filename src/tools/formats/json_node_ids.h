@@ -8,11 +8,11 @@
 
 namespace graft::tools {
 
-// As an id key: links give a node's position in the list, as those of D3 and of NetworkX 1 do.
+// The id key for files whose links refer to a node by its position in the list, as in D3 and NetworkX 1.
 inline constexpr const char* kPositionKey = "@position";
 
-// Finds the key of the nodes to which the links of a JSON graph refer, since the file does not say so. It must see all
-// ends before the first node.
+// Infers the node property to which the links of a JSON graph refer, since the file does not declare that. Call
+// see_end() for all links before the first call of see_node().
 class JsonNodeIds {
  public:
   struct Choice {
@@ -25,7 +25,7 @@ class JsonNodeIds {
   Choice choose() const;
 
  private:
-  using Matches = std::map<std::string, int64_t>;  // for an end, the position of the node that it would mean
+  using Matches = std::map<std::string, int64_t>;  // maps a link's end to the position of the matching node
 
   std::set<std::string> ends_;  // a sample
   bool numeric_ends_ = true, has_ids_ = false;

@@ -23,7 +23,7 @@ size_t json_string_end(std::string_view text, size_t quote) {
   return text.size();
 }
 
-// kNoPlace: it goes on beyond the text.
+// Returns kNoPlace if the element continues beyond the text.
 size_t json_element_bytes(std::string_view text) {
   size_t depth = 0;
   for (size_t at = 0; at < text.size(); ++at) {

@@ -16,11 +16,11 @@ Result<graph::Value> parse_json_text(std::string_view text);
 // The first number of valid JSON whose digits a float does not keep; empty if there is none.
 std::string_view first_rounded_number(std::string_view json);
 
-// Finds the objects of a file that is an array of them, or a sequence, however it is laid out.
+// Splits a file into JSON objects. The file is an array or a sequence of objects, with any line breaks.
 class JsonSplitter {
  public:
-  // Appends the whole elements in `text`, which continues the file, and returns the bytes up to the first that is not
-  // whole. What is malformed becomes an element too.
+  // `text` is the next part of the file. Appends its complete elements, and returns the number of bytes before the
+  // first incomplete element. Malformed text becomes an element too.
   size_t split(std::string_view text, std::vector<std::string_view>* elements);
   bool in_array() const { return in_array_; }
 
@@ -29,7 +29,7 @@ class JsonSplitter {
 };
 
 enum class JsonLayout : uint8_t { kNone, kLines, kFree };
-// By the beginning of a file. kNone: no object begins there.
+// Recognises the layout from the beginning of a file. Returns kNone if no object begins there.
 JsonLayout json_layout(std::string_view start);
 
 }  // namespace graft::tools

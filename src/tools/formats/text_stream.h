@@ -11,12 +11,12 @@ namespace graft::tools {
 class TextStream {
  public:
   static constexpr int kEnd = -1;
-  static constexpr size_t kMaxPartBytes = 64 << 20;  // for its readers: of one value or statement
+  static constexpr size_t kMaxPartBytes = 64 << 20;  // the limit that callers apply to one value or statement
 
   // Skips a byte order mark. Refuses what is plainly not UTF-8 text.
   static Result<TextStream> open(env::FileSystem& files, const std::string& path);
 
-  // kEnd also after an error, which status() then has.
+  // Returns kEnd at the end of the file, and after an error. status() tells the two apart.
   int peek() { return at_ < buffer_.size() || refill() ? static_cast<unsigned char>(buffer_[at_]) : kEnd; }
   int take() {
     const int byte = peek();
@@ -28,7 +28,7 @@ class TextStream {
 
   uint64_t line() const { return line_; }
   const Status& status() const { return status_; }
-  // The error of reading, if there was one; otherwise the problem with its place.
+  // Returns the read error if there was one, and otherwise `problem` with its location.
   Error error(uint64_t line, std::string_view problem) const;
 
  private:

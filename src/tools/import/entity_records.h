@@ -14,7 +14,7 @@ namespace graft::tools {
 
 const char* entity_statement(graph::EntityKind entity);
 
-// RECORD messages of that statement.
+// The RECORD messages that entity_statement() returns.
 struct EntityRecords {
   std::string bytes;
   std::vector<size_t> sizes;
@@ -23,13 +23,13 @@ struct EntityRecords {
 // The values of one key that Graft cannot hold.
 struct RefusedValues {
   uint64_t count = 0;
-  std::string first;  // its entity and the reason
+  std::string first;  // describes the first refused value: its entity and the reason
 };
 
 struct DecodedEntities {
   ImportBatch batch;                             // with the source's ids, as GraphDigest takes them
   std::map<std::string, RefusedValues> refused;  // by key; they are not in the batch
-  std::set<std::string> zoned_keys;              // those with a date-time in a named zone
+  std::set<std::string> zoned_keys;              // the keys that have a date-time in a named zone
 };
 
 Result<DecodedEntities> decode_entities(graph::EntityKind entity, const EntityRecords& records);

@@ -13,8 +13,8 @@
 
 namespace graft::tools {
 
-// Builds a server's graph and schema in a sink, and compares them with what the server has sent. The server streams
-// each entity once; the pool decodes and digests them meanwhile.
+// Copies a server's graph and schema into a sink, and compares the result with the data received. The server streams
+// each entity once, while the thread pool decodes and hashes the entities.
 class GraphCopier {
  public:
   // continue_on_error: leaves out the rules and values that Graft cannot hold.
@@ -44,10 +44,10 @@ class GraphCopier {
   env::TaskRunner& pool_;
   const bool continue_on_error_;
   Importer::Counts counts_;
-  std::vector<SchemaRule> rules_;  // that were created
+  std::vector<SchemaRule> rules_;  // the rules that were created in the sink
   GraphDigest sent_;
-  IdSpace nodes_;                     // by the source's ids
-  std::vector<uint64_t> source_ids_;  // the reverse
+  IdSpace nodes_;                     // maps the source's node ids to the copy's
+  std::vector<uint64_t> source_ids_;  // maps the copy's node ids to the source's
   std::vector<std::string> rules_left_out_;
   std::map<std::string, RefusedValues> values_left_out_;
   std::set<std::string> zoned_keys_;

@@ -1,8 +1,8 @@
 #pragma once
 
-// A digest of nodes and relationships that does not depend on their order: sums of hashes, for each combination of
-// labels, each type and each property key. So two graphs are compared without holding either, and a difference has a
-// name.
+// A digest of nodes and relationships that does not depend on their order: a sum of hashes for each combination of
+// labels, each type and each property key. Two graphs can thus be compared without holding either in memory, and a
+// difference is reported by its label, type or key.
 
 #include <map>
 #include <span>
@@ -19,9 +19,10 @@ namespace graft::tools {
 class GraphDigest {
  public:
   GraphDigest() = default;
-  // Row::start is a node's id, and with Row::end a relationship's ends: all as the source numbers its nodes.
+  // For a node, Row::start is its id. For a relationship, Row::start and Row::end are its ends. All are the source's
+  // ids.
   GraphDigest(graph::EntityKind entity, const ImportBatch& batch);
-  // source_ids: by the view's ids of nodes.
+  // `source_ids` maps the view's node ids to the source's.
   static GraphDigest of_graph(const graph::GraphView& view, std::span<const uint64_t> source_ids,
                               env::TaskRunner& pool);
 

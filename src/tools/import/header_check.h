@@ -1,6 +1,6 @@
 #pragma once
 
-// Signs that a CSV file's first row is not its header, or that another row is one. Errors do not name the file.
+// Detects that a CSV file's first row is not a header, or that a later row is a header. Errors do not name the file.
 
 #include <bitset>
 #include <span>
@@ -9,7 +9,7 @@
 
 namespace graft::tools {
 
-// The names of a header, apart from case, blanks, declared types and a byte order mark. Any thread.
+// Compares rows with a header, ignoring case, blanks, declared types and a byte order mark. Any thread.
 class HeaderNames {
  public:
   enum class Likeness : uint8_t { kNone, kPartly, kReordered, kSame };
@@ -20,13 +20,14 @@ class HeaderNames {
 
  private:
   std::vector<std::string> names_, sorted_;
-  std::bitset<256> initials_;  // with which a field that repeats a name may begin
+  std::bitset<256> initials_;  // the bytes with which a field that repeats a name may begin
 };
 
 // Adds the first rows that have `columns` fields.
 void add_to_sample(TableBlock& block, size_t columns, RowSample* sample);
 
-// These judge by ImportSource::sample. first_row: as the file has it. given: the user named the delimiter.
+// Both checks examine ImportSource::sample. `first_row` is the file's unmodified first row. `given` is true if the user
+// chose the delimiter.
 Status check_delimiter(const ImportSource& source, const std::vector<std::string>& first_row, bool given);
 Status check_header(const ImportSource& source);
 

@@ -12,7 +12,7 @@ struct HeaderField {
   std::optional<SourceColumn::Role> role;
 };
 
-// exact: blanks around the name belong to it.
+// With `exact`, blanks around the name are kept as a part of the name.
 HeaderField split_header_field(std::string_view field, bool exact = false);
 const char* role_word(SourceColumn::Role role);  // "START_ID"; empty for a property
 

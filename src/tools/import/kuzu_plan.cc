@@ -1,4 +1,5 @@
-// What Kuzu's EXPORT DATABASE writes: the tables in schema.cypher, and in copy.cypher which file fills which.
+// Reads the output of Kuzu's EXPORT DATABASE. schema.cypher defines the tables, and copy.cypher names each table's
+// file.
 
 #include <absl/strings/ascii.h>
 #include <re2/re2.h>
@@ -87,7 +88,7 @@ Result<Value> parse_kuzu_interval(std::string_view text) {
                      kArrayDelimiter);
 }
 
-// [a b,it's], without any quotes
+// Kuzu writes a list of strings without quotes: [a b,it's]
 Result<Value> parse_kuzu_strings(std::string_view text) {
   if (!text.starts_with('[') || !text.ends_with(']')) return bad_input("'{}' is not a list", excerpt(text));
   return parse_field(text.substr(1, text.size() - 2), {ValueType::kString, ColumnType::Form::kList}, ',');

@@ -6,14 +6,14 @@
 
 namespace graft::tools {
 
-// For --create-nodes: collects the ends of relationships that no node has, and makes nodes of them.
+// For --create-nodes: collects the ids in relationships that match no node, and creates a node for each.
 class MissingNodes {
  public:
   explicit MissingNodes(NodeIds::Index& index) : index_(index) {}
 
-  // is_text: the file declares it a string, though it may look like a number.
+  // `is_text`: the file declares the key as a string, though the key may look like a number.
   void see(const graph::Value& key, bool is_text);
-  // Their ids are all integers or all strings, as in a column. `add` sets Row::node.
+  // Creates the nodes, with ids that are either all integers or all strings. `add` must set Row::node.
   Status create(const std::function<Status(ImportBatch*)>& add);
 
  private:

@@ -8,19 +8,19 @@
 
 namespace graft::tools {
 
-// The nodes that relationships can refer to: by the ids of the node files, or by a label and a property. One thread;
-// all files are declared before the first node is added, those of nodes first.
+// Finds the nodes that relationships refer to: by the ids of the node files, or by a label and a property. Declare the
+// node files, then the relationship files, and only then add nodes. One thread.
 class NodeIds {
  public:
   struct Index {
     IdSpace ids;
-    EndNodes nodes;      // what a node that is created for an unknown id gets
+    EndNodes nodes;      // describes the nodes that are created for unknown ids
     bool texts = false;  // the ids are stored as strings
   };
 
   explicit NodeIds(ImportSink& sink) : sink_(sink) {}
 
-  Status declare_nodes(const ImportSource& source);  // which must outlive the last call of of_end()
+  Status declare_nodes(const ImportSource& source);  // `source` must outlive the last call of of_end()
   Status declare_ends(const ImportSource& source);
   // where: LABEL, LABEL.PROPERTY or empty.
   EndNodes describe(const std::string& where) const;
@@ -28,7 +28,7 @@ class NodeIds {
   Index& of_space(const std::string& name) { return spaces_[name].index; }
   Result<Index*> of_end(const ImportSource& source, SourceColumn::Role role);
 
-  // Gives the nodes to the sink, and notes those that are found by a property.
+  // Passes the nodes to the sink, and indexes the nodes that relationships look up by a property.
   Status add_nodes(ImportBatch* batch, bool continue_on_error);
   void clear();
 
@@ -41,7 +41,7 @@ class NodeIds {
   };
   struct PropertyIndex {
     Index index;
-    bool current = false;  // it has all nodes so far; otherwise the database has yet to be asked
+    bool current = false;  // false: the database's existing nodes have yet to be read into the index
   };
 
   Result<Index*> find(const ImportSource& source, const SourceColumn& end);

@@ -23,7 +23,7 @@ std::string command_pattern(const char* pattern) {
   return "(?is)" + absl::StrReplaceAll(pattern, {{"NAME", kCypherNamePattern}, {" ", "\\s*"}});
 }
 
-// Of "a, b", "n.a, n.b" or "['a', 'b']" without its brackets.
+// Extracts the names from "a, b", "n.a, n.b" or "'a', 'b'".
 std::vector<std::string> names_in_list(const std::string& list) {
   static const RE2 kProperty(command_pattern(R"(NAME \. (NAME))"));
   std::vector<std::string> names = split_at_commas(list);
@@ -62,7 +62,7 @@ std::optional<SchemaCommand> translate_index(const std::string& statement) {
   return command;
 }
 
-// What follows REQUIRE n.key; empty if Graft has no such constraint.
+// Returns the predicate that follows REQUIRE n.key, or an empty string if Graft has no such constraint.
 std::string todays_predicate(std::string old) {
   static const std::map<std::string, std::string> kPredicates = {{"UNIQUE", "IS UNIQUE"},
                                                                  {"NODEKEY", "IS NODE KEY"},

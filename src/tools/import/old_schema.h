@@ -1,6 +1,6 @@
 #pragma once
 
-// The schema commands of Neo4j before version 5, and of Memgraph, in today's Cypher. Any thread.
+// Translates the schema commands of Neo4j before version 5, and of Memgraph, to current Cypher. Any thread.
 
 #include <cstdint>
 #include <string>
@@ -10,17 +10,17 @@ namespace graft::tools {
 
 struct SchemaCommand {
   enum class Action : uint8_t {
-    kRun,       // `statement`
+    kRun,       // run `statement`
     kNothing,   // Graft needs no such index
     kLeaveOut,  // Graft has no such thing
     kCreateIndex,
     kCreateUnique,
-    kDropIndex,  // these have no statement: today they need the name
+    kDropIndex,  // the two drops have no `statement`, because current Cypher drops by name
     kDropUnique,
   };
   Action action = Action::kRun;
   std::string statement;
-  std::string label;  // with the keys, what the last four actions are about
+  std::string label;  // `label` and `keys` identify the index or constraint to create or drop
   std::vector<std::string> keys;
 };
 

@@ -24,7 +24,7 @@ constexpr std::pair<const char*, const char*> kEndColumnNames[] = {
 constexpr std::string_view kIdWords[] = {"id", "key", "uuid", "node", "vertex", "index", "idx", "v"};
 constexpr std::string_view kStartWords[] = {"from", "source", "src"};
 constexpr std::string_view kEndWords[] = {"to", "target", "dst", "tgt", "dest", "destination"};
-// These may as well be a span of time, or other properties.
+// These words may name a relationship's ends, but also a span of time or other properties.
 constexpr std::string_view kVagueStartWords[] = {"start", "origin", "head", "subject", "out"};
 constexpr std::string_view kVagueEndWords[] = {"end", "tail", "object", "in"};
 constexpr std::string_view kRowWords[] = {"id",    "key",          "uuid", "index", "idx",     "row",
@@ -33,7 +33,7 @@ constexpr std::string_view kRowWords[] = {"id",    "key",          "uuid", "inde
 constexpr std::string_view kPropertyWords[] = {"weight", "type",   "label", "relation", "predicate", "since",
                                                "date",   "time",   "year",  "at",       "timestamp", "count",
                                                "score",  "rating", "value", "amount",   "cost",      "distance"};
-// Small whole numbers in these say nothing against the ends, though they may equal ids.
+// Columns with these names hold measures. Their small integers may equal node ids without being a relationship's ends.
 constexpr std::string_view kMeasureWords[] = {
     "strength", "stars", "km",   "miles",  "length",  "duration", "minutes",   "hours",     "days",
     "years",    "age",   "rank", "price",  "qty",     "quantity", "capacity",  "frequency", "priority",
@@ -41,7 +41,7 @@ constexpr std::string_view kMeasureWords[] = {
     "votes",    "grade", "dist", "degree", "share",   "total",    "confidence"};
 constexpr std::string_view kRowNumberWords[] = {"index", "idx", "row", "unnamed"};
 
-// These name a node's part in a relationship among nodes of one kind.
+// These words name a node's role in a relationship between nodes of the same kind.
 constexpr std::string_view kPeerWords[] = {"friend",   "parent",   "child",    "boss",      "manager", "sender",
                                            "follower", "followee", "neighbor", "neighbour", "other",   "left",
                                            "first",    "next",     "cited",    "winner"};
@@ -169,7 +169,7 @@ bool doubts_first_columns(const ImportSource& source, const std::vector<NameHint
          std::ranges::adjacent_find(keys) == keys.end();
 }
 
-// The columns that are named after these nodes, and not after the others; of several, those that also say "id".
+// Returns the columns that are named after `nodes` and not after `others`. Prefers columns whose names also say "id".
 std::vector<NameHint> columns_of_nodes(const ImportSource& source, std::vector<NameHint> hints, const EndNodes& nodes,
                                        const EndNodes& others) {
   std::erase_if(hints, [&](const NameHint& hint) {

@@ -1,6 +1,6 @@
 #pragma once
 
-// Which columns of a plain header are a node's id or a relationship's ends. Errors do not name the file.
+// Guesses which columns of a plain header are a node's id or a relationship's ends. Errors do not name the file.
 
 #include "tools/import/id_space.h"
 #include "tools/import/source.h"
@@ -10,13 +10,13 @@ namespace graft::tools {
 // Names a first column that has no name, unless it only numbers the rows.
 void keep_unnamed_column(ImportSource* source);
 
-// Null: the nodes get none. needs_ids: relationships will refer to them. Sets ImportSource::rival_id.
+// Returns null if the nodes get no id. `needs_ids`: relationships will refer to the nodes. Sets ImportSource::rival_id.
 SourceColumn* guess_id_column(ImportSource* source, bool needs_ids);
 
-// By the names alone. Sets ImportSource::guess.
+// Guesses from the column names alone. Sets ImportSource::guess.
 void guess_end_columns(ImportSource* source);
-// Once the nodes are known: fails if the first rows speak against the guess. True: they show other columns to be the
-// ends, and ImportSource::end_columns names those.
+// Checks the guess once the nodes are known, and fails if the first rows contradict the guess. Returns true if those
+// rows show that other columns are the ends; ImportSource::end_columns then names these columns.
 Result<bool> review_end_columns(ImportSource* source, const IdSpace& starts, const IdSpace& ends);
 // Returns a warning if an edge list's header could as well be its first edge, or if no header tells the ends from
 // further columns. Otherwise the result is empty.

@@ -12,7 +12,7 @@ using graph::ValueType;
 
 namespace {
 
-// Under Neo4j's headers a column without a type holds strings. These may be lists all the same.
+// Under Neo4j's headers, a column without a type holds strings. Returns whether the column may hold lists instead.
 bool may_hold_lists(const ImportSource& source, size_t column) {
   const std::vector<std::string>& values = source.sample.columns[column];
   if (source.columns[column].role != SourceColumn::Role::kProperty || (values.empty() && !source.of_apoc)) return false;
@@ -61,7 +61,7 @@ void TypeGuess::add(const Seen& seen) {
 Status TypeGuess::check_first_row(const Row& row) const {
   const std::string* word = nullptr;
   for (size_t i = 0; i < open_.size(); ++i) {
-    // Files of one row have no others to compare with but one another's.
+    // A file with a single row can only be compared with the first rows of the other files.
     const bool alone = without_first_rows_[i].count({FieldShape::kText}) == 0 && row.file != 0 &&
                        all_[i].count({FieldShape::kText}) == 1 && all_[i].obstacle() != nullptr;
     const ColumnType type = without_first_rows_[i].type();

@@ -5,8 +5,8 @@
 
 namespace graft::tools {
 
-// Finds the types that a CSV header does not declare. It sees all rows: a sample would let a late row fail the
-// import.
+// Infers the types that a CSV header does not declare. All rows are examined, because with a sample a late row could
+// fail the import. The columns whose type has to be inferred are called open.
 class TypeGuess {
  public:
   struct Row {
@@ -14,7 +14,7 @@ class TypeGuess {
     uint64_t line = 0;
     std::vector<std::string> fields;  // of the open columns
   };
-  struct Seen {  // in one block
+  struct Seen {  // the findings from one block of rows
     std::optional<Row> first;
     std::vector<ColumnSurvey> others;
   };

@@ -6,8 +6,8 @@
 
 namespace graft::tools {
 
-// What the user should know about the type that a column of text gets; empty if nothing. paths: by Example::file.
-// decimal_commas: the file has signs of them.
+// Returns a warning about the type that was inferred for a column, or an empty string. `paths` is indexed by
+// Example::file. `decimal_commas`: the file appears to write numbers with decimal commas.
 std::string type_warning(const ColumnSurvey& survey, const std::string& column, ColumnType type,
                          std::span<const std::string> paths, bool decimal_commas);
 

@@ -50,7 +50,7 @@ const Item = ({ privilege, editable }: { privilege: Privilege; editable: boolean
   </li>
 );
 
-// What applies everywhere comes first: thousands of databases may follow.
+// Privileges that name no database come first, because thousands of databases may follow.
 const order = (a: Privilege, b: Privilege) => Number(a.named) - Number(b.named) || a.scope.localeCompare(b.scope);
 
 // `whose`: from ofRole or ofUser. A user's privileges belong to roles, so they are not `editable`.

@@ -41,7 +41,7 @@ export const offers: Offer[] = [
   { on: 'DBMS', name: 'ALL DBMS PRIVILEGES', words: 'Administer the cluster' },
 ];
 
-// What a role needs together to work in a database.
+// The sets of privileges that a role needs to work in a database.
 export const bundles: Record<string, string[]> = {
   Read: ['ACCESS', 'MATCH {}'],
   'Read and write': ['ACCESS', 'MATCH {}', 'WRITE', 'NAME MANAGEMENT'],
@@ -98,7 +98,7 @@ const otherWords: Record<string, string> = {
   'EXECUTE USER DEFINED FUNCTION *': 'Call functions',
 };
 
-// A row of SHOW PRIVILEGES AS COMMANDS. One of an unknown form is listed as it is.
+// Parses a row of SHOW PRIVILEGES AS COMMANDS. A command of an unknown form is listed verbatim.
 export const readPrivilege = (command: string): Privilege => {
   const common = {
     denied: command.startsWith('DENY'),

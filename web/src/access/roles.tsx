@@ -93,7 +93,7 @@ const Role = ({ role, members }: { role: string; members?: string[] }) => {
   );
 };
 
-// `users`: absent if they may not be seen.
+// `users` is absent if the signed-in user may not list users.
 export const Roles = ({ roles, users }: { roles: string[]; users?: User[] }) => {
   const all = inOrder(roles);
   const { shown, field, rest } = useSearch(all, String, 'Find a role');

@@ -1,4 +1,4 @@
-// Above the pages that show a database: that it is the past, or why it cannot be used.
+// The banner that says that a past state is shown, or why the database cannot be used.
 import { useEffect } from 'preact/hooks';
 import { go, route } from '../app/routes';
 import { connections, session } from '../app/session';
@@ -71,7 +71,7 @@ const Content = () => {
 export const Banner = () => {
   const { page } = route.value;
   const shown = page !== 'access' && page !== 'cluster';
-  // Somebody else may have stopped or dropped it meanwhile.
+  // Another client may have stopped or dropped the database meanwhile.
   useEffect(() => {
     if (!shown) return;
     void checkDatabase();
@@ -85,7 +85,7 @@ export const Banner = () => {
   );
 };
 
-// In place of what needs a graph.
+// Shown instead of content that needs a graph.
 export const NoGraph = () => (
   <>
     <p>

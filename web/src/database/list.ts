@@ -19,8 +19,8 @@ export const readDatabases = async () =>
 export const isTaken = (all: DatabaseInfo[], wanted: string) =>
   all.some(({ name, aliases }) => [name, ...aliases].some((each) => each.toLowerCase() === wanted.toLowerCase()));
 
-// Those whose name or alias has the text: an exact match first, then those that begin with it. Without a text, the
-// current and the home database come first.
+// Returns the databases whose name or alias contains the typed text: an exact match first, then prefix matches. Without
+// a text, the current and the home database come first.
 export const matching = (all: DatabaseInfo[], typed: string, current = ''): DatabaseInfo[] => {
   const text = typed.toLowerCase();
   const rank = ({ name, aliases, home }: DatabaseInfo) => {

@@ -28,7 +28,7 @@ export const resolve = async (connections: Connections, name: string, use = '', 
   return `${summary.database.name ?? presentOf(name)}${past ? `@${snapshot ?? rows[0].lastTxId}` : ''}`;
 };
 
-// Finds out why the database refuses statements, or that it takes them again.
+// Updates `trouble` with the reason why the database refuses statements, or clears it if the database works again.
 export const checkDatabase = async () => {
   const name = database.peek();
   if (!open) return;

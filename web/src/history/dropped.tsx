@@ -20,7 +20,7 @@ interface Props {
   done: () => void;
 }
 
-// Several may have one name.
+// Several dropped databases may have the same name, so dialogs give the time and the size.
 const which = ({ at, size: counts }: Dropped) =>
   `It was dropped on ${day(at)} at ${clock(at, true)}${counts ? `, with ${contentOf(counts)}` : ''}.`;
 

@@ -1,4 +1,4 @@
-// What is kept beside the commits: a database's snapshots, and the databases that were dropped.
+// Reads a database's snapshots, and the dropped databases.
 import { connections } from '../app/session';
 import { system, type Parameters } from '../bolt/connections';
 import { isForbidden, readFailure } from '../bolt/errors';
@@ -16,7 +16,7 @@ export type Dropped = Kept & { id: bigint };
 
 export const neededFormat = 4;
 
-// If the member does not tell, the statements are left to say what they need.
+// If the format cannot be read, assume that it suffices: a statement that needs a newer format reports that itself.
 export const hasNeededFormat = (): Promise<boolean> =>
   connections()
     .ask(system, 'CALL db.bolt.getRaftStatus()')

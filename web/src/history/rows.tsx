@@ -1,4 +1,4 @@
-// What the lists of commits, snapshots and dropped databases share.
+// Components shared by the lists of commits, snapshots and dropped databases.
 import type { ComponentChildren } from 'preact';
 import { useSearch } from '../access/fields';
 import { clock, day, plural, size } from '../ui/text';

@@ -35,7 +35,8 @@ const readDefinitions = async (state: string): Promise<Definitions> => {
 const only = (verb: string, these: Definitions, others: Definitions): string[] =>
   [...these].filter(([statement]) => !others.has(statement)).map(([, description]) => `${verb} ${description}`);
 
-// By txId, as they arrive. After a refusal or a timeout, older commits are not tried: they would fare no better.
+// Returns the schema changes by txId, as they are loaded. After a refusal or a timeout, older commits are not tried,
+// because they would fail too.
 export const useSchemaChanges = (database: string, newestFirst: Commit[] = []): Map<number, string[]> => {
   const [known, setKnown] = useState(new Map<number, string[]>());
   const wanted = newestFirst.filter(({ schemaChanged }) => schemaChanged).map(({ txId }) => txId);

@@ -17,7 +17,7 @@ export interface Window {
   last: number;
 }
 
-// A node has labels, a relationship the other three.
+// A node has `labels`. A relationship has `type`, `start` and `end`.
 export interface Entity {
   labels?: string[];
   type?: string;
@@ -53,7 +53,7 @@ export const readWindow = async (database: string): Promise<Window> => {
   return { earliest: Number(row.earliestTxId), last: Number(row.lastTxId) };
 };
 
-// One more than a page, if there are older ones.
+// Reads one commit more than a page holds, so that the caller can tell whether older commits exist.
 export const readCommits = async (database: string, before: number, onlyDeletions: boolean): Promise<Commit[]> => {
   const rows = await connections().ask(
     database,
@@ -128,7 +128,7 @@ export const readPreview = async (database: string, txId: number): Promise<Previ
     const known = now ?? then;
     if (entity === 'node' && known) nodes.set(elementId, known);
   }
-  // Names are a courtesy: the preview stands without them.
+  // The nodes are read only for their names, so a failure does not prevent the preview.
   for (const state of [database, `${database}@${txId - 1}`]) {
     const unknown = changes.flatMap(nodesOf).filter((id) => !nodes.has(id));
     for (const [id, node] of await readNodes(state, unknown).catch(() => [])) nodes.set(id, node);

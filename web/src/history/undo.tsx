@@ -1,4 +1,4 @@
-// What the undo of a commit would change, or which later commits are in its way; and the undo itself.
+// The undo dialog: previews the changes or names the conflicting later commits, and runs the undo.
 import { connections } from '../app/session';
 import { toJsonText } from '../bolt/values';
 import { toPresent } from '../database/banner';

@@ -3,7 +3,8 @@ import type { Parameters } from '../bolt/connections';
 
 export const undoStatement = (txId: number): string => `CALL db.undo(${txId})`;
 
-// For the statement above, also when it is typed. Any other may do more than one undo, and stays unmarked.
+// Marks a plain call of db.undo, also if the user typed it. Other statements may do more than one undo, and stay
+// unmarked.
 export const metadataFor = (statement: string): Parameters | undefined => {
   const txId = /^CALL\s+db\.undo\(\s*([1-9]\d{0,14})\s*\)$/i.exec(statement)?.[1];
   return txId ? { undoes: BigInt(txId) } : undefined;

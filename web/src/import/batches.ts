@@ -62,7 +62,7 @@ export async function* importRows(
   }
 }
 
-// What is in the database now and what is not, in sentences.
+// Returns sentences that say which rows were imported and which were not.
 export const report = ({ done, leftOut, doubtful }: Account, rows: Row[]): string[] => {
   const imported = `${number(done - leftOut.length)} of ${plural(rows.length, 'row')}`;
   const sentences: string[] = [];

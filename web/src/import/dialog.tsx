@@ -80,7 +80,7 @@ export const ImportDialog = ({ file, database }: Props) => {
   const problem = unfit ?? (table && objectionTo(table, skipsBadRows));
   const change = (to: Partial<Plan>) => setEdits({ ...edits, ...to });
   const reread = (to: Partial<Reading>) => {
-    // Other columns void the choices that name a column.
+    // These options change the set of columns, so the choices that name a column are reset.
     const same = !['delimiter', 'skipLines', 'noHeader', 'noQuotes', 'kind'].some((option) => option in to);
     if (!same) change({ renamed: {}, key: null });
     setReading({ ...reading, ...(!same && { ends: undefined, types: undefined, repeatedIds: false }), ...to });

@@ -1,4 +1,4 @@
-// What the user wants made of a table, and the statements that do it. Cells reach the server only as parameters.
+// The user's choices for importing a table, and the resulting statements. Cells reach the server only as parameters.
 import { quoted } from '../cypher/tokens';
 import { capital, number } from '../ui/text';
 import { ImportError } from './decode';
@@ -35,7 +35,7 @@ export const endColumns = ({ columns }: Table): number[] =>
   ['START_ID', 'END_ID'].map((end) => columns.findIndex(({ role }) => role === end));
 const hasNames = ({ rows }: Table): boolean => rows.some(({ names }) => names.length);
 
-// `labels` are those that the database has.
+// `labels` lists the labels that the database already has.
 export const firstPlan = (fileName: string, table: Table, labels: string[]): Plan => {
   const stem = fileName.replace(/\.\w+$/, '');
   const end = (side: number): End => {

@@ -54,7 +54,7 @@ export const readAdvice = async (database: string): Promise<Advice[]> =>
     missing: missingIn(row),
   }));
 
-// Needs no leader. Gives what to tell the user.
+// Works without a leader. Returns the message for the user.
 export const clearFigures = async (database: string): Promise<string> => {
   const [{ success, message }] = await connections().ask(database, "CALL db.stats.clear('QUERIES')");
   return success ? 'The figures were cleared' : String(message);

@@ -13,9 +13,9 @@ const TIMESTAMP_TAG: u8 = 10;
 const DURATION_TAG: u8 = 18;
 const MILLISECONDS: u32 = 1; // the unit that is not written
 
-/// What Arrow knows of a column's values, or of the elements of its lists.
+/// Arrow's type information for a column's values, or for the elements of its lists.
 pub struct Annotation {
-    /// Of durations: the ticks in a second.
+    /// For a duration, the number of ticks in a second.
     pub duration_unit: Option<i64>,
     pub zone: Option<Vec<u8>>,
 }
