@@ -77,7 +77,7 @@ class ModularityLevel {
     }
   }
 
-  // Cuts the communities into their connected parts, which never lowers the modularity, and returns that.
+  // Splits the communities into their connected parts, which never lowers the modularity. Returns the new modularity.
   double settle() {
     DisjointSets sets(nodes());
     std::vector<double> inside = filled<double>(nodes()), loops = filled<double>(nodes());

@@ -88,7 +88,7 @@ class NeighbourDescent {
         lists_(filled<ScoredNode>(nodes * width_, {.node = kNoNode})) {
     std::erase_if(targets_, [&](Node v) { return !filter.is_target(v); });
     const uint64_t sources = nodes - static_cast<uint64_t>(std::ranges::count(filter.sources, false));
-    // Also if there are too few targets to fill a list.
+    // Compare all pairs if the filter leaves few pairs, or too few targets to fill a list.
     exact_ = (sources < nodes || targets_.size() < nodes) &&
              sources * targets_.size() <= nodes * std::max(kComparisonsPerNode, width_);
     for (const Feature& feature : features) {

@@ -108,7 +108,7 @@ class EncryptedStore final : public ObjectStore {
   bool checked_ = false;              // at least once
 };
 
-// Also if a writer is only about to add some.
+// A lease counts too, because its holder may be about to add unencrypted files.
 Result<bool> has_plain_files(ObjectStore& files) {
   for (const char* folder : {"leases", "backups", "blobs", "archive"}) {
     GRAFT_TRY_ASSIGN(std::vector<std::string> names, files.list(folder));

@@ -39,7 +39,7 @@ Secret take_secret(std::string bytes) {
   return secret;
 }
 
-// Under a key of its own for this purpose. No key of a file is used twice, so the nonce can be zero.
+// Derives a separate key for `purpose`. No file's key is used twice, so the nonce can be zero.
 CipherContext begin_cipher(const EVP_CIPHER* cipher, const Secret& key, std::string_view purpose, bool encrypt) {
   constexpr unsigned char kNonce[EVP_MAX_IV_LENGTH] = {};
   const Secret own = take_secret(env::keyed_hash(key.view(), purpose));

@@ -37,7 +37,8 @@ class Seeds {
   int64_t of(Node v) const { return column_->integers[v] == Column::kNoInteger ? unused_ + v : column_->integers[v]; }
   Node at_rank(Node rank) const { return order_[rank]; }
 
-  // For each node, the rank of the first with the same seed; or that node. Empty without seeds.
+  // Maps each node to the first node with the same seed or, with `as_ranks`, to that node's position in order_. The
+  // result is empty without seeds.
   std::vector<Node> groups(bool as_ranks) const {
     std::vector<Node> group = algorithms::filled<Node>(order_.size());
     for (Node rank = 0, first = 0; rank < order_.size(); ++rank) {
@@ -48,8 +49,9 @@ class Seeds {
     return group;
   }
 
-  // A seed goes to the part that has most of its nodes. Of several, a part takes the smallest, or the commonest. parts:
-  // named by their first nodes.
+  // Returns each node's community id. `parts` maps each node to the first node of its part. A seed goes to the part
+  // that has most of the seed's nodes. A part that gets several seeds takes the smallest or, with `commonest`, the most
+  // frequent.
   std::vector<int64_t> name(const std::vector<Node>& parts, bool commonest) const {
     if (!given()) return {parts.begin(), parts.end()};
     std::vector<int64_t> names = algorithms::filled<int64_t>(parts.size(), -1);

@@ -12,7 +12,7 @@ namespace {
 
 SharedProjection projection_of(const Call& call) { return Projections(call.query).get(call.graph_name()); }
 
-// The last argument. more: reads the procedure's own keys.
+// Reads the configuration from the call's last argument. `more` reads the procedure's own keys.
 Value read_config(const Call& call, const std::function<void(Config&)>& more = nullptr) {
   Config config(call.arguments.back());
   config.common("concurrency", user_of(call.query));

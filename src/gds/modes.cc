@@ -51,7 +51,7 @@ struct Request {
     if (config.flag("writeCosts")) keys.emplace_back("costs");
   }
 
-  // Without a name, the labels and types are those of the database.
+  // Describes the temporary projection for a call that names no graph.
   ProjectionSpec own_projection() const {
     ProjectionSpec spec;
     for (const std::string& label : choice.labels) spec.labels.push_back({label, label});

@@ -75,14 +75,14 @@ graph::LabelId label_id(const GraphView& view, const LabelSpec& spec) {
   refuse(fmt::format("Invalid node projection, one or more labels not found: '{}'", spec.label));
 }
 
-// Empty: all.
+// An empty result stands for all types.
 std::vector<graph::TypeId> type_ids(const GraphView& view, const TypeSpec& spec) {
   if (spec.type == kEverything) return {};
   if (const auto id = view.catalog().type(spec.type)) return {*id};
   refuse(fmt::format("Invalid relationship projection, one or more relationship types not found: '{}'", spec.type));
 }
 
-// kNoToken: no entity has it, and the default stands in.
+// Returns kNoToken if the database lacks the key but the property has a default value.
 graph::PropertyKeyId key_id(const GraphView& view, const PropertySpec& spec, std::string_view kind) {
   if (const auto id = view.catalog().property_key(spec.key)) return *id;
   if (spec.otherwise.is_null()) refuse(fmt::format("{} properties not found: '{}'", kind, spec.key));

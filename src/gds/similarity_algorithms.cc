@@ -87,7 +87,7 @@ Computation configure_node_similarity(Config& config, bool filtered) {
   constexpr size_t kDefaultK = 10;
   const size_t top = config.count("topK", kDefaultK, 1), bottom = config.count("bottomK", kDefaultK, 1);
   const size_t top_n = config.count("topN", 0, 0), bottom_n = config.count("bottomN", 0, 0);
-  // Clients send the defaults of both.
+  // Clients send both topK and bottomK with their defaults, so the presence of a key does not decide.
   const bool least = bottom != kDefaultK || (config.has("bottomK") && !config.has("topK"));
   if (least && top != kDefaultK) refuse("Give either `topK` or `bottomK`, not both.");
   if (top_n != 0 && bottom_n != 0) refuse("Give either `topN` or `bottomN`, not both.");

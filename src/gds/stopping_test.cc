@@ -120,7 +120,8 @@ TEST_F(StoppedKernels, EveryAlgorithm) {
       {"shortestPath.yens", between + ", k: 2"},
       {"spanningTree", from},
       {"steinerTree", from + ", targetNodes: [$target]"}};
-  // An algorithm is what has an estimate. Its modes share the kernel: the one that does least else is taken.
+  // Finds the algorithms by their estimate procedures. All modes share the kernel, so take the mode with the least
+  // other work.
   std::map<std::string, std::string> procedures;
   for (const std::string_view mode : {".stats", ".stream", ".mutate", ""}) {
     for (const std::string& name : database_.procedures()->names()) {

@@ -5,7 +5,7 @@
 
 namespace graft::sim {
 
-// Most seeds are near, because they fit more operations between two faults.
+// Most seeds get short links, because more operations then fit between two faults.
 Geography::Geography(SimCluster& cluster, uint64_t seed) : cluster_(cluster) {
   SimRandom random(seed, 31);
   const auto draw_ms = [&](uint64_t most, double chance) {

@@ -10,7 +10,7 @@ namespace {
 
 using std::chrono::milliseconds;
 
-// For so long, others go on from a member's last report of its clock, at the pace of their own clocks.
+// For this long, other members extrapolate a member's last reported time with their own clocks.
 constexpr Duration kClockReportLife = replication::Presence::kAwayAfter;
 constexpr Duration kClockReportDrift = milliseconds(2);
 
@@ -36,7 +36,7 @@ int64_t ClockWitness::reached_ms() {
   for (int i = 0; i < cluster_.size(); i++) machines_[cluster_.machine(i).id].insert(i);
   std::set<Voters> current;
   for (const int i : cluster_.up()) current.insert(voters_known_to(i));
-  // Since the last look, a leader may have decided under either.
+  // Since the last call, a leader may have decided under the old or the new set of voters.
   configurations_.insert(current.begin(), current.end());
   for (const Voters& voters : configurations_) {
     std::vector<Duration> times;

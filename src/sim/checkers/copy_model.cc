@@ -64,7 +64,7 @@ CopyStates after_change_of(CopyState state, CopyState::Database database, const 
   extend_chain(&database, operation);
   state.databases.at(operation.name) = database;
   CopyStates states = with_dropped(state, operation.name, replaced);
-  // Without a write the graph may be empty, and then is not kept, or may have a schema.
+  // A database without a write is kept as a dropped database only if it has a schema. Allow both outcomes.
   if (replaced == CopyState::Database()) states.push_back(state);
   return states;
 }

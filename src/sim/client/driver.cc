@@ -71,7 +71,7 @@ void Driver::attempt() {
   connect(table.routers.empty() ? any_member() : any_of(table.routers), [this] { fetch_routing_table(); });
 }
 
-// As from a name that resolves to all members.
+// Picks a random member, like a DNS name that resolves to all members.
 std::string Driver::any_member() {
   std::vector<std::string> hosts;
   for (int i = 0; i < cluster_.size(); i++) {

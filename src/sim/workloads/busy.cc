@@ -51,7 +51,7 @@ void BusyWorkload::harvest(int client) {
   transaction.is_explicit = dice < 6;
   transaction.in_batches = dice == 9;
   if (dice < 3) {
-    // The client carries the sum, so the server cannot repeat the transaction with another.
+    // The client has seen the sum, so the server cannot repeat the transaction if the sum has changed.
     const auto sum = [](const std::vector<Rows>& earlier) {
       return graph::Map{{"sum", integer(integer_at(earlier[0], 0, 0))}};
     };
@@ -70,7 +70,7 @@ void BusyWorkload::harvest(int client) {
   contend(client, "harvests", std::move(transaction));
 }
 
-// Now and then of a new counter, which a harvest that is under way has not read.
+// Sometimes visits a new counter, which a running harvest has not read.
 void BusyWorkload::visit(int client) {
   if (counters_ < kMostCounters && random().chance(0.05)) ++counters_;
   const uint64_t number = random().chance(0.3) ? counters_ - 1 : random().below(counters_);

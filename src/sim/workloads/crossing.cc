@@ -164,7 +164,7 @@ CrossingWorkload::Operation CrossingWorkload::any_operation(bool administers) {
     operation.unseen = {secret_of(other), hidden_of(other)};
     if (who == "#t_viewer") operation.unseen.push_back(std::exchange(hidden, "plain"));
   }
-  // Who is in another's database, or may be, brings nothing to tell.
+  // A transaction that may run in the other tenant's database must not write this tenant's secrets there.
   const bool trespasses = !administers && random().chance(0.15), at_home = !administers && random().chance(0.05);
   if (trespasses || at_home) secret = hidden = "plain";
   const std::string_view named = trespasses ? other : tenant;

@@ -51,7 +51,7 @@ void DatabasesWorkload::operate(int client) {
 
 // ---- commands
 
-// Most are possible, and leave the databases online for long enough to get some items.
+// Prefers commands that can succeed, and that leave the databases online long enough to receive some items.
 TenantCommand DatabasesWorkload::choose_command(const TenantModel& model) {
   using enum TenantCommand::Kind;
   constexpr TenantCommand::Kind kKinds[] = {kCreate, kCreate, kReplace, kCopy,      kCopy,         kCopy,  kCopy,

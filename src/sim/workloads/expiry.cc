@@ -20,7 +20,7 @@ constexpr int kHubLinks = 1100;            // more than one commit of the expiry
 constexpr uint64_t kRefreshedOwners = 16;  // the newest ones
 constexpr Duration kExpiryTime = std::chrono::seconds(15), kExpiryPollTime = std::chrono::milliseconds(200);
 
-// Each stands for that moment.
+// Returns the time `ms` as an integer, a float or a zoned datetime, depending on `dice`.
 graph::Value expiring_value(int64_t ms, uint64_t dice) {
   if (dice < 4) return integer(ms);
   if (dice < 5) return graph::Value::floating(static_cast<double>(ms) + 0.5);
@@ -28,7 +28,7 @@ graph::Value expiring_value(int64_t ms, uint64_t dice) {
   return graph::Value::date_time({ms / 1000, static_cast<int32_t>(ms % 1000) * 1'000'000, offset_seconds, {}});
 }
 
-// Each would be long past if it were taken for a time.
+// Values that must never expire, although each would be long overdue if it were read as a time.
 std::vector<graph::Value> lasting_values() {
   return {graph::Value(),
           graph::Value::string("1970-01-02T00:00:00Z"),
@@ -132,7 +132,7 @@ void ExpiryWorkload::start_audit() {
   await_expiry(clocks_.majority_ms(), cluster().scheduler().now() + kExpiryTime);
 }
 
-// Without the indexes that the expiry goes by.
+// Waits until no entity is overdue. The query avoids the indexes that expiry itself relies on.
 void ExpiryWorkload::await_expiry(int64_t now_ms, Duration deadline) {
   const Query overdue{
       "MATCH (s:Session) WITH collect(s.number) AS sessions MATCH (o:Owner) "

@@ -191,7 +191,7 @@ void HistoryWorkload::start_audit() {
   drain_stream();
 }
 
-// Then reads the state after each commit.
+// Consumes the rest of the stream, and then reads the state after each commit.
 void HistoryWorkload::drain_stream() {
   Transaction transaction = poll(false, kAllChanges);
   transaction.queries.insert(transaction.queries.begin(), {"CALL db.history.window() YIELD lastTxId RETURN lastTxId"});

@@ -76,7 +76,7 @@ KeysWorkload::Key& KeysWorkload::choose_key() {
                                .first_sent = cluster().scheduler().now()});
 }
 
-// A receipt has the time of some member's clock, and goes by the time of the majority.
+// A receipt is stamped by one member's clock, but is dropped according to the clocks of the majority.
 bool KeysWorkload::is_within_window(const Key& key, int64_t margin_ms) {
   return key.database == kLasting ||
          clocks_.reached_ms() + margin_ms < clocks_.earliest_since_ms(key.first_sent) + kBriefWindowMs;
@@ -92,7 +92,7 @@ Transaction KeysWorkload::increment(const Key& key) {
                           .database = kKeyDatabases[key.database],
                           .metadata = {{"graft.idempotencyKey", name_value(key.number)}}};
   if (key.two_statements) {
-    // The second is the same statement as before only if the first got the same answer.
+    // On a retry, the second statement has the same parameters only if the first statement got the same answer.
     const auto value = [](const std::vector<Rows>& earlier) {
       return graph::Map{{"value", integer(integer_at(earlier[0], 0, 0))}};
     };

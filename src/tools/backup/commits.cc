@@ -65,7 +65,8 @@ class CommitPrinter {
   Status read_spans() {
     std::vector<backup::Moment> backups = files_.backups;
     std::ranges::stable_sort(backups, {}, [](const backup::Moment& backup) { return backup.position.index; });
-    // A day of log has thousands of files. One more backup is read for large commits that began before the last.
+    // A day of log has thousands of files, so skip the old backups. Start two backups before since_, because a large
+    // commit may have begun before the later of the two.
     const auto recent = std::ranges::find_if(backups, [this](const auto& backup) { return backup.time >= since_; });
     backups.erase(backups.begin(), recent - std::min<ptrdiff_t>(recent - backups.begin(), 2));
     raft::LogIndex read = 0;

@@ -223,7 +223,7 @@ void ColumnSurvey::merge(const ColumnSurvey& later) {
   tenths_with_a_zero_ |= later.tenths_with_a_zero_;
 }
 
-// Both 3.1 and 3.10, and nothing finer.
+// A column holds version numbers if it has a pair such as 3.1 and 3.10, and no number with more decimals.
 bool ColumnSurvey::holds_versions() const { return most_decimals_ == 2 && (tenths_ & tenths_with_a_zero_).any(); }
 
 ColumnType ColumnSurvey::type() const {

@@ -42,14 +42,14 @@ Result<Value> parse_decimal_comma(std::string_view text) {
   return bad_input("'{}' is not a number such as 1,5", excerpt(text));
 }
 
-// The end as a text, and as the integer that it also finds, or null.
+// Returns [text, integer], the two values by which an end may match a node. The integer may be null.
 Value spellings_of_end(const Value& key) {
   const std::string text = field_text(key);
   const auto whole = key.type() == ValueType::kInteger ? key.as_integer() : integer_with_point(without_blanks(text));
   return Value::list({Value::string(text), whole ? Value::integer(*whole) : Value()});
 }
 
-// Checks the whole text for its first row, and then yields a row for each block.
+// Checks the whole text before yielding anything, and then yields one result row for each block of CSV rows.
 class CsvProcedureRows final : public cypher::ProcedureRows {
  public:
   // The byte order mark keeps a text from being taken for an archive, which could unpack to any size.

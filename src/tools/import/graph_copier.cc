@@ -23,7 +23,7 @@ Error cannot_hold(const std::vector<std::string>& lines) {
                        "Change that in the source, or leave it out with --continue-on-error.");
 }
 
-// The sums that follow cover the users, the history and other databases.
+// Cuts off the sums from "system=" on, which cover the users, the history and other databases.
 std::string sums_of_graph(const ExportManifest& state) {
   return state.state_sums.substr(0, state.state_sums.find(" system="));
 }

@@ -71,7 +71,7 @@ ValueFamily value_family(std::string_view field) {
   return at != 0 && field.find('.', at) != std::string_view::npos ? ValueFamily::kAddress : ValueFamily::kText;
 }
 
-// Years may head columns of other numbers, and so may 1, 2, 3.
+// Whether a column's name looks like data. Years, and sequences such as 1, 2, 3, can be real names of numeric columns.
 bool is_like_its_values(const ImportSource& source, size_t column) {
   const std::string& name = source.header[column];
   const std::vector<std::string>& values = source.sample.columns[column];

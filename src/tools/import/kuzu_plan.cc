@@ -62,7 +62,7 @@ void add_kuzu_table(const std::string& statement, KuzuTables* tables) {
   }
 }
 
-// \xAAb
+// Parses a blob such as \xAAb.
 Result<Value> parse_kuzu_blob(std::string_view text) {
   std::string bytes;
   while (!text.empty()) {
@@ -75,7 +75,7 @@ Result<Value> parse_kuzu_blob(std::string_view text) {
   return Value::bytes(bytes);
 }
 
-// 1 year 2 days 03:00:00
+// Parses an interval such as "1 year 2 days 03:00:00".
 Result<Value> parse_kuzu_interval(std::string_view text) {
   static const RE2 kInterval(
       R"((?:(-?\d+) years? ?)?(?:(-?\d+) months? ?)?(?:(-?\d+) days? ?)?(?:(-?)(\d+):(\d+):([\d.]+))?)");

@@ -17,7 +17,7 @@ namespace {
 using WordList = std::span<const std::string_view>;
 using ColumnPair = std::optional<std::pair<size_t, size_t>>;
 
-// The last pair that a header has counts.
+// If a header has several of these pairs, the last pair counts.
 constexpr std::pair<const char*, const char*> kEndColumnNames[] = {
     {"from", "to"},       {"source", "target"},  {"src", "dst"}, {"from_id", "to_id"}, {"source_id", "target_id"},
     {"src_id", "dst_id"}, {"start_id", "end_id"}};

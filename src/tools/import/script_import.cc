@@ -145,7 +145,8 @@ class ScriptImport {
     const Status done = client_.run(command.statement, parameters_);
     if (done.ok() && command.action == kCreateIndex) own_indexes_.emplace(command.label, command.keys);
     if (done.ok() || done.error().code == ErrorCode::kEquivalentRuleExists) return {};
-    // The same index or constraint under another name, or the constraint's index.
+    // Ignore the error if the index or constraint exists under another name, or a constraint already provides the
+    // index.
     static const RE2 kCreatesIndex(R"((?i)^CREATE\s+(?:\w+\s+)?INDEX\b)");
     const bool index = RE2::PartialMatch(command.statement, kCreatesIndex);
     const ErrorCode code = done.error().code;

@@ -16,7 +16,7 @@
 namespace graft::tools {
 namespace {
 
-// The client's remedies name the options of the target.
+// The client's error messages name the target's options, so replace those by the source's options.
 Result<Client> connect_to_source(const Target& source) {
   Result<Client> client = Client::connect(source, Client::Mode::kRead);
   if (client.ok()) return client;

@@ -57,7 +57,7 @@ void TypeGuess::add(const Seen& seen) {
   }
 }
 
-// Words where all other rows have numbers or dates, and no number or date itself.
+// Fails if the row looks like a header: it has no number or date, but words where all other rows have numbers or dates.
 Status TypeGuess::check_first_row(const Row& row) const {
   const std::string* word = nullptr;
   for (size_t i = 0; i < open_.size(); ++i) {

@@ -11,7 +11,7 @@ import { change, everyone, readRoles } from './source';
 const step = 25; // names that are shown at first, and added by each click
 const fewest = 10; // that get a field for searching
 
-// The items that have the typed text, a step at a time; with the field for it, and the button for more.
+// Filters and pages a list. Returns the items to show, the search field, and the button that shows more items.
 export function useSearch<T>(all: T[], textOf: (item: T) => string, label: string) {
   const [typed, setTyped] = useState('');
   const [most, setMost] = useState(step);

@@ -68,7 +68,7 @@ const probe = (connections: Connections, name: string): Promise<[string, Failure
 
 const keyFor = (connections: Connections) => `database.${connections.user}`;
 
-// Gives the name that the page then has. A moment is not remembered: it soon leaves the window.
+// Returns the resolved name. The browser remembers the name without its moment, which would soon leave the history.
 export const chooseDatabase = async (connections: Connections, wanted: string): Promise<string> => {
   const choice = ++choices;
   const [name, failure] = await probe(connections, wanted);
@@ -79,7 +79,7 @@ export const chooseDatabase = async (connections: Connections, wanted: string): 
   return name;
 };
 
-// For a user whose home database is gone or forbidden, another one.
+// Falls back to another database if the user's home database is dropped or forbidden.
 export const homeDatabase = async (connections: Connections): Promise<string> => {
   const first = async (statement: string) => (await connections.ask(system, statement))[0]?.name as string | undefined;
   return (

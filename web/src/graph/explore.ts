@@ -1,4 +1,4 @@
-// Adds to the graph of a result what its statement did not return, and takes out what is in the way.
+// Adds neighbours, relationships and paths to the graph of a result, and hides nodes.
 import { connections } from '../app/session';
 import type { Parameters } from '../bolt/connections';
 import type { Node, Path, Relationship } from '../bolt/values';

@@ -91,7 +91,7 @@ export const stylesOf = (nodes: Styled[], lookOf: (label: string | undefined) =>
       const span = sizes.get(sizeBy);
       if (!span) return size === 'same' ? radii.plain : Math.min(radii.most, 9 + Math.sqrt(degree) * 2.6);
       const value = valueOf(node, sizeBy!);
-      // The eye compares areas.
+      // Scale the area rather than the radius, because the eye compares areas.
       return Math.sqrt(
         radii.least ** 2 + (isNumeric(value) ? span.share(value) : 0) * (radii.most ** 2 - radii.least ** 2),
       );

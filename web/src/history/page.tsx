@@ -239,7 +239,7 @@ export const HistoryPage = () => {
   const database = presentOf(chosen.value);
   const noGraph = database === system || !!trouble.value;
   const [wanted, setPart] = useState<Part>('commits');
-  // A dropped database has nothing else to show, and this is where it comes back.
+  // Without a readable graph, open the tab on which a dropped database can be brought back.
   const part = noGraph ? 'dropped' : wanted;
   const disabled = noGraph ? 'Needs a database with a graph that can be read' : undefined;
   const tabs: { id: Part; text: string; disabled?: string }[] = [

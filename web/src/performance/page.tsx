@@ -90,7 +90,7 @@ const AdviceList = ({ value, failure, ...place }: Place & Loaded<Advice[]>) => {
 };
 
 const Missing = ({ rows }: { rows: { missing: number[] }[] }) => {
-  // Only rows tell who has not answered; without any, the cluster's state does.
+  // Each row names the members that did not answer. Without rows, use the cluster's health instead.
   const ids = rows.length
     ? [...new Set(rows.flatMap((row) => row.missing))]
     : (cluster.value?.members ?? []).filter((member) => member.health === 'away').map((member) => member.id);

@@ -5,7 +5,7 @@ import { Sentence } from './failure';
 import { correct, progress, run, text, type Result } from './run';
 
 export const Notices = ({ shown }: { shown: Result }) => {
-  // Anything else could write twice, or would ask another database.
+  // Rerun only a single read in the current database. Any other rerun could write twice, or query another database.
   const again = !shown.wrote && progress.value.total === 1 && shown.database === database.value;
   const fix = ({ offset = 0, wrong, suggestion }: Failure) => {
     const range = correct(shown, shown.from + offset, wrong!, suggestion!);
