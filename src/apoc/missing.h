@@ -6,8 +6,8 @@
 
 namespace graft::cypher {
 
-// How the error for an unknown name goes on if the name begins with "apoc.": that Graft lacks it, and what to write
-// instead. Empty for other names.
+// Returns the rest of the error message for an unknown name that begins with "apoc.", with a replacement if there is
+// one. Returns an empty string for other names.
 std::string missing_apoc_text(const UnknownName& unknown, const ProcedureRegistry& registry);
 
 }  // namespace graft::cypher

@@ -12,8 +12,8 @@ inline constexpr const char* kProgressColumns =
     ":: INTEGER, time :: INTEGER, rows :: INTEGER, batchSize :: INTEGER, batches :: INTEGER, done :: BOOLEAN, data :: "
     "ANY)";
 
-// source: a URL, a name in the import directory, or the bytes themselves. Heeds the option `compression`.
-// reader: the procedure, for messages.
+// Returns the decompressed contents of `source`, which is a URL, a file name in the import directory, or a byte array.
+// `reader` is the procedure's name, for error messages.
 std::string read_source(QueryContext& context, const std::string& reader, const Value& source,
                         const ApocConfig& config);
 // Whether the option failOnError: false hides this error.

@@ -15,8 +15,8 @@ struct CypherScript {
   uint64_t properties = 0;
 };
 
-// Has the stored entities of the part, the ends of its relationships, and the schema of their labels and types.
-// Both throw QueryError.
+// The script creates the stored entities of `part`, the nodes of its relationships, and the indexes and constraints on
+// their labels and types. Both functions throw QueryError.
 CypherScript make_cypher_script(QueryContext& context, const apoc::Subgraph& part);
 CypherScript make_schema_script(QueryContext& context);  // all indexes and constraints
 

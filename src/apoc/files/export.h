@@ -1,6 +1,7 @@
 #pragma once
 
-// One call of apoc.export.*: a format writes its text here, and it goes to a file or into the rows of the result.
+// The output of one call of apoc.export.*. The code of a format writes text to an Export, which sends the text to a
+// file or returns it as result rows.
 
 #include <map>
 #include <optional>
@@ -13,16 +14,17 @@ namespace graft::cypher::apoc {
 
 class Export {
  public:
-  // The call's last two arguments are the file and the options. source: for the column of that name.
+  // The call's last two arguments must be the file and the options. `source` becomes the result column of that name.
   Export(const ProcedureCall& call, std::string_view format, std::string source);
 
   void write(std::string_view text) { append(context, text, &text_); }
-  void end_row();                  // the text is passed on after batchSize rows
-  void count(const Value& value);  // an entity with its properties, or any other value as one property
-  // Further text goes to another file, which has this part before the ending of its name.
+  void end_row();  // the text is passed on after batchSize rows
+  // Adds an entity and its properties to the totals. Any other value counts as one property.
+  void count(const Value& value);
+  // Sends further text to another file. For the file name g.csv and the part "nodes", that file is g.nodes.csv.
   void begin_file(std::string_view part);
   bool streams() const { return file_name_.empty(); }
-  std::vector<Row> finish();  // with kProgressColumns
+  std::vector<Row> finish();  // returns the procedure's rows, which have kProgressColumns
 
   QueryContext& context;
   const ApocConfig config;
@@ -44,7 +46,8 @@ class Export {
 
 // A value as the text of a CSV field or an XML element: JSON for entities, lists, maps and points.
 std::string field_text(QueryContext& context, const Value& value);
-std::string joined_labels(QueryContext& context, const Value& entity, std::string_view separator);  // or the type
+// Joins the labels of a node. For a relationship, returns its type.
+std::string joined_labels(QueryContext& context, const Value& entity, std::string_view separator);
 inline int64_t signed_id(const Value& entity) {
   return static_cast<int64_t>(entity.type() == ValueType::kNode ? entity.as_node() : entity.as_relationship());
 }

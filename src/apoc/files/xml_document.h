@@ -26,7 +26,8 @@ inline std::string xml_string(const xmlChar* text) {
 inline bool is_xml_text(const xmlNode* node) {
   return node->type == XML_TEXT_NODE || node->type == XML_CDATA_SECTION_NODE;
 }
-std::string xml_text(const xmlNode* first);  // of this node and its following siblings, without that of elements
+// Concatenates the text of `first` and its following siblings, skipping elements.
+std::string xml_text(const xmlNode* first);
 // qualified: the names have their prefixes, and declarations of namespaces count as attributes.
 Map xml_attributes(const xmlNode* element, bool qualified);
 

@@ -1,6 +1,6 @@
 #pragma once
 
-// What APOC's functions share. All throw QueryError.
+// Helpers for defining and implementing APOC's functions. All of them may throw QueryError.
 
 #include <absl/container/flat_hash_map.h>
 
@@ -21,13 +21,13 @@ using graph::Map;
 using graph::Value;
 using graph::ValueType;
 
-// In what a function differs from the usual effects of its family.
+// Flags that declare how a function's effects differ from the defaults of its family.
 enum Trait : uint8_t {
-  kSeesNull = 1,     // without it the result for a null argument is null
+  kSeesNull = 1,     // the function handles nulls; otherwise a null argument gives null
   kReadsEntity = 2,  // the labels or properties of nodes and relationships in its arguments
   kChanges = 4,      // the result differs from call to call
   kReadsClock = 8,
-  kFindsEntities = 16,  // returns some that were not in its arguments
+  kFindsEntities = 16,  // returns entities that were not in its arguments
   kSearchesGraph = 32,  // reads entities that its arguments do not lead to
   kRunsStatement = 64,
 };
@@ -40,7 +40,7 @@ struct Function {
 };
 void add_functions(FunctionTable& table, std::string_view category, std::initializer_list<Function> functions);
 
-const FunctionTable& function_table();       // with all families
+const FunctionTable& function_table();       // all of APOC's functions
 int64_t unit_millis(std::string_view unit);  // "s", "hours" ...
 
 void add_coll_functions(FunctionTable& table);
@@ -68,7 +68,7 @@ void add_fingerprint_functions(FunctionTable& table);
 void add_compression_functions(FunctionTable& table);
 void add_xml_function(FunctionTable& table);
 
-// Optional arguments. An integer or boolean that is given may not be null.
+// These read optional arguments. An integer or boolean argument may be omitted, but must not be null.
 inline Value value_at(Arguments args, size_t i) { return i < args.size() ? args[i] : Value(); }
 inline int64_t integer_at(Arguments args, size_t i, int64_t otherwise) {
   return i < args.size() ? integer_argument(args[i]) : otherwise;
@@ -87,18 +87,19 @@ inline Arguments items_of(const Value& list) {
   return list.items();
 }
 inline Arguments items_at(Arguments args, size_t i) { return i < args.size() ? items_of(args[i]) : Arguments(); }
-// The items of a list, none for null, and any other value as the only one.
+// Returns the items of a list. Null counts as an empty list, and any other value as a list of one item.
 inline Arguments one_or_many(const Value& value) {
   return value.is_null() || value.type() == ValueType::kList ? items_of(value) : Arguments(&value, 1);
 }
-bool lists_text(const Value& texts, std::string_view text);  // texts: anything that one_or_many takes
+// Whether `texts`, which is one string or a list of strings, contains `text`.
+bool lists_text(const Value& texts, std::string_view text);
 inline bool is_entity(const Value& value) {
   return value.type() == ValueType::kNode || value.type() == ValueType::kRelationship;
 }
 List sorted_labels_or_type(QueryContext& context, const Value& entity);
 // Calls a function of APOC or Cypher. The arguments must have the types of its signature.
 Value call_function(QueryContext& context, std::string_view name, const List& arguments);
-// A map itself, the properties of a node or relationship, an empty map for null.
+// Converts to a map: a node or relationship gives its properties, and null gives an empty map.
 Value map_of(QueryContext& context, const Value& value);
 // An entry of a map of options; null if there is none.
 Value option_of(const Value& options, std::string_view key);
@@ -113,7 +114,7 @@ inline void append(QueryContext& context, std::string_view text, std::string* ou
   if (out->size() + text.size() > out->capacity()) context.room_for(2 * (out->size() + text.size()));
   *out += text;
 }
-// Throws if so many things of this size do not fit into the statement's memory.
+// Throws unless count * bytes_each bytes fit into the statement's memory.
 void room_for_many(QueryContext& context, uint64_t count, size_t bytes_each);
 
 template <class T, class Less>
@@ -128,14 +129,14 @@ struct InCypherOrder {
   bool operator()(const Value& a, const Value& b) const { return compare_order(a, b) < 0; }
 };
 
-// A map that finds its keys in constant time.
+// Builds a map, with constant-time lookup of the keys added so far.
 class MapBuilder {
  public:
   explicit MapBuilder(QueryContext& context) : context_(context) {}
   MapBuilder(QueryContext& context, const Value& first) : context_(context) { set_all(first); }
   void set(std::string_view key, Value value) { entry(key) = std::move(value); }
   void set_all(const Value& map);      // anything that map_of takes
-  Value& entry(std::string_view key);  // null if it is new
+  Value& entry(std::string_view key);  // inserts a null value if the key is new
   const Value* find(std::string_view key) const;
   Value build() { return make_map(std::move(entries_)); }
 
@@ -149,18 +150,18 @@ std::vector<std::string_view> split_text(std::string_view text, std::string_view
 std::string to_charset(QueryContext& context, std::string_view text, std::string_view charset);
 Value from_charset(QueryContext& context, std::string_view bytes, std::string_view charset);
 
-// A text as code points, and back.
+// These convert between UTF-8 and code points.
 std::vector<uint32_t> characters_of(QueryContext& context, std::string_view text);
 std::string text_of(QueryContext& context, std::span<const uint32_t> characters);
 
-// Lists as [a, b] and maps as {k, v}, with the given punctuation. A key is written with what follows it.
+// The punctuation for printing nested lists and maps. The text of a key includes its separator, such as "k=".
 struct NestedStyle {
   std::string_view comma;
   std::function<std::string(const std::string&)> key;
   std::function<Value(const Value&)> item;  // a string to write, or a list or map to go into
 };
 std::string nested_text(QueryContext& context, const Value& value, const NestedStyle& style);
-// As Java prints it: text without quotes, [1, a], {k=1}.
+// Formats a value like Java's toString(): strings without quotes, lists as [1, a], and maps as {k=1}.
 std::string java_text(QueryContext& context, const Value& value);
 
 // Shared with the procedures of the same names.
@@ -169,7 +170,7 @@ Value partition_list(QueryContext& context, Arguments args);
 Value pair_with_offset(QueryContext& context, Arguments args);
 std::string soundex(QueryContext& context, std::string_view text);
 
-// The properties of a node or relationship, also of a virtual one, or a map itself; null for anything else.
+// Returns the properties of a stored or virtual entity. A map is returned unchanged, and any other value gives null.
 Value any_properties(QueryContext& context, const Value& thing);
 
 }  // namespace graft::cypher::apoc

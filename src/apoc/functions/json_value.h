@@ -10,16 +10,17 @@
 
 namespace graft::cypher {
 
-// The values of a text that holds any number of them, one after the other, as JSON Lines does. Beyond JSON it takes
-// comments, single quotes, keys without quotes and a byte order mark. subject: begins the error message (kArgument).
+// Parses a sequence of JSON values, such as JSON Lines. Comments, single quotes, unquoted keys and a byte order mark
+// are accepted too. An error has the code kArgument, and its message begins with `subject`.
 graph::List values_of_json(QueryContext& context, std::string_view text, std::string_view subject = "The text");
 
-// The first value in a string of JSON. Any other value stands for itself.
+// Parses the first JSON value in a string. A value that is not a string is returned unchanged.
 graph::Value parsed_if_text(QueryContext& context, const graph::Value& value);
 
 enum class JsonKeys : uint8_t { kAsGiven, kSorted, kSortedIgnoringCase };
 
-// Nodes and relationships become objects with id, type and properties, a path a list of them, temporal values text.
+// Writes JSON. An entity becomes an object with its id, type and properties. A path becomes a list of such objects, and
+// a temporal value becomes a string.
 std::string json_of_value(QueryContext& context, const graph::Value& value, JsonKeys keys = JsonKeys::kAsGiven);
 
 struct JsonPathOptions {

@@ -15,18 +15,19 @@
 namespace graft::cypher {
 
 struct FormatLetters {
-  char letter = 0;  // 0: text
+  char letter = 0;  // 0 for literal text
   size_t width = 0;
   std::string text{};
 };
-// Runs of one letter, and the text between them, which may be in single quotes.
+// Splits a pattern into runs of one letter, such as yyyy, and literal text, which may be in single quotes.
 std::vector<FormatLetters> split_date_format(std::string_view pattern, std::string_view letters);
 
-// Also takes abbreviations such as PST. Empty: UTC. As in Java, an unknown name stands for GMT.
+// Finds a time zone by its id or an abbreviation such as PST. An empty id gives UTC. As in Java, an unknown id gives
+// GMT.
 Zone lenient_zone(std::string_view id);
 
 std::string format_instant(int64_t millis, std::string_view pattern, const Zone& zone);
-// Milliseconds since 1970. zone: for a text that names none.
+// Returns milliseconds since 1970. `zone` applies if the text names no time zone.
 int64_t parse_instant(std::string_view text, std::string_view pattern, const Zone& zone, int64_t current_year);
 
 }  // namespace graft::cypher

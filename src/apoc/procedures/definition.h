@@ -28,8 +28,8 @@ struct Procedure {
   int traits = 0;
 };
 void add_procedures(ProcedureRegistry& registry, std::initializer_list<Procedure> procedures);
-// Gives errors of the arguments or the data the status ProcedureCallFailed, as in APOC. add_procedures does this
-// itself.
+// Wraps `body` so that errors caused by arguments or data get the status ProcedureCallFailed, as in APOC.
+// add_procedures() already applies this wrapper.
 ProcedureFunction failing_as(std::string procedure, ProcedureFunction body);
 
 // All rows of a statement, which gets the arguments as $0, $1 and so on.
@@ -44,7 +44,8 @@ Value relationship_list(std::span<const graph::RelationshipId> ids);
 graph::NodeId create_node(const ProcedureCall& call, const Value& labels, const Value& properties);
 graph::RelationshipId create_relationship(const ProcedureCall& call, graph::NodeId start, std::string_view type,
                                           graph::NodeId end, const Value& properties = Value::map({}));
-// Runs `work` behind a savepoint. If that violates a constraint, undoes it and returns the message; otherwise null.
+// Runs `work` after setting a savepoint. If `work` violates a constraint, rolls back to the savepoint and returns the
+// error message. Otherwise returns null.
 Value violation_of(const ProcedureCall& call, const std::function<void()>& work);
 
 // The families that are defined in this way.

@@ -1,7 +1,7 @@
 #pragma once
 
-// The filters of apoc.path.*: which relationships a path may follow, and what its nodes' labels mean for it. Each is a
-// sequence of filters, one for each step, that repeats.
+// The filters of apoc.path.*. A relationship filter chooses the relationships that a path may follow. A label filter
+// decides whether a path is returned and extended. A traversal cycles through a sequence of filters, one for each step.
 
 #include <string>
 #include <vector>
@@ -10,13 +10,13 @@
 
 namespace graft::cypher {
 
-// What a filter says about a path.
+// A filter's decision about a path.
 struct PathVerdict {
-  bool include = true;  // it is returned
-  bool extend = true;   // longer paths may begin with it
+  bool include = true;  // the path is returned
+  bool extend = true;   // the traversal continues beyond the path
 };
 
-// KNOWS> | <LIKES | OWNS | >; empty: all.
+// A parsed relationshipFilter, such as "KNOWS>|<LIKES|OWNS|>". An empty filter allows all relationships.
 class RelationshipFilter {
  public:
   struct Hop {
@@ -35,7 +35,7 @@ class RelationshipFilter {
   std::vector<Choice> choices_;
 };
 
-// +Allowed | -Denied | /Terminator | >End, where each is a label, several (A:B) or *.
+// A parsed labelFilter, such as "+Allowed|-Denied|/Terminator|>End". Each name is a label, a combination (A:B) or *.
 class LabelFilter {
  public:
   LabelFilter(const graph::Catalog& catalog, std::string_view text);
@@ -44,7 +44,8 @@ class LabelFilter {
   PathVerdict judge(const graph::GraphView& view, graph::NodeId node, bool ends_only, bool too_short) const;
 
  private:
-  using Alternatives = std::vector<std::vector<graph::LabelId>>;  // a node has all labels of one of them
+  // A node matches if it has all labels of at least one alternative.
+  using Alternatives = std::vector<std::vector<graph::LabelId>>;
   Alternatives allowed_, denied_, terminators_, ends_;
 };
 

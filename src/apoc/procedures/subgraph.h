@@ -14,7 +14,7 @@ class Subgraph {
   bool add(const Value& value);
   void add_result(std::string_view statement, Map parameters = {});
   void add_database();
-  void add_end_nodes();  // of the relationships
+  void add_end_nodes();  // adds the start and end node of each collected relationship
   // The form in which APOC passes a graph from one procedure to the next.
   Value as_map(const Value& name, const Value& properties) const;
 
@@ -27,7 +27,8 @@ class Subgraph {
   DistinctValues seen_;
 };
 
-// The argument of apoc.meta.*.of: a statement, or a map with nodes and relationships.
+// Collects the entities that the argument of apoc.meta.*.of describes. The argument is a statement, or a map with nodes
+// and relationships.
 Subgraph described_subgraph(const ProcedureCall& call);
 
 }  // namespace graft::cypher::apoc

@@ -1,6 +1,6 @@
 #pragma once
 
-// What APOC's procedures share: their families, their maps of options, and values that several of them return.
+// Shared parts of APOC's procedures: the functions that register them, access to their options, and common results.
 
 #include <string>
 #include <string_view>
@@ -44,10 +44,10 @@ class ApocConfig {
 graph::Value merged_properties(QueryContext& context, const graph::Value& config, bool of_nodes,
                                const graph::List& maps);
 
-// nodesCreated, propertiesSet ...: the changes of data, without those of the schema.
+// Returns the counters of data changes under APOC's names, such as nodesCreated and propertiesSet.
 graph::Map update_statistics(const graph::WriteCounters& counters);
 
-// The same with those of the schema.
+// Like update_statistics(), but includes the counters of schema changes.
 graph::Map all_statistics(const graph::WriteCounters& counters);
 
 // Throws kProcedureCallFailed, in Neo4j's words.

@@ -14,6 +14,7 @@ namespace graft::cypher {
 
 // Both throw kArgument for a wrong pattern.
 std::string format_duration(const graph::Duration& duration, std::string_view pattern);
-std::optional<graph::Duration> read_duration(std::string_view text, std::string_view pattern);  // none: no match
+// Returns nullopt if the text does not match the pattern.
+std::optional<graph::Duration> read_duration(std::string_view text, std::string_view pattern);
 
 }  // namespace graft::cypher

@@ -1,7 +1,8 @@
 #pragma once
 
-// A kernel computes a function for a whole column of unboxed values (expression/column.h). It may decline: if it does
-// not know the types, or if some row would fail. The rows then take the boxed path, which defines results and errors.
+// A kernel computes a function for a whole column of unboxed values, stored as words (expression/column.h). A kernel
+// returns false if it does not support the argument types, or if a row would fail. The caller then evaluates each row
+// with the ordinary function, which defines the results and errors.
 
 #include <bit>
 #include <cstdint>
@@ -17,7 +18,7 @@
 
 namespace graft::cypher {
 
-// Where an argument is null, its word is any valid one, and the caller discards the result.
+// A null argument is passed as an arbitrary valid word, and the caller discards that row's result.
 struct KernelCall {
   struct Argument {
     graph::ValueType type;
@@ -25,7 +26,7 @@ struct KernelCall {
   };
   std::span<const Argument> arguments;
   std::span<uint64_t> results;
-  TextArena& texts;  // a string of the result lies here, or within that of the first argument
+  TextArena& texts;  // owns the result strings, unless they point into the first argument
   graph::ValueType result_type = graph::ValueType::kNull;
   std::vector<uint8_t> nulls;  // empty, or for each row whether its result is null
   bool declined = false;
@@ -38,7 +39,7 @@ struct KernelCall {
   }
 };
 
-// How a word holds a value of this type.
+// The encoding of a value of type T in a column's word.
 template <class T>
 struct Word {
   static constexpr graph::ValueType kType = std::is_same_v<T, int64_t>  ? graph::ValueType::kInteger
@@ -69,7 +70,8 @@ struct Word<std::optional<T>> {
   }
 };
 
-// Computes each row by function(Types...). False: the arguments have other types, or a row has declined.
+// Applies function(Types...) to each row. Returns false if the arguments have other types, or if the function declines
+// a row.
 template <class... Types, class Function>
 bool map_words(KernelCall& call, const Function& function) {
   using Result = Word<std::invoke_result_t<Function, Types...>>;
@@ -84,7 +86,7 @@ bool map_words(KernelCall& call, const Function& function) {
   }(std::index_sequence_for<Types...>());
 }
 
-// The same for a first argument that is an integer or a float, which the function gets as a float.
+// Like map_words(), but the first argument may be an integer or a float. The function receives it as a float.
 template <class... Others, class Function>
 bool map_numbers(KernelCall& call, const Function& function) {
   return map_words<double, Others...>(call, function) ||

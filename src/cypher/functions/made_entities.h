@@ -8,12 +8,12 @@
 
 namespace graft::cypher {
 
-// Null stands for no labels or no properties. Throw QueryError.
+// Both functions accept null for "no labels" or "no properties", and throw QueryError.
 graph::Value make_virtual_node(QueryContext& context, const graph::Value& labels, const graph::Value& properties);
 graph::Value make_virtual_relationship(QueryContext& context, const graph::Value& start, const graph::Value& type,
                                        const graph::Value& properties, const graph::Value& end);
 
-// Null: the statement has not made it.
+// Returns the virtual entity with this id, or null if the statement has not created one.
 inline const graph::MadeEntity* find_made(QueryContext& context, uint64_t id) {
   return context.made_entities() == nullptr ? nullptr : context.made_entities()->find(id);
 }

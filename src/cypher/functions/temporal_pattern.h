@@ -10,7 +10,7 @@
 
 namespace graft::cypher {
 
-DateFields date_fields_of(const graph::Value& temporal);  // not of a duration
+DateFields date_fields_of(const graph::Value& temporal);  // the value must not be a duration
 
 // Throws kArgument.
 std::string format_temporal(const graph::Value& value, std::string_view pattern);

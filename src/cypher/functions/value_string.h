@@ -1,6 +1,6 @@
 #pragma once
 
-// Values and their types as text, in the words of Cypher 25.
+// Formats values and their types as Cypher 25 does.
 
 #include <string>
 
@@ -9,10 +9,10 @@
 
 namespace graft::cypher {
 
-// What toString() makes of any value: "[1, a]", "{k: null}", "(:A)-[:T]->()". Throws QueryError.
+// Implements toString() for any value, such as "[1, a]", "{k: null}" or "(:A)-[:T]->()". Throws QueryError.
 std::string value_string(QueryContext& context, const graph::Value& value);
 
-// What valueType() answers: "LIST<STRING NOT NULL> NOT NULL". (functions_scalar.cc)
+// Implements valueType(), with results such as "LIST<STRING NOT NULL> NOT NULL". Defined in functions_scalar.cc.
 std::string value_type_text(QueryContext& context, const graph::Value& value);
 
 }  // namespace graft::cypher

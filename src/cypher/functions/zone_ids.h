@@ -1,7 +1,7 @@
 #pragma once
 
-// Which texts name a time zone. The ids are those of java.time.ZoneId, as in Neo4j: IANA's names, an offset after UTC,
-// GMT or UT, and the zones of System V. Any thread.
+// Recognises time zone ids. As in Neo4j, the ids are those of java.time.ZoneId: IANA's names, an offset after UTC, GMT
+// or UT, and the zones of System V. Thread-safe.
 
 #include <optional>
 #include <string>
@@ -11,22 +11,24 @@
 
 namespace graft::cypher {
 
-// The zone under its normal id: "GMT+8" is "GMT+08:00". IANA's names that Java lacks give their equivalent: "EST" is
-// the offset -05:00. Nothing if the text is no id in this spelling.
+// Returns the zone with its id normalised: "GMT+8" becomes "GMT+08:00". An IANA name that Java lacks gives its
+// equivalent, so "EST" is the offset -05:00. Returns nullopt for an unknown id. The lookup is case-sensitive.
 std::optional<Zone> find_zone(std::string_view id);
 
-// The text in the letter case of the id that it matches; in upper case if it matches no name.
+// Corrects the letter case of a zone id. A text that matches no known name is converted to upper case.
 std::string spell_zone_id(std::string_view text);
 
-// Stored values may have names that are neither.
+// A stored value may have a zone name that fails both of these tests.
 bool is_java_zone_id(std::string_view name);
-bool is_iana_zone_id(std::string_view name);  // and Java's
+bool is_iana_zone_id(std::string_view name);  // known to both IANA and Java
 
 // Where the rules of a named zone come from.
 struct ZoneSource {
-  std::string_view file;         // of the system's database, if it has none of the zone's own name; empty: `offset`
+  // The file to read from the system's time zone database if no file has the zone's own name. If `file` is empty, the
+  // zone is defined by the fields below.
+  std::string_view file;
   int32_t offset_seconds = 0;    // standard time
-  bool system_v_summer = false;  // an hour ahead of that in summer
+  bool system_v_summer = false;  // daylight saving time adds one hour
 };
 std::optional<ZoneSource> zone_source(std::string_view name);
 

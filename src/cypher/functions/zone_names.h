@@ -72,7 +72,8 @@ Pacific/Pitcairn Pacific/Pohnpei Pacific/Port_Moresby Pacific/Rarotonga Pacific/
 Pacific/Tongatapu Pacific/Wake Pacific/Wallis
 )";
 
-// NAME=ZONE. Some systems keep the files of these names in a package of their own; the zone's file serves then.
+// Aliases, written as ALIAS=ZONE. Some systems ship the aliases' files in an optional package. Without that package,
+// Graft reads the file of ZONE.
 inline constexpr std::string_view kIanaLinks = R"(
 Africa/Asmera=Africa/Nairobi Africa/Timbuktu=Africa/Abidjan America/Argentina/ComodRivadavia=America/Argentina/Catamarca
 America/Atka=America/Adak America/Buenos_Aires=America/Argentina/Buenos_Aires

@@ -11,10 +11,11 @@ namespace graft::cypher {
 
 // value: null removes the option. Throws QueryError, which names the valid keys or values.
 void set_database_option(std::string_view key, const graph::Value& value, graph::DatabaseOptions* options);
-// A map of those that are set. Its values are valid for set_database_option.
+// Returns a map of the options that are set. set_database_option() accepts each of the map's values.
 graph::Value shown_database_options(const graph::DatabaseOptions& options);
 
-// A duration, a text such as '90s' or 'PT1H', or 0. A month has 30 days. nullopt: it is none of these, or negative.
+// Converts a duration, a string such as '90s' or 'PT1H', or the number 0 to milliseconds. A month has 30 days. Returns
+// nullopt for any other value and for a negative duration.
 std::optional<uint64_t> duration_option_ms(graph::Value value);
 graph::Value duration_of_ms(uint64_t ms);
 

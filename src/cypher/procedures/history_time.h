@@ -8,8 +8,8 @@
 
 namespace graft::cypher {
 
-// The time by which records of the history expire. It stands still during a statement, so that what one procedure has
-// listed is there for the next.
+// Returns the time that decides which history records have expired. The time is fixed for a whole statement, so a
+// record that one procedure has listed still exists for the next procedure.
 inline uint64_t history_time_us(const ProcedureCall& call) {
   return static_cast<uint64_t>(call.query.statement_time() / std::chrono::microseconds(1));
 }

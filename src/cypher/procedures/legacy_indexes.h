@@ -1,6 +1,6 @@
 #pragma once
 
-// Indexes as programs for Neo4j 4.4 make and list them. Their B-tree index is a range index.
+// Neo4j 4.4's procedures for creating and listing indexes. A B-tree index of Neo4j 4.4 is a range index in Graft.
 
 #include <vector>
 

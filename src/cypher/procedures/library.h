@@ -1,7 +1,7 @@
 #pragma once
 
-// What a library of procedures and functions tells the engine besides its procedures. The engine knows no library: each
-// adds itself to the ProcedureRegistry that the engine is created with.
+// The hooks through which a library, such as APOC, gives the engine its functions, state and error messages. The engine
+// depends on no library. Each library adds itself to the ProcedureRegistry with which the engine is created.
 
 #include <cstdint>
 #include <functional>
@@ -18,13 +18,13 @@ namespace graft::cypher {
 
 class ProcedureRegistry;
 
-// What a library keeps in memory between statements, for one engine. Thread-safe.
+// The state that a library keeps in memory between statements, for one engine. Thread-safe.
 class LibraryState {
  public:
   virtual ~LibraryState() = default;
   virtual bool empty() const = 0;
-  // Frees what nobody may use any more, such as what belongs to a dropped user or database. It may take long.
-  // newest: the newest applied version, if there is one.
+  // Frees state that has become unreachable, such as the projections of a dropped user or database. The call may take
+  // long. `newest` returns the newest applied version, if there is one.
   virtual void drop_orphans(const std::function<std::optional<graph::GraphView>()>& newest) = 0;
 };
 
@@ -33,18 +33,18 @@ enum class CalledAs : uint8_t { kFunction, kProcedure };
 struct UnknownName {
   std::string_view name;
   CalledAs called_as = CalledAs::kFunction;
-  std::string_view near;  // a known name that is spelled much alike, or empty
+  std::string_view near;  // a known name with a similar spelling, or empty
 };
 
-// Each part may be left out. The tables have to outlive the registry.
+// Every field is optional. The function tables must outlive the registry.
 struct Library {
   const FunctionTable* functions = nullptr;
-  // Other forms of Cypher's own functions. They are not listed, and answer the calls with a fitting number of
-  // arguments.
+  // Overloads of Cypher's built-in functions, chosen by the number of arguments. SHOW FUNCTIONS does not list them.
   std::vector<const FunctionTable*> overloads;
-  // How the error for an unknown name goes on; empty if the name is none of this library's.
+  // Returns the rest of the error message for an unknown name, or an empty string if the name is not in this library's
+  // namespace.
   std::string (*explain_unknown)(const UnknownName& unknown, const ProcedureRegistry& registry) = nullptr;
-  // The remedy for a nested statement that may not write, or not change the schema.
+  // Advice for the error that a nested statement gets when it may not write, or may not change the schema.
   std::string_view nested_write_advice, nested_schema_advice;
   // Applied to each parameter that a client gives.
   graph::Value (*convert_parameter)(const graph::Value& value) = nullptr;

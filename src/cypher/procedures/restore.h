@@ -1,8 +1,9 @@
 #pragma once
 
-// How lgraph_backup restores one database into a running cluster. dbms.graph.beginRestore creates a database that
-// refuses clients. The server's dbms.graph.continueRestore fills it. One last commit gives it its name, so a database
-// that is replaced serves until then, and a restore that fails loses nothing.
+// The procedures with which lgraph_backup restores one database into a running cluster. dbms.graph.beginRestore creates
+// a database that refuses clients, and the server's dbms.graph.continueRestore fills that database. A final commit
+// gives the new database its name. A replaced database therefore serves until the end, and a failed restore loses
+// nothing.
 
 #include <optional>
 #include <string>
@@ -16,13 +17,15 @@ namespace graft::cypher {
 // beginRestore, finishRestore and cancelRestore.
 void add_restore_procedures(ProcedureRegistry& registry);
 
-graph::DatabaseNo restore_number(const graph::Value& id);  // of no database, if the id is not valid
+// Converts a restore's id to a database number. An invalid id gives a number that no database has.
+graph::DatabaseNo restore_number(const graph::Value& id);
 std::optional<graph::DatabaseRecord> restore_in_progress(const graph::GraphView& view, graph::DatabaseNo number);
 Error restore_is_gone();
 inline constexpr const char* kRestoreForbidden =
     "A restore needs a user with the role admin from whom no DENY hides data, users or roles.";
 
-// A new name as it is stored, by TuGraph's rules or else by Neo4j's. kArgument.
+// Validates a new database name by TuGraph's rules, or else by Neo4j's, and returns the form to store. Fails with
+// kArgument.
 Result<std::string> stored_database_name(std::string_view name);
 
 }  // namespace graft::cypher

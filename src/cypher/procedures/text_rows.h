@@ -7,8 +7,8 @@
 
 namespace graft::cypher {
 
-// Rows of entity and score, best first. They are ranked in growing rounds, so a LIMIT after the call spares most of the
-// work; yet they are those of the graph as it is now.
+// Returns rows of an entity and its score, best first. The rows are ranked lazily in rounds of growing size, so a LIMIT
+// after the call saves most of the work. Later writes of the transaction do not change the rows.
 std::unique_ptr<ProcedureRows> text_rows(QueryContext& context, std::unique_ptr<TextRanking> ranking,
                                          graph::EntityKind entity, size_t skip, size_t limit);
 

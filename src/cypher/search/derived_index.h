@@ -1,8 +1,8 @@
 #pragma once
 
-// The index in memory that makes the searches of one vector index fast (ADR 0024). It may be behind, ahead of or
-// unrelated to the version that a search reads, since it knows the VectorBlock (count and sum) of each block of 256 ids
-// that it holds: it answers for the blocks that are the same in that version, and leaves the others to the caller.
+// The in-memory search structure of one vector index (ADR 0024). A DerivedIndex need not match the graph version that a
+// search reads. For each block of 256 ids it remembers a VectorBlock, which is the count and checksum of the vectors. A
+// search covers the blocks that are equal in the reader's version, and the caller scans the remaining blocks.
 
 #include <absl/container/btree_map.h>
 #include <absl/container/btree_set.h>
@@ -26,15 +26,16 @@
 
 namespace graft::cypher {
 
-using VectorBlocks = std::vector<std::pair<uint64_t, graph::VectorBlock>>;  // by number, ascending
+// Pairs of a block's number and its summary, in ascending order of numbers.
+using VectorBlocks = std::vector<std::pair<uint64_t, graph::VectorBlock>>;
 
-// What a version of the graph has in a vector index.
+// Describes the contents of a vector index in one version of the graph.
 struct IndexedVectors {
   graph::VectorBlock total;
   std::function<VectorBlocks()> blocks;
 };
 
-// The vectors of one block in some version. None: the block is empty.
+// The vectors of one block in some version. An empty block has no ids.
 struct BlockOfVectors {
   uint64_t number = 0;
   graph::VectorBlock content;
@@ -42,11 +43,11 @@ struct BlockOfVectors {
   std::vector<std::vector<float>> vectors;
 };
 
-// How a search reads its version. Both functions may throw.
+// The callbacks through which a search reads its graph version. Both may throw.
 struct VectorProbe {
   std::span<const float> query;
-  std::function<bool(uint64_t id)> accepts;                // visible, and passes the filter
-  std::function<std::optional<float>(uint64_t id)> score;  // of the stored vector
+  std::function<bool(uint64_t id)> accepts;                // whether the entity is visible and passes the filter
+  std::function<std::optional<float>(uint64_t id)> score;  // the exact score of the stored vector
 };
 
 // search() and differences() are thread-safe. All other calls belong to one thread, the builder.
@@ -55,9 +56,9 @@ class DerivedIndex {
   // centre: see VectorQuantizer. Vectors with another number of dimensions are left out.
   DerivedIndex(const graph::VectorOptions& options, std::vector<float> centre);
 
-  // Adds hits to `nearest`, which is empty. Returns the blocks of the version that it has not searched.
+  // Adds hits to `nearest`, which must be empty. Returns the numbers of the blocks that the caller still has to scan.
   std::vector<uint64_t> search(const IndexedVectors& version, const VectorProbe& probe, NearestVectors* nearest) const;
-  // The blocks that are not the same here, with their content in the version.
+  // Returns the blocks that differ between this index and the version, each with the version's summary.
   VectorBlocks differences(const IndexedVectors& version) const;
 
   // Returns the number of vectors that are new. Throws if memory runs out; the index must then be discarded.
@@ -67,13 +68,13 @@ class DerivedIndex {
   uint64_t vectors() const { return total_.count; }
   uint64_t vectors_in(uint64_t block) const;
   size_t points() const { return graph_.linked(); }
-  // Points of vectors that are gone. They go on guiding searches.
+  // Counts the graph's points whose vectors were deleted. Searches still navigate through these points.
   size_t dead_points() const { return points() - live_points_; }
   uint64_t bytes_per_vector() const;
   uint64_t bytes() const { return std::max<uint64_t>(points(), vectors()) * bytes_per_vector(); }
 
   void save(RecordWriter* out) const;
-  // kInvalidArgument says why the file is of no use.
+  // Fails with kInvalidArgument and a reason if the file cannot be used.
   static Result<std::unique_ptr<DerivedIndex>> load(RecordReader* in, const graph::VectorOptions& options,
                                                     uint64_t most_bytes);
 
@@ -81,7 +82,8 @@ class DerivedIndex {
   using Point = HnswGraph::Point;
   static constexpr Point kNoPoint = UINT32_MAX;  // of a vector with another number of dimensions
 
-  // Vectors with equal codes are one point: as many points they would fill one another's links and cut off the rest.
+  // Vectors with equal codes share one point of the graph. Separate points would use all their links on each other and
+  // become disconnected from the rest.
   struct Entry {
     Point point;
     uint64_t hash;  // of the vector
@@ -105,17 +107,17 @@ class DerivedIndex {
 
   const graph::VectorOptions options_;
   const VectorQuantizer quantizer_;
-  absl::flat_hash_map<uint64_t, Point> by_code_;  // by its hash; builder only
+  absl::flat_hash_map<uint64_t, Point> by_code_;  // keyed by the code's hash; only the builder uses it
   size_t live_points_ = 0;                        // builder only
 
   // A shared_mutex alone would let overlapping searches keep the builder out for ever.
   mutable std::mutex turn_;
-  mutable std::shared_mutex mutex_;  // for all below; the builder reads without it
+  mutable std::shared_mutex mutex_;  // guards the fields below; the builder reads them without locking
   HnswGraph graph_;
   absl::btree_map<uint64_t, Block> blocks_;
   absl::btree_set<Entry> entries_;  // of all blocks, without kNoPoint
   graph::VectorBlock total_;
-  bool broken_ = false;  // a change has thrown
+  bool broken_ = false;  // an update threw an exception, so the index is inconsistent
 };
 
 }  // namespace graft::cypher

@@ -9,7 +9,7 @@ namespace graft::cypher {
 
 inline constexpr size_t kDotProductStep = 32;  // bytes; the operands' length is a multiple of it
 
-// The operands need no alignment. They must not hold the lowest number of their type, nor more than 65,536 numbers.
+// The operands need no alignment. They must not contain their type's minimum value, or more than 65,536 numbers.
 using DotProduct = int64_t (*)(const char* a, const char* b, size_t bytes);
 
 struct DotProducts {

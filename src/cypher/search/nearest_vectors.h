@@ -13,7 +13,7 @@ struct VectorHit {
   float score;
 };
 
-// Keeps the k best, for a k above 0; equal scores in order of ids.
+// Keeps the k best hits, where k > 0. Hits with equal scores are ordered by id.
 class NearestVectors {
  public:
   explicit NearestVectors(size_t k) : k_(k) {}
@@ -35,7 +35,7 @@ class NearestVectors {
     return true;
   }
 
-  // The best first. None are left.
+  // Returns the hits, best first, and leaves this object empty.
   std::vector<VectorHit> take() {
     std::ranges::sort(heap_, is_better);
     return std::exchange(heap_, {});
@@ -47,7 +47,7 @@ class NearestVectors {
   }
 
   size_t k_;
-  std::vector<VectorHit> heap_;  // the worst in front
+  std::vector<VectorHit> heap_;  // the worst hit is at the front
 };
 
 }  // namespace graft::cypher

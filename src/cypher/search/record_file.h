@@ -32,7 +32,7 @@ class RecordWriter {
 class RecordReader {
  public:
   RecordReader(env::File& file, uint64_t size) : file_(file), size_(size) {}
-  // For the next record. The reader is not ok() from the first damaged, missing or unreadable frame on.
+  // Returns a reader for the next record. After a damaged, missing or unreadable frame, the reader's ok() is false.
   ByteReader& next();
   uint64_t size() const { return size_; }
   bool at_end() const { return records_.ok() && records_.done() && offset_ == size_; }

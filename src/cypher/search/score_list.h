@@ -1,6 +1,6 @@
 #pragma once
 
-// What one term, phrase or pattern adds to the scores of the entities that have it in one field.
+// A ScoreList holds the scores that one term, phrase or pattern contributes to the entities that match it in one field.
 
 #include <cstdint>
 #include <vector>
@@ -15,7 +15,7 @@ struct Scored {
 };
 using Scores = std::vector<Scored>;  // in order of ids
 
-// The score of a frequency in a field of some length, as Lucene computes it.
+// Computes a BM25 score from a term's frequency and the field's length, as Lucene does.
 class Bm25 {
  public:
   Bm25() = default;
@@ -26,7 +26,7 @@ class Bm25 {
     const float norm = kSaturation * (1 - kLengthWeight + kLengthWeight * static_cast<float>(length) / average_);
     return boost_ * (idf_ * frequency / (frequency + norm));
   }
-  float bound(const graph::PostingBlock& block) const;  // none of its postings has a higher score
+  float bound(const graph::PostingBlock& block) const;  // an upper bound of the scores in the block
 
  private:
   static constexpr float kSaturation = 1.2f, kLengthWeight = 0.75f;  // k1 and b
@@ -34,26 +34,27 @@ class Bm25 {
   float idf_ = 0, average_ = 1, boost_ = 1;
 };
 
-// Is read through a window of ids that moves upwards. Points into the index's pages until copy_blocks().
+// The list is read through a window of ids that moves towards higher ids. The list points into the index's pages until
+// copy_blocks() is called.
 class ScoreList {
  public:
   explicit ScoreList(Scores scores) : loose_(std::move(scores)) {}
   ScoreList(graph::TermPostings postings, const Bm25& weight);
 
   size_t bytes() const { return blocks_.size() * sizeof(graph::VisibleBlock) + loose_.size() * sizeof(Scored); }
-  size_t block_bytes() const;  // what copy_blocks() takes
+  size_t block_bytes() const;  // the memory that copy_blocks() needs
   void copy_blocks();
 
   struct Stretch {
     uint64_t first_id;
     uint32_t postings;
   };
-  // Appends where the list has how many postings, by blocks.
+  // Appends the location and the number of postings of each block.
   void describe(std::vector<Stretch>* out) const;
 
   void rewind();
   void move_to(graph::IdRange window);
-  float bound() const { return bound_; }  // of the scores in the window
+  float bound() const { return bound_; }  // an upper bound of the scores in the window
   // These two append scores of the window. A block whose scores are all below `wanted` may be left out.
   void read(Scores* out, double wanted = 0) const;
   void probe(const Scores& among, Scores* out) const;

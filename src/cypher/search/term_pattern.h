@@ -1,6 +1,6 @@
 #pragma once
 
-// The terms that a prefix, wildcard, range, regular expression or fuzzy word of a full-text query stands for.
+// Selects the index terms that match a prefix, wildcard, range, regular expression or fuzzy word of a full-text query.
 
 #include <functional>
 #include <string>
@@ -16,11 +16,12 @@ namespace graft::cypher {
 struct TermPattern {
   std::string from;                              // no smaller term matches
   std::function<bool(std::string_view)> passed;  // whether neither this term nor a greater one matches
-  // Negative: the term does not match. Else its similarity to a fuzzy word, up to 1; for the other kinds 1.
+  // Returns a negative number if the term does not match. A match gives 1, or for a fuzzy word its similarity, up to 1.
   std::function<float(std::string_view)> weight;
 };
 
-// One for each spelling that the analyzer's terms may have. None for the other kinds of query. Throws QueryError.
+// Returns one pattern for each spelling that the analyzer's terms may have, or no pattern if the query is of another
+// kind. Throws QueryError.
 std::vector<TermPattern> term_patterns(QueryContext& context, const TextQuery& query,
                                        const graph::TextAnalyzer& analyzer);
 

@@ -19,7 +19,8 @@ namespace graft::cypher {
 void scan_indexed_properties(QueryContext& context, const graph::IndexDefinition& index,
                              const std::function<void(uint64_t id, size_t field, const graph::Value& value)>& visit);
 
-// The postings that a full-text index will have, as far as their terms are wanted. Counts as the statement's memory.
+// Computes the postings of the wanted terms by scanning the entities. The postings count towards the statement's
+// memory.
 class ScannedPostings final : public graph::PostingSource {
  public:
   ScannedPostings(QueryContext& context, const graph::IndexDefinition& index,

@@ -1,7 +1,7 @@
 #pragma once
 
-// The folder in which derived indexes are kept between starts, one file each. Nothing depends on these files but
-// speed, so every failure is only traced.
+// The directory that keeps derived vector indexes across restarts, one file for each index. The files only save
+// rebuilding time, so failures are logged and otherwise ignored.
 
 #include <compare>
 #include <cstdint>
@@ -30,11 +30,11 @@ class VectorFiles {
   VectorFiles(env::FileSystem& files, env::DiskMeter* disk, std::string directory)
       : files_(files), disk_(disk), directory_(std::move(directory)) {}
 
-  // Null: there is no file, or it was of no use and has been removed.
+  // Returns null if there is no usable file. An unusable file is removed.
   std::unique_ptr<DerivedIndex> load(VectorIndexKey key, const graph::VectorOptions& options, uint64_t most_bytes);
   bool save(VectorIndexKey key, const DerivedIndex& index);
   void remove(VectorIndexKey key);
-  // Removes the files of all other indexes, and what interrupted saves have left.
+  // Removes the files of indexes that are not in `keys`, and the temporary files of interrupted saves.
   void keep_only(const std::vector<VectorIndexKey>& keys);
 
  private:

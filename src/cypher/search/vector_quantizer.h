@@ -17,8 +17,9 @@ namespace graft::cypher {
 
 class VectorQuantizer {
  public:
-  // Embeddings share a large common part, which would use up the few bits. Returns the median of each coordinate, over
-  // those vectors of the sample that have its most common number of dimensions. The sample is not empty.
+  // Returns the centre: the median of each coordinate over the sample's vectors with the most common number of
+  // dimensions. Embeddings share a large common component, which would otherwise use up the codes' few bits. The sample
+  // must not be empty.
   static std::vector<float> centre_of(const graph::VectorOptions& options, std::span<const std::vector<float>> sample);
 
   // The centre has the number of dimensions of all vectors that will be encoded.
@@ -27,10 +28,11 @@ class VectorQuantizer {
   const std::vector<float>& centre() const { return centre_; }
   size_t code_bytes() const { return sizeof(Header) + number_bytes_; }
   std::string encode(std::span<const float> vector) const;
-  static bool is_valid(std::string_view code);  // for a code from a file, of the right length
+  // Checks a code that was read from a file. The caller has checked its length.
+  static bool is_valid(std::string_view code);
 
-  // Of two codes, lower for higher scores: the squared Euclidean distance, or the negated inner product. The cosine is
-  // ordered like the distance of vectors of length 1.
+  // Returns the distance of two codes, which is lower for higher scores: the squared Euclidean distance, or the negated
+  // inner product. Cosine similarity uses the Euclidean distance of unit vectors, which gives the same order.
   double distance(const char* a, const char* b) const {
     const Header x = header_of(a), y = header_of(b);
     const double dot =
@@ -43,7 +45,7 @@ class VectorQuantizer {
  private:
   struct Header {
     double scale;   // the value of the integer 1
-    double square;  // of the length of the decoded vector
+    double square;  // the squared length of the decoded vector
   };
   static Header header_of(const char* code) {
     Header header{};
@@ -55,7 +57,7 @@ class VectorQuantizer {
 
   graph::VectorSimilarity similarity_;
   std::vector<float> centre_;
-  bool wide_;  // 16 bits
+  bool wide_;  // whether the codes have 16 bits for each coordinate
   size_t number_bytes_;
   DotProduct dot_product_;
 };

@@ -1,9 +1,9 @@
 #pragma once
 
-// What the terms of a full-text index depend on besides the text: the revision of our analyzers, and the libraries
-// behind them. An index records both, and is rebuilt when the cluster has others. It goes on answering meanwhile: the
-// new postings are built in slices in a successor, which has an id and pages of its own and takes the index's place
-// when it is complete (docs/adr/0018-analysis-versions.md).
+// The terms of a full-text index depend on the revision of Graft's analyzers, and on the versions of ICU and Snowball.
+// An index records both in its AnalysisVersion, and is rebuilt when that is outdated. The index keeps answering while
+// the new postings are built, in slices, in a successor with its own id and pages. The complete successor replaces the
+// index (docs/adr/0018-analysis-versions.md).
 
 #include <cstdint>
 #include <optional>
@@ -20,7 +20,8 @@ namespace graft::graph {
 struct AnalysisVersion {
   uint8_t revision = kFirstAnalyzerRevision;
   std::string libraries;  // as text_libraries() names them; empty: unknown, or not the same on all members
-  uint64_t epoch = 0;     // counts changes of `libraries`: what a member indexed in between has to be done again too
+  // Counts the changes of `libraries`. Even if the libraries change back, texts indexed in between need a rebuild.
+  uint64_t epoch = 0;
   bool operator==(const AnalysisVersion&) const = default;
 };
 

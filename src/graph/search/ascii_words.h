@@ -1,8 +1,8 @@
 #pragma once
 
-// Finds most words of most texts without ICU. A text is cut before white space, where no word boundary and no
-// normalisation depends on the other side. A piece is plain if it is ASCII, and has nothing that Unicode TR 29 may join
-// to a word: its words are then the runs of letters and digits.
+// A fast path that finds most words without ICU. The text is cut into pieces before white space, where neither word
+// boundaries nor normalisation depend on the neighbouring piece. A piece is "plain" if it is ASCII and has no
+// punctuation that Unicode TR 29 may join to a word. The words of a plain piece are its runs of letters and digits.
 
 #include <array>
 #include <cstdint>
@@ -12,11 +12,11 @@
 namespace graft::graph {
 
 enum class AsciiClass : uint8_t {
-  kSmall = 0,  // or a digit
+  kSmall = 0,  // a lower-case letter or a digit
   kCapital = 1,
   kSeparator = 2,
   kOther = 4,
-  kJoiner = 8,  // between two letters or digits
+  kJoiner = 8,  // punctuation that may join two letters or digits into one word
   kSpace = 16,
 };
 
@@ -45,8 +45,8 @@ inline bool is_plain_ascii(std::string_view piece) {
   return true;
 }
 
-// In the order of the text, calls word() for each word of the plain pieces, in small letters, and rest() for what is
-// between them. A piece of more than max_bytes is not plain.
+// Calls word() with each word of the plain pieces in lower case, and rest() with the text between those pieces, in the
+// order of the text. A piece of more than max_bytes is not plain.
 template <class Word, class Rest>
 void split_ascii_words(std::string_view text, size_t max_bytes, const Word& word, const Rest& rest) {
   constexpr size_t kNone = std::string_view::npos;

@@ -1,8 +1,8 @@
 #pragma once
 
-// Chinese and Japanese are indexed character by character, so that a word is found inside a longer one. Scores go by
-// the words of ICU's dictionary all the same, which the first revision of an analyzer finds: a word then weighs as much
-// as one in any other script.
+// Chinese and Japanese are indexed character by character, so that a search finds a word inside a longer word. Scores
+// still count the words of ICU's dictionary, so that such a word weighs as much as a word in any other script. The
+// first revision of each analyzer finds those dictionary words.
 
 #include <cstdint>
 #include <vector>
@@ -25,7 +25,7 @@ inline std::vector<TextToken> dictionary_words(const TextAnalyzer& analyzer, con
 class WordCount {
  public:
   explicit WordCount(const TextAnalyzer& analyzer) : analyzer_(analyzer) {}
-  void add(std::string_view term) {  // each of the text's
+  void add(std::string_view term) {  // call once for each term of the text
     ++tokens_;
     split_ = split_ || is_split_into_characters(analyzer_, term);
   }

@@ -43,7 +43,7 @@ class PackedTextReader final : public FulltextReader {
   mutable std::vector<std::optional<Field>> fields_;
 };
 
-// The entities with a text in the field, from `from` on and ascending, until visit returns false.
+// Visits the entities that have a text in the field, in ascending order from the id `from`, until visit returns false.
 void for_each_packed_document(const FieldPages& pages, uint64_t from,
                               const std::function<bool(uint64_t id, uint64_t words)>& visit);
 

@@ -8,8 +8,8 @@
 // present text. So a posting counts only while that number is in its segment's range: a deletion clears the number, and
 // a merge leaves the posting out.
 //
-// Page 0 is a TreeHeader without a tree: it has the state sum of the texts. How texts are divided among segments
-// depends on a member's rollbacks; no answer does.
+// Page 0 is a TreeHeader without a tree, which holds the state sum of the texts. The division of texts among segments
+// depends on a member's rollbacks, so it may differ between members. Search results do not depend on that division.
 
 #include <cstdint>
 #include <cstring>
@@ -22,20 +22,20 @@ namespace graft::graph {
 
 inline constexpr uint32_t kTailPages = 512;
 
-// Sizes and work are counted in words. A text counts one more than it has.
+// Sizes and work are measured in words. The size of a text is its number of words plus one.
 struct PackedTextLimits {
   uint64_t tail_size = 16'384;   // every search reads the whole tail
   uint64_t merge_step = 65'536;  // the least work that is done at once: some milliseconds
   size_t page_bytes = 8192;
 };
-// Only tests change them, to get many segments from little text.
+// Only tests change the limits, to get many segments from little text.
 inline PackedTextLimits packed_text_limits;
 
 struct TextSegment {
   enum class State : uint32_t {
     kIdle,
-    kMergeInput,   // searched like an idle one
-    kMergeOutput,  // not searched yet; its inputs are those within its range
+    kMergeInput,   // being merged, and still searched
+    kMergeOutput,  // not searched yet; its inputs are the segments within its range
     kGarbage,      // has pages left to erase
   };
   struct Place {
@@ -47,11 +47,12 @@ struct TextSegment {
   uint64_t live_size() const { return size - deleted; }
 
   uint64_t first_serial = 0, end_serial = 0;
-  uint64_t size = 0, deleted = 0;  // of the texts that it began with; of those that have been deleted since
+  // The total size of the segment's original texts, and of the texts that have been deleted since.
+  uint64_t size = 0, deleted = 0;
   State state = State::kIdle;
   uint32_t slot = 0;  // decides the numbers of its pages
   uint32_t pages = 0;
-  Place merged;  // kMergeInput: where the merge goes on
+  Place merged;  // for kMergeInput: the position at which the merge resumes
 };
 static_assert(sizeof(TextSegment) == 56);
 
@@ -61,7 +62,7 @@ struct TextManifest {
     FulltextStatistics statistics;
     uint64_t tail_serial = 1, next_serial = 1;  // the tail's range
     uint64_t tail_size = 0;
-    uint64_t end_id = 0;  // above all entities that ever had a text
+    uint64_t end_id = 0;  // greater than the id of every entity that ever had a text
     uint64_t credit = 0;  // merge work that writes have paid for
   };
   Head head;
@@ -74,7 +75,8 @@ struct DocumentPage {
   uint32_t lengths[kEntities];
 };
 
-// Where the pages of a field are. What a small write changes has low numbers, and so shares the nodes of the page map.
+// Computes the page numbers of one field. The pages that a small write changes have low numbers, so that they share
+// nodes of the page map.
 struct FieldPages {
   static constexpr uint32_t kSegmentPageBits = 27;
 
@@ -86,7 +88,8 @@ struct FieldPages {
   }
 
   storage::PageView read(storage::PageNo no) const { return reader.page(table, no); }
-  const DocumentPage* read_documents(uint64_t id) const {  // null: none of them has a text
+  // Returns the page that covers `id`, or null if no entity on that page has a text.
+  const DocumentPage* read_documents(uint64_t id) const {
     return reinterpret_cast<const DocumentPage*>(read(documents(id)).data());
   }
   TextManifest read_manifest() const;
@@ -111,7 +114,7 @@ inline TextManifest FieldPages::read_manifest() const {
   return out;
 }
 
-// Tells the postings that still count. Valid while no text is added or removed.
+// Tests whether a posting belongs to a text that still exists. Adding or removing a text invalidates this object.
 class LivePostings {
  public:
   explicit LivePostings(const FieldPages& pages) : pages_(pages) {}

@@ -7,14 +7,14 @@
 
 namespace graft::graph {
 
-// Adds or removes one text of a field with packed postings. Beyond work in proportion to the text, that may invert the
-// tail and do a step of merging: see PackedTextLimits.
+// Adds or removes one text of a field with packed postings. Besides work in proportion to the text, a call may turn the
+// tail into a segment and do one merge step. PackedTextLimits bounds both.
 class PackedTextWriter {
  public:
   PackedTextWriter(storage::Fork& fork, storage::TableId table, const IndexDefinition& index, uint8_t field);
 
-  bool add(uint64_t id, const Value& text);  // false: the entity has one already
-  bool remove(uint64_t id);                  // false: it has none
+  bool add(uint64_t id, const Value& text);  // returns false if the entity already has a text
+  bool remove(uint64_t id);                  // returns false if the entity has no text
 
  private:
   void invert_tail(std::string_view newest);

@@ -22,7 +22,8 @@ inline constexpr uint32_t kBlockPostings = 128;
 // Bits are read a word at a time, so this many readable bytes must follow a block.
 inline constexpr size_t kBlockPadding = 8;
 
-// For bytes that a page's checksum vouches for. Both return the address after the number.
+// These varint functions do not check bounds, so use them only on checksummed pages. Both return the address after the
+// number.
 inline const char* read_varint(const char* at, uint64_t* value) {
   *value = static_cast<uint8_t>(*at++);
   if (*value < 0x80) return at;
@@ -45,7 +46,7 @@ struct PackedPosting {
   std::string_view positions;  // varints: the first one, then differences. Never empty
 };
 
-// Points into the bytes that it was made from.
+// A view of an encoded block. The encoded bytes must outlive the view.
 class PostingBlock {
  public:
   PostingBlock() = default;
@@ -55,7 +56,7 @@ class PostingBlock {
   uint32_t count() const { return count_; }
   uint64_t first_id() const { return first_id_; }
   uint64_t last_id() const { return last_id_; }
-  // No posting scores more than one with these two would.
+  // The highest frequency and the least length together give an upper bound of the block's scores.
   uint32_t max_frequency() const { return max_frequency_; }
   uint32_t min_length() const { return min_length_; }
 
@@ -75,7 +76,7 @@ class PostingBlock {
     return from + 1;
   }
 
-  // Those of all postings, one after another. The block ends with them.
+  // The concatenated positions of all postings, which are the last bytes of the block.
   std::string_view positions() const { return {columns_ + column_bytes(), position_bytes_}; }
   uint32_t position_bytes(uint32_t i) const {
     if (count_ == 1) return position_bytes_;
@@ -85,7 +86,8 @@ class PostingBlock {
   size_t column_bytes() const {
     return (size_t{count_} * (id_bits_ + frequency_bits_ + length_bits_ + size_bits_) + 7) / 8;
   }
-  // Copies the columns, and reads them there from now on. The positions are lost. Returns the end of the copy.
+  // Copies the columns to `to`, and reads the copy from now on. The positions become unavailable. Returns the end of
+  // the copy.
   char* move_columns(char* to) {
     std::memcpy(to, columns_, column_bytes());
     columns_ = to;
@@ -108,7 +110,7 @@ class PostingBlock {
   uint8_t count_ = 0, id_bits_ = 0, frequency_bits_ = 0, length_bits_ = 0, size_bits_ = 0;
 };
 
-// Collects the postings of a block. Their positions must stay where they are until encode().
+// Collects the postings of a block. The builder does not copy their positions, which must stay valid until encode().
 class PostingBlockBuilder {
  public:
   bool empty() const { return count_ == 0; }
@@ -117,9 +119,9 @@ class PostingBlockBuilder {
     postings_[count_++] = posting;
     position_bytes_ += posting.positions.size();
   }
-  // What encode() writes at most.
+  // An upper bound of the bytes that encode() writes.
   size_t max_bytes() const { return kMaxHeadBytes + size_t{count_} * kMaxPostingBytes + position_bytes_; }
-  // Returns the end of the block, and is empty again.
+  // Writes the block, empties the builder, and returns the end of the written bytes.
   char* encode(char* to);
 
  private:
@@ -130,10 +132,10 @@ class PostingBlockBuilder {
   size_t position_bytes_ = 0;
 };
 
-// A block as a search sees it.
+// A block together with the postings that a search must skip.
 struct VisibleBlock {
   PostingBlock postings;
-  std::bitset<kBlockPostings> hidden;  // those of deleted texts, and of texts that the user may not read
+  std::bitset<kBlockPostings> hidden;  // postings of deleted texts, and of texts that the user may not read
 };
 
 }  // namespace graft::graph

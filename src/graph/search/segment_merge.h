@@ -1,8 +1,8 @@
 #pragma once
 
-// Keeps the segments of a field few, and free of deleted texts. Eight neighbours of about one size are merged, so a
-// word is written once for each eightfold growth; a segment is rewritten when two thirds of it are deleted. Writes pay
-// for that in steps. A merge's output is searched only once it is whole.
+// Merging keeps the number of segments small and removes deleted texts. Eight neighbouring segments of similar size are
+// merged, so a word is rewritten once each time the index grows eightfold. A segment is also rewritten when two thirds
+// of it are deleted. Writes do the merging in small steps. Searches use a merge's output only when it is complete.
 
 #include <cstdint>
 
@@ -11,15 +11,15 @@
 
 namespace graft::graph {
 
-// The unit of work is a posting, or so many bytes.
+// One unit of merge work is one posting, or this many bytes.
 inline constexpr size_t kBytesPerMergeWork = 16;
 
 uint32_t free_segment_slot(const TextManifest& manifest);
 
-// Begins the merges that are due, and does about that much work, on the smallest first.
+// Starts the merges that are due, and does about `work` units of merging, smallest merge first.
 void merge_segments(storage::Fork& fork, const FieldPages& pages, uint64_t work, TextManifest* manifest);
 
-// Counts a deleted text in the segments that have it. One that has no other text becomes garbage.
+// Records the deletion of a text in the segments that contain it. A segment without remaining texts becomes garbage.
 void delete_from_segments(uint64_t serial, uint64_t size, TextManifest* manifest);
 
 void erase_garbage(storage::Fork& fork, const FieldPages& pages, uint64_t max_pages, TextManifest* manifest);

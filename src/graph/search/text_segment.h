@@ -16,7 +16,7 @@
 
 namespace graft::graph {
 
-// A term that mostly compares as an integer.
+// A term with its first bytes cached as an integer, which decides most comparisons.
 struct SortedTerm {
   SortedTerm() = default;
   // 8 bytes must be readable from the term's beginning.
@@ -34,19 +34,19 @@ struct SortedTerm {
   std::string_view text;
 };
 
-// Goes through the blocks of a segment. A damaged page ends it.
+// Iterates over the blocks of a segment. The iteration ends early at a damaged page.
 class SegmentCursor {
  public:
   SegmentCursor(const FieldPages& pages, const TextSegment& segment) : pages_(&pages), segment_(&segment) {}
 
-  // Goes to the first block that has a greater term, or this term with an id that is not less.
+  // Moves to the first block that has a greater term, or that has this term and a posting with at least this id.
   void seek(std::string_view term, uint64_t id = 0);
   void go_to(uint32_t page, uint32_t block);
   void next() {
     if (++block_ < blocks_) read_block();
     else go_to(page_no_ + 1, 0);
   }
-  void skip_term(const SortedTerm& term);  // if it is at that one
+  void skip_term(const SortedTerm& term);  // does nothing unless the cursor is at this term
   bool valid() const { return page_.data() != nullptr; }
 
   const TextSegment& segment() const { return *segment_; }
@@ -65,7 +65,8 @@ class SegmentCursor {
   SortedTerm term_;
 };
 
-// Appends pages to a segment. Terms and positions must stay where they are until the term ends.
+// Appends pages to a segment. The builder does not copy a term or its positions, which must stay valid until the term
+// ends.
 class SegmentBuilder {
  public:
   SegmentBuilder(storage::Fork& fork, const FieldPages& pages, TextSegment* segment)
@@ -94,7 +95,7 @@ class SegmentBuilder {
   TextSegment* segment_;
   std::string_view term_;
   PostingBlockBuilder block_;
-  std::string page_;  // longer than used_
+  std::string page_;  // only the first used_ bytes are filled
   size_t used_ = 0;
   std::vector<uint16_t> starts_;
 };

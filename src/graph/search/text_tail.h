@@ -1,6 +1,7 @@
 #pragma once
 
-// The newest texts of a packed index are kept as lists of words, one page each. Adding one copies nothing else.
+// The tail holds the newest texts of a packed index as lists of words. Each text has its own page, so adding a text
+// copies no other text. A page has this layout:
 //
 //   id:u64 length:u32 words:u32 | for each word: hash of its term, position, end of its term (three columns of u32) |
 //   the terms | 8 bytes of padding
@@ -35,7 +36,8 @@ class TailText {
     return {reinterpret_cast<const char*>(ends + words()) + begin, ends[word] - begin};
   }
   std::string_view joined_terms() const { return {term(0).begin(), term(words() - 1).end()}; }  // needs words() > 0
-  // How often it has the term. Appends the positions as PackedPosting has them, unless that is null.
+  // Returns the term's frequency in this text. Unless `positions` is null, appends the term's positions in the encoding
+  // of PackedPosting.
   uint32_t find(std::string_view term, uint32_t hash, std::string* positions) const;
 
  private:

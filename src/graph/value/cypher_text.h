@@ -1,6 +1,6 @@
 #pragma once
 
-// Names and values as parts of a Cypher statement, which reads them back as they were. Counts its work in
+// Writes names and values as Cypher source text that parses back to the same names and values. The work is counted in
 // base/work_meter.h.
 
 #include <cstdint>

@@ -26,15 +26,17 @@ struct Coordinate {
 struct Geometry {
   GeometryKind kind = GeometryKind::kPoint;
   uint32_t srid = kEarthSrid;
-  // A point or a line string has one. A polygon has its outline and then its holes; each ends where it begins.
+  // A point or a line string has one part. A polygon's parts are closed rings: its outline, and then its holes.
   std::vector<std::vector<Coordinate>> parts;
 };
 
 std::string_view geometry_name(GeometryKind kind);  // "POINT", "LINESTRING", "POLYGON"
 
-// Nothing: it is malformed, has too few points, lies outside the globe, or has another SRID than the two above.
+// Both return nullopt if the geometry is malformed, has too few points, lies outside the globe, or has an unsupported
+// SRID.
 std::optional<Geometry> parse_wkt(std::string_view text, uint32_t srid);
-std::optional<Geometry> parse_wkb(std::string_view hex, uint32_t srid);  // the SRID of an EWKB wins
+// An SRID inside an EWKB overrides `srid`.
+std::optional<Geometry> parse_wkb(std::string_view hex, uint32_t srid);
 
 Value geometry_value(const Geometry& geometry);
 std::optional<Geometry> geometry_of(const Value& value);

@@ -7,8 +7,8 @@
 
 namespace graft::graph {
 
-// A set of ids, as a sparse bitmap: 64 consecutive ids share a word. Ids are given in blocks, so most sets take a few
-// bits for each.
+// A set of ids, stored as a sparse bitmap in which 64 consecutive ids share a word. Ids are allocated in blocks, so
+// most sets need only a few bits for each id.
 class IdSet {
  public:
   void insert(uint64_t id) { words_[id / kWordBits] |= bit_of(id); }

@@ -1,6 +1,6 @@
 #pragma once
 
-// JSON text (RFC 8259) as values, and strings as JSON text. Both count their work in base/work_meter.h.
+// Parses JSON (RFC 8259) into values, and writes strings as JSON. The work is counted in base/work_meter.h.
 
 #include <cstdint>
 #include <string>
@@ -17,11 +17,11 @@ struct JsonOptions {
   size_t max_values = SIZE_MAX;
 };
 
-// Objects become maps; of a key that is repeated the last value counts. The error gives the position, or the limit that
-// was exceeded. At most 256 levels are taken.
+// Objects become maps, in which the last value of a repeated key wins. Values may be nested 256 levels deep. An error
+// names the position, or the limit that was exceeded.
 Result<Value> read_json(std::string_view text, const JsonOptions& options);
 
-// Appends the text as it stands between the quotes of a JSON string. Stops soon after *out exceeds max_bytes.
+// Appends the text with JSON's escapes, but without quotes. Stops soon after *out exceeds max_bytes.
 void append_json_escaped(std::string_view text, size_t max_bytes, std::string* out);
 // Appends the text as a JSON string, with its quotes.
 inline void append_json_string(std::string_view text, std::string* out) {

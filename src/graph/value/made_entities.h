@@ -11,7 +11,7 @@ namespace graft::graph {
 
 struct MadeEntity {
   uint64_t id = kNoId;
-  Value properties;  // a map, without made entities
+  Value properties;  // a map that contains no virtual entities
   Value labels;      // of a node: a list of strings
   Value type;        // of a relationship: a string
   NodeId start = kNoId, end = kNoId;
@@ -28,7 +28,7 @@ class MadeEntities {
     entity.id = first_ - entities_.size();
     return entities_.emplace_back(std::move(entity)).id;
   }
-  // Null: it is none of these.
+  // Returns null if no virtual entity has this id.
   const MadeEntity* find(uint64_t id) const {
     return first_ - id < entities_.size() ? &entities_[first_ - id] : nullptr;
   }

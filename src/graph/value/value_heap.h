@@ -16,7 +16,7 @@ struct Value::Heap {
   std::atomic<uint32_t> references{1};
   uint32_t depth : 31 = 0;
   uint32_t is_list_view : 1 = 0;
-  std::atomic<uint64_t> hash{kNoHash};  // hash_equivalent(), once it was asked for
+  std::atomic<uint64_t> hash{kNoHash};  // caches the result of hash_equivalent()
 
   void forget_hash() { hash.store(kNoHash, std::memory_order_relaxed); }
   void set_depth(uint32_t levels) { depth = levels & 0x7fffffff; }
@@ -45,7 +45,7 @@ struct Value::ListView : Value::Heap {
   // The items as a list, built by the first call.
   const List& as_list();
 
-  Value whole;  // of a slice: a list that is not a view
+  Value whole;  // for a slice: the underlying list, which is never a view itself
   size_t offset = 0, size = 0;
   IntegerRange range;
   std::atomic<const List*> built{nullptr};
