@@ -10,7 +10,8 @@
 namespace graft::cypher {
 namespace {
 
-// By the beginning of the name after "apoc."; the first that fits counts. Some are names of APOC 4 or APOC Extended.
+// Replacements, keyed by a prefix of the name after "apoc.". The first matching prefix wins. Some names belong to APOC
+// 4 or APOC Extended.
 constexpr std::pair<std::string_view, std::string_view> kInsteadOfApoc[] = {
     {"algo.", "apoc.algo.dijkstra, or the procedures of gds"},
     {"coll.reverse", "reverse(list)"},

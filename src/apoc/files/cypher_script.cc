@@ -15,7 +15,7 @@ namespace {
 using graph::NodeId;
 using graph::Value;
 
-// Nodes without a unique key carry these until their relationships have been created.
+// Nodes without a unique key carry this label and property until their relationships have been created.
 constexpr const char *kImportLabel = "`UNIQUE IMPORT LABEL`", *kImportKey = "`UNIQUE IMPORT ID`";
 constexpr uint64_t kCleanedAtOnce = 20'000;
 

@@ -33,7 +33,8 @@ ExportFile::ExportFile(QueryContext& context, std::string_view name)
   env::FileSystem& files = directory_->files;
   const std::string root = written(files.real_path(directory_->path));
   const size_t base = name.rfind('/') + 1;
-  // Folders outside get the same answer whether they exist or not. The renaming replaces a symbolic link at the end.
+  // A folder outside the export directory gets the same error whether or not it exists. If the file itself is a
+  // symbolic link, the final rename replaces the link instead of following it.
   const Result<std::string> folder = files.real_path(fmt::format("{}/{}", root, name.substr(0, base)));
   if (!folder.ok() || !(*folder + "/").starts_with(root == "/" ? root : root + "/") ||
       name.find('\0') != std::string_view::npos)

@@ -1,4 +1,4 @@
-// apoc.export.*: each format for each way to choose what is exported.
+// Registers apoc.export.* for each combination of a text format and a source.
 #include <fmt/format.h>
 
 #include "apoc/files/contents.h"

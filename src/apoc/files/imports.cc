@@ -15,8 +15,8 @@
 namespace graft::cypher::apoc {
 namespace {
 
-// Converts a value, or each item of a list, to a type as one of the formats names it. Other names leave it as it is.
-// system: the coordinate system or time zone for a value that names none.
+// Converts a value, or each item of a list, to the type that the file names. An unknown type name leaves the value
+// unchanged. `system` is the default coordinate system or time zone.
 Value converted(QueryContext& context, const Value& value, const std::string& type, const std::string& system = "") {
   static const std::map<std::string, std::string_view> kFunctions = {{"int", "toInteger"},
                                                                      {"integer", "toInteger"},
@@ -102,7 +102,8 @@ class GraphImport {
   }
 
   Rows summary(const Value& source, const char* binary_name = "binary") const {
-    const bool json = format_ == "json";  // there APOC counts rows, and the id of a relationship as a property
+    // For JSON, APOC counts rows, and counts a relationship's id as a property.
+    const bool json = format_ == "json";
     const bool named = source.type() == ValueType::kString;
     return make_rows(
         {{named ? source : Value(), Value::string(named ? "file" : binary_name), Value::string(format_),

@@ -10,7 +10,7 @@ namespace {
 using graph::Value;
 using graph::ValueType;
 
-// What the path selects in each value of the source.
+// Returns the result of the JSON path for each value in the source.
 graph::List json_to_load(const ProcedureCall& call) {
   graph::List values;
   const Value& source = call.arguments[0];

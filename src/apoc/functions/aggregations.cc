@@ -8,7 +8,7 @@
 namespace graft::cypher::apoc {
 namespace {
 
-// The memory of the values that these keep is measured as growth of the statement's heap.
+// These aggregators charge no memory themselves, because the growth of the statement's heap is measured.
 
 template <bool last>
 class FirstOrLast final : public Aggregator {
@@ -73,7 +73,7 @@ class ExtremeItems final : public Aggregator {
   List items_;
 };
 
-// An integer as long as all factors are and it fits.
+// The product stays an integer while all factors are integers and it does not overflow.
 class Product final : public Aggregator {
  public:
   void add(QueryContext&, Arguments args) override {
@@ -121,7 +121,7 @@ class Subgraph final : public Aggregator {
   List nodes_, relationships_;
 };
 
-// Keeps all numbers, so that its answers are exact. They are floats if one of the numbers is.
+// Keeps all numbers, so that the statistics are exact. The results are floats if any input is a float.
 class Distribution {
  public:
   void add(QueryContext& context, Arguments args) {
@@ -178,7 +178,7 @@ class Distribution {
     for (const double share : {0.5, 0.75, 0.9, 0.95, 0.99}) usual.push_back(Value::floating(share));
     return Value::list(std::move(usual));
   }
-  // By nearest rank.
+  // Uses the nearest-rank method.
   Value percentile(const Value& share) const {
     if (share.is_null()) return {};
     if (!(number_argument(share) >= 0 && share.as_number() <= 1))

@@ -62,11 +62,11 @@ Value coll_fill(QueryContext& context, Arguments args) {
   return make_list(std::move(out));
 }
 
-// Each of `first` with the item of `second` that is `offset` further on, or with null.
+// Pairs first[i] with second[i + offset], or with null if that index is out of range.
 Value paired(QueryContext& context, Arguments first, Arguments second, int64_t offset) {
   List out;
   for (size_t i = 0; i < first.size(); ++i) {
-    const uint64_t other = i + static_cast<uint64_t>(offset);  // before the list it wraps to beyond it
+    const uint64_t other = i + static_cast<uint64_t>(offset);  // a negative index wraps around and is out of range too
     push(context, make_list({first[i], other < second.size() ? second[other] : Value()}), &out);
   }
   return make_list(std::move(out));
@@ -79,7 +79,7 @@ Value coll_pairs_min(QueryContext& context, Arguments args) {
   return paired(context, items.first(items.empty() ? 0 : items.size() - 1), items, 1);
 }
 
-// In APOC's order: that of the last item's place, then of the one before it.
+// Adds the combinations in APOC's order: by the position of the last item, then of the item before it, and so on.
 void add_combinations(QueryContext& context, Arguments items, size_t size, List* out) {
   std::vector<size_t> places(size);
   std::iota(places.begin(), places.end(), 0);

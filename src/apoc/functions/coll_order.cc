@@ -20,7 +20,8 @@ Value coll_sort(QueryContext& context, Arguments args) {
   return Value::list(std::move(out));
 }
 
-// Descending by each field, unless it begins with ^. Null is the least.
+// Sorts in descending order by each field, or in ascending order if the field's name begins with ^. Null is the least
+// value.
 Value sorted_by_fields(QueryContext& context, Arguments items, Arguments fields) {
   struct Keyed {
     Value item;
@@ -63,8 +64,8 @@ Value coll_sort_multi(QueryContext& context, Arguments args) {
   return sorted.slice(static_cast<size_t>(skip), static_cast<size_t>(end));
 }
 
-// A text that ICU sorts as Java sorts the given one. Java has another order of punctuation, and takes blanks and
-// hyphens for accents: they count only where the letters are equal.
+// Rewrites a text so that ICU sorts it as Java would sort the original. Java orders punctuation differently, and treats
+// spaces and hyphens like accents, which only break ties between equal letters.
 std::string for_collation(QueryContext& context, std::string_view text) {
   constexpr std::string_view kJavaOrder = R"(_,;:!?/.`^~'"()[]{}@$*\&#%+<=>|)";
   constexpr std::string_view kIcuOrder = R"(_,;:!?.'"()[]{}@*/\&#%`^+<=>|~$)";

@@ -144,7 +144,7 @@ Value coll_frequencies_as_map(QueryContext& context, Arguments args) {
   return out.build();
 }
 
-// Null is found nowhere.
+// Null never matches an item.
 bool is_wanted(QueryContext& context, const Value& item, const Value& wanted) {
   context.tick();
   return !wanted.is_null() && equivalent(item, wanted);

@@ -118,7 +118,7 @@ Value text_bytes(QueryContext& context, Arguments args) {
   return Value::list(std::move(out));
 }
 
-// Java's text, but at any depth null is empty, bytes are a list, and keys are sorted.
+// Like java_text(), but at every depth null is empty, a byte array is a list, and keys are sorted.
 std::string digested_text(QueryContext& context, const Value& value) {
   const auto item = [&](const Value& v) {
     if (v.is_null()) return Value::string("");
@@ -132,7 +132,7 @@ std::string digested_text(QueryContext& context, const Value& value) {
   return nested_text(context, value, {", ", [](const std::string& key) { return key + "="; }, item});
 }
 
-// Of the values' texts, one after the other.
+// Computes the digest of the values' concatenated texts.
 template <const EVP_MD* (*algorithm)()>
 Value util_digest(QueryContext& context, Arguments args) {
   const std::unique_ptr<EVP_MD_CTX, void (*)(EVP_MD_CTX*)> state(EVP_MD_CTX_new(), EVP_MD_CTX_free);

@@ -1,4 +1,4 @@
-// Every function of APOC on arguments that nobody means to give it. Their answers are in tests/cypher/apoc_*.test.
+// Calls every APOC function with unusual arguments. The ordinary results are tested in tests/cypher/apoc_*.test.
 
 #include <fmt/format.h>
 #include <fmt/ranges.h>

@@ -135,7 +135,7 @@ Value map_from_nodes(QueryContext& context, Arguments args) {
   return out.build();
 }
 
-// For each node, id or element id, a map of the node and of what the function says about it.
+// For each node, id or element id, returns a map with the node and the function's result for that node.
 Value for_each_node(QueryContext& context, Arguments args, const char* key, ScalarFunction function) {
   if (args[0].is_null()) return {};
   ProcedureContext caller;

@@ -185,7 +185,7 @@ class JsonPathWalk {
     return order == (comparison[0] == '<' ? graph::Comparison::kLess : graph::Comparison::kGreater);
   }
 
-  // Without a comparison it asks whether the key exists.
+  // A filter without a comparison tests whether the key exists.
   void filter() {
     if (!take("@")) fail();
     std::vector<std::string_view> keys;

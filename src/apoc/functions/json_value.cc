@@ -27,7 +27,7 @@ class LenientJson {
     if (rest_.starts_with("\xEF\xBB\xBF")) rest_.remove_prefix(3);
   }
 
-  // Empty at the end. Whatever is malformed is passed on, for the parser to report.
+  // Returns the next value, or an empty string at the end. Malformed text is passed on for the parser to report.
   std::string next() {
     std::string out;
     int64_t depth = 0;

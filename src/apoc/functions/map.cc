@@ -6,7 +6,7 @@
 namespace graft::cypher::apoc {
 namespace {
 
-// Any value but null is a key, by its text.
+// Any key except null is converted to a string.
 void set_entry(QueryContext& context, const Value& key, const Value& value, MapBuilder* out) {
   context.tick();
   if (!key.is_null()) out->set(java_text(context, key), value);

@@ -84,7 +84,7 @@ Value map_remove_keys(QueryContext& context, Arguments args) {
   return without_keys(context, map_of(context, args[0]), args[1].items(), value_at(args, 2));
 }
 
-// Like APOC's, it goes into nested maps only if the outer one has the key.
+// As in APOC, nested maps are searched only if the outer map has the key.
 Value map_remove_key(QueryContext& context, Arguments args) {
   if (args[0].is_null()) return {};
   Value map = map_of(context, args[0]);
@@ -143,8 +143,8 @@ Value map_flatten(QueryContext& context, Arguments args) {
   return out.build();
 }
 
-// The maps are kept side by side; an inner one comes after its outer one. Where a key is both a value and a map, the
-// value stays.
+// All maps under construction are kept in one list, each inner map after its outer map. If a key names both a value and
+// a map, the value wins.
 Value map_unflatten(QueryContext& context, Arguments args) {
   if (args[0].is_null()) return {};
   struct Branch {

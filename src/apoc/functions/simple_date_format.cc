@@ -21,8 +21,9 @@ namespace {
 
 struct ZoneAbbreviation {
   std::string_view name;
-  int minutes;              // its offset in a text
-  std::string_view region;  // what it stands for as a zone's id; empty: it is none, or an id of IANA
+  int minutes;  // the offset that the abbreviation means in a parsed text
+  // The region that the abbreviation means as a zone id. Empty if it is not an id, or is already one of IANA's.
+  std::string_view region;
 };
 constexpr ZoneAbbreviation kZoneAbbreviations[] = {
     {"EST", -300, ""},
@@ -44,7 +45,7 @@ constexpr ZoneAbbreviation kZoneAbbreviations[] = {
     {"AET", 600, "Australia/Sydney"},
 };
 
-// Weeks begin on Sunday, and the first one of a year or month is that of its first day.
+// Weeks begin on Sunday. The first week of a year or month is the week that contains its first day.
 int64_t days_since_sunday(int64_t days) { return graph::floor_mod(days + 4, 7); }
 int64_t week_since(int64_t first_day, int64_t day) { return (day - first_day + days_since_sunday(first_day)) / 7 + 1; }
 
@@ -149,7 +150,7 @@ class InstantReader {
   }
 
  private:
-  // Of an hour that comes twice SimpleDateFormat takes the second, unlike Cypher.
+  // If a local time occurs twice, SimpleDateFormat takes the second occurrence, unlike Cypher.
   static int64_t last_instant(const Zone& zone, int64_t local) {
     const int64_t first = at_local(zone, local, 0).seconds;
     const int32_t later_offset = offset_at_instant(zone, first + graph::kSecondsPerDay);
@@ -165,7 +166,7 @@ class InstantReader {
     rest_.remove_prefix(word.size());
     return true;
   }
-  // Returns how many it has read.
+  // Returns the number of digits read.
   size_t digits(size_t most, int64_t* value) {
     size_t count = 0;
     for (*value = 0; count < std::min(most, rest_.size()) && rest_[count] >= '0' && rest_[count] <= '9'; ++count)
@@ -174,7 +175,7 @@ class InstantReader {
     return count;
   }
 
-  // A number that another follows directly has just as many digits as the pattern has letters.
+  // If another number follows without a separator, this number has exactly as many digits as its pattern has letters.
   bool read_number(const FormatLetters& part, bool abuts) {
     constexpr size_t kMostDigits = 9;
     int64_t value = 0;
@@ -202,7 +203,7 @@ class InstantReader {
     return count > 0;
   }
 
-  // From 1; 0: none of them.
+  // Reads one of the names and returns its position, counted from 1. Returns 0 if no name matches.
   int64_t one_of(std::span<const std::string_view> names) {
     const auto found = std::ranges::find_if(names, [&](std::string_view n) { return take(n) || take(n.substr(0, 3)); });
     return found == names.end() ? 0 : found - names.begin() + 1;

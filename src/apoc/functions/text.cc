@@ -46,7 +46,7 @@ Value text_pad(QueryContext& context, Arguments args) {
   return Value::string(out.insert(left ? out.size() : 0, text));
 }
 
-// Of `most` places at which args[1] stands wholly between the positions args[2] and args[3].
+// Returns up to `most` positions at which args[1] occurs entirely between the positions args[2] and args[3].
 List places_of(QueryContext& context, Arguments args, size_t most) {
   std::string_view text = args[0].as_string();
   const int64_t from = std::max<int64_t>(integer_at(args, 2, 0), 0), to = integer_at(args, 3, -1);

@@ -11,7 +11,8 @@ bool has_category(uint32_t c, uint32_t mask) { return (U_GET_GC_MASK(static_cast
 bool is_letter_or_number(uint32_t c) { return has_category(c, U_GC_L_MASK | U_GC_N_MASK); }
 bool continues_word(uint32_t c) { return has_category(c, U_GC_LL_MASK | U_GC_N_MASK); }
 
-// Calls visit(word) for each run of characters that are `kept`; one that `begins` a word also ends the one before.
+// Calls visit(word) for each run of characters that satisfy `kept`. A character that satisfies `begins` starts a new
+// word.
 template <class Kept, class Begins, class Visit>
 void for_each_word(QueryContext& context, std::string_view text, Kept kept, Begins begins, Visit visit) {
   std::string word;
@@ -69,7 +70,8 @@ Value text_camel_case(QueryContext& context, Arguments args) {
   return Value::string(with_first<upper>(out));
 }
 
-// With hyphens, despite its name. Every capital begins a word, except in a text such as FOO_BAR.
+// Despite its name, APOC's function joins words with hyphens. Every capital begins a word, except in a text such as
+// FOO_BAR.
 Value text_snake_case(QueryContext& context, Arguments args) {
   std::string text(args[0].as_string()), out;
   const auto is_shouted = [](uint32_t c) { return c == '_' || has_category(c, U_GC_LU_MASK | U_GC_N_MASK); };

@@ -72,7 +72,7 @@ Value text_jaro_winkler(QueryContext& context, Arguments args) {
   return Value::floating(1 - (jaro < 0.7 ? jaro : jaro + 0.1 * static_cast<double>(prefix) * (1 - jaro)));
 }
 
-// By the pairs of neighbouring letters within words.
+// Compares the pairs of neighbouring letters within words.
 Value text_sorensen_dice(QueryContext& context, Arguments args) {
   const std::string upper[] = {to_upper(args[0].as_string()), to_upper(args[1].as_string())};
   if (upper[0] == upper[1]) return Value::floating(1);

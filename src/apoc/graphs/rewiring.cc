@@ -134,7 +134,7 @@ Rows extract_node(const ProcedureCall& call) {
   return make_rows(std::move(rows));
 }
 
-// Those of the given relationships that end at a node, and those that start there.
+// The given relationships at one node, divided into incoming and outgoing ones.
 struct LinksAt {
   LinksAt(const ProcedureCall& call, NodeId node, const std::vector<RelationshipId>& candidates) {
     for (const RelationshipId id : candidates) {

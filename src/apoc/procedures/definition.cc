@@ -120,7 +120,7 @@ Value violation_of(const ProcedureCall& call, const std::function<void()>& work)
   } catch (const QueryError& error) {
     if (error.code != ErrorCode::kConstraintViolation) throw;
     transaction.rollback_to(savepoint);
-    call.query.set_ground(call.query.ground());  // drops what was derived from the graph
+    call.query.set_ground(call.query.ground());  // clears the statement's caches of graph data
     return Value::string(error.message);
   }
 }

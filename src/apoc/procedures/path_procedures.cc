@@ -16,7 +16,7 @@ using graph::Value;
 
 struct TraversalRules {
   using Nodes = absl::flat_hash_set<NodeId>;
-  // Within what a node or relationship may occur only once.
+  // The scope within which a node or relationship may occur only once.
   enum class Scope : uint8_t { kNone, kPath, kLevel, kGlobal };
 
   TraversalRules(const ProcedureCall& call, const ApocConfig& config)
@@ -82,7 +82,7 @@ struct TraversalRules {
     return verdict;
   }
 
-  int64_t min_level, max_level, limit;  // negative: none
+  int64_t min_level, max_level, limit;  // a negative number means no limit
   bool breadth_first, optional, filters_start, begins_at_start;
   bool ends_only = false, unique_nodes = false;
   Scope scope = Scope::kPath;
@@ -91,8 +91,8 @@ struct TraversalRules {
   Nodes ends, terminators, allowed, denied;
 };
 
-// Finds one path after another. The paths that may be extended form a tree: breadth first it is also the queue, and
-// depth first only the present branch is kept.
+// Finds one path after another. The paths that may be extended form a tree. In a breadth-first search the tree is also
+// the queue. A depth-first search keeps only the current branch.
 class FilteredTraversal {
  public:
   FilteredTraversal(const ProcedureCall& call, TraversalRules rules) : context_(call.query), rules_(std::move(rules)) {

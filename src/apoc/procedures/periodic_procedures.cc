@@ -102,7 +102,8 @@ class PeriodicIteration {
 
   Row run() {
     const env::Duration begun = context_.monotonic();
-    if (!runner_.commits()) read_ahead(SIZE_MAX);  // or it would see the changes of its own batches
+    // Without commits, the source statement would see the batches' changes, so all its rows are read first.
+    if (!runner_.commits()) read_ahead(SIZE_MAX);
     do run_batch(take_batch());
     while (read_ahead(1));
     return {count_value(batches_.total),

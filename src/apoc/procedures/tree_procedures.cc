@@ -75,7 +75,7 @@ class PathForest {
     return place->second;
   }
 
-  // keys: those to keep, or with - before each those to leave out; null: all.
+  // `keys` lists the properties to keep, or the properties to omit if each has the prefix "-". Null keeps all.
   void add_properties(const Value& entity, const Value& keys, const std::string& prefix, MapBuilder* out) {
     const bool leaves_out = items_of(keys).empty() || string_argument(keys.items()[0]).starts_with('-');
     const Value properties = any_properties(context_, entity);
@@ -104,7 +104,7 @@ class PathForest {
     add_properties(Value::node(id), keys, "", out);
   }
 
-  // Returns the key under which the parent lists it.
+  // Returns the key under which the parent node lists the child.
   std::string describe_relationship(graph::RelationshipId id, MapBuilder* out) {
     std::string key(string_argument(relationship_type_name(context_, id)));
     if (lower_case_) key = to_lower(key);

@@ -17,7 +17,7 @@ Rows rows_of_list(const ProcedureCall& call) {
   return row_for_each(call.query, function(call.query, call.arguments));
 }
 
-// Unlike the function, it gives the first list's items also if the second is empty.
+// Unlike the function, the procedure returns the first list's items even if the second list is empty.
 Value zip_for_rows(QueryContext& context, Arguments args) {
   const Value lists[] = {args[0], args[1].list_size() == 0 ? Value::list({Value()}) : args[1]};
   return zip_lists(context, lists);

@@ -119,7 +119,7 @@ Decimal exact_product(const Decimal& a, const Decimal& b, int64_t) {
 Decimal exact_quotient(const Decimal& a, const Decimal& b, int64_t precision) {
   if (b.digits == "0") throw_error(ErrorCode::kArithmetic, "Division by zero");
   if (a.digits == "0") return {false, "0", a.scale - b.scale};
-  // A quotient that ends has fewer than four more places for each digit of the divisor.
+  // A terminating quotient needs fewer than four extra decimal places for each digit of the divisor.
   const int64_t places = precision + 4 * std::ssize(b.digits);
   const BigInteger quotient(b), remainder(b);
   require_allocated(BN_div(*quotient, *remainder, *BigInteger(a, places), *BigInteger(b), big_scratch().get()) != 0);

@@ -36,7 +36,8 @@ constexpr size_t kFractionDigits = 9;
 
 struct DurationPiece {
   const PatternUnit* unit = nullptr;
-  size_t width = 0;  // without a unit: the digits of a fraction; 0: it is text
+  // Without a unit, this is the number of digits of a fraction, or 0 for literal text.
+  size_t width = 0;
   std::string text;
 };
 

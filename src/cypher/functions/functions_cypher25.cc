@@ -165,7 +165,8 @@ void add_coll_namespace(FunctionTable& t) {
   t.scalar("coll.sort(list :: LIST<ANY>) :: LIST<ANY>", "List", sorted_list, "A list in the order of ORDER BY.");
 }
 
-// The parser reads these itself. They are here to be listed, and to explain a call with ordinary arguments.
+// The parser handles these forms itself. They are registered for SHOW FUNCTIONS, and so that a call with ordinary
+// arguments gets a helpful error.
 void add_special_forms(FunctionTable& t) {
   const auto add = [&](const std::string& signature, std::string_view category, const std::string& description) {
     t.scalar(signature, category, nullptr, description);

@@ -13,7 +13,8 @@ using Text = std::string_view;
 
 constexpr uint64_t kEachByte = 0x0101010101010101, kHighBits = kEachByte << 7;
 
-// Calls visit(offset, bytes) for eight bytes at a time, of which the last may overlap; or for each of fewer.
+// Calls visit(offset, bytes) for eight bytes at a time. The last chunk may overlap the previous one. A text of fewer
+// than eight bytes is visited byte by byte.
 template <class Visit>
 void each_eight_bytes(Text text, const Visit& visit) {
   if (text.size() < 8) {

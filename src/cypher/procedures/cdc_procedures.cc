@@ -16,7 +16,7 @@ namespace {
 
 using graph::Value;
 
-// Streams ignore the rules for reading, so only administrators may query them.
+// Change streams ignore read privileges, so only administrators may query them.
 const graph::GraphView& captured_graph(const ProcedureCall& call) {
   const graph::GraphView& view = call.query.view().everything();
   const graph::DatabaseRecord database = graph::database_of(view).value_or(graph::DatabaseRecord());
@@ -96,7 +96,8 @@ std::unique_ptr<ProcedureRows> wait_for_changes(const ProcedureCall& call) {
   ChangeWait& wait = call.query.options().change_wait != nullptr ? *call.query.options().change_wait : nowhere;
   const graph::GraphView& view = captured_graph(call);
   const graph::StreamCursor current = graph::current_cursor(view);
-  // A statement that takes its cursor from db.cdc.current() has a new one in each run, and still means the first.
+  // A statement that takes its cursor from db.cdc.current() gets a newer cursor in each run, but must keep waiting from
+  // the first run's cursor.
   std::vector<Value> asked = call.arguments;
   if (asked[0].as_string() == current.text()) asked[0] = Value::string("");
   std::string& from = wait.cursors[graph::to_text(Value::list(asked))];

@@ -35,7 +35,7 @@ constexpr int64_t kMostSnapshots = 1000;
   throw_error(ErrorCode::kArgument, fmt::format("The option {} must be {}.", key, wanted));
 }
 
-// "12 h"
+// Parses a text such as "12 h".
 std::optional<uint64_t> number_with_unit(std::string_view text, std::span<const OptionUnit> units) {
   uint64_t number = 0;
   const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), number);

@@ -29,7 +29,7 @@ Row counts_row(const graph::EventCounts& counts, std::initializer_list<EventType
   return row;
 }
 
-// Counts, conflicts and old values would all tell of data that the rules for reading hide.
+// Counts, conflicts and old values would all reveal data that the user's read privileges hide.
 const graph::GraphView& whole_graph(const ProcedureCall& call) {
   const graph::GraphView& view = call.query.view();
   if (view.access() == nullptr) return view;
@@ -119,7 +119,7 @@ std::unique_ptr<ProcedureRows> undo_commit(const ProcedureCall& call) {
                                         kRelationshipUpdated, kRelationshipCreated})});
 }
 
-// Goes through the commit twice: for the conflicts, then for the rest.
+// Reads the commit twice: first for the conflicting changes, then for all other changes.
 class UndoPreviewRows final : public ProcedureRows {
  public:
   explicit UndoPreviewRows(const ProcedureCall& call)
@@ -154,7 +154,7 @@ class UndoPreviewRows final : public ProcedureRows {
     return unwrap(plan_.next(&events_, event));
   }
 
-  // The entity as it is, with the event undone.
+  // Returns the entity's current state with the event undone.
   Value state(graph::EntityRef entity, const graph::Event& undone) const {
     const graph::Catalog& catalog = view_.catalog_data();
     graph::PropertyList properties = graph::properties_of(view_, entity);

@@ -41,7 +41,7 @@ IndexDefinition requested_index(const ProcedureCall& call) {
       throw_error(ErrorCode::kArgument, fmt::format("The property `{}` is listed twice", name.as_string()));
     index.keys.push_back(key);
   }
-  // Programs drop and build again an index that is listed with another provider than they asked for.
+  // Applications drop and rebuild an index if it is not listed with the provider that they requested.
   graph::set_options(Value::map({{"indexProvider", call.arguments[3]}}), &index);
   return index;
 }

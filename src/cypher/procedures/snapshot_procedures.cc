@@ -23,7 +23,7 @@ using graph::Value;
 
 constexpr size_t kLongestSnapshotName = 63;
 
-// Behind the @ in a database's name, it must not read as a txId, a datetime or a duration.
+// A snapshot's name follows the @ in a database name, so it must not look like a txId, a datetime or a duration.
 bool is_snapshot_name(std::string_view name) {
   const auto allowed = [](char c) { return absl::ascii_isalnum(c) || c == '.' || c == '-' || c == '_'; };
   if (name.empty() || name.size() > kLongestSnapshotName || !absl::ascii_isalpha(name[0])) return false;
@@ -45,7 +45,7 @@ std::string snapshot_name(const ProcedureCall& call) {
 // The database, if the call may change its snapshots.
 graph::DatabaseRecord snapshot_owner(const ProcedureCall& call, std::string_view procedure) {
   require_format(call.query, graph::kFormatWithKeptGraphs, procedure);
-  // A snapshot can be copied, and a restore brings back what the rules may hide.
+  // A snapshot can be copied or restored, which would expose data that the user's read privileges hide.
   if (call.query.view().access() != nullptr)
     throw_error(ErrorCode::kForbidden, fmt::format("{} needs the right to read the whole graph.", procedure));
   const std::optional<graph::DatabaseRecord> database =
@@ -69,7 +69,7 @@ void require_first_change(const ProcedureCall& call, std::string_view procedure)
       fmt::format("{} must come before any change of the graph in its transaction: commit those first.", procedure));
 }
 
-// 0: for ever.
+// Returns 0 if the snapshot is kept for ever.
 uint64_t snapshot_keep_ms(const Value& options) {
   uint64_t keep_ms = 0;
   if (options.is_null()) return keep_ms;
@@ -115,7 +115,7 @@ std::unique_ptr<ProcedureRows> create_snapshot(const ProcedureCall& call) {
                     database.name, most));
   }
   unwrap(graph::check_family_size(view, database.number));
-  writer_of(call).read_whole_graph();  // so it holds the state that its transaction has seen
+  writer_of(call).read_whole_graph();  // the snapshot must hold the state that this transaction has seen
 
   graph::KeptChanges changes(writer_of(call));
   const graph::Dropping now = dropping_now(call.query);
@@ -144,7 +144,7 @@ std::unique_ptr<ProcedureRows> list_snapshots(const ProcedureCall& call) {
                             call.caller.rights->allows(graph::PrivilegeAction::kShowTransaction, snapshot.user);
     row.push_back(shows_user ? Value::string(snapshot.user) : Value());
     const storage::VersionRef root = view.version().in(snapshot.number);
-    // One that this transaction has made holds the state on which that began.
+    // A snapshot that this transaction has created holds the state at the transaction's start.
     const bool is_committed = graph::is_kept(graph::GraphView(view.version()), snapshot.number);
     const graph::Meta meta = graph::read_meta(root.reader_of(is_committed ? snapshot.number : snapshot.owner));
     for (const uint64_t size : {meta.node_count, meta.relationship_count, shows_sizes ? root.exclusive_bytes() : 0})

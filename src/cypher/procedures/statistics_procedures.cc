@@ -1,4 +1,4 @@
-// What the planner works with: db.stats.retrieve and db.clearQueryCaches.
+// Procedures for the planner's statistics and plan cache: db.stats.retrieve and db.clearQueryCaches.
 #include "cypher/functions/unicode.h"
 #include "cypher/procedures/builtin.h"
 #include "cypher/procedures/graph_summary.h"

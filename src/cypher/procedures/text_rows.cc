@@ -44,7 +44,7 @@ class TextRows final : public ProcedureRows {
   }
 
   MemoryAccount memory_;
-  std::unique_ptr<TextRanking> ranking_;  // null: hits_ has all that are wanted
+  std::unique_ptr<TextRanking> ranking_;  // null once hits_ contains all wanted hits
   const graph::EntityKind entity_;
   std::vector<Scored> hits_;
   size_t next_;

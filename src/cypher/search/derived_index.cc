@@ -12,7 +12,7 @@ namespace graft::cypher {
 
 namespace {
 
-// The points whose links are chosen together. Searches wait while they are linked, for about a millisecond.
+// The number of points that are linked in one step. Searches wait during a step, for about a millisecond.
 constexpr size_t kPointsLinkedAtOnce = 64;
 constexpr std::string_view kVectorFileMagic = "GRAFTVX1";
 

@@ -1,6 +1,7 @@
-// A search takes candidates from the graph, and scores those whose codes say that they may be among the best. It is
-// settled when it has k hits that all come early among the candidates. Otherwise (a filter, hidden or replaced vectors,
-// codes too coarse for the data) it takes more, and once that would cost more than comparing all codes, it does that.
+// A search takes candidates from the graph, and computes exact scores for the candidates whose codes are promising. The
+// search is "settled" when it has k hits that all came early among the candidates. A filter, hidden or replaced
+// vectors, or coarse codes can prevent that. The search then takes more candidates, or compares all codes once that is
+// cheaper.
 
 #include <algorithm>
 
@@ -13,7 +14,7 @@ namespace {
 
 // Numbers of candidates. A walk of the graph is not interrupted, and keeps the builder waiting.
 constexpr size_t kMinSearchEffort = 64, kFirstSearchEffort = 256, kMaxSearchEffort = 8192;
-constexpr size_t kCodesPerCandidate = 16;  // that a walk compares, roughly
+constexpr size_t kCodesPerCandidate = 16;  // about how many codes a walk compares for each candidate
 constexpr size_t kCandidatesPerRank = 8;   // of the last hit
 
 }  // namespace
@@ -23,7 +24,7 @@ class DerivedIndex::Search {
   Search(const DerivedIndex& index, const VectorProbe& probe, NearestVectors* nearest)
       : index_(index), probe_(probe), nearest_(*nearest), query_(index.quantizer_.encode(probe.query)) {}
 
-  // With the lock held. False: not settled, and there are no hits.
+  // The caller holds the lock. Returns false, and leaves no hits, if the search has not settled.
   bool walk_graph(const VectorBlocks& stale) {
     const size_t k = nearest_.wanted(), most = std::min(kMaxSearchEffort, index_.points() / kCodesPerCandidate);
     if (k > most || index_.broken_) return false;
@@ -37,7 +38,7 @@ class DerivedIndex::Search {
       WorkMeter::steps(candidates.size() * kCodesPerCandidate);
       for (const auto& [distance, point] : candidates)
         if (best_score(point, distance) >= nearest_.threshold()) add_entries(point, stale);
-      // Recall falls along the candidates, so hits that come late need more behind them.
+      // Recall falls towards the end of the candidates, so a late hit calls for more candidates.
       const size_t early = std::min(std::max(3 * k, candidates.size() / kCandidatesPerRank), candidates.size() * 2 / 3);
       if (best_score(candidates[early].second, candidates[early].first) <= nearest_.threshold()) return true;
       const size_t growth = nearest_.size() == k ? 4 : kCandidatesPerRank * k / (nearest_.size() + 1);
@@ -108,7 +109,8 @@ std::vector<uint64_t> DerivedIndex::search(const IndexedVectors& version, const 
     }
   }
   for (const auto& [number, content] : version.blocks()) {
-    const auto lock = lock_shared();  // for one block only: others wait behind a builder that waits
+    // Locks for one block only, because a waiting builder blocks all new searches.
+    const auto lock = lock_shared();
     const auto own = broken_ ? blocks_.end() : blocks_.find(number);
     if (own != blocks_.end() && own->second.content == content) search.compare_codes(own->second);
     else rest.push_back(number);

@@ -8,7 +8,7 @@ namespace graft::cypher {
 
 namespace {
 
-// Two runs in order of ids become one. Blocks of different segments seldom overlap.
+// Merges two runs that are sorted by id. Blocks of different segments seldom overlap.
 void join_runs(Scores* scores, size_t first, size_t second) {
   if (first == second || second == scores->size() || (*scores)[second - 1].id < (*scores)[second].id) return;
   const auto middle = scores->begin() + static_cast<ptrdiff_t>(second);

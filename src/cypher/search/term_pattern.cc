@@ -49,7 +49,7 @@ TermPattern terms_matching(QueryContext& context, const std::string& source) {
       }};
 }
 
-// asked: the number of edits, or below 1 a similarity.
+// `asked` is the number of edits, or a similarity if it is below 1.
 TermPattern terms_near(const std::string& word, float asked) {
   const std::vector<uint32_t> wanted = decode_utf8(word);
   const auto length = static_cast<float>(wanted.size());

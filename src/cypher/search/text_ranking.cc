@@ -10,7 +10,7 @@ namespace {
 
 // The first windows are short: nothing is skipped until there are k matches, and little until they are good ones.
 constexpr uint64_t kFirstWindowPostings = 512, kWindowPostings = 8192, kWindowPostingsPerList = 32;
-// With other boosts, floats may overflow or lose precision, and no estimate holds.
+// With boosts outside this range, floats may overflow or lose precision, so the upper bounds are unreliable.
 constexpr double kLeastWeight = 1e-12, kGreatestWeight = 1e12;
 
 bool ranks_before(const Scored& a, const Scored& b) {
@@ -102,7 +102,8 @@ void score_clause(const TextClause& clause, const Scores* among, Scores* out) {
   out->insert(out->end(), sum.begin(), sum.end());
 }
 
-// Added up like a score, and rounding keeps order: no score in the window is higher.
+// Returns an upper bound of the clause's scores in the window. The bound is summed in the same order as a score, and
+// rounding is monotone, so no score exceeds the bound.
 float clause_bound(const TextClause& clause) {
   if (clause.list) return clause.list->bound();
   float sum = 0;
@@ -157,7 +158,7 @@ void TextRanking::copy_blocks() {
 
 // The entities of the window that may score more than the threshold.
 Scores TextRanking::candidates(float threshold) {
-  // These sums are rounded otherwise than scores, by less than this for each list.
+  // These sums are rounded differently from scores. The error for each list is below this constant.
   constexpr double kRounding = 1e-6;
   constexpr size_t kNestedBoosts = 256;
   const double needed = threshold * (1 - kRounding * static_cast<double>(scoring_.size() + kNestedBoosts));

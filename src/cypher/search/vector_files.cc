@@ -10,7 +10,7 @@ namespace graft::cypher {
 namespace {
 
 constexpr std::string_view kVectorFileEnding = ".hnsw", kUnfinishedVectorFileEnding = ".hnsw.tmp";
-// The log and the store need the disk more: they refuse writes when little of it is free.
+// The log and the store have priority, because they refuse writes when the disk is nearly full.
 constexpr uint64_t kDiskLeftFreeBytes = uint64_t{1} << 30;
 
 }  // namespace

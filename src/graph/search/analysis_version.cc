@@ -1,5 +1,5 @@
-// The versions follow the encoded map in IndexDefinition::options: that of the index, then the id and the version of a
-// successor. An index of the first revision without a successor has nothing there.
+// In IndexDefinition::options, the encoded map is followed by the index's analysis version, and then by the id and the
+// version of its successor, if any. An index of the first revision without a successor stores only the map.
 
 #include "graph/search/analysis_version.h"
 

@@ -11,7 +11,7 @@ namespace graft::graph {
 
 namespace {
 
-// The terms of the segments and of the tail in one order, those of deleted and hidden texts included.
+// Iterates over the terms of all segments and the tail in sorted order, including terms of deleted and hidden texts.
 class TermWalk {
  public:
   TermWalk(const FieldPages& pages, const TextManifest& manifest, std::span<const TailText> tail,
@@ -108,7 +108,7 @@ void PackedTextReader::stored_documents(uint8_t field, const std::function<bool(
   for_each_packed_document(field_at(field).pages, 0, visit);
 }
 
-// Nothing if all its postings are hidden.
+// Returns nullopt if all postings of the block are hidden.
 std::optional<VisibleBlock> PackedTextReader::visible_block(const Field& field, const SegmentCursor& cursor) const {
   WorkMeter::steps(1);
   VisibleBlock block{PostingBlock(cursor.encoded())};
@@ -241,7 +241,8 @@ void PackedTextReader::documents_with(uint8_t number, std::string_view from,
   const Field& field = field_at(number);
   const auto is_visible = [&](const SegmentCursor& cursor) { return visible_block(field, cursor).has_value(); };
   for (TermWalk walk(field.pages, field.manifest, field.tail, from); walk.next();) {
-    if (walk.tail_ids().empty() && !walk.any_block(is_visible)) continue;  // `choose` might fail, and so reveal it
+    // Hidden terms are skipped first, because an error in `choose` could reveal them.
+    if (walk.tail_ids().empty() && !walk.any_block(is_visible)) continue;
     const Choice choice = choose(walk.term());
     if (choice == Choice::kStop) return;
     if (choice == Choice::kSkip) continue;

@@ -84,7 +84,7 @@ class MergeStep {
       if (is_input_of(*output, segment)) inputs_.emplace_back(pages, &segment);
   }
 
-  // Takes its work from *work. True: the output is whole.
+  // Subtracts the work done from *work. Returns true when the output is complete.
   bool run(int64_t* work) {
     while (*work > 0 && find_least_term()) {
       const SortedTerm term = having_.front()->term();
@@ -107,7 +107,7 @@ class MergeStep {
     return least != nullptr;
   }
 
-  // From the block with the least id, until another input's turn. Returns the work done.
+  // Moves postings from the block with the least id, until another input has a smaller id. Returns the work done.
   int64_t move_postings(const SortedTerm& term) {
     auto first = having_.begin();
     uint64_t least = kNoId, second = kNoId;
@@ -136,7 +136,8 @@ class MergeStep {
     return static_cast<int64_t>(1 + work + bytes / kBytesPerMergeWork);
   }
 
-  // Unless it has to lose postings, to take in others, or is short and can be joined.
+  // A block is copied unchanged unless it has deleted postings, overlaps another input, or is short enough to be joined
+  // with another block.
   bool may_copy_block(const MergeInput& input, uint64_t next_of_others) const {
     return input.is_at_block() && input.segment().deleted == 0 && input.block().last_id() < next_of_others &&
            (input.block().count() > kBlockPostings / 2 || (having_.size() == 1 && !out_.is_within_block()));
@@ -148,8 +149,8 @@ class MergeStep {
   std::vector<MergeInput*> having_;  // the inputs that are at the present term
 };
 
-// The places in the manifest of the next segments to merge; empty: none. As in Lucene's LogMergePolicy, a tier reaches
-// to the last segment of its size, and takes in the smaller ones before that.
+// Returns the manifest positions of the next segments to merge, if any. As in Lucene's LogMergePolicy, a tier extends
+// to the last segment of its size, and includes the smaller segments before that one.
 std::vector<size_t> due_merge(const std::vector<TextSegment>& segments) {
   std::vector<size_t> order;  // a merge under way stands for its inputs
   for (size_t i = 0; i < segments.size(); ++i)

@@ -29,7 +29,7 @@ std::string_view term_of_block(storage::PageView page, uint32_t blocks, uint32_t
   return term_at(page, start);
 }
 
-// How many of the numbers below `end` satisfy the predicate, which holds for the first ones.
+// Binary search: counts the numbers below `end` that satisfy the predicate. Those numbers must come first.
 template <class F>
 uint32_t count_leading(uint32_t end, const F& holds) {
   uint32_t low = 0;

@@ -14,7 +14,7 @@ namespace graft::graph {
 
 namespace {
 
-// What a key of the earlier form has room for. Only an analyzer that takes whole texts makes longer terms.
+// The longest term that fits into a key of the older B+tree layout. Only the keyword analyzer makes longer terms.
 constexpr size_t kMaxTermBytes = 8177;
 constexpr size_t kMaxPositionVarintBytes = 5;
 
@@ -110,7 +110,7 @@ class InvertedTexts {
 
   std::span<const TailText> texts_;
   std::vector<SortedTerm> terms_;
-  std::vector<uint32_t> ends_;  // by term, of its words
+  std::vector<uint32_t> ends_;  // for each term, the end of its words
   std::vector<Word> words_;
 };
 

@@ -97,8 +97,9 @@ Value Value::slice(size_t begin, size_t end) const {
   return {ValueType::kList, reinterpret_cast<uintptr_t>(static_cast<Heap*>(view))};
 }
 
-// Prepares appending in place. False: another value may see the items. A slice drops the items behind it, and those
-// before it once they are the majority, so that a queue (`tail(acc) + x`) takes constant time per step on average.
+// Prepares for appending in place. Returns false if another value shares the items. A slice drops the items after its
+// end. It drops the items before its start once they are the majority, so that a queue (`tail(acc) + x`) takes
+// amortised constant time for each step.
 bool Value::take_over_items() {
   ListView* view = list_view();
   if (!alone()) return false;
