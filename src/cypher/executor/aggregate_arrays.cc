@@ -207,7 +207,8 @@ class ExtremeStates final : public AggregateStates {
       });
     } else {
       add_words(rows, &best_, [form](Value& best, uint64_t word, int64_t) {
-        if (Column::form_of(best.type()) != form || wins(order_key(form, word), order_key(form, best.word())))
+        if (Column::form_of(best.type()) != form || !best.fits_word() ||
+            wins(order_key(form, word), order_key(form, best.word())))
           offer(best, Value::from_word(static_cast<ValueType>(form), word));
       });
     }

@@ -161,19 +161,6 @@ class Degree final : public Evaluator {
   std::vector<graph::NodeId> ids_;
 };
 
-// The edge, if the plan only counts the relationships of one node of the row.
-const MultiwayEdge* plain_degree(const Expr& e) {
-  if (e.kind != ExprKind::kCountSubquery || e.plan->op != PlanOp::kMultiwayJoin ||
-      e.plan->left->op != PlanOp::kArgument)
-    return nullptr;
-  const auto& join = static_cast<const PlanMultiwayJoin&>(*e.plan);
-  if (!join.steps.empty() || join.branches[0].size() != 1 || !join.branches[0][0].children.empty()) return nullptr;
-  const MultiwayStep& step = join.branches[0][0].step;
-  const bool plain = step.edges.size() == 1 && step.labels.empty() && step.predicates.empty() && step.differs.empty() &&
-                     step.tests.empty() && join.branches[0][0].correlated.empty();
-  return plain && step.edges[0].unique_with.empty() && step.edges[0].unique_slots.empty() ? &step.edges[0] : nullptr;
-}
-
 }  // namespace
 
 EvaluatorPtr Executor::make_subquery(Compiler& compiler, const Expr& e) {

@@ -2,6 +2,7 @@
 
 // A running plan: owns the context that its operators share, their counters, and the root operator.
 
+#include <map>
 #include <memory>
 #include <optional>
 #include <string>
@@ -19,6 +20,12 @@ struct OperatorCounters {
   uint64_t hits = 0;
   uint64_t spilled_bytes = 0;
   env::Duration time{0};  // its own, added up over all threads
+};
+
+// The first key of the last row that a Top would return by now, as sort_number() gives it for a column of this form.
+struct SortBound {
+  Column::Form form = Column::Form::kUnset;  // kUnset: there is no bound yet
+  uint64_t key = 0;
 };
 
 class Executor final : public SubqueryFactory {
@@ -45,6 +52,7 @@ class Executor final : public SubqueryFactory {
     if (node.keeps_for >= 0) tally(node.keeps_for, 0, kept);
   }
   BatchRunner& batches() { return batches_; }
+  SortBound& bound_of(const PlanSort& top) { return sort_bounds_[top.id]; }
   graph::Value* locals() { return locals_.data(); }
   size_t slot_count() const { return plan_->slots.size(); }
   Operator& root();
@@ -69,6 +77,7 @@ class Executor final : public SubqueryFactory {
   std::vector<graph::Value> locals_;
   std::vector<OperatorCounters> counters_;  // empty unless profiling
   std::vector<PendingTally> tallies_;       // by candidate, once one has rows
+  std::map<int, SortBound> sort_bounds_;
   BatchRunner batches_;
   std::unique_ptr<Operator> root_;
   Batch argument_;

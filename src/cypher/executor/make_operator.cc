@@ -38,7 +38,11 @@ OperatorPtr make_unary(Executor& executor, const PlanNode& plan) {
     case PlanOp::kLimit: return make_limit(executor, plan);
     case PlanOp::kLimitWithTies: return make_limit_with_ties(executor, plan);
     case PlanOp::kUnwind: return make_unwind(executor, plan);
-    case PlanOp::kOptional: return make_optional(executor, plan);
+    case PlanOp::kOptional:
+      return static_cast<const PlanOptional&>(plan).argument_row == kNoSlot ? make_optional(executor, plan)
+                                                                            : make_batched_optional(executor, plan);
+    case PlanOp::kMemoize: return make_memoize(executor, plan);
+    case PlanOp::kTopBound: return make_top_bound(executor, plan);
     case PlanOp::kEager: return make_eager(executor, plan);
     case PlanOp::kRowByRow: return make_row_by_row(executor, plan);
     case PlanOp::kLoadCsv: return make_load_csv(executor, plan);

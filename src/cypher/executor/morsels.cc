@@ -66,6 +66,20 @@ PipelineScan scan_of(const graph::GraphView& view, const PlanNode& top) {
   return {leaf, entity, *token, nodes ? view.node_count(*token) : view.relationship_count(*token)};
 }
 
+// Each thread would build its own tables for such a join, and the order of the rows would depend on the threads.
+bool has_subquery_join(const PlanNode* top) {
+  const std::function<bool(const Expr*)> in_expression = [&](const Expr* e) {
+    return e != nullptr && e->kind != ExprKind::kRecheck &&
+           (e->plan != nullptr ? has_subquery_join(e->plan) : std::ranges::any_of(e->children, in_expression));
+  };
+  bool found = false;
+  for (const PlanNode* n = top; n != nullptr && !found; n = n->left) {
+    found = n->right != nullptr && (n->op == PlanOp::kMemoize || has_subquery_join(n->right));
+    each_expression(*n, [&](const Expr* e) { found = found || in_expression(e); });
+  }
+  return found;
+}
+
 uint64_t count_morsels(const graph::GraphView& view, const PlanNode& top, uint64_t morsel_rows) {
   const PipelineScan scan = scan_of(view.everything(), top);
   if (scan.node == nullptr) return 1;
@@ -76,7 +90,7 @@ uint64_t count_morsels(const graph::GraphView& view, const PlanNode& top, uint64
   work *= static_cast<double>(scan.rows) / planned_rows;  // the plan may be older than the graph
   const auto most = static_cast<double>(std::min(kMaxMorsels, scan.rows));
   const auto count = static_cast<uint64_t>(std::min(most, work / static_cast<double>(morsel_rows)));
-  return count > 1 && is_deterministic(top) ? count : 1;
+  return count > 1 && is_deterministic(top) && !has_subquery_join(&top) ? count : 1;
 }
 
 }  // namespace
@@ -84,7 +98,7 @@ uint64_t count_morsels(const graph::GraphView& view, const PlanNode& top, uint64
 bool has_pure_expressions(const PlanNode& node) {
   bool pure = true;
   each_expression(node, [&](const Expr* e) { pure &= is_deterministic(*e); });
-  return pure;
+  return pure && !has_subquery_join(&node);
 }
 
 // A read of a transaction's own state is cut too, though one thread runs it: if it repeats a read of a version, its

@@ -1,5 +1,6 @@
 // Apply, SemiApply, AntiSemiApply: run the right side once per left row.
 
+#include <numeric>
 #include "cypher/executor/batched_seek.h"
 #include "cypher/executor/executor.h"
 #include "cypher/executor/neighbour_set.h"
@@ -32,9 +33,19 @@ class Apply final : public Operator {
       if ((in_ == nullptr || position_ == in_->count()) && !next_left()) return nullptr;
       if (sought_ && give_sought()) return &*out_;
       if (position_ == in_->count()) continue;
-      right().open({in_, in_->rows()[position_++]});
+      open_right();
       open_ = true;
     }
+  }
+
+  void open_right() {
+    const PlanNode& plan = *plan_node_.right;
+    const Slot slot = plan.op == PlanOp::kOptional ? static_cast<const PlanOptional&>(plan).argument_row : kNoSlot;
+    if (slot == kNoSlot) return right().open({in_, in_->rows()[position_++]});
+    uint64_t* const numbers = in_->column(slot).set_words(Column::Form::kIntegers, in_->size);
+    std::iota(numbers, numbers + in_->size, uint64_t{0});
+    right().open({.batch = in_, .row = in_->rows()[0], .all_rows = true});
+    position_ = in_->count();
   }
 
   bool next_left() {

@@ -14,7 +14,8 @@ class ArgumentOperator final : public Operator {
     if (done_) return nullptr;
     done_ = true;
     out_.clear_all();
-    out_.append_repeated(*argument().batch, argument().row, 1, plan_node_.available);
+    if (argument().all_rows) out_.append(*argument().batch, argument().batch->rows(), plan_node_.available);
+    else out_.append_repeated(*argument().batch, argument().row, 1, plan_node_.available);
     return &out_;
   }
 

@@ -5,7 +5,9 @@
 #include "cypher/executor/executor.h"
 #include "cypher/executor/expand_output.h"
 #include "cypher/executor/keyed_neighbours.h"
+#include "cypher/executor/node_counts.h"
 #include "cypher/executor/operators.h"
+#include "cypher/executor/row_key.h"
 #include "cypher/executor/walked.h"
 #include "cypher/search/neighbours.h"
 
@@ -27,11 +29,22 @@ class Expand final : public Operator {
         predicate_(&executor, context(), expand_.predicates) {}
 
  private:
+  // For PlanExpand::distinct_within: the nodes that the rows with one key have met.
+  struct Seen {
+    RowKey key;
+    NodeMarks returned, exhausted;  // all neighbours of an exhausted node have been returned
+    void clear() {
+      returned.clear();
+      exhausted.clear();
+    }
+  };
+
   void start() override {
     left().open(argument());
     in_ = nullptr;
     carried_match_ = false;
-    capacity_ = argument().morsel == nullptr ? 64 : kBatchRows;
+    if (seen_ != nullptr) seen_->clear();
+    capacity_ = argument().morsel == nullptr && !argument().all_rows ? 64 : kBatchRows;
   }
 
   Batch* next() override {
@@ -76,6 +89,7 @@ class Expand final : public Operator {
       const uint32_t row = rows[position_];
       if (!open_) open_row(row);
       if (take(row)) continue;
+      if (seen_ != nullptr && !nothing_ && !dropped_walked_) seen_->exhausted.add(from_[position_]);
       if (optional_) add_null_row(row);
       open_ = false;
       ++position_;
@@ -86,7 +100,8 @@ class Expand final : public Operator {
   void open_row(uint32_t row) {
     open_ = true;
     const graph::NodeId from = from_[position_];
-    nothing_ = from == graph::kNoId || !has_types_;
+    nothing_ = from == graph::kNoId || !has_types_ || (seen_ != nullptr && is_exhausted(row, from));
+    dropped_walked_ = false;
     by_key_ = !nothing_ && keyed_ != nullptr && keyed_->open(frame(*in_, row), from, types_.ids());
     if (!nothing_ && !by_key_) neighbours_.open(from, lists_, position_);
     ++hits_;
@@ -100,10 +115,36 @@ class Expand final : public Operator {
     const uint32_t given = by_key_ ? keyed_->take(most, nodes_ + size_, relationships)
                                    : neighbours_.take(most, nodes_ + size_, relationships);
     hits_ += given;
-    const uint32_t end = expand_.unique_with.empty() ? size_ + given : drop_walked(row, size_ + given);
+    const uint32_t end = seen_ != nullptr              ? drop_seen(row, size_ + given)
+                         : expand_.unique_with.empty() ? size_ + given
+                                                       : drop_walked(row, size_ + given);
     std::fill(sources_.data() + size_, sources_.data() + end, row);
     size_ = end;
     return given == most;
+  }
+
+  bool is_exhausted(uint32_t row, graph::NodeId from) {
+    RowKey key(*in_, row, expand_.distinct_within);
+    if (key != seen_->key || seen_->returned.nodes().size() + seen_->exhausted.nodes().size() > max_seen_)
+      seen_->clear();
+    seen_->key = std::move(key);
+    return seen_->exhausted.count(from) > 0;
+  }
+
+  // As drop_walked(), and also drops the neighbours that have been returned before.
+  uint32_t drop_seen(uint32_t row, uint32_t end) {
+    uint32_t kept = size_;
+    for (uint32_t i = size_; i < end; ++i) {
+      if (seen_->returned.count(nodes_[i]) > 0) continue;
+      if (relationships_ != nullptr && is_walked(*in_, row, expand_.unique_with, relationships_[i])) {
+        dropped_walked_ = true;
+        continue;
+      }
+      if (seen_->returned.nodes().size() <= max_seen_) seen_->returned.add(nodes_[i]);
+      if (relationships_ != nullptr) relationships_[kept] = relationships_[i];
+      nodes_[kept++] = nodes_[i];
+    }
+    return kept;
   }
 
   // Returns the new end.
@@ -145,6 +186,9 @@ class Expand final : public Operator {
   Neighbours neighbours_;
   std::unique_ptr<KeyedNeighbours> keyed_;  // null: there is no key
   Predicate predicate_;
+  const std::unique_ptr<Seen> seen_ = expand_.distinct ? std::make_unique<Seen>() : nullptr;
+  const size_t max_seen_ = seen_ == nullptr ? 0 : context().memory().budget() / 256;
+  bool dropped_walked_ = false;  // among the neighbours of the present row
 
   Batch* in_ = nullptr;
   std::span<const graph::NodeId> from_;  // for each of its rows

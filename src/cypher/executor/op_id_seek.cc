@@ -39,7 +39,9 @@ class IdSeek final : public Operator {
 
   void look_up(const Value& v) {
     std::optional<uint64_t> id;
-    if (seek_.element_id) {
+    if (seek_.entities) {
+      if (v.type() == ValueType::kNode) id = v.as_node();
+    } else if (seek_.element_id) {
       if (v.type() == ValueType::kString)
         id = graph::parse_element_id(context().view().database(), v.as_string(), !nodes_);
     } else if (v.type() == ValueType::kInteger) {

@@ -4,6 +4,7 @@
 
 #include "cypher/executor/executor.h"
 #include "cypher/executor/operators.h"
+#include "cypher/executor/path_levels.h"
 #include "cypher/paths/path_search.h"
 #include "cypher/plan/path_search.h"
 
@@ -29,6 +30,7 @@ class PathSearchOperator final : public Operator {
  private:
   // Rows are passed on after this much work even if there are few, since a LIMIT may need no more.
   static constexpr uint64_t kWorkPerBatch = uint64_t{16} * kBatchRows;
+  static constexpr uint32_t kRowsAtOnce = 512, kFirstBackoffRows = 64;
 
   std::vector<bool> wanted_results() {
     std::vector<Slot> own = plan_.pattern.variables();
@@ -53,6 +55,9 @@ class PathSearchOperator final : public Operator {
     in_ = nullptr;
     searching_ = false;
     growth_.reset();
+    if (levels_) levels_->clear();
+    rows_to_search_singly_ = 0;
+    backoff_rows_ = kFirstBackoffRows;
   }
 
   Batch* next() override {
@@ -63,10 +68,41 @@ class PathSearchOperator final : public Operator {
         search_.resolve();
         position_ = 0;
       }
-      fill();
-      if (position_ == in_->count()) in_ = nullptr;
-      if (out_.size > 0) return &out_;
+      if (has_listed_paths() || list_in_levels()) fill_from_levels();
+      else fill();
+      if (position_ == in_->count() && !has_listed_paths()) in_ = nullptr;
+      if (out_.count() > 0) return &out_;
     }
+  }
+
+  bool has_listed_paths() const { return levels_ && levels_->has_paths(); }
+
+  // Each failed attempt in a row doubles the number of rows that are searched singly before the next attempt.
+  bool list_in_levels() {
+    const auto rows = in_->rows().subspan(position_, std::min(kRowsAtOnce, in_->count() - position_));
+    if (!plan_.in_batches || searching_ || rows_to_search_singly_ > 0 || rows.size() < 2) return false;
+    if (!levels_) {
+      levels_ = std::make_unique<PathLevels>(context(), plan_);
+      end_conditions_ = Predicate(&executor_, context(), plan_.pattern.junctions.back().conditions);
+    }
+    const bool listed = levels_->search(*in_, rows);
+    hit(levels_->work());
+    if (listed) position_ += static_cast<uint32_t>(rows.size());
+    else rows_to_search_singly_ = backoff_rows_;
+    backoff_rows_ = listed ? kFirstBackoffRows : 2 * backoff_rows_;
+    return listed;
+  }
+
+  void fill_from_levels() {
+    out_.clear_all();
+    levels_->next(&out_, &sources_);
+    out_.append(*in_, sources_,
+                plan_.pattern.reads_row
+                    ? slots_only_in(plan_.left->available, {plan_.to, plan_.pattern.segments[0].length})
+                    : keep_);
+    if (end_conditions_.empty()) return;
+    out_.select(identity_rows(out_.size));
+    end_conditions_.filter(frame(out_), &out_.selection);
   }
 
   void fill() {
@@ -84,6 +120,7 @@ class PathSearchOperator final : public Operator {
       if (progress == SearchProgress::kDone) {
         searching_ = false;
         ++position_;
+        if (--rows_to_search_singly_ <= 0 && plan_.in_batches) break;
       } else if (progress == SearchProgress::kFound) {
         if (ends != nullptr) ends->push_back(search_.end());
         if (!results_.empty()) hops += set_results();
@@ -148,6 +185,9 @@ class PathSearchOperator final : public Operator {
   const std::vector<bool> wanted_;
   const std::vector<Slot> keep_;
   PathSearch search_;
+  std::unique_ptr<PathLevels> levels_;
+  Predicate end_conditions_;  // of the paths from levels_
+  int64_t rows_to_search_singly_ = 0, backoff_rows_ = 0;
   BatchGrowth growth_;
   Batch* in_ = nullptr;
   uint32_t position_ = 0;

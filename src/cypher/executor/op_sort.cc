@@ -50,7 +50,7 @@ class Sort final : public PipelineBreaker {
     buffer_.clear();
     order_.clear();
     runs_ = nullptr;
-    if (!reads_morsel()) bound_form_ = Column::Form::kUnset;  // the rows of earlier morsels still count
+    if (!reads_morsel()) bound_.form = Column::Form::kUnset;  // the rows of earlier morsels still count
     sorted_ = false;
     given_ = 0;
   }
@@ -103,15 +103,15 @@ class Sort final : public PipelineBreaker {
   void add(const Batch& batch, std::span<const uint32_t> rows) override {
     if (limit_ == 0) return;
     buffer_.add(batch, within_bound(batch, rows));
-    if (limit_ < UINT64_MAX / 4 && buffer_.size() > 2 * limit_ + kBatchRows) drop_surplus();
+    if (limit_ < UINT64_MAX / 4 && buffer_.size() > 2 * limit_ + (sort_.shares_bound ? 0 : kBatchRows)) drop_surplus();
     gauge_.expect(buffer_.size() * RowOrder::kBytesPerRow);
   }
 
   std::span<const uint32_t> within_bound(const Batch& batch, std::span<const uint32_t> rows) {
-    if (bound_form_ == Column::Form::kUnset || batch.column(sort_.keys[0].slot).form() != bound_form_) return rows;
+    if (bound_.form == Column::Form::kUnset || batch.column(sort_.keys[0].slot).form() != bound_.form) return rows;
     within_.resize(rows.size());
     within_.resize(
-        rows_up_to(bound_, batch.column(sort_.keys[0].slot), sort_.keys[0].descending, rows, within_.data()));
+        rows_up_to(bound_.key, batch.column(sort_.keys[0].slot), sort_.keys[0].descending, rows, within_.data()));
     return within_;
   }
 
@@ -120,9 +120,9 @@ class Sort final : public PipelineBreaker {
     if (buffer_.size() <= limit_) return;
     RowOrder order(context(), buffer_.rows(), sort_.keys);
     order.partition(0, limit_ - 1, order.size());
-    bound_form_ = buffer_.rows().column(sort_.keys[0].slot).form();
-    if (bound_form_ == Column::Form::kValues) bound_form_ = Column::Form::kUnset;
-    bound_ = order.first_key(limit_ - 1);
+    bound_.form = buffer_.rows().column(sort_.keys[0].slot).form();
+    if (bound_.form == Column::Form::kValues) bound_.form = Column::Form::kUnset;
+    bound_.key = order.first_key(limit_ - 1);
     std::vector<uint32_t> rows = order.rows(limit_);
     std::sort(rows.begin(), rows.end());
     buffer_.retain(rows);
@@ -176,9 +176,8 @@ class Sort final : public PipelineBreaker {
   std::unique_ptr<SortedRuns> runs_;  // null: all rows are in the buffer
   std::vector<uint32_t> order_, within_;
   uint64_t limit_ = UINT64_MAX, skip_ = 0;  // limit_ includes skipped rows
-  // The first key of the last row that would be returned, for a column of this form; kUnset: not known.
-  Column::Form bound_form_ = Column::Form::kUnset;
-  uint64_t bound_ = 0;
+  SortBound own_bound_;
+  SortBound& bound_ = sort_.shares_bound ? executor_.bound_of(sort_) : own_bound_;
   size_t given_ = 0;
   bool sorted_ = false;
 };

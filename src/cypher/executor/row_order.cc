@@ -74,7 +74,8 @@ size_t rows_up_to(uint64_t bound, const Column& column, bool descending, std::sp
   using enum Column::Form;
   const uint64_t flip = descending ? ~uint64_t{0} : 0;
   if (column.nulls().empty() && !rows.empty() && rows.back() < column.size()) {
-    if (column.form() == kIntegers) return words_up_to<kIntegers>(bound, column.words(), flip, rows, out);
+    if (column.form() == kIntegers || column.form() == kDateTimes)
+      return words_up_to<kIntegers>(bound, column.words(), flip, rows, out);
     if (column.form() == kFloats) return words_up_to<kFloats>(bound, column.words(), flip, rows, out);
   }
   const auto is_within = [&](uint32_t row) { return sort_number(column, descending, row) <= bound; };

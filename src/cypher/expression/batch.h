@@ -68,6 +68,7 @@ struct Argument {
   const Batch* batch = nullptr;
   uint32_t row = 0;
   const Morsel* morsel = nullptr;  // the part of its scan that a pipeline reads; null: all
+  bool all_rows = false;           // start from all rows of the batch (PlanOptional::argument_row)
 };
 
 }  // namespace graft::cypher

@@ -31,6 +31,8 @@ class Column {
     kRelationships = static_cast<uint8_t>(graph::ValueType::kRelationship),
     kDates = static_cast<uint8_t>(graph::ValueType::kDate),
     kLocalTimes = static_cast<uint8_t>(graph::ValueType::kLocalTime),
+    kLocalDateTimes = static_cast<uint8_t>(graph::ValueType::kLocalDateTime),  // graph::DateTimeWord
+    kDateTimes = static_cast<uint8_t>(graph::ValueType::kDateTime),
     kValues = 0xff,
   };
   static Form form_of(graph::ValueType type) { return static_cast<Form>(type); }

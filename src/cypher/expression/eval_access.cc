@@ -9,6 +9,7 @@
 #include "cypher/functions/entities.h"
 #include "cypher/functions/operators.h"
 #include "cypher/functions/temporal.h"
+#include "graph/value/date_time_word.h"
 
 namespace graft::cypher {
 
@@ -30,14 +31,13 @@ class Property final : public Evaluator {
       const Column& subjects = frame.batch->column(slot);
       const graph::PropertyKeyId key = key_.find(frame.context);
       if (key == graph::kNoToken) return out->set_values().resize(rows.size());
-      const auto entity =
-          subjects.form() == Column::Form::kNodes ? graph::EntityKind::kNode : graph::EntityKind::kRelationship;
+      const graph::EntityKind entity = entity_kind(subjects);
       const std::span<const uint64_t> ids = subjects.ids_at(rows, &ids_);
       if (read_words(frame.context, entity, ids, key, out)) return;
       read_boxed(frame.context, entity, ids, key, &out->set_values());
     } else {
       subject_->eval_rows(frame, rows, out);
-      if (out->form() == Column::Form::kDates && read_date_components(out)) return;
+      if (read_date_components(out)) return;
       for (Value& value : out->box()) {
         frame.context.tick();
         value = read(frame, value);
@@ -46,7 +46,19 @@ class Property final : public Evaluator {
     out->unbox();
   }
 
+  bool eval_presence(const Frame& frame, std::span<const uint32_t> rows, uint64_t* present) override {
+    const Slot slot = subject_->plain_slot();
+    if (slot == kNoSlot || !frame.batch->column(slot).has_ids() || frame.context.has_deleted()) return false;
+    const Column& subjects = frame.batch->column(slot);
+    return graph::PropertyReader(frame.context.view(), entity_kind(subjects), key_.find(frame.context), false)
+        .read_presence(subjects.ids_at(rows, &ids_), present);
+  }
+
  private:
+  static graph::EntityKind entity_kind(const Column& ids) {
+    return ids.form() == Column::Form::kNodes ? graph::EntityKind::kNode : graph::EntityKind::kRelationship;
+  }
+
   Value read(const Frame& frame, const Value& subject) {
     if (subject.type() == ValueType::kNode)
       return node_property(frame.context, subject.as_node(), key_.find(frame.context));
@@ -58,10 +70,13 @@ class Property final : public Evaluator {
   }
 
   bool read_date_components(Column* dates) const {
+    const bool has_times = dates->form() == Column::Form::kDateTimes || dates->form() == Column::Form::kLocalDateTimes;
+    if (!has_times && dates->form() != Column::Form::kDates) return false;
     const DateComponent component = date_component(key_.name());
     if (component == nullptr) return false;
     for (uint64_t& word : std::span(dates->words(), dates->size()))
-      word = static_cast<uint64_t>(component(static_cast<int64_t>(word)));
+      word = static_cast<uint64_t>(
+          component(has_times ? graph::DateTimeWord{word}.local_days() : static_cast<int64_t>(word)));
     dates->reinterpret(Column::Form::kIntegers);
     return true;
   }

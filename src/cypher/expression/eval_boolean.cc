@@ -118,8 +118,12 @@ class IsNull final : public Evaluator {
   IsNull(EvaluatorPtr child, bool wanted) : child_(std::move(child)), wanted_(wanted) {}
   Value eval(const Frame& frame) override { return Value::boolean(child_->eval(frame).is_null() == wanted_); }
   void eval_rows(const Frame& frame, std::span<const uint32_t> rows, Column* out) override {
-    child_->eval_rows(frame, rows, &values_);
     uint64_t* const words = out->set_words(Column::Form::kBooleans, rows.size());
+    if (child_->eval_presence(frame, rows, words)) {
+      for (uint32_t i = 0; i < rows.size(); ++i) words[i] ^= wanted_ ? 1 : 0;
+      return;
+    }
+    child_->eval_rows(frame, rows, &values_);
     for (uint32_t i = 0; i < rows.size(); ++i) words[i] = values_.is_null(i) == wanted_ ? 1 : 0;
     values_.clear();
   }

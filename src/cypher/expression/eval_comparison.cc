@@ -90,13 +90,46 @@ class In final : public Evaluator {
   }
   void eval_rows(const Frame& frame, std::span<const uint32_t> rows, Column* out) override {
     item_->eval_rows(frame, rows, out);
-    if (search_words(out)) return;
+    if (search_words(out) || search_ids(frame, rows, out)) return;
     list_.apply(
         frame, rows, out, [](Column*, Column*) { return false; },
         [&](const Value& item, const Value& list) { return search_.contains(item, list); });
   }
 
  private:
+  // Looks for entities in a list variable without boxing them. Consecutive rows mostly have the same list.
+  bool search_ids(const Frame& frame, std::span<const uint32_t> rows, Column* items) {
+    const Slot slot = list_.evaluator().plain_slot();
+    if (!items->has_ids() || slot == kNoSlot || rows.empty()) return false;
+    const std::vector<Value>& lists = frame.batch->column(slot).values();
+    if (rows.back() >= lists.size()) return false;
+    const auto type = static_cast<graph::ValueType>(items->form());
+    items->reinterpret(Column::Form::kBooleans);
+    for (uint32_t i = 0; i < rows.size(); ++i) {
+      const uint64_t id = std::exchange(items->words()[i], 0);
+      if (id != graph::kNoId && sort_ids(lists[rows[i]], type))
+        items->words()[i] = std::ranges::binary_search(ids_, id) ? 1 : 0;
+      else items->set(i, search_.contains(id == graph::kNoId ? Value() : Value::from_word(type, id), lists[rows[i]]));
+    }
+    return true;
+  }
+
+  // Puts the ids of a short list into ids_. Returns false unless all items have the type.
+  bool sort_ids(const Value& list, graph::ValueType type) {
+    constexpr size_t kMaxSortedIds = 32;
+    if (list.type() != graph::ValueType::kList) return false;
+    if (list.address() == sorted_list_.address() && type == sorted_type_) return true;
+    if (list.list_size() > kMaxSortedIds ||
+        std::ranges::any_of(list.items(), [&](const Value& item) { return item.type() != type; }))
+      return false;
+    ids_.clear();
+    for (const Value& item : list.items()) ids_.push_back(item.word());
+    std::ranges::sort(ids_);
+    sorted_list_ = list;
+    sorted_type_ = type;
+    return true;
+  }
+
   // A constant list of a few values of the items' own type is compared with each item in turn.
   bool search_words(Column* items) const {
     constexpr size_t kFew = 16;
@@ -124,6 +157,9 @@ class In final : public Evaluator {
   EvaluatorPtr item_;
   RightOperand list_;
   ListSearch search_;
+  Value sorted_list_;
+  graph::ValueType sorted_type_ = graph::ValueType::kNull;
+  std::vector<uint64_t> ids_;
 };
 
 // x IN acc, where the accumulator of a reduce() only grows: its item set stays valid.

@@ -70,9 +70,14 @@ EvaluatorPtr Compiler::compile(const Expr& expression) {
   if (++depth_ > kMaxExpressionDepth) {
     throw QueryError{ErrorCode::kSyntax, "The expression is nested too deeply", expression.position};
   }
+  const uint64_t varying_before = varying_parts_;
   EvaluatorPtr evaluator = dispatch(expression);
   --depth_;
-  return evaluator;
+  varying_parts_ += may_vary_by_row(expression, *evaluator) ? 1 : 0;
+  // The transaction's clock changes between the batches of a statement.
+  const bool invariant = varying_parts_ == varying_before && evaluator->constant() == nullptr && has_row() &&
+                         !context_.options().row_by_row && context_.options().batches == nullptr;
+  return invariant ? make_invariant(std::move(evaluator)) : std::move(evaluator);
 }
 
 std::vector<EvaluatorPtr> Compiler::compile_all(const std::vector<Expr*>& expressions) {

@@ -38,6 +38,8 @@ class Evaluator {
   virtual graph::Value eval(const Frame& frame) = 0;
   // Row i of *out := the value at rows[i], which ascend. *out gets that many rows. frame.row is not used.
   virtual void eval_rows(const Frame& frame, std::span<const uint32_t> rows, Column* out);
+  // Sets present[i] to whether the value at rows[i] is not null. Returns false if that takes eval_rows().
+  virtual bool eval_presence(const Frame&, std::span<const uint32_t> /*rows*/, uint64_t* /*present*/) { return false; }
   // The slot, if the expression is just a column of the row.
   virtual Slot plain_slot() const { return kNoSlot; }
   // The value, if it is the same for every row and already known; else null.

@@ -46,8 +46,12 @@ class Compiler {
   std::set<const Expr*> taking_;
   std::map<Slot, const uint64_t*> rounds_;
   int depth_ = 0;
+  uint64_t varying_parts_ = 0;  // counts the compiled parts for which may_vary_by_row() holds
 };
 
+// Whether the expression can have different values in two rows even if its operands are the same.
+bool may_vary_by_row(const Expr& e, const Evaluator& compiled);
+EvaluatorPtr make_invariant(EvaluatorPtr expression);
 EvaluatorPtr make_constant(graph::Value value);
 EvaluatorPtr make_leaf(Compiler& compiler, const Expr& expression);         // literal, parameter, variable
 EvaluatorPtr make_access(Compiler& compiler, const Expr& expression);       // property, index, slice, labels, type

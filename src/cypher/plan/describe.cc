@@ -142,6 +142,7 @@ std::string Describer::operator_name(const PlanNode& node) {
     case PlanOp::kSchemaCommand:
       return static_cast<const PlanSchemaCommand&>(node).command->kind >= CommandKind::kAccess ? "AdministrationCommand"
                                                                                                : "SchemaCommand";
+    case PlanOp::kMemoize: return node.right == nullptr ? "Memoize" : "SubqueryJoin";
     case PlanOp::kPathSearch: return path_operator(static_cast<const PlanPathSearch&>(node));
     case PlanOp::kSetProperties:
     case PlanOp::kRemove: return set_operator(static_cast<const PlanSet&>(node));
@@ -308,7 +309,7 @@ std::string Describer::details(const PlanNode& node) const {
     case PlanOp::kOptionalExpandAll:
     case PlanOp::kOptionalExpandInto: {
       const auto& n = static_cast<const PlanExpand&>(node);
-      return step(n.from, n.relationship, n.types, n.direction, n.to, "");
+      return step(n.from, n.relationship, n.types, n.direction, n.to, "") + (n.distinct ? " distinct" : "");
     }
     case PlanOp::kPathSearch: return path_details(static_cast<const PlanPathSearch&>(node));
     case PlanOp::kFilter: return texts(static_cast<const PlanFilter&>(node).predicates, " AND ");
@@ -327,6 +328,13 @@ std::string Describer::details(const PlanNode& node) const {
         text += (text.empty() ? "" : ", ") + name(k.slot) + (k.descending ? " DESC" : " ASC");
       return n.limit != nullptr ? text + " LIMIT " + limit_text(*n.limit, n.skip) : text;
     }
+    case PlanOp::kTopBound: return to_text(*static_cast<const PlanTopBound&>(node).key);
+    case PlanOp::kMemoize: {
+      const auto& n = static_cast<const PlanMemoize&>(node);
+      std::string text = n.right == nullptr ? "once" : "on " + name(n.join_node) + ", once";
+      for (const Slot key : n.keys) text += (key == n.keys[0] ? " for each " : ", ") + name(key);
+      return text;
+    }
     case PlanOp::kSkip: return to_text(*static_cast<const PlanLimit&>(node).count);
     case PlanOp::kLimit:
     case PlanOp::kLimitWithTies:
@@ -339,6 +347,7 @@ std::string Describer::details(const PlanNode& node) const {
     case PlanOp::kRelationshipCountFromCountStore: return count_details(static_cast<const PlanCountStore&>(node));
     case PlanOp::kNodeByIdSeek: {
       const auto& n = static_cast<const PlanIdSeek&>(node);
+      if (n.entities) return name(n.entity) + (n.many ? " IN " : " = ") + to_text(*n.ids);
       return name(n.entity) + " WHERE " + (n.element_id ? "elementId(" : "id(") + name(n.entity) +
              (n.many ? ") IN " : ") = ") + to_text(*n.ids);
     }

@@ -38,4 +38,9 @@ inline bool is_label_test(const Expr* e) {
          e->children[0]->kind == ExprKind::kVariable;
 }
 
+// Whether the subquery only asks if there is a row.
+inline bool wants_one_row(const Expr& e) {
+  return e.kind == ExprKind::kExists || (e.kind == ExprKind::kPatternExpression && !e.wants_list);
+}
+
 }  // namespace graft::cypher

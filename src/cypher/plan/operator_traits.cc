@@ -37,6 +37,7 @@ OperatorTraits traits_of(PlanOp op) {
     case PlanOp::kLimit: return {"Limit", kNarrows | kKeepsOrder | kNoRepeat | kRowsOnly};
     case PlanOp::kLimitWithTies:  // drops only rows that the Top above would drop
       return {"LimitWithTies", kNarrows | kMapsRows | kNoRepeat | kRowsOnly};
+    case PlanOp::kTopBound: return {"TopBound", kStreams | kNoRepeat | kRowsOnly};
     case PlanOp::kUnwind: return {"Unwind", kStreams};
     case PlanOp::kOptional: return {"Optional", kNarrows | kMapsRows | kNoRepeat};
     case PlanOp::kEager: return {"Eager", kNarrows | kKeepsOrder | kNoRepeat | kDrains};
@@ -60,6 +61,7 @@ OperatorTraits traits_of(PlanOp op) {
     case PlanOp::kCartesianProduct: return {"CartesianProduct", kJoins | kKeepsOrder};
     case PlanOp::kNodeHashJoin: return {"NodeHashJoin", kJoins};
     case PlanOp::kValueHashJoin: return {"ValueHashJoin", kJoins};
+    case PlanOp::kMemoize: return {"", kNarrows | kMapsRows | kIndependent};
     case PlanOp::kUnion: return {"Union", kNarrows | kIndependent};
   }
   return {};

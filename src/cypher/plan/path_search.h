@@ -22,7 +22,8 @@ struct PlanPathSearch : PlanNode {
   SearchPattern pattern, backward;  // backward: mirrored(pattern)
   std::vector<Slot> unique_with;    // relationships, or lists of them, that a path must not include
   PathSelection selection;
-  Expr* count = nullptr;  // if set, gives selection.count
+  Expr* count = nullptr;    // if set, gives selection.count
+  bool in_batches = false;  // executor/path_levels.h may list the paths of many rows together
 };
 
 }  // namespace graft::cypher

@@ -59,6 +59,7 @@ enum class PlanOp : uint8_t {
   kSkip,
   kLimit,
   kLimitWithTies,
+  kTopBound,
   kUnwind,
   kOptional,
   kEager,
@@ -85,6 +86,7 @@ enum class PlanOp : uint8_t {
   kNodeHashJoin,
   kValueHashJoin,
   kUnion,
+  kMemoize,  // the right child is optional
 };
 
 struct KeyLookup;  // key_lookup.h
@@ -127,6 +129,7 @@ struct PlanIdSeek : PlanNode {  // kNodeByIdSeek, kRelationshipByIdSeek
   Expr* ids = nullptr;
   bool many = false;
   bool element_id = false;            // strings of elementId(); else integers of id()
+  bool entities = false;              // `ids` holds the nodes themselves
   Slot from = kNoSlot, to = kNoSlot;  // of a relationship; undirected: a row for each direction
   bool directed = true;
 };
@@ -221,6 +224,9 @@ struct PlanExpand : PlanNode {  // kExpandAll, kExpandInto, kOptionalExpandAll, 
   std::vector<Token> types;
   std::vector<Slot> unique_with;  // relationships, or lists of them, that must not include the new one
   std::vector<Expr*> predicates;  // optional forms only: a row without a match that satisfies them gets nulls
+  // kExpandAll: among consecutive rows that agree in `distinct_within`, each neighbour is needed only once.
+  bool distinct = false;
+  std::vector<Slot> distinct_within;
 };
 // The ends of a bound relationship, or with var_length of a bound list. Undirected: both directions, as far as bound
 // ends allow.
@@ -268,7 +274,15 @@ struct PlanSort : PlanNode {  // kSort; kTop with limit (a limit that is not a n
   explicit PlanSort(PlanOp o) : PlanNode(o) {}
   std::vector<SortKey> keys;
   Expr* limit = nullptr;
-  Expr* skip = nullptr;  // kTop: returns this many more rows, for the Skip above
+  Expr* skip = nullptr;       // kTop: returns this many more rows, for the Skip above
+  bool shares_bound = false;  // with a PlanTopBound
+};
+
+// Drops the rows whose first sort key is beyond that of the last row which a Top further up would return by now.
+struct PlanTopBound : PlanNode {
+  PlanTopBound() : PlanNode(PlanOp::kTopBound) {}
+  const PlanSort* top = nullptr;
+  Expr* key = nullptr;
 };
 struct PlanLimit : PlanNode {  // kLimit, kSkip; count is evaluated once, on the argument row
   explicit PlanLimit(PlanOp o) : PlanNode(o) {}
@@ -291,6 +305,8 @@ struct PlanUnwind : PlanNode {  // no row for null, one row for a value that is 
 struct PlanOptional : PlanNode {  // if left has no row: the argument row with `nulls` set to null
   PlanOptional() : PlanNode(PlanOp::kOptional) {}
   std::vector<Slot> nulls;
+  // If set, the Apply above passes a whole batch as the argument, and numbers its rows in this slot.
+  Slot argument_row = kNoSlot;
 };
 struct PlanEager : PlanNode {  // reads all of its input before it returns the first row
   PlanEager() : PlanNode(PlanOp::kEager) {}
@@ -411,6 +427,20 @@ struct PlanUnion
   // Not null: both sides find the same rows, the left one from this seek. The right one runs only if the seek gives up,
   // and adds the rows of the entities that it has not come to.
   const PlanIndexSeek* fallback_of = nullptr;
+};
+
+// Returns the rows of `left`, which is a subquery or pattern, and caches them by the values of the argument's `keys`.
+//
+// With a right side the operator is a hash join. `right` finds the same pattern for all values of the node `join_node`
+// at once. Its rows are cached instead, and each run looks its node up among them. `left` serves the first runs for
+// each key, in case the estimates were wrong, and all runs if the rows of `right` do not fit into memory.
+struct PlanMemoize : PlanNode {
+  PlanMemoize() : PlanNode(PlanOp::kMemoize) {}
+  std::vector<Slot> keys;
+  std::vector<Slot> results;    // the slots that do not come from the argument
+  bool first_row_only = false;  // as for EXISTS
+  Slot join_node = kNoSlot;
+  uint64_t runs_before_join = 0;
 };
 
 // ---- The whole ----------------------------------------------------------------------------------------------------

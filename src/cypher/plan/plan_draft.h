@@ -19,7 +19,8 @@ struct PlanStream {
   PlanNode* top = nullptr;
   SlotSet bound;
   double rows = 1;
-  double runs = 1;  // how often it runs: once per row outside
+  double runs = 1;                  // how often it runs: once per row outside
+  const PlanNode* outer = nullptr;  // the operator that returns the rows outside, if that is known
 };
 
 class PlanDraft {
@@ -32,6 +33,11 @@ class PlanDraft {
   Arena* arena() const { return plan_->arena.get(); }
   const graph::Catalog& catalog() const { return catalog_; }
   bool uses(Optimisation optimisation) const { return options_.uses(optimisation); }
+  // Whether to apply an optimisation that the estimates call for, or not. Tests with random costs overrule the
+  // estimates.
+  bool chooses(Optimisation optimisation, bool pays) const {
+    return uses(optimisation) && (pays || (options_.shake != 0 && (options_.shake + made_.size()) % 3 != 0));
+  }
   Slot new_slot(SlotKind kind);
   // A MATCH gives the length of each path and list of relationships in a slot of its own, so that length() and size()
   // need not have them built. kNoSlot: there is none.

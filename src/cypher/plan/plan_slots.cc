@@ -95,6 +95,7 @@ void each_expression(const PlanNode& node, const std::function<void(Expr*)>& vis
     case PlanOp::kSkip:
     case PlanOp::kLimit: one(as<PlanLimit>(node).count); return one(as<PlanLimit>(node).skip);
     case PlanOp::kShow: return all(static_cast<const ShowCommand*>(as<PlanShow>(node).command)->names);
+    case PlanOp::kTopBound: return one(as<PlanTopBound>(node).key);
     case PlanOp::kUnwind: return one(as<PlanUnwind>(node).list);
     case PlanOp::kLoadCsv: return one(as<PlanLoadCsv>(node).url);
     case PlanOp::kProcedureCall: return all(as<PlanProcedureCall>(node).arguments);
@@ -178,6 +179,7 @@ void add_structure(const PlanNode& node, SlotSet* out) {
     case PlanOp::kMerge:
       for (const CreateRelationshipItem& item : as<PlanMerge>(node).relationships) out->insert({item.from, item.to});
       return;
+    case PlanOp::kMemoize: out->insert(as<PlanMemoize>(node).join_node); return list(as<PlanMemoize>(node).keys);
     case PlanOp::kNodeHashJoin: return list(as<PlanHashJoin>(node).nodes);
     case PlanOp::kUnion: list(as<PlanUnion>(node).left_slots); return list(as<PlanUnion>(node).right_slots);
     case PlanOp::kMultiwayJoin:

@@ -22,7 +22,13 @@ enum class Optimisation : uint8_t {
   kCountStore,
   kProvedLabels,
   kPathPruning,
-  kLast = kPathPruning,
+  kMemoize,        // a subquery runs once for each distinct argument
+  kSubqueryJoins,  // a pattern is matched once for all values of one of its arguments
+  kBatchedOptional,
+  kBatchedPaths,
+  kEarlyDistinct,  // expansions skip the duplicates that the result ignores
+  kTopBound,
+  kLast = kTopBound,
 };
 
 struct PlannerOptions {

@@ -133,9 +133,10 @@ void PlanBuilder::lower_subquery(Expr* e, const PlanStream& s, Expr* most) {
   PlanStream outer;
   outer.bound = needed;
   outer.runs = s.runs * s.rows;
+  outer.outer = s.top;
   const SlotSet saved = std::exchange(locals_, SlotSet{});
-  const bool one_row = e->kind == ExprKind::kExists || (e->kind == ExprKind::kPatternExpression && !e->wants_list);
-  const bool few = std::exchange(few_rows_wanted_, one_row);
+
+  const bool few = std::exchange(few_rows_wanted_, wants_one_row(*e));
   draft_.begin_subplan();
   PlanStream inner;
   const auto limit_rows = [&] {

@@ -48,6 +48,18 @@ class MatchBuilder {
   void filters(QueryGraph* g, std::vector<bool>* done, PlanStream* s, bool all);
   void differ(int edge, const std::vector<Slot>& others, const QueryGraph& g, PlanStream* s);
 
+  // ---- Decorrelation (subquery_join.cc)
+  struct SubqueryJoin {
+    Slot node = kNoSlot;
+    SlotSet keys;      // the other arguments of the pattern
+    QueryGraph graph;  // with `node` unbound
+    MatchState chosen;
+  };
+  // nested: the steps that find the pattern for each row of `s`. Returns no join if they cost less.
+  std::optional<SubqueryJoin> choose_subquery_join(const QueryGraph& g, const MatchState& nested, const PlanStream& s,
+                                                   JoinOrder* order);
+  void emit_subquery_join(QueryGraph* g, const MatchState& nested, SubqueryJoin* join, JoinOrder* order, PlanStream* s);
+
   // ---- Joins
   PlanNode* emit_join(QueryGraph* g, const MatchStep& step, MatchDone* done, PlanStream* s);
   PlanNode* node_join(const std::vector<Slot>& nodes);
@@ -70,7 +82,7 @@ class MatchBuilder {
   // steps: the first, and those that follow it, of which the search may do some as well.
   void emit_search(QueryGraph* g, std::span<const MatchStep> steps, MatchDone* done, PlanStream* s);
   void emit_selected(QueryGraph* g, const GraphEdge& e, bool reversed, MatchDone* done, PlanStream* s);
-  void push_search(SearchBuilder* builder, PlanStream* s);
+  void push_search(SearchBuilder* builder, std::optional<double> paths, PlanStream* s);
   void emit_paths(const QueryGraph& g, PlanStream* s);
 
   PlanBuilder& builder_;

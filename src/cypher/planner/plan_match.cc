@@ -73,6 +73,7 @@ void MatchBuilder::match_clause(const MatchClause& c, QueryGraph* graph, PlanStr
   PlanStream inner;
   inner.bound = s->bound;
   inner.runs = s->runs * s->rows;
+  inner.outer = s->top;
   match_graph(graph, hints, &inner);
   draft_.leaf_or_top(&inner);
   PlanOptional* optional = draft_.node<PlanOptional>();
@@ -100,6 +101,7 @@ PlanStream MatchBuilder::pattern_stream(const std::vector<PathPattern*>& pattern
   PlanStream s;
   s.bound = outer.bound;
   s.runs = outer.runs;
+  s.outer = outer.outer;
   QueryGraph graph = make_query_graph(patterns, where, unique, s.bound, &draft_);
   match_graph(&graph, nullptr, &s);
   return s;
@@ -150,6 +152,10 @@ void MatchBuilder::match_graph(QueryGraph* graph, const std::vector<Hint>* hints
                      order.share_read(*graph, chosen.steps[0].leaf, wanted, chosen.rows) <= 0;
   estimates_.add_cost_at_stake(cost_at_stake(*graph, chosen, sorts));
   note_missed_joins(hints, chosen.hints, &notifications_);
+  if (!ordered && (hints == nullptr || hints->empty())) {
+    if (auto join = choose_subquery_join(*graph, chosen, *s, &order))
+      return emit_subquery_join(graph, chosen, &*join, &order, s);
+  }
   MatchDone done{std::vector<bool>(graph->predicates.size()), std::vector<bool>(graph->edges.size())};
   filters(graph, &done.predicates, s, false);
   if (ordered) emit_ordered(graph, *ordered, chosen.steps, &done, s);
@@ -341,7 +347,8 @@ void MatchBuilder::emit_leaf(const QueryGraph& g, const MatchStep& step, PlanStr
     s->bound.insert({e.slot, e.from, e.to});
     draft_.push_leaf(s, scan, rows);
     double nodes = 0;  // the filter that follows leaves only ends with the right labels
-    s->rows *= estimates_.share_to(g, e, false, &nodes) * estimates_.share_to(g, e, true, &nodes);
+    s->rows *= estimates_.share_with(estimates_.labels_of(g, e.from), e.types, e.direction) *
+               estimates_.share_to(g, e, false, &nodes);
     return;
   }
   s->bound.insert(leaf.node);
@@ -398,6 +405,7 @@ PlanIdSeek* MatchBuilder::id_seek_of(const LeafChoice& leaf, const PlanStream& s
   seek->ids = builder_.lower(leaf.ids, s);
   seek->many = leaf.many;
   seek->element_id = leaf.element_id;
+  seek->entities = leaf.entities;
   return seek;
 }
 
@@ -447,7 +455,12 @@ void MatchBuilder::emit_expand(QueryGraph* g, const MatchStep& step, const std::
   }
   const Slot from = step.reversed ? e.to : e.from, to = step.reversed ? e.from : e.to;
   const bool into = s->bound.contains(to);
-  const double rows = s->rows * estimates_.expand_rows(*g, e, step.reversed, into);
+  double rows = s->rows * estimates_.expand_rows(*g, e, step.reversed, into);
+  for (size_t i = 0; i < g->edges.size() && estimates_.has_samples() && !planned_as_written(*g); ++i) {
+    if (!edges_done[i] || (g->edges[i].from != from && g->edges[i].to != from)) continue;
+    rows *= estimates_.skew_factor(*g, g->edges[i], e, from);
+    break;
+  }
   draft_.leaf_or_top(s);
   PlanExpand* expand = draft_.node<PlanExpand>(into ? PlanOp::kExpandInto : PlanOp::kExpandAll);
   expand->from = from;

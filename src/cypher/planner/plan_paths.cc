@@ -152,7 +152,15 @@ void MatchBuilder::emit_search(QueryGraph* g, std::span<const MatchStep> steps, 
       done->predicates[i] = builder.take_if_local(p.expression);
     }
   }
-  push_search(&builder, s);
+  double paths = 1;
+  for (size_t i = 0; i < taken; ++i)
+    paths *= estimates_.expand_rows(*g, g->edges[static_cast<size_t>(steps[i].edge)], steps[i].reversed,
+                                    i + 1 == taken && builder.search()->to_is_bound);
+  // Where paths outnumber the relationships, statements mostly ask only for their ends.
+  paths = std::min(paths, static_cast<double>(estimates_.statistics().relationship_count() + 1));
+  for (const PathJunction& junction : builder.search()->pattern.junctions)
+    paths *= estimates_.selectivity(junction.conditions);
+  push_search(&builder, estimates_.has_samples() ? std::optional(paths) : std::nullopt, s);
 }
 
 void MatchBuilder::emit_selected(QueryGraph* g, const GraphEdge& e, bool reversed, MatchDone* done, PlanStream* s) {
@@ -176,11 +184,11 @@ void MatchBuilder::emit_selected(QueryGraph* g, const GraphEdge& e, bool reverse
   search->selection = selection_of(*e.path);
   if (options_.shake != 0) search->selection.work_per_listing = 1;
   search->count = builder_.lower(e.path->count, *s);
-  push_search(&builder, s);
+  push_search(&builder, std::nullopt, s);
   emit_paths(path, s);
 }
 
-void MatchBuilder::push_search(SearchBuilder* builder, PlanStream* s) {
+void MatchBuilder::push_search(SearchBuilder* builder, std::optional<double> paths, PlanStream* s) {
   PlanPathSearch* search = builder->search();
   PlanStream scope = *s;
   for (Slot slot : search->pattern.variables()) scope.bound.insert(slot);
@@ -193,7 +201,7 @@ void MatchBuilder::push_search(SearchBuilder* builder, PlanStream* s) {
   turn_for_reductions(search);
   draft_.leaf_or_top(s);
   s->bound.insert(builder->results().begin(), builder->results().end());
-  draft_.push(s, search, s->rows * (search->to_is_bound ? 1 : 10));
+  draft_.push(s, search, s->rows * paths.value_or(search->to_is_bound ? 1 : 10));
 }
 
 void MatchBuilder::emit_paths(const QueryGraph& g, PlanStream* s) {

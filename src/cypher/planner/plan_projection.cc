@@ -98,8 +98,11 @@ void PlanBuilder::aggregate(const ProjectionClause& c, std::vector<Expr*>* order
   for (const SlotExpr& item : aggregation->grouping) bound.insert(item.slot);
   for (const SlotExpr& item : aggregation->aggregations) bound.insert(item.slot);
   s->bound = std::move(bound);
-  if (!count_store(*aggregation, s))
-    draft_.push(s, aggregation, aggregation->grouping.empty() ? 1 : std::sqrt(s->rows));
+  const double groups = estimates_.group_count(*s->top, aggregation->grouping);
+  for (const SlotExpr& item : aggregation->grouping) estimates_.note_value(item.slot, item.expression);
+  for (const SlotExpr& item : aggregation->aggregations)
+    estimates_.note_value(item.slot, item.expression, s->rows / std::max(1.0, groups));
+  if (!count_store(*aggregation, s)) draft_.push(s, aggregation, groups);
   project(after->items, s);
   *projected = s->bound;
 }
@@ -109,7 +112,10 @@ void PlanBuilder::project(const std::vector<SlotExpr>& items, PlanStream* s) {
   if (items.empty()) return;
   PlanProjection* projection = draft_.node<PlanProjection>();
   for (const SlotExpr& item : items) projection->items.push_back({item.slot, lower(item.expression, *s)});
-  for (const SlotExpr& item : items) s->bound.insert(item.slot);
+  for (const SlotExpr& item : items) {
+    s->bound.insert(item.slot);
+    estimates_.note_value(item.slot, item.expression);
+  }
   draft_.push(s, projection, s->rows);
 }
 
@@ -160,7 +166,7 @@ void PlanBuilder::projection(const ProjectionClause& c, PlanStream* s, const Slo
     for (const ProjectionItem& item : c.items)
       distinct->grouping.push_back({item.slot, variable_of(item.slot, draft_.arena())});
     s->bound = projected;
-    draft_.push(s, distinct, s->rows);
+    draft_.push(s, distinct, estimates_.group_count(*s->top, distinct->grouping));
   }
   if (aggregating || c.distinct) order_and_page(c, order, s, projected);
   where(c.where, s);

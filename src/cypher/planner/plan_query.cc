@@ -166,7 +166,8 @@ void PlanBuilder::unwind(const UnwindClause& c, PlanStream* s) {
   unwind->list = lower(c.list, *s);
   draft_.leaf_or_top(s);
   s->bound.insert(c.slot);
-  const double length = c.list->kind == ExprKind::kList ? static_cast<double>(c.list->children.size()) : 10;
+  const double length = estimates_.list_length(c.list).value_or(10);
+  estimates_.note_item(c.slot, c.list);
   draft_.push(s, unwind, s->rows * length);
 }
 
@@ -229,6 +230,7 @@ void PlanBuilder::call_subquery(const CallSubqueryClause& c, PlanStream* s, cons
   PlanStream outer;
   outer.bound = s->bound;
   outer.runs = s->runs * s->rows;
+  outer.outer = s->top;
   SlotSet stay = fixed;
   stay.insert(s->bound.begin(), s->bound.end());
   PlanStream inner = query(*c.query, outer, stay);

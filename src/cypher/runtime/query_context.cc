@@ -109,7 +109,8 @@ uint64_t QueryContext::random() {
 
 env::Duration QueryContext::now() const {
   if (options_.clock == nullptr) throw_error(ErrorCode::kSemantic, "The clock is not available here");
-  return options_.clock->wall();
+  // Date-times with whole microseconds fit into a word (graph/value/date_time_word.h).
+  return std::chrono::floor<std::chrono::microseconds>(options_.clock->wall());
 }
 
 env::Duration QueryContext::monotonic() const {

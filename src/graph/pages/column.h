@@ -6,7 +6,7 @@
 //   packed:    ColumnHeader | PackedWords x slots
 //   variable:  ColumnHeader | cell offset:u16 x 256 | cells: { length:u16 encoded value } ...
 //
-// A page is fixed when its first value has a type of 8 bytes or less (boolean, integer, float, date, local time); a
+// A page is fixed when its first value fits a word (boolean, integer, float, date, local time, most date-times); a
 // value of another type goes to the exceptions, and when these are many the page becomes variable. A long value is a
 // page of its own (cell offset kLongCell, or an exception of length kLongException).
 //

@@ -40,41 +40,8 @@ void for_each_valid(const ColumnHeader* h, const F& visit) {
 
 void widen_range(ColumnHeader* h, uint64_t bits);  // of a fixed page, to include a value
 
-inline bool is_fixed(ValueType t) {
-  return t == ValueType::kBoolean || t == ValueType::kInteger || t == ValueType::kFloat || t == ValueType::kDate ||
-         t == ValueType::kLocalTime;
-}
-
-inline uint64_t fixed_bits(const Value& v) {
-  switch (v.type()) {
-    case ValueType::kBoolean: return v.as_boolean() ? 1 : 0;
-    case ValueType::kInteger: return static_cast<uint64_t>(v.as_integer());
-    case ValueType::kFloat: {
-      double d = v.as_float();
-      uint64_t bits;
-      std::memcpy(&bits, &d, 8);
-      return bits;
-    }
-    case ValueType::kDate: return static_cast<uint64_t>(v.as_date().days);
-    case ValueType::kLocalTime: return static_cast<uint64_t>(v.as_local_time().nanos);
-    default: return 0;
-  }
-}
-
-inline Value fixed_value(ValueType type, uint64_t bits) {
-  switch (type) {
-    case ValueType::kBoolean: return Value::boolean(bits != 0);
-    case ValueType::kInteger: return Value::integer(static_cast<int64_t>(bits));
-    case ValueType::kFloat: {
-      double d;
-      std::memcpy(&d, &bits, 8);
-      return Value::floating(d);
-    }
-    case ValueType::kDate: return Value::date({static_cast<int64_t>(bits)});
-    case ValueType::kLocalTime: return Value::local_time({static_cast<int64_t>(bits)});
-    default: return Value();
-  }
-}
+// Whether a fixed page can hold the value, as Value::word().
+inline bool is_fixed(const Value& value) { return value.fits_word() && !value.is_null(); }
 
 struct Exception {
   uint32_t slot;

@@ -99,7 +99,7 @@ Value ColumnReader::get(uint64_t id) {
   StoredValue value;
   if (h != nullptr) {
     if (!h->test(slot)) return Value();
-    if (h->variable == 0 && h->exceptions == 0) return fixed_value(h->type, fixed_word(h, slot));
+    if (h->variable == 0 && h->exceptions == 0) return Value::from_word(h->type, fixed_word(h, slot));
     value = column_cell(page_, slot);
   } else {
     const std::optional<std::string_view> cell = other_cell(id);

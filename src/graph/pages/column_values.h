@@ -17,11 +17,12 @@ struct EncodedCell {
   std::string encoded;  // empty: a long value that is already in its page
 };
 
-// may_pack, here and below: the values may be in the forms of encode_stored.
+// The newest forms of values that the cluster's format allows.
+enum class ValueForms : uint8_t { kPlain, kPackedLists /* encode_stored() */, kDateTimeWords };
 
 // Writes a plain column page (column.h) that does not exist yet, with the values and the cells of other slots.
 void write_column_page(storage::Fork& fork, uint32_t generation, EntityKind kind, PropertyKeyId key,
-                       const ColumnValues& values, const std::vector<EncodedCell>& cells, bool may_pack);
+                       const ColumnValues& values, const std::vector<EncodedCell>& cells, ValueForms forms);
 
 // A column page that is left with no more values than this gives them to the sparse page.
 inline constexpr uint32_t kFewValues = 16;
@@ -35,6 +36,6 @@ enum class ColumnChange : uint8_t {
 
 // Sets (or, for null, removes) one value in an existing column page: in place if its form has room for that.
 ColumnChange write_column(storage::Fork& fork, uint32_t generation, EntityKind kind, PropertyKeyId key,
-                          storage::PageView page, uint64_t id, const Value& value, bool may_pack);
+                          storage::PageView page, uint64_t id, const Value& value, ValueForms forms);
 
 }  // namespace graft::graph

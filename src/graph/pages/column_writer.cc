@@ -5,6 +5,7 @@
 #include "graph/pages/column_values.h"
 
 #include "base/check.h"
+#include "graph/value/date_time_word.h"
 
 namespace graft::graph {
 
@@ -32,14 +33,15 @@ namespace {
 // Changes one column page. Small changes are made in place; others rebuild the page from a list of its values.
 class ColumnWriter {
  public:
-  ColumnWriter(storage::Fork& fork, uint32_t generation, EntityKind kind, PropertyKeyId key, uint64_t id, bool may_pack)
+  ColumnWriter(storage::Fork& fork, uint32_t generation, EntityKind kind, PropertyKeyId key, uint64_t id,
+               ValueForms forms)
       : fork_(fork),
         table_(column_table(generation, kind, key)),
         long_table_(long_value_table(generation, kind, key)),
         id_(id),
         page_no_(column_page(id)),
         slot_(column_slot(id)),
-        may_pack_(may_pack) {}
+        forms_(forms) {}
 
   ColumnChange write(storage::PageView page, const Value& value) {
     const ColumnHeader* h = header_of(page);
@@ -50,9 +52,9 @@ class ColumnWriter {
       if (was) remove(page);
     } else if (h->variable != 0) {
       write_variable(value, page, was);
-    } else if (!stray && value.type() == h->type) {
-      if (h->width != 0) write_packed(fixed_bits(value), page, was);
-      else write_fixed(fixed_bits(value), page, was);
+    } else if (!stray && value.type() == h->type && is_fixed(value)) {
+      if (h->width != 0) write_packed(value.word(), page, was);
+      else write_fixed(value.word(), page, was);
     } else {
       rebuild(page, value);
     }
@@ -69,7 +71,7 @@ class ColumnWriter {
       items.push_back(encoded.empty() ? Item{slot, false, ValueType::kNull, 0, {}}
                                       : item_of(slot, StoredValue{encoded}.decode()));
     }
-    build(items, items.front().type);
+    build(items, items.front().fixed ? items.front().type : ValueType::kNull);
   }
 
  private:
@@ -82,9 +84,10 @@ class ColumnWriter {
   };
 
   Item item_of(uint32_t slot, const Value& value) const {
-    Item item{slot, is_fixed(value.type()), value.type(), 0, {}};
-    if (item.fixed) item.bits = fixed_bits(value);
-    else encode_stored(value, may_pack_, &item.encoded);
+    const bool fixed = is_fixed(value) && (forms_ == ValueForms::kDateTimeWords || !is_date_time(value.type()));
+    Item item{slot, fixed, value.type(), 0, {}};
+    if (item.fixed) item.bits = value.word();
+    else encode_stored(value, forms_ != ValueForms::kPlain, &item.encoded);
     return item;
   }
 
@@ -123,7 +126,7 @@ class ColumnWriter {
   void write_variable(const Value& value, storage::PageView page, bool was) {
     if (!was && header_of(page)->ranked != 0) return build(collect(page, value), ValueType::kNull);  // as above
     std::string cell(2, '\0');
-    encode_stored(value, may_pack_, &cell);
+    encode_stored(value, forms_ != ValueForms::kPlain, &cell);
     const std::string_view encoded = std::string_view(cell).substr(2);
     const auto length = static_cast<uint16_t>(encoded.size());  // not used for a long value
     std::memcpy(cell.data(), &length, 2);
@@ -245,7 +248,7 @@ class ColumnWriter {
   void build(const std::vector<Item>& items, ValueType type) {
     uint32_t strays = 0;
     for (const Item& item : items) strays += !(item.fixed && item.type == type);
-    if (!is_fixed(type) || strays > kMaxExceptions) build_variable(items);
+    if (type == ValueType::kNull || strays > kMaxExceptions) build_variable(items);
     else build_fixed(items, type);
   }
 
@@ -275,7 +278,7 @@ class ColumnWriter {
 
   std::string encoded_of(const Item& item) const {
     std::string out = item.encoded;
-    if (item.fixed) encode_value(fixed_value(item.type, item.bits), &out);
+    if (item.fixed) encode_value(Value::from_word(item.type, item.bits), &out);
     return out;
   }
 
@@ -322,20 +325,20 @@ class ColumnWriter {
   uint64_t id_;
   storage::PageNo page_no_;
   uint32_t slot_;
-  bool may_pack_;
+  ValueForms forms_;
   bool loosened_ = false;
 };
 
 }  // namespace
 
 ColumnChange write_column(storage::Fork& fork, uint32_t generation, EntityKind kind, PropertyKeyId key,
-                          storage::PageView page, uint64_t id, const Value& value, bool may_pack) {
-  return ColumnWriter(fork, generation, kind, key, id, may_pack).write(page, value);
+                          storage::PageView page, uint64_t id, const Value& value, ValueForms forms) {
+  return ColumnWriter(fork, generation, kind, key, id, forms).write(page, value);
 }
 
 void write_column_page(storage::Fork& fork, uint32_t generation, EntityKind kind, PropertyKeyId key,
-                       const ColumnValues& values, const std::vector<EncodedCell>& cells, bool may_pack) {
-  ColumnWriter(fork, generation, kind, key, values.front().first, may_pack).fill(values, cells);
+                       const ColumnValues& values, const std::vector<EncodedCell>& cells, ValueForms forms) {
+  ColumnWriter(fork, generation, kind, key, values.front().first, forms).fill(values, cells);
 }
 
 }  // namespace graft::graph

@@ -25,6 +25,8 @@ class PagePacker {
   // Views of the fork's pages become invalid.
   void pack(storage::Fork& fork, uint32_t generation);
 
+  bool date_time_words = false;  // the cluster's format allows fixed column pages of date-times
+
  private:
   std::map<std::tuple<EntityKind, storage::PageNo, PropertyKeyId>, bool> columns_;
   std::set<std::pair<EntityKind, storage::PageNo>> all_columns_;

@@ -43,7 +43,7 @@ void PropertyWriter::write(uint64_t id, const Value& value) {
 
 void PropertyWriter::write_in_column(storage::PageView page, uint64_t id, const Value& value) {
   const bool may_pack = packer_ != nullptr;
-  const ColumnChange change = write_column(fork_, generation_, kind_, key_, page, id, value, may_pack);
+  const ColumnChange change = write_column(fork_, generation_, kind_, key_, page, id, value, value_forms());
   if (change == ColumnChange::kErased) list_column(fork_, generation_, kind_, column_page(id), key_, false, may_pack);
   else if (change != ColumnChange::kSmall && may_pack)
     packer_->note_column(kind_, key_, column_page(id), change == ColumnChange::kThinned);
@@ -158,7 +158,7 @@ void PropertyWriter::make_column(const ColumnValues& values) {
       page = rows.page(row_page(base));
     }
   }
-  write_column_page(fork_, generation_, kind_, key_, values, moved, packer_ != nullptr);
+  write_column_page(fork_, generation_, kind_, key_, values, moved, value_forms());
   list_column(fork_, generation_, kind_, no, key_, true, packer_ != nullptr);
   if (packer_ != nullptr) packer_->note_column(kind_, key_, no, false);
 }
@@ -174,6 +174,11 @@ std::vector<EncodedCell> PropertyWriter::take_from_sparse(storage::PageNo no) {
   }
   for (const EncodedCell& cell : cells) write_sparse_cell(fork_, table, first | cell.slot, key_, std::nullopt);
   return cells;
+}
+
+ValueForms PropertyWriter::value_forms() const {
+  if (packer_ == nullptr) return ValueForms::kPlain;
+  return packer_->date_time_words ? ValueForms::kDateTimeWords : ValueForms::kPackedLists;
 }
 
 }  // namespace graft::graph

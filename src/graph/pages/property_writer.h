@@ -28,6 +28,7 @@ class PropertyWriter {
   void pack(storage::PageNo no, bool thinned);  // for PagePacker
 
  private:
+  ValueForms value_forms() const;
   storage::PageView column(storage::PageNo no) const;
   void write_in_column(storage::PageView page, uint64_t id, const Value& value);
   void write_in_sparse(const SparsePage& page, uint64_t id, const Value& value);

@@ -50,7 +50,7 @@ void encode_stored(const Value& value, bool may_pack, std::string* out) {
 }
 
 Value StoredValue::decode() const {
-  if (encoded.empty()) return fixed_value(type, bits);
+  if (encoded.empty()) return Value::from_word(type, bits);
   if (const std::optional<std::string_view> string = text()) return Value::string(*string);
   if (encoded[0] == kListOfFloat32) return read_float_list<float>(encoded.substr(1));
   if (encoded[0] == kListOfFloat64) return read_float_list<double>(encoded.substr(1));

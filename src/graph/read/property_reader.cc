@@ -6,6 +6,7 @@
 
 #include "graph/pages/column_format.h"
 #include "graph/pages/row.h"
+#include "graph/value/date_time_word.h"
 
 namespace graft::graph {
 
@@ -60,6 +61,14 @@ ValueType PropertyReader::read(std::span<const uint64_t> ids, uint64_t* words, s
   if (misses_ >= 32 && misses_ * 64 > ids.size() && view_.is_version() && pages_.size() < most_pages)
     pages_.assign(pages_.size() * 8, Page());
   return type_ == ValueType::kNull ? ValueType::kInteger : type_;
+}
+
+bool PropertyReader::read_presence(std::span<const uint64_t> ids, uint64_t* present) const {
+  if (view_.restriction() != nullptr || key_ >= kMaxPropertyKeys) return false;
+  view_.record_property_reads(kind_, ids, key_);
+  ColumnReader column(view_.reader(), view_.meta().generation, kind_, key_);
+  for (size_t i = 0; i < ids.size(); ++i) present[i] = ids[i] <= kMaxEntityId && column.has(ids[i]) ? 1 : 0;
+  return true;
 }
 
 // Only in the pages that are known.
@@ -193,8 +202,11 @@ inline PropertyReader::Cell PropertyReader::read_cell(const ColumnHeader* header
     *word = fixed_word(header, slot);
     return Cell::kValue;
   }
-  return strings_ && read_string(header, header->position(slot), word) && accepts(ValueType::kString) ? Cell::kValue
-                                                                                                      : Cell::kUnfit;
+  if (read_string(header, header->position(slot), word))
+    return strings_ && accepts(ValueType::kString) ? Cell::kValue : Cell::kUnfit;
+  // Earlier formats stored date-times in cells.
+  const std::string_view cell = column_cell({reinterpret_cast<const char*>(header), sizeof(*header)}, slot).encoded;
+  return !cell.empty() && is_date_time(static_cast<ValueType>(cell[0])) ? read_encoded(cell, word) : Cell::kUnfit;
 }
 
 const PropertyReader::OtherTables& PropertyReader::other_tables() {
@@ -212,8 +224,8 @@ PropertyReader::Cell PropertyReader::read_encoded(std::optional<std::string_view
     return strings_ && accepts(ValueType::kString) ? Cell::kValue : Cell::kUnfit;
   }
   const Value value = stored.decode();
-  *word = fixed_bits(value);
-  return is_fixed(value.type()) && accepts(value.type()) ? Cell::kValue : Cell::kUnfit;
+  *word = value.word();
+  return is_fixed(value) && accepts(value.type()) ? Cell::kValue : Cell::kUnfit;
 }
 
 }  // namespace graft::graph

@@ -34,6 +34,8 @@ class PropertyReader {
   // size of `ids` and a 1 there; else it is left empty. Returns the type of all other values, or kNull if they have
   // different types, or one that does not fit into a word: then read them from the view.
   ValueType read(std::span<const uint64_t> ids, uint64_t* words, std::vector<uint8_t>* nulls);
+  // Sets present[i] to whether ids[i] has the property, without reading values. Returns false in a restricted view.
+  bool read_presence(std::span<const uint64_t> ids, uint64_t* present) const;
 
  private:
   struct Page {

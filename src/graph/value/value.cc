@@ -7,6 +7,7 @@
 
 #include "base/check.h"
 #include "env/memory_shortage.h"
+#include "graph/value/date_time_word.h"
 #include "graph/value/value_heap.h"
 #include "graph/value/vector.h"
 
@@ -116,8 +117,14 @@ Value Value::map(Map m) {
 }
 Value Value::path(Path p) { return make(ValueType::kPath, std::move(p)); }
 Value Value::time(Time t) { return make(ValueType::kTime, t); }
-Value Value::local_date_time(LocalDateTime t) { return make(ValueType::kLocalDateTime, t); }
-Value Value::date_time(DateTime t) { return make(ValueType::kDateTime, std::move(t)); }
+Value Value::local_date_time(LocalDateTime t) {
+  const auto word = DateTimeWord::encode(t.seconds, t.nanos, 0, {});
+  return word ? Value(ValueType::kLocalDateTime, *word) : make(ValueType::kLocalDateTime, t);
+}
+Value Value::date_time(DateTime t) {
+  const auto word = DateTimeWord::encode(t.seconds, t.nanos, t.offset_seconds, t.zone);
+  return word ? Value(ValueType::kDateTime, *word) : make(ValueType::kDateTime, std::move(t));
+}
 Value Value::duration(Duration d) { return make(ValueType::kDuration, d); }
 Value Value::point(Point p) { return make(ValueType::kPoint, p); }
 Value Value::vector(const Vector& v) {
@@ -155,8 +162,16 @@ LocalTime Value::as_local_time() const {
   return {static_cast<int64_t>(bits_)};
 }
 Time Value::as_time() const { return heap<Time>(ValueType::kTime); }
-LocalDateTime Value::as_local_date_time() const { return heap<LocalDateTime>(ValueType::kLocalDateTime); }
-const DateTime& Value::as_date_time() const { return heap<DateTime>(ValueType::kDateTime); }
+LocalDateTime Value::as_local_date_time() const {
+  if (on_heap()) return heap<LocalDateTime>(ValueType::kLocalDateTime);
+  const DateTimeWord t{bits_of(ValueType::kLocalDateTime)};
+  return {t.seconds(), t.nanos()};
+}
+DateTime Value::as_date_time() const {
+  if (on_heap()) return heap<DateTime>(ValueType::kDateTime);
+  const DateTimeWord t{bits_of(ValueType::kDateTime)};
+  return {t.seconds(), t.nanos(), t.offset_seconds(), t.zone()};
+}
 Duration Value::as_duration() const { return heap<Duration>(ValueType::kDuration); }
 Point Value::as_point() const { return heap<Point>(ValueType::kPoint); }
 Vector Value::as_vector() const {

@@ -161,7 +161,7 @@ class Value {  // many methods: a constructor and an accessor for each type
   LocalTime as_local_time() const;
   Time as_time() const;
   LocalDateTime as_local_date_time() const;
-  const DateTime& as_date_time() const;
+  DateTime as_date_time() const;
   Duration as_duration() const;
   Point as_point() const;
   Vector as_vector() const;
@@ -214,7 +214,8 @@ class Value {  // many methods: a constructor and an accessor for each type
       1u << static_cast<int>(ValueType::kDuration) | 1u << static_cast<int>(ValueType::kPoint) |
       1u << static_cast<int>(ValueType::kVector) | 1u << static_cast<int>(ValueType::kUuid);
   bool alone() const;  // on the heap, with no other owner
-  bool on_heap() const { return (kHeapTypes >> static_cast<int>(type_)) & 1; }
+  // A pointer is even. Most date-times are odd words instead (date_time_word.h).
+  bool on_heap() const { return ((kHeapTypes >> static_cast<int>(type_)) & ~bits_ & 1) != 0; }
   static Value text(ValueType t, std::string_view s);
   std::string_view text() const;
   uint64_t bits_of(ValueType t) const {

@@ -153,7 +153,10 @@ int order_same_rank(const Value& a, const Value& b) {
       int c = three_way(x.seconds, y.seconds);
       return c != 0 ? c : three_way(x.nanos, y.nanos);
     }
-    case ValueType::kDateTime: return order_date_times(a.as_date_time(), b.as_date_time());
+    case ValueType::kDateTime:
+      if (a.fits_word() && b.fits_word())
+        return three_way(static_cast<int64_t>(a.word()), static_cast<int64_t>(b.word()));
+      return order_date_times(a.as_date_time(), b.as_date_time());
     case ValueType::kDuration: return order_durations(a.as_duration(), b.as_duration());
     case ValueType::kPoint: return order_points(a.as_point(), b.as_point());
     case ValueType::kVector: return order_vectors(a.as_vector(), b.as_vector());

@@ -105,7 +105,7 @@ class PackedPages : public testing::Test {
       for (size_t i = 0; i < some.size() && type != ValueType::kNull; ++i, ++words_read_) {
         const Value word = !nulls.empty() && nulls[i] != 0 ? Value()
                            : type == ValueType::kString    ? Value::string(word_string(words[i]))
-                                                           : fixed_value(type, words[i]);
+                                                           : Value::from_word(type, words[i]);
         ASSERT_TRUE(identical(word, view.node_property(some[i], key))) << some[i] << " " << key;
       }
     }

@@ -150,7 +150,7 @@ class GraphWriter {  // many methods: one change keeps all tables of a fork cons
   void count_pairs_of_node(NodeId id, std::span<const LabelId> labels, int64_t change);
   void count_type(TypeId type, int64_t change);
   void count_relationship(TypeId type, NodeId start, NodeId end, int64_t change);
-  PagePacker* packer() { return may_pack() ? &packer_ : nullptr; }
+  PagePacker* packer();  // null unless may_pack()
   void note_inserted(EntityKind kind, uint64_t id);
   void update_indexes(EntityKind kind, uint64_t id, PropertyKeyId key, const Value& old, const Value& value);
   bool change_text(const IndexDefinition& index, uint8_t field, uint64_t id, const Value& value, bool add);

@@ -55,4 +55,9 @@ bool GraphWriter::may_write(uint8_t format) const {
 static_assert(kFormatWithPackedPages == kFormatWithRowPages);
 bool GraphWriter::may_pack() const { return may_write(kFormatWithPackedPages); }
 
+PagePacker* GraphWriter::packer() {
+  packer_.date_time_words = may_write(kFormatWithDateTimeWords);
+  return packer_.date_time_words || may_pack() ? &packer_ : nullptr;
+}
+
 }  // namespace graft::graph

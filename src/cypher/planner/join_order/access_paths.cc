@@ -97,7 +97,7 @@ void AccessPaths::node_leaves(const QueryGraph& g, Slot node, const MatchState& 
   LeafChoice by_id;
   by_id.op = PlanOp::kNodeByIdSeek;
   by_id.node = node;
-  if (id_seek(g, node, state, &by_id)) out->push_back(std::move(by_id));
+  if (id_seek(g, node, state, &by_id) || entity_seek(g, node, state, &by_id)) out->push_back(std::move(by_id));
 }
 
 void AccessPaths::relationship_leaves(const QueryGraph& g, int edge, const MatchState& state,
@@ -135,8 +135,31 @@ bool AccessPaths::id_seek(const QueryGraph& g, Slot entity, const MatchState& st
     out->ids = value;
     out->many = e->kind == ExprKind::kIn;
     out->element_id = call->function->name == "elementId";
-    out->rows = out->many ? 3 : 1;
+    out->rows = out->many ? std::max(3.0, estimates_.list_length(value).value_or(0)) : 1;
     out->cost = out->rows;
+    out->solved = {static_cast<int>(i)};
+    return true;
+  }
+  return false;
+}
+
+// `n IN nodes` names the nodes themselves.
+bool AccessPaths::entity_seek(const QueryGraph& g, Slot node, const MatchState& state, LeafChoice* out) const {
+  const auto is_variable = [](const Expr* e) { return e->kind == ExprKind::kVariable; };
+  for (size_t i = 0; i < g.predicates.size() && use_indexes_ && estimates_.fixed_graph(); ++i) {
+    const Expr* e = g.predicates[i].expression;
+    if (e->kind != ExprKind::kIn || state.predicate_done[i] || !is_variable(e->children[0]) ||
+        e->children[0]->slot != node)
+      continue;
+    Expr* list = e->children[1];
+    const std::optional<double> length = estimates_.list_length(list);
+    if (!length ||
+        !(is_variable(list) || (list->kind == ExprKind::kList && std::ranges::all_of(list->children, is_variable))) ||
+        !value_known(list, node, g, state))
+      continue;
+    out->ids = list;
+    out->many = out->entities = true;
+    out->cost = out->rows = std::max(1.0, *length);
     out->solved = {static_cast<int>(i)};
     return true;
   }

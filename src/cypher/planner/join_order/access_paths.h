@@ -35,6 +35,7 @@ class AccessPaths {
 
  private:
   void relationship_leaves(const QueryGraph& g, int edge, const MatchState& state, std::vector<LeafChoice>* out);
+  bool entity_seek(const QueryGraph& g, Slot node, const MatchState& state, LeafChoice* out) const;
   bool id_seek(const QueryGraph& g, Slot entity, const MatchState& state, LeafChoice* out) const;
 
   // ---- Index seeks (index_seeks.cc)

@@ -42,8 +42,10 @@ std::vector<std::string> CardinalityEstimator::labels_of(const QueryGraph& g, Sl
       out.push_back(e->labels->name);
   }
   for (const GraphEdge& e : g.edges) {
-    if (e.kind != EdgeKind::kSimple || e.types.size() != 1 || e.direction == graph::Direction::kBoth ||
-        (e.from != node && e.to != node))
+    const bool has_step = e.kind == EdgeKind::kSimple || (e.kind == EdgeKind::kVarLength && e.length.min > 0);
+    if (!has_step || e.types.size() != 1 || (e.from != node && e.to != node)) continue;
+    if (e.direction == graph::Direction::kBoth &&
+        label_at_end(e.types[0], graph::Direction::kOutgoing) != label_at_end(e.types[0], graph::Direction::kIncoming))
       continue;
     const bool starts = (e.from == node) == (e.direction == graph::Direction::kOutgoing);
     const std::string& label =
@@ -56,6 +58,7 @@ std::vector<std::string> CardinalityEstimator::labels_of(const QueryGraph& g, Sl
 void CardinalityEstimator::note_variables(const QueryGraph& g) {
   for (Slot node : g.nodes) {
     if (g.introduced.contains(node)) domains_.try_emplace(node, Domain{graph::EntityKind::kNode, labels_of(g, node)});
+    if (g.introduced.contains(node) && has_samples() && !restricted_) note_key(node, g);
   }
   for (const GraphEdge& e : g.edges) {
     if (e.kind == EdgeKind::kSimple && e.types.size() <= 1)
@@ -79,10 +82,22 @@ double CardinalityEstimator::nodes_with(const std::vector<std::string>& labels) 
 }
 
 double CardinalityEstimator::share_to(const QueryGraph& g, const GraphEdge& e, bool reversed, double* nodes) const {
+  const std::optional<GraphSampler::Paths> paths = sampled_paths(g, e, reversed);
   const std::vector<std::string> labels =
-      e.kind == EdgeKind::kSimple ? labels_of(g, reversed ? e.from : e.to) : std::vector<std::string>();
+      e.kind == EdgeKind::kSimple || paths ? labels_of(g, reversed ? e.from : e.to) : std::vector<std::string>();
   *nodes = std::max(1.0, nodes_with(labels));
-  return share_with(labels, e.types, reversed ? e.direction : graph::reversed(e.direction));
+  if (paths) return paths->found / paths->visited;
+  return share_between(labels_of(g, reversed ? e.to : e.from), e.types,
+                       reversed ? graph::reversed(e.direction) : e.direction, labels);
+}
+
+// A type that connects several pairs of labels seldom mixes them at random. So the relationships of the label that has
+// fewer of them are assumed to lie among those of the other label.
+double CardinalityEstimator::share_between(const std::vector<std::string>& from, const std::vector<std::string>& types,
+                                           graph::Direction direction, const std::vector<std::string>& to) const {
+  const double far = share_with(to, types, graph::reversed(direction));
+  const double near = types.empty() || far >= 1 ? 1 : share_with(from, types, direction);
+  return near > 0 ? std::min(1.0, far / near) : far;
 }
 
 double CardinalityEstimator::share_with(const std::vector<std::string>& labels, const std::vector<std::string>& types,
@@ -143,9 +158,11 @@ double CardinalityEstimator::average_degree(const std::vector<std::string>& labe
     if (!type) continue;
     double best = static_cast<double>(statistics_.relationship_count(*type)) / nodes *
                   (direction == graph::Direction::kBoth ? 2 : 1);
+    uint64_t narrowest = UINT64_MAX;
     for (const std::string& l : labels) {
       const auto label = catalog_.label(l);
-      if (!label) continue;
+      if (!label || statistics_.node_count(*label) >= narrowest) continue;
+      narrowest = statistics_.node_count(*label);
       double count = 0;
       if (direction != graph::Direction::kIncoming)
         count += static_cast<double>(statistics_.relationship_count(*label, *type, graph::Direction::kOutgoing));
@@ -159,10 +176,12 @@ double CardinalityEstimator::average_degree(const std::vector<std::string>& labe
 }
 
 double CardinalityEstimator::degree_from(const QueryGraph& g, const GraphEdge& e, bool reversed) const {
+  const double hub = hub_factor(g, e, reversed ? e.to : e.from);
+  if (const auto paths = sampled_paths(g, e, reversed)) return paths->visited * hub;
   graph::Direction direction = e.direction;
   if (reversed) direction = graph::reversed(direction);
   const double degree = average_degree(labels_of(g, reversed ? e.to : e.from), e.types, direction);
-  if (e.kind == EdgeKind::kSimple) return degree;
+  if (e.kind == EdgeKind::kSimple) return degree * hub;
   const double hops = std::min<double>(e.length.max ? static_cast<double>(*e.length.max) : 5, 5);
   return std::min(1e9, std::pow(std::max(degree, 1.5), std::max(1.0, hops)));
 }
@@ -171,7 +190,7 @@ double CardinalityEstimator::expand_rows(const QueryGraph& g, const GraphEdge& e
   if (e.bound || e.needs_both_ends) return 1;
   double nodes = 1;
   const double rows = degree_from(g, e, reversed) * share_to(g, e, reversed, &nodes);
-  return into ? rows / nodes : rows;
+  return into ? rows / nodes * hub_factor(g, e, reversed ? e.from : e.to) : rows;
 }
 
 }  // namespace graft::cypher

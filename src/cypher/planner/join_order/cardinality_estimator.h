@@ -6,6 +6,7 @@
 #include <utility>
 #include <vector>
 
+#include "cypher/plan/plan_draft.h"
 #include "cypher/planner/join_order/filter_sampler.h"
 #include "cypher/planner/join_order/query_graph.h"
 #include "cypher/planner/join_order/statistics.h"
@@ -34,6 +35,7 @@ class CardinalityEstimator {
   const Statistics& statistics() const { return statistics_; }
   bool fixed_graph() const { return knowledge_.fixed_graph; }
   bool restricted() const { return restricted_; }
+  bool has_samples() const { return knowledge_.sampler != nullptr; }
   std::vector<CountUsed> take_counts_used() { return statistics_.take_used(); }
   std::vector<SampleUsed> take_samples_used() { return std::move(samples_used_); }
   std::vector<LabelProof> take_proofs_used() { return std::move(proofs_used_); }
@@ -69,11 +71,29 @@ class CardinalityEstimator {
   // The share of the edge's relationships that lead to a node with the labels of the far end. *nodes: how many such
   // nodes there are.
   double share_to(const QueryGraph& g, const GraphEdge& e, bool reversed, double* nodes) const;
-  // The same by names. direction: as seen from the node with the labels.
+  // The same by names. direction: as seen from the nodes with the labels `from`.
+  double share_between(const std::vector<std::string>& from, const std::vector<std::string>& types,
+                       graph::Direction direction, const std::vector<std::string>& to) const;
+  // The share of all relationships of the types that belong to nodes with the labels, in this direction.
   double share_with(const std::vector<std::string>& labels, const std::vector<std::string>& types,
                     graph::Direction direction) const;
   // Rows that an expansion makes of one. into: the far end is bound.
   double expand_rows(const QueryGraph& g, const GraphEdge& e, bool reversed, bool into) const;
+
+  // ---- Skew and paths (sampled_edges.cc). The factors are 1 without samples.
+  // The factor by which the degree exceeds the average at a node that is looked up by its key.
+  double hub_factor(const QueryGraph& g, const GraphEdge& e, Slot node) const;
+  // The factor by which two edges have more matches at their common node than their average degrees suggest.
+  double skew_factor(const QueryGraph& g, const GraphEdge& first, const GraphEdge& second, Slot node) const;
+
+  // ---- Values that pass from clause to clause (value_estimates.cc)
+  // Remembers that `slot` holds the value of the expression. group_rows: the rows in a group, for collect().
+  void note_value(Slot slot, const Expr* value, double group_rows = 1);
+  void note_item(Slot slot, const Expr* list);
+  std::optional<double> list_length(const Expr* list) const;
+  // The number of different combinations of these slots, or values of these expressions, in one run of an operator.
+  double distinct_rows(const PlanNode& input, const SlotSet& slots) const;
+  double group_count(const PlanNode& input, const std::vector<SlotExpr>& keys) const;
 
  private:
   struct Domain {
@@ -81,6 +101,22 @@ class CardinalityEstimator {
     std::vector<std::string> names;  // labels, or the type
   };
 
+  struct ListEstimate {
+    double length = 0;
+    Slot item = kNoSlot;  // a variable that ranges over the same entities as the items
+  };
+
+  std::optional<ListEstimate> list_of(const Expr* e) const;
+  void note_alias(Slot slot, Slot original);
+  std::optional<double> distinct_values(const Expr* e) const;
+  std::optional<double> population_of(Slot slot) const;
+  std::optional<uint32_t> token_of(
+      const Domain& domain) const;  // the narrowest label, or the type; none: it is unknown
+  std::optional<GraphSampler::Step> step_from(const GraphEdge& e, Slot node) const;
+  std::optional<GraphSampler::Paths> sampled_paths(const QueryGraph& g, const GraphEdge& e, bool reversed) const;
+  void note_key(Slot node, const QueryGraph& g);
+  std::optional<double> use_sample(SampledFilter filter) const;
+  double guess_equality(const Expr* e) const;
   double guess(const Expr* e) const;
   // The variable if the predicate can be tried on a sample of it, else kNoSlot.
   Slot sampled_variable(const Expr* e) const;
@@ -94,6 +130,10 @@ class CardinalityEstimator {
   const bool restricted_;
   double cost_at_stake_ = 0;
   std::map<Slot, Domain> domains_;
+  std::map<Slot, ListEstimate> lists_;
+  std::map<Slot, const Expr*> definitions_;
+  std::map<Slot, SampledFilter> keys_;                           // of the nodes that an index finds by a key
+  mutable std::map<std::pair<Slot, Slot>, double> hub_factors_;  // by edge and node
   mutable std::vector<SampleUsed> samples_used_;
   mutable std::vector<LabelProof> proofs_used_;
   std::map<Slot, std::vector<std::string>> labels_seen_;                        // by earlier clauses

@@ -93,7 +93,7 @@ void ExpressionInputs::add_part(const Expr* e) {
 std::optional<double> FilterSampler::share(const SampledFilter& filter) {
   ExpressionInputs inputs;
   for (const Expr* e : filter.predicates) inputs.add(e);
-  if (inputs.parameters && filter.variable == assumed_.first) return assumed_.second;
+  if (inputs.parameters && filter.variable == assumed_.first) return std::max(assumed_.second, filter.average_share);
   const auto [known, fresh] = shares_.try_emplace(filter.text);
   if (!fresh || spent_ > kSamplingTime || shares_.size() > kMaxSampledFilters) return known->second;
   const auto now = [&] {
@@ -124,6 +124,12 @@ double FilterSampler::measure(const SampledFilter& filter, const ExpressionInput
     return std::max(0.5, static_cast<double>(count_passing(filter, ids, &batch, frame))) /
            static_cast<double>(std::max<uint64_t>(among, 1));
   };
+  if (const auto& step = filter.relationships) {
+    const std::vector<uint64_t> nodes = few_in_index(filter, frame).value_or(std::vector<uint64_t>());
+    double sum = 0;
+    for (const graph::NodeId node : nodes) sum += static_cast<double>(view.degree(node, step->direction, step->types));
+    return std::max(filter.average_share, std::min(1.0, sum / std::max(1.0, filter.relationship_count)));
+  }
   if (filter.index != graph::kNoToken && view.access() == nullptr) {
     const bool nodes = filter.entity == graph::EntityKind::kNode;
     if (const auto ids = few_in_index(filter, frame))

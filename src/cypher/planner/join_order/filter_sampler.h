@@ -10,6 +10,7 @@
 #include <vector>
 
 #include "cypher/plan/slots_of.h"
+#include "cypher/planner/join_order/graph_sampler.h"
 #include "cypher/runtime/execution.h"
 
 namespace graft::cypher {
@@ -25,6 +26,10 @@ struct SampledFilter {
   // With an index for a predicate `variable.key = value`, a value that is too rare for a sample is counted there.
   graph::IndexId index = graph::kNoToken;
   const Expr* index_value = nullptr;
+  // If set, the share is that of these relationships which belong to the nodes found in the index. A share below the
+  // average is reported as the average, so that only hubs get plans of their own.
+  std::optional<GraphSampler::Step> relationships;
+  double relationship_count = 0, average_share = 0;
   std::string text;  // tells the filters of a statement apart, also when it is planned again
 };
 
@@ -49,6 +54,10 @@ class FilterSampler {
   std::optional<double> share(const SampledFilter& filter);
   // Until further notice, this is the share of the variable's filters with parameters. kNoSlot: none is assumed.
   void assume(Slot variable, double share) { assumed_ = {variable, share}; }
+  GraphSampler& graph() {
+    if (graph_ == nullptr) graph_ = std::make_unique<GraphSampler>(view_);
+    return *graph_;
+  }
 
  private:
   double measure(const SampledFilter& filter, const ExpressionInputs& inputs);
@@ -59,6 +68,7 @@ class FilterSampler {
   std::map<std::pair<graph::EntityKind, uint32_t>, std::vector<uint64_t>> samples_;  // by label or type
   std::pair<Slot, double> assumed_ = {kNoSlot, 0};
   env::Duration spent_{0};
+  std::unique_ptr<GraphSampler> graph_;
 };
 
 }  // namespace graft::cypher

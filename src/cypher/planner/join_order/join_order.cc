@@ -80,9 +80,10 @@ MatchState JoinOrder::choose(const QueryGraph& g, MatchState start) {
 
 // False: a part is too large.
 bool JoinOrder::choose_exactly(const QueryGraph& g, MatchState* state) {
+  const size_t most_edges = inputs_.estimates.has_samples() ? kExactEdgesWithSamples : kExactEdges;
   for (;;) {
     const JoinPart next = part_within_reach(g, *state, state->bound);
-    if (next.edges.size() > kExactEdges) return false;
+    if (next.edges.size() > most_edges) return false;
     if (!next.edges.empty()) {
       const MatchState before = *state;
       if (!JoinSearch(inputs_, g, before, next).run(state)) return false;
@@ -92,7 +93,7 @@ bool JoinOrder::choose_exactly(const QueryGraph& g, MatchState* state) {
     MatchState best;
     bool found = false;
     for (const JoinPart& part : parts_apart(g, *state)) {
-      if (part.edges.size() > kExactEdges) return false;
+      if (part.edges.size() > most_edges) return false;
       MatchState after = *state;
       if (!search_from_both_ends(g, part, &after) && !JoinSearch(inputs_, g, *state, part).run(&after)) return false;
       if (inputs_.hash_joins && (state->has_input || state->runs > 1)) consider_apart(g, *state, part, &after);

@@ -11,8 +11,6 @@
 
 namespace graft::cypher {
 
-inline constexpr size_t kExactEdges = 10;  // the largest part for JoinSearch
-
 // Steps that find the matches in the order of an ORDER BY, so that its LIMIT ends them early.
 struct OrderedStart {
   std::vector<MatchStep> steps;

@@ -68,6 +68,7 @@ JoinSearch::JoinSearch(const JoinInputs& inputs, const QueryGraph& g, const Matc
   estimate_nodes();
   for (size_t i = 0; i < edges_.size(); ++i) estimate_edge(i);
   take_predicates();
+  for (size_t i = 0; i < nodes_.size() && inputs.estimates.has_samples(); ++i) estimate_skew(i);
 }
 
 int JoinSearch::position(Slot node) const {
@@ -116,10 +117,21 @@ void JoinSearch::estimate_nodes() {
 // remains.
 void JoinSearch::estimate_edge(size_t i) {
   const GraphEdge& e = g_.edges[static_cast<size_t>(edges_[i])];
-  if (e.bound || e.needs_both_ends) return edge_factor_.push_back(1);
-  double nodes = 1;
-  const double share = inputs_.estimates.share_to(g_, e, false, &nodes);
-  edge_factor_.push_back(inputs_.estimates.degree_from(g_, e, false) * share / nodes);
+  degrees_.push_back({inputs_.estimates.degree_from(g_, e, false), inputs_.estimates.degree_from(g_, e, true)});
+  edge_factor_.push_back(inputs_.estimates.expand_rows(g_, e, false, true));
+}
+
+// Skew changes the rows of each set that has both of two edges, as a predicate on those edges would.
+void JoinSearch::estimate_skew(size_t node) {
+  const auto edge = [&](size_t i) -> const GraphEdge& { return g_.edges[static_cast<size_t>(edges_[i])]; };
+  std::optional<size_t> previous;
+  for (size_t i = 0; i < edges_.size(); ++i) {
+    if (edge(i).from != nodes_[node] && edge(i).to != nodes_[node]) continue;
+    if (previous)
+      predicates_.push_back(
+          {0, 1u << *previous | 1u << i, inputs_.estimates.skew_factor(g_, edge(*previous), edge(i), nodes_[node])});
+    previous = i;
+  }
 }
 
 void JoinSearch::take_predicates() {
@@ -240,7 +252,7 @@ void JoinSearch::fill(Table* table, bool joins) {
           expand(table, set, edge, table->nodes[node], 0, static_cast<int>(node));
       }
     }
-    if (joins) join(table, set);
+    if (joins && (edges_.size() <= kExactEdges || table->sets[set].kind != Way::kNone)) join(table, set);
   }
 }
 
@@ -270,8 +282,9 @@ void JoinSearch::expand(Table* table, Set set, size_t edge, const Way& before, S
     if (e.needs_both_ends) {
       step = kPathSearchCost;
     } else if (!e.bound) {
-      step = e.kind == EdgeKind::kSimple && has_from && has_to ? kIntoCost
-                                                               : 1 + inputs_.estimates.degree_from(g_, e, reversed);
+      step = e.kind == EdgeKind::kSimple && has_from && has_to
+                 ? kIntoCost
+                 : 1 + std::max(degrees_[edge][reversed ? 1 : 0], after / rows);
     }
     way.cost += rows * step + 0.1 * after;
     consider(&table->sets[set], way, uint64_t{set} << 8 | edge << 2 | (reversed ? 1 : 0));

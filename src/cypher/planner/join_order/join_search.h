@@ -4,6 +4,7 @@
 // et al., "Access path selection", 1979; bushy joins as in Moerkotte and Neumann, "Analysis of two existing and one new
 // dynamic programming algorithm", 2006). The number of rows of a set does not depend on how they are found.
 
+#include <array>
 #include <memory>
 #include <vector>
 
@@ -14,6 +15,9 @@ namespace graft::cypher {
 inline constexpr double kBuildCost = 4, kProbeCost = 3, kJoinedCost = 1;  // a row of a hash join
 inline constexpr double kProductCost = 0.5;                               // a row of a product
 inline constexpr double kMaxBuilt = 5e6;  // the most rows that a join is planned to hold
+
+// The most edges in a part for JoinSearch, at first and in a statement that is expensive enough for samples.
+inline constexpr size_t kExactEdges = 10, kExactEdgesWithSamples = 13;
 
 // A connected part of a pattern.
 struct JoinPart {
@@ -72,6 +76,7 @@ class JoinSearch {
   void estimate_nodes();
   void estimate_edge(size_t i);
   void take_predicates();
+  void estimate_skew(size_t node);
   double rows_of(Set edges, Set nodes) const;
   Set nodes_of(Set edges) const;
   int position(Slot node) const;
@@ -99,6 +104,7 @@ class JoinSearch {
   Set fixed_ = 0;                // edges that depend on earlier bindings
   std::vector<Set> step_needs_;  // by edge: nodes that its steps' predicates read
   std::vector<double> node_rows_, edge_factor_;
+  std::vector<std::array<double, 2>> degrees_;  // by edge: forward and reversed
   std::vector<Predicate> predicates_;
   Table table_, lone_;
   bool has_lone_ = false;

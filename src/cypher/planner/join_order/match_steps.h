@@ -21,7 +21,7 @@ struct LeafChoice {
   std::vector<SeekKey> keys;
   std::vector<std::string> labels;
   Expr* ids = nullptr;
-  bool many = false, element_id = false;
+  bool many = false, element_id = false, entities = false;
   std::vector<int> solved;       // predicates that need no filter then
   std::vector<int> narrowed_by;  // predicates that `rows` accounts for, but that still need their filter
   Unindexed unindexed = Unindexed::kNone;

@@ -8,6 +8,18 @@
 
 namespace graft::cypher {
 
+double CardinalityEstimator::guess_equality(const Expr* e) const {
+  constexpr double kUnknown = 0.1;
+  if (!has_samples()) return kUnknown;
+  const double left = distinct_values(e->children[0]).value_or(1);
+  if (e->kind == ExprKind::kIn) {
+    const std::optional<double> length = list_length(e->children[1]);
+    return length && left > 1 ? std::min(0.9, std::max(*length, 1.0) / left) : kUnknown;
+  }
+  const double values = std::max(left, distinct_values(e->children[1]).value_or(1));
+  return values > 1 ? 1 / values : kUnknown;
+}
+
 double CardinalityEstimator::guess(const Expr* e) const {
   switch (e->kind) {
     case ExprKind::kHasLabels:
@@ -16,7 +28,7 @@ double CardinalityEstimator::guess(const Expr* e) const {
       if (is_label_test(e) && std::ranges::count(labels_of(e->children[0]->slot), e->labels->name) > 0) return 1;
       return std::max(0.001, nodes_with({e->labels->name}) / std::max(1.0, nodes_with({})));
     case ExprKind::kEqual:
-    case ExprKind::kIn:
+    case ExprKind::kIn: return guess_equality(e);
     case ExprKind::kStartsWith:
     case ExprKind::kEndsWith:
     case ExprKind::kContains:
@@ -102,15 +114,10 @@ const graph::IndexDefinition* CardinalityEstimator::index_for_equality(SampledFi
 
 std::optional<double> CardinalityEstimator::sample(Slot variable, const std::vector<Expr*>& predicates) const {
   const Domain& domain = domains_.at(variable);
-  const bool nodes = domain.entity == graph::EntityKind::kNode;
-  SampledFilter filter{.variable = variable, .entity = domain.entity, .predicates = predicates};
-  if (!domain.names.empty()) {
-    const auto count = [&](const std::string& label) { return nodes_with({label}); };
-    const auto token =
-        nodes ? catalog_.label(std::ranges::min(domain.names, {}, count)) : catalog_.type(domain.names[0]);
-    if (!token) return std::nullopt;
-    filter.label_or_type = *token;
-  }
+  const auto token = token_of(domain);
+  if (!token) return std::nullopt;
+  SampledFilter filter{
+      .variable = variable, .entity = domain.entity, .label_or_type = *token, .predicates = predicates};
   if (const graph::IndexDefinition* index = index_for_equality(&filter)) {
     if (is_key(*index)) return 1 / std::max(1.0, static_cast<double>(statistics_.index_distinct(index->id)));
     filter.index = index->id;
@@ -121,6 +128,10 @@ std::optional<double> CardinalityEstimator::sample(Slot variable, const std::vec
   std::ranges::sort(texts);
   filter.text = std::to_string(variable);
   for (const std::string& text : texts) filter.text += " " + text;
+  return use_sample(std::move(filter));
+}
+
+std::optional<double> CardinalityEstimator::use_sample(SampledFilter filter) const {
   const auto known =
       std::ranges::find_if(samples_used_, [&](const SampleUsed& s) { return s.filter.text == filter.text; });
   if (known != samples_used_.end()) return known->share;

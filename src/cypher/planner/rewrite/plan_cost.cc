@@ -42,7 +42,7 @@ double neighbours_of(Slot from, Slot to, const std::vector<Token>& types, graph:
                      const CardinalityEstimator& estimates, double* listed) {
   const std::vector<std::string> names = token_names(types);
   *listed = estimates.average_degree(estimates.labels_of(from), names, direction);
-  return *listed * estimates.share_with(estimates.labels_of(to), names, graph::reversed(direction));
+  return *listed * estimates.share_between(estimates.labels_of(from), names, direction, estimates.labels_of(to));
 }
 
 class MultiwayCoster {

@@ -6,6 +6,7 @@
 #include "base/work_meter.h"
 #include "cypher/functions/registry.h"
 #include "cypher/plan/determinism.h"
+#include "cypher/plan/expression_traits.h"
 #include "cypher/plan/operator_traits.h"
 #include "cypher/plan/plan_slots.h"
 #include "cypher/planner/rewrite/index_extremes.h"
@@ -49,7 +50,10 @@ bool drop_unread_optional(PlanNode** link, const SlotSet& needed, const Demand& 
 
 }  // namespace
 
-void PlanRewriter::run() { rewrite(&draft_.plan().root, SlotSet{}); }
+void PlanRewriter::run() {
+  rewrite(&draft_.plan().root, SlotSet{});
+  for (PlanSort* top : tops_) pass_bound_down(top);
+}
 
 void PlanRewriter::rewrite(PlanNode** link, SlotSet needed, Demand demand) {
   bool in_chain = false;
@@ -76,6 +80,7 @@ void PlanRewriter::rewrite(PlanNode** link, SlotSet needed, Demand demand) {
     }
     if ((*link)->op == PlanOp::kNodeHashJoin || (is_chain_operator(**link) && !in_chain))
       multiway_.intersect(link, needed);
+    test_existence(link, needed, demand);
     in_chain = is_chain_operator(**link);
     PlanNode* n = *link;
     if (draft_.uses(Optimisation::kProvedLabels)) drop_proved_labels(n, estimates_);
@@ -87,6 +92,8 @@ void PlanRewriter::rewrite(PlanNode** link, SlotSet needed, Demand demand) {
     const bool semi = n->op == PlanOp::kSemiApply || n->op == PlanOp::kAntiSemiApply;
     if (semi) choose_semi_join(static_cast<PlanApply*>(n));
     rewrite_expressions(n);
+    if (n->op == PlanOp::kExpandAll) skip_duplicates(static_cast<PlanExpand*>(n), demand);
+    if (n->op == PlanOp::kTop && estimates_.fixed_graph()) tops_.push_back(static_cast<PlanSort*>(n));
     Demand on_right = n->right ? demand_on_right(*n, demand) : Demand();
     demand = demand_on_left(*n, std::move(demand), draft_.arena());
     if (!has_trait(*n, OperatorTraits::kNarrows)) {
@@ -99,6 +106,7 @@ void PlanRewriter::rewrite(PlanNode** link, SlotSet needed, Demand demand) {
       auto* expand = static_cast<PlanExpand*>(n);
       if (!needed.contains(expand->relationship)) expand->relationship = kNoSlot;
     }
+    if (n->op == PlanOp::kPathSearch) batch_paths(static_cast<PlanPathSearch*>(n));
     if (n->op == PlanOp::kEagerAggregation || n->op == PlanOp::kUnion) needed.clear();
     add_reads(*n, &needed);
     if (!n->right) continue;
@@ -107,6 +115,7 @@ void PlanRewriter::rewrite(PlanNode** link, SlotSet needed, Demand demand) {
                     : n->op == PlanOp::kMerge ? created_slots(*static_cast<PlanMerge*>(n))
                                               : needed;
     rewrite(&n->right, right, std::move(on_right));
+    if (semi || n->op == PlanOp::kApply) share_runs(n);
     const bool applies = semi || n->op == PlanOp::kApply || n->op == PlanOp::kMerge;
     if (applies) add_reads_of_tree(n->right, &needed);
   }
@@ -118,23 +127,31 @@ void PlanRewriter::rewrite_expressions(PlanNode* n) {
       if (child) visit(child);
     }
     if (!e->plan || e->kind == ExprKind::kRecheck || !rewritten_.insert(e).second) return;
-    if (e->kind == ExprKind::kCountSubquery) {
-      e->slot = kNoSlot;
-      SlotSet nothing;
-      Slot weight = kNoSlot;
-      PlanNode** link = skip_projections(&e->plan, &nothing);
-      if (is_chain_operator(**link) && multiway_.count(link, SlotSet{}, &weight, kAnyCost).has_value()) {
-        e->plan = *link;  // the results of the projections are not read
-        e->slot = weight;
-        return rewrite(&e->plan, SlotSet{weight});
-      }
-      return rewrite(&e->plan, SlotSet{});
-    }
-    const bool row_is_enough =
-        e->kind == ExprKind::kExists || (e->kind == ExprKind::kPatternExpression && !e->wants_list);
-    rewrite(&e->plan, row_is_enough ? SlotSet{} : SlotSet{e->slot}, row_is_enough ? Demand::one_row() : Demand());
+    rewrite_subquery(e);
+    // Without arguments, or for a degree, the evaluator needs no cache.
+    const bool one_step =
+        e->plan->left != nullptr && e->plan->left->op == PlanOp::kArgument && e->plan->op != PlanOp::kPathSearch;
+    if (!e->arguments.empty() && (!one_step || (e->plan->op == PlanOp::kMultiwayJoin && plain_degree(*e) == nullptr)))
+      memoize(&e->plan, e->arguments, wants_one_row(*e));
   };
   each_expression(*n, visit);
+}
+
+void PlanRewriter::rewrite_subquery(Expr* e) {
+  if (e->kind == ExprKind::kCountSubquery) {
+    e->slot = kNoSlot;
+    SlotSet nothing;
+    Slot weight = kNoSlot;
+    PlanNode** link = skip_projections(&e->plan, &nothing);
+    if (is_chain_operator(**link) && multiway_.count(link, SlotSet{}, &weight, kAnyCost).has_value()) {
+      e->plan = *link;  // the results of the projections are not read
+      e->slot = weight;
+      return rewrite(&e->plan, SlotSet{weight});
+    }
+    return rewrite(&e->plan, SlotSet{});
+  }
+  const bool row_is_enough = wants_one_row(*e);
+  rewrite(&e->plan, row_is_enough ? SlotSet{} : SlotSet{e->slot}, row_is_enough ? Demand::one_row() : Demand());
 }
 
 // Below an aggregation or DISTINCT, binds only the nodes that it reads and counts the rest of the pattern.
@@ -143,6 +160,11 @@ void PlanRewriter::count_below(PlanNode** top, const SlotSet& needed) {
   auto* aggregation = (*top)->op == PlanOp::kEagerAggregation ? static_cast<PlanAggregation*>(*top) : nullptr;
   SlotSet reads;
   PlanNode** link = skip_projections(&(*top)->left, &reads);
+  if (aggregation && (*link)->op == PlanOp::kPathSearch && demand_on_left(**top, {}, draft_.arena()).every_row) {
+    SlotSet all = reads;
+    add_reads(**top, &all);
+    unroll_path(link, all);
+  }
   PlanNode** join_link = hash_join_below(link);
   PlanNode* join = join_link ? *join_link : nullptr;
   const auto keep_join = [&] {

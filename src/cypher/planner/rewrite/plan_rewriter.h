@@ -6,6 +6,7 @@
 
 #include <set>
 
+#include "cypher/plan/path_search.h"
 #include "cypher/planner/rewrite/demand.h"
 #include "cypher/planner/rewrite/multiway_rewriter.h"
 
@@ -22,6 +23,7 @@ class PlanRewriter {
   // needed: the slots that are read above.
   void rewrite(PlanNode** link, SlotSet needed, Demand demand = {});
   void rewrite_expressions(PlanNode* n);
+  void rewrite_subquery(Expr* e);
   void count_below(PlanNode** top, const SlotSet& needed);
   void count_joined(PlanNode* top, const SlotSet& needed);
   void count_rows(PlanNode* chain, PlanAggregation* aggregation);
@@ -37,10 +39,24 @@ class PlanRewriter {
   void run_once(PlanNode** link);
   void choose_semi_join(PlanApply* apply);
 
+  // ---- Subqueries that still run for each row (repeated_runs.cc)
+  void share_runs(PlanNode* apply);
+  bool batch_optional(PlanNode* right);
+  // arguments: the slots of the argument row.
+  void memoize(PlanNode** link, const std::vector<Slot>& arguments, bool first_row_only);
+
+  // ---- Rows that are dropped or counted early (early_work.cc)
+  void test_existence(PlanNode** link, const SlotSet& needed, const Demand& demand);
+  void skip_duplicates(PlanExpand* expand, const Demand& demand);
+  void unroll_path(PlanNode** link, const SlotSet& reads);
+  void batch_paths(PlanPathSearch* search);
+  void pass_bound_down(PlanSort* top);
+
   PlanDraft& draft_;
   const CardinalityEstimator& estimates_;
   MultiwayRewriter multiway_;
   std::set<const Expr*> rewritten_;  // subqueries; an expression may be seen more than once
+  std::vector<PlanSort*> tops_;
 };
 
 }  // namespace graft::cypher

@@ -1,6 +1,8 @@
 // A predicate that moves is evaluated on rows that it would not have seen, so it must not fail on them: in
-// `WHERE n.x <> 0 WITH n WHERE 10 / n.x > 1` the second one stays. Only comparisons move, and an operand that may fail
-// only if it is known before the MATCH and nothing on the way has filtered by its variables.
+// `WHERE n.x <> 0 WITH n WHERE 10 / n.x > 1` the second one stays. Comparisons move, also inside all() or none() over a
+// path. An operand that may fail moves if it is known before the MATCH and nothing on the way has filtered by its
+// variables, or if no row has been dropped since the MATCH: then the deferred errors of the MATCH (deferred_errors.h)
+// are those of the predicate.
 
 #include "cypher/planner/rewrite/predicate_pushdown.h"
 
@@ -44,6 +46,9 @@ class PredicatePushdown {
         if (part->node) own_.insert(part->node->slot);
         if (part->relationship && !part->relationship->var_length) own_.insert(part->relationship->slot);
       }
+      // A predicate in the WHERE of shortestPath() would change which paths are chosen.
+      if (path->selector == PathSelector::kNone) add_lists_of(*path);
+      else has_selector_ = true;
       guard(path);
     }
     std::erase_if(own_, [&](Slot slot) { return bound.contains(slot); });
@@ -64,11 +69,47 @@ class PredicatePushdown {
   }
 
  private:
+  void add_lists_of(const PathPattern& path) {
+    for (const PatternPart* part : path.parts) {
+      if (part->relationship && part->relationship->var_length && !bound_.contains(part->relationship->slot))
+        entity_lists_.insert(part->relationship->slot);
+      for (const auto& [variable, list] : part->groups) {
+        if (is_entity(variable_of(variable, draft_.arena()))) entity_lists_.insert(list);
+      }
+    }
+    own_.insert(entity_lists_.begin(), entity_lists_.end());
+    if (path.slot != kNoSlot) own_.insert(path.slot);
+  }
+
+  bool is_path(const Expr* e) const {
+    return e->kind == ExprKind::kVariable && own_.contains(e->slot) &&
+           draft_.plan().slots[static_cast<size_t>(e->slot)].kind == SlotKind::kPath;
+  }
+
+  bool is_entity_list(const Expr* e) const {
+    if (e->kind == ExprKind::kVariable) return entity_lists_.contains(e->slot);
+    return (e->function == builtin_function("nodes") || e->function == builtin_function("relationships")) &&
+           is_path(e->children[0]);
+  }
+
+  static bool is_quantifier(const Expr* e) {
+    return is_one_of(e, {ExprKind::kAll, ExprKind::kAny, ExprKind::kNone, ExprKind::kSingle});
+  }
+
+  // A predicate about one entity alone becomes neither the key of a join nor a condition on a step, which fail at once.
+  bool defers_its_errors(const Expr* e) const {
+    SlotSet slots;
+    collect_slots(e, &slots);
+    return slots.size() == 1 && own_.contains(*slots.begin()) &&
+           draft_.plan().slots[static_cast<size_t>(*slots.begin())].kind == SlotKind::kNode && !has_selector_;
+  }
+
   // Takes what it can of the clause. False: no predicate can move across it.
   bool pass(Clause* clause) {
     if (has_volatile_call(clause) && !is_volatile_in_filter_only(*clause)) return false;  // it has to see each row
     if (clause->kind == ClauseKind::kWith || clause->kind == ClauseKind::kReturn)
       return pass_projection(static_cast<ProjectionClause*>(clause));
+    rows_dropped_ = true;
     if (match_.optional) return false;
     if (clause->kind == ClauseKind::kUnwind) {
       guard(static_cast<const UnwindClause*>(clause)->list);
@@ -128,14 +169,19 @@ class PredicatePushdown {
   void take_from(Expr** where) {
     std::vector<Expr*> conjuncts, staying, guards;
     split_conjunction(*where, &conjuncts);
+    const bool all_move = !rows_dropped_ && !grouped_ && std::ranges::all_of(conjuncts, [&](const Expr* e) {
+      const Expr* moved = translated(e);
+      return moved != nullptr && (may_move(moved, !slots_of(moved, own_).empty()) || defers_its_errors(moved));
+    });
     for (Expr* e : conjuncts) {
       Expr* moved = translated(e);
       const bool about_match = moved != nullptr && !slots_of(moved, own_).empty();
-      if (moved != nullptr && may_move(moved, about_match)) {
+      if (moved != nullptr && (all_move || may_move(moved, about_match))) {
         predicates_.push_back(moved);
         if (about_match) guards.push_back(e);
       } else {
         staying.push_back(e);
+        rows_dropped_ = true;
         guard(e);
       }
     }
@@ -172,8 +218,11 @@ class PredicatePushdown {
   bool is_translatable(const Expr* e) {
     e = without_alias(e);
     if (--nodes_left_ < 0 || is_aggregation(e)) return false;
-    if (e->kind == ExprKind::kVariable) return own_.contains(e->slot) || bound_.contains(e->slot);
-    if (e->pattern || e->query || e->slot != kNoSlot || !has_static_names(e->labels)) return false;
+    if (e->kind == ExprKind::kVariable)
+      return own_.contains(e->slot) || bound_.contains(e->slot) || locals_.contains(e->slot);
+    if (is_quantifier(e)) locals_.insert(e->slot);
+    if (e->pattern || e->query || (e->slot != kNoSlot && !is_quantifier(e)) || !has_static_names(e->labels))
+      return false;
     return std::ranges::all_of(e->children, [&](const Expr* child) { return !child || is_translatable(child); });
   }
   Expr* translate(const Expr* e) const {
@@ -184,6 +233,7 @@ class PredicatePushdown {
 
   bool is_entity(const Expr* e) const {
     if (e->kind != ExprKind::kVariable) return false;
+    if (locals_.contains(e->slot)) return true;  // may_move() has checked the list
     const SlotKind kind = draft_.plan().slots[static_cast<size_t>(e->slot)].kind;
     return kind == SlotKind::kNode || kind == SlotKind::kRelationship;
   }
@@ -197,6 +247,8 @@ class PredicatePushdown {
       case ExprKind::kList:
         return std::ranges::all_of(e->children, [&](const Expr* item) { return cannot_fail(item); });
       case ExprKind::kFunction:
+        if (e->function == builtin_function("length")) return is_path(e->children[0]);
+        if (e->function == builtin_function("size")) return is_entity_list(e->children[0]);
         return e->function && (e->function->name == "id" || e->function->name == "elementId") &&
                is_entity(e->children[0]);
       default: return false;
@@ -209,7 +261,8 @@ class PredicatePushdown {
     // A group holds both 1 and 1.0, which a computation can tell apart.
     while (e->kind == ExprKind::kProperty) e = e->children[0];
     if (grouped_ && !slots.empty() && e->kind != ExprKind::kVariable) return false;
-    return std::ranges::none_of(slots, [&](Slot slot) { return own_.contains(slot) || guarded_.contains(slot); });
+    return std::ranges::none_of(
+        slots, [&](Slot slot) { return own_.contains(slot) || guarded_.contains(slot) || locals_.contains(slot); });
   }
 
   // about_match: the predicate will be evaluated after all those that only read earlier variables.
@@ -218,6 +271,8 @@ class PredicatePushdown {
     const auto is_operand = [&](const Expr* operand) { return cannot_fail(operand) || is_early(operand); };
     if (is_connective(e))
       return std::ranges::all_of(e->children, [&](const Expr* child) { return may_move(child, about_match); });
+    if (is_quantifier(e))
+      return is_entity_list(e->children[0]) && e->children[1] != nullptr && may_move(e->children[1], about_match);
     if (is_value_test(e)) return std::ranges::all_of(e->children, is_operand);
     if (e->kind != ExprKind::kIn) return e->kind == ExprKind::kHasLabels && is_entity(e->children[0]);
     return is_operand(e->children[0]) &&
@@ -227,7 +282,10 @@ class PredicatePushdown {
   MatchClause& match_;
   const SlotSet& bound_;
   PlanDraft& draft_;
-  SlotSet own_;                          // the single nodes and relationships that the MATCH binds
+  SlotSet own_;           // the variables that the MATCH binds
+  SlotSet entity_lists_;  // those that are lists of nodes or relationships
+  SlotSet locals_;        // of all(), any(), none() and single()
+  bool has_selector_ = false, rows_dropped_ = false;
   std::vector<Expr*> predicates_;        // of the MATCH
   std::map<Slot, const Expr*> aliases_;  // of the projections passed
   SlotSet guarded_;

@@ -1,0 +1,83 @@
+#include <algorithm>
+
+#include "cypher/planner/join_order/cardinality_estimator.h"
+
+namespace graft::cypher {
+
+// The estimates for the edges of a pattern that need samples.
+
+std::optional<uint32_t> CardinalityEstimator::token_of(const Domain& domain) const {
+  if (domain.names.empty()) return graph::kNoToken;
+  if (domain.entity != graph::EntityKind::kNode) return catalog_.type(domain.names[0]);
+  return catalog_.label(
+      std::ranges::min(domain.names, {}, [&](const std::string& label) { return nodes_with({label}); }));
+}
+
+std::optional<GraphSampler::Step> CardinalityEstimator::step_from(const GraphEdge& e, Slot node) const {
+  const bool one_step = e.inner == nullptr || (e.kind == EdgeKind::kQuantified && e.inner->edges.size() == 1 &&
+                                               e.inner->edges[0].kind == EdgeKind::kSimple);
+  if (!has_samples() || e.bound || !one_step) return std::nullopt;
+  GraphSampler::Step step{node == e.from ? e.direction : graph::reversed(e.direction)};
+  for (const std::string& name : e.types) {
+    if (const auto type = catalog_.type(name)) step.types.push_back(*type);
+  }
+  return step.types.empty() == e.types.empty() ? std::optional(step) : std::nullopt;
+}
+
+std::optional<GraphSampler::Paths> CardinalityEstimator::sampled_paths(const QueryGraph& g, const GraphEdge& e,
+                                                                       bool reversed) const {
+  const Slot start = reversed ? e.to : e.from, end = reversed ? e.from : e.to;
+  const auto step = e.kind == EdgeKind::kSimple ? std::nullopt : step_from(e, start);
+  if (!step) return std::nullopt;
+  const auto from = token_of({.names = labels_of(g, start)}), to = token_of({.names = labels_of(g, end)});
+  if (!from || !to) return std::nullopt;
+  return knowledge_.sampler->graph().paths(*from, *step, e.length.min, e.length.max.value_or(UINT64_MAX), *to);
+}
+
+void CardinalityEstimator::note_key(Slot node, const QueryGraph& g) {
+  const auto label = token_of(domains_.at(node));
+  if (!label) return;
+  SampledFilter filter{.variable = node, .label_or_type = *label};
+  for (const GraphPredicate& p : g.predicates) {
+    if (p.expression->kind == ExprKind::kEqual && sampled_variable(p.expression) == node)
+      filter.predicates.push_back(p.expression);
+  }
+  const graph::IndexDefinition* index = index_for_equality(&filter);
+  if (index == nullptr || !is_key(*index)) return;
+  filter.index = index->id;
+  keys_.try_emplace(node, std::move(filter));
+}
+
+double CardinalityEstimator::hub_factor(const QueryGraph& g, const GraphEdge& e, Slot node) const {
+  const auto key = keys_.find(node);
+  if (key == keys_.end()) return 1;
+  const auto [known, is_new] = hub_factors_.try_emplace({e.slot, node}, 1);
+  const auto step = is_new ? step_from(e, node) : std::nullopt;
+  if (!step) return known->second;
+  const std::vector<std::string> labels = labels_of(g, node);
+  const double nodes = std::max(1.0, nodes_with(labels));
+  SampledFilter filter = key->second;
+  filter.relationships = step;
+  filter.relationship_count = nodes * average_degree(labels, e.types, step->direction);
+  filter.average_share = 1 / nodes;
+  filter.text = std::to_string(filter.variable) + "-" + std::to_string(static_cast<int>(step->direction));
+  for (const graph::TypeId type : step->types) filter.text += ":" + std::to_string(type);
+  return known->second = use_sample(std::move(filter)).value_or(1 / nodes) * nodes;
+}
+
+double CardinalityEstimator::skew_factor(const QueryGraph& g, const GraphEdge& first, const GraphEdge& second,
+                                         Slot node) const {
+  constexpr double kMaxSkew = 100;
+  if (!has_samples() || first.kind != EdgeKind::kSimple || second.kind != EdgeKind::kSimple || first.types.size() > 1 ||
+      keys_.contains(node) || !g.introduced.contains(node))
+    return 1;
+  const std::vector<std::string> labels = labels_of(g, node);
+  const auto label = token_of({.names = labels});
+  const auto back = step_from(first, node), onward = step_from(second, node);
+  if (!label || !back || !onward) return 1;
+  const double average = average_degree(labels, second.types, onward->direction);
+  const std::optional<double> degree = knowledge_.sampler->graph().degree_on_arrival(*label, *back, *onward);
+  return degree && average > 0 ? std::clamp(*degree / average, 1 / kMaxSkew, kMaxSkew) : 1;
+}
+
+}  // namespace graft::cypher

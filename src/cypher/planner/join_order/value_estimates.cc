@@ -1,0 +1,123 @@
+#include <algorithm>
+#include <cmath>
+
+#include "cypher/functions/registry.h"
+#include "cypher/plan/expression_traits.h"
+#include "cypher/plan/plan_slots.h"
+#include "cypher/planner/join_order/cardinality_estimator.h"
+
+namespace graft::cypher {
+
+// Carries labels, list lengths and numbers of distinct values across WITH, collect() and UNWIND.
+
+namespace {
+
+// The fewest rows that any operator has returned since all the slots were bound.
+double fewest_rows_with(const PlanNode& input, const SlotSet& slots) {
+  constexpr int kMaxOperators = 64;  // keeps the planning of long statements linear
+  double rows = input.estimated_rows;
+  const PlanNode* n = &input;
+  for (int i = 0; i < kMaxOperators && n != nullptr && n->op != PlanOp::kUnion; ++i, n = n->left) {
+    if (!std::ranges::all_of(slots, [&](Slot slot) { return std::ranges::binary_search(n->available, slot); })) break;
+    rows = std::min(rows, n->estimated_rows);
+  }
+  return std::max(rows, 1.0);
+}
+
+}  // namespace
+
+std::optional<CardinalityEstimator::ListEstimate> CardinalityEstimator::list_of(const Expr* e) const {
+  if (e->kind == ExprKind::kVariable)
+    return lists_.contains(e->slot) ? std::optional(lists_.at(e->slot)) : std::nullopt;
+  if (e->kind == ExprKind::kList) return ListEstimate{static_cast<double>(e->children.size())};
+  if (!is_one_of(e, {ExprKind::kAdd, ExprKind::kListComprehension})) return std::nullopt;
+  std::optional<ListEstimate> list = list_of(e->children[0]);
+  if (!list) return list;
+  if (e->kind == ExprKind::kAdd) list->length += list_length(e->children[1]).value_or(1);
+  else if (e->children[2] != nullptr) list->item = kNoSlot;
+  return list;
+}
+
+std::optional<double> CardinalityEstimator::list_length(const Expr* list) const {
+  const std::optional<ListEstimate> estimate = list_of(list);
+  return estimate ? std::optional(estimate->length) : std::nullopt;
+}
+
+void CardinalityEstimator::note_alias(Slot slot, Slot original) {
+  const auto copy = [&](auto& by_slot) {
+    if (const auto found = by_slot.find(original); found != by_slot.end()) by_slot.try_emplace(slot, found->second);
+  };
+  copy(domains_);
+  copy(labels_seen_);
+  copy(keys_);
+}
+
+void CardinalityEstimator::note_value(Slot slot, const Expr* value, double group_rows) {
+  if (value->kind == ExprKind::kVariable) note_alias(slot, value->slot);
+  if (const auto list = list_of(value)) lists_[slot] = *list;
+  if (value->function == nullptr || value->function->aggregate != AggregateKind::kCollect) {
+    definitions_.try_emplace(slot, value);
+    return;
+  }
+  const Expr* item = value->children[0];
+  lists_[slot] = {value->distinct ? std::min(group_rows, distinct_values(item).value_or(group_rows)) : group_rows,
+                  item->kind == ExprKind::kVariable ? item->slot : kNoSlot};
+}
+
+void CardinalityEstimator::note_item(Slot slot, const Expr* list) {
+  if (const auto estimate = list_of(list)) note_alias(slot, estimate->item);
+}
+
+std::optional<double> CardinalityEstimator::population_of(Slot slot) const {
+  const auto domain = domains_.find(slot);
+  if (domain == domains_.end()) return std::nullopt;
+  if (domain->second.entity == graph::EntityKind::kNode) return std::max(1.0, nodes_with(domain->second.names));
+  const auto type = token_of(domain->second);
+  if (!type) return 1;
+  return std::max(1.0, static_cast<double>(*type == graph::kNoToken ? statistics_.relationship_count()
+                                                                    : statistics_.relationship_count(*type)));
+}
+
+std::optional<double> CardinalityEstimator::distinct_values(const Expr* e) const {
+  if (e->kind == ExprKind::kVariable && !domains_.contains(e->slot) && definitions_.contains(e->slot))
+    e = definitions_.at(e->slot);
+  if (e->kind == ExprKind::kVariable) return population_of(e->slot);
+  if (is_one_of(e, {ExprKind::kLiteral, ExprKind::kParameter})) return 1;
+  if (is_connective(e) || is_value_test(e) || e->kind == ExprKind::kHasLabels) return 2;
+  if (!has_samples() || e->kind != ExprKind::kProperty || e->children[0]->kind != ExprKind::kVariable)
+    return std::nullopt;
+  const std::optional<double> population = population_of(e->children[0]->slot);
+  if (!population) return std::nullopt;
+  const Domain& domain = domains_.at(e->children[0]->slot);
+  const auto token = token_of(domain);
+  const auto key = catalog_.property_key(e->name);
+  if (!token || !key) return std::nullopt;
+  return knowledge_.sampler->graph().distinct_values(domain.entity, *token, *key, *population);
+}
+
+double CardinalityEstimator::distinct_rows(const PlanNode& input, const SlotSet& slots) const {
+  double product = 1;
+  for (const Slot slot : slots) {
+    if (!keys_.contains(slot))
+      product *= std::min(fewest_rows_with(input, {slot}), population_of(slot).value_or(HUGE_VAL));
+  }
+  return std::min(product, fewest_rows_with(input, slots));
+}
+
+double CardinalityEstimator::group_count(const PlanNode& input, const std::vector<SlotExpr>& keys) const {
+  if (keys.empty()) return 1;
+  if (input.estimated_rows <= 1) return input.estimated_rows;
+  SlotSet all;
+  double known = 1, unknown = 1;
+  for (const SlotExpr& key : keys) {
+    SlotSet reads;
+    add_reads(key.expression, &reads);
+    const double most = distinct_rows(input, reads);
+    if (const auto values = distinct_values(key.expression)) known *= std::min(most, *values);
+    else unknown = std::max(unknown, std::sqrt(most));
+    all.merge(reads);
+  }
+  return std::min(known * unknown, distinct_rows(input, all));
+}
+
+}  // namespace graft::cypher
