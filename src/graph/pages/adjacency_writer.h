@@ -1,6 +1,6 @@
 #pragma once
 
-// Changes the lists of one direction (adjacency.h) by a sorted batch: each page that it concerns is written once.
+// Changes the lists of one direction (adjacency.h) by a sorted batch: each affected page is written once.
 
 #include <span>
 #include <string>
@@ -57,12 +57,12 @@ class AdjacencyWriter {
   storage::TableId table_, leaves_, tree_, degrees_;
   EntryBuffer entries_;  // of the group or leaf that is being changed
 
-  // The page that is being changed: the image has the bytes of the old one before `copied_`, as they will be.
+  // The page being changed. image_ holds the new contents for the part of old_ before the offset copied_.
   storage::PageNo no_ = 0;
   storage::PageView old_;
   std::string image_;
   size_t copied_ = 0;
-  uint32_t next_slot_ = 0;  // the first whose offset in the image is not set
+  uint32_t next_slot_ = 0;  // the first slot whose offset in image_ is not set yet
 };
 
 }  // namespace graft::graph

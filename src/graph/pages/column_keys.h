@@ -1,6 +1,6 @@
 #pragma once
 
-// Which keys have a column page of a number. Each number is in one of two forms:
+// Records, for each page number, which property keys have a column page. A page number uses one of two forms:
 //
 //   list, for one number:      the keys, ascending: u32 each
 //   masks, for 32 numbers:     KeyMask, ascending by key
@@ -17,7 +17,7 @@ using ColumnKeys = absl::InlinedVector<PropertyKeyId, 64>;
 // Ascending.
 ColumnKeys column_keys(const storage::PageReader& reader, uint32_t generation, EntityKind kind, storage::PageNo no);
 
-// Records that a key's column page has been made or erased. may_pack: a number without keys so far may use masks.
+// Records that a key's column page has been made or erased. may_pack: a page number without keys so far may use masks.
 void list_column(storage::Fork& fork, uint32_t generation, EntityKind kind, storage::PageNo no, PropertyKeyId key,
                  bool exists, bool may_pack);
 

@@ -8,7 +8,7 @@
 
 namespace graft::graph {
 
-// The shortest form of a page in any form. Empty if that gains too little.
+// Returns the shortest encoding of a plain or packed page, or an empty string if repacking would save too little.
 std::string packed_column(storage::PageView page);
 
 // The plain form of a packed page of a fixed type.

@@ -39,7 +39,7 @@ class DegreesWriter {
       : fork_(fork), table_(table), may_pack_(may_pack) {}
 
   void add(NodeId node, int32_t change);  // best in the order of the nodes
-  void finish();                          // after the last one
+  void finish();                          // call after the last add()
 
  private:
   uint32_t width_for(uint32_t degree) const;
@@ -49,7 +49,7 @@ class DegreesWriter {
   const storage::TableId table_;
   const bool may_pack_;
   storage::PageNo no_ = ~storage::PageNo{0};
-  storage::PageView page_;  // the fork's own
+  storage::PageView page_;  // the fork's writable copy
   bool may_narrow_ = false;
 };
 

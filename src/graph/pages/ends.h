@@ -31,13 +31,13 @@ struct NodePair {
 
 class Ends {
  public:
-  // block: in its page. Neither page may be absent.
+  // `block` must refer into its page, where the EndsPacking follows. Both pages must exist.
   Ends(const RelationshipBlock& block, storage::PageView page) : page_(page.data()), form_(block.ends) {
     if (packed()) packing_ = *reinterpret_cast<const EndsPacking*>(&block + 1);
   }
 
   bool packed() const { return form_ == EndsForm::kPacked || form_ == EndsForm::kRanked; }
-  // Of a live slot.
+  // The slot must be live.
   NodePair operator[](uint32_t slot) const {
     if (form_ == EndsForm::kPacked) return split(words()[slot]);
     if (form_ == EndsForm::kNarrow) return plain<uint32_t>(slot);

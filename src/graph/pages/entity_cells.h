@@ -11,7 +11,7 @@
 
 namespace graft::graph {
 
-// Keeps the column pages of the last id, so that its neighbours cost no look-ups. On a fork: valid until that changes.
+// Caches the column pages of the last id, so that nearby ids need no page lookups. Invalid once the fork changes.
 class EntityCells {
  public:
   EntityCells(const storage::PageReader& reader, uint32_t generation, EntityKind kind)
@@ -26,7 +26,7 @@ class EntityCells {
     });
   }
 
-  // The same without reading long values: these are empty.
+  // Like for_each(), but passes long values as empty instead of reading them.
   template <class F>
   void for_each_cell(uint64_t id, const F& visit) {
     if (column_page(id) != page_no_) load(column_page(id));

@@ -15,7 +15,7 @@ inline uint64_t big_endian_word(const char* bytes) {
   return __builtin_bswap64(word);
 }
 
-// Keys whose heads differ are in the order of their heads.
+// The first eight bytes of a key as a number. Keys with different heads sort as their heads do.
 inline uint64_t key_head(std::string_view key) {
   if (key.size() >= sizeof(uint64_t)) return big_endian_word(&key.front());
   char padded[sizeof(uint64_t)] = {};

@@ -12,7 +12,7 @@
 
 namespace graft::graph {
 
-// The file's smallest extent holds this much: a shorter page saves nothing.
+// The size of the page file's smallest extent. Packing a page below this size saves no disk space.
 inline constexpr size_t kSmallPageBytes = 224;
 
 class PackedWords {
@@ -32,10 +32,10 @@ class PackedWords {
   [[gnu::always_inline]] uint64_t operator[](uint32_t i) const { return base_ + (window(i) >> shift(i) & mask()); }
   const char* address(uint32_t i) const { return data_ + last_bit(i) / 8; }  // to prefetch
   bool holds(uint64_t value) const { return value - base_ <= mask(); }
-  // kUnpackedAtOnce values, from a multiple of that number on.
+  // Unpacks kUnpackedAtOnce values. `first` must be a multiple of kUnpackedAtOnce.
   void unpack(uint32_t first, uint64_t* out) const;
 
-  // Both write to the array, so its page must be one that the caller may change. The values must fit.
+  // set() and assign() write to the array, so its page must be writable. The values must fit the width.
   void set(uint32_t i, uint64_t value) const {
     const uint64_t bits = (window(i) & ~(mask() << shift(i))) | (value - base_) << shift(i);
     std::memcpy(const_cast<char*>(address(i)) - 7, &bits, sizeof(bits));
@@ -57,7 +57,7 @@ class PackedWords {
   uint32_t width_;
 };
 
-// The set bits of a word below one of them.
+// Counts the set bits of `word` below position `bit`.
 inline uint32_t bits_below(uint64_t word, uint32_t bit) {
   return static_cast<uint32_t>(std::popcount(word & ((uint64_t{1} << bit) - 1)));
 }

@@ -15,11 +15,11 @@ namespace graft::graph {
 
 class PagePacker {
  public:
-  // thinned: it has lost values. If few are left, they move to the block's sparse page.
+  // thinned: the page has lost values. If few are left, they move to the block's sparse page.
   void note_column(EntityKind kind, PropertyKeyId key, storage::PageNo no, bool thinned) {
     columns_[{kind, no, key}] |= thinned;
   }
-  void note_columns(EntityKind kind, storage::PageNo no) { all_columns_.emplace(kind, no); }  // those of all keys
+  void note_columns(EntityKind kind, storage::PageNo no) { all_columns_.emplace(kind, no); }  // for all keys
   void note_ends(uint64_t block) { ends_.insert(block); }
 
   // Views of the fork's pages become invalid.

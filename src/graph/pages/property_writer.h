@@ -2,10 +2,11 @@
 
 // Puts each property's value into a column page (column.h), a row page (row.h) or a sparse page (sparse.h).
 //
-// Among the 256 entities of a column page a key is in one form only. It gets a column when it is common among them or
-// the 256 before; its values then move there from the rows. While neither of the two groups has rows, the first few
-// keys get a column at once, so that most graphs have no rows at all. A column stays until removals have left
-// few of its values. These go to the sparse page, where new ones join them until the key is common again.
+// Within the group of 256 entities that a column page covers, a key is stored in one form only. A key gets a column
+// once it is common in this group or the previous one, and its values then move out of the row pages. While neither
+// group has row pages, the first kFreeColumns keys get a column at once, so most graphs have no row pages. When
+// removals leave few values in a column, the values move to the sparse page. New values go there too, until the key is
+// common again.
 
 #include "graph/pages/column_values.h"
 #include "graph/pages/layout.h"
@@ -14,7 +15,7 @@
 
 namespace graft::graph {
 
-inline constexpr size_t kFreeColumns = 24;  // "the first few"
+inline constexpr size_t kFreeColumns = 24;  // keys that get a column without being common
 inline constexpr size_t kCommonValues = 32;
 
 // Writes one key.

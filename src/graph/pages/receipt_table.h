@@ -1,12 +1,12 @@
 #pragma once
 
-// What a database remembers of the transactions that had an idempotency key (ADR 0027). Two B+trees without values:
+// The receipts of committed transactions that had an idempotency key (ADR 0027), in two B+trees without values:
 //
 //   kReceiptIds   id, time
 //   kReceipts     time, id, number of the piece (1 byte), piece of the content
 //
-// Times are big-endian, so new receipts join the second tree at its end and old ones leave at its front. Its header has
-// the state sum.
+// Times are big-endian, so new receipts join the second tree at its end and old ones leave at its front. That tree's
+// header has the state sum.
 
 #include <array>
 #include <cstdint>
@@ -27,7 +27,7 @@ inline constexpr size_t kMaxReceiptBytes = 32 << 10;
 struct Receipt {
   ReceiptId id{};
   uint64_t time_ms = 0;  // since 1970
-  std::string content;   // the server's; never empty, and at most kMaxReceiptBytes
+  std::string content;   // defined by the server; never empty, and at most kMaxReceiptBytes
 
   Sum128 item() const;  // for the state sums
 };
@@ -37,7 +37,7 @@ class ReceiptReader {
   ReceiptReader(const storage::PageReader& pages, const Meta& meta) : pages_(pages), generation_(meta.generation) {}
 
   std::optional<Receipt> find(const ReceiptId& id) const;
-  // The oldest one, or the one that follows `after`.
+  // The oldest receipt, or the receipt that follows `after`.
   std::optional<Receipt> next(const Receipt* after = nullptr) const;
   Sum128 sum() const;
 

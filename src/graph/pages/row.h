@@ -5,7 +5,7 @@
 //   RowHeader | the rows of the 8 entities, one after another | zeros
 //   row:  cells in the order of their keys: { key << 12 | length : u32, encoded value } ...
 //
-// Length 0 stands for a long value, which is in the same page of its own as it would be for a column.
+// Length 0 marks a long value, which is stored in a separate page, exactly as for a column.
 
 #include <cstring>
 #include <optional>
@@ -42,7 +42,7 @@ class RowCursor {
   }
   bool done() const { return at_ == end_; }
   void next() { at_ += sizeof(uint32_t) + encoded().size(); }
-  // Goes on to the first cell whose key is not smaller. True: it has this key.
+  // Advances to the first cell whose key is at least `wanted`. Returns whether that cell's key is `wanted`.
   bool seek(PropertyKeyId wanted) {
     while (!done() && key() < wanted) next();
     return !done() && key() == wanted;

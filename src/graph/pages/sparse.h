@@ -4,7 +4,7 @@
 //
 //   SparseEntry, ascending | one more, with the page's length | the encoded values, in the same order
 //
-// An empty value stands for a long one, which is in the same page of its own as it would be for a column.
+// An empty value marks a long value, which is stored in a separate page, exactly as for a column.
 
 #include <algorithm>
 #include <optional>

@@ -18,7 +18,7 @@ struct StoredValue {
 
   bool empty() const { return encoded.empty() && type == ValueType::kNull; }
   Value decode() const;  // null if empty
-  // Of a string, whose encoding is its type, its length as a varint, and the text.
+  // The text if the value is a string. A string is encoded as its type, its length as a varint, and the text.
   std::optional<std::string_view> text() const {
     if (encoded.empty() || encoded[0] != static_cast<char>(ValueType::kString)) return std::nullopt;
     size_t last = 1;

@@ -1,6 +1,6 @@
 #pragma once
 
-// Changes a B+tree (btree.h) by a sorted batch: each node that it concerns is read and written once.
+// Changes a B+tree (btree.h) by a sorted batch: each affected tree node is read and written once.
 
 #include <span>
 #include <string_view>
@@ -16,7 +16,7 @@ struct TreeChange {
   bool done = false;  // the result: the key was added, or erased
 };
 
-// The keys must be ascending and distinct. values: the tree's entries have one.
+// The keys must be ascending and distinct. values: whether the tree stores a value with each key.
 void change_tree(storage::Fork& fork, storage::TableId table, bool values, std::span<TreeChange> changes);
 
 }  // namespace graft::graph

@@ -17,7 +17,8 @@ struct StoredProperty {
   StoredValue value;
 };
 
-// The view must outlive it, and its transaction must not write meanwhile. Answers are valid until the next call.
+// The view must outlive the reader, and the view's transaction must not write meanwhile. Answers are valid until the
+// next call.
 class EntityReader {
  public:
   explicit EntityReader(const GraphView& view) : view_(view) {}

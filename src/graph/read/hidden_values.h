@@ -11,7 +11,7 @@ namespace graft::graph {
 inline constexpr const char* kHiddenReason =
     "Existing data does not fit the new rule. Only a user who may read the whole graph is told which.";
 
-// The error as a user gets it who may not see everything.
+// Removes quoted values from the error, for a user who may not read the whole graph.
 inline Error without_stored_values(Error error) {
   if (error.code == ErrorCode::kConstraintCreationFailed) error.message = kHiddenReason;
   return error;

@@ -1,7 +1,7 @@
 #pragma once
 
-// What has become of the nodes of a past version: their labels today, or when they were deleted. Rules for reading
-// apply to these too, so that the past does not show what a label has hidden since.
+// The later labels of the nodes of a past version: their current labels, or their labels at deletion. Read privileges
+// apply to these labels too, so that reading the past cannot reveal a node that a label has hidden since.
 
 #include <cstdint>
 #include <memory>
@@ -24,11 +24,11 @@ class LaterLabels {
   }
   LaterLabels& operator=(const LaterLabels&) = delete;
 
-  // For a node whose deletion has left the history. Only a rule that covers all labels shows it.
+  // The labels of a node whose deletion is no longer in the history. Only a rule that covers all labels shows the node.
   static std::vector<LabelId> unknown() { return {kNoToken}; }
   static bool is_unknown(const std::vector<LabelId>& labels) { return !labels.empty() && labels.back() == kNoToken; }
   bool empty() const { return nodes_.empty(); }
-  // Null: they are those of the past.
+  // Returns null if the node's labels have not changed since the past version.
   const std::vector<LabelId>* find(NodeId id) const {
     const auto found = nodes_.find(id);
     return found == nodes_.end() ? nullptr : found->second;

@@ -6,7 +6,7 @@
 
 namespace graft::graph {
 
-// Transient: other members have whole pages, and this one heals.
+// The error is transient: other members have intact pages, and this member repairs itself.
 inline Error damaged_pages() {
   return {
       ErrorCode::kUnavailable,
@@ -14,7 +14,7 @@ inline Error damaged_pages() {
       "and this one once it has healed."};
 }
 
-// Why a view's pin was cancelled. What has been read through it is void, any error too.
+// The error for a view whose pin was cancelled. Any result or error obtained through that view must be discarded.
 inline Error lost_pin(const GraphView& view) {
   if (storage::is_damaged(view.version())) return damaged_pages();
   return {ErrorCode::kOutOfMemory,

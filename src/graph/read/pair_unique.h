@@ -11,7 +11,7 @@ bool is_pair_unique(const IndexDefinition& index);
 void make_pair_unique(IndexDefinition* index);
 
 // A relationship from start to end that has this value, other than `except`; kNoId if there is none. While the index is
-// being built, those that it has not reached may be missed.
+// being built, relationships that the build has not reached may be missed.
 RelationshipId find_in_pair(const GraphView& view, const IndexDefinition& index, NodeId start, NodeId end,
                             const Value& value, RelationshipId except = kNoId);
 

@@ -4,8 +4,8 @@
 // entries of range, text and point indexes, and counts. They are gathered, sorted, and merged into each page at once
 // (write/write_batch.h). A transaction that is replayed elsewhere, or rolled back, may never write them.
 //
-//   P1  Whoever reads such a page of an open fork first has the changes written that could show in the answer.
-//   P2  Whoever keeps pointers into adjacency pages, as a NeighbourCursor does, has all adjacency changes written. So
+//   P1  Before reading such a page of an open fork, a reader must flush the changes that could affect its answer.
+//   P2  A reader that keeps pointers into adjacency pages (a NeighbourCursor) must flush all adjacency changes. Then
 //       only the transaction's next change can make another read move those pages.
 
 #include <string_view>

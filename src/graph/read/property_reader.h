@@ -26,20 +26,20 @@ inline std::string_view word_string(uint64_t word) {
 // Remembers where the pages are, so that a value at a random place costs one cache miss, as in an array.
 class PropertyReader {
  public:
-  // strings: return short strings, which point into the pages. Only for a version, since a transaction changes its
-  // pages.
+  // strings: return short strings, which point into the pages. Only for a view of an immutable version, since a
+  // transaction changes its pages.
   PropertyReader(const GraphView& view, EntityKind kind, PropertyKeyId key, bool strings);
 
-  // words[i] := the bits of the value of ids[i] (column_format.h), or its string_word(). For a null, *nulls gets the
-  // size of `ids` and a 1 there; else it is left empty. Returns the type of all other values, or kNull if they have
-  // different types, or one that does not fit into a word: then read them from the view.
+  // Sets words[i] to the bits (column_format.h) or the string_word() of the value of ids[i]. If any value is null,
+  // *nulls gets a flag for each id; otherwise it is left empty. Returns the common type of the non-null values. Returns
+  // kNull if their types differ or do not fit into a word; the caller must then read the values from the view.
   ValueType read(std::span<const uint64_t> ids, uint64_t* words, std::vector<uint8_t>* nulls);
   // Sets present[i] to whether ids[i] has the property, without reading values. Returns false in a restricted view.
   bool read_presence(std::span<const uint64_t> ids, uint64_t* present) const;
 
  private:
   struct Page {
-    uint64_t tag = ~uint64_t{0};  // its number, and in the lowest byte what all its slots hold
+    uint64_t tag = ~uint64_t{0};  // the page number; the lowest byte describes the contents of all its slots
     const ColumnHeader* header = nullptr;
   };
   struct Packing {  // a copy from the page's header, which would be a cache miss of its own
@@ -69,7 +69,7 @@ class PropertyReader {
   const bool strings_;
   ValueType type_ = ValueType::kNull;  // of the values read last
   std::vector<Page> pages_;            // a direct-mapped cache, which grows while it misses often
-  std::vector<Packing> packings_;      // beside it, as far as it has had packed pages
+  std::vector<Packing> packings_;      // parallel to pages_, once packed pages have been read
   storage::TableReader table_;
   std::optional<OtherTables> other_tables_;  // once the present call has needed them
   storage::PageNo loaded_last_ = 0;

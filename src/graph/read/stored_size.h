@@ -1,6 +1,6 @@
 #pragma once
 
-// What counts towards a database's maxSize: its graph and its names, but not its history, nor staged parts.
+// The tables that count towards a database's maxSize: the graph and its names, but not history or staged parts.
 
 #include "graph/pages/layout.h"
 
