@@ -122,7 +122,7 @@ inline const char* const kParameterTexts[QueryMutator::kParameters] = {"null",
                                                                        "reduce(s = 'xy', i IN range(1, 12) | s + s)",
                                                                        "[{x: 1}, {x: 2, name: 'b'}, {}]"};
 
-// A member that replays the commits of the first one and must reach the same state.
+// A replica that replays the commits of the fuzzed database and must reach the same state.
 class FuzzedFollower {
  public:
   std::string sums() { return graph::state_sums(view()).to_string(); }

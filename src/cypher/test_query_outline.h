@@ -16,12 +16,12 @@ namespace graft::cypher {
 // All numbers are indexes into `tokens`.
 class QueryOutline {
  public:
-  // `text` must outlive it. Throws QueryError.
+  // `text` must outlive the outline. Throws QueryError.
   explicit QueryOutline(std::string_view text) : tokens(tokenize(text)) {
     Arena arena;
     const Statement statement = parse(text, &arena);
     is_query = statement.query != nullptr && statement.mode == QueryMode::kNormal;
-    // These become expressions that have no tokens of their own.
+    // Interpolated strings and property_exists become expressions that have no tokens of their own.
     is_query &= std::none_of(tokens.begin(), tokens.end(), [](const LexToken& t) {
       return t.kind == TokenKind::kStringHead || t.raw == "property_exists";
     });
@@ -35,9 +35,9 @@ class QueryOutline {
   const std::vector<LexToken> tokens;
   bool is_query = false;
   std::set<size_t> variables, labels, functions;
-  std::map<size_t, size_t> operands;  // first and last token of what may stand in parentheses
+  std::map<size_t, size_t> operands;  // first and last token of each operand that may be put in parentheses
   std::set<size_t> clause_starts;     // where a WITH may be put
-  std::set<size_t> column_texts;      // their spelling is the name of a column
+  std::set<size_t> column_texts;      // tokens whose spelling is part of a column's name
   std::set<std::string> fixed_names;  // variables whose name is also a key, a field, or part of a column's name
   bool returns_star = false;          // the names decide the order of the columns
 

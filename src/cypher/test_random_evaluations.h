@@ -33,7 +33,7 @@ class RandomEvaluations {
   struct Statement {
     std::string text;
     bool ordered = false, writes = false;
-    bool needs_all_values = false;  // no plan can avoid an error by skipping what the answer does not need
+    bool needs_all_values = false;  // the answer needs every value, so no plan can avoid an error by skipping one
   };
 
   Statement next() {
@@ -88,13 +88,13 @@ class RandomEvaluations {
       {'V',
        {"test.tick() > 0", "test.tick() > -#.id", "#.x = sign(test.tick())",
         "COUNT { (#)@h() WHERE test.tick() > 0 } > 0", "apoc.util.validatePredicate(#.id = 7, 'refused', [])"}},
-      // A clause between
+      // A clause between the MATCH and the ending
       {'B',
        {"WITH a, b WHERE @C", "WITH a, b, test.tick() AS t", "WITH a, b, test.tick() AS t WHERE @S",
         "WITH a, b, apoc.util.validatePredicate(#.id = 7, 'refused', []) AS ok", "WITH DISTINCT a, b WHERE @C",
         "MATCH (#)@h(c@l) WHERE @C", "OPTIONAL MATCH (#)@h(c)", "OPTIONAL MATCH (#)@h(c) WHERE @V",
         "CALL () { RETURN test.tick() AS t }", "UNWIND [test.tick(), 0] AS t WITH a, b WHERE @S"}},
-      // Ends that need all rows, that do not, that are ordered, and that write
+      // Endings: T needs all rows, L does not, O is ordered, and W writes
       {'T',
        {"RETURN a.id, b.id", "RETURN count(*)", "RETURN #.id, count(*)", "RETURN count(#) > 0", "RETURN a.id, @C AS v",
         "RETURN count(DISTINCT test.tick())", "WITH #, test.tick() AS v RETURN #.id, count(DISTINCT v)",

@@ -31,7 +31,7 @@ class RandomStatements {
         "UNWIND range(60, 79) AS i MATCH (a {u: i % 50}), (b {u: i * 11 % 50}) CREATE (a)-[:S {i: i, w: i % 5}]->(b)"};
   }
 
-  // plain_scan: it begins with a scan and has few clauses, so that it is likely to need no barrier.
+  // plain_scan: the statement begins with a scan and has few clauses, so that it is likely to need no barrier.
   Pair next(bool plain_scan = false) {
     nodes_.clear();
     relationships_.clear();

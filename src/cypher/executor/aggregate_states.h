@@ -26,11 +26,11 @@ struct DistinctCounts {
   uint64_t values = 0, pairs = 0;
 };
 
-// What a morsel does for DISTINCT, so that less is left for the one thread that merges.
+// The part of DISTINCT that each morsel does itself, to relieve the single thread that merges the results.
 enum class DistinctWork : uint8_t {
   kNone,
-  kNumberValues,  // each value is then looked up once, and not for each row
-  kDropRepeats,   // that too
+  kNumberValues,  // the merge then looks up each distinct value once, instead of once per row
+  kDropRepeats,   // numbers the values, and also drops repeated pairs of group and value
 };
 
 // Throws QueryError.
@@ -41,7 +41,7 @@ class AggregateStates {
   virtual void grow(uint32_t groups) = 0;
   virtual void add(const AggregatedRows& rows) = 0;
   virtual graph::Value finish(uint32_t group) = 0;  // after all add(), once for each group, in their order
-  // Memory is short: states that grow with their rows go on with less of it, if they can. Not those of a morsel.
+  // Called when memory is short, but never for a morsel. States that grow with their rows spill to disk if they can.
   virtual void spill() {}
 
   virtual DistinctCounts distinct_counts() const { return {}; }
@@ -49,7 +49,8 @@ class AggregateStates {
 
   // For the states of a morsel. After detach() they use no context, and may go to another thread.
   virtual void detach() {}
-  // As if the rows were added to `total`. groups: its number for each group here; null: there is only group 0.
+  // Has the same effect as adding this morsel's rows to `total`. `groups` maps local group numbers to those of `total`;
+  // null means that there is only group 0.
   virtual void merge_into(AggregateStates& total, const uint32_t* groups) = 0;
 };
 

@@ -1,7 +1,7 @@
 #pragma once
 
-// The equality seeks of a whole batch of rows, made in the order of their index with one cursor. For operators whose
-// right side is such a seek: they take its answers from here, and run the right side for the rows that have none.
+// Runs the equality seeks of a whole batch of rows in index order, with one cursor. An operator whose right side is an
+// equality seek takes the matches from here, and runs its right side only for rows that were not answered.
 
 #include <memory>
 #include <optional>
@@ -17,17 +17,18 @@ class Executor;
 
 class BatchedSeek {
  public:
-  static constexpr size_t kMaxMatches = 16;  // of one row; more are read in parts, as a LIMIT may not need them
+  static constexpr size_t kMaxMatches = 16;  // per row; further matches are read lazily, as a LIMIT may not need them
 
-  // Null: `right` is no such seek.
+  // Returns null unless `right` is an equality seek that can be batched.
   static std::unique_ptr<BatchedSeek> make(Executor& executor, const PlanNode& right);
   BatchedSeek(Executor& executor, const PlanIndexSeek& seek);
 
   Slot slot() const { return seek_.entity; }
   void prepare(const Batch& batch, std::span<const uint32_t> rows);
-  // The nodes of the i-th of these rows. Null: it has no answer.
+  // The matching nodes of the i-th row given to prepare(), or nullopt if that row was not answered.
   std::optional<std::span<const graph::NodeId>> matches(size_t i);
-  // The same after the transaction has written: no answer if that may have changed the row's keys or their entries.
+  // Like matches(), but also returns nullopt if writes since prepare() may have changed the row's keys or their index
+  // entries.
   std::optional<std::span<const graph::NodeId>> present_matches(size_t i, const Batch& batch, uint32_t row);
 
  private:
@@ -38,7 +39,7 @@ class BatchedSeek {
   std::vector<EvaluatorPtr> keys_;
   std::vector<graph::Value> values_, present_values_;  // keys_.size() for each row
   std::vector<graph::NodeId> ids_;
-  std::vector<uint32_t> ends_;  // in ids_, of the first rows
+  std::vector<uint32_t> ends_;  // for each row looked up, where its matches end in ids_
   size_t prepared_at_ = 0;      // the transaction's change_position()
   std::string encoded_;
 };

@@ -1,8 +1,8 @@
 #pragma once
 
 // Finds the nodes or relationships that may have a key (plan/key_lookup.h): by an index if the labels of this row have
-// one, else by a KeyTable. That is built once the operator has spent as much on reading entities one by one as the
-// table costs, so it at most doubles the work and is never built for a few rows.
+// one, else by a KeyTable. The table is built once the operator has spent as much on reading entities one by one as the
+// table costs, so the table at most doubles the work and is never built for a few rows.
 
 #include <algorithm>
 #include <map>
@@ -43,16 +43,16 @@ class EntityFinder {
                                             graph::EntityKind entity);
 
   static constexpr uint64_t kWholeScan = ~uint64_t{0};
-  // The candidates, each once and with all the labels or the type; valid until the next call. otherwise_read: how many
-  // entities the caller has to read without them. Null: it should do that.
+  // Returns distinct candidates that have all the labels or the type, valid until the next call. Returns null if the
+  // caller should read the entities itself; `otherwise_read` is the number that the caller would read then.
   const std::vector<uint64_t>* find(const Frame& frame, uint64_t otherwise_read);
   // After find(): the rarest of the labels, or the type. kNoToken: none is known.
   uint32_t rarest_name() const { return rarest_; }
-  uint64_t tabled() const { return tabled_; }  // the same: how many entities it has read into a table
+  uint64_t tabled() const { return tabled_; }  // after find(): the number of entities read into a KeyTable
 
  private:
   struct Table {
-    uint64_t read_without = 0;        // entities
+    uint64_t read_without = 0;        // entities read one by one, for lack of this table
     std::unique_ptr<KeyTable> built;  // null: not yet
   };
   enum class Key : uint8_t { kKnown, kUnknown, kMatchesNothing };
@@ -72,7 +72,7 @@ class EntityFinder {
   const uint64_t few_;
   std::vector<LateToken> static_names_, key_tokens_;
   std::vector<EvaluatorPtr> dynamic_names_, value_expressions_;
-  std::unique_ptr<IndexReader> seek_;  // null: the key has none
+  std::unique_ptr<IndexReader> seek_;  // null if EntityKey::seek is null
   std::map<uint32_t, Table> tables_;   // by label or type
 
   // Of the present row

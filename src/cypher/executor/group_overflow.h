@@ -1,8 +1,9 @@
 #pragma once
 
-// The rows for whose keys a full GroupTable has no room. They wait on disk with their positions, partitioned by hash.
-// After the input each partition is grouped in a table of its own, which may overflow in turn. So all rows of a group
-// meet one state in their order, and no state is written. The results are merged by the groups' first positions.
+// Holds the rows whose keys do not fit into a full GroupTable. The rows wait on disk with their input positions,
+// partitioned by hash. After the input ends, each partition is grouped in its own table, which may overflow in turn.
+// All rows of a group thus reach one aggregate state in input order, and states are never written to disk. The results
+// are merged by the position of each group's first row.
 
 #include <memory>
 #include <optional>
@@ -17,23 +18,23 @@ namespace graft::cypher {
 
 class GroupOverflow {
  public:
-  // What makes a row of each group of a partition.
+  // Reduces each group of a partition to one result row.
   class Reducer {
    public:
     virtual ~Reducer() = default;
     virtual void begin_partition() = 0;
-    // Columns as in divert(), and one more.
+    // `rows` has the columns given to divert(), followed by the input position.
     virtual void reduce(const SpillRows& rows, const uint32_t* groups, uint32_t group_count) = 0;
     virtual void spill_states() = 0;  // memory is short
     // The rows of the next groups, in their order. False: there are no more.
     virtual bool next_groups(const GroupTable& table, SpillRows* out) = 0;
   };
 
-  // keys: how many of the rows' first columns.
+  // keys: the number of leading columns that form the grouping key.
   GroupOverflow(QueryContext& context, size_t keys);
 
   void add(SpillRows* from, std::span<const uint32_t> rows);
-  // Takes the rows whose keys are not in the table. The others stay, and *groups become theirs.
+  // Moves the rows whose keys are not in the table to disk. Sets *groups to the groups of the remaining rows.
   void divert(const GroupTable& table, SpillRows* rows, std::vector<uint32_t>* groups);
 
   // Once, after all rows. Without a reducer, the result of a group is its first row.

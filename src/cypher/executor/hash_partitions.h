@@ -12,7 +12,7 @@ namespace graft::cypher {
 class HashPartitions {
  public:
   static constexpr size_t kCount = 16;
-  // keys: how many of the first columns. level: how often these rows have been partitioned before.
+  // keys: the number of leading columns that form the key. level: how often these rows have been partitioned before.
   HashPartitions(QueryContext& context, size_t keys, uint32_t level);
 
   void add(const SpillRows& from, std::span<const uint32_t> rows);

@@ -22,7 +22,7 @@ class IndexReader {
 
   // Starts over, with the keys' values in this row.
   void open(const Frame& frame);
-  // Reads at most so many entries, and sets *ids to those that match. Returns how many it has read; 0: the end.
+  // Reads at most `most` entries, and sets *ids to the matching entities. Returns the number read, or 0 at the end.
   size_t read(size_t most, std::vector<uint64_t>* ids);
   // After open(): how many values of the first key are sought.
   size_t seeks() const { return choices_.empty() ? 1 : choices_[0].size(); }
@@ -72,12 +72,12 @@ class IndexReader {
   const bool nodes_;
   std::vector<Key> keys_;
   std::vector<graph::List> choices_;  // for each leading key with = or IN: its values, distinct and ascending
-  std::vector<size_t> chosen_;        // the next combination of them
-  Bound lower_, upper_;               // of the key after those
-  bool more_ = false;                 // combinations
+  std::vector<size_t> chosen_;        // the next combination, as indexes into choices_
+  Bound lower_, upper_;               // the bounds of the first key that is not in choices_
+  bool more_ = false;                 // further combinations remain to be sought
   graph::List prefix_;
   std::unique_ptr<graph::NodeCursor> cursor_;
-  size_t exact_keys_ = 0;  // the cursor's entries match in so many keys
+  size_t exact_keys_ = 0;  // the number of leading keys that the cursor matches exactly
   bool merges_ = false;    // the entries come from runs_ instead of cursor_
   std::vector<Run> runs_;  // a heap
 };

@@ -35,7 +35,7 @@ class GroupedRows {
  public:
   explicit GroupedRows(QueryContext& context) : memory_(context) {}
 
-  void add(std::span<const uint32_t> groups);  // of further rows
+  void add(std::span<const uint32_t> groups);  // appends rows, given the group of each
   // After the last add(). Without members, only count() may be asked.
   void index(size_t group_count, bool with_members);
   const std::vector<uint32_t>& groups() const { return groups_; }  // of each row
@@ -47,14 +47,14 @@ class GroupedRows {
   MemoryAccount memory_;
 };
 
-// Groups the rows of the left side by their keys. Integers that lie close together, as ids do, number their groups
-// themselves; all other keys are hashed.
+// Groups the rows of the left side by their keys. Dense integer keys, such as ids, are mapped to group numbers by
+// subtracting the least key. All other keys are hashed.
 class JoinTable {
  public:
   explicit JoinTable(QueryContext& context) : hashed_(context), rows_(context), integers_memory_(context) {}
 
   void add(GroupTable::Keys keys, uint32_t count);  // as JoinKeys gives them
-  // Before finish(): the memory that it will take, and the keys of rows that were added.
+  // Call these two before finish(). They return the memory that finish() needs, and the keys of added rows.
   size_t bytes_to_finish() const;
   std::vector<Column> keys_of(uint32_t first, uint32_t count) const;
   void finish(bool with_members);
@@ -73,8 +73,8 @@ class JoinTable {
 
   GroupTable hashed_;
   GroupedRows rows_;
-  std::vector<int64_t> integers_;                     // the keys so far, as long as nothing else has come
-  int64_t lowest_ = INT64_MAX, highest_ = INT64_MIN;  // of them
+  std::vector<int64_t> integers_;                     // the keys so far, as long as all are integers
+  int64_t lowest_ = INT64_MAX, highest_ = INT64_MIN;  // the range of integers_
   MemoryAccount integers_memory_;
   uint64_t least_ = 0, range_ = 0;  // range_ > 0: a key's group is its distance from least_
   std::vector<uint32_t> groups_;

@@ -21,7 +21,7 @@ class KeyTable {
   KeyTable(QueryContext& context, graph::EntityKind entity, uint32_t label_or_type,
            std::vector<graph::PropertyKeyId> keys);
 
-  // Whether so many more entries leave the statement enough of its memory budget.
+  // Whether this number of further entries leave the statement enough of its memory budget.
   static bool has_room(const QueryContext& context, uint64_t entries);
 
   // Call before find(). False: the table cannot follow the changes, and has to be dropped.
@@ -34,7 +34,7 @@ class KeyTable {
   void add_all();
   void add(uint64_t id);
   bool is_member(uint64_t id) const;
-  std::optional<uint64_t> hash_of_entity(uint64_t id) const;  // none: it lacks a property
+  std::optional<uint64_t> hash_of_entity(uint64_t id) const;  // nullopt if the entity lacks a key property
   uint64_t combine(uint64_t hash, const graph::Value& value) const;
 
   QueryContext& context_;

@@ -1,7 +1,7 @@
 #pragma once
 
-// The relationships of a hub that a filter may accept, found by their key or by that of their other end instead of by
-// walking all of them.
+// Finds the relationships of a hub that may pass a filter, without walking all relationships of the hub. The lookup
+// uses the key of the relationship, or the key of the node at its other end.
 
 #include <memory>
 #include <span>
@@ -23,7 +23,8 @@ class KeyedNeighbours {
   bool open(const Frame& frame, graph::NodeId from, std::span<const graph::TypeId> types);
   uint32_t take(uint32_t most, uint64_t* nodes, uint64_t* relationships);
 
-  // Like GraphView::relationships_between. Uses the key while the last two nodes that it read had many between them.
+  // Like GraphView::relationships_between. Looks up by key if the last pair of nodes that was read in full had many
+  // parallel relationships.
   void between(const Frame& frame, graph::NodeId from, graph::NodeId to, std::span<const graph::TypeId> types,
                std::vector<graph::RelationshipId>* out);
 

@@ -21,10 +21,10 @@ namespace graft::cypher {
 
 class Executor;
 
-// What the threads of one pipeline have in common, by the part of the plan that it belongs to. Thread-safe.
+// The state that the threads of one pipeline share, keyed by the part of the plan that owns the state. Thread-safe.
 class SharedStates {
  public:
-  // make() may take long, and may run pipelines of its own; others wait for it.
+  // make() may take long, and may run pipelines of its own; other threads wait meanwhile.
   template <class T, class Make>
   std::shared_ptr<T> get(const void* owner, const Make& make) {
     const MutexLock lock(mutex_);
@@ -45,11 +45,12 @@ struct Morsel {
 
 class Morsels {
  public:
-  // How many morsels the pipeline that ends in `top` is worth; 1 if it is small or no pipeline.
+  // The number of morsels into which to cut the pipeline that ends in `top`. Returns 1 for a small input, or if `top`
+  // ends no pipeline.
   static uint64_t worth(Executor& executor, const PlanNode& top);
-  // Whether some pipeline of a plan is worth several of the usual size.
+  // Whether any pipeline of the plan is large enough for several morsels of the default size.
   static bool any_in(const PlanNode& root, const graph::GraphView& view);
-  // Null unless it is worth several, and runs once for the whole statement.
+  // Returns null unless the pipeline is large enough for several morsels and runs only once in the statement.
   static std::unique_ptr<Morsels> of(Executor& executor, const PlanNode& top, const Argument& argument);
 
   size_t size() const { return morsels_.size(); }

@@ -1,8 +1,8 @@
 #pragma once
 
-// The neighbours of one node as a set, for intersections that cost what the shorter list needs. Marking a list takes a
-// step for each entry, and then answers at once; searching it takes a few steps for each question. So a list is marked
-// only when searching it for all questions so far would have cost as much.
+// The neighbours of one node as a set, so that an intersection costs time in proportion to the shorter list. Marking a
+// list in a bitmap takes one step per entry and makes lookups immediate. Searching an unmarked list takes a few steps
+// per lookup. A list is therefore marked only once the lookups so far would have cost as much as marking.
 
 #include <vector>
 
@@ -10,7 +10,7 @@
 
 namespace graft::cypher {
 
-// What PROFILE may tell of the sets' work, which depends on relationships that a restricted user must not know of.
+// The work that PROFILE may report. Restricted users get 0, because the count would reveal hidden relationships.
 inline uint64_t visible_work(const QueryContext& context, uint64_t work) {
   return context.view().restriction() == nullptr ? work : 0;
 }
@@ -32,9 +32,9 @@ class NeighbourSet {
 
   // The number of relationships between the owner and the node.
   uint64_t count(graph::NodeId node) { return marked_ ? marks_.count(node) : count_unmarked(node); }
-  // At least the number of different nodes.
+  // An upper bound on the number of distinct neighbours.
   uint64_t size() { return marked_ ? marks_.nodes().size() : length(); }
-  // Announces so many calls of count(). True: the list is marked.
+  // Announces `questions` calls of count(). Returns whether the list is now marked.
   bool expect(uint64_t questions) { return marked_ || pay(questions); }
 
   // Calls visit(node, Walked) for each relationship in the other list that leads into this set, in that list's order.

@@ -1,7 +1,7 @@
 #pragma once
 
-// Counts by node. Ids come in blocks, so they are kept in arrays by id, but only once enough nodes have been seen: a
-// query over few nodes does not pay for the size of the graph.
+// Counts by node. Ids come in blocks, so the counts are kept in arrays by id, but only once enough nodes have been
+// seen: a query over few nodes does not pay for the size of the graph.
 
 #include <absl/container/flat_hash_map.h>
 
@@ -27,7 +27,7 @@ class NodeMarks {
   uint32_t count(graph::NodeId node) const { return reader().count(node); }
   const std::vector<graph::NodeId>& nodes() const { return nodes_; }  // each once
 
-  // For loops: until the next change.
+  // A view for tight loops, valid until the marks change.
   class Reader {
    public:
     [[gnu::always_inline]] uint32_t count(graph::NodeId node) const {
@@ -69,7 +69,7 @@ class NodeCounts {
   static constexpr uint64_t kBytesPerId = 5;
 
   struct Options {
-    uint64_t id_limit = 0;  // of the array; 0: there will be none
+    uint64_t id_limit = 0;  // the size of the array; 0: use no array
     // The threads of a pipeline fill one array together. Two that race write the same number.
     SharedStates* shared = nullptr;
     const void* owner = nullptr;
@@ -81,13 +81,13 @@ class NodeCounts {
     const uint8_t cell = node < size_ ? small_[node].load(std::memory_order_relaxed) : kLarge;
     return cell != kLarge ? uint64_t{cell} - 1 : find_large(node);
   }
-  // Call before putting this many. May forget.
+  // Announces `nodes` calls of put(). May discard cached counts.
   void expect(size_t nodes);
   void put(graph::NodeId node, uint64_t count) {
     if (node >= size_ || count >= kLarge - 1) return put_large(node, count);
     small_[node].store(static_cast<uint8_t>(count + 1), std::memory_order_relaxed);
   }
-  // Whether so many nodes have been asked for that it costs less to count for all, in the order of their ids.
+  // Whether lookups are so frequent that counting for all nodes, in id order, is cheaper.
   bool is_crowded() const { return size_ > 0 && asked_ * 8 >= size_; }
 
   // out[i] := the count of nodes[i]. Calls count(unknown nodes, each once), which has to put() them.

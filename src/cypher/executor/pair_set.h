@@ -24,11 +24,12 @@ class PairSet {
     uint32_t group = kNone, word = 0, bits = 0;
   };
   size_t home(uint32_t group, uint32_t word) const;
-  Entry& find(uint32_t group, uint32_t word);  // or the free entry for it
+  Entry& find(uint32_t group, uint32_t word);  // returns the free entry to fill if there is no match
   void reserve(size_t entries);
 
-  std::vector<uint32_t> first_groups_;  // by value. That pair has no entry: many values belong to one group only
-  std::vector<Entry> entries_;          // open addressing
+  // By value: the first group seen with the value. That pair needs no Entry, and many values occur in one group only.
+  std::vector<uint32_t> first_groups_;
+  std::vector<Entry> entries_;  // open addressing
   size_t used_ = 0;
   int shift_ = 0;
   MemoryAccount memory_;

@@ -1,8 +1,9 @@
 #pragma once
 
-// An operator that reads all its input before it returns a row. If that is a large pipeline, each thread has its own
-// instance, which reduces a morsel to a partial result; the statement's instance merges these in their order.
-// When memory gets short, that instance reads the remaining morsels alone, and only it spills.
+// An operator that reads all its input before it returns a row. If the input is a large pipeline, each thread has its
+// own instance, which reduces a morsel to a partial result; the statement's instance merges the partial results in
+// morsel order. When memory gets short, the statement's instance reads the remaining morsels alone, and is the only one
+// to spill.
 
 #include <memory>
 
@@ -16,7 +17,7 @@ class PipelineBreaker : public Operator {
  protected:
   PipelineBreaker(Executor& executor, const PlanNode& plan) : Operator(executor, plan), gauge_(context()) {}
 
-  // Uses no context, since it goes to another thread.
+  // A partial result must not refer to a QueryContext, because it is handed to another thread.
   struct Partial {
     virtual ~Partial() = default;
     uint32_t count = 0;  // its rows or groups
@@ -30,11 +31,11 @@ class PipelineBreaker : public Operator {
   virtual void add(const Batch& batch, std::span<const uint32_t> rows) = 0;
   virtual void spill() = 0;  // memory is short. No merge() follows
   virtual bool works_in_parts() const { return true; }
-  // After the first morsel. Returns how many of the others make one partial result.
+  // Called after the first morsel. Returns how many of the remaining morsels go into each partial result.
   virtual size_t plan_parts(size_t /*morsels*/) { return 1; }
   virtual void begin_part(const PipelineBreaker& /*statements*/) {
-  }  // after start(), with the instance that has planned
-  virtual std::unique_ptr<Partial> take_partial() = 0;  // of what was added since start()
+  }  // called after start(), with the instance on which plan_parts() ran
+  virtual std::unique_ptr<Partial> take_partial() = 0;  // the result for the rows added since start()
   virtual void merge(Partial& partial) = 0;
 
   SpillGauge gauge_;

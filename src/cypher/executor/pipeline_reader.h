@@ -1,7 +1,8 @@
 #pragma once
 
-// Reads an operator to its end. Where that is a pipeline that returns few rows for its work, several threads run
-// morsels ahead, and their rows are kept until they are asked for. The rows and their order are the operator's.
+// Reads an operator to its end. If the operator ends a pipeline that returns few rows for its work, several threads run
+// morsels ahead, and their rows are kept until they are asked for. The rows and their order are the same as with one
+// thread.
 
 #include <memory>
 #include <vector>
@@ -13,10 +14,10 @@ namespace graft::cypher {
 
 class PipelineReader {
  public:
-  // plan: that of the operator. Its available slots are kept.
+  // plan: the plan node of the operator to read. Buffered rows keep the node's available slots.
   PipelineReader(Executor& executor, const PlanNode& plan) : executor_(executor), plan_(plan) {}
 
-  // As those of Operator.
+  // These two work like Operator::open() and Operator::pull().
   void open(Operator& input, const Argument& argument);
   Batch* pull();
 
@@ -36,10 +37,10 @@ class PipelineReader {
   std::unique_ptr<Team> team_;
   size_t next_morsel_ = 0;
   bool streaming_ = false;      // the input is open on a morsel
-  uint64_t streamed_rows_ = 0;  // of the last such morsel
+  uint64_t streamed_rows_ = 0;  // rows of the last morsel that was streamed
   bool overflowed_ = false;     // the next morsel has more rows than may be kept
   std::vector<Batch> ready_;
-  size_t given_ = 0;  // of ready_
+  size_t given_ = 0;  // batches of ready_ already returned
 };
 
 }  // namespace graft::cypher

@@ -13,7 +13,8 @@ namespace graft::cypher {
 // Whether this call of a procedure commits batches.
 bool commits_batches(Executor& executor, const PlanNode& call);
 
-// For one call. After one that commits, the caller lets the statement continue with BatchRunner::go_on_outside.
+// Serves one procedure call. If `commits` is set, the caller must resume the statement afterwards with
+// BatchRunner::go_on_outside.
 std::unique_ptr<ProcedureBatches> make_procedure_batches(Executor& executor, bool commits);
 
 }  // namespace graft::cypher

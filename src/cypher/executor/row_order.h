@@ -12,7 +12,7 @@
 
 namespace graft::cypher {
 
-// Ascends with the order of a column's rows. Boxed values all get the same.
+// A number that ascends with the sort order of a column's rows. All boxed values get 0.
 inline uint64_t sort_number(const Column& column, bool descending, uint32_t row) {
   if (column.form() == Column::Form::kValues) return 0;
   const uint64_t number = column.is_null(row) ? ~uint64_t{0} : order_key(column.form(), column.words()[row]);
@@ -30,7 +30,7 @@ class RowOrder {
   void sort(size_t begin, size_t end);
 
   uint64_t first_key(size_t place) const { return entries_[place].first; }
-  std::vector<uint32_t> rows(size_t count) const;  // at the first places
+  std::vector<uint32_t> rows(size_t count) const;  // the first `count` rows of the permutation
 
  private:
   struct Entry {
@@ -40,7 +40,7 @@ class RowOrder {
   struct Before;
 
   std::vector<std::pair<const Column*, bool>> keys_;  // with whether they descend
-  size_t decided_keys_ = 0;                           // these are equal if the entries' numbers are
+  size_t decided_keys_ = 0;  // the number of leading keys that are equal whenever the entries' numbers are
   MemoryAccount memory_;
   std::vector<Entry> entries_;
 };

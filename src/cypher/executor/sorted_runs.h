@@ -1,7 +1,7 @@
 #pragma once
 
-// Runs on disk that are each in order, and their merge. It is stable: of rows with equal keys, those of earlier runs
-// come first. Operators that work in partitions restore the order of their input by it, with positions as the key.
+// Sorted runs on disk, and their merge. The merge is stable: among rows with equal keys, earlier runs come first.
+// Operators that work in partitions restore their input order by merging on the input position.
 
 #include <memory>
 #include <vector>

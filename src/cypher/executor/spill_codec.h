@@ -28,7 +28,7 @@ class SpillEncoder {
     put_all(&item, 1);
   }
   void text(std::string_view text);
-  // The value must outlive the encoder. keeps_long: long values are added to the kept ones.
+  // The value must outlive the encoder. keeps_long: long values are added to `kept` instead of being written.
   void value(const graph::Value& value, bool keeps_long);
 
   std::string_view bytes() const { return bytes_; }
@@ -43,7 +43,7 @@ class SpillEncoder {
   size_t memory_ = 0;
 };
 
-// For bytes whose checksum is right.
+// Decodes the output of SpillEncoder. The caller must have verified the checksum.
 class SpillDecoder {
  public:
   SpillDecoder(std::string_view bytes, const std::vector<graph::Value>& kept) : bytes_(bytes), kept_(kept) {}

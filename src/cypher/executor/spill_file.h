@@ -1,7 +1,7 @@
 #pragma once
 
 // Rows on disk. A file holds blocks of rows, and a run is a sequence of blocks; the runs of one operator share a file,
-// which goes with the last of them. Everything here throws QueryError.
+// which is deleted with the last run. Everything here throws QueryError.
 
 #include <memory>
 #include <span>
@@ -26,7 +26,7 @@ struct SpillRows {
   void append(const ColumnRefs& from, std::span<const uint32_t> rows);
   void append_range(const ColumnRefs& from, uint32_t first, uint32_t count);
   void add_positions(uint64_t* next);  // a further column, which numbers the rows
-  // The batch gets these rows only: the first columns, in these slots.
+  // Replaces the contents of *out with these rows. Column i goes to slots[i].
   void move_to(std::span<const Slot> slots, Batch* out);
 };
 
@@ -40,14 +40,14 @@ class SpillFile {
   };
   explicit SpillFile(QueryContext& context);
 
-  // A block is worth writing with so many rows, or with rows that take so much memory. It may have twice as much.
+  // The target size of a block, in rows and in bytes of memory. A block may be up to twice as large.
   uint32_t block_rows() const { return block_rows_; }
   size_t block_bytes() const { return block_bytes_; }
 
-  // Writes as many rows from `first` on as fit into a block. *memory: about what they take when they are read.
-  // Not where others wait for the thread: such a run fails as at its time limit, and is repeated on a worker.
+  // Writes as many rows from `first` on as fit into a block, and sets *memory to their approximate size once read back.
+  // On a thread that must not block, the statement instead fails as at its time limit, and is repeated on a worker.
   Block write(const SpillRows& rows, uint32_t first, size_t* memory);
-  void read(const Block& block, SpillRows* rows) const;  // several threads may, after the last write()
+  void read(const Block& block, SpillRows* rows) const;  // thread-safe after the last write()
 
  private:
   QueryContext& context_;
@@ -61,8 +61,9 @@ class SpillRun {
  public:
   explicit SpillRun(std::shared_ptr<SpillFile> file) : file_(std::move(file)) {}
 
-  void add(const ColumnRefs& columns, std::span<const uint32_t> rows);  // as many columns in each call
-  void finish();                                                        // after the last add()
+  // Every call must pass the same number of columns.
+  void add(const ColumnRefs& columns, std::span<const uint32_t> rows);
+  void finish();  // after the last add()
 
   uint64_t rows() const { return rows_; }
   size_t blocks() const { return blocks_.size(); }

@@ -1,7 +1,7 @@
 #pragma once
 
-// Tells an operator that holds rows when to spill. It goes by the growth of the statement's memory since the operator's
-// first rows, since what operators charge leaves out nested values and spare capacity.
+// Tells an operator that holds rows when to spill. The gauge measures the growth of the statement's memory since the
+// operator's first rows, because the operators' own charges leave out nested values and spare capacity.
 
 #include <algorithm>
 #include <span>
@@ -15,16 +15,17 @@ class SpillGauge {
  public:
   explicit SpillGauge(QueryContext& context) : context_(context) {}
 
-  // The operator holds nothing. Growth counts from `base`, or from the next rows: before them its input builds tables.
+  // Call when the operator holds no rows. Growth counts from `base`, or by default from the arrival of the next rows,
+  // so that tables which the input builds first are not counted.
   void reset(size_t base = SIZE_MAX) {
     base_ = base;
     rows_ = expected_ = 0;
   }
   size_t base() { return base_ = std::min(base_, context_.memory().used()); }
-  void expect(size_t bytes) { expected_ = bytes; }  // that the operator will need beyond what it holds
+  void expect(size_t bytes) { expected_ = bytes; }  // memory that the operator will need in addition
 
-  // Call after adding rows. True: what the operator holds could not double once more, as arrays and tables do, and is
-  // worth writing. Never where the statement cannot spill.
+  // Call after adding rows. Returns true if the operator's memory could not double again, as arrays and tables do, and
+  // is large enough to be worth spilling. Always false if the statement cannot spill.
   bool is_full(size_t added_rows, size_t coming_bytes = 0) {
     const ExecutionOptions& options = context_.options();
     if (options.spill == nullptr) return false;

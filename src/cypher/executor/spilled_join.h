@@ -1,8 +1,9 @@
 #pragma once
 
-// A hash join of sides that do not fit into memory (a Grace join). Both are partitioned by the hash of their keys, and
-// each pair of partitions is joined by itself. The rows of the leading side carry their positions, by which the results
-// are merged: they come in its order, and for each of its rows in the order of the other side.
+// A hash join of sides that do not fit into memory (a Grace join). Both sides are partitioned by the hash of their
+// keys, and each pair of partitions is joined by itself. The rows of the leading side carry their positions, by which
+// the results are merged: results come in the order of the leading side, and for each leading row in the order of the
+// other side.
 
 #include <vector>
 
@@ -40,7 +41,7 @@ class SpilledJoin {
   QueryContext& context_;
   const size_t keys_;
   const Slots slots_;
-  std::vector<Slot> result_slots_;  // after them comes the position
+  std::vector<Slot> result_slots_;  // the input position follows these columns
   HashPartitions leading_, other_;
   uint64_t position_ = 0;
   std::vector<Pair> waiting_;

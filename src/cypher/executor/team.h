@@ -13,7 +13,7 @@ namespace graft::cypher {
 
 class Team {
  public:
-  // plan: PROFILE counts the helpers' time for it, as far as no other operator has spent it.
+  // plan: the node to which PROFILE attributes any time of the helpers that no other operator accounts for.
   Team(Executor& statement, const PlanNode& plan);
   static env::Processors* processors_of(const QueryContext& context);  // null: no helper may work for the statement
   size_t size() const { return members_.size(); }
@@ -24,7 +24,7 @@ class Team {
 
   // For produce().
   Executor& executor_of(size_t thread) { return thread == 0 ? statement_ : *members_[thread].executor; }
-  Operator& operator_of(size_t thread);  // the thread's own one for the plan
+  Operator& operator_of(size_t thread);  // the thread's own instance of the plan's operator
 
  private:
   struct Member {

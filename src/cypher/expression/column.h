@@ -5,7 +5,7 @@
 //
 // The text of a string's word either outlives the run (pages, the plan), or was computed and belongs to its column.
 // Such a word is valid only until that column is cleared, so rows go to another column by the methods here, which copy
-// it.
+// the text.
 
 #include <cstdint>
 #include <memory>
@@ -20,7 +20,7 @@ namespace graft::cypher {
 
 class Column {
  public:
-  // The forms of words have the numbers of their values' types.
+  // Each unboxed form has the same numeric value as its graph::ValueType.
   enum class Form : uint8_t {
     kUnset = static_cast<uint8_t>(graph::ValueType::kNull),
     kBooleans = static_cast<uint8_t>(graph::ValueType::kBoolean),
@@ -45,7 +45,7 @@ class Column {
 
   Form form() const { return form_; }
   bool has_ids() const { return form_ == Form::kNodes || form_ == Form::kRelationships; }
-  // Rows beyond it read as null.
+  // Rows at or beyond size() read as null.
   uint32_t size() const { return static_cast<uint32_t>(form_ == Form::kValues ? values_.size() : words_.size()); }
   void clear() {
     form_ = Form::kUnset;
@@ -80,16 +80,16 @@ class Column {
   std::vector<graph::Value>& set_values();
   // Clears the column and gives it `size` words to fill.
   uint64_t* set_words(Form form, size_t size);
-  // Only for a column of that form.
+  // ids() requires a column of ids, and values() a column of the form kValues.
   const std::vector<uint64_t>& ids() const { return words_; }
   const std::vector<graph::Value>& values() const { return values_; }
-  // The word of a null is any valid one. nulls(): empty, or for each row whether it is null; always empty for ids.
+  // A null row holds an arbitrary valid word. nulls() is empty, or has a flag for each row. It is always empty for ids.
   const uint64_t* words() const { return words_.data(); }
   uint64_t* words() { return words_.data(); }
   const std::vector<uint8_t>& nulls() const { return nulls_; }
   std::vector<uint8_t>& nulls() { return nulls_; }
   void push_word(uint64_t word) { words_.push_back(word); }  // only without nulls()
-  // The same for a row of a column of this form.
+  // Appends the word of a row of `from`, which must have the same form. Only without nulls().
   void push_word(const Column& from, uint32_t row) {
     words_.push_back(from.words_[row]);
     if (from.owns_text()) copy_texts(size() - 1);
@@ -101,12 +101,12 @@ class Column {
   // Rows that are null in `other`, a column of words of the same size, become null here. Not for ids.
   void add_nulls_of(const Column& other);
 
-  // Of a column of ids: those of these rows, which ascend. They may be put into *scratch.
+  // Returns the ids in the given ascending rows of a column of ids. The result may point into *scratch.
   std::span<const uint64_t> ids_at(std::span<const uint32_t> rows, std::vector<uint64_t>* scratch) const;
 
   // Changes the form to kValues.
   std::vector<graph::Value>& box();
-  // Changes the form to one of words, if one fits all values.
+  // Changes to an unboxed form, if all values fit the same one.
   void unbox();
   void resize(uint32_t size);  // new rows are null
 
@@ -135,14 +135,14 @@ class Column {
   std::vector<uint64_t> words_;
   std::vector<uint8_t> nulls_;
   std::vector<graph::Value> values_;
-  std::unique_ptr<TextArena> texts_;  // null: there never were any
+  std::unique_ptr<TextArena> texts_;  // null until texts() is first called
 };
 
 // As graph::compare_order and graph::equivalent, without boxing where the forms are equal.
 int compare_cells(const Column& a, uint32_t a_row, const Column& b, uint32_t b_row);
 bool equivalent_cells(const Column& a, uint32_t a_row, const Column& b, uint32_t b_row);
 
-// A number that ascends with the order of a column's words. Unequal strings may have the same.
+// A number that ascends with the order of a column's words. Unequal strings may have the same number.
 inline uint64_t order_key(Column::Form form, uint64_t word) {
   constexpr uint64_t kSign = uint64_t{1} << 63, kInfinity = uint64_t{0x7ff} << 52;
   if (form == Column::Form::kStrings) {

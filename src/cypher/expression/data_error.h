@@ -10,7 +10,7 @@
 
 namespace graft::cypher {
 
-// Not so: limits, termination, missing rights and faults of the server.
+// Whether a row's values cause the error. False for limits, termination, missing privileges and server faults.
 inline bool is_data_error(ErrorCode code) {
   switch (code) {
     case ErrorCode::kType:

@@ -1,8 +1,9 @@
 #pragma once
 
-// Operators of expressions as loops over the words of whole columns. Each takes its operands in `left` and `right`,
-// of which `right` may be longer, and puts the result into `left`. It returns false and changes no value if it does not
-// know the forms, or if some row would fail: the caller then takes the boxed values, which define the results.
+// Operators of expressions as loops over the words of whole columns. Each kernel takes its operands in `left` and
+// `right`, of which `right` may be longer, and puts the result into `left`. A kernel returns false and changes no value
+// if it does not know the forms, or if some row would fail: the caller then falls back to boxed evaluation, which
+// defines the results.
 
 #include <cstdint>
 #include <span>

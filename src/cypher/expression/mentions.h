@@ -1,6 +1,6 @@
 #pragma once
 
-// What a part of the syntax tree mentions, however deeply.
+// Finds the variables and calls in a part of the syntax tree, at any depth.
 
 #include <set>
 
@@ -16,11 +16,11 @@ void collect_slots(const Expr* e, SlotSet* out);
 void collect_slots(const PathPattern* path, SlotSet* out);
 void collect_slots(const Query* query, SlotSet* out);
 
-// Whether it calls a function like rand() anywhere, also in its patterns and subqueries.
+// Whether the expression or clause calls a function like rand() anywhere, also in its patterns and subqueries.
 bool has_volatile_call(const Expr* e);
 bool has_volatile_call(const Clause* clause);
 
-// Those of `e` that are in `scope`.
+// The slots that `e` mentions and that are in `scope`.
 SlotSet slots_of(const Expr* e, const SlotSet& scope);
 
 }  // namespace graft::cypher

@@ -13,8 +13,8 @@ class Accumulators {
  public:
   explicit Accumulators(const PathAutomaton& automaton);
   bool empty() const { return reductions_.empty(); }
-  // Computes those of a level from the one below. Its move, with which the route ends, may have taken a relationship,
-  // and may have finished a round. False: no path that begins with the route can match.
+  // Computes a level's accumulators from those of the level below. `hop` and `round` say whether the route's last move
+  // took a relationship and finished a round. Returns false if no path that begins with the route can match.
   bool advance(size_t level, const Route& route, bool hop, bool round);
 
  private:

@@ -12,7 +12,7 @@
 
 namespace graft::cypher {
 
-// What all parts of one search share.
+// The state that all parts of one search share.
 struct SearchContext {
   Frame frame;                                  // the row
   SubqueryFactory* subqueries = nullptr;        // for conditions
@@ -22,7 +22,7 @@ struct SearchContext {
 };
 
 struct Place {
-  uint32_t step = 0;    // the next one, counted over all segments
+  uint32_t step = 0;    // the next step, counted over all segments
   uint32_t rounds = 0;  // finished in this segment
   uint32_t hops = 0;    // taken in this step of a nested segment
 };
@@ -40,7 +40,7 @@ class PathAutomaton {
     uint32_t segment_index;
     uint32_t first, count;  // the steps of its segment
     uint64_t min, max;      // rounds
-    uint64_t counted_min;   // what the breadth-first search takes for min
+    uint64_t counted_min;   // the lower bound that the breadth-first search uses instead of min
     TypeList types;
     bool has_types = false;
     Predicate condition;

@@ -2,9 +2,10 @@
 
 // Breadth-first search over the product of graph and pattern, which visits each state once.
 //
-// It solves a relaxed problem: a relationship may appear twice, and only local conditions apply. So it finds every end
-// that a path has, and its distances are lower bounds. Most of the walks in its tree are real matches, which it tells
-// (Visit::exact); for the others the depth-first search decides, guided by the distances. Not for nested patterns.
+// The search solves a relaxed problem: a relationship may appear twice, and only local conditions apply. It therefore
+// finds the end of every matching path, and its distances are lower bounds. Most walks in its tree are real matches,
+// marked by Visit::exact. For the remaining walks the depth-first search decides, guided by the distances. Nested
+// patterns are not supported.
 
 #include <cstdint>
 #include <functional>
@@ -24,7 +25,7 @@ class BreadthFirst {
     uint32_t depth;
     uint32_t rounds;
     uint32_t step : 31;
-    uint32_t exact : 1;  // the walk to it keeps the lower bounds and repeats nothing that must not appear twice
+    uint32_t exact : 1;  // the walk to this visit meets the lower bounds and has no forbidden repetition
 
     ProductState state() const { return {node, {step, rounds, 0}}; }
   };
@@ -32,7 +33,7 @@ class BreadthFirst {
   static constexpr uint32_t kNone = ~uint32_t{0};
 
   explicit BreadthFirst(PathAutomaton* automaton) : automaton_(*automaton), memory_(automaton->context()) {}
-  // blocked: relationships to leave out, or null. It must live as long as this search.
+  // blocked: relationships to leave out, or null. The function must live as long as this search.
   void start(const ProductState& origin, const Blocked* blocked = nullptr);
 
   // Visits are numbered in the order of their depth.
@@ -58,7 +59,7 @@ class BreadthFirst {
     }
     return false;
   }
-  // A lower bound of what nearest_match() may find later; kUnbounded if nothing is left to find.
+  // A lower bound on the depth of any visit that nearest_match() may find later; kUnbounded if nothing is left to find.
   uint64_t unknown_distance() const { return exhausted() ? kUnbounded : uint64_t{next().depth} + 1; }
   bool walk_includes(uint32_t index, graph::RelationshipId relationship) const;
   // The walk to a visit, whose last segment is still open.
@@ -92,7 +93,7 @@ struct Meeting {
   uint32_t forward, backward;  // visits
   uint64_t length;
 };
-// Expands both, the smaller frontier first, until they meet on a shortest walk of at most `max_length`.
+// Expands both searches, the smaller frontier first, until they meet on a shortest walk of at most `max_length`.
 std::optional<Meeting> meet(BreadthFirst* forward, BreadthFirst* backward, uint64_t max_length);
 
 }  // namespace graft::cypher

@@ -3,11 +3,11 @@
 // Lists the paths that match a pattern, with all of its conditions. The present path is a stack, so paths share their
 // prefixes, and a step costs the same at any depth.
 //
-// It can list them in the order of their length, as A* does. A move whose estimate exceeds the present bound is put
-// off; when nothing else is left, the least of those becomes the bound. Estimates ignore the relationships that the
-// path has used, so a part of the graph from which only they lead out would be searched in vain, in all of its paths.
-// After as much work without a result as the test takes, the search therefore looks for the first move that led into
-// such a part.
+// The search can list paths by length, as A* does. A move whose estimate exceeds the current bound is deferred; when no
+// other move is left, the least deferred estimate becomes the bound. Estimates ignore which relationships the path has
+// used. A region whose only exits are used relationships is thus a dead end, whose paths would all be listed in vain.
+// Once the work without a result equals the cost of testing for dead ends, the search looks for the first move that
+// entered one.
 
 #include <absl/container/flat_hash_map.h>
 
@@ -20,7 +20,7 @@
 
 namespace graft::cypher {
 
-// kPaused lets the caller pass on what it has, since the next result may be far away.
+// kPaused lets the caller pass on the rows collected so far, since the next result may be far away.
 enum class SearchProgress : uint8_t { kFound, kPaused, kDone };
 
 class DepthFirst {
@@ -29,7 +29,7 @@ class DepthFirst {
     graph::NodeId origin = graph::kNoId;
     graph::NodeId goal = graph::kNoId;  // kNoId: any
     Distances* distances = nullptr;     // to the goal; may be null
-    uint64_t bound = kUnbounded;        // paths up to this length come in any order, then the others, shortest first
+    uint64_t bound = kUnbounded;        // paths up to this length come in any order, then longer paths, shortest first
     uint64_t max_length = kUnbounded;
   };
 
@@ -41,7 +41,7 @@ class DepthFirst {
   const Route& route() const { return route_; }  // after kFound
   // Paths that are longer than the present one are not wanted.
   void stop_at_this_length() { task_.max_length = route_.relationships.size(); }
-  // After kFound: keeps the route, in space that it shares with other kept ones, and returns a number for trace().
+  // After kFound: stores the route, sharing prefixes with other stored routes, and returns a handle for trace().
   uint32_t keep_route() { return link_levels(levels_.size() - 1); }
   void trace(uint32_t kept, Route* route) const;  // not for nested patterns
   size_t held_bytes() const;
@@ -50,7 +50,7 @@ class DepthFirst {
   static constexpr uint32_t kNoLink = ~uint32_t{0};
   struct Move {
     enum Kind : uint8_t { kOrigin, kHop, kEndStep, kEndSegment };
-    ProductState state;  // after it
+    ProductState state;  // after the move
     graph::RelationshipId relationship = graph::kNoId;
     Kind kind = kOrigin;
   };
@@ -61,7 +61,7 @@ class DepthFirst {
     uint32_t depth, link;
     Stage stage;
   };
-  // A move that is put off, one on the way to it, or one of a kept route.
+  // A stored move: a deferred move, a move on the way to a deferred move, or a move of a kept route.
   struct Link {
     Move move;
     uint32_t parent, level;
@@ -70,7 +70,7 @@ class DepthFirst {
   struct Deferred {
     uint64_t estimate;
     uint32_t link;
-    // The least estimate is on top, and of these the newest, which shares most with the stack.
+    // The least estimate is on top. Ties go to the newest move, which shares the longest prefix with the stack.
     bool operator<(const Deferred& other) const {
       return estimate != other.estimate ? estimate > other.estimate : link < other.link;
     }
@@ -98,9 +98,9 @@ class DepthFirst {
   Task task_;
   Route route_;
   std::vector<Level> levels_;
-  size_t spent_ = 0;  // levels at the bottom that are only the way to a move that was put off
-  std::vector<uint64_t> nodes_, relationships_;                     // the neighbours of all levels
-  absl::flat_hash_map<graph::RelationshipId, uint32_t> positions_;  // in the route, but for its first few
+  size_t spent_ = 0;                             // bottom levels that were restored only to reach a deferred move
+  std::vector<uint64_t> nodes_, relationships_;  // the neighbours of all levels
+  absl::flat_hash_map<graph::RelationshipId, uint32_t> positions_;  // in the route, except the first few
   absl::flat_hash_map<graph::NodeId, uint32_t> route_nodes_;        // likewise, if the pattern is acyclic
   std::vector<Link> links_;
   std::priority_queue<Deferred> deferred_;

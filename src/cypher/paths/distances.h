@@ -20,13 +20,14 @@ class Distances {
   // Begins with both ends known. None: there is no walk of at most max_length.
   std::optional<Meeting> start_between(graph::NodeId from, graph::NodeId to, uint64_t max_length);
   BreadthFirst& tree() { return forward_; }
-  // The walk through the meeting. False if it is no match of the pattern's bounds, or repeats what it must not.
+  // Sets *route to the walk through the meeting. Returns false if the walk violates the pattern's bounds or has a
+  // forbidden repetition.
   bool trace(const Meeting& meeting, Route* route);
 
   // A lower bound of the length of a path that has reached `state` of the backward automaton after `depth`
   // relationships, or kUnbounded. It is the length of the shortest walk if that is at most `bound`.
   uint64_t estimate(const ProductState& state, uint64_t depth, uint64_t bound);
-  // The shortest walk from there to the start without the blocked relationships. It costs a search of its own.
+  // The length of the shortest walk from `state` to the start that avoids blocked relationships. Runs its own search.
   uint64_t remaining(const ProductState& state, const BreadthFirst::Blocked& blocked, uint64_t max_length);
 
  private:

@@ -20,7 +20,7 @@ class KeptTree {
   uint32_t find(graph::NodeId root, graph::NodeId end);
   bool is_complete() const { return started_ && tree_.exhausted(); }
   const BreadthFirst& tree() const { return tree_; }
-  // Work that a search from the last root has done without the tree.
+  // Credits the tree with the work of a search from the last root that the tree could not answer.
   void earn(uint64_t work) { credit_ += work; }
 
  private:

@@ -2,8 +2,8 @@
 
 // The one search behind variable lengths, quantified patterns, shortestPath() and the selectors. All paths from a node
 // are listed depth first. Everything else begins breadth first, from both ends if both are known; where one path to an
-// end is enough and the walk found is a match, that is all. Otherwise a depth-first search goes back from the end,
-// along the distances, until a table of all paths turns out to be cheaper. See docs/adr/0019-path-search.md.
+// end is enough and the walk found is a match, the search ends there. Otherwise a depth-first search goes back from the
+// end, along the distances, until a table of all paths turns out to be cheaper. See docs/adr/0019-path-search.md.
 
 #include <cstdint>
 #include <optional>
@@ -25,7 +25,7 @@ class PathSearch {
              const std::vector<bool>& wanted);
   void resolve();
 
-  // to: kNoId for any node; not so with a selection of a nested pattern.
+  // to: kNoId for any end node. A nested pattern with a selector requires a known end.
   void start(graph::NodeId from, graph::NodeId to, const PathSelection& selection);
   SearchProgress next();
   // After kFound:
@@ -72,8 +72,8 @@ class PathSearch {
   Phase phase_ = Phase::kDone;
   uint32_t next_visit_ = 0;
   uint64_t found_ = 0, found_length_ = 0;  // paths or groups to this end
-  // The paths of found_length_ that back_ has given, which the table must not give again: for each its relationships
-  // and the ends of its segments. When there are too many, back_ has to finish this end.
+  // The paths of found_length_ that back_ has returned and that table_ must not return again, each stored as its
+  // relationships and segment ends. Beyond kMaxGiven, back_ has to finish the current end node itself.
   static constexpr size_t kMaxGiven = 4096;
   std::vector<uint64_t> given_;
   bool given_is_complete_ = true;

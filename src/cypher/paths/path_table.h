@@ -1,8 +1,8 @@
 #pragma once
 
 // The paths from one node, by their ends. A search for each end can cost far more than listing all paths once: beside a
-// hub, each of them reads the hub again. Which is cheaper cannot be known beforehand, so the listing runs alongside, on
-// a share of the work that the searches have done. If it finishes first, it answers for them.
+// hub, each search reads the hub again. Which is cheaper cannot be known beforehand, so the listing runs alongside, on
+// a share of the work that the searches have done. If the listing finishes first, the table replaces the searches.
 
 #include <absl/container/flat_hash_map.h>
 #include <absl/container/inlined_vector.h>
@@ -26,14 +26,14 @@ class PathTable {
   };
 
   explicit PathTable(PathAutomaton* automaton) : automaton_(*automaton) {}
-  // For each row. Rows with a known end share the table as long as they have the same start, unless conditions read
-  // them. It then has paths with the row's excluded relationships too.
+  // Call for each row. Consecutive rows with the same start and a known end share the table, unless conditions read the
+  // row. A shared table also holds paths with the row's excluded relationships.
   void start(graph::NodeId from, graph::NodeId to, const PathSelection& selection);
   // Goes on listing, in return for work that a search has done. Gives up if the table takes too much memory.
   void earn(uint64_t work);
   bool is_complete() const { return state_ == State::kComplete; }
 
-  // Once it is complete:
+  // These three require is_complete().
   std::vector<graph::NodeId> ends() const;                  // the nearest first
   std::span<const Path> paths_to(graph::NodeId end) const;  // the shortest first; at least those that are selected
   void trace(const Path& path, Route* route) const { listing_->trace(path.route, route); }
@@ -49,7 +49,7 @@ class PathTable {
   struct End {
     absl::InlinedVector<Path, 2> paths;
     uint32_t too_long = ~uint32_t{0};  // no further path of this length or more is selected
-    uint32_t trimmed = 0;              // how many the last trim() has left
+    uint32_t trimmed = 0;              // the number of paths that the last trim() left
   };
   void list(uint64_t until);
   void add(const Route& route);
@@ -60,8 +60,8 @@ class PathTable {
   Contents contents_;
   bool shared_ = false;
   State state_ = State::kIdle;
-  // In the searches' work. Small statements never begin to list. A debt, as after reading a hub, passes to the next
-  // row.
+  // The work that listing may still do, in units of the searches' work. Starts negative, so that small statements never
+  // list. A debt, as after reading a hub, passes to the next row.
   int64_t credit_ = -128;
   std::unique_ptr<DepthFirst> listing_;
   absl::flat_hash_map<graph::NodeId, End> ends_;

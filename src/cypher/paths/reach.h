@@ -21,17 +21,18 @@ class Reach {
   };
 
   explicit Reach(PathAutomaton* automaton) : automaton_(*automaton), memory_(automaton->context()) {}
-  // Whether the pattern is one step, which need not be taken more than once.
+  // Whether the pattern is a single repeated step with a lower bound of at most 1.
   bool covers_pattern() const { return automaton_.step_count() == 1 && automaton_.step(0).min <= 1; }
 
   void start(graph::NodeId origin);
-  // Gives each node once, the nearest first, without testing the last junction. The walk to it repeats no node, unless
-  // it returns to the origin; then it may also repeat a relationship. Pauses after each node that it expands.
+  // Gives each node once, the nearest first, without testing the last junction. The walk to a node repeats no node,
+  // unless it returns to the origin; such a walk may also repeat a relationship. Pauses after each node that it
+  // expands.
   SearchProgress next(End* end);
 
  private:
-  // Nodes of one depth: the first ones in the order in which they were found, then the others in that of their ids,
-  // which is also the order of their lists and properties in the pages.
+  // The nodes of one depth. The first nodes are listed in the order found. Further nodes go into the bitmap and are
+  // read in id order, which is also the order of their lists and properties in the pages.
   struct Level {
     std::vector<graph::NodeId> listed;
     std::vector<uint64_t> bits;
@@ -39,7 +40,7 @@ class Reach {
     bool read(uint64_t* position, bool with_bits, graph::NodeId* node) const;
   };
 
-  bool visit(graph::NodeId node);  // false: not for the first time
+  bool visit(graph::NodeId node);  // returns false if the node was visited before
   bool visit_hashed(graph::NodeId node);
   void add_to_next(graph::NodeId node);
   void allocate(std::vector<uint64_t>* bits);
@@ -49,9 +50,9 @@ class Reach {
 
   PathAutomaton& automaton_;
   MemoryAccount memory_;
-  uint64_t words_ = 0;  // of a bitmap. A transaction's own nodes may lie beyond it
+  uint64_t words_ = 0;  // the size of each bitmap; nodes that the transaction created may lie beyond
   std::vector<uint64_t> visited_bits_;
-  absl::flat_hash_set<graph::NodeId> visited_;  // those that the bits do not reach
+  absl::flat_hash_set<graph::NodeId> visited_;  // visited nodes that visited_bits_ does not cover
   Level frontier_, next_;
   uint32_t depth_ = 0;             // of next_
   uint64_t read_ = 0, given_ = 0;  // positions in frontier_ and next_

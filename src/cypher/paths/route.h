@@ -17,7 +17,7 @@ struct Route {
   std::vector<graph::NodeId> nodes;
   std::vector<graph::RelationshipId> relationships;
   std::vector<Mark> segment_ends;
-  std::vector<uint32_t> step_ends;  // of nested segments only, where the length does not tell them
+  std::vector<uint32_t> step_ends;  // only for nested segments, whose steps vary in length
 
   Mark segment_begin(size_t segment) const { return segment == 0 ? Mark() : segment_ends[segment - 1]; }
   Mark end() const { return {static_cast<uint32_t>(relationships.size()), static_cast<uint32_t>(step_ends.size())}; }
@@ -28,9 +28,9 @@ struct Route {
 
 // The variables of the round that begins at `begin`. Returns where it ends.
 Route::Mark bind_round(const PathSegment& segment, const Route& route, Route::Mark begin, graph::Value* locals);
-// Where the round begins that ends with the route, of the segment that the route is in.
+// Where the last round of `segment` begins. The route must end with that round.
 Route::Mark last_round(const PathSegment& segment, const Route& route);
-// Calls `each` with the variables of every round of a finished segment, until it returns false. False if it did.
+// Binds the variables of each round of a finished segment and calls `each`. Stops and returns false if `each` does.
 template <class F>
 bool all_rounds(const SearchPattern& pattern, size_t segment, const Route& route, graph::Value* locals, F&& each) {
   const Route::Mark end = route.segment_ends[segment];
@@ -40,7 +40,7 @@ bool all_rounds(const SearchPattern& pattern, size_t segment, const Route& route
   }
   return true;
 }
-// The results of a complete route, of those that are `wanted` (by slot). Only lists take time in proportion to it.
+// Binds the results of a complete route that are `wanted` (by slot). Only lists cost time linear in the route's length.
 void bind_results(const SearchPattern& pattern, const Route& route, const std::vector<bool>& wanted,
                   graph::Value* locals);
 

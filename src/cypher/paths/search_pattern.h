@@ -7,8 +7,9 @@
 // A junction is a node. A segment is a list of steps that is repeated; one repetition is a round. -[:T*2..5]-> is a
 // segment of one step and two to five rounds, and a single relationship is one of exactly one round.
 //
-// Conditions read the pattern's own variables from Frame::locals, and all others from the row. A condition is local if
-// it reads one step or one node only. The breadth-first search applies just these; the depth-first search applies all.
+// Conditions read the pattern's own variables from Frame::locals, and all other variables from the row. A condition is
+// local if it reads one step or one node only. The breadth-first search applies only local conditions; the depth-first
+// search applies all.
 
 #include <cstdint>
 #include <optional>
@@ -48,7 +49,7 @@ struct PathSegment {
   std::vector<RoundLimit> limits;
   bool single = false;    // one relationship, not a list of one
   bool nested = false;    // a step has a variable length of its own: ((a)-[*1..2]->(b))+
-  bool reversed = false;  // written in the other direction, in which its lists are given
+  bool reversed = false;  // searched against the written direction; result lists keep the written order
   // Local conditions on the nodes that a path passes through, which excludes the two junctions.
   std::vector<Slot> inner_node;
   std::vector<Expr*> inner_conditions;
@@ -68,7 +69,7 @@ struct PathJunction {
 };
 
 // An allReduce() over a list that grows with the path: once it fails, it fails for every continuation. The depth-first
-// search only prunes by it; the predicate itself still has to be applied to complete paths.
+// search only prunes by the reduction; the predicate itself still has to be applied to complete paths.
 struct PathReduction {
   enum Over : uint8_t { kRelationships, kNodes /* behind each relationship */, kRounds };
   Over over = kRelationships;

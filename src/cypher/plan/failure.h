@@ -8,10 +8,10 @@
 
 namespace graft::cypher {
 
-// False: it fails on no row, or on all alike. Subqueries have to be planned.
+// Returns false if the predicate never fails, or fails on all rows alike. Its subqueries must already be planned.
 bool may_fail(const Expr& predicate, const std::vector<SlotInfo>& slots);
 
-// The kRecheck, if the operator is the filter for one. Else null.
+// Returns the kRecheck expression if the operator is a recheck filter, otherwise null.
 const Expr* recheck_of(const PlanNode& node);
 
 }  // namespace graft::cypher

@@ -1,8 +1,8 @@
 #pragma once
 
-// What the filter above a scan or an expansion demands of the entities that it finds. The operator may use that to
-// skip entities, and decides for each row: only then are dynamic labels, the degree of a node and the number of runs
-// known. The filter stays, so the operator may also return entities that do not have the key.
+// The labels and property values that the filter above a scan or an expansion demands of an entity. The operator may
+// use this key to skip entities, and decides for each row: only then are dynamic labels, the degree of a node and the
+// number of runs known. The filter stays, so the operator may also return entities that do not have the key.
 
 #include <cstdint>
 #include <optional>
@@ -16,15 +16,15 @@ namespace graft::cypher {
 
 struct EntityKey {
   Slot entity = kNoSlot;
-  std::vector<std::string> names;                         // labels, or the type: it has all of them
+  std::vector<std::string> names;                         // the labels or the type that the entity must have
   std::vector<const LabelExpr*> dynamic_names;            // $(...), $all(...), $any(...)
   std::vector<std::pair<std::string, Expr*>> properties;  // each equals a value that is known before the entity
-  const PlanIndexSeek* seek = nullptr;  // finds it by a list, range or prefix; no operator of the plan
+  const PlanIndexSeek* seek = nullptr;  // finds the entity by a list, range or prefix; not part of the plan tree
 };
 
 struct KeyLookup {
   std::optional<EntityKey> node, relationship;
-  uint64_t few = 0;  // so many entities are simply read. 0, in tests: keys are used at any cost
+  uint64_t few = 0;  // up to this many entities are read without a lookup. Tests set 0 to force lookups
 };
 
 // Calls visit(Expr*) for each expression that the lookup evaluates.

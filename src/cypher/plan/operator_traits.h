@@ -13,7 +13,7 @@ struct OperatorTraits {
   enum Flag : uint16_t {
     kPerRow = 1 << 0,       // handles each input row by itself, in their order
     kKeepsOrder = 1 << 1,   // if its left input is ordered by a property, so is its output
-    kMapsRows = 1 << 2,     // what it makes of a row depends on nothing but the slots that it reads
+    kMapsRows = 1 << 2,     // its output for a row depends only on the slots that it reads
     kNoRepeat = 1 << 3,     // returns each input row at most once
     kDrains = 1 << 4,       // has read all of its input, or as a leaf all of its data, when it returns its first row
     kNarrows = 1 << 5,      // returns no slots of its input beyond `available`, and reads none beyond add_reads()
@@ -21,7 +21,7 @@ struct OperatorTraits {
     kWrites = 1 << 7,       // may change the graph
     kExternal = 1 << 8,     // depends on more than the graph: files, the server, a procedure
     kIndependent = 1 << 9,  // both sides start from the same argument, and run once
-    kParallel = 1 << 10,    // threads may share out the rows of its left input, or of the right one of a hash join
+    kParallel = 1 << 10,    // threads may share out the rows of its left input, or of the right input of a hash join
   };
   std::string_view name;  // in EXPLAIN; empty: it depends on the operator's fields
   int flags = 0;

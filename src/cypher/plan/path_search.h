@@ -14,7 +14,7 @@ namespace graft::cypher {
 // `available`, and `to` unless that is bound.
 struct PlanPathSearch : PlanNode {
   PlanPathSearch() : PlanNode(PlanOp::kPathSearch) {}
-  // How the statement has written it, which gives the operator its name.
+  // The syntax that the statement used, which determines the operator's name in EXPLAIN.
   enum Spelling : uint8_t { kVariableLength, kQuantified, kFunction, kSelector };
   Spelling spelling = kVariableLength;
   Slot from = kNoSlot, to = kNoSlot;

@@ -2,8 +2,8 @@
 
 // Plans that know the data. A statement is first planned from the graph's counts alone. If that plan is expensive, the
 // statement is planned again with samples, which show the selectivity of its filters with this call's parameters, and
-// without the label checks that the counts prove. Such a plan has premises: the samples say for which calls it is good,
-// the proofs for which versions of the graph it is right.
+// without the label checks that the counts prove. The second plan is efficient only for calls with similar samples, and
+// correct only for versions of the graph in which the proofs hold.
 
 #include <functional>
 
@@ -11,7 +11,7 @@
 
 namespace graft::cypher {
 
-// Whether a statement with this plan from counts repays a second planning.
+// Whether the plan made from counts is expensive enough to justify planning again with samples.
 bool is_worth_sampling(const PlannedStatement& from_counts, const PlannerOptions& options);
 
 // plan: plans the statement anew. It is called several times, to see which parameters make a difference to the plan.

@@ -16,26 +16,26 @@ class SearchBuilder {
   // bound: the slots of the input row, `from` among them.
   SearchBuilder(PlanDraft* draft, const SlotSet& bound, Slot from, bool trail);
 
-  // First the edges, each from the end of the one before. reversed: against the direction in which it is written.
+  // Call first, for each edge in path order. reversed: the edge is walked against its written direction.
   void add(const GraphEdge& e, bool reversed);
   Slot end() const { return search_->pattern.junctions.back().node; }
   const PathPattern* acyclic_path() const { return edges_[0]->acyclic_path; }  // the same for all edges
   bool has_node(Slot node) const { return nodes_.contains(node); }
-  // path: the variable of the whole, if conditions may read it.
+  // Call after the last edge. path: the variable of the whole path, if conditions may read it.
   void close(Slot path = kNoSlot, bool reversed = false);
 
-  // Then the predicates. They may read own() and the row.
+  // After close(), pass the predicates to the take methods. Predicates may read the slots in own() and the input row.
   const SlotSet& own() const { return own_; }
   bool take_if_local(Expr* predicate);
   void take(Expr* predicate);
-  // These two take any predicate of `g`, the graph that has the edges.
-  // If the search can ensure what ACYCLIC asks for: the predicates on the input row that are left of it.
+  // take_acyclic() and prune_by() accept any predicate of `g`, the query graph of the edges. If `p` is an ACYCLIC test
+  // that the search can enforce, take_acyclic() returns the tests that remain to be applied to the input row.
   std::optional<std::vector<Expr*>> take_acyclic(const GraphPredicate& p, const QueryGraph& g);
   // Lets an allReduce() prune the search. The predicate still has to be applied.
   void prune_by(const GraphPredicate& p, const QueryGraph& g);
 
   PlanPathSearch* search() const { return search_; }
-  const SlotSet& results() const { return results_; }  // what the search adds to the row
+  const SlotSet& results() const { return results_; }  // the slots that the search adds to the row
 
  private:
   struct RoundPredicate {

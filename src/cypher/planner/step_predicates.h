@@ -4,9 +4,9 @@
 
 namespace graft::cypher {
 
-// Turns the conditions on an edge's steps that no search can test into predicates of the graph, on the edge's lists:
-// those that read a path or a list which is found later, and those of a list of relationships that is already bound.
-// Sets GraphEdge::needs for the others. bound: the slots of the input row.
+// Turns step conditions that no search can test into predicates of the query graph, over the edge's lists. This applies
+// to conditions that read a path or list which is bound later, and to conditions on an already bound list of
+// relationships. Sets GraphEdge::needs for the remaining conditions. bound: the slots of the input row.
 void lift_step_predicates(QueryGraph* g, const SlotSet& bound, PlanDraft* draft);
 
 }  // namespace graft::cypher

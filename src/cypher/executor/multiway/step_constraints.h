@@ -1,6 +1,6 @@
 #pragma once
 
-// What ties the node of a step, or the root of a counted branch, to the nodes that are bound before it.
+// The constraints between the node of a step, or the root of a counted branch, and the nodes bound earlier.
 
 #include <span>
 #include <vector>
@@ -26,7 +26,7 @@ class StepSets {
 
   NeighbourSet& of_edge(size_t i) { return edges_[i]; }
   NeighbourSet& of_test(size_t i) { return tests_[i]; }
-  // Of the sets that the node must be in. Null: there is none.
+  // The smallest of the sets that must contain the step's node, or null if there is no such set.
   NeighbourSet* smallest();
 
   // Calls visit(node, Walked) for the last edge's relationships, at least for all that lead into these sets.

@@ -1,7 +1,7 @@
 #pragma once
 
-// The share of entities that pass a filter, found by trying it on a small sample. Nothing is stored or replicated. It
-// reads only what the user may see, and adds nothing to a transaction's read set.
+// The share of entities that pass a filter, found by trying the filter on a small sample. Nothing is stored or
+// replicated. The sampler reads only data that the user may see, and adds nothing to a transaction's read set.
 
 #include <map>
 #include <optional>
@@ -52,7 +52,7 @@ class FilterSampler {
   FilterSampler(const graph::GraphView& view, const ExecutionOptions* call) : view_(view), call_(call) {}
   // Above 0, since the data may change. None: a predicate failed or took too long, or there are too many filters.
   std::optional<double> share(const SampledFilter& filter);
-  // Until further notice, this is the share of the variable's filters with parameters. kNoSlot: none is assumed.
+  // Until the next call, share() reports this value for the variable's filters that have parameters. kNoSlot ends that.
   void assume(Slot variable, double share) { assumed_ = {variable, share}; }
   GraphSampler& graph() {
     if (graph_ == nullptr) graph_ = std::make_unique<GraphSampler>(view_);

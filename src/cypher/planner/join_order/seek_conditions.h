@@ -16,8 +16,8 @@ std::vector<Expr*> implied_conditions(Expr* predicate, Arena* arena);
 
 struct SeekCondition {
   const Expr* expression = nullptr;
-  int predicate = -1;    // the caller's number for it; -1: none
-  bool implied = false;  // by that predicate, which a seek therefore does not replace
+  int predicate = -1;    // the caller's index of the predicate; -1: none
+  bool implied = false;  // only implied by the predicate, so a seek does not replace the predicate
 };
 
 class KeyConditions {
@@ -27,7 +27,7 @@ class KeyConditions {
                 std::function<bool(const Expr*)> known)
       : conditions_(conditions), entity_(entity), key_(std::move(key)), known_(std::move(known)) {}
 
-  // Each returns false if no condition fits. Otherwise used() has those that the seek stands for.
+  // Each by_*() returns false if no condition fits. Otherwise used() lists the conditions that the seek covers.
   bool by_values(SeekKey* out);      // = and IN
   bool by_bounds(SeekKey* out);      // <, > and STARTS WITH
   bool by_existence(SeekKey* out);   // IS NOT NULL, as written
@@ -52,7 +52,7 @@ class KeyConditions {
   std::vector<SeekCondition> used_;
 };
 
-// Sets all that the seek has to know of its index.
+// Copies the details of the index into the seek.
 void set_index(const graph::IndexDefinition& index, const graph::Catalog& catalog, PlanIndexSeek* seek);
 
 }  // namespace graft::cypher

@@ -32,8 +32,8 @@ void follow_items(const std::vector<Item>& items, std::vector<OrderKey>* keys) {
 }
 
 struct ServedOrder {
-  size_t keys = 0;        // so many leading keys of the ORDER BY
-  size_t index_keys = 0;  // rows that tie in those agree in so many keys of the index
+  size_t keys = 0;        // the number of leading ORDER BY keys that are served
+  size_t index_keys = 0;  // the number of index keys that are equal in rows which tie on the served keys
   bool descending = false;
   bool merges_list = false;  // as in PlanIndexSeek
 };
@@ -42,14 +42,14 @@ ServedOrder order_of_node_scan(Slot node, std::span<const OrderKey> keys);
 
 // An ORDER BY ... LIMIT after a MATCH.
 struct WantedOrder {
-  std::vector<OrderKey> keys;  // its leading ones; none: there is no such clause
+  std::vector<OrderKey> keys;  // the leading keys; empty if there is no such clause
   double rows = 0;             // including those skipped; a guess for parameters
   bool more_keys = false;
   bool grouped = false;  // by an aggregation or DISTINCT
 };
 WantedOrder order_wanted_by(std::span<Clause* const> following);
 
-// If not, a seek for each of its rows starts its order anew. Null stands for the argument row.
+// A seek keeps its index order only over an input of at most one row. A null plan stands for the argument row.
 bool has_at_most_one_row(const PlanNode* plan);
 
 }  // namespace graft::cypher

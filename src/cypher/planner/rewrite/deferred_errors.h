@@ -1,11 +1,12 @@
 #pragma once
 
-// A predicate is evaluated as early as its variables allow, and so on rows that a guard or the rest of the pattern will
-// reject. Which those are depends on the plan, so it must not fail on them. Instead it lets such a row pass
-// (Expr::defers_errors), and a recheck at the end of the clause evaluates it again on the rows that are left, but only
-// once some predicate of the statement has failed.
+// A predicate is evaluated as early as its variables allow, and so also on rows that a guard or the rest of the pattern
+// will reject. Those rows depend on the plan, so an error on one must not fail the statement. Instead the predicate
+// lets the row pass (Expr::defers_errors). If any predicate of the statement has failed in this way, a recheck at the
+// end of the clause evaluates the predicate again on the surviving rows.
 //
-// A join that counts matches has no such rows. Its recheck has a plan instead of children, which lists the matches.
+// A join that only counts matches has no rows to recheck. Instead of children, its recheck has a plan that lists the
+// matches.
 
 #include <vector>
 

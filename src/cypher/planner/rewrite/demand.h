@@ -17,12 +17,12 @@ struct Demand {
   static Demand one_row() { return {.every_row = false}; }
 };
 
-// What `n` needs of its left side, if `above` is needed of it.
+// The demand of `n` on its left input, given the demand `above` on the output of `n`.
 Demand demand_on_left(const PlanNode& n, Demand above, Arena* arena);
 Demand demand_on_right(const PlanNode& n, const Demand& above);
 
-// Makes the path search at *link, or the one that *link has to stay clear of, find only what is needed. It may put
-// further operators there.
+// Restricts a path search to the paths that the demand needs. The search is *link itself, or the search whose
+// relationships *link must not reuse. May insert further operators at *link.
 void meet_demand(PlanNode** link, const Demand& demand, PlanDraft* draft);
 
 }  // namespace graft::cypher

@@ -6,9 +6,9 @@
 
 namespace graft::cypher {
 
-// If the first clause is a MATCH, moves the patterns of the MATCH clauses that continue it into it, so that the join
-// order can begin with a filter in any of them. Those clauses are left without patterns. Only for a statement that
-// changes nothing.
+// If the first clause is a MATCH, merges the patterns of the following MATCH clauses into the first, so that the join
+// order can begin with a filter from any clause. The merged clauses are left without patterns. Only for read-only
+// statements.
 void merge_matches(std::span<Clause* const> clauses, PlanDraft* draft);
 
 }  // namespace graft::cypher

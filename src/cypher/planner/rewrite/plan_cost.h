@@ -1,6 +1,6 @@
 #pragma once
 
-// What the ways of matching one pattern cost, in steps: visiting a neighbour in a list is one.
+// The costs of alternative plans for one pattern. The unit is a step: visiting one neighbour in an adjacency list.
 
 #include "cypher/planner/join_order/cardinality_estimator.h"
 #include "cypher/planner/rewrite/multiway_pattern.h"

@@ -5,8 +5,9 @@
 
 namespace graft::cypher {
 
-// Takes from a filter, an optional expansion, a path search or a multiway join the label checks that every node passes
-// which has the relationship by which it was found. A filter may be left without predicates.
+// Removes redundant label checks from a filter, an optional expansion, a path search or a multiway join. A check is
+// redundant if the counts prove that every node reached over that relationship type has the label. A filter may be left
+// without predicates.
 void drop_proved_labels(PlanNode* node, const CardinalityEstimator& estimates);
 
 }  // namespace graft::cypher
