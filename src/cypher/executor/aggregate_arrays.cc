@@ -123,7 +123,7 @@ class SumStates final : public AggregateStates {
   struct Sum {
     __int128 integers = 0;
     double floats = 0;
-    double mean = 0;  // a running one, once there are floats: their sum may overflow where the mean does not
+    double mean = 0;  // a running mean, once there are floats: their sum may overflow where the mean does not
     int64_t count = 0;
     bool has_floats = false;
 

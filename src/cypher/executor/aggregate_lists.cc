@@ -1,6 +1,6 @@
-// collect. A list that grows for each of many groups would spend its time in the allocator. So values are appended to
-// one log, which is sorted by group (a counting sort) before they move into their lists. When memory is short,
-// the lists so far become a run on disk, and finish() puts the pieces of a list together.
+// The states of collect(). Growing a list for each of many groups would be dominated by allocation. Values are
+// therefore appended to one log, which is sorted by group (a counting sort) before the values move into their lists.
+// When memory is short, the lists so far become a run on disk, and finish() joins the pieces of each list.
 
 #include <algorithm>
 #include <numeric>
@@ -42,7 +42,7 @@ class ListStates final : public AggregateStates {
     return make_list(std::move(list));
   }
 
-  // One list has to fit anyway, and very short ones take little beside their groups.
+  // A single list must fit into memory anyway, and spilling very short lists would free little.
   void spill() override {
     if (groups_ < 2 || held_values_ < size_t{2} * groups_) return;
     if (runs_ == nullptr) runs_ = std::make_unique<SortedRuns>(context_, std::vector<SortedRuns::Key>(1));
@@ -62,10 +62,10 @@ class ListStates final : public AggregateStates {
   void merge_into(AggregateStates&, const uint32_t*) override { GRAFT_CHECK(false); }  // morsels keep their rows
 
  private:
-  // With more, lists that grow take less memory than the log, and are seldom allocated.
+  // With more values per group, growing lists take less memory than the log, and are seldom reallocated.
   static constexpr size_t kLoggedPerGroup = 16, kMaxLogged = size_t{1} << 30;
 
-  // Of what is in memory; for all groups, in their order.
+  // Takes the part of a group's list that is in memory. Call for every group, in ascending order.
   graph::List take_list(uint32_t group) {
     if (!log_groups_.empty()) sort_log();
     graph::List list = group < lists_.size() ? std::move(lists_[group]) : graph::List();
@@ -76,7 +76,7 @@ class ListStates final : public AggregateStates {
       ends_ = std::vector<uint32_t>();
       lists_ = std::vector<graph::List>();
     }
-    // Whoever keeps the list charges it again.
+    // The operator that keeps the list charges its memory again.
     const size_t share = list.empty() ? 0 : charged_ / held_values_ * list.size();
     context_.memory().release(share);
     charged_ -= share;

@@ -104,7 +104,8 @@ class FirstRows {
     return numbers_;
   }
 
-  // The first ones among these rows, valid until the next call. The numbers of their values move to the front.
+  // Returns the rows whose pair of group and value is new, valid until the next call. Their entries in `numbers` move
+  // to the front.
   AggregatedRows choose(const AggregatedRows& rows, std::span<uint32_t> numbers) {
     mark_new(rows, numbers);
     const Column& values = rows.arguments[0];
@@ -131,7 +132,8 @@ class FirstRows {
     return {kept, rows.groups == nullptr ? nullptr : groups_.data(), nullptr, columns_};
   }
 
-  // The rows that would be first ones, but for repeats among them. Nothing is added. Valid until the next call.
+  // Returns the rows whose pair of group and value has not been seen, including repeats within `rows`. Records nothing.
+  // The result is valid until the next call.
   std::span<const uint32_t> unseen(const AggregatedRows& rows) {
     numbers_.resize(rows.count);
     values_.find(rows.arguments.first(1), rows.count, numbers_.data());

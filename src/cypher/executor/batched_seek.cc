@@ -25,9 +25,9 @@ BatchedSeek::BatchedSeek(Executor& executor, const PlanIndexSeek& seek) : execut
   for (const SeekKey& key : seek.keys) keys_.push_back(compile(&executor, executor.context(), *key.lower));
 }
 
-// False: the row is left to the right side, which raises its error if the statement gets that far.
+// Returns false if the operator's right side must handle the row. Any error is raised there, if the row is reached.
 bool BatchedSeek::evaluate(const Batch& batch, uint32_t row, std::vector<graph::Value>* out) {
-  constexpr size_t kMaxKeyBytes = 1024;  // a batch of longer ones would take much memory
+  constexpr size_t kMaxKeyBytes = 1024;  // a batch of longer keys would take much memory
   const Frame frame{executor_.context(), &batch, row, executor_.locals()};
   const size_t before = out->size();
   bool fits = true;

@@ -11,7 +11,7 @@ using graph::ValueType;
 
 namespace {
 
-// Following a candidate, or adding an entity to a table, costs about as much as reading so many entities in a row.
+// Following a candidate, or adding an entity to a table, costs about as much as reading this many entities in sequence.
 constexpr uint64_t kRandomAccessCost = 4;
 
 }  // namespace
@@ -66,7 +66,7 @@ EntityFinder::Key EntityFinder::evaluate(const Frame& frame) {
     if (seek_ != nullptr) seek_->open(frame);
   } catch (const QueryError& error) {
     if (!is_data_error(error.code)) throw;
-    return Key::kUnknown;  // the filter reports it, if an entity gets that far
+    return Key::kUnknown;  // the filter reports the error, if an entity gets that far
   }
   for (LateToken& token : key_tokens_) keys_.push_back(token.find(context_));
   const bool possible =
@@ -92,14 +92,14 @@ EntityFinder::Key EntityFinder::evaluate_names(const Frame& frame) {
   return std::ranges::count(names_, graph::kNoToken) == 0 ? Key::kKnown : Key::kMatchesNothing;
 }
 
-// Including what the user may not see: only those counts are free.
+// Includes entities hidden from the user, because only unrestricted counts are available without a scan.
 uint64_t EntityFinder::count_of(uint32_t name) const {
   const graph::GraphView& view = context_.view().everything();
   if (entity_ == graph::EntityKind::kNode) return name == graph::kNoToken ? view.node_count() : view.node_count(name);
   return name == graph::kNoToken ? view.relationship_count() : view.relationship_count(name);
 }
 
-// One for which all values are known: a unique one, or else one with the most keys.
+// Among the indexes whose key values are all known, prefers a unique index, then the index with the most keys.
 const graph::IndexDefinition* EntityFinder::best_index() const {
   // An index does not find [1.0, 2.0] by [1, 2.0], nor a list by a byte array.
   const auto has_value = [&](graph::PropertyKeyId key) {

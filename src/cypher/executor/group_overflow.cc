@@ -51,7 +51,7 @@ void GroupOverflow::reduce(Reducer* reducer) {
   }
 }
 
-// The table takes at least the keys of the first block, so each level has fewer.
+// The table takes at least the keys of the first block, so each level has fewer keys and the partitioning ends.
 void GroupOverflow::reduce_partition(const Partition& partition, Reducer* reducer) {
   if (reducer != nullptr) reducer->begin_partition();
   results_.begin_run();

@@ -11,8 +11,7 @@ void HashPartitions::add(const SpillRows& from, std::span<const uint32_t> rows) 
   if (rows.empty()) return;
   hashes_.resize(from.size);
   GroupTable::hash(std::span(from.columns).first(keys_), from.size, hashes_.data());
-  // Mixed again (as in SplitMix64), so that the keys of a partition have nothing in common for a table or the next
-  // level.
+  // Mixes the hash again (as in SplitMix64), so that a partition's keys still spread over a table or the next level.
   const uint64_t seed = (level_ + uint64_t{1}) * 0x9E3779B97F4A7C15;
   for (const uint32_t row : rows) {
     uint64_t mixed = hashes_[row] + seed;

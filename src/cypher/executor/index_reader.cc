@@ -217,7 +217,7 @@ bool IndexReader::has_fewer_entries_than_seeks() const {
   if (prefix_.empty() || merges_) return false;
   double seeks = 1;
   for (size_t key = prefix_.size(); key < choices_.size(); ++key) {
-    if (chosen_[key] != 0) return false;  // it was decided at the first combination
+    if (chosen_[key] != 0) return false;  // already decided at the first combination
     seeks *= static_cast<double>(choices_[key].size());
   }
   if (seeks <= kFewSeeks) return false;

@@ -11,7 +11,7 @@ namespace graft::cypher {
 
 namespace {
 
-constexpr uint64_t kMaxRangePerRow = 4;  // beyond it, an array of groups takes more memory than a hash table
+constexpr uint64_t kMaxRangePerRow = 4;  // above this, an array of groups takes more memory than a hash table
 
 // Equal lists have equal items, so [a, b] = [c, d] is a join on two keys.
 bool joins_item_by_item(const PlanHashJoin& join) {
@@ -116,7 +116,7 @@ void JoinTable::add_hashed(GroupTable::Keys keys, uint32_t count) {
   rows_.add(groups_);
 }
 
-// Gives them their groups.
+// Assigns groups to the keys buffered in integers_, and frees that buffer.
 void JoinTable::empty_integers() {
   Column keys;
   for (size_t at = 0; at < integers_.size(); at += kBatchRows) {
@@ -135,7 +135,7 @@ void JoinTable::empty_integers() {
   integers_memory_.reset();
 }
 
-// 0: they lie too far apart.
+// Returns 0 if the integer keys are too sparse for an array.
 uint64_t JoinTable::range_of_integers() const {
   const uint64_t distance = static_cast<uint64_t>(highest_) - static_cast<uint64_t>(lowest_);
   return distance < std::min<uint64_t>(kMaxRangePerRow * integers_.size(), INT32_MAX) ? distance + 1 : 0;

@@ -101,9 +101,9 @@ bool has_pure_expressions(const PlanNode& node) {
   return pure && !has_subquery_join(&node);
 }
 
-// A read of a transaction's own state is cut too, though one thread runs it: if it repeats a read of a version, its
-// float sums have to be the same. That state does not change while it runs, unless it is nested in a statement that
-// writes.
+// A read of a transaction's own state is also cut into morsels, though one thread runs them all: when a read of a
+// version is repeated in a transaction, its float sums must be the same. The transaction's state does not change during
+// the read, unless the read is nested in a statement that writes.
 uint64_t Morsels::worth(Executor& executor, const PlanNode& top) {
   const QueryContext& context = executor.context();
   if (context.ground().view == nullptr || context.transaction() != nullptr || context.options().batches != nullptr ||

@@ -28,7 +28,7 @@ void NeighbourSet::mark() {
   marked_ = true;
 }
 
-// A single question does not read the list's length, so that a transaction depends only on the two nodes.
+// The first lookup does not read the list's length, so that a transaction depends only on the two nodes.
 uint64_t NeighbourSet::count_unmarked(NodeId node) {
   if (paid_ == 0) paid_ = kSearchCost;
   else if (pay(1)) return marks_.count(node);

@@ -24,7 +24,7 @@ struct BuiltSide {
       : rows(context, slots, std::move(kept)), table(context) {}
   RowBuffer rows;
   JoinTable table;
-  bool spilled = false;  // it is empty: the operator that built it has the rows
+  bool spilled = false;  // rows and table are empty; the building operator's SpilledJoin has the rows
 };
 
 // The right rows that match, by the groups of the left side.
@@ -33,15 +33,15 @@ struct MatchedSide {
       : rows(context, slots, std::move(kept)), by_group(context), memory(context) {}
   RowBuffer rows;
   GroupedRows by_group;
-  std::vector<uint64_t> counts;  // instead of both, if they are only counted
+  std::vector<uint64_t> counts;  // replaces rows and by_group if the rows are only counted
   MemoryAccount memory;
 };
 
 // Some rows of one side, on their way from the thread that has read them.
 struct JoinPart {
   Batch rows;
-  std::vector<Column> keys;      // of the left side, and of both if that is on disk
-  std::vector<uint32_t> groups;  // else, of the right side
+  std::vector<Column> keys;      // for the left side; for both sides once the left side has spilled
+  std::vector<uint32_t> groups;  // for the right side, while the left side is in memory
 };
 
 // Appends the rows that have a match, and their groups.
@@ -99,7 +99,7 @@ class HashJoin final : public Operator {
   using GraphState = std::pair<std::pair<const graph::GraphView*, size_t>, uint64_t>;
   GraphState graph_state() const { return {context().state_read(), executor_.batches().commits()}; }
 
-  // Reads an open input on the executor's thread. False: it has stopped early, because the gauge is full.
+  // Reads an open input on the executor's thread. Returns false if reading stopped early because the gauge is full.
   bool read_parts(Executor& executor, Operator& input, bool of_left, const Sink& sink,
                   SpillGauge* gauge = nullptr) const {
     const bool probes = !of_left && !built_->spilled;
@@ -121,7 +121,8 @@ class HashJoin final : public Operator {
     return true;
   }
 
-  // Reads a whole side, on all threads if it is a large pipeline. The sink gets the parts in their order, on this one.
+  // Reads a whole side, on all threads if it is a large pipeline. The sink gets the parts in their order, on the
+  // calling thread.
   void read_side(bool of_left, const Sink& sink) {
     const PlanNode& side = of_left ? *plan_node_.left : *plan_node_.right;
     const Argument whole = {argument().batch, argument().row};
@@ -137,7 +138,7 @@ class HashJoin final : public Operator {
     }
   }
 
-  // The morsels after the first, until memory is short. Returns the number of those that are done.
+  // Reads the morsels after the first in parallel, until memory is short. Returns the number of finished morsels.
   size_t read_ahead(const Morsels& morsels, bool of_left, const Sink& sink) {
     Team team(executor_, of_left ? *plan_node_.left : *plan_node_.right);
     size_t done = 1;
@@ -188,7 +189,7 @@ class HashJoin final : public Operator {
 
   std::shared_ptr<BuiltSide> build() {
     const auto make = [this] { return std::make_shared<BuiltSide>(context(), executor_.slot_count(), left_slots_); };
-    // A table for many runs has to fit: on disk each run would read all of it.
+    // A table that serves many runs must stay in memory: each run would have to read a spilled table in full.
     const bool may_spill = !join_.keeps_table || executor_.is_root_argument({argument().batch, argument().row});
     std::shared_ptr<BuiltSide> built = make();
     read_side(true, [&](JoinPart& part) {
@@ -204,8 +205,8 @@ class HashJoin final : public Operator {
     return built;
   }
 
-  // In a pipeline, a left side on disk is joined with the whole right side in the first morsel, which has built it
-  // (M2), so that it is read only once. The other morsels have no rows.
+  // In a pipeline, the first morsel builds the left side (M2 in morsels.h). If that side has spilled, the same morsel
+  // joins it with the whole right side, so that the spill file is read only once. The other morsels return no rows.
   void begin_probing() {
     probing_ = true;
     if (built_ == nullptr) {
@@ -215,7 +216,7 @@ class HashJoin final : public Operator {
     }
     if (spilled_ != nullptr)
       read_side(false, [this](JoinPart& part) { spill_rows(false, part.keys, part.rows, 0, part.rows.size); });
-    // match_all() opens it by itself, but is not called for an empty table
+    // match_all() opens the right side itself, but is not called for an empty table
     if (!built_->spilled && (!join_.keeps_left_order || built_->rows.size() == 0)) right().open(argument());
   }
 

@@ -37,7 +37,7 @@ void PipelineBreaker::read_input() {
 
 // Returns the number of morsels that are done.
 size_t PipelineBreaker::read_in_parts(const Morsels& morsels) {
-  constexpr size_t kMergedBytesPerRow = 128;  // a partial result is more compact than what it becomes
+  constexpr size_t kMergedBytesPerRow = 128;  // a row takes more memory once it is merged
   Team team(executor_, plan_node_);
   left().open(morsels.argument(0));
   drain();

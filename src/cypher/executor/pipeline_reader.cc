@@ -6,7 +6,7 @@ namespace graft::cypher {
 
 namespace {
 
-constexpr uint64_t kFewRowsPerMorsel = 8 * uint64_t{kBatchRows};  // with more, the reader of the rows is the slower one
+constexpr uint64_t kFewRowsPerMorsel = 8 * uint64_t{kBatchRows};  // with more, the consumer is the bottleneck
 constexpr size_t kMaxBatchesPerMorsel = 16;
 constexpr size_t kMorselsAheadPerThread = 16;
 constexpr uint64_t kMaxBytesAhead = uint64_t{16} << 20;

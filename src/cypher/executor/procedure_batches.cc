@@ -54,7 +54,7 @@ class CommittedBatches final : public ProcedureBatches {
   QueryContext& context_;
   BatchRunner& runner_;
   std::shared_ptr<const graph::GraphView> newest_;  // kept for own_
-  QueryContext::Ground own_;                        // what the procedure reads between its batches
+  QueryContext::Ground own_;                        // the graph state that the procedure reads between its batches
 };
 
 class SavepointBatches final : public ProcedureBatches {
@@ -74,7 +74,7 @@ class SavepointBatches final : public ProcedureBatches {
       throw_error(status.error());
     transaction.rollback_to(savepoint);
     context_.forget_deleted();
-    context_.set_ground(context_.ground());  // drops what was derived from the graph
+    context_.set_ground(context_.ground());  // drops the caches derived from the graph
     return status;
   }
 

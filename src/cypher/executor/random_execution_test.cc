@@ -1,6 +1,6 @@
 // Random statements are run four times: boxed and row by row, with typed columns in small morsels, the same with helper
-// threads, and that spilling after a few rows. GRAFT_EXECUTION_QUERIES sets their number, GRAFT_EXECUTION_SEED the
-// first seed.
+// threads, and with threads while spilling after a few rows. GRAFT_EXECUTION_QUERIES sets their number,
+// GRAFT_EXECUTION_SEED the first seed.
 
 #include <gtest/gtest.h>
 #include <unistd.h>

@@ -20,7 +20,7 @@ class SortedRuns::Merge {
     for (size_t node = count; node-- > 1;) play(node);
   }
 
-  // The rows are first only chosen, and then copied column by column. So they end where a block does.
+  // Rows are chosen first and copied afterwards, column by column. A batch therefore ends when any run's block ends.
   SpillRows* next() {
     chosen_.clear();
     bool block_ended = false;
@@ -48,7 +48,7 @@ class SortedRuns::Merge {
     uint32_t row = 0, copied = 0;
     uint32_t staged_at = 0;
   };
-  // Of a run's first row. Numbers of the same form decide, unless they are equal.
+  // The sort number of a run's next row. Two different numbers of the same form decide a comparison.
   struct Head {
     uint64_t number = 0;
     Column::Form form = Column::Form::kUnset;

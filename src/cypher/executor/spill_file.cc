@@ -18,7 +18,7 @@ bool is_of_words(const Column& column) {
   return column.form() != Column::Form::kValues && column.form() != Column::Form::kUnset;
 }
 
-// Of the rows from `first` on, roughly: nested values are not looked into.
+// Estimates the memory of the rows from `first` on, without looking into nested values.
 size_t memory_of_rows(const SpillRows& rows, uint32_t first) {
   size_t bytes = (rows.size - first) * rows.columns.size() * sizeof(uint64_t);
   for (const Column& column : rows.columns) {
@@ -84,7 +84,7 @@ void SpillRows::move_to(std::span<const Slot> slots, Batch* out) {
   out->size = size;
 }
 
-// A merge holds a block of each of its runs, so blocks are small where memory is.
+// A merge holds a block of each of its runs, so the block size scales with the memory budget.
 SpillFile::SpillFile(QueryContext& context)
     : context_(context),
       block_rows_(rows_for_a_block(spill_space_of(context))),

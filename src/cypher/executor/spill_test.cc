@@ -1,5 +1,5 @@
-// Statements that spill: within a small memory, with the rows that they give in a large one, and without leaving files.
-// random_execution_test.cc compares many more, after a few rows each.
+// Statements that spill must stay within a small budget, return the same rows as with a large budget, and leave no
+// files. random_execution_test.cc compares many more statements, which spill after a few rows.
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
@@ -19,7 +19,7 @@ using testing::HasSubstr;
 
 constexpr const char* kLargeSort = "UNWIND range(1, 100000) AS x WITH x ORDER BY x * 7919 % 1009 RETURN count(x)";
 
-// Whose result depends on the order of the rows.
+// Appends clauses whose result depends on the order of the rows.
 std::string with_digest(const std::string& text, const std::string& number) {
   return text + " WITH collect(CASE WHEN " + number + " % 97 = 0 THEN " + number +
          " END) AS some, count(*) AS n, sum(" + number + ") AS total RETURN n, total, some";
@@ -48,7 +48,7 @@ class Spill : public testing::Test {
     database_.options().spill = &space_.emplace(*files_, std::move(options));
     database_.set_limits({}, memory);
   }
-  // Its files lie on the heap, and so count as the statement's memory.
+  // The faulty disk's files lie on the heap, and so count as the statement's memory.
   void use_faulty_disk(uint32_t test_rows) {
     files_ = &faulty_files_;
     use({.test_rows = test_rows}, uint64_t{1} << 30);

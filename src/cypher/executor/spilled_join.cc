@@ -56,8 +56,9 @@ bool SpilledJoin::next(Batch* out) {
   return rows != nullptr;
 }
 
-// Takes as much of the other side at a time as fits, and reads the leading side for each such part. False: there would
-// be many, and partitioning again is likely to help; it does not where most rows have one key.
+// Loads the other side in parts that fit into memory, and reads the leading side once for each part. Returns false if
+// there would be many parts and partitioning again is likely to help. Partitioning does not help if most rows share one
+// key.
 bool SpilledJoin::join(const Pair& pair) {
   constexpr size_t kFewParts = 4;
   for (size_t block = 0; block < pair.other.blocks();) {

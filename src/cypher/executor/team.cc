@@ -6,7 +6,8 @@
 
 namespace graft::cypher {
 
-// A run that others wait for has to end before a helper could begin. Only one thread may read a transaction's state.
+// A brief run, on a thread that must not block, ends before a helper could start. Only one thread may read a
+// transaction's state.
 env::Processors* Team::processors_of(const QueryContext& context) {
   return context.options().brief || !context.reads_one_version() ? nullptr : context.options().processors;
 }

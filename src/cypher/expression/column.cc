@@ -35,7 +35,7 @@ TextArena& Column::texts() {
 
 void Column::copy_texts(uint32_t first) {
   TextArena& arena = texts();
-  uint64_t last = 0, copy = 0;  // the rows that come from one follow one another
+  uint64_t last = 0, copy = 0;  // repeats of one source row are adjacent, and share one copy
   for (uint64_t& word : std::span(words_).subspan(first)) {
     if (word != last) copy = graph::string_word(arena.copy(graph::word_string(last = word)));
     word = copy;

@@ -200,7 +200,7 @@ bool compare_ids(ExprKind kind, Column* left, const Column& right) {
   return true;
 }
 
-// Integers are compared with floats by their exact values, which only small ones keep as floats.
+// Integers and floats are compared by exact value, and only integers of up to 53 bits convert to floats exactly.
 bool make_comparable(Column* left, Column* right) {
   if (left->form() == right->form()) return left->form() != Form::kValues && left->form() != Form::kUnset;
   if (!holds_numbers(*left) || !holds_numbers(*right)) return false;

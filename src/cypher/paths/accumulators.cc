@@ -28,7 +28,7 @@ bool Accumulators::advance(size_t level, const Route& route, bool hop, bool roun
       std::optional<Value> element = new_element(*reduction.pattern, route, hop, round);
       if (value && element && !add(reduction, std::move(*element), &*value)) return false;
     } catch (const QueryError& error) {
-      // The route may lead to no match. If it does lead to one, the predicate fails there.
+      // The error counts only if the route leads to a match, and the predicate then raises it on the complete path.
       if (!is_data_error(error.code)) throw;
       value.reset();
     }

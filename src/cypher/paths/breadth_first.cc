@@ -8,7 +8,7 @@ namespace graft::cypher {
 
 namespace {
 
-// The table stays at most a quarter full, so that a node that is not in it is mostly told by one empty slot.
+// The table stays at most a quarter full, so that looking up an absent node usually probes one slot.
 constexpr size_t kSlotsPerVisit = 4, kFirstSlots = 512;
 
 }  // namespace
@@ -224,7 +224,7 @@ std::optional<Meeting> find_meeting(const BreadthFirst& grown, uint32_t begin, c
 
 }  // namespace
 
-// As long as they have not met, no walk is as short as their depths together. So the first meeting is a shortest walk.
+// Until the searches meet, every walk is longer than the sum of their depths. So the first meeting is a shortest walk.
 std::optional<Meeting> meet(BreadthFirst* forward, BreadthFirst* backward, uint64_t max_length) {
   std::optional<Meeting> meeting = find_meeting(*forward, 0, *backward);
   while (!meeting && !forward->exhausted() && !backward->exhausted() &&

@@ -14,7 +14,7 @@ constexpr int kMovesPerPause = 1024;
 
 void DepthFirst::start(const Task& task) {
   task_ = task;
-  task_.max_length = std::min(task.max_length, kUnbounded - 1);  // so that kUnbounded exceeds it
+  task_.max_length = std::min(task.max_length, kUnbounded - 1);  // so that an estimate of kUnbounded is too long
   task_.bound = std::min(task.bound, task_.max_length);
   route_.clear();
   levels_.clear();
@@ -98,7 +98,7 @@ inline bool DepthFirst::next_move(Level* level, Move* move) {
     }
   }
   level->stage = Level::kHops;
-  if (automaton_.pattern().acyclic && state.node == task_.goal) return false;  // it could not come back
+  if (automaton_.pattern().acyclic && state.node == task_.goal) return false;  // no second visit to the goal
   if (level->depth < task_.max_length && place.hops < step.pattern->hops.max.value_or(kUnbounded))
     automaton_.expand(state, &nodes_, &relationships_);
   return next_hop(level, move);
@@ -208,7 +208,7 @@ void DepthFirst::defer(const Move& move, uint64_t estimate) {
   deferred_.push({estimate, add_link(move, link_levels(levels_.size()), levels_.size())});
 }
 
-// Gives links to so many levels from the bottom, and returns the last.
+// Gives links to the lowest `count` levels, and returns the last link.
 uint32_t DepthFirst::link_levels(size_t count) {
   size_t linked = count;
   while (linked > 0 && levels_[linked - 1].link == kNoLink) --linked;
@@ -223,7 +223,7 @@ uint32_t DepthFirst::add_link(const Move& move, uint32_t parent, size_t level) {
   return static_cast<uint32_t>(links_.size() - 1);
 }
 
-// Makes the stack the way to the link, and keeps what the two have in common. False if that way is a dead end.
+// Rebuilds the stack as the path to the link, reusing the common prefix. Returns false if that path is a dead end.
 bool DepthFirst::restore_prefix(uint32_t link) {
   prefix_.clear();
   uint32_t at = links_[link].parent;
@@ -270,7 +270,7 @@ void DepthFirst::leave_dead_end() {
         alive = middle + 1;
       }
     }
-    // No path through it has been listed, as all are longer than the bound. So it can start over at its own time.
+    // All paths through this move exceed the bound, so none has been listed, and the move can be deferred as a whole.
     const Move move = levels_[dead].move;
     if (levels_[dead].link != kNoLink) links_[levels_[dead].link].dead = true;
     while (levels_.size() > dead) pop();

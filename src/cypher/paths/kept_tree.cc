@@ -16,7 +16,7 @@ uint32_t KeptTree::find(graph::NodeId root, graph::NodeId end) {
   if (!started_ && credit_ == 0) return BreadthFirst::kNone;
   std::vector<graph::RelationshipId> excluded = std::exchange(search.excluded, {});
   if (!std::exchange(started_, true)) tree_.start({root, {}});
-  // The statement can do without the tree, so the tree must not be what exceeds its memory
+  // The tree is only a cache, so it must not push the statement over its memory limit.
   const uint64_t most_visits = context.memory().budget() / (16 * sizeof(BreadthFirst::Visit));
   const uint64_t before = search.work;
   uint32_t visit = BreadthFirst::kNone;

@@ -111,7 +111,8 @@ void PathSearch::start_between(graph::NodeId to) {
   const uint64_t work = forward_.search().work - before;
   from_tree_.earn(work);
   to_tree_.earn(work);
-  if (keeps_trees && !forward_.search().excluded.empty()) table_.earn(work);  // a tree knows no way around them
+  // A kept tree cannot avoid excluded relationships.
+  if (keeps_trees && !forward_.search().excluded.empty()) table_.earn(work);
   if (!meeting) {
     phase_ = Phase::kDone;
   } else if (selection_.kind == PathSelection::kAll) {

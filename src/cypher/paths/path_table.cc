@@ -47,7 +47,7 @@ void PathTable::earn(uint64_t work) {
 }
 
 void PathTable::list(uint64_t until) {
-  // The statement can do without the table, so the table must not be what exceeds its memory
+  // The table is only a shortcut, so it must not push the statement over its memory limit.
   const uint64_t most_bytes = automaton_.context().memory().budget() / 8;
   while (state_ == State::kListing && automaton_.search().work < until) {
     const SearchProgress progress = listing_->next(until);

@@ -10,7 +10,7 @@ using graph::NodeId;
 
 namespace {
 
-constexpr uint64_t kWordsPerHashedNode = 16;  // clearing them costs as much as an insertion into a hash table
+constexpr uint64_t kWordsPerHashedNode = 16;  // clearing this many words costs as much as one hash insertion
 constexpr uint64_t kAlwaysListed = 4096;      // nodes of a level
 
 }  // namespace

@@ -14,7 +14,7 @@ class FailureAnalysis {
   explicit FailureAnalysis(const std::vector<SlotInfo>& slots) : slots_(slots) {}
 
   bool is_safe_predicate(const Expr* e) const {
-    return !is_one_of(e, {ExprKind::kVariable, ExprKind::kProperty}) && is_safe(e);  // those may be no booleans
+    return !is_one_of(e, {ExprKind::kVariable, ExprKind::kProperty}) && is_safe(e);  // these may not be booleans
   }
 
  private:

@@ -28,7 +28,7 @@ void collect_keys_of(const Expr* e, Slot entity, std::set<std::string>* keys) {
   for (const Expr* child : e->children) collect_keys_of(child, entity, keys);
 }
 
-// What the operators above one that finds entities do with its rows.
+// Describes how the rows of an operator that finds entities are used by the operators above.
 class RowsAbove {
  public:
   // path: from some ancestor down to that operator.
@@ -42,7 +42,7 @@ class RowsAbove {
     }
   }
 
-  PlanNode* last() const { return last_; }  // of those that have been read: it returns the rows that are kept
+  PlanNode* last() const { return last_; }  // the last operator examined; its output is the rows that are kept
 
   std::string label_of(Slot node) const {
     for (const SeekCondition& c : conditions_)
@@ -185,7 +185,8 @@ class CandidateMarker {
       above.read_join(entity, &candidate);
       above.read_order(entity, &candidate);
     }
-    if (!candidate.equal_keys.empty() && candidate.kind != graph::IndexKind::kRange) {  // those have one key only
+    // Only range indexes have several keys.
+    if (!candidate.equal_keys.empty() && candidate.kind != graph::IndexKind::kRange) {
       candidate.kind = graph::IndexKind::kRange;
       candidate.last_key.clear();
       candidate.other_conditions = true;

@@ -1,4 +1,4 @@
-// What seeks, joins and pages answer, and how much they read for it.
+// Tests the results of seeks, joins and paginated queries, and how much data they read.
 
 #include <gtest/gtest.h>
 
@@ -29,7 +29,7 @@ class IndexWork : public testing::Test {
     for (const PlanDescription& child : plan.children) hits += hits_of(child, operators);
     return hits;
   }
-  // column: the first one, as a list.
+  // column: the expected first column, as a list.
   void expect(const std::string& text, const std::string& column, int64_t most_hits = 100) {
     const QueryAnswer answer = run("PROFILE " + text);
     graph::List values;

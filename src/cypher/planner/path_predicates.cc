@@ -175,7 +175,7 @@ class Distributor {
   Arena* arena_;
 };
 
-// The parts that are about one end are no concern of the search.
+// Predicates that read only an end node move out of the selector's search.
 void distribute_selected(GraphEdge* edge, QueryGraph* g, PlanDraft* draft) {
   if (edge->kind != EdgeKind::kSelected) return;
   for (GraphPredicate& p : edge->inner->predicates) p.expression = fold(p.expression, draft->arena());

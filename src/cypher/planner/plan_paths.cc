@@ -73,8 +73,8 @@ bool reads_only(const GraphPredicate& p, const SlotSet& bound, const SlotSet& mo
   return std::all_of(p.needs.begin(), p.needs.end(), [&](Slot s) { return bound.contains(s) || more.contains(s); });
 }
 
-// Whether the search should go on with this step. If the step has to avoid the search's relationships or nodes, it
-// would need their list for every row, and so every path.
+// Whether the search should go on with this step. If the step has to avoid the search's relationships or nodes, a
+// separate operator would need their list in every row, which forces the search to list every path.
 bool continues(const QueryGraph& g, const MatchStep& step, const SearchBuilder& builder, const std::vector<bool>& run,
                const SlotSet& bound) {
   if (step.kind != MatchStep::kExpand || bound.contains(builder.end())) return false;
@@ -91,7 +91,8 @@ bool continues(const QueryGraph& g, const MatchStep& step, const SearchBuilder& 
 
 }  // namespace
 
-// A search from both ends visits about the square root of what one from a single end does, but is one for each pair.
+// A search from both ends visits about the square root of the nodes that a search from one end visits, but has to run
+// once for each pair of ends.
 void MatchBuilder::choose_known_ends(QueryGraph* g, const MatchState& start) {
   constexpr double kKeyRows = 4;
   for (GraphEdge& e : g->edges) {
@@ -109,7 +110,7 @@ void MatchBuilder::choose_known_ends(QueryGraph* g, const MatchState& start) {
       state.predicate_done.resize(g->predicates.size());
       std::vector<LeafChoice> leaves;
       paths.node_leaves(*g, node, state, &leaves);
-      // Without an index nothing is known about a property, but it is mostly a key that people compare
+      // Without an index there are no statistics, but a property that is tested for equality is usually a key.
       if (leaves.size() == 1)
         return (selected || is_reduced(*g, e)) && (leaves[0].rows <= few || has_equality(*g, node));
       return std::any_of(leaves.begin(), leaves.end(), [&](const LeafChoice& leaf) { return leaf.rows <= few; });
@@ -174,7 +175,8 @@ void MatchBuilder::emit_selected(QueryGraph* g, const GraphEdge& e, bool reverse
     if (!builder.take_acyclic(p, path)) builder.take(p.expression);
   }
   PlanPathSearch* search = builder.search();
-  // Other predicates of the MATCH apply after the selection. For those on the end that makes no difference.
+  // Other predicates of the MATCH apply after the selection. Predicates on the end node give the same result before the
+  // selection.
   for (size_t i = 0; i < g->predicates.size(); ++i) {
     const GraphPredicate& p = g->predicates[i];
     if (!done->predicates[i] && reads_only(p, s->bound, {search->to}))

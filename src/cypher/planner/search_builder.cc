@@ -42,7 +42,8 @@ SearchBuilder::SearchBuilder(PlanDraft* draft, const SlotSet& bound, Slot from, 
 
 // ---- Edges --------------------------------------------------------------------------------------------------------
 
-// Each place in a pattern binds a variable of its own. Where the statement uses one twice, a condition says so.
+// Each place in a pattern binds its own variable. A variable that is used twice gets a second slot and an equality
+// test.
 Slot SearchBuilder::second_name(Slot slot, std::vector<Expr*>* conditions) {
   const Slot second = draft_.new_slot(draft_.plan().slots[static_cast<size_t>(slot)].kind);
   conditions->push_back(make_expr(
@@ -143,7 +144,7 @@ void SearchBuilder::take_for_rounds(PathSegment* segment, Expr* predicate) {
 
 bool SearchBuilder::take_if_local(Expr* predicate) {
   WorkMeter::steps(own_.size());
-  if (!is_deterministic(*predicate)) return false;  // it is evaluated once for each path
+  if (!is_deterministic(*predicate)) return false;  // must be evaluated once for each path
   if (take_element_test(predicate)) return true;
   const SlotSet reads = own_reads(predicate);
   if (reads.empty()) return false;

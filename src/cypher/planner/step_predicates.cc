@@ -101,7 +101,7 @@ class StepPredicateLifter {
   const SlotSet& bound_;
   PlanDraft& draft_;
   Arena* arena_;
-  SlotSet later_;  // what the present edge cannot wait for
+  SlotSet later_;  // slots that cannot be bound before the current edge
 };
 
 }  // namespace

@@ -119,7 +119,8 @@ void AdjacencyWriter::begin_page(storage::PageNo no) {
   next_slot_ = 0;
 }
 
-// Copies what comes before the group, and skips it: the caller appends what replaces it. Null: there is none yet.
+// Copies the bytes before the group into image_ and skips the group, whose replacement the caller appends. Returns the
+// old group, or null if there is none.
 const AdjacencyGroup* AdjacencyWriter::begin_group(NodeId node, TypeId type) {
   const auto growth = static_cast<uint32_t>(image_.size() - copied_);  // wraps when negative, as does the addition
   for (; next_slot_ <= (node & (kRunNodes - 1)); ++next_slot_)
@@ -195,7 +196,8 @@ void AdjacencyWriter::spill(NodeId node, TypeId type) {
   append_spilled(type, entries_.count());
 }
 
-// Of the page that was just written, if that is too long. False: it is not, or all its groups are short.
+// If the page just written is too long, moves its largest group into hub leaves. Returns false if the page is short
+// enough, or has only short groups.
 bool AdjacencyWriter::spill_largest(storage::PageNo no) {
   if (image_.size() <= kMaxRunPageBytes) return false;
   begin_page(no);
@@ -215,7 +217,7 @@ bool AdjacencyWriter::spill_largest(storage::PageNo no) {
   return true;
 }
 
-// Of one spilled group. Returns by how many entries it has grown.
+// Applies changes to the leaves of one spilled group. Returns the net number of entries added.
 int64_t AdjacencyWriter::change_leaves(Changes changes) {
   const auto key_of = [](const AdjacencyChange& c) { return HubKey(c.node, c.type, c.neighbour, c.relationship); };
   const NodeId node = changes.front().node;
@@ -276,8 +278,8 @@ void AdjacencyWriter::put_leaf(storage::PageNo no, uint32_t from, uint32_t to) {
   entries_.write(from, to, page + sizeof(header));
 }
 
-// Writes entries_ to this leaf, and what does not fit to new ones of equal size. A leaf that grew at its end is left
-// full, since an ascending load goes on behind it.
+// Writes entries_ to this leaf, and any overflow to new leaves of equal size. A leaf that grew at its end is left full,
+// since an ascending load continues in the next leaf.
 void AdjacencyWriter::write_leaves(NodeId node, TypeId type, storage::PageNo first, bool appends) {
   const EntryArrays all = entries_.arrays();
   const uint32_t leaves = std::max(1u, (all.count + kHubLeafEntries - 1) / kHubLeafEntries);

@@ -9,7 +9,7 @@ namespace {
 
 struct KeyMask {
   PropertyKeyId key;
-  uint32_t pages;  // bit i: it has the i-th of these column pages
+  uint32_t pages;  // bit i: the key has the i-th of these column pages
 };
 constexpr uint32_t kPagesPerKeyMask = 32;
 

@@ -14,7 +14,7 @@ namespace {
 
 constexpr size_t kInlineRowPageBytes = 48 << 10;  // as kInlinePageBytes
 
-// To count a key means to read the neighbours' rows, so only one new value in 16 does it.
+// Counting a key's values reads the neighbours' rows, so only one new value in 16 triggers a count.
 bool is_counted(uint64_t id, PropertyKeyId key) { return ((id + key) * 0x9e3779b97f4a7c15) >> 60 == 0; }
 
 }  // namespace

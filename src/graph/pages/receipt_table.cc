@@ -31,7 +31,7 @@ void each_receipt_piece(const Receipt& receipt, Visit visit) {
   }
 }
 
-// The first one whose name is not below `from`.
+// The first receipt whose name is not below `from`.
 std::optional<Receipt> receipt_from(TreeCursor pieces, std::string_view from) {
   if (!pieces.seek(from) || pieces.key().size() <= kReceiptNameBytes) return std::nullopt;
   const std::string name(pieces.key().substr(0, kReceiptNameBytes));

@@ -115,7 +115,7 @@ class TreeMerge {
   struct Sibling {  // a node that was split off
     std::string separator;
     storage::PageNo page;
-    uint32_t after = 0;  // the parent's cell that it follows
+    uint32_t after = 0;  // the parent's cell that this sibling follows
   };
 
   // A damaged page reads as absent: the store has failed then, and changes made from now on are discarded. An empty
@@ -199,7 +199,7 @@ class TreeMerge {
 
   size_t bytes_of(storage::PageNo page) const { return fork_.reader().page(table_, page).size(); }
 
-  // Joins the sparse children with their neighbours, from left to right. Adds those that are gone to *removed.
+  // Joins the sparse children with their neighbours, from left to right. Adds the absorbed children to *removed.
   void join_children(storage::PageNo page, std::span<const uint32_t> sparse, std::span<const Sibling> added,
                      std::vector<uint32_t>* removed) {
     const uint32_t count = node(page).count();
@@ -214,7 +214,7 @@ class TreeMerge {
       if (is_joined) joined.push_back(i);
       else left = i;
       left_is_sparse = is_joined || is_sparse;
-      // What was split off stands between this child and the next.
+      // A newly split sibling stands between this child and the next.
       if (std::ranges::binary_search(added, i, {}, &Sibling::after)) left.reset();
     }
     const auto middle = removed->insert(removed->end(), joined.begin(), joined.end());
@@ -236,7 +236,7 @@ class TreeMerge {
     return true;
   }
 
-  // All of it will be copied, and memory can deliver it while the node before it is merged.
+  // The whole page will be copied, so it is fetched while the previous node is being merged.
   void prefetch(storage::PageNo page) const {
     constexpr size_t kLineBytes = 64;
     const storage::TableReader table = fork_.reader().table(table_);
@@ -247,8 +247,8 @@ class TreeMerge {
     for (size_t at = 0; at < size; at += kLineBytes) __builtin_prefetch(bytes + at);
   }
 
-  // Writes cells_ to the page, and what does not fit to new ones of equal size. A node that grew at its end is left
-  // full, since an ascending load goes on behind it.
+  // Writes cells_ to the page, and any overflow to new pages of equal size. A node that grew at its end is left full,
+  // since an ascending load continues in the next node.
   bool write(storage::PageNo page, bool appends, std::vector<Sibling>* siblings) {
     const uint32_t count = cells_.count();
     if (count == 0) fork_.erase(table_, page);

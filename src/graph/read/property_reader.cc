@@ -12,7 +12,7 @@ namespace graft::graph {
 
 namespace {
 
-// In a tag: instead of a type, or (kPacked) beside it.
+// Values for the lowest byte of Page::tag. kPacked is combined with a ValueType; the other values replace the type.
 constexpr uint64_t kNotFull = 0xff, kFullOfCells = 0xfe, kInRows = 0xfd, kInSparse = 0xfc, kPacked = 0x40;
 constexpr size_t kIdsPerPrefetch = 128;
 constexpr size_t kPrefetchedBytes = sizeof(ColumnHeader) + kColumnSlots * sizeof(uint64_t);
@@ -24,8 +24,8 @@ constexpr uint64_t page_tag(uint64_t id, uint64_t type) { return (id & ~uint64_t
 
 constexpr bool is_packed_tag(uint64_t tag) { return (tag & 0xc0) == kPacked; }
 
-// False: the cell holds something else. It has its own length, then the encoded value: the type, the text's length in
-// one or two bytes, and the text.
+// Returns false unless the cell holds an inline string. A cell has its own length, then the encoded value: the type,
+// the text's length in one or two bytes, and the text.
 inline bool read_string(const ColumnHeader* header, uint32_t position, uint64_t* word) {
   const uint16_t offset = cell_offsets(header)[position];
   if (offset == kLongCell) return false;

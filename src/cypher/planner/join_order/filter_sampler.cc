@@ -103,7 +103,7 @@ std::optional<double> FilterSampler::share(const SampledFilter& filter) {
   try {
     known->second = measure(filter, inputs);
   } catch (const QueryError&) {
-    known->second = std::nullopt;  // the statement itself may never meet the entity that caused it
+    known->second = std::nullopt;  // the statement itself may never meet the entity that caused the error
   }
   spent_ += now() - begun;
   WorkMeter::steps(8 * kSampledEntities);

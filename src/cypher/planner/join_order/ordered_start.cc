@@ -10,7 +10,7 @@
 namespace graft::cypher {
 namespace {
 
-// Without a fallback, an ordered plan that runs to its end may cost so many times the best one.
+// Without a fallback, an ordered plan that runs to its end may cost this many times as much as the best plan.
 constexpr double kMaxRegret = 4;
 constexpr double kFirstEntries = 16;  // a seek reads these in any case
 
@@ -86,7 +86,7 @@ std::optional<OrderedStart> JoinOrder::choose_ordered(const QueryGraph& g, Match
     if (!safe || !only_expands_from(leaf, state.steps) || cost >= least) continue;
     least = cost;
     best = OrderedStart{std::move(state.steps), std::nullopt};
-    // It gives up when it has cost as much as the other plan
+    // The ordered plan gives up once it has cost as much as the plan that sorts.
     const double entries = std::min(1e18, kFirstEntries + leaf.rows * sorted_cost / whole);
     if (falls_back) best->budget = options_.shake != 0 ? options_.shake % 50 : static_cast<uint64_t>(entries);
   }

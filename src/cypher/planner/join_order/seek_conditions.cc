@@ -34,7 +34,7 @@ bool is_literal_of(const Expr* e, graph::ValueType type) {
   return e->kind == ExprKind::kLiteral && e->literal.type() == type;
 }
 
-// What all strings start with that match the regular expression, as far as that is plain to see.
+// A literal prefix of every string that matches the regular expression. Only simple expressions are analysed.
 std::string_view literal_prefix(std::string_view pattern) {
   if (pattern.find_first_of("|(\\") != std::string_view::npos) return {};
   if (pattern.starts_with('^')) pattern.remove_prefix(1);

@@ -50,7 +50,7 @@ bool OrderKey::follow(const Expr& e) {
 
 ServedOrder order_of_seek(const PlanIndexSeek& seek, std::span<const OrderKey> keys) {
   ServedOrder out;
-  if (seek.index_kind != graph::IndexKind::kRange) return out;  // the others may have to scan the label
+  if (seek.index_kind != graph::IndexKind::kRange) return out;  // other kinds may have to scan the label
   const auto pass_constants = [&] {
     while (out.index_keys < seek.keys.size() && seek.keys[out.index_keys].kind == SeekKind::kEqual) ++out.index_keys;
   };

@@ -15,7 +15,7 @@ struct TracedValue {
   Slot slot = kNoSlot;  // of the value; once it is known to be a property, of the entity
   std::string property;
 
-  // False: it is not a property of an entity.
+  // Returns false if the value is not a property of an entity.
   bool follow(const Expr& e) {
     const bool is_property = property.empty() && e.kind == ExprKind::kProperty;
     const Expr& variable = is_property ? *e.children[0] : e;

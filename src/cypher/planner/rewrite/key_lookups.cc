@@ -150,8 +150,8 @@ class LookupPlanner {
     return best;
   }
 
-  // An expansion with a lookup cannot be part of a multiway join. So it gets one only if the key is likely to single
-  // out a few entities: by a selective index, or because each row brings its own value.
+  // An expansion with a lookup cannot be part of a multiway join. So an expansion gets a lookup only if the key is
+  // likely to single out a few entities: by a selective index, or because each row brings its own value.
   bool pays_in_expansion(const EntityKey& key, graph::EntityKind entity) const {
     const auto from_row = [&](const auto& property) {
       SlotSet slots;

@@ -12,7 +12,7 @@ namespace graft::cypher {
 
 namespace {
 
-// What the search binds and may differ between two paths with the same ends.
+// The slots that the search binds and whose values may differ between two paths with the same ends.
 SlotSet path_results(const PlanPathSearch& search) {
   const std::vector<Slot> variables = search.pattern.variables();
   SlotSet results(variables.begin(), variables.end());
@@ -61,8 +61,9 @@ void select_shortest(PlanPathSearch* search, const Demand& demand) {
 
 // ---- Single steps behind a search ---------------------------------------------------------------------------------
 //
-// In (a)-[*]->(m)-[r]->(x) RETURN DISTINCT r, one path to each m is not enough, since it may contain r. So the ends are
-// found by themselves, the steps are taken without regard to the path, and then a path is looked for that avoids them.
+// In (a)-[*]->(m)-[r]->(x) RETURN DISTINCT r, one path to each m is not enough, since that path may contain r. So the
+// ends are found first, the steps are taken without regard to the path, and then a path is looked for that avoids the
+// steps' relationships.
 
 std::vector<Slot> sorted_union(const std::vector<Slot>& slots, SlotSet more) {
   more.insert(slots.begin(), slots.end());
@@ -96,7 +97,7 @@ void split_off_steps(PlanPathSearch* tail, PlanDraft* draft) {
   draft->replace(&tail->left, head, tail->left, sorted_union(tail->left->available, results), tail->estimated_rows);
 }
 
-// Of an operator that takes single steps; null for any other.
+// The `unique_with` list of an operator that takes single steps; null for any other operator.
 std::vector<Slot>* avoided_by_steps(PlanNode* n) {
   if (n->op == PlanOp::kExpandAll || n->op == PlanOp::kExpandInto) return &static_cast<PlanExpand*>(n)->unique_with;
   auto* search = n->op == PlanOp::kPathSearch ? static_cast<PlanPathSearch*>(n) : nullptr;

@@ -85,16 +85,16 @@ class MultiwayCoster {
  private:
   // Place 0 is the input, place i + 1 the order's node i.
   struct Node {
-    size_t from = 0;    // the latest node with an edge to it: the join goes through that list
-    double listed = 0;  // its length
+    size_t from = 0;    // the latest node with an edge to this one; the join walks that node's list
+    double listed = 0;  // the length of that list
     std::vector<std::pair<size_t, double>> marked;  // the other lists
     std::vector<Expr*> predicates;
     bool linked = false, read = false, unique = false, has_branch = false;
-    bool correlated = false;  // it is counted, and a predicate reads more than the node
+    bool correlated = false;  // the node is only counted, and a predicate reads more than the node
     double share = 1;         // that passes the predicates
-    double growth = 1;        // matches for each row before it
-    double below = 1;         // matches of the branches on it
-    double reached = 1;       // how often it is bound or visited
+    double growth = 1;        // matches for each incoming row
+    double below = 1;         // matches of the branches on this node
+    double reached = 1;       // how often the node is bound or visited
 
     double steps_each() const { return predicates.empty() ? 1 : 1 + kFilterSteps; }
   };
@@ -195,7 +195,7 @@ double cost_of_pattern(const PlanNode& top) { return cost_of_operators(&top) + k
 double cost_of_first_row(const PlanNode& top) {
   double opening = 0;
   for (const PlanNode* n = &top; n != nullptr; n = n->left) opening += kOpeningSteps;
-  // Rows come in batches, so more than the first one are made
+  // Rows come in batches, so the chain produces more than just the first row.
   return opening + cost_of_operators(&top) * std::clamp(1 / std::max(top.estimated_rows, 1.0), 0.25, 1.0);
 }
 

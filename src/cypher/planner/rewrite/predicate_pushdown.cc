@@ -104,9 +104,10 @@ class PredicatePushdown {
            draft_.plan().slots[static_cast<size_t>(*slots.begin())].kind == SlotKind::kNode && !has_selector_;
   }
 
-  // Takes what it can of the clause. False: no predicate can move across it.
+  // Moves the eligible predicates out of the clause. Returns false if no later predicate can move across the clause.
   bool pass(Clause* clause) {
-    if (has_volatile_call(clause) && !is_volatile_in_filter_only(*clause)) return false;  // it has to see each row
+    // Such a clause must see every row.
+    if (has_volatile_call(clause) && !is_volatile_in_filter_only(*clause)) return false;
     if (clause->kind == ClauseKind::kWith || clause->kind == ClauseKind::kReturn)
       return pass_projection(static_cast<ProjectionClause*>(clause));
     rows_dropped_ = true;
@@ -143,7 +144,8 @@ class PredicatePushdown {
     return true;
   }
 
-  // min(n.key) and max(n.key) ignore nodes without the key. Saying so lets an index on it stand in for the label.
+  // min(n.key) and max(n.key) ignore nodes without the key. An added IS NOT NULL lets an index on the key replace the
+  // label scan.
   void skip_nulls_of_extremes(const std::vector<const Expr*>& aggregations, const std::vector<const Expr*>& keys) {
     // A group must keep a row, as OPTIONAL MATCH does for each of its input rows.
     const auto is_from_input = [&](const Expr* key) {
