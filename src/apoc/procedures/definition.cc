@@ -51,6 +51,7 @@ void add_procedures(ProcedureRegistry& registry, std::initializer_list<Procedure
     if (has(kWrites)) info.mode = has(kChangesSchema) ? ProcedureMode::kSchema : ProcedureMode::kWrite;
     info.takes_long = has(kTakesLong);
     info.runs_batches = has(kRunsBatches);
+    info.eager = has(kWritesEagerly);
     info.description = procedure.description;
     info.call = failing_as(info.name, [body = procedure.call, takes_long = info.takes_long](const ProcedureCall& call) {
       if (takes_long) call.query.refuse_briefly();

@@ -18,6 +18,7 @@ enum ProcedureTrait : uint8_t {
   kTakesLong = 2,
   kRunsBatches = 4 | kWrites | kTakesLong,
   kChangesSchema = 8 | kWrites,
+  kWritesEagerly = 16 | kWrites,
 };
 
 struct Procedure {
@@ -57,6 +58,9 @@ void add_virtual_graph_procedures(ProcedureRegistry& registry);
 void add_grouping_procedure(ProcedureRegistry& registry);
 void add_document_procedures(ProcedureRegistry& registry);
 void add_export_procedures(ProcedureRegistry& registry);
+void add_arrow_procedures(ProcedureRegistry& registry);
+void add_log_procedure(ProcedureRegistry& registry);
+void add_warmup_procedure(ProcedureRegistry& registry);
 void add_import_procedures(ProcedureRegistry& registry);
 void add_xml_procedures(ProcedureRegistry& registry);
 

@@ -169,8 +169,7 @@ std::unique_ptr<ProcedureRows> merge_relationship(const ProcedureCall& call) {
   return make_rows(std::move(rows));
 }
 
-// Adds the procedure, a form of it that also counts its changes, and both again with the ending .eager. That ending
-// changes nothing, because the planner separates every writing procedure from the reads around it.
+// Adds the procedure, a form of it that also counts its changes, and both again with the ending .eager.
 void add_merge_forms(ProcedureRegistry& r, const ProcedureInfo& plain) {
   ProcedureInfo counting = plain;
   counting.name += "WithStats";
@@ -186,7 +185,8 @@ void add_merge_forms(ProcedureRegistry& r, const ProcedureInfo& plain) {
   };
   for (ProcedureInfo form : {plain, counting}) {
     r.add(form);
-    form.description = "The same as " + form.name + ".";
+    form.description = form.name + ", for all rows before the next clause begins.";
+    form.eager = true;
     form.name += ".eager";
     r.add(std::move(form));
   }

@@ -246,6 +246,7 @@ void add_apoc_refactor_procedures(ProcedureRegistry& r) {
   p.inputs = {{"nodes", "LIST<NODE>", {}}, {"config", "MAP", Value::map({})}};
   p.outputs = {{"node", "NODE"}};
   p.mode = ProcedureMode::kWrite;
+  p.eager = true;
   p.description = "Merges nodes into the first of a list, with their labels, properties and relationships.";
   p.call = merge_nodes;
   r.add(std::move(p));

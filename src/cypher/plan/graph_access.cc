@@ -78,6 +78,28 @@ void GraphWrites::add(const GraphWrites& other) {
 void GraphAccess::add(const GraphAccess& other) {
   reads.add(other.reads);
   writes.add(other.writes);
+  calls_procedure |= other.calls_procedure;
+}
+
+static const GraphAccess& any_access() {
+  static const GraphAccess any = [] {
+    GraphReads r;
+    GraphWrites w;
+    r.all_nodes = w.creates_nodes = w.deletes_nodes = w.deletes_relationships = true;
+    for (NameSet* names : {&r.found, &r.labels, &r.types, &r.node_properties, &r.relationship_properties, &w.created,
+                           &w.labels, &w.types, &w.node_properties, &w.relationship_properties})
+      names->add_any();
+    return GraphAccess{r, w};
+  }();
+  return any;
+}
+
+const GraphAccess& GraphAccess::with_procedures() const { return calls_procedure ? any_access() : *this; }
+
+bool is_row_procedure(const PlanNode& op) {
+  if (op.op != PlanOp::kProcedureCall) return false;
+  const ProcedureInfo& procedure = *static_cast<const PlanProcedureCall&>(op).procedure;
+  return procedure.mode == ProcedureMode::kWrite && !procedure.eager && !procedure.runs_batches;
 }
 
 bool sees(const GraphReads& reads, const GraphWrites& writes) {
@@ -354,23 +376,14 @@ void AccessReader::Collector::branch(const CountedBranch& branch) {
   for (const CountedBranch& child : branch.children) this->branch(child);
 }
 
-void AccessReader::Collector::read_anything() {
-  GraphReads& reads = out_.other.reads;
-  reads.all_nodes = true;
-  for (NameSet* names :
-       {&reads.found, &reads.labels, &reads.types, &reads.node_properties, &reads.relationship_properties})
-    names->add_any();
-}
+void AccessReader::Collector::read_anything() { out_.other.reads.add(any_access().reads); }
 
 // A procedure may touch any labels and keys.
 void AccessReader::Collector::procedure(const PlanProcedureCall& call) {
-  read_anything();
-  if (call.procedure->mode == ProcedureMode::kRead || call.procedure->mode == ProcedureMode::kDbms) return;
-  GraphWrites& writes = out_.other.writes;
-  writes.creates_nodes = writes.deletes_nodes = writes.deletes_relationships = true;
-  for (NameSet* names :
-       {&writes.created, &writes.labels, &writes.types, &writes.node_properties, &writes.relationship_properties})
-    names->add_any();
+  if (is_row_procedure(call)) out_.other.calls_procedure = true;
+  else if (call.procedure->mode == ProcedureMode::kRead || call.procedure->mode == ProcedureMode::kDbms)
+    read_anything();
+  else out_.other.add(any_access());
 }
 
 // The consumer of the rows reads the entities in them.

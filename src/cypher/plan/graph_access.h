@@ -54,8 +54,13 @@ struct GraphWrites {
 struct GraphAccess {
   GraphReads reads;
   GraphWrites writes;
+  bool calls_procedure = false;  // see is_row_procedure(); `reads` and `writes` omit the procedure's own accesses
   void add(const GraphAccess& other);
+  const GraphAccess& with_procedures() const;  // assumes that such a procedure reads and writes everything
 };
+
+// Whether the operator calls a writing procedure that runs row by row with neighbouring updates.
+bool is_row_procedure(const PlanNode& op);
 
 // Whether the seek looks for one combination of values. Then an entity whose values change leaves its range, and none
 // appears twice.

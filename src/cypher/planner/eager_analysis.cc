@@ -1,5 +1,7 @@
 #include "cypher/planner/eager_analysis.h"
 
+#include <absl/container/flat_hash_map.h>
+
 #include <algorithm>
 #include <iterator>
 #include <utility>
@@ -109,14 +111,14 @@ std::vector<std::vector<SetItem>> steps_of_set(const std::vector<SetItem>& items
 // Whether an update of the plan may overwrite another one, or one in *seen. Adds the updates to *seen.
 bool has_competing_updates(const PlanNode* plan, AccessReader* reader, GraphWrites* seen) {
   const auto competes = [&](const PlanNode& update) {
-    const GraphWrites writes = reader->of(update, kNoSlot).other.writes;
+    const GraphWrites writes = reader->of(update, kNoSlot).other.with_procedures().writes;
     const bool overwritten = overwrite_each_other(writes, *seen);
     seen->add(writes);
     return overwritten;
   };
   for (const PlanNode* op = plan; op != nullptr; op = op->left) {
     if (has_competing_updates(op->right, reader, seen)) return true;
-    if ((op->op == PlanOp::kRemove || op->op == PlanOp::kMerge) && competes(*op)) return true;
+    if ((op->op == PlanOp::kRemove || op->op == PlanOp::kMerge || is_row_procedure(*op)) && competes(*op)) return true;
     if (op->op != PlanOp::kSetProperties) continue;
     PlanSet step(op->op);
     for (std::vector<SetItem>& items : steps_of_set(static_cast<const PlanSet*>(op)->items)) {
@@ -127,14 +129,46 @@ bool has_competing_updates(const PlanNode* plan, AccessReader* reader, GraphWrit
   return false;
 }
 
+bool calls_row_procedure(const PlanNode& op) {
+  for (const PlanNode* inner = op.right; inner != nullptr; inner = inner->left)
+    if (calls_row_procedure(*inner)) return true;
+  return is_row_procedure(op);
+}
+
+bool is_update(const PlanNode& op) { return writes_itself(op) || (op.right != nullptr && may_write(*op.right)); }
+
+// Whether the operator can finish with the graph for one input row before it returns the first result of that row.
+bool fits_in_sequence(const PlanNode& op) {
+  return is_row_procedure(op) || op.op == PlanOp::kApply || op.op == PlanOp::kUnwind ||
+         (has_trait(op, OperatorTraits::kPerRow) && has_trait(op, OperatorTraits::kWrites | OperatorTraits::kRowsOnly));
+}
+
+// Maps the first update of each sequence to its last update. `chain` lists the operators from the top down.
+absl::flat_hash_map<const PlanNode*, const PlanNode*> find_sequences(const std::vector<PlanNode*>& chain) {
+  absl::flat_hash_map<const PlanNode*, const PlanNode*> sequences;
+  const PlanNode *first = nullptr, *last = nullptr;
+  bool has_procedure = false;
+  for (const PlanNode* op : chain) {
+    if (!fits_in_sequence(*op)) {  // always true of the leaf
+      if (std::exchange(has_procedure, false) && first != last) sequences[first] = last;
+      first = last = nullptr;
+    } else if (is_update(*op)) {
+      first = op;
+      if (last == nullptr) last = op;
+      has_procedure = has_procedure || calls_row_procedure(*op);
+    }
+  }
+  return sequences;
+}
+
 // Inserts `op` as the new input of `above`.
-void put_between(PlanNode* op, PlanNode* above) {
-  op->left = above->left;
+void put_between(PlanNode* op, PlanNode* above, PlanNode* PlanNode::* side = &PlanNode::left) {
+  op->left = above->*side;
   op->available = op->left->available;
   op->estimated_rows = op->left->estimated_rows;
   op->depth = op->left->depth + 1;
   op->id = -1;  // not numbered yet
-  above->left = op;
+  above->*side = op;
 }
 
 }  // namespace
@@ -151,10 +185,18 @@ std::unique_ptr<EagerAnalysis::Stream> EagerAnalysis::stream_of(PlanNode* top, S
   for (PlanNode* n = top; n != nullptr; n = n->left) chain.push_back(n);
   auto stream = std::make_unique<Stream>();
   start(*chain.back(), outer_entity, stream.get());
+  const auto sequences = find_sequences(chain);
+  const PlanNode *sequence_input = nullptr, *sequence_end = nullptr;
   for (size_t i = chain.size() - 1; i-- > 0;) {
+    if (const auto found = sequences.find(chain[i]); found != sequences.end()) {
+      sequence_input = chain[i]->left;
+      sequence_end = found->second;
+      begin_sequence(chain[i], stream.get());
+    }
     const std::unique_ptr<Stream> right = chain[i]->right ? stream_of(chain[i]->right, stream->entity) : nullptr;
     if (chain[i]->op == PlanOp::kSetProperties) put_set_on(static_cast<PlanSet*>(chain[i]), stream.get());
     else put_on(chain[i], right.get(), stream.get());
+    if (chain[i] == sequence_end) end_sequence(chain[i], sequence_input, stream.get());
     if (!may_be_overwritten(stream->running) && !may_be_overwritten(stream->running_on_entity))
       stream->batched_update = nullptr;
     else if (stream->batched_update == nullptr) stream->batched_update = chain[i];
@@ -262,11 +304,12 @@ void EagerAnalysis::put_join_on(PlanNode* op, const Stream& right, Stream* s) {
 // Lets everything below the operator finish first if one could see the other's changes.
 void EagerAnalysis::keep_apart(PlanNode* op, const OperatorAccess& access, Stream* s) {
   // What runs after earlier batches reads the version that they left, and the next batch lets that go.
-  const bool still_reads = !s->running.reads.empty() || !s->running_on_entity.reads.empty();
+  const bool still_reads = !s->running.with_procedures().reads.empty() || !s->running_on_entity.reads.empty();
   if (commits_batches_itself(*op) && (s->in_batches || (still_reads && follows_batches(*op))))
     return add_barrier(op, "batches must follow one another", s);
   if (op->op == PlanOp::kTransactionApply) {  // its input reads a version of its own
-    if (sees(access.other.reads, s->running.writes) || sees(access.other.reads, s->running_on_entity.writes))
+    const GraphReads& reads = access.other.with_procedures().reads;
+    if (sees(reads, s->running.with_procedures().writes) || sees(reads, s->running_on_entity.writes))
       add_barrier(op, kUpdatesBefore, s);
     return;
   }
@@ -276,9 +319,11 @@ void EagerAnalysis::keep_apart(PlanNode* op, const OperatorAccess& access, Strea
 }
 
 const char* EagerAnalysis::barrier_reason(const OperatorAccess& access, const Stream& s) {
-  const char* reason = why_apart(s.running, access.other);
-  if (reason == nullptr) reason = why_apart(s.running, access.own);
-  if (reason == nullptr) reason = why_apart(s.running_on_entity, access.other);
+  const GraphAccess& running = s.in_sequence ? s.running : s.running.with_procedures();
+  const GraphAccess& other = s.in_sequence ? access.other : access.other.with_procedures();
+  const char* reason = why_apart(running, other);
+  if (reason == nullptr) reason = why_apart(running, access.own);
+  if (reason == nullptr) reason = why_apart(s.running_on_entity, other);
   if (reason == nullptr && s.in_batches && overwrites(access, s.running, s.running_on_entity))
     reason = "updates must follow the batches before them";
   return reason;
@@ -293,11 +338,35 @@ void EagerAnalysis::run_row_by_row(PlanNode* top, const PlanNode* lowest) {
     if (op->op == PlanOp::kUnion) lowest = nullptr;
     if (op == lowest) break;
   }
-  for (; !updates.empty(); updates.pop_back()) {
-    PlanNode* update = updates.back();
-    // Merge gathers the results of several batches unless a RowByRow is directly below it.
-    if (update->op == PlanOp::kMerge ? update->left->op != PlanOp::kRowByRow : !returns_single_rows(update->left))
-      put_between(plan_.arena->make<PlanNode>(PlanOp::kRowByRow), update);
+  for (; !updates.empty(); updates.pop_back()) feed_single_rows(updates.back());
+}
+
+void EagerAnalysis::feed_single_rows(PlanNode* op) {
+  // Merge gathers the results of several batches unless a RowByRow is directly below it.
+  if (op->op == PlanOp::kMerge ? op->left->op != PlanOp::kRowByRow : !returns_single_rows(op->left))
+    put_between(plan_.arena->make<PlanNode>(PlanOp::kRowByRow), op);
+}
+
+void EagerAnalysis::begin_sequence(PlanNode* first, Stream* s) {
+  OperatorAccess call;
+  call.other.calls_procedure = true;
+  if (const char* reason = barrier_reason(call, *s)) add_barrier(first, reason, s);
+  s->in_sequence = true;
+}
+
+// Lets each operator above `input` take one row at a time, and finish with the graph before it passes that row on.
+void EagerAnalysis::end_sequence(PlanNode* last, const PlanNode* input, Stream* s) {
+  s->in_sequence = false;
+  std::vector<PlanNode*> members;
+  for (PlanNode* op = last; op != input; op = op->left)
+    if (fits_in_sequence(*op)) members.push_back(op);
+  for (; !members.empty(); members.pop_back()) {
+    PlanNode* op = members.back();
+    feed_single_rows(op);
+    if (op->op != PlanOp::kApply) continue;
+    PlanEager* barrier = plan_.arena->make<PlanEager>();
+    barrier->reason = "a procedure may change what the subquery reads";
+    put_between(barrier, op, &PlanNode::right);
   }
 }
 

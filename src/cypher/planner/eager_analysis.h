@@ -4,6 +4,8 @@
 // on in batches, so the operators of several clauses run at the same time. Where one of them could see another's
 // changes too early or too late, an Eager between them lets the lower one finish first.
 // Updates that only overwrite each other get no barrier. As in Neo4j they run row by row, so the last row wins.
+// The same holds for a "sequence": neighbouring updates of which at least one is a procedure that is not eager. Such a
+// procedure may touch anything, so barriers separate the whole sequence from the reads before and after it.
 //
 // This is the last pass over a plan, after every rewrite: it considers the operators that will run, not the clauses
 // they came from, so no rewrite can lose a barrier. See docs/adr/0012-barriers.md.
@@ -32,6 +34,7 @@ class EagerAnalysis {
     bool entity_once = false;                  // still true of the rows returned
     bool one_row = false;                      // at most one
     bool in_batches = false;                   // CALL { } IN TRANSACTIONS is still running
+    bool in_sequence = false;                  // procedures cause no barriers
     const PlanNode* batched_update = nullptr;  // the lowest running update that may still take several rows at once
     // All accesses of a run. On the right side of an Apply, `entity` may be the outer one; accesses to that are kept
     // apart.
@@ -48,6 +51,9 @@ class EagerAnalysis {
   void note_running(const PlanNode& op, const OperatorAccess& access, const Stream* right, Stream* s);
   static const char* barrier_reason(const OperatorAccess& access, const Stream& s);
   void keep_apart(PlanNode* op, const OperatorAccess& access, Stream* s);
+  void begin_sequence(PlanNode* first, Stream* s);
+  void end_sequence(PlanNode* last, const PlanNode* input, Stream* s);
+  void feed_single_rows(PlanNode* op);
   void run_row_by_row(PlanNode* top, const PlanNode* lowest);
   void add_barrier(PlanNode* op, const char* reason, Stream* s);
 

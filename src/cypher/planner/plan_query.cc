@@ -27,7 +27,7 @@ bool limits(const Clause& c) {
 bool may_overwrite(const Clause* c) {
   if (c->kind == ClauseKind::kMerge) return !static_cast<const MergeClause*>(c)->on_match.empty();
   return c->kind == ClauseKind::kSet || c->kind == ClauseKind::kRemove || c->kind == ClauseKind::kForeach ||
-         c->kind == ClauseKind::kCallSubquery;
+         c->kind == ClauseKind::kCallSubquery || c->kind == ClauseKind::kCallProcedure;
 }
 
 }  // namespace

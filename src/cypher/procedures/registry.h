@@ -92,6 +92,10 @@ struct ProcedureInfo {
   bool server_side = false;
   bool takes_long = false;  // for the lane: it runs beside it
   bool runs_batches = false;
+  // With kWrite: the previous clause finishes all rows before the first call, and the next clause waits for the last
+  // call. A procedure that is not eager runs row by row with neighbouring updates, so `call` must finish with the graph
+  // before it returns.
+  bool eager = false;
   bool internal = false;  // only analysis calls it, for a clause: it is not listed, and needs no privilege
   std::string description;
   ProcedureFunction call;  // empty if only a server can run it
