@@ -37,6 +37,8 @@ inline constexpr uint8_t kFormatWithErasure = 5;
 inline constexpr uint8_t kFormatWithKeptGraphs = 4;
 inline constexpr uint8_t kFormatWithSearchTerms = 5;
 inline constexpr uint8_t kFormatWithDateTimeWords = 5;
+inline constexpr uint8_t kFormatWithBytesAsLists = 5;
+inline constexpr uint8_t kFormatWithLuceneTerms = 5;
 
 // A graph that has never belonged to a cluster, such as one being imported, has no older programs to wait for.
 inline uint8_t writable_format(const GraphView& view) {

@@ -100,7 +100,7 @@ Status GraphMutations::State::index_existing(const IndexDefinition& index, uint6
                      index.name + "`: a key may have " + std::to_string(kMaxTreeKeyBytes - 8) + " bytes, entity " +
                      std::to_string(id) + " has more"};
   }
-  uint64_t other = index.unique ? writer.other_with_key(index, key.bytes, id) : kNoId;
+  uint64_t other = index.unique ? other_with_equal_key(index, key, id) : kNoId;
   if (other != kNoId) return duplicate(index, other, id);
   if (is_pair_unique(index)) GRAFT_TRY(check_pair_unique(index, id, writer.property(index.entity, id, index.keys[0])));
   writer.change_index_entry(index, key, id, true);

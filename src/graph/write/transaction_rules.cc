@@ -9,6 +9,7 @@
 #include "graph/read/equal_seek.h"
 #include "graph/read/pair_unique.h"
 #include "graph/read/restricted_reads.h"
+#include "graph/read/stored_format.h"
 #include "graph/value/value_order.h"
 #include "graph/write/counter_limits.h"
 #include "graph/write/transaction_state.h"
@@ -40,21 +41,22 @@ bool has_list_or_bytes(const IndexKey& key) {
   });
 }
 
-// Another entity whose values equal those of `id` in either stored form, or kNoId. The property `key` counts as
-// `value`.
-uint64_t other_with_equal_values(const GraphWriter& writer, const IndexDefinition& index, uint64_t id,
-                                 PropertyKeyId key, const Value& value) {
+}  // namespace
+
+uint64_t GraphMutations::State::other_with_equal_key(const IndexDefinition& index, const IndexKey& encoded, uint64_t id,
+                                                     PropertyKeyId key, const Value& value) const {
+  // Members replay this check, so they may tighten it only when all of them know the rule.
+  const GraphView all(writer.graph(), nullptr);  // no read set is needed, since a commit checks again
+  if (!has_list_or_bytes(encoded) || !may_write_format(all, kFormatWithBytesAsLists))
+    return writer.other_with_key(index, encoded.bytes, id);
   std::vector<Value> values;
   values.reserve(index.keys.size());
   for (const PropertyKeyId k : index.keys) values.push_back(k == key ? value : writer.property(index.entity, id, k));
-  const GraphView all(writer.graph(), nullptr);  // no read set is needed, since a commit checks again
   const std::unique_ptr<NodeCursor> equal = seek_equal(all, index.id, values);
   for (uint64_t other = kNoId; equal->next({&other, 1}) > 0;)
     if (other != id) return other;
   return kNoId;
 }
-
-}  // namespace
 
 void GraphMutations::State::touch(EntityKind kind, uint64_t id) {
   if (!recording || !writer.catalog().lookup().checks_presence(kind)) return;
@@ -143,8 +145,7 @@ Status GraphMutations::State::check_unique(EntityKind kind, uint64_t id, Propert
     GRAFT_TRY(check_pair_unique(index, id, value));
     if (!indexed || !index.unique) continue;
     if (reads() != nullptr) reads()->read_index_value(index.id, found.bytes);
-    uint64_t other = has_list_or_bytes(found) ? other_with_equal_values(writer, index, id, key, value)
-                                              : writer.other_with_key(index, found.bytes, id);
+    uint64_t other = other_with_equal_key(index, found, id, key, value);
     if (other != kNoId) return duplicate(index, other);
   }
   return {};
@@ -175,8 +176,7 @@ Status GraphMutations::State::check_new_label(NodeId id, LabelId label) {
     GRAFT_TRY(check_key_size(index, key));
     if (!indexed || !index.unique) continue;
     if (reads() != nullptr) reads()->read_index_value(index.id, key.bytes);
-    uint64_t other = has_list_or_bytes(key) ? other_with_equal_values(writer, index, id, kNoToken, {})
-                                            : writer.other_with_key(index, key.bytes, id);
+    uint64_t other = other_with_equal_key(index, key, id);
     if (other != kNoId) return duplicate(index, other);
   }
   for (const ConstraintDefinition* on_label : catalog.lookup().constraints_on(EntityKind::kNode, label)) {

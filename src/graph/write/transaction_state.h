@@ -145,6 +145,10 @@ struct GraphMutations::State {  // many methods: each kind of change is checked,
   Status check_present(EntityKind kind, uint64_t id);
   Status check_pending();
   void touch(EntityKind kind, uint64_t id);
+  // Returns another entity whose indexed values equal those of `id`, or kNoId. A byte array equals its list of numbers.
+  // `encoded` is the index key of `id`, whose property `key` counts as having `value`.
+  uint64_t other_with_equal_key(const IndexDefinition& index, const IndexKey& encoded, uint64_t id,
+                                PropertyKeyId key = kNoToken, const Value& value = {}) const;
   Error duplicate(const IndexDefinition& index, uint64_t other, uint64_t twin = kNoId) const;
   Error still_connected(NodeId id) const;
 
