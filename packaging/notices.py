@@ -12,7 +12,7 @@ ROOT = Path(__file__).resolve().parents[1]
 # Of each library that lives wholly or largely in its headers, one of them.
 HEADERS = (
     "CLI/CLI.hpp absl/base/config.h boost/version.hpp fmt/format.h hnswlib/hnswlib.h nlohmann/json.hpp "
-    "spdlog/spdlog.h xxhash.h"
+    "flatbuffers/flatbuffers.h spdlog/spdlog.h xxhash.h"
 )
 NOTICE_FILE = re.compile(r"licen[cs]e|copying|copyright|notice", re.IGNORECASE)
 COMMON_LICENSES = Path("/usr/share/common-licenses")
@@ -100,7 +100,7 @@ def render(introduction: str, notices: Iterable[Notice]) -> str:
 
 def compiled_in() -> str:
     headers = debian_owners(Path("/usr/include", header) for header in HEADERS.split())
-    notices = [*crates(), *debian_packages(headers.values())]
+    notices = [*crates(), *debian_packages([*headers.values(), "liblucene8-java"])]  # Lucene's stop words
     if not (os.environ.get("WITHOUT_PAGE") and (ROOT / "build/page.cc.failed").exists()):
         notices += page_packages()
     return render("Graft's programs and its browser page are built with the following works of others.", notices)

@@ -18,8 +18,9 @@ set_source_files_properties(env/posix/aws_client.cc env/posix/curl_downloader.cc
   PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON)
 graft_layer(testing DEPS env base LIBS gtest)  # all tests link it
 graft_layer(storage DEPS env base)
+include(${CMAKE_SOURCE_DIR}/cmake/StopWords.cmake)
 graft_layer(graph DEPS storage env base
-  LIBS argon2 stemmer icuuc icui18n absl::flat_hash_map absl::flat_hash_set absl::btree absl::civil_time
+  LIBS graft_stop_words argon2 stemmer icuuc icui18n absl::flat_hash_map absl::flat_hash_set absl::btree absl::civil_time
     nlohmann_json::nlohmann_json)
 graft_layer(raft DEPS env base LIBS graft_raft_core)
 graft_layer(replication DEPS graph raft storage env base LIBS prometheus-cpp-core COLD health)
