@@ -49,9 +49,16 @@ AnalysisVersion cluster_analysis(const GraphView& view) {
   ByteReader in(record);
   AnalysisVersion version = record.empty() ? AnalysisVersion{.libraries = text_libraries()} : decode_analysis(&in);
   // The record may be older than the format.
-  version.revision =
-      may_write_format(view, kFormatWithPackedPostings) ? kNewestAnalyzerRevision : kFirstPackedRevision - 1;
+  version.revision = may_write_format(view, kFormatWithLuceneTerms)      ? kFirstLuceneRevision
+                     : may_write_format(view, kFormatWithPackedPostings) ? kFirstPackedRevision
+                                                                         : kFirstPackedRevision - 1;
   return version;
+}
+
+AnalysisVersion next_analysis(const IndexDefinition& index, AnalysisVersion cluster) {
+  if (analysis_of(index).revision < kFirstLuceneRevision && cluster.revision >= kFirstLuceneRevision)
+    cluster.revision = kFirstLuceneRevision - 1;
+  return cluster;
 }
 
 AnalysisVersion analysis_of(const IndexDefinition& index) {
@@ -85,8 +92,9 @@ void set_successor(IndexId id, const AnalysisVersion& version, IndexDefinition* 
   append_analysis(version, index);
 }
 
-bool needs_successor(const IndexDefinition& index, const AnalysisVersion& wanted) {
+bool needs_successor(const IndexDefinition& index, const AnalysisVersion& cluster) {
   if (index.kind != IndexKind::kFulltext || index.state != IndexState::kOnline) return false;
+  const AnalysisVersion wanted = next_analysis(index, cluster);
   const AnalysisVersion newest = analysis_of(successor_of(index).value_or(index));
   // While the members' libraries differ, building again would not make their terms equal.
   return newest.revision < wanted.revision || (!wanted.libraries.empty() && newest != wanted);

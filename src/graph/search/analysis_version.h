@@ -32,6 +32,9 @@ AnalysisVersion decode_analysis(ByteReader* in);
 inline constexpr std::string_view kClusterAnalysisKey = "cluster/text-analysis";
 // The version for new indexes: the newest revision that the cluster's format allows.
 AnalysisVersion cluster_analysis(const GraphView& view);
+// The version for a rebuild or copy of an existing index. An index from before kFirstLuceneRevision stays below that
+// revision, because its applications may rely on matches that Lucene's rules would lose.
+AnalysisVersion next_analysis(const IndexDefinition& index, AnalysisVersion cluster);
 
 AnalysisVersion analysis_of(const IndexDefinition& index);
 void set_analysis(const AnalysisVersion& version, IndexDefinition* index);  // and removes the successor
@@ -40,7 +43,7 @@ void set_analysis(const AnalysisVersion& version, IndexDefinition* index);  // a
 std::optional<IndexDefinition> successor_of(const IndexDefinition& index);
 void set_successor(IndexId id, const AnalysisVersion& version, IndexDefinition* index);
 
-// Whether the index is online, and neither it nor its successor has the wanted version.
-bool needs_successor(const IndexDefinition& index, const AnalysisVersion& wanted);
+// Whether the index is online, and neither it nor its successor has the version of next_analysis().
+bool needs_successor(const IndexDefinition& index, const AnalysisVersion& cluster);
 
 }  // namespace graft::graph

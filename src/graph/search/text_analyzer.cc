@@ -6,6 +6,7 @@
 #include <unicode/normalizer2.h>
 #include <unicode/translit.h>
 #include <unicode/uchar.h>
+#include <unicode/uniset.h>
 #include <unicode/unistr.h>
 #include <unicode/uscript.h>
 #include <unicode/uversion.h>
@@ -22,6 +23,7 @@
 #include "base/checksum.h"
 #include "graph/search/ascii_words.h"
 #include "graph/search/language_filters.h"
+#include "graph/search/stop_words.h"
 
 namespace graft::graph {
 
@@ -132,15 +134,26 @@ std::string stem(const char* algorithm, const std::string& word) {
   return {reinterpret_cast<const char*>(stemmed), static_cast<size_t>(sb_stemmer_length(stemmer.get()))};
 }
 
-bool is_stop_word(std::string_view word) {
-  return std::binary_search(kEnglishStopWords.begin(), kEnglishStopWords.end(), word);
+// Lucene converts each character by itself, so ß, ligatures and final sigmas stay as they are.
+UnicodeString lower_each_character(const UnicodeString& text) {
+  UnicodeString lower;
+  for (int32_t at = 0; at < text.length(); at = text.moveIndex32(at, 1)) lower.append(u_tolower(text.char32At(at)));
+  return lower;
 }
 
-UnicodeString fold(const TextAnalyzer::Rules& rules, UnicodeString text) {
+UnicodeString fold(const TextAnalyzer::Rules& rules, uint8_t revision, UnicodeString text) {
   if (!rules.fold_case) return text;
   if (rules.name == "turkish") text.toLower(icu::Locale("tr"));
   UErrorCode status = U_ZERO_ERROR;
-  UnicodeString folded = icu::Normalizer2::getNFKCCasefoldInstance(status)->normalize(text, status);
+  const icu::Normalizer2& casefold = *icu::Normalizer2::getNFKCCasefoldInstance(status);
+  // Lucene's analyzers for Greek and Hindi also unify the forms of a letter, and cjk unifies the widths.
+  if (revision >= kFirstLuceneRevision && !rules.fold_accents && rules.name != "greek" && rules.name != "hindi") {
+    if (rules.name != "cjk") return lower_each_character(text);
+    const icu::UnicodeSet other_widths(0xFF01, 0xFF9F);
+    UnicodeString usual_width;
+    return lower_each_character(icu::FilteredNormalizer2(casefold, other_widths).normalize(text, usual_width, status));
+  }
+  UnicodeString folded = casefold.normalize(text, status);
   if (U_FAILURE(status)) return text;
   if (rules.fold_accents) accent_remover().transliterate(folded);
   return folded;
@@ -287,10 +300,20 @@ const std::string& text_libraries() {
   return libraries;
 }
 
+TextAnalyzer::TextAnalyzer(const Rules& rules, uint8_t revision) : rules_(rules), revision_(revision) {
+  if (revision >= kFirstLuceneRevision) stop_words_ = lucene_stop_words(rules.name);
+  if (stop_words_.empty() && rules.english_stop_words) stop_words_ = kEnglishStopWords;
+}
+
+bool TextAnalyzer::is_stop_word(std::string_view word) const {
+  if (stop_words_.empty() || rules_.name != "greek") return std::ranges::binary_search(stop_words_, word);
+  UnicodeString plain = unicode_of(word);  // the Greek list has no accents
+  accent_remover().transliterate(plain);
+  return std::ranges::binary_search(stop_words_, std::string_view(utf8_of(plain)));
+}
+
 void TextAnalyzer::filter(std::string_view word, uint32_t position, TokenVisitor visit) const {
-  const auto is_kept = [&](std::string_view w) {
-    return !w.empty() && !(rules_.english_stop_words && is_stop_word(w));
-  };
+  const auto is_kept = [&](std::string_view w) { return !w.empty() && !is_stop_word(w); };
   if (rules_.stemmer == nullptr) {
     if (is_kept(word)) visit(word, position);
     return;
@@ -301,7 +324,8 @@ void TextAnalyzer::filter(std::string_view word, uint32_t position, TokenVisitor
     if (is_mutation_mark(rules_.name, term)) return;
     normalize_word(rules_.name, &term);
   }
-  if (is_kept(term)) visit(stem(rules_.stemmer, term), position);
+  // The German list is spelled with umlauts, which normalize_word() has removed.
+  if (is_kept(rules_.name == "german" ? word : term)) visit(stem(rules_.stemmer, term), position);
 }
 
 uint32_t TextAnalyzer::analyze(std::string_view text, uint32_t position, std::vector<TextToken>* out) const {
@@ -321,7 +345,8 @@ uint32_t TextAnalyzer::analyze(std::string_view text, uint32_t position, TokenVi
 
 uint32_t TextAnalyzer::analyze_with_icu(std::string_view text, uint32_t position, TokenVisitor visit) const {
   const bool filtered = rules_.stemmer != nullptr && !is_first_revision();
-  UnicodeString folded = fold(rules_, filtered ? unicode_of(split_mutations(rules_.name, text)) : unicode_of(text));
+  UnicodeString folded =
+      fold(rules_, revision_, filtered ? unicode_of(split_mutations(rules_.name, text)) : unicode_of(text));
   auto add = [&](int32_t begin, int32_t end) {
     filter(utf8_of(folded.tempSubStringBetween(begin, end)), position++, visit);
   };
@@ -335,7 +360,7 @@ uint32_t TextAnalyzer::analyze_with_icu(std::string_view text, uint32_t position
 }
 
 std::string TextAnalyzer::normalize(std::string_view part, Spelling spelling) const {
-  std::string folded = utf8_of(fold(rules_, unicode_of(part)));
+  std::string folded = utf8_of(fold(rules_, revision_, unicode_of(part)));
   if (spelling == Spelling::kFolded || rules_.stemmer == nullptr) return folded;
   if (!is_first_revision()) normalize_word(rules_.name, &folded);
   return letters_as_stemmed(rules_.stemmer, folded);
@@ -347,11 +372,6 @@ bool TextAnalyzer::splits_every_character(std::string_view text) const {
   for (int32_t at = 0; at < characters.length(); at = characters.moveIndex32(at, 1))
     if (!is_word_by_itself(characters.char32At(at))) return false;
   return true;
-}
-
-std::vector<std::string_view> TextAnalyzer::stop_words() const {
-  if (!rules_.english_stop_words) return {};
-  return {kEnglishStopWords.begin(), kEnglishStopWords.end()};
 }
 
 const TextAnalyzer* TextAnalyzer::find(std::string_view name, uint8_t revision) {

@@ -1,15 +1,17 @@
 #pragma once
 
 // Turns text into the terms of a full text index. Words are split at ICU's word boundaries (Unicode TR 29, with
-// dictionaries for Thai and its neighbours), compared in the form NFKC_Casefold (ignoring case and composition), and
+// dictionaries for Thai and its neighbours), converted to lower case, and
 // stemmed by Snowball. Stored terms depend on every detail of that, so a change needs a new revision, and the older
 // ones stay for the indexes that were built with them (analysis_version.h).
 //
 //   1  Chinese and Japanese are split into dictionary words
 //   2  each ideograph and each hiragana is a word, as in Lucene; the filters of language_filters.h
 //   3  the same terms; an index packs its postings (packed_text.h)
+//   4  Lucene's lower case and stop words. Earlier revisions use NFKC_Casefold, and have only English stop words
 
 #include <cstdint>
+#include <span>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -25,7 +27,8 @@ struct TextToken {
 using TokenVisitor = absl::FunctionRef<void(std::string_view term, uint32_t position)>;
 
 inline constexpr std::string_view kDefaultAnalyzer = "standard-no-stop-words";
-inline constexpr uint8_t kFirstAnalyzerRevision = 1, kFirstPackedRevision = 3, kNewestAnalyzerRevision = 3;
+inline constexpr uint8_t kFirstAnalyzerRevision = 1, kFirstPackedRevision = 3, kFirstLuceneRevision = 4,
+                         kNewestAnalyzerRevision = 4;
 
 // Names the versions of ICU and Snowball in this process.
 const std::string& text_libraries();
@@ -43,11 +46,10 @@ class TextAnalyzer {
     bool reads_capitals = false;  // an ASCII capital is not just its small letter
   };
 
-  explicit TextAnalyzer(const Rules& rules, uint8_t revision = kNewestAnalyzerRevision)
-      : rules_(rules), revision_(revision) {}
+  explicit TextAnalyzer(const Rules& rules, uint8_t revision = kNewestAnalyzerRevision);
   std::string_view name() const { return rules_.name; }
   std::string_view description() const { return rules_.description; }
-  std::vector<std::string_view> stop_words() const;
+  std::span<const std::string_view> stop_words() const { return stop_words_; }  // sorted
   bool stems() const { return rules_.stemmer != nullptr; }
   bool takes_whole_texts() const { return rules_.words == Words::kWhole; }
 
@@ -69,11 +71,13 @@ class TextAnalyzer {
 
  private:
   bool is_first_revision() const { return revision_ == kFirstAnalyzerRevision; }
+  bool is_stop_word(std::string_view word) const;
   // Passes on the term of a folded word, if it has one.
   void filter(std::string_view word, uint32_t position, TokenVisitor visit) const;
 
   Rules rules_;
   uint8_t revision_;
+  std::span<const std::string_view> stop_words_;
 };
 
 }  // namespace graft::graph

@@ -7,9 +7,9 @@
 namespace graft::graph {
 namespace {
 
-std::string terms(std::string_view analyzer, std::string_view text) {
+std::string terms(std::string_view analyzer, std::string_view text, uint8_t revision = kNewestAnalyzerRevision) {
   std::vector<TextToken> tokens;
-  TextAnalyzer::find(analyzer)->analyze(text, 0, &tokens);
+  TextAnalyzer::find(analyzer, revision)->analyze(text, 0, &tokens);
   std::string out;
   for (const TextToken& t : tokens) out += (out.empty() ? "" : " ") + t.term + "/" + std::to_string(t.position);
   return out;
@@ -18,9 +18,10 @@ std::string terms(std::string_view analyzer, std::string_view text) {
 TEST(TextAnalyzer, WordsAreFoldedAndCounted) {
   EXPECT_EQ(terms("standard-no-stop-words", "The Quick-brown fox's 3.14 can't"),
             "the/0 quick/1 brown/2 fox's/3 3.14/4 can't/5");
-  EXPECT_EQ(terms("standard-no-stop-words", "STRASSE Straße"), "strasse/0 strasse/1");
-  EXPECT_EQ(terms("standard-no-stop-words", "Caf\u00e9 cafe\u0301"), "caf\u00e9/0 caf\u00e9/1");  // composed or not
-  EXPECT_EQ(terms("standard-no-stop-words", "\uFF21\uFF22\uFF23"), "abc/0");                      // full width
+  EXPECT_EQ(terms("standard-no-stop-words", "STRASSE Straße"), "strasse/0 straße/1");
+  EXPECT_EQ(terms("standard-no-stop-words", "STRASSE Straße", 3), "strasse/0 strasse/1");
+  EXPECT_EQ(terms("standard-no-stop-words", "Caf\u00e9 cafe\u0301", 3), "caf\u00e9/0 caf\u00e9/1");  // composed or not
+  EXPECT_EQ(terms("standard-no-stop-words", "\uFF21\uFF22\uFF23", 3), "abc/0");                      // full width
   EXPECT_EQ(terms("standard-no-stop-words", "me@mail.com"), "me/0 mail.com/1");
   EXPECT_EQ(terms("standard-no-stop-words", ""), "");
   EXPECT_EQ(terms("standard-no-stop-words", " ,.;! "), "");
@@ -52,6 +53,8 @@ TEST(TextAnalyzer, PlainAsciiGivesTheWordsOfIcu) {
 
 TEST(TextAnalyzer, StopWordsLeaveGaps) {
   EXPECT_EQ(terms("standard", "The cat and the hat"), "cat/1 hat/4");
+  EXPECT_EQ(terms("german", "das Haus"), "haus/1");
+  EXPECT_EQ(terms("german", "das Haus", 3), "das/0 haus/1");
   EXPECT_EQ(terms("english", "the dogs' running dog's"), "dog/1 run/2 dog/3");
 }
 

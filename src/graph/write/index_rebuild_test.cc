@@ -141,6 +141,25 @@ TEST_F(IndexRebuild, PostingsArePackedOnceTheFormatAllows) {
   EXPECT_EQ(documents_with("ami"), 200u);
 }
 
+TEST_F(IndexRebuild, OnlyANewIndexGetsLucenesRules) {
+  create_nodes();
+  create_index(IndexKind::kFulltext);
+  write([](GraphTransaction& t) { t.set_system_record(kClusterFormatKey, "\x05"); });
+  EXPECT_TRUE(slice(150));
+  EXPECT_FALSE(slice(150));
+  EXPECT_FALSE(slice(150));  // no second rebuild begins
+  const IndexDefinition rebuilt = index();
+  EXPECT_EQ(analysis_of(rebuilt).revision, kFirstPackedRevision);
+
+  const auto drop = [](GraphTransaction& t) { ASSERT_TRUE(t.drop_index("t").ok()); };
+  write(drop);
+  write([&](GraphTransaction& t) { ASSERT_TRUE(t.create_index(rebuilt).ok()); });  // as a restore does
+  EXPECT_EQ(analysis_of(index()).revision, kFirstPackedRevision);
+  write(drop);
+  create_index(IndexKind::kFulltext);
+  EXPECT_EQ(analysis_of(index()).revision, kFirstLuceneRevision);
+}
+
 TEST_F(IndexRebuild, ASuccessorIsDroppedWithItsIndex) {
   create_nodes();
   create_index(IndexKind::kFulltext);

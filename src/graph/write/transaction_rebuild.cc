@@ -13,7 +13,7 @@ Status GraphMutations::State::rebuild_if_outdated(IndexId id) {
   const IndexDefinition* index = writer.catalog().index(id);
   if (index == nullptr || index->kind != IndexKind::kFulltext) return {};
   const AnalysisVersion wanted = cluster_analysis(GraphView(writer.graph(), nullptr));
-  return needs_successor(*index, wanted) ? begin_rebuild(id, ids.index(), wanted) : Status();
+  return needs_successor(*index, wanted) ? begin_rebuild(id, ids.index(), next_analysis(*index, wanted)) : Status();
 }
 
 Status GraphMutations::State::begin_rebuild(IndexId id, IndexId successor, const AnalysisVersion& version) {

@@ -295,9 +295,12 @@ Result<IndexId> GraphMutations::create_index(IndexDefinition definition) {
     GRAFT_TRY(state_->check_format(kFormatWithExpiry, "An index with expireAfter"));
     if (state_->rights != nullptr) GRAFT_TRY(state_->may_expire(definition));
   }
+  if (definition.kind == IndexKind::kFulltext) {
+    const AnalysisVersion cluster = cluster_analysis(GraphView(state_->writer.graph(), nullptr));
+    const bool is_copy = definition.id != kNoToken;
+    set_analysis(is_copy ? next_analysis(definition, cluster) : cluster, &definition);
+  }
   definition.id = state_->ids.index();
-  if (definition.kind == IndexKind::kFulltext)
-    set_analysis(cluster_analysis(GraphView(state_->writer.graph(), nullptr)), &definition);
   if (takes_search_terms(definition)) {
     const bool allowed = may_write_format(GraphView(state_->writer.graph(), nullptr), kFormatWithSearchTerms);
     set_search_terms(allowed ? SearchTerms::kComplete : SearchTerms::kAbsent, &definition);
