@@ -16,7 +16,8 @@ void add_apoc_library(ProcedureRegistry& registry) {
         add_apoc_tree_procedures,           add_apoc_ttl_procedures,      apoc::add_rewiring_procedures,
         apoc::add_bulk_procedures,          apoc::add_route_procedures,   apoc::add_lookup_procedures,
         apoc::add_virtual_graph_procedures, apoc::add_grouping_procedure, apoc::add_document_procedures,
-        apoc::add_export_procedures,        apoc::add_import_procedures,  apoc::add_xml_procedures})
+        apoc::add_export_procedures,        apoc::add_import_procedures,  apoc::add_xml_procedures,
+        apoc::add_arrow_procedures,         apoc::add_log_procedure,      apoc::add_warmup_procedure})
     add(own);
   for (const ProcedureInfo* each : own.all()) {
     ProcedureInfo procedure = *each;

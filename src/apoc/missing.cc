@@ -29,6 +29,7 @@ constexpr std::pair<std::string_view, std::string_view> kInsteadOfApoc[] = {
     {"do.", "CALL (x) { WHEN condition THEN ... ELSE ... }"},
     {"export.", "the program lgraph_export"},
     {"import.", "LOAD CSV, or the program lgraph_import"},
+    {"load.arrow", "a Parquet file and the program lgraph_import"},
     {"load.csv", "LOAD CSV WITH HEADERS FROM url AS row"},
     {"math.round", "round(number, precision, mode)"},
     {"meta.isType", "value IS :: TYPE"},
@@ -38,7 +39,6 @@ constexpr std::pair<std::string_view, std::string_view> kInsteadOfApoc[] = {
     {"schema.", "SHOW INDEXES or SHOW CONSTRAINTS"},
     {"trigger.", "a client that follows the changes with db.cdc.query"},
     {"uuid.", "SET n.uuid = randomUUID()"},
-    {"warmup.", "nothing, since the server loads its pages after a start"},
 };
 
 }  // namespace

@@ -1,6 +1,7 @@
 #include "libraries/libraries.h"
 
 #include "apoc/files/export_file.h"
+#include "apoc/files/log_stream.h"
 #include "apoc/library.h"
 #include "gds/library.h"
 #include "tugraph/library.h"
@@ -18,6 +19,10 @@ std::shared_ptr<ProcedureRegistry> make_procedure_registry(const std::shared_ptr
 
 void allow_exports(ProcedureRegistry& registry, env::FileSystem& files, const std::string& directory) {
   registry.add_library({.state = std::make_shared<apoc::ExportDirectory>(files, directory)});
+}
+
+void allow_log_reading(ProcedureRegistry& registry, env::FileSystem& files, const std::string& directory) {
+  registry.add_library({.state = std::make_shared<apoc::LogDirectory>(files, directory)});
 }
 
 std::span<const SecretCall> secret_calls() { return kTuGraphSecretCalls; }

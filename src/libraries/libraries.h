@@ -16,6 +16,8 @@ std::shared_ptr<ProcedureRegistry> make_procedure_registry(
 
 // Lets apoc.export.* write files below the directory. Call it before an engine uses the registry.
 void allow_exports(ProcedureRegistry& registry, env::FileSystem& files, const std::string& directory);
+// Lets apoc.log.stream read the server's log files in the directory. Call it before an engine uses the registry.
+void allow_log_reading(ProcedureRegistry& registry, env::FileSystem& files, const std::string& directory);
 
 // The procedures that take passwords. take_secrets() needs this list before any engine sees a client's message.
 std::span<const SecretCall> secret_calls();

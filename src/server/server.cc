@@ -131,6 +131,7 @@ Status Server::start(replication::ReplicaOptions options) {
   const auto dialect = config_.dialect == "tugraph" ? cypher::Dialect::kTuGraph : cypher::Dialect::kCypher;
   auto registry = cypher::make_procedure_registry(make_vector_indexes(), dialect);
   if (!config_.export_directory.empty()) cypher::allow_exports(*registry, doors_.files, config_.export_directory);
+  if (!config_.log_dir.empty()) cypher::allow_log_reading(*registry, doors_.files, config_.log_dir);
   add_server_procedures(*registry, *replica_, config_, doors_.clock);
   add_erasure_procedures(*registry, *replica_);
   add_jmx_procedure(*registry, *replica_, doors_.files, config_.directory);

@@ -1,6 +1,9 @@
 """APOC's exports to files, and the imports that read them back."""
 
+import datetime
+
 import neo4j.exceptions
+import pyarrow.ipc
 import pytest
 from harness import Server
 
@@ -14,7 +17,7 @@ def folder(tmp_path_factory):
 
 @pytest.fixture(scope="module")
 def server(tmp_path_factory, folder):
-    keys = {"export_directory": str(folder), "import_directory": str(folder)}
+    keys = {"export_directory": str(folder), "import_directory": str(folder), "log_dir": str(folder / "log")}
     with Server.standalone(tmp_path_factory.mktemp("apoc"), **keys) as s:
         yield s.wait_serving()
 
@@ -78,3 +81,45 @@ def test_a_time_box_ends_a_long_xpath(server):
     text = "RETURN apoc.xml.parse($xml, '//b[count(//b[count(//b[count(//b) > 0]) > 0]) > 0]')"
     call = "CALL apoc.cypher.runTimeboxed($text, {xml: $xml}, 100) YIELD value RETURN count(*) AS n"
     assert server.query(call, {"text": text, "xml": "<a>" + "<b/>" * 1000 + "</a>"}) == [{"n": 0}]
+
+
+def test_arrow_exports_keep_the_types_of_a_result(server, folder):
+    text = """UNWIND range(0, $last) AS i RETURN i, i / 2.0 AS half, CASE WHEN i > 0 THEN i % 3 = 0 END AS third,
+              [i, null] AS list, [[i], 'ü'] AS mixed, {k: i} AS map, date('1969-12-31') AS day, null AS none"""
+    given = {"text": text, "config": {"batchSize": 9, "params": {"last": 19}}}
+    expected = [
+        {"i": i, "half": i / 2, "third": i % 3 == 0 if i else None, "list": [i, None], "mixed": [f"[{i}]", "ü"]}
+        | {"map": f'{{"k":{i}}}', "day": datetime.date(1969, 12, 31), "none": None}
+        for i in range(20)
+    ]
+    [done] = server.query("CALL apoc.export.arrow.query('q.arrow', $text, $config)", given)
+    streams = server.query("CALL apoc.export.arrow.stream.query($text, $config)", given)
+    assert (done["rows"], done["batches"], len(streams)) == (20, 3, 3)
+    streamed = pyarrow.concat_tables(pyarrow.ipc.open_stream(row["value"]).read_all() for row in streams)
+    for table in (streamed, pyarrow.ipc.open_file(folder / "q.arrow").read_all()):
+        table.validate(full=True)
+        assert table.to_pylist() == expected
+
+
+def test_an_arrow_export_of_a_graph_has_a_row_for_each_entity(server, folder):
+    server.write("CALL apoc.periodic.truncate()")
+    server.write("CALL apoc.export.arrow.all('empty.arrow')")
+    assert pyarrow.ipc.open_file(folder / "empty.arrow").read_all().num_rows == 0
+    server.write("CREATE (n:A:B $p)-[:R {text: 1}]->(n)", {"p": PROPERTIES})
+    server.write("CALL apoc.export.arrow.all('g.arrow')")
+    node, link = pyarrow.ipc.open_file(folder / "g.arrow").read_all().to_pylist()
+    assert node.items() >= (PROPERTIES | {"labels": ["A", "B"], "<type>": None}).items()
+    assert link.items() >= {"<type>": "R", "<source.id>": node["<id>"], "text": "1", "list": None}.items()
+    [row] = server.query("MATCH (n) CALL apoc.export.arrow.stream.graph({nodes: [n]}) YIELD value RETURN value")
+    assert pyarrow.ipc.open_stream(row["value"]).read_all()["share"].to_pylist() == [0.5]
+
+
+def test_log_stream_reads_only_the_log(server, folder):
+    (folder / "log/lgraph.2.log").write_text("".join(f"line {i}\n" for i in range(10_000)))
+    assert server.query("CALL apoc.log.stream('lgraph.2.log', {last: 2}) YIELD lineNo, line") == [
+        {"lineNo": i, "line": f"line {i}"} for i in (9999, 9998)
+    ]
+    (folder / "log/audit.log").write_text("private\n")
+    for name in ("audit.log", "../log/lgraph.log", "lgraph.3.log"):
+        with pytest.raises(neo4j.exceptions.ClientError, match="No log file"):
+            server.query("CALL apoc.log.stream($name)", {"name": name})

@@ -28,7 +28,7 @@ ExportFile::ExportFile(QueryContext& context, std::string_view name)
   if (directory_ == nullptr)
     throw_error(ErrorCode::kArgument,
                 "Export to files is not enabled: set export_directory (lgraph.json), or pass null as the file and "
-                "{stream: true}");
+                "{stream: true} (for Arrow, use apoc.export.arrow.stream.*)");
   if (name.starts_with("file:")) name.remove_prefix(name.find(':') + 1);
   env::FileSystem& files = directory_->files;
   const std::string root = written(files.real_path(directory_->path));
