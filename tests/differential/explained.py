@@ -125,11 +125,12 @@ def _collect_through_a_list(text):
 
 
 def _not_of_equality(text):
-    """NOT (x) becomes NOT (true = (x)), which Neo4j does not simplify, if x compares durations or points."""
+    """NOT (x) becomes NOT (true = (x)), which Neo4j does not simplify, if x compares durations or points. The same
+    goes for XOR (x), which Neo4j expands into AND, OR and NOT."""
     if not re.search(r"duration|point|\.u\b|\.p\b", text):
         return text
     return _each_group(
-        r"\bNOT ?\(",
+        r"\b(NOT|XOR) ?\(",
         text,
         lambda before, group, after: (
             f"{before}(true = {group}){after}"
@@ -192,7 +193,10 @@ EXPLAINED = [
     (
         "strings joined with temporals",
         "a string in Graft, as for numbers",
-        _only_peer_fails(r"^Type mismatch: expected Float, Integer, String or List<T> but was"),
+        _only_peer_fails(
+            r"^Type mismatch: expected (Float, Integer, String or List<T> but was|"
+            r"Duration or List<T> but was String)"
+        ),
     ),
     (
         "CALL right behind an update",
@@ -269,10 +273,25 @@ OF_UNTYPED = [
             and re.search(r"\b(AND|X?OR)\b|WHERE c\d+\b", text)
             and _only_graft_fails(r"^Type mismatch: expected Boolean but was")(text, peer, graft)
         ),
-    )
+    ),
+    (
+        "bool",
+        "a non-boolean predicate of a pattern without matches",
+        "Cypher leaves open whether the predicate is evaluated before the pattern",
+        lambda text, peer, graft: (
+            re.search(r"MATCH .* WHERE c\d+\b", text)
+            and all(value is None for row in graft.rows for value in row)
+            and _only_peer_fails(r"^Don't know how to treat that as a predicate")(text, peer, graft)
+        ),
+    ),
 ]
 
 REWRITTEN = [
+    (
+        "properties() of a deleted node",
+        "an empty map, but Neo4j fails if it has cached one of the node's properties",
+        lambda text: re.sub(r"(DELETE .*)\bproperties\(([ab])\)", r"\1properties(coalesce(\2))", text),
+    ),
     (
         "NOT of a comparison",
         "Neo4j turns NOT a >= b into a < b, which for points and durations is null instead of false",
