@@ -40,15 +40,16 @@ class BothFormsCursor final : public NodeCursor {
 
 }  // namespace
 
+// An empty byte array and the empty list stay different keys, as in Neo4j's indexes and in earlier releases.
 Value other_stored_form(const Value& value) {
-  if (value.type() == ValueType::kBytes) {
+  if (value.type() == ValueType::kBytes && !value.as_bytes().empty()) {
     WorkMeter::room_for(value.as_bytes().size() * sizeof(Value));
     List numbers;
     numbers.reserve(value.as_bytes().size());
     for (const char byte : value.as_bytes()) numbers.push_back(Value::integer(static_cast<signed char>(byte)));
     return Value::list(std::move(numbers));
   }
-  if (value.type() != ValueType::kList) return {};
+  if (value.type() != ValueType::kList || value.list_size() == 0) return {};
   std::string bytes;
   for (const Value& item : value.items()) {
     if (!item.is_number()) return {};
