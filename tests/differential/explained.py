@@ -94,6 +94,18 @@ def _last_digit_in_a_string(text, peer, graft):
     return not peer.failed and not graft.failed and "toString" in text and texts(peer) == texts(graft)
 
 
+def _extreme_entity(text, peer, graft):
+    """The answers differ only in columns that hold min() or max() of nodes or relationships."""
+    extremes = re.findall(r"\b(?:min|max)\([nr]\d+\) AS (\w+)", text)
+
+    def other_columns(answer):
+        return sorted(
+            [values.show(v, 10) for c, v in zip(answer.columns, row) if c not in extremes] for row in answer.rows
+        )
+
+    return extremes and not peer.failed and not graft.failed and other_columns(peer) == other_columns(graft)
+
+
 def _end_of_group(text, begin):
     """The position after the bracket that closes the one at begin."""
     depth = 0
@@ -216,6 +228,15 @@ EXPLAINED = [
         "Neo4j inlines the path into a later WHERE, and then misses its own variable for an unnamed node",
         _only_peer_fails(r"declared before the WITH/RETURN: +UNNAMED"),
     ),
+    ("min() or max() of entities", "entities are ordered by their ids, which each product chooses", _extreme_entity),
+    (
+        "null minus a temporal value",
+        "null in Graft; Neo4j refuses the operand's type",
+        lambda text, peer, graft: (
+            "(null - " in text
+            and _only_peer_fails(r"^Type mismatch: expected Float, Integer or Duration but")(text, peer, graft)
+        ),
+    ),
     ("three signs", "accepted by Graft", _only_peer_fails(r"expected a number")),
     ("n['']", "null in Graft: there is no such property", _only_peer_fails(r"^'' is not a valid token name")),
     ("epochSeconds before 1970", "rounded down by Graft; Neo4j rounds towards 1970", _epoch_seconds),
@@ -329,11 +350,16 @@ REWRITTEN = [
 # The same for queries that fail only in Graft: the peer must refuse the rewritten query too.
 REWRITTEN_ERRORS = [
     (
+        "a failing expression before WHERE false",
+        "Neo4j skips the clauses before a false predicate; without the predicate it fails too",
+        lambda text: text.replace(" WHERE false ", " "),
+    ),
+    (
         "a failing expression beside ORDER BY",
         "Neo4j sorts by some keys, and applies LIMIT or adds the row of OPTIONAL MATCH, "
         "before it evaluates the others; without ORDER BY it fails too",
         lambda text: re.sub(r" ORDER BY [^{}]*$", "", text),
-    )
+    ),
 ]
 
 
