@@ -1,6 +1,7 @@
 // subject.key, subject[index], subject[from..to], subject:Label, and the type test of relationships.
 
 #include <algorithm>
+#include <array>
 #include <optional>
 #include <tuple>
 
@@ -209,26 +210,28 @@ class HasLabels final : public Evaluator {
     const Slot slot = subject_->plain_slot();
     const bool nodes = slot != kNoSlot && frame.batch->column(slot).form() == Column::Form::kNodes;
     if (!nodes || test_.is_dynamic() || frame.context.has_deleted()) return Evaluator::eval_rows(frame, rows, out);
-    const Column& column = frame.batch->column(slot);
+    const std::span<const graph::NodeId> ids = frame.batch->column(slot).ids_at(rows, &ids_);
+    sets_.resize(ids.size());
+    frame.context.view().label_set_batch(ids, sets_.data());
     uint64_t* const words = out->set_words(Column::Form::kBooleans, rows.size());
-    const std::vector<graph::LabelId>* last = nullptr;
-    bool holds = false;
+    std::array<const std::vector<graph::LabelId>*, 2> tested = {};  // the last sets that failed and passed
     for (uint32_t i = 0; i < rows.size(); ++i) {
-      const graph::NodeId node = column.node(rows[i]);
-      if (node == graph::kNoId) {
+      if (ids[i] == graph::kNoId) {
         out->set(i, Value());
-        continue;
+      } else if (sets_[i] != nullptr && (sets_[i] == tested[0] || sets_[i] == tested[1])) {
+        words[i] = sets_[i] == tested[1] ? 1 : 0;
+      } else {
+        words[i] = test_.holds(frame, Value::node(ids[i])) == 1 ? 1 : 0;
+        tested[words[i]] = sets_[i];
       }
-      const std::vector<graph::LabelId>* labels = frame.context.view().label_set(node);
-      if (labels == nullptr || labels != last) holds = test_.holds(frame, Value::node(node)) == 1;
-      last = labels;
-      words[i] = holds ? 1 : 0;
     }
   }
 
  private:
   EvaluatorPtr subject_;
   LabelTest test_;
+  std::vector<graph::NodeId> ids_;
+  std::vector<const std::vector<graph::LabelId>*> sets_;
 };
 
 }  // namespace

@@ -22,11 +22,11 @@ class TextArena {
     return {at, text.size()};
   }
   bool empty() const { return used_ == 0; }  // the last block is empty only if the arena is
-  size_t most_bytes() const { return blocks_.size() * size_; }
+  size_t most_bytes() const { return earlier_bytes_ + size_; }
   // Frees all strings, but keeps the last block for reuse.
   void clear() {
     if (blocks_.size() > 1) blocks_.erase(blocks_.begin(), blocks_.end() - 1);
-    used_ = 0;
+    used_ = earlier_bytes_ = 0;
   }
 
  private:
@@ -35,11 +35,13 @@ class TextArena {
   [[gnu::noinline]] void add_block(size_t bytes) {
     const size_t size = std::max(bytes, std::clamp(2 * size_, kFirstBlock, kLargestBlock));
     blocks_.push_back(std::make_unique_for_overwrite<char[]>(size));
+    earlier_bytes_ += size_;
     size_ = size;
     used_ = 0;
   }
 
   std::vector<std::unique_ptr<char[]>> blocks_;
+  size_t earlier_bytes_ = 0;    // of the blocks before the last one
   size_t size_ = 0, used_ = 0;  // of the last block
 };
 

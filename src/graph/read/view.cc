@@ -108,6 +108,20 @@ std::vector<LabelId> GraphView::labels(NodeId id) const {
   return set == nullptr ? std::vector<LabelId>() : *set;
 }
 
+void GraphView::label_set_batch(std::span<const NodeId> ids, const std::vector<LabelId>** out) const {
+  const LabelSets& sets = label_sets();
+  for (size_t i = 0; i < ids.size();) {
+    const NodeId first = ids[i];
+    const NodeBlock* block = direct_ && first <= kMaxEntityId ? node_block(first) : nullptr;
+    if (block == nullptr) {
+      out[i++] = first == kNoId ? nullptr : label_set(first);
+      continue;
+    }
+    for (; i < ids.size() && block_of(ids[i]) == block_of(first); ++i)
+      out[i] = &sets.set(block->label_set_of(slot_of(ids[i])));
+  }
+}
+
 bool GraphView::has_label(NodeId id, LabelId label) const {
   const std::vector<LabelId>* set = label_set(id);
   return set != nullptr && std::binary_search(set->begin(), set->end(), label);

@@ -267,8 +267,9 @@ class GraphView {  // many methods: every read passes here, so that read sets an
   const Meta& meta() const { return *meta_; }
   const CatalogData& catalog_data() const;
   const LabelSets& label_sets() const;
-  const std::vector<LabelId>* label_set(NodeId id) const;                    // null: the node does not exist
-  const RestrictedReads* restriction() const { return restriction_.get(); }  // null: none
+  const std::vector<LabelId>* label_set(NodeId id) const;  // null: the node does not exist
+  void label_set_batch(std::span<const NodeId> ids, const std::vector<LabelId>** out) const;  // null for kNoId
+  const RestrictedReads* restriction() const { return restriction_.get(); }                   // null: none
 
  private:
   storage::PageReader system_reader() const;
