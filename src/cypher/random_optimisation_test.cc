@@ -5,6 +5,8 @@
 // GRAFT_OPTIMISATION_STATEMENTS sets their number, GRAFT_OPTIMISATION_SEED the first seed.
 
 #include <gtest/gtest.h>
+#include <filesystem>
+#include <set>
 
 #include <atomic>
 #include <optional>
@@ -13,9 +15,12 @@
 
 #include "cypher/expression/data_error.h"
 #include "cypher/procedures/registry.h"
+#include "cypher/runtime/spill_space.h"
 #include "cypher/test_database.h"
 #include "cypher/test_random_evaluations.h"
 #include "cypher/test_random_queries.h"
+#include "cypher/test_random_subqueries.h"
+#include "env/posix/file_system.h"
 #include "env/posix/thread_runner.h"
 #include "testing/setting.h"
 
@@ -28,7 +33,7 @@ class RandomOptimisations : public testing::Test {
   struct Switches {
     std::string name;
     PlannerOptions planner;
-    bool row_by_row = false, threads = false;
+    bool row_by_row = false, threads = false, spills = false;
   };
   struct Observed {
     std::optional<Error> error;
@@ -42,13 +47,19 @@ class RandomOptimisations : public testing::Test {
         [](QueryContext&, std::span<const graph::Value>) { return graph::Value::integer(++calls_); },
         "Counts its calls.", kVolatile);
   }
-  ~RandomOptimisations() override { helpers_.stop(); }
+  ~RandomOptimisations() override {
+    helpers_.stop();
+    std::error_code ignored;
+    std::filesystem::remove_all(spill_directory_, ignored);
+  }
 
   static std::vector<Switches> variants(uint32_t seed) {
     std::vector<Switches> all = {{.name = "all"},
                                  {.name = "row by row", .row_by_row = true},
                                  {.name = "threads", .threads = true},
-                                 {.name = "random costs", .planner = {.shake = seed}}};
+                                 {.name = "random costs", .planner = {.shake = seed}},
+                                 {.name = "random costs, threads", .planner = {.shake = seed + 1}, .threads = true},
+                                 {.name = "random costs, spilling", .planner = {.shake = seed + 2}, .spills = true}};
     for (uint32_t i = 0; i <= static_cast<uint32_t>(Optimisation::kLast); ++i) {
       // On so small a graph, only random costs lead to samples and hash joins
       all.push_back({.name = "without optimisation " + std::to_string(i),
@@ -64,15 +75,22 @@ class RandomOptimisations : public testing::Test {
     return hits;
   }
 
+  void note_operators(const PlanDescription& plan) {
+    operators_.insert(plan.operator_name.substr(0, plan.operator_name.find('@')));
+    for (const PlanDescription& child : plan.children) note_operators(child);
+  }
+
   Observed run(InProcessDatabase& database, const Statement& statement, const Switches& switches) {
     database.set_planner(switches.planner);
     database.options().row_by_row = switches.row_by_row;
     database.options().morsel_rows = switches.threads ? 8 : uint64_t{1} << 60;
     database.options().processors = switches.threads ? &processors_ : nullptr;
+    database.options().spill = switches.spills ? &spill_ : nullptr;
     calls_ = 0;
     if (statement.writes) database.begin();
     const auto answer = database.run("PROFILE " + statement.text);
     if (!answer.ok()) return {.error = answer.error()};
+    note_operators(answer->profile.value_or(PlanDescription()));
     Observed result{.rows = rows_of(*answer, statement.ordered),
                     .calls = calls_,
                     .hits = hits_in(answer->profile.value_or(PlanDescription()))};
@@ -121,6 +139,10 @@ class RandomOptimisations : public testing::Test {
   const uint32_t first_ = test_setting("GRAFT_OPTIMISATION_SEED", 1U);
   const uint32_t count_ = test_setting("GRAFT_OPTIMISATION_STATEMENTS", 500U);
   FunctionTable functions_;
+  std::set<std::string> operators_;
+  env::PosixFileSystem files_;
+  const std::string spill_directory_ = testing::TempDir() + "graft-random-optimisations-" + std::to_string(getpid());
+  SpillSpace spill_{files_, {.directory = spill_directory_, .test_rows = 20}};
   env::PosixClock clock_;
   env::ThreadRunner helpers_{"helper", 2};
   env::Processors processors_{helpers_, clock_, {.count = 4, .threads_per_loop = 3, .alone_for = env::Duration(0)}};
@@ -139,6 +161,31 @@ TEST_F(RandomOptimisations, KeepGuardsErrorsCallsAndWrites) {
   EXPECT_GE(with_rows_, count_ / 3);
   EXPECT_GE(with_calls_, count_ / 8);
   EXPECT_GE(failed_, count_ / 20);
+}
+
+// The graphs take turns: plain, with a restricted user, and inside a transaction that has written.
+TEST_F(RandomOptimisations, KeepTheRowsOfCorrelatedPatterns) {
+  using enum graph::AccessAction;
+  const graph::AccessRules rules = {{.action = kTraverse},
+                                    {.action = kRead},
+                                    {.action = kTraverse, .kind = graph::EntityKind::kRelationship},
+                                    {.action = kRead, .kind = graph::EntityKind::kRelationship},
+                                    {.deny = true, .action = kTraverse, .name = "C"},
+                                    {.deny = true, .action = kRead, .name = "B", .key = "x"}};
+  for (uint32_t seed = first_; seed <= first_ + count_ / 25 && !HasFailure(); ++seed) {
+    InProcessDatabase database;
+    for (const std::string& text : RandomQueries(seed).graph()) ASSERT_TRUE(database.run(text).ok()) << text;
+    if (seed % 3 == 1) database.restrict(graph::ReadAccess::of(rules));
+    if (seed % 3 == 2) {
+      database.begin();
+      ASSERT_TRUE(database.run("MATCH (n:B) SET n.x = 2 CREATE (n)-[:R {w: 1}]->(:A {id: n.id + 20})").ok());
+    }
+    RandomSubqueries random(seed);
+    for (uint32_t i = 0; i < 15; ++i) compare(database, {.text = random.next()}, seed + i);
+  }
+  EXPECT_EQ(failed_, 0U);
+  EXPECT_GE(with_rows_, count_ / 5);
+  for (const char* name : {"Memoize", "SubqueryJoin", "TopBound"}) EXPECT_TRUE(operators_.contains(name)) << name;
 }
 
 TEST_F(RandomOptimisations, WorkIncludesSubqueriesInExpressions) {

@@ -86,6 +86,7 @@ void IndexReader::open(const Frame& frame) {
   if (more_ && merges_) return open_runs();
   if (more_) return;
   exact_keys_ = 0;
+  sorted_by_word_ = false;
   if (nodes_) cursor_ = context_.view().scan_nodes(seek_.label_or_type.id);
   else cursor_ = std::make_unique<RelationshipIdCursor>(context_.view().scan_relationships(seek_.label_or_type.id));
 }
@@ -150,6 +151,7 @@ size_t IndexReader::read(size_t most, std::vector<uint64_t>* ids) {
     if (merges_) entries = read_merged(*ids);
     else if (cursor_ != nullptr) entries = cursor_->next(*ids);
     ids->resize(entries);
+    if (sorted_by_word_ && entries > 2 && matches(0, ids->front()) && matches(0, ids->back())) return entries;
     for (size_t key = exact_keys_; key < keys_.size(); ++key)
       std::erase_if(*ids, [&](uint64_t id) { return !matches(key, id); });
     if (entries > 0 || !more_) return entries;
@@ -193,6 +195,7 @@ void IndexReader::open_next_cursor() {
   for (size_t key = 0; key < choices_.size() && !has_fewer_entries_than_seeks(); ++key)
     prefix_.push_back(choices_[key][seek_.descending ? choices_[key].size() - 1 - chosen_[key] : chosen_[key]]);
   exact_keys_ = prefix_.size();
+  sorted_by_word_ = false;
   if (prefix_.size() < choices_.size() || !has_bounds()) {
     cursor_ = all_with_prefix();
   } else if (const SeekKind kind = seek_.keys.back().kind; kind == SeekKind::kBox || kind == SeekKind::kDistance) {
@@ -204,6 +207,8 @@ void IndexReader::open_next_cursor() {
   } else {
     cursor_ = within_bounds();
     if (kind == SeekKind::kPrefix) ++exact_keys_;
+    sorted_by_word_ = kind == SeekKind::kRange && prefix_.empty() && lower_.value.fits_word() &&
+                      upper_.value.fits_word() && context_.reads_one_version();
   }
   size_t key = prefix_.size();
   while (key > 0 && ++chosen_[key - 1] == choices_[key - 1].size()) chosen_[--key] = 0;

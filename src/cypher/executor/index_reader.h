@@ -78,6 +78,8 @@ class IndexReader {
   graph::List prefix_;
   std::unique_ptr<graph::NodeCursor> cursor_;
   size_t exact_keys_ = 0;  // the number of leading keys that the cursor matches exactly
+  // The cursor reads a range of numbers or times in their order, so the entries between two matches match too.
+  bool sorted_by_word_ = false;
   bool merges_ = false;    // the entries come from runs_ instead of cursor_
   std::vector<Run> runs_;  // a heap
 };

@@ -117,7 +117,7 @@ void GraphView::label_set_batch(std::span<const NodeId> ids, const std::vector<L
       out[i++] = first == kNoId ? nullptr : label_set(first);
       continue;
     }
-    for (; i < ids.size() && block_of(ids[i]) == block_of(first); ++i)
+    for (; i < ids.size() && block_of(ids[i]) == block_of(first) && block->live.test(slot_of(ids[i])); ++i)
       out[i] = &sets.set(block->label_set_of(slot_of(ids[i])));
   }
 }
