@@ -1,7 +1,7 @@
 # The commands for daily use. `make cluster` and `make test` need no other step.
 .PHONY: all setup configure build server cluster clean-cluster test test-full unit test-sanitizers differential bench soak clean
 .PHONY: programs install uninstall deb dist test-packaging test-slow test-upgrade bench-loops fuzz endurance test-distance
-.PHONY: test-machine test-arm64
+.PHONY: test-machine test-arm64 bench-standard bench-venv
 
 # scripts/toolchain links Python, Rust or Node.js into this folder if the machine has no suitable version.
 export PATH := $(CURDIR)/build/toolchain:$(PATH)
@@ -152,9 +152,7 @@ differential: build
 	  --seed $(or $(SEED),1) --queries $(or $(QUERIES),20000)
 
 # Against other databases and libraries; the variables hold the options of bench/README.md.
-bench: programs
-	@[ -x build/bench-venv/bin/pip ] || python3 -m venv build/bench-venv
-	@build/bench-venv/bin/pip install -q --disable-pip-version-check -r bench/peers/requirements.txt
+bench: programs bench-venv
 	build/bench-venv/bin/python bench/peers/compare.py $(BENCH)
 	build/bench-venv/bin/python bench/peers/vectors.py $(VECTORS)
 	cmake --build build -j $(JOBS) --target bench_load bench_algorithms
@@ -162,6 +160,15 @@ bench: programs
 	build/bench-venv/bin/python bench/peers/short.py $(SHORT)
 	build/bench-venv/bin/python bench/peers/service.py $(SERVICE)
 	build/bench-venv/bin/python bench/peers/write_cost.py $(WRITE_COST)
+	@$(MAKE) --no-print-directory bench-standard
+
+bench-standard: programs bench-venv
+	@bench/standard/install-falkordb build/bench-venv/bin/pip build/falkordb || echo "FalkorDB could not be installed."
+	build/bench-venv/bin/python bench/standard/standard.py $(STANDARD)
+
+bench-venv:
+	@[ -x build/bench-venv/bin/pip ] || python3 -m venv build/bench-venv
+	@build/bench-venv/bin/pip install -q --disable-pip-version-check -r bench/peers/requirements.txt
 
 # Against loops over plain arrays.
 bench-loops: build
