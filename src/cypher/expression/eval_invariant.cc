@@ -39,6 +39,9 @@ class Invariant final : public Evaluator {
 
 bool may_vary_by_row(const Expr& e, const Evaluator& compiled) {
   using enum graph::ValueType;
+  // Some evaluators read the accumulator of a reduce() directly, without compiling that operand.
+  if (std::ranges::any_of(e.children, [](const Expr* c) { return c != nullptr && c->kind == ExprKind::kVariable; }))
+    return true;
   if (e.kind == ExprKind::kParameter) {  // an entity in a parameter may change
     const graph::ValueType type = compiled.constant()->type();
     return type == kNode || type == kRelationship || type == kPath || type == kList || type == kMap;

@@ -68,6 +68,17 @@ TEST_F(AvoidedWork, RowsAreDroppedEarly) {
   expect_saving(Optimisation::kBatchedPaths, "MATCH (:P {id: 1})-[:F*4]->(b) RETURN count(b)");
 }
 
+TEST(InvariantExpressions, ExcludeReadsOfAnAccumulator) {
+  const auto rows = InProcessDatabase()
+                        .run(
+                            "UNWIND [3] AS k RETURN reduce(a = {n: 0}, x IN range(1, k) | {n: a.n + 1}).n, "
+                            "size(reduce(a = [], x IN range(1, k) | CASE WHEN 1 IN a THEN a ELSE a + x END))")
+                        .value()
+                        .rows;
+  EXPECT_EQ(rows[0][0].as_integer(), 3);
+  EXPECT_EQ(rows[0][1].as_integer(), 1);
+}
+
 TEST_F(AvoidedWork, EstimatesFollowPathsListsAndHubs) {
   ASSERT_TRUE(database_.run("MATCH (t:Topic {id: 1}), (n:Note) CREATE (n)-[:ABOUT]->(t)").ok());
   for (const std::string text :

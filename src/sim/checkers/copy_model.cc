@@ -187,12 +187,15 @@ std::vector<CopyState> states_after(const CopyState& state, const CopyOperation&
           operation.kind == CopyKind::kCopy ? content_in(state, operation.source, operation.snapshot) : CopyContent();
       if (!content || (old && !operation.replaces)) return {};
       database = CopyState::Database{.content = *content};
-      return with_dropped(next, operation.name, old);
+      std::optional<CopyState::Database> replaced = old;
+      if (replaced && operation.kind == CopyKind::kCopy) std::swap(database->snapshots, replaced->snapshots);
+      return with_dropped(next, operation.name, replaced);
     }
     case CopyKind::kDrop:
     case CopyKind::kDestroy:
       if (!old) return {};
       database.reset();
+      if (operation.kind == CopyKind::kDestroy) next.dropped.at(operation.name).clear();
       return operation.kind == CopyKind::kDrop ? with_dropped(next, operation.name, old) : CopyStates{next};
     case CopyKind::kUndrop:
     case CopyKind::kPurge: {
