@@ -48,6 +48,9 @@ MATCH (p:Person)-[:KNOWS]->(:Person) WITH p, count(*) AS degree RETURN degree, c
 // credit-by-region
 MATCH (t:Town)<-[:BASED_IN]-(p:Person) RETURN t.region AS region, sum(p.credit) AS credit ORDER BY region
 
+// stars-and-raters
+MATCH (p:Person)-[r:RATED]->(f:Film) RETURN f.genre AS genre, sum(r.stars) AS stars, count(DISTINCT p.id) AS n ORDER BY genre
+
 // stars-by-genre
 MATCH (:Person)-[r:RATED]->(f:Film) RETURN f.genre AS genre, avg(r.stars) AS stars, count(*) AS n ORDER BY genre
 

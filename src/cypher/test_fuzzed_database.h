@@ -15,6 +15,7 @@
 #include "cypher/test_database.h"
 #include "cypher/test_query_mutator.h"
 #include "env/posix/file_system.h"
+#include "graph/write/transaction.h"
 
 namespace graft::cypher {
 
@@ -128,7 +129,7 @@ class FuzzedFollower {
   std::string sums() { return graph::state_sums(view()).to_string(); }
   graph::GraphView view() { return graph::GraphView(store_->applied()); }
   Status apply(const graph::ChangeSetBytes& changes) {
-    graph::GraphMutations transaction(store_->fork(store_->head()), ids_, nullptr);
+    graph::GraphTransaction transaction(store_->fork(store_->head()), ids_, nullptr);
     GRAFT_TRY(transaction.replay(changes, false));
     store_->append_head(transaction.release_fork());
     store_->advance_applied();

@@ -139,9 +139,9 @@ void GroupTable::probe(const uint64_t* hashes, uint32_t first, uint32_t count, u
 
 bool GroupTable::has_plain_words(Keys keys) const {
   for (size_t k = 0; k < keys.size(); ++k) {
-    const bool strings = keys[k].form() == Column::Form::kStrings && keys[k].nulls().empty();
-    if (keys[k].form() != keys_[k].form() || !keys_[k].nulls().empty() || !(strings || words_identify(keys[k])))
-      return false;
+    const bool words =
+        keys[k].form() != Column::Form::kValues && keys[k].form() != Column::Form::kUnset && keys[k].nulls().empty();
+    if (keys[k].form() != keys_[k].form() || !keys_[k].nulls().empty() || !words) return false;
   }
   return true;
 }
@@ -160,8 +160,10 @@ void GroupTable::look_up(Keys keys, uint32_t first, uint32_t count, uint32_t* gr
     const auto same = [&](uint32_t group, uint32_t row) {
       for (size_t k = 0; k < keys.size(); ++k) {
         const uint64_t word = keys[k].words()[row], stored = keys_[k].words()[group];
-        if (word != stored &&
-            (keys[k].form() != Column::Form::kStrings || !same_strings(word, stored, outlines_[k][group])))
+        if (word == stored) continue;
+        const Column::Form form = keys[k].form();
+        if (form == Column::Form::kStrings ? !same_strings(word, stored, outlines_[k][group])
+                                           : order_key(form, word) != order_key(form, stored))
           return false;
       }
       return true;

@@ -58,6 +58,7 @@ class ExpandInto final : public Operator {
     auto rows = in_->rows();
     while (position_ < rows.size() && sources_.size() < kBatchRows) {
       uint32_t row = rows[position_];
+      if (position_ % graph::GraphView::kPrefetchNodes == 0 && rows.size() > 1) prefetch(rows.subspan(position_));
       if (pending_.empty() && pending_position_ == 0) find(row);
       take(row);
       if (pending_position_ < pending_.size()) break;  // many parallel relationships: the rest goes into the next batch
@@ -69,6 +70,14 @@ class ExpandInto final : public Operator {
     out_.append(*in_, sources_, keep_);
     if (optional_) select_optional(null_rows_, predicate_, frame(out_), &carried_match_, &out_);
     if (position_ == rows.size()) in_ = nullptr;
+  }
+
+  void prefetch(std::span<const uint32_t> rows) {
+    rows = rows.first(std::min(rows.size(), graph::GraphView::kPrefetchNodes));
+    const Column &from = in_->column(expand_.from), &to = in_->column(expand_.to);
+    if (!from.has_ids() || !to.has_ids() || !context().reads_one_version()) return;
+    context().view().prefetch_adjacency(from.ids_at(rows, &prefetched_), expand_.direction);
+    context().view().prefetch_adjacency(to.ids_at(rows, &prefetched_), graph::reversed(expand_.direction));
   }
 
   void find(uint32_t row) {
@@ -109,6 +118,7 @@ class ExpandInto final : public Operator {
   TypeList types_;
   std::unique_ptr<KeyedNeighbours> keyed_;  // null: there is no key
   Predicate predicate_;
+  std::vector<graph::NodeId> prefetched_;
   Batch* in_ = nullptr;
   uint32_t position_ = 0;
   bool has_types_ = false, carried_match_ = false;

@@ -30,7 +30,7 @@ class PathSearchOperator final : public Operator {
  private:
   // Rows are passed on after this much work even if there are few, since a LIMIT may need no more.
   static constexpr uint64_t kWorkPerBatch = uint64_t{16} * kBatchRows;
-  static constexpr uint32_t kRowsAtOnce = 512, kFirstBackoffRows = 64;
+  static constexpr uint32_t kFirstBackoffRows = 4;
 
   std::vector<bool> wanted_results() {
     std::vector<Slot> own = plan_.pattern.variables();
@@ -58,6 +58,7 @@ class PathSearchOperator final : public Operator {
     if (levels_) levels_->clear();
     rows_to_search_singly_ = 0;
     backoff_rows_ = kFirstBackoffRows;
+    rows_at_once_ = PathLevels::kMaxRows;
   }
 
   Batch* next() override {
@@ -79,14 +80,19 @@ class PathSearchOperator final : public Operator {
 
   // Each failed attempt in a row doubles the number of rows that are searched singly before the next attempt.
   bool list_in_levels() {
-    const auto rows = in_->rows().subspan(position_, std::min(kRowsAtOnce, in_->count() - position_));
-    if (!plan_.in_batches || searching_ || rows_to_search_singly_ > 0 || rows.size() < 2) return false;
+    auto rows = in_->rows().subspan(position_, std::min(rows_at_once_, in_->count() - position_));
+    if (!plan_.in_batches || searching_ || rows_to_search_singly_ > 0 || in_->count() < 2) return false;
     if (!levels_) {
       levels_ = std::make_unique<PathLevels>(context(), plan_);
       end_conditions_ = Predicate(&executor_, context(), plan_.pattern.junctions.back().conditions);
     }
-    const bool listed = levels_->search(*in_, rows);
+    bool listed = levels_->search(*in_, rows);
+    while (!listed && rows.size() > 1) {
+      rows = rows.first((rows.size() + 7) / 8);
+      listed = levels_->search(*in_, rows);
+    }
     hit(levels_->work());
+    rows_at_once_ = std::min(PathLevels::kMaxRows, static_cast<uint32_t>(rows.size() + rows_at_once_ / 2 + 1));
     if (listed) position_ += static_cast<uint32_t>(rows.size());
     else rows_to_search_singly_ = backoff_rows_;
     backoff_rows_ = listed ? kFirstBackoffRows : 2 * backoff_rows_;
@@ -188,6 +194,7 @@ class PathSearchOperator final : public Operator {
   std::unique_ptr<PathLevels> levels_;
   Predicate end_conditions_;  // of the paths from levels_
   int64_t rows_to_search_singly_ = 0, backoff_rows_ = 0;
+  uint32_t rows_at_once_ = 0;
   BatchGrowth growth_;
   Batch* in_ = nullptr;
   uint32_t position_ = 0;

@@ -27,6 +27,11 @@ inline PairSet::Entry& PairSet::find(uint32_t group, uint32_t word) {
 }
 
 void PairSet::add(const uint32_t* groups, const uint32_t* values, uint32_t count, uint32_t limit, uint8_t* is_new) {
+  if (first_groups_.empty()) {
+    if (std::all_of(groups, groups + count, [](uint32_t group) { return group < kMaskedGroups; }))
+      return add_to_masks(groups, values, count, limit, is_new);
+    move_masks_to_table(limit);
+  }
   memory_.charge((limit - first_groups_.size()) * sizeof(uint32_t));
   first_groups_.resize(limit, kNone);
   std::array<uint32_t, kPairsAtOnce> others;  // the rows whose value was first seen in another group
@@ -53,7 +58,34 @@ void PairSet::add(const uint32_t* groups, const uint32_t* values, uint32_t count
   }
 }
 
+void PairSet::add_to_masks(const uint32_t* groups, const uint32_t* values, uint32_t count, uint32_t limit,
+                           uint8_t* is_new) {
+  memory_.charge((limit - masks_.size()) * sizeof(uint64_t));
+  masks_.resize(limit);
+  uint64_t* const masks = masks_.data();
+  for (uint32_t i = 0; i < count; ++i) {
+    const uint64_t bit = uint64_t{1} << groups[i], mask = masks[values[i]];
+    masks[values[i]] = mask | bit;
+    is_new[i] = (mask & bit) == 0 ? 1 : 0;
+  }
+}
+
+void PairSet::move_masks_to_table(uint32_t limit) {
+  const std::vector<uint64_t> masks = std::exchange(masks_, {});
+  memory_.reset();
+  memory_.charge(limit * sizeof(uint32_t));
+  first_groups_.resize(limit, kNone);
+  uint8_t is_new = 0;
+  for (uint32_t value = 0; value < masks.size(); ++value) {
+    for (uint64_t mask = masks[value]; mask != 0; mask &= mask - 1) {
+      const auto group = static_cast<uint32_t>(std::countr_zero(mask));
+      add(&group, &value, 1, limit, &is_new);
+    }
+  }
+}
+
 bool PairSet::contains(uint32_t group, uint32_t value) {
+  if (value < masks_.size()) return group < kMaskedGroups && (masks_[value] >> group & 1) != 0;
   if (value >= first_groups_.size()) return false;
   return first_groups_[value] == group || (used_ > 0 && (find(group, value / 32).bits >> value % 32 & 1) != 0);
 }

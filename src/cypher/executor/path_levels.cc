@@ -11,7 +11,8 @@ PathLevels::PathLevels(QueryContext& context, const PlanPathSearch& plan)
 
 bool PathLevels::search(const Batch& batch, std::span<const uint32_t> rows) {
   constexpr size_t kMaxPathsPerRow = 32, kMaxLevels = 64;
-  const size_t max_hops = rows.size() * kMaxPathsPerRow;
+  // A pruning search is cheaper than a listing as soon as a row has many paths.
+  const size_t max_hops = (plan_.selection.kind == PathSelection::kAll ? kMaxRows : rows.size()) * kMaxPathsPerRow;
   hops_.clear();
   for (const uint32_t row : rows) {
     const graph::NodeId start = batch.column(plan_.from).node(row);

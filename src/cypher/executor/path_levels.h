@@ -12,6 +12,8 @@ namespace graft::cypher {
 // the way.
 class PathLevels {
  public:
+  static constexpr uint32_t kMaxRows = 512;
+
   PathLevels(QueryContext& context, const PlanPathSearch& plan);
 
   // Returns false if the paths are too many or too long. The caller then searches row by row.

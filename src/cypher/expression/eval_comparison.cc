@@ -99,27 +99,33 @@ class In final : public Evaluator {
  private:
   // Looks for entities in a list variable without boxing them. Consecutive rows mostly have the same list.
   bool search_ids(const Frame& frame, std::span<const uint32_t> rows, Column* items) {
+    constexpr size_t kFewIds = 32;
     const Slot slot = list_.evaluator().plain_slot();
     if (!items->has_ids() || slot == kNoSlot || rows.empty()) return false;
     const std::vector<Value>& lists = frame.batch->column(slot).values();
     if (rows.back() >= lists.size()) return false;
     const auto type = static_cast<graph::ValueType>(items->form());
+    const void* unfit = nullptr;  // the last list that sort_ids() has refused
+    const size_t max_ids =
+        lists[rows.front()].address() == lists[rows.back()].address() ? kFewIds + 2 * rows.size() : kFewIds;
     items->reinterpret(Column::Form::kBooleans);
     for (uint32_t i = 0; i < rows.size(); ++i) {
       const uint64_t id = std::exchange(items->words()[i], 0);
-      if (id != graph::kNoId && sort_ids(lists[rows[i]], type))
+      if (id != graph::kNoId && lists[rows[i]].address() != unfit && sort_ids(lists[rows[i]], type, max_ids)) {
         items->words()[i] = std::ranges::binary_search(ids_, id) ? 1 : 0;
-      else items->set(i, search_.contains(id == graph::kNoId ? Value() : Value::from_word(type, id), lists[rows[i]]));
+        continue;
+      }
+      if (id != graph::kNoId) unfit = lists[rows[i]].address();
+      items->set(i, search_.contains(id == graph::kNoId ? Value() : Value::from_word(type, id), lists[rows[i]]));
     }
     return true;
   }
 
   // Puts the ids of a short list into ids_. Returns false unless all items have the type.
-  bool sort_ids(const Value& list, graph::ValueType type) {
-    constexpr size_t kMaxSortedIds = 32;
+  bool sort_ids(const Value& list, graph::ValueType type, size_t max_ids) {
     if (list.type() != graph::ValueType::kList) return false;
     if (list.address() == sorted_list_.address() && type == sorted_type_) return true;
-    if (list.list_size() > kMaxSortedIds ||
+    if (list.list_size() > max_ids ||
         std::ranges::any_of(list.items(), [&](const Value& item) { return item.type() != type; }))
       return false;
     ids_.clear();

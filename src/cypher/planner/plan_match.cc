@@ -125,7 +125,8 @@ double MatchBuilder::cost_at_stake(const QueryGraph& g, const MatchState& chosen
   // One value may fill most of an index, and then the other filter may be the better start
   const bool doubtful = sorts_a_guess || (other_filter && first.index != nullptr && !estimates_.is_key(*first.index));
   const double entries = doubtful ? static_cast<double>(estimates_.statistics().index_entries(first.index->id)) : 0;
-  return std::max(chosen.cost * chosen.runs, entries);
+  const double skew = g.edges.size() > 2 ? 4 : 1;  // averages underestimate long patterns
+  return std::max(skew * chosen.cost * chosen.runs, entries);
 }
 
 void MatchBuilder::match_graph(QueryGraph* graph, const std::vector<Hint>* hints, PlanStream* s,

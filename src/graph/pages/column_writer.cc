@@ -96,13 +96,14 @@ class ColumnWriter {
     static constexpr char kZeros[8 * kColumnSlots] = {};
     if (was && fixed_slots(header_of(page))[slot_] == bits) return;
     const size_t slots = header_of(page)->slots, end = sizeof(ColumnHeader) + 8 * slots;
-    const size_t more = slot_ < slots ? 0 : 8 * (slot_ + 1 - slots);
+    const size_t grown = (slot_ < 16 ? slot_ : slot_ | 7) + 1;  // a page that keeps filling grows by several slots
+    const size_t more = slot_ < slots ? 0 : 8 * (grown - slots);
     if (more != 0) fork_.append(table_, page_no_, {kZeros, more});
     char* p = fork_.edit(table_, page_no_);
     auto* h = reinterpret_cast<ColumnHeader*>(p);
     if (more != 0) {
       if (h->exceptions != 0) std::memmove(p + end + more, p + end, page.size() - end);
-      h->slots = static_cast<uint16_t>(slot_ + 1);
+      h->slots = static_cast<uint16_t>(grown);
     }
     mark(h, was);
     widen_range(h, bits);

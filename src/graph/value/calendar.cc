@@ -1,6 +1,7 @@
 #include "graph/value/calendar.h"
 
 #include <algorithm>
+#include <chrono>
 #include <cstdlib>
 
 #include <absl/time/civil_time.h>
@@ -49,6 +50,11 @@ int days_in_month(int64_t year, int month) {
 int64_t days_from_civil(int64_t year, int month, int day) { return absl::CivilDay(year, month, day) - kUnixEpochDay; }
 
 CivilDate civil_from_days(int64_t days) {
+  if (std::llabs(days) < 10'000'000) {  // the standard library is several times faster, but its years have 16 bits
+    const std::chrono::year_month_day date{std::chrono::sys_days(std::chrono::days(days))};
+    return {static_cast<int>(date.year()), static_cast<int>(static_cast<unsigned>(date.month())),
+            static_cast<int>(static_cast<unsigned>(date.day()))};
+  }
   const absl::CivilDay day = kUnixEpochDay + days;
   return {day.year(), day.month(), day.day()};
 }

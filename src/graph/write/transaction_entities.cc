@@ -4,6 +4,7 @@
 
 #include <absl/cleanup/cleanup.h>
 
+#include "base/dcheck.h"
 #include "graph/pages/degrees.h"
 #include "graph/write/counter_limits.h"
 #include "graph/write/transaction_state.h"
@@ -165,24 +166,29 @@ Status GraphMutations::State::write_properties(EntityKind kind, uint64_t id, con
   capturing = captured && counters.nodes_deleted + counters.relationships_deleted != 0;
   const absl::Cleanup resume = [&] { capturing = captured; };
   written->reserve(properties.size());
+  uint64_t keys_seen = 0;
   for (const auto& [key, value] : properties) {
     if (value.is_null()) continue;
     Value stored = value;
-    GRAFT_TRY(write_property(kind, id, key, &stored));
+    // A new entity has no old values to look up, unless the list repeats a key.
+    const uint64_t bit = uint64_t{1} << key % 64;
+    GRAFT_TRY(write_property(kind, id, key, &stored, (std::exchange(keys_seen, keys_seen | bit) & bit) == 0));
     written->emplace_back(key, std::move(stored));
   }
   return {};
 }
 
 // Checks and writes; *value becomes the stored value.
-Status GraphMutations::State::write_property(EntityKind kind, uint64_t id, PropertyKeyId key, Value* value) {
+Status GraphMutations::State::write_property(EntityKind kind, uint64_t id, PropertyKeyId key, Value* value,
+                                             bool is_new) {
   if (!writer.catalog().key_tokens().has(key)) return unknown_token("property key", kMaxPropertyKeys);
   if (recording) {
     GRAFT_TRY(check_value(kind, id, key, value));
   } else if (!value->is_null() && !is_storable(*value)) {
     return Error{ErrorCode::kCorruption, "a property value that cannot be stored"};
   }
-  Value old = writer.property(kind, id, key);
+  GRAFT_DCHECK(!is_new || writer.property(kind, id, key).is_null());
+  Value old = is_new ? Value() : writer.property(kind, id, key);
   if (old.is_null() && value->is_null()) return {};
   // An equal value is still a change for the log: the version that this is replayed on may have another.
   if (!are_stored_alike(old, *value)) {

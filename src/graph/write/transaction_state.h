@@ -111,7 +111,7 @@ struct GraphMutations::State {  // many methods: each kind of change is checked,
   Status create_node(NodeId id, std::vector<LabelId> sorted_labels, const PropertyList& properties);
   Status create_relationship(RelationshipId id, TypeId type, NodeId start, NodeId end, const PropertyList& properties);
   Status set_property(EntityKind kind, uint64_t id, PropertyKeyId key, Value value, bool count);
-  Status write_property(EntityKind kind, uint64_t id, PropertyKeyId key, Value* value);
+  Status write_property(EntityKind kind, uint64_t id, PropertyKeyId key, Value* value, bool is_new = false);
   Status write_properties(EntityKind kind, uint64_t id, const PropertyList& properties, PropertyList* written);
   Status remove_properties(EntityKind kind, uint64_t id);
   Status charge(ReplayCost cost);                                           // call before the work is done

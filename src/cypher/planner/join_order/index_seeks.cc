@@ -87,8 +87,7 @@ void AccessPaths::estimate_seek(const QueryGraph& g, LeafChoice* leaf) const {
     if (key.kind == SeekKind::kEqual || key.kind == SeekKind::kIn) ++equal_keys;
     else if (key.kind != SeekKind::kExists)
       leaf->rows *= key.kind == SeekKind::kRange && !(key.lower && key.upper) ? 0.3 : 0.1;
-    if (key.kind == SeekKind::kIn)
-      leaf->rows *= key.lower->kind == ExprKind::kList ? static_cast<double>(key.lower->children.size()) : 3;
+    if (key.kind == SeekKind::kIn) leaf->rows *= estimates_.list_length(key.lower).value_or(3);
   }
   if (equal_keys > 0) leaf->rows *= equal_keys == index.keys.size() ? 1 / distinct : std::pow(distinct, -0.5);
   leaf->rows = std::min(sampled_rows(g, *leaf), entries);

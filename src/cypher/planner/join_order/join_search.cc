@@ -80,6 +80,7 @@ int JoinSearch::position(Slot node) const {
 
 void JoinSearch::estimate_nodes() {
   node_rows_.assign(nodes_.size(), 1);
+  correlated_share_.assign(nodes_.size(), 1);
   for (size_t i = 0; i < nodes_.size(); ++i) {
     if ((bound_ >> i & 1) != 0) continue;
     std::vector<LeafChoice> leaves;
@@ -105,6 +106,11 @@ void JoinSearch::estimate_nodes() {
       fewest = std::min(fewest, leaf.rows * share_without(leaf.solved));
     }
     node_rows_[i] = std::max(fewest, kFewest);
+    for (const int p : own) {
+      const GraphPredicate& predicate = g_.predicates[static_cast<size_t>(p)];
+      if (predicate.needs.size() > 1)
+        correlated_share_[i] *= std::max(1e-9, inputs_.estimates.selectivity({predicate.expression}));
+    }
   }
   for (int edge : edges_) {  // a bound relationship determines its ends
     const GraphEdge& e = g_.edges[static_cast<size_t>(edge)];
@@ -325,12 +331,15 @@ void JoinSearch::consider_join(Table* table, Set set, Set left, Set right, int r
         });
     if (all) way.hints |= 1u << i;
   }
+  double unfiltered = 1;  // the right side cannot apply predicates on earlier variables
+  for (size_t i = 0; i < nodes_.size(); ++i)
+    unfiltered /= ((there.nodes & ~shared) >> i & 1) != 0 ? correlated_share_[i] : 1;
   const double rows_left = table->rows * table->set_rows[left],
-               rows_right = right_node < 0 ? others.set_rows[right] : rows_of(0, there.nodes);
+               rows_right = unfiltered * (right_node < 0 ? others.set_rows[right] : rows_of(0, there.nodes));
   const double fewer = std::min(rows_left, rows_right), more = std::max(rows_left, rows_right);
   if (fewer > kMaxBuilt) return;
   way.cost = here.cost + there.cost + kBuildCost * fewer + kProbeCost * more +
-             kJoinedCost * table->rows * table->set_rows[set];
+             kJoinedCost * unfiltered * table->rows * table->set_rows[set];
   consider(&table->sets[set], way, uint64_t{1} << 40 | uint64_t{set} << 20 | right);
 }
 

@@ -104,6 +104,7 @@ class JoinSearch {
   Set fixed_ = 0;                // edges that depend on earlier bindings
   std::vector<Set> step_needs_;  // by edge: nodes that its steps' predicates read
   std::vector<double> node_rows_, edge_factor_;
+  std::vector<double> correlated_share_;        // by node: the share that passes its predicates on earlier variables
   std::vector<std::array<double, 2>> degrees_;  // by edge: forward and reversed
   std::vector<Predicate> predicates_;
   Table table_, lone_;

@@ -81,6 +81,7 @@ std::optional<double> CardinalityEstimator::population_of(Slot slot) const {
 std::optional<double> CardinalityEstimator::distinct_values(const Expr* e) const {
   if (e->kind == ExprKind::kVariable && !domains_.contains(e->slot) && definitions_.contains(e->slot))
     e = definitions_.at(e->slot);
+  if (e->function != nullptr && (e->function->name == "id" || e->function->name == "elementId")) e = e->children[0];
   if (e->kind == ExprKind::kVariable) return population_of(e->slot);
   if (is_one_of(e, {ExprKind::kLiteral, ExprKind::kParameter})) return 1;
   if (is_connective(e) || is_value_test(e) || e->kind == ExprKind::kHasLabels) return 2;

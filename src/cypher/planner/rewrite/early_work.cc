@@ -39,9 +39,10 @@ Slot variable_of_key(const Expr* key, const Plan& plan) {
 
 }  // namespace
 
-// A filtered expansion whose results are not read only tests its input rows. As a subquery, the test can be cached.
+// A filtered expansion whose results are not read only tests its input rows. As a subquery, the test ends at its first
+// match, and can be cached.
 void PlanRewriter::test_existence(PlanNode** link, const SlotSet& needed, const Demand& demand) {
-  constexpr double kManyNeighbours = 16;
+  constexpr double kManyNeighbours = 64;
   PlanNode* const filter = *link;
   if (!estimates_.fixed_graph() || demand.every_row || demand.count != nullptr || filter->op != PlanOp::kFilter ||
       filter->left->op != PlanOp::kExpandAll)
@@ -51,14 +52,9 @@ void PlanRewriter::test_existence(PlanNode** link, const SlotSet& needed, const 
   if (needed.contains(expand->to) || needed.contains(expand->relationship) || input->op == PlanOp::kArgument ||
       recheck_of(*filter) != nullptr || !has_deterministic_expressions(*filter))
     return;
-  SlotSet reads;
-  add_reads(*filter, &reads);
-  add_reads(*expand, &reads);
-  std::erase_if(reads, [&](Slot slot) { return std::ranges::count(input->available, slot) == 0; });
+
   const double rows = std::max(1.0, input->estimated_rows);
-  if (!draft_.chooses(Optimisation::kEarlyDistinct, expand->estimated_rows > kManyNeighbours * rows &&
-                                                        estimates_.distinct_rows(*input, reads) < rows / 2))
-    return;
+  if (!draft_.chooses(Optimisation::kEarlyDistinct, expand->estimated_rows > kManyNeighbours * rows)) return;
   draft_.replace(link, draft_.node<PlanApply>(PlanOp::kSemiApply), input, filter->available,
                  std::min(rows, filter->estimated_rows));
   (*link)->right = filter;

@@ -232,7 +232,11 @@ bool MultiwayRewriter::intersect_chain(PlanNode** link, const SlotSet& needed, d
   all.insert(p.nodes.begin(), p.nodes.end());
   mark_read(read, &p);
   const MultiwayOrder order = order_multiway(p, nodes_from(p, kNoSlot, all), all);
-  if (order.nodes.empty() || cost_of_multiway(p, order, all, estimates_).steps * kStepCost >= less_than) return false;
+  if (order.nodes.empty()) return false;
+  // Intersections limit the damage of hubs that the estimates miss, so the chain has to be clearly cheaper.
+  const double steps = cost_of_multiway(p, order, all, estimates_).steps;
+  if (steps * kStepCost >= less_than || (steps > 2 * cost_of_pattern(**link) + kNegligible && !has_common_neighbour(p)))
+    return false;
   emit(link, p, order, read, (*link)->estimated_rows, kNoSlot);
   return true;
 }

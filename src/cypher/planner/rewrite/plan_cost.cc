@@ -10,6 +10,7 @@ namespace {
 constexpr double kFilterSteps = 2;    // reading a neighbour's properties; those of a scan lie in order, and cost 1
 constexpr double kRowSteps = 1;       // putting a row into a batch
 constexpr double kResultSteps = 3;    // of a row in the operators above the pattern
+constexpr double kListSteps = 4;      // fetching one list by itself; an expansion fetches many together
 constexpr double kBranchSteps = 2;    // asking a counted branch
 constexpr double kOpeningSteps = 8;   // starting an operator again for another row
 constexpr double kColumnsSteps = 32;  // evaluating predicates over columns, however short
@@ -74,7 +75,7 @@ class MultiwayCoster {
         continue;
       }
       // A step filters one list at a time, so its cache misses do not overlap.
-      out_.steps += rows_ * (1 + node.listed) * (node.predicates.empty() ? 1 : kOpeningSteps);
+      out_.steps += rows_ * (kListSteps + (1 + node.listed) * (node.predicates.empty() ? 1 : kOpeningSteps));
       bind(i, rows_ * node.growth);
       if (node.read || needed.contains(order_.nodes[i - 1])) out_.rows = rows_;
     }
