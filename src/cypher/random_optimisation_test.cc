@@ -124,7 +124,7 @@ class RandomOptimisations : public testing::Test {
       const Observed given = run(database, statement, switches);
       expect_same(statement, given, plain);
       if (!plain.error && switches.planner.shake == 0) {
-        EXPECT_LE(given.hits, 4 * plain.hits + 100);
+        EXPECT_LE(given.hits, work_tolerance_ * plain.hits + 100);
       }
       if (differences() > before) return;
     }
@@ -139,6 +139,7 @@ class RandomOptimisations : public testing::Test {
   const uint32_t first_ = test_setting("GRAFT_OPTIMISATION_SEED", 1U);
   const uint32_t count_ = test_setting("GRAFT_OPTIMISATION_STATEMENTS", 500U);
   FunctionTable functions_;
+  int64_t work_tolerance_ = 4;
   std::set<std::string> operators_;
   env::PosixFileSystem files_;
   const std::string spill_directory_ = testing::TempDir() + "graft-random-optimisations-" + std::to_string(getpid());
@@ -165,6 +166,7 @@ TEST_F(RandomOptimisations, KeepGuardsErrorsCallsAndWrites) {
 
 // The graphs take turns: plain, with a restricted user, and inside a transaction that has written.
 TEST_F(RandomOptimisations, KeepTheRowsOfCorrelatedPatterns) {
+  work_tolerance_ = 20;  // a path search between two bound nodes counts its preparations, which outweigh tiny graphs
   using enum graph::AccessAction;
   const graph::AccessRules rules = {{.action = kTraverse},
                                     {.action = kRead},

@@ -110,7 +110,7 @@ def test_a_database_is_replaced_by_itself_and_by_its_past(driver, sales):
 
 def test_a_copy_that_is_too_large_changes_nothing(shared, driver, sales):
     error = refusal(driver, "system", f"CREATE OR REPLACE DATABASE {sales} AS COPY OF large OPTIONS {{maxSize: 1}}")
-    assert error.code.endswith("DatabaseLimitReached") and "changed nothing" in error.message
+    assert error.code.endswith("DatabaseLimitReached") and "nothing has changed" in error.message
     assert not unfinished(driver)
     assert_untouched(shared, driver, sales)
 

@@ -124,7 +124,7 @@ def test_the_table_has_every_route_of_the_server(server):
 def test_a_route_follows_all_rules(server, system, route, tmp_path):
     db, earlier = prepared(server, system, route, tmp_path)
     with user_with(server, db, "GRANT MATCH {*} ON GRAPH DB") as reader:
-        assert re.search("Forbidden|not allowed|administrator", refusal(route, reader, earlier))
+        assert re.search("Forbidden|not allowed|not been granted", refusal(route, reader, earlier))
     if not route.by_name:
         db.admin("ALTER DATABASE DB SET ACCESS READ ONLY")
         assert "ReadOnly" in refusal(route, db, earlier)

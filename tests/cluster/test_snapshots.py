@@ -150,10 +150,10 @@ def test_or_replace_keeps_name_grants_and_aliases(leader, db, source):
     with user_with(leader, db, READ_ALL) as user:
         db.admin(f"CREATE OR REPLACE DATABASE DB AS COPY OF DB {source}")
         assert user.at(f"to{db.database}").column(IDS) == [1, 2, 3, 4]
-    assert db.content() == content and db.snapshots() == []
+    assert db.content() == content == snapshot(db).content()
     db.admin("UNDROP DATABASE DB AS oldDB")
     old = db.at(f"old{db.database}")
-    assert old.content() == changed and snapshot(old).content() == content
+    assert old.content() == changed and old.snapshots() == []
 
 
 def test_copies_that_are_refused(db):
@@ -488,7 +488,7 @@ def test_a_restore_keeps_grants_aliases_and_options_and_needs_the_rights_of_drop
         db.plain(RESTORE)
 
 
-def test_a_restore_ends_the_window_cursors_and_keys(db):
+def test_a_restore_ends_the_window_and_cursors_but_keeps_keys(db):
     db.admin("ALTER DATABASE DB SET OPTION txLogEnrichment 'FULL'")
     first = db.once("k")
     db.each(CREATE, "CREATE ()")
@@ -499,7 +499,8 @@ def test_a_restore_ends_the_window_cursors_and_keys(db):
         with db.refused("", words):
             db.plain(text, cursor=cursor)
     cursor = db.value("CALL db.cdc.current()")
-    assert db.once("k")[0] != first[0] and db.orders() == 2
+    assert db.once("k") == first
+    assert db.once("other")[0] != first[0] and db.orders() == 2
     assert db.column("CALL db.cdc.query($cursor) YIELD event RETURN event.operation", cursor=cursor) == ["c"]
     db.plain(f"CALL db.undo({db.last_commit()})")
     assert db.orders() == 1

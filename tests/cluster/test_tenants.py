@@ -271,7 +271,7 @@ def test_the_largest_running_statement_ends_when_small_ones_exceed_the_budget(tm
             small.append(member.connect())
             small[-1].send(RUN, hold, {"n": 300, "text": "x" * 20_000}, {"db": f"small{i}"})
             small[-1].send(PULL, {"n": -1})
-        with fails("OutOfMemory", "no other held more"):
+        with fails("OutOfMemory", "no other transaction held more"):
             largest.answer()
             largest.answer()
         wait_for(lambda: all(member.held_by(client) > 5_000_000 for client in small), "the small ones go on")

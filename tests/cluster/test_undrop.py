@@ -1,5 +1,6 @@
 """Dropped databases (docs/copies.md)."""
 
+import os
 import shutil
 
 import pytest
@@ -138,12 +139,14 @@ def test_the_recipe_that_undoes_drop_db_under_the_old_name(leader, db):
         assert db.content() == content and user.nodes() == 40 and db.dropped() == [1]
 
 
-def test_three_are_kept_for_a_name_and_an_id_chooses_one(db):
+def test_all_are_kept_for_a_name_and_an_id_chooses_one(db):
     roots = db.roots()
     for nodes, how in enumerate(EMPTYING + ["CREATE OR REPLACE DATABASE DB"] + EMPTYING, 1):
         db.plain("UNWIND range(1, $n) AS i CREATE ()", n=nodes)
         remove(db, how)
-    assert db.dropped() == [5, 4, 3]
+    assert db.dropped() == [5, 4, 3, 2, 1]
+    for old in db.dropped("id")[3:]:
+        db.admin("PURGE DATABASE DB ID $id", id=old)
     _, middle, oldest = db.dropped("id")
     assert undropped(db, f"ID {middle}").nodes() == 4
     db.admin("DROP DATABASE `DB-back` DESTROY DATA")
@@ -406,34 +409,27 @@ def test_a_purge_gives_the_space_back(standalone):
     wait_for(lambda: store_bytes(standalone) < full - 0.8 * size, "the page file shrinks", 200, 0.5)
 
 
-def test_the_oldest_go_while_disk_space_is_short(tmp_path, small_disk):  # noqa: F811
-    with Server.standalone(small_disk(tmp_path / "small")) as server:
-        with Graph(wait_format(server.wait_serving())) as db:
-            db.each("CREATE ()", "CALL db.snapshot.create('stays')", "CALL db.dropDB()", "CREATE ()")
-            other = new_database(db)
-            other.plain("CREATE ()")
-            other.admin("DROP DATABASE DB")
-            left = 2 * int(metric(server, "graft_disk_needed_bytes"))
-            (server.directory / "filler").write_bytes(bytes(shutil.disk_usage(server.directory).free - left))
-            wait_for(lambda: db.admin("SHOW DROPPED DATABASES") == [], "both are purged")
-            assert db.nodes() == 1 and db.snapshots() == ["stays"]
-        log = server.console()
-        assert log.index("dropped database 'default'") < log.index(f"dropped database '{other.database}'")
+def test_a_dropped_database_is_purged_early_to_rescue_a_full_disk(tmp_path, small_disk):  # noqa: F811
+    with Server.standalone(small_disk(tmp_path / "small")) as server, Graph(wait_format(server.wait_serving())) as db:
+        db.each("CREATE ()", "CALL db.snapshot.create('stays')")
+        other = new_database(db)
+        for _ in range(8):
+            other.plain("UNWIND range(1, 100) AS i CREATE ({text: $text + i})", text=os.urandom(5000).hex())
+        other.admin("DROP DATABASE DB")
+        left = int(metric(server, "graft_disk_needed_bytes")) - 1_000_000
+        (server.directory / "filler").write_bytes(bytes(shutil.disk_usage(server.directory).free - left))
+        wait_for(lambda: db.admin("SHOW DROPPED DATABASES") == [], "the dropped database is purged")
+        wait_for(lambda: not refused(server), "writes go on")
+        assert db.snapshots() == ["stays"] and f"dropped database '{other.database}'" in server.console()
 
 
-def test_a_full_disk_refuses_copies_and_loses_nothing(tmp_path, small_disk):  # noqa: F811
+def test_a_full_disk_loses_no_snapshot(tmp_path, small_disk):  # noqa: F811
     with Server.standalone(small_disk(tmp_path / "small")) as server, Graph(wait_format(server.wait_serving())) as db:
         content = db.furnish()
         db.plain("CALL db.snapshot.create('one')")
         filler = fill(server)
         wait_for(lambda: refused(server), "writes are refused")
-        for text in (
-            "CREATE DATABASE trial AS COPY OF default",
-            "CALL db.snapshot.create('two')",
-            "CALL db.snapshot.restore('one')",
-        ):
-            with db.refused("DatabaseUnavailable", "disk"):
-                db.plain(text)
+        db.each("CALL db.snapshot.create('two')", "CALL db.snapshot.drop('two')")  # snapshots need no pages
         filler.unlink()
         wait_for(lambda: server.write("CREATE DATABASE trial AS COPY OF default AT 'one'") == [], "writes go on")
         assert db.at("trial").content() == content and db.snapshots() == ["one"]

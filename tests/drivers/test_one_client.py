@@ -394,10 +394,10 @@ def test_idle_transactions_give_memory_back_to_who_needs_it(tmp_path):
         assert held[0]["bytes"] > 25 << 20, held
         wait_for(
             lambda: (
-                driver.execute_query("UNWIND range(1, 1400000) AS x WITH collect(x) AS l RETURN size(l) AS s").records[
+                driver.execute_query("UNWIND range(1, 1900000) AS x WITH collect(x) AS l RETURN size(l) AS s").records[
                     0
                 ]["s"]
-                == 1400000
+                == 1900000
             ),
             "others have the memory",
         )

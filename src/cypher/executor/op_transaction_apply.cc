@@ -68,6 +68,7 @@ class TransactionApply final : public Operator {
     batches.settle();
     context().set_ground(batches.pinned());
     take_input();
+    batches.settle();  // an earlier clause with batches has reserved the database, and this batch would wait for it
     output_.clear();
     given_ = 0;
     if (input_.size() > 0) {

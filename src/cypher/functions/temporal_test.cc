@@ -87,7 +87,8 @@ TEST(Temporal, FromMaps) {
                                        {"hour", number(12)},
                                        {"timezone", Value::string("Europe/Stockholm")}}))),
             "1984-03-28T12:00+02:00[Europe/Stockholm]");
-  EXPECT_TRUE(make(kD, Value::map({{"year", Value()}})).is_null());
+  EXPECT_EQ(make(kD, Value::map({{"year", Value()}})).as_date(),
+            make(kD, Value::map({{"year", Value::integer(0)}})).as_date());
   for (const Map& bad : {Map{{"month", number(1)}}, Map{{"year", number(1984)}, {"day", number(1)}},
                          Map{{"year", number(1984)}, {"month", number(13)}},
                          Map{{"year", number(1984)}, {"month", number(1)}, {"week", number(1)}},

@@ -48,7 +48,7 @@ class AvoidedWork : public testing::Test {
 };
 
 TEST_F(AvoidedWork, SubqueriesRunOnceForEachArgumentOrAsAJoin) {
-  for (const std::string use : {"RETURN a.id, sum(COUNT { (b)-[:WROTE]->(n) WHERE n.at.second = 1 })",
+  for (const std::string use : {"RETURN a.id, sum(COUNT { MATCH (b)-[:WROTE]->(n) RETURN DISTINCT n.at.hour })",
                                 "RETURN a.id, [(b)-[:WROTE]->(n) WHERE n.at.second = 1 | 1]",
                                 "CALL (b) { MATCH (b)-[:WROTE]->(n) RETURN max(n.at) AS at } RETURN a.id, at",
                                 "OPTIONAL MATCH (b)-[:WROTE]->()-[:ABOUT]->(t) WHERE t.id % 50 = 0 RETURN a.id, t.id"})

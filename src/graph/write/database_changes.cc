@@ -88,8 +88,10 @@ void erase_database(GraphMutations& transaction, const DatabaseRecord& database,
   erase_database_name(transaction, database.name, check);
   erase_database_number(transaction, database, dropping);
   if (dropping != nullptr) return;
-  for (const KeptGraph& earlier : dropped_databases(transaction.view().everything(), database.name))
-    KeptChanges(transaction).purge(earlier);
+  // A predecessor that was dropped as a whole is another database, and can still be undropped.
+  std::vector<KeptGraph> earlier = dropped_databases(transaction.view().everything(), database.name);
+  for (; !earlier.empty() && earlier.back().owner == kEarlierState; earlier.pop_back())
+    KeptChanges(transaction).purge(earlier.back());
 }
 
 void undrop_database(GraphMutations& transaction, const KeptGraph& dropped, const std::string& name) {
@@ -132,7 +134,9 @@ Status swap_in(GraphMutations& transaction, const DatabaseRecord& unfinished, Da
       snapshot.owner = unfinished.number;
       changes.put(snapshot);
     }
-    erase_database_number(transaction, *replaced, &dropping);
+    Dropping replacing = dropping;
+    replacing.replaces_content = true;
+    erase_database_number(transaction, *replaced, &replacing);
   }
   erase_unfinished_name(transaction, unfinished);
   opened.number = unfinished.number;

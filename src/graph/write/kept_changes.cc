@@ -53,10 +53,13 @@ void KeptChanges::put_dropped(DatabaseNo number, DatabaseRecord database, const 
   const std::vector<KeptGraph> earlier = dropped_databases(records_, database.name);
   const size_t most = may_write_format(records_, kFormatWithManyDropped) ? kDroppedPerName : kDroppedPerNameInFormat4;
   for (size_t i = 0; i + most <= earlier.size(); ++i) purge(earlier[i]);
+  const bool lives_on = dropping.replaces_content || database.number != number;
   database.number = number;
   // Make this drop sort last, even if the previous one was in the same millisecond or on a leader with a fast clock.
   const uint64_t made_ms = std::max(dropping.time_ms, earlier.empty() ? 0 : earlier.back().made_ms + 1);
+  const bool earlier_state = lives_on && may_write_format(records_, kFormatWithManyDropped);
   put({.number = number,
+       .owner = earlier_state ? kEarlierState : 0,
        .name = database.name,
        .user = dropping.user,
        .made_ms = made_ms,

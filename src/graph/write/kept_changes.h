@@ -15,11 +15,16 @@ namespace graft::graph {
 
 class GraphMutations;
 
+// KeptGraph::owner of a dropped database that is only the earlier content of a database, from before a restore, a
+// replacement by a copy or db.dropDB. DESTROY DATA purges such states with their database.
+inline constexpr DatabaseNo kEarlierState = 1;
+
 // Who drops or replaces a graph, and when.
 struct Dropping {
   std::string user;
   uint64_t time_ms = 0;
   bool spares_snapshots = false;  // keep the dropped database until its snapshots expire
+  bool replaces_content = false;  // the database lives on with other content
 };
 
 // When to purge a graph that is dropped at now_ms: after the database's history retention time. Returns nullopt if the

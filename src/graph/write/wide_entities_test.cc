@@ -144,7 +144,8 @@ class WideEntities : public testing::Test {
         ASSERT_EQ(nulls.empty() || nulls[i] == 0, has);
         if (!has) continue;
         const bool text = type == ValueType::kString;
-        ASSERT_TRUE(identical(text ? Value::string(word_string(words[i])) : fixed_value(type, words[i]), expected));
+        ASSERT_TRUE(
+            identical(text ? Value::string(word_string(words[i])) : Value::from_word(type, words[i]), expected));
         ++values_read_as_words_;
       }
     }

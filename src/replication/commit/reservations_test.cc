@@ -156,19 +156,18 @@ TEST_F(ReservationsTest, TransactionsThatWantEachOthersDataDoNotWaitInACycle) {
   EXPECT_TRUE(has_come(of_older));
 }
 
-TEST_F(ReservationsTest, OnlyASilentClientLosesItsReservation) {
+TEST_F(ReservationsTest, AClientLosesItsReservationWhenItsPausesAddUp) {
   const auto holder = make({.statement = kStatement}), waiter = make();
   const auto first = footprint({1}, {1});
   ASSERT_EQ(holder->claim(first, head_), Claim::kFirm);
   ASSERT_EQ(waiter->claim(footprint({1}, {1}), head_), Claim::kBlocked);
   const Turn turn = wait(*waiter);
   runner_.pass(5 * kTimeout);
-  for (int request = 0; request < 5; ++request) {
+  for (int request = 0; request < 3; ++request) {
+    EXPECT_FALSE(has_come(turn));
     holder->set_idle(true);
-    runner_.pass(kTimeout / 2);
+    runner_.pass(kTimeout * 2 / 5);
   }
-  EXPECT_FALSE(has_come(turn));
-  runner_.pass(kTimeout);
   EXPECT_TRUE(has_come(turn));
   EXPECT_EQ(holder->claim(first, head_), Claim::kBlocked);
   holder->remember_failure();

@@ -91,6 +91,8 @@ const std::vector<cypher::ProcedureOutput>& erasure_outputs() {
 
 void run_erasure(const StatementSetting& setting, const cypher::ServerCall& call, const cypher::PreparedQuery& query,
                  ServerCallHandler::Done done) {
+  if (const Status writable = graph::check_writable(setting.database->record); !writable.ok())
+    return done(writable.error());
   ErasureWait wait{setting, {}, std::move(done)};
   for (const std::string& column : query.columns()) {
     const auto output = std::ranges::find(erasure_outputs(), column, &cypher::ProcedureOutput::name);

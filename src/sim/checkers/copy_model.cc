@@ -58,14 +58,14 @@ CopyStates after_change_of(CopyState state, CopyState::Database database, const 
   } else if (operation.kind != CopyKind::kWrite) {
     const std::optional<CopyContent> next = operation.kind == CopyKind::kRestore ? snapshot : CopyContent();
     if (!next) return {};
-    replaced = CopyState::Database{.content = std::exchange(database.content, *next)};
+    replaced = CopyState::Database{.content = std::exchange(database.content, *next), .earlier_state = true};
     database.before.reset();
   }
   extend_chain(&database, operation);
   state.databases.at(operation.name) = database;
   CopyStates states = with_dropped(state, operation.name, replaced);
   // A database without a write is kept as a dropped database only if it has a schema. Allow both outcomes.
-  if (replaced == CopyState::Database()) states.push_back(state);
+  if (replaced == CopyState::Database{.earlier_state = true}) states.push_back(state);
   return states;
 }
 
@@ -139,7 +139,7 @@ class CopySearch {
     for (size_t name = 0; name < kCopyNames; name++) {
       if (auto& database = state.databases[name]) database->before.reset();
       std::vector<CopyState::Database>& dropped = state.dropped[name];
-      for (CopyState::Database& database : dropped) database.before.reset();
+      for (CopyState::Database& database : dropped) database = {database.content, database.snapshots};
       while (purges_early_ && dropped.size() > seen.dropped[name].size()) dropped.erase(dropped.begin());
     }
     return state == seen;
@@ -188,19 +188,25 @@ std::vector<CopyState> states_after(const CopyState& state, const CopyOperation&
       if (!content || (old && !operation.replaces)) return {};
       database = CopyState::Database{.content = *content};
       std::optional<CopyState::Database> replaced = old;
-      if (replaced && operation.kind == CopyKind::kCopy) std::swap(database->snapshots, replaced->snapshots);
+      if (replaced && operation.kind == CopyKind::kCopy) {
+        std::swap(database->snapshots, replaced->snapshots);
+        replaced->earlier_state = true;
+      }
       return with_dropped(next, operation.name, replaced);
     }
     case CopyKind::kDrop:
     case CopyKind::kDestroy:
       if (!old) return {};
       database.reset();
-      if (operation.kind == CopyKind::kDestroy) next.dropped.at(operation.name).clear();
+      for (auto& dropped = next.dropped.at(operation.name);
+           operation.kind == CopyKind::kDestroy && !dropped.empty() && dropped.back().earlier_state;)
+        dropped.pop_back();
       return operation.kind == CopyKind::kDrop ? with_dropped(next, operation.name, old) : CopyStates{next};
     case CopyKind::kUndrop:
     case CopyKind::kPurge: {
       std::vector<CopyState::Database>& dropped = next.dropped.at(operation.source);
       if (dropped.empty() || (old && operation.kind == CopyKind::kUndrop)) return {};
+      dropped.back().earlier_state = false;
       if (operation.kind == CopyKind::kUndrop) database = dropped.back();
       dropped.pop_back();
       return {next};

@@ -30,6 +30,7 @@ struct CopyState {
     CopyContent content = {};
     std::array<std::optional<CopyContent>, kSnapshotNames> snapshots = {};
     std::optional<CopyContent> before = {};  // the content before the last commit, if that commit can be undone
+    bool earlier_state = false;              // dropped, while its database lived on
     auto operator<=>(const Database&) const = default;
   };
   std::array<std::optional<Database>, kCopyNames> databases = {};

@@ -124,7 +124,8 @@ std::vector<Query> CopiesWorkload::write_queries(const CopyOperation& operation,
 
 Transaction CopiesWorkload::transaction_for(const Group& group, const CopyOperation& operation) {
   const Act kind = operation.kind;
-  const bool variant = random().chance(0.3);
+  // Replacing a database by a copy of an empty one would keep its snapshots, unlike Act::kCreate.
+  const bool variant = random().chance(0.3) || (kind == Act::kCreate && operation.replaces);
   const std::string name = copy_name(group.number, operation.name),
                     snapshot = fmt::format("s{}", operation.snapshot.value_or(0));
   std::string text =

@@ -290,7 +290,7 @@ void JoinSearch::expand(Table* table, Set set, size_t edge, const Way& before, S
     } else if (!e.bound) {
       step = e.kind == EdgeKind::kSimple && has_from && has_to
                  ? kIntoCost
-                 : 1 + std::max(degrees_[edge][reversed ? 1 : 0], after / rows);
+                 : 1 + std::max(degrees_[edge][reversed ? 1 : 0], e.kind == EdgeKind::kSimple ? after / rows : 0);
     }
     way.cost += rows * step + 0.1 * after;
     consider(&table->sets[set], way, uint64_t{set} << 8 | edge << 2 | (reversed ? 1 : 0));

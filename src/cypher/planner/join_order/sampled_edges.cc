@@ -31,7 +31,12 @@ std::optional<GraphSampler::Paths> CardinalityEstimator::sampled_paths(const Que
   if (!step) return std::nullopt;
   const auto from = token_of({.names = labels_of(g, start)}), to = token_of({.names = labels_of(g, end)});
   if (!from || !to) return std::nullopt;
-  return knowledge_.sampler->graph().paths(*from, *step, e.length.min, e.length.max.value_or(UINT64_MAX), *to);
+  const GraphSampler::Paths paths =
+      knowledge_.sampler->graph().paths(*from, *step, e.length.min, e.length.max.value_or(UINT64_MAX), *to);
+  // Where paths far outnumber the relationships, a statement can only finish by pruning them, and their number says
+  // little.
+  return paths.visited > 10 * static_cast<double>(statistics_.relationship_count()) ? std::nullopt
+                                                                                    : std::optional(paths);
 }
 
 void CardinalityEstimator::note_key(Slot node, const QueryGraph& g) {
