@@ -164,7 +164,9 @@ class Shapes : public testing::TestWithParam<const char*> {
     try {
       Statement statement = parse(text, arena.get());
       Analysis analysis = analyze(&statement, arena.get(), procedures);
-      const auto planned = plan_statement(statement, std::move(analysis), arena, procedures, database_.view(), {});
+      const DataKnowledge knowledge{.fixed_graph = text.starts_with("/* reads */")};
+      const auto planned =
+          plan_statement(statement, std::move(analysis), arena, procedures, database_.view(), {}, knowledge);
       for (std::vector<const PlanNode*> open{planned.plan->root}; !open.empty();) {
         const PlanNode* const node = open.back();
         open.pop_back();

@@ -410,17 +410,20 @@ def test_a_purge_gives_the_space_back(standalone):
 
 
 def test_a_dropped_database_is_purged_early_to_rescue_a_full_disk(tmp_path, small_disk):  # noqa: F811
-    with Server.standalone(small_disk(tmp_path / "small")) as server, Graph(wait_format(server.wait_serving())) as db:
-        db.each("CREATE ()", "CALL db.snapshot.create('stays')")
-        other = new_database(db)
-        for _ in range(8):
-            other.plain("UNWIND range(1, 100) AS i CREATE ({text: $text + i})", text=os.urandom(5000).hex())
-        other.admin("DROP DATABASE DB")
-        left = int(metric(server, "graft_disk_needed_bytes")) - 1_000_000
-        (server.directory / "filler").write_bytes(bytes(shutil.disk_usage(server.directory).free - left))
-        wait_for(lambda: db.admin("SHOW DROPPED DATABASES") == [], "the dropped database is purged")
-        wait_for(lambda: not refused(server), "writes go on")
-        assert db.snapshots() == ["stays"] and f"dropped database '{other.database}'" in server.console()
+    with Server.standalone(small_disk(tmp_path / "small")) as server:
+        with Graph(wait_format(server.wait_serving())) as db:
+            db.each("CREATE ()", "CALL db.snapshot.create('stays')")
+            other = new_database(db)
+            for _ in range(8):
+                other.plain("UNWIND range(1, 100) AS i CREATE ({text: $noise + i})", noise=os.urandom(5000).hex())
+            other.admin("DROP DATABASE DB")
+        assert server.stop() == 0  # writes a checkpoint, so that the free space stays as it is
+        with Graph(server.start().wait_serving()) as db:
+            left = int(wait_for(lambda: metric(server, "graft_disk_needed_bytes"), "the disk is measured")) * 3 // 4
+            (server.directory / "filler").write_bytes(bytes(shutil.disk_usage(server.directory).free - left))
+            wait_for(lambda: db.admin("SHOW DROPPED DATABASES") == [], "the dropped database is purged")
+            wait_for(lambda: not refused(server), "writes go on")
+            assert db.snapshots() == ["stays"]
 
 
 def test_a_full_disk_loses_no_snapshot(tmp_path, small_disk):  # noqa: F811

@@ -37,7 +37,7 @@ TARGETS = {
     "large:loaders=8,mb=50,mbit=20,queue=300": {"* failed": (le, 0), "elections": (le, 0)},
     "wire": {"* bytes a row": (le, 75)},
     "join:back=1": {"seconds": (le, 40), "connections given up": (le, 0), "* failed": (le, 0)},
-    "steady:rtt=350,seconds=30": {"elections": (le, 0), "* failed": (le, 0)},
+    "steady:rtt=350,sync=200,mbit=20,seconds=30": {"elections": (le, 0), "* failed": (le, 0)},
     "failover:rtt=2,sync=180,kills=3": {"median s": (le, "etcd")},
     "failover:rtt=280,kills=3": {"median s": (le, "etcd")},
     "placement:steer=1,rounds=3": {"share of reads that go far": (le, 0), "far member *": (le, 0)},

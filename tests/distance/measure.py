@@ -404,12 +404,12 @@ def join(lab, cluster, rtt=150, mbit=20, loss=0, mb=30, outage=0, transfer=0, ba
 
 
 @scenario
-def steady(lab, cluster, rtt=150, jitter=10, loss=0.01, sync=5, spike=0, down=0, seconds=60):
+def steady(lab, cluster, rtt=150, jitter=10, loss=0.01, sync=5, spike=0, down=0, seconds=60, mbit=100):
     """Elections though no member fails. `spike`: every 5 s all syncs take so many ms. `down`: with two members. Also etcd."""
     begin(cluster)
     if down:
         cluster.stop(3)
-    lab.links(rtt, jitter=jitter, loss=loss, mbit=100), lab.disks(sync)
+    lab.links(rtt, jitter=jitter, loss=loss, mbit=mbit), lab.disks(sync)
     time.sleep(3)
     writers, leader = {host: cluster.writer(host) for host in cluster.ids}, cluster.leader() or 1
     term, load = cluster.term(), Load([lambda: writers[leader]()], 0.03)

@@ -379,7 +379,7 @@ def test_a_machine_without_memory_ends_statements_and_not_the_server(tmp_path):
 
 def test_idle_transactions_give_memory_back_to_who_needs_it(tmp_path):
     with (
-        Server.standalone(tmp_path, query_memory_mb=48, total_query_memory_mb=64, temp_limit_mb=0) as server,
+        Server.standalone(tmp_path, query_memory_mb=48, total_query_memory_mb=50, temp_limit_mb=0) as server,
         server.wait_serving().driver() as driver,
         driver.session() as session,
     ):
@@ -394,10 +394,10 @@ def test_idle_transactions_give_memory_back_to_who_needs_it(tmp_path):
         assert held[0]["bytes"] > 25 << 20, held
         wait_for(
             lambda: (
-                driver.execute_query("UNWIND range(1, 1900000) AS x WITH collect(x) AS l RETURN size(l) AS s").records[
+                driver.execute_query("UNWIND range(1, 1400000) AS x WITH collect(x) AS l RETURN size(l) AS s").records[
                     0
                 ]["s"]
-                == 1900000
+                == 1400000
             ),
             "others have the memory",
         )
