@@ -188,7 +188,7 @@ void DatabaseEditor::copy_at_once(graph::DatabaseNo source, DatabaseRecord copy,
   unwrap(writer().copy_graph(source, number));
   const DatabaseRecord unfinished = graph::database_by_number(view(), number).value();
   copy.created_ms = copy.started_ms = unfinished.created_ms;
-  unwrap(replaces ? graph::swap_in(writer(), unfinished, std::move(copy), committed, dropping_now(context_))
+  unwrap(replaces ? graph::swap_in(writer(), unfinished, copy, committed, dropping_now(context_))
                   : graph::open_with_content(writer(), unfinished, committed));
 }
 

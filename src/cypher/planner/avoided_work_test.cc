@@ -1,6 +1,7 @@
 #include <gtest/gtest.h>
 
 #include "cypher/test_database.h"
+#include "cypher/test_random_queries.h"
 
 namespace graft::cypher {
 
@@ -14,8 +15,8 @@ class AvoidedWork : public testing::Test {
          {"CREATE INDEX FOR (p:P) ON (p.id)", "CREATE INDEX FOR (t:Topic) ON (t.id)",
           "UNWIND range(0, 299) AS i CREATE (:P {id: i})", "UNWIND range(0, 99) AS i CREATE (:Topic {id: i})",
           "MATCH (a:P) UNWIND range(1, 20) AS i MATCH (b:P {id: (a.id * 7 + i * i) % 300}) CREATE (a)-[:F {w: i}]->(b)",
-          "MATCH (a:P) UNWIND range(a.id * 30, a.id * 30 + 29) AS i MATCH (t:Topic {id: i % 100}) "
-          "CREATE (a)-[:WROTE]->(:Note {at: datetime({epochSeconds: i * 7919 % 9001})})-[:ABOUT]->(t)"})
+          ("MATCH (a:P) UNWIND range(a.id * 30, a.id * 30 + 29) AS i MATCH (t:Topic {id: i % 100}) "
+           "CREATE (a)-[:WROTE]->(:Note {at: datetime({epochSeconds: i * 7919 % 9001})})-[:ABOUT]->(t)")})
       ASSERT_TRUE(database_.run(text).ok()) << text;
   }
 

@@ -161,7 +161,9 @@ void MatchBuilder::emit_search(QueryGraph* g, std::span<const MatchStep> steps, 
   paths = std::min(paths, static_cast<double>(estimates_.statistics().relationship_count() + 1));
   for (const PathJunction& junction : builder.search()->pattern.junctions)
     paths *= estimates_.selectivity(junction.conditions);
-  push_search(&builder, estimates_.has_samples() ? std::optional(paths) : std::nullopt, s);
+  // Average degrees alone say little about long paths.
+  const bool known = estimates_.has_samples() || (taken == 1 && first.length.max.value_or(kUnbounded) <= 2);
+  push_search(&builder, known ? std::optional(paths) : std::nullopt, s);
 }
 
 void MatchBuilder::emit_selected(QueryGraph* g, const GraphEdge& e, bool reversed, MatchDone* done, PlanStream* s) {
@@ -203,7 +205,9 @@ void MatchBuilder::push_search(SearchBuilder* builder, std::optional<double> pat
   turn_for_reductions(search);
   draft_.leaf_or_top(s);
   s->bound.insert(builder->results().begin(), builder->results().end());
-  draft_.push(s, search, s->rows * paths.value_or(search->to_is_bound ? 1 : 10));
+  draft_.push(s, search,
+              s->rows * paths.value_or(
+                            search->to_is_bound && search->selection.kind != PathSelection::kShortestGroups ? 1 : 10));
 }
 
 void MatchBuilder::emit_paths(const QueryGraph& g, PlanStream* s) {

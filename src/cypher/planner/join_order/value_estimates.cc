@@ -84,6 +84,8 @@ std::optional<double> CardinalityEstimator::distinct_values(const Expr* e) const
   if (e->function != nullptr && (e->function->name == "id" || e->function->name == "elementId")) e = e->children[0];
   if (e->kind == ExprKind::kVariable) return population_of(e->slot);
   if (is_one_of(e, {ExprKind::kLiteral, ExprKind::kParameter})) return 1;
+  if (e->kind == ExprKind::kCase && e->children.back()->kind == ExprKind::kLiteral)
+    return std::ceil(static_cast<double>(e->children.size()) / 2);
   if (is_connective(e) || is_value_test(e) || e->kind == ExprKind::kHasLabels) return 2;
   if (!has_samples() || e->kind != ExprKind::kProperty || e->children[0]->kind != ExprKind::kVariable)
     return std::nullopt;
@@ -115,7 +117,7 @@ double CardinalityEstimator::group_count(const PlanNode& input, const std::vecto
     add_reads(key.expression, &reads);
     const double most = distinct_rows(input, reads);
     if (const auto values = distinct_values(key.expression)) known *= std::min(most, *values);
-    else unknown = std::max(unknown, std::sqrt(most));
+    else unknown = std::max(unknown, std::cbrt(most));
     all.merge(reads);
   }
   return std::min(known * unknown, distinct_rows(input, all));

@@ -144,6 +144,10 @@ void PlanRewriter::pass_bound_down(PlanSort* top) {
   bound->key = chosen_key;
   top->shares_bound = true;
   draft_.replace(chosen, bound, *chosen, (*chosen)->available, (*chosen)->estimated_rows);
+  // The first batch passes. After that, the chance of a row to be among the best so far falls steadily.
+  const double rows = std::max(1.0, top->left->estimated_rows);
+  const double share = std::min(1.0, (kManyRows + top->estimated_rows * std::log(rows)) / rows);
+  for (PlanNode* n = top->left; n != bound->left; n = n->left) n->estimated_rows *= share;
 }
 
 }  // namespace graft::cypher
