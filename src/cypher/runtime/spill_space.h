@@ -1,7 +1,5 @@
 #pragma once
 
-struct ExecutionOptions;
-
 // Manages the temporary files to which statements and transactions spill, and enforces the limits on their size.
 
 #include <absl/functional/function_ref.h>

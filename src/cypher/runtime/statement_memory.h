@@ -20,7 +20,7 @@ class StatementMemory {
 
   // These three throw kQueryMemory at the statement's limit, and kOutOfMemory when a pool refuses.
   void charge(size_t bytes) {
-    if ((charged_ += bytes) > reserved()) reserve(charged_);
+    if ((charged_ += bytes) > reserved()) reserve(charged_);  // NOLINT(bugprone-assignment-in-if-condition): adds
   }
   void require_room(size_t bytes) { reserve(used() + bytes); }
   void check(const graph::GraphMutations* transaction);  // pass the transaction given to attach()

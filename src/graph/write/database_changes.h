@@ -31,8 +31,8 @@ void erase_alias(GraphMutations& transaction, std::string_view alias);
 // Whether the graph has any data or schema. Unused labels, types and property keys do not count.
 bool holds_anything(const GraphView& graph);
 // Drops a database and the privileges that name it, but not its aliases. The graph is kept for UNDROP if the database's
-// history options allow that. If `dropping` is null, the graph is destroyed, along with earlier dropped graphs of the
-// same name. `check` is called once for each role, and may throw to cancel.
+// history options allow that. If `dropping` is null, the graph is destroyed, along with its earlier contents
+// (kEarlierState). `check` is called once for each role, and may throw to cancel.
 void erase_database(GraphMutations& transaction, const DatabaseRecord& database, const Dropping* dropping,
                     absl::FunctionRef<void()> check);
 void undrop_database(GraphMutations& transaction, const KeptGraph& dropped, const std::string& name);
