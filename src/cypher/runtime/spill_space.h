@@ -19,6 +19,8 @@
 
 namespace graft::cypher {
 
+struct ExecutionOptions;
+
 // Thread-safe if the file system is. As in MemoryPool, databases that use little space may exceed the limit slightly.
 class SpillSpace {
  public:
