@@ -84,6 +84,9 @@ def test_an_erasure_names_the_places_that_it_cannot_reach(tmp_path):
         with user_with(server, db, "GRANT ALL ON GRAPH DB") as user, user.refused("Forbidden"):
             user.plain("CALL db.erasure.run()")
         db.admin("ALTER DATABASE DB SET ACCESS READ ONLY")
+        with db.refused("WriteOnReadOnlyAccessDatabase"):
+            db.plain("CALL db.erasure.run()")
+        db.admin("ALTER DATABASE DB SET ACCESS READ WRITE")
         kept = [("copy", "trial"), ("snapshot", f"{db.database}@old"), ("dropped database", db.database)]
         with reader(server) as other, other.begun():
             assert holders(db.plain("CALL db.erasure.run(1)")) == [("member", "1"), *kept]
