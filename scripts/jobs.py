@@ -36,7 +36,6 @@ class Job:
     pool: Pool
     needs: "Job | None" = None  # has to pass first
     env: dict[str, str] = field(default_factory=dict)
-    alone: bool = False  # starts when all jobs before it have ended
     quiet: bool = False  # its output is shown only if it fails
     limit_s: float = 3600
 
@@ -135,8 +134,6 @@ class Scheduler:
         self.interrupted = False
 
     def may_start(self, job: Job) -> bool:
-        if job.alone and (self.running or job is not self.waiting[0]):
-            return False
         if job.needs and job.needs not in self.outcomes:
             return False
         return sum(other.job.pool is job.pool for other in self.running.values()) < job.pool.size

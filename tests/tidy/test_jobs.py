@@ -38,7 +38,7 @@ def test_jobs_run_side_by_side_within_their_pools(tmp_path):
     jobs = """
         job("a", "touch a; until [ -e b ]; do sleep 0.01; done"), job("b", "touch b; echo 7 passed in 1s"),
         job("first", "mkdir turn && sleep 0.3 && rmdir turn", one), job("second", "mkdir turn", one),
-        job("last", "test -e turn -a -e a -a $WORD = yes", alone=True, env={"WORD": "yes"})"""
+        job("last", "test -e turn -a $WORD = yes", one, env={"WORD": "yes"})"""
     code, output, results = finish(start(tmp_path, jobs))
     assert code == 0 and set(results.values()) == {"passed"}, output
     assert "7 passed in 1s" in output.rpartition("CPU s")[2]
