@@ -4,6 +4,7 @@
 
 #include <absl/algorithm/container.h>
 
+#include "graph/access/database_records.h"
 #include "graph/catalog/schema_check.h"
 #include "graph/pages/btree.h"
 #include "graph/read/equal_seek.h"
@@ -41,13 +42,20 @@ bool has_list_or_bytes(const IndexKey& key) {
   });
 }
 
+// Members replay the check of a constraint, so they may tighten it only when all of them know the rule. A database that
+// is being restored takes the entities of its backup, which may predate the rule.
+bool compares_bytes_with_lists(const GraphView& view) {
+  if (!may_write_format(view, kFormatWithBytesAsLists)) return false;
+  const std::optional<DatabaseRecord> database = database_of(view);
+  return !database || !database->copying;
+}
+
 }  // namespace
 
 uint64_t GraphMutations::State::other_with_equal_key(const IndexDefinition& index, const IndexKey& encoded, uint64_t id,
                                                      PropertyKeyId key, const Value& value) const {
-  // Members replay this check, so they may tighten it only when all of them know the rule.
   const GraphView all(writer.graph(), nullptr);  // no read set is needed, since a commit checks again
-  if (!has_list_or_bytes(encoded) || !may_write_format(all, kFormatWithBytesAsLists))
+  if (!has_list_or_bytes(encoded) || !compares_bytes_with_lists(all))
     return writer.other_with_key(index, encoded.bytes, id);
   std::vector<Value> values;
   values.reserve(index.keys.size());
