@@ -285,6 +285,25 @@ TEST_F(ClusterTest, OneGrowsToThree) {
   EXPECT_TRUE(all_equal(23));
 }
 
+TEST_F(ClusterTest, OnlyASoleVoterReadsWithoutAskingAMajority) {
+  ASSERT_TRUE(add(1, members(1)).start().ok());
+  const auto needs_no_majority = [&](size_t i) { return node(i).replica().applied().linearizable; };
+  write_somewhere(0);
+  EXPECT_TRUE(eventually([&] { return needs_no_majority(0); }));
+
+  ASSERT_TRUE(add_member(member(2)).ok());
+  ASSERT_TRUE(add(2, members(2)).start().ok());
+  ASSERT_TRUE(eventually([&] { return votes(2); }));
+  write_somewhere(1);
+  ASSERT_TRUE(all_equal(2));
+  EXPECT_FALSE(needs_no_majority(0));
+  EXPECT_FALSE(needs_no_majority(1));
+
+  ASSERT_TRUE(remove_member(1).ok());
+  EXPECT_TRUE(eventually([&] { return needs_no_majority(1); }));
+  EXPECT_FALSE(needs_no_majority(0));
+}
+
 TEST_F(ClusterTest, RemovedMembersLearnIt) {
   start_three();
   write_somewhere(1);

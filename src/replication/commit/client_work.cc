@@ -72,8 +72,12 @@ ReadVersion ClientWork::version_of(const AppliedPoint& point) const {
 }
 
 ReadVersion ClientWork::applied() const {
+  const bool alone = consensus_.leads_alone();
+  const raft::LogIndex committed = consensus_.commit_index();  // a learner may have applied this index already
   ReadVersion read = version_of(chain_.applied());
   read.doubtful = board_.doubtful();
+  read.linearizable =
+      alone && read.leading && read.position.index >= committed && !read.doubtful && board_.check_serving().ok();
   return read;
 }
 

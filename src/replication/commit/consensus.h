@@ -41,6 +41,8 @@ class Consensus {
   virtual void propose(Proposal proposal) = 0;
   // On the leader: no member has been told of a later commit in this term. Asks nobody, so it proves no leadership.
   virtual raft::LogIndex commit_index() const = 0;
+  // This member leads and is the only voter, so no other member can have been elected.
+  virtual bool leads_alone() const = 0;
   // Raft's ReadIndex. kUnavailable: no leader has answered by the deadline (monotonic time).
   virtual void read_index(env::Duration deadline, ReadCallback done) = 0;
   // Success: this member was certainly the leader of `term` after the call. Otherwise kLeadershipLost.

@@ -45,6 +45,7 @@ class Side final : public Consensus, public ApplierHost {
     confirmations.push_back(std::move(done));
   }
   raft::LogIndex commit_index() const override { return 0; }
+  bool leads_alone() const override { return false; }
   void read_index(env::Duration, ReadCallback) override { ADD_FAILURE() << "the lane only confirms leadership"; }
   void on_applied(const AppliedPoint& point, std::vector<AppliedChange> changes) override {
     applied.push_back(point.index);

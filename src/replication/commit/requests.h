@@ -35,6 +35,8 @@ struct ReadVersion {
   Position position;
   bool doubtful = false;  // Replica::applied() only: the state differs from the leader's and is not for clients
   bool leading = false;   // this member leads, and the version has the commits of all leaders before it
+  // Replica::applied() only: the version is known to have every commit so far, so a read needs no ReadIndex.
+  bool linearizable = false;
 };
 
 // Whom a write is for, as far as reservations (reservations.h) need to know.

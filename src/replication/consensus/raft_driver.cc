@@ -92,6 +92,7 @@ void RaftDriver::suspend() {
   GRAFT_CHECK(role_.is_current());
   write_commit_index();
   node_.reset();
+  publish_leads_alone();
   held_.clear();
   chain_.close();
   state_ = RaftState{};
@@ -102,6 +103,7 @@ void RaftDriver::stop() {
   stopped_ = true;
   write_commit_index();
   node_.reset();
+  publish_leads_alone();
   held_.clear();
   writer_.stop();
   reads_.abandon(Error{ErrorCode::kUnavailable, "this member is stopping"});
@@ -278,6 +280,7 @@ void RaftDriver::applied(raft::LogIndex index, std::vector<AppliedChange> change
   GRAFT_CHECK(role_.is_current());
   if (!node_) return;
   for (AppliedChange& change : changes) node_->apply_change(change.entry, change.reject);
+  if (!changes.empty()) publish_leads_alone();
   if (index > node_->status().applied) node_->on_applied(index);
   schedule_ready();
 }
@@ -425,6 +428,7 @@ void RaftDriver::update_state() {
   if (was_leader && (!is_leader || now.term != state_.term)) chain_.close();
   if (is_leader && (!was_leader || now.term != state_.term)) chain_.set_leader(now.term);
   state_ = now;
+  publish_leads_alone();
   timer_.on_state(now.term, now.leader);
   host_.on_raft_state(now);
 }

@@ -82,6 +82,7 @@ class RaftDriver final : public Consensus, public raft::LogReader {
   // Consensus; any role.
   void propose(Proposal proposal) override;
   raft::LogIndex commit_index() const override { return commit_index_; }
+  bool leads_alone() const override { return leads_alone_; }
   void read_index(env::Duration deadline, ReadCallback done) override;
   void confirm_leadership(raft::Term term, std::function<void(Status)> done) override;
 
@@ -143,6 +144,7 @@ class RaftDriver final : public Consensus, public raft::LogReader {
   void hand_over_committed(raft::Ready& ready, bool hold);
   void on_written(LogWriter::Written written);
   void update_state();
+  void publish_leads_alone() { leads_alone_ = leads() && configuration().voters == std::vector{options_.id}; }
   void start_read(env::Duration deadline, raft::Term leader_term, ReadCallback done);
   raft::Term leader_term() const { return state_.role == raft::Role::kLeader ? state_.term : 0; }
   void propose_queued();
@@ -173,6 +175,7 @@ class RaftDriver final : public Consensus, public raft::LogReader {
   env::Duration abstains_until_{0};   // see step_down
   uint64_t sent_bytes_ = 0;
   std::atomic<raft::LogIndex> commit_index_{0};
+  std::atomic<bool> leads_alone_{false};
   bool ready_scheduled_ = false;
   RaftState state_;
   raft::HardState hard_state_;  // of the newest Ready

@@ -47,7 +47,8 @@ Result<StatementStart::Footing> AutocommitStatement::footing() {
   Footing footing{.freshness = awaited_, .may_restart = true, .may_write = version_.leading};
   if (awaited_ == Freshness::kUnknown) {
     GRAFT_TRY_ASSIGN(const raft::LogIndex newest, replication::newest_bookmark(extra_.bookmarks, version_.position));
-    if (newest <= version_.position.index) footing.freshness = Freshness::kBookmarks;
+    if (newest <= version_.position.index)
+      footing.freshness = version_.linearizable ? Freshness::kLinearizable : Freshness::kBookmarks;
   }
   if (version_.doubtful) footing.cut_off = unavailable_error(services_.replica);
   if (newest_ == nullptr) newest_ = std::make_shared<const graph::GraphView>(version_.version);
