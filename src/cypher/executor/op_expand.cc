@@ -134,13 +134,15 @@ class Expand final : public Operator {
   // As drop_walked(), and also drops the neighbours that have been returned before.
   uint32_t drop_seen(uint32_t row, uint32_t end) {
     uint32_t kept = size_;
+    NodeMarks::Reader returned = seen_->returned.reader();
     for (uint32_t i = size_; i < end; ++i) {
-      if (seen_->returned.count(nodes_[i]) > 0) continue;
+      if (returned.count(nodes_[i]) > 0) continue;
       if (relationships_ != nullptr && is_walked(*in_, row, expand_.unique_with, relationships_[i])) {
         dropped_walked_ = true;
         continue;
       }
       if (seen_->returned.nodes().size() <= max_seen_) seen_->returned.add(nodes_[i]);
+      returned = seen_->returned.reader();
       if (relationships_ != nullptr) relationships_[kept] = relationships_[i];
       nodes_[kept++] = nodes_[i];
     }
