@@ -367,7 +367,8 @@ class Engine final : public QueryEngine, public NestedStatements {
     Analysis analysis = analyze(&statement, arena.get(), *procedures_);
     std::vector<Notification> notifications =
         notifications_of(statement, analysis.slots, view.planning_catalog(), text);
-    PlannedStatement planned = plan_statement(statement, analysis, arena, *procedures_, view, options_);
+    PlannedStatement planned =
+        plan_statement(statement, analysis, arena, *procedures_, view, options_, {.hub_probe = sampler});
     notifications.insert(notifications.end(), planned.notifications.begin(), planned.notifications.end());
     std::shared_ptr<const Plan> unproved;
     if (is_worth_sampling(planned, options_)) {

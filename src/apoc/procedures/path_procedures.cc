@@ -282,6 +282,10 @@ void add_apoc_path_procedures(ProcedureRegistry& r) {
   r.add_reading("apoc.path.subgraphAll", {start, config},
                 {{"nodes", "LIST<NODE>"}, {"relationships", "LIST<RELATIONSHIP>"}},
                 "The nodes that can be reached, and the relationships between them.", path_subgraph_all);
+  // The reach of a traversal is unknown until it runs. An underestimate would cost the later clauses their samples.
+  for (const char* name :
+       {"apoc.path.expand", "apoc.path.expandConfig", "apoc.path.spanningTree", "apoc.path.subgraphNodes"})
+    r.amend(name, [](ProcedureInfo& procedure) { procedure.estimated_rows = 1000; });
 }
 
 }  // namespace graft::cypher

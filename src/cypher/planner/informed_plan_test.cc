@@ -196,6 +196,21 @@ TEST_F(InformedPlans, APlanFollowsTheValuesWhenTheCountsStay) {
   EXPECT_EQ(start(text), "NodeByLabelScan b:Person\n");
 }
 
+TEST_F(InformedPlans, AHubIsNoticedInAPatternThatIsCheapOnAverage) {
+  run("UNWIND range(0, 59) AS i CREATE (:Tag {id: i})");
+  run("CREATE INDEX FOR (t:Tag) ON (t.id)");
+  run("MATCH (p:Person), (t:Tag {id: 0}) CREATE (p)-[:LIKES]->(t)");
+  EXPECT_NEAR(estimate("MATCH (:Tag {id: 0})<-[:LIKES]-(p)-[:LIVES_IN]->(c) RETURN p, c"), 3000, 300);
+  EXPECT_LT(estimate("MATCH (:Tag {id: 1})<-[:LIKES]-(p)-[:LIVES_IN]->(c) RETURN p, c"), 100);
+  EXPECT_NEAR(estimate("MATCH (p:Person)-[:LIKES]->(:Tag {id: 0}) USING SCAN p:Person RETURN p"), 3000, 300);
+}
+
+TEST_F(InformedPlans, GroupsAreEstimatedFromIndexesAndTheCalendar) {
+  EXPECT_NEAR(estimate("MATCH (:Person {id: 1})-[:FOLLOWS]->()-[:FOLLOWS]->(b) RETURN DISTINCT b.id"), 9, 3);
+  run("MATCH (p:Person) SET p.born = date('2000-01-01') + duration({days: p.id})");
+  EXPECT_EQ(estimate("MATCH (p:Person) RETURN p.born.quarter, count(*)"), 4);
+}
+
 TEST_F(InformedPlans, ExistsOverManyRowsIsASemiJoin) {
   const std::string exists = "EXISTS { (p)-[:FOLLOWS]->()-[:FOLLOWS]->(q:Person) WHERE q.role = 'rare' }";
   const std::string some = "MATCH (p:Person) WHERE " + exists + " RETURN count(*)",

@@ -151,7 +151,7 @@ void MatchBuilder::match_graph(QueryGraph* graph, const std::vector<Hint>* hints
   const auto ordered = wanted.keys.empty() ? std::nullopt : order.choose_ordered(*graph, start, wanted, chosen);
   const bool sorts = !wanted.keys.empty() && !ordered && !chosen.steps.empty() &&
                      order.share_read(*graph, chosen.steps[0].leaf, wanted, chosen.rows) <= 0;
-  estimates_.add_cost_at_stake(cost_at_stake(*graph, chosen, sorts));
+  estimates_.add_cost_at_stake(*graph, cost_at_stake(*graph, chosen, sorts));
   note_missed_joins(hints, chosen.hints, &notifications_);
   if (!ordered && (hints == nullptr || hints->empty())) {
     if (auto join = choose_subquery_join(*graph, chosen, *s, &order))
@@ -230,6 +230,7 @@ void MatchBuilder::emit_steps(QueryGraph* g, const std::vector<MatchStep>& steps
 }
 
 void MatchBuilder::emit_step(QueryGraph* g, const MatchStep& step, MatchDone* done, PlanStream* s) {
+  double hub = 1;  // a filter on the key of a hub keeps more of an expansion's rows than of a scan's
   if (step.kind == MatchStep::kLeaf && join_leaf(g, step, &done->predicates, s)) {
   } else if (step.kind == MatchStep::kLeaf) {
     emit_leaf(*g, step, s);
@@ -239,10 +240,14 @@ void MatchBuilder::emit_step(QueryGraph* g, const MatchStep& step, MatchDone* do
       done->edges[static_cast<size_t>(step.leaf.edge)] = true;
     }
   } else {
+    const GraphEdge& e = g->edges[static_cast<size_t>(step.edge)];
+    if (const Slot to = step.reversed ? e.from : e.to; !s->bound.contains(to)) hub = estimates_.hub_factor(*g, e, to);
     emit_expand(g, step, done->edges, s);
     done->edges[static_cast<size_t>(step.edge)] = true;
   }
+  const double unfiltered = s->rows;
   filters(g, &done->predicates, s, false);
+  if (hub > 1) s->top->estimated_rows = s->rows = std::min(unfiltered, s->rows * hub);
 }
 
 // Requires that the relationship is none of the others.

@@ -209,7 +209,7 @@ void PlanBuilder::call_procedure(const CallProcedureClause& c, PlanStream* s) {
     inner.top = nullptr;
     draft_.leaf_or_top(&inner);
     inner.bound.insert(nulls.begin(), nulls.end());
-    draft_.push(&inner, call, inner.rows * 10);
+    draft_.push(&inner, call, inner.rows * info->estimated_rows);
     where(c.where, &inner);
     PlanOptional* optional = draft_.node<PlanOptional>();
     optional->nulls.assign(nulls.begin(), nulls.end());
@@ -218,11 +218,11 @@ void PlanBuilder::call_procedure(const CallProcedureClause& c, PlanStream* s) {
     apply->left = s->top;
     apply->right = inner.top;
     s->bound = inner.bound;
-    draft_.place(s, apply, s->rows * 10);
+    draft_.place(s, apply, s->rows * info->estimated_rows);
     return;
   }
   s->bound.insert(nulls.begin(), nulls.end());
-  draft_.push(s, call, call->is_void ? s->rows : s->rows * 10);
+  draft_.push(s, call, call->is_void ? s->rows : s->rows * info->estimated_rows);
   where(c.where, s);
 }
 

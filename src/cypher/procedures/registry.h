@@ -96,7 +96,8 @@ struct ProcedureInfo {
   // call. A procedure that is not eager runs row by row with neighbouring updates, so `call` must finish with the graph
   // before it returns.
   bool eager = false;
-  bool internal = false;  // only analysis calls it, for a clause: it is not listed, and needs no privilege
+  bool internal = false;       // only analysis calls it, for a clause: it is not listed, and needs no privilege
+  double estimated_rows = 10;  // of one call, for the planner
   std::string description;
   ProcedureFunction call;  // empty if only a server can run it
   // With server_side: the change that the server runs as many transactions. `call` runs it in one.

@@ -23,8 +23,9 @@ struct SampleUsed {
 
 // What the planner may learn about the data beyond its counts.
 struct DataKnowledge {
-  FilterSampler* sampler = nullptr;  // null: selectivities are guessed
-  bool fixed_graph = false;          // the statement reads one state of the graph, and changes nothing
+  FilterSampler* sampler = nullptr;    // null: selectivities are guessed
+  bool fixed_graph = false;            // the statement reads one state of the graph, and changes nothing
+  FilterSampler* hub_probe = nullptr;  // without `sampler`: only finds out whether a pattern starts at a hub
 };
 
 // Estimates how many rows the parts of a pattern have, from the counts of the graph and from samples.
@@ -41,7 +42,7 @@ class CardinalityEstimator {
   std::vector<LabelProof> take_proofs_used() { return std::move(proofs_used_); }
 
   // The cost of the patterns for which there is a choice: it tells whether samples are worth their time.
-  void add_cost_at_stake(double cost) { cost_at_stake_ += cost; }
+  void add_cost_at_stake(const QueryGraph& g, double cost);
   double cost_at_stake() const { return cost_at_stake_; }
 
   // Remembers which entities the variables of a pattern range over. Before any estimate about them.
@@ -83,6 +84,7 @@ class CardinalityEstimator {
   // ---- Skew and paths (sampled_edges.cc). The factors are 1 without samples.
   // The factor by which the degree exceeds the average at a node that is looked up by its key.
   double hub_factor(const QueryGraph& g, const GraphEdge& e, Slot node) const;
+  double hub_factor(Slot edge, Slot node) const;  // for the edge of a pattern that was planned before
   // The factor by which two edges have more matches at their common node than their average degrees suggest.
   double skew_factor(const QueryGraph& g, const GraphEdge& first, const GraphEdge& second, Slot node) const;
 
@@ -109,6 +111,7 @@ class CardinalityEstimator {
   std::optional<ListEstimate> list_of(const Expr* e) const;
   void note_alias(Slot slot, Slot original);
   std::optional<double> distinct_values(const Expr* e) const;
+  std::optional<double> distinct_property_values(Slot entity, const std::string& name) const;
   std::optional<double> population_of(Slot slot) const;
   std::optional<uint32_t> token_of(
       const Domain& domain) const;  // the narrowest label, or the type; none: it is unknown

@@ -70,6 +70,24 @@ double CardinalityEstimator::hub_factor(const QueryGraph& g, const GraphEdge& e,
   return known->second = use_sample(std::move(filter)).value_or(1 / nodes) * nodes;
 }
 
+double CardinalityEstimator::hub_factor(Slot edge, Slot node) const {
+  const auto known = hub_factors_.find({edge, node});
+  return known == hub_factors_.end() ? 1 : known->second;
+}
+
+// A pattern that is cheap at the average node may be expensive at the node that this call looks up.
+void CardinalityEstimator::add_cost_at_stake(const QueryGraph& g, double cost) {
+  constexpr double kCostOfProbe = 64;  // an index seek and a degree, with their set-up
+  double hub = 1;
+  if (knowledge_.hub_probe != nullptr && !restricted_ && cost > kCostOfProbe && !g.edges.empty()) {
+    CardinalityEstimator probe(statistics_.view(), catalog_, {.sampler = knowledge_.hub_probe});
+    probe.note_variables(g);
+    for (const GraphEdge& e : g.edges)
+      hub = std::max({hub, probe.hub_factor(g, e, e.from), probe.hub_factor(g, e, e.to)});
+  }
+  cost_at_stake_ += cost * hub;
+}
+
 double CardinalityEstimator::skew_factor(const QueryGraph& g, const GraphEdge& first, const GraphEdge& second,
                                          Slot node) const {
   constexpr double kMaxSkew = 100;

@@ -24,6 +24,15 @@ double fewest_rows_with(const PlanNode& input, const SlotSet& slots) {
   return std::max(rows, 1.0);
 }
 
+// The number of years is a guess.
+std::optional<double> values_of_component(std::string_view name) {
+  static const std::map<std::string_view, double> kValues = {{"year", 10}, {"quarter", 4}, {"month", 12},
+                                                             {"week", 53}, {"day", 31},    {"dayOfWeek", 7},
+                                                             {"hour", 24}, {"minute", 60}};
+  const auto found = kValues.find(name);
+  return found == kValues.end() ? std::nullopt : std::optional(found->second);
+}
+
 }  // namespace
 
 std::optional<CardinalityEstimator::ListEstimate> CardinalityEstimator::list_of(const Expr* e) const {
@@ -87,14 +96,28 @@ std::optional<double> CardinalityEstimator::distinct_values(const Expr* e) const
   if (e->kind == ExprKind::kCase && e->children.back()->kind == ExprKind::kLiteral)
     return std::ceil(static_cast<double>(e->children.size()) / 2);
   if (is_connective(e) || is_value_test(e) || e->kind == ExprKind::kHasLabels) return 2;
-  if (!has_samples() || e->kind != ExprKind::kProperty || e->children[0]->kind != ExprKind::kVariable)
-    return std::nullopt;
-  const std::optional<double> population = population_of(e->children[0]->slot);
+  if (e->kind != ExprKind::kProperty) return std::nullopt;
+  const Expr* owner = e->children[0];
+  if (owner->kind == ExprKind::kVariable) return distinct_property_values(owner->slot, e->name);
+  // A stored value is never a map, so a property of a stored value is a component, such as the month of a date.
+  const bool is_stored = owner->kind == ExprKind::kProperty && owner->children[0]->kind == ExprKind::kVariable &&
+                         domains_.contains(owner->children[0]->slot);
+  return is_stored ? values_of_component(e->name) : std::nullopt;
+}
+
+std::optional<double> CardinalityEstimator::distinct_property_values(Slot entity, const std::string& name) const {
+  const std::optional<double> population = population_of(entity);
   if (!population) return std::nullopt;
-  const Domain& domain = domains_.at(e->children[0]->slot);
+  const Domain& domain = domains_.at(entity);
   const auto token = token_of(domain);
-  const auto key = catalog_.property_key(e->name);
+  const auto key = catalog_.property_key(name);
   if (!token || !key) return std::nullopt;
+  for (const graph::IndexDefinition* index : catalog_.indexes_on(domain.entity, {*token})) {
+    if (index->kind == graph::IndexKind::kRange && index->state == graph::IndexState::kOnline &&
+        index->keys == std::vector{*key})
+      return std::max(1.0, static_cast<double>(statistics_.index_distinct(index->id)));
+  }
+  if (!has_samples()) return std::nullopt;
   return knowledge_.sampler->graph().distinct_values(domain.entity, *token, *key, *population);
 }
 

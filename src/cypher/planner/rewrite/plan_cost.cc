@@ -129,6 +129,7 @@ class MultiwayCoster {
 
   void add_edge(const PatternEdge& e) {
     Node& node = link(e.from, e.to, e.types, e.direction, true);
+    node.growth *= estimates_.hub_factor(e.slot, place(e.from) > place(e.to) ? e.from : e.to);
     node.read |= e.read;
     node.unique |= !e.unique_with.empty();
   }
