@@ -59,10 +59,12 @@ class Memoize final : public Operator {
       return &last_->second;
     }
     // If the argument rows are grouped by key, the rows of earlier keys would only cost memory.
-    if (!keys_recur_ && entries_.size() > kMissesPerHit && rows_.size() > kTrialRows) clear();
+    if (!keys_recur_ && entries_.size() > kMissesPerHit &&
+        (rows_.size() > kTrialRows || 2 * lookup_bytes_ > reserved_bytes()))
+      clear();
     size_t bytes = 2 * sizeof(*last_);
     for (const graph::Value& value : key.values) bytes += held_.add(value);
-    memory_.charge(bytes);
+    charge(bytes);
     last_ = &*entries_.try_emplace(std::move(key)).first;
     return &last_->second;
   }
@@ -112,7 +114,7 @@ class Memoize final : public Operator {
     while (const Batch* batch = right().pull()) {
       if (is_full()) return;
       rows_.add(*batch);
-      memory_.charge(batch->count() * sizeof(JoinedRow));
+      charge(batch->count() * sizeof(JoinedRow));
       const Column& nodes = batch->column(memoize_.join_node);
       for (const uint32_t row : batch->rows()) by_node_.emplace_back(nodes.node(row), by_node_.size());
     }
@@ -132,11 +134,20 @@ class Memoize final : public Operator {
     return &out_;
   }
 
+  void charge(size_t bytes) {
+    memory_.charge(bytes);
+    lookup_bytes_ += bytes;
+  }
+
+  // A join may use this much even if other operators fill the memory: without the join, the work grows quadratically.
+  size_t reserved_bytes() const { return context().memory().budget() / 128; }
+
   bool is_full() const {
     constexpr size_t kMaxRows = size_t{1} << 22;
     const SpillSpace* const space = context().options().spill;
     const size_t most = space != nullptr && space->test_rows() > 0 ? space->test_rows() : kMaxRows;
-    return rows_.size() > most || context().memory().used() > context().memory().budget() / 4;
+    const bool is_reserved = joins() && lookup_bytes_ <= reserved_bytes();
+    return rows_.size() > most || (!is_reserved && context().memory().used() > context().memory().budget() / 4);
   }
 
   void clear() {
@@ -145,6 +156,7 @@ class Memoize final : public Operator {
     rows_.take_rows();
     held_.clear();
     memory_.reset();
+    lookup_bytes_ = 0;
     recording_ = nullptr;
     last_ = nullptr;
   }
@@ -163,6 +175,7 @@ class Memoize final : public Operator {
   std::vector<JoinedRow> by_node_;  // each entry's rows, sorted by their join node
   HeldValues held_;
   MemoryAccount memory_;
+  size_t lookup_bytes_ = 0;  // of entries_ and by_node_
   uint64_t hits_ = 0, misses_ = 0;
   Entry* recording_ = nullptr;  // receives the rows of the present run
   bool keys_recur_ = false;     // a key has come back after another key

@@ -58,6 +58,17 @@ TEST_F(AvoidedWork, SubqueriesRunOnceForEachArgumentOrAsAJoin) {
                 "MATCH (a:P) OPTIONAL MATCH (a)-[:WROTE]->(n)-[:ABOUT]->(:Topic {id: 0}) RETURN a.id, n.at");
 }
 
+TEST_F(AvoidedWork, AJoinLargerThanTheMemoryGetsItsRowsGroupedByKey) {
+  const std::string text =
+      "PROFILE MATCH (a)-[:F]->()-[:F {w: 1}]->(b) WITH DISTINCT a, b "
+      "OPTIONAL MATCH (a)-[:F]->()-[:F]->()-[r:F]->(b) RETURN sum(r.w)";
+  const QueryAnswer ample = database_.run(text).value();
+  database_.options().memory_budget_bytes = 32 << 20;
+  const QueryAnswer scarce = database_.run(text).value();
+  EXPECT_EQ(rows_of(scarce, false), rows_of(ample, false));
+  EXPECT_EQ(work(scarce.profile.value_or(PlanDescription())), work(ample.profile.value_or(PlanDescription())));
+}
+
 TEST_F(AvoidedWork, RowsAreDroppedEarly) {
   expect_saving(Optimisation::kEarlyDistinct,
                 "MATCH (:P {id: 1})-[:F]->()-[:F]->()-[:F]->()-[:F]->(b) RETURN DISTINCT b.id");

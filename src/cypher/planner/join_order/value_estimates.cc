@@ -17,9 +17,14 @@ double fewest_rows_with(const PlanNode& input, const SlotSet& slots) {
   constexpr int kMaxOperators = 64;  // keeps the planning of long statements linear
   double rows = input.estimated_rows;
   const PlanNode* n = &input;
-  for (int i = 0; i < kMaxOperators && n != nullptr && n->op != PlanOp::kUnion; ++i, n = n->left) {
-    if (!std::ranges::all_of(slots, [&](Slot slot) { return std::ranges::binary_search(n->available, slot); })) break;
+  const auto has_slots = [&](const PlanNode* other) {
+    return std::ranges::all_of(slots, [&](Slot slot) { return std::ranges::binary_search(other->available, slot); });
+  };
+  for (int i = 0; i < kMaxOperators && n != nullptr && n->op != PlanOp::kUnion && has_slots(n); ++i) {
     rows = std::min(rows, n->estimated_rows);
+    const bool joins =
+        n->op == PlanOp::kNodeHashJoin || n->op == PlanOp::kValueHashJoin || n->op == PlanOp::kCartesianProduct;
+    n = joins && !has_slots(n->left) ? n->right : n->left;
   }
   return std::max(rows, 1.0);
 }

@@ -78,6 +78,7 @@ void PlanRewriter::rewrite(PlanNode** link, SlotSet needed, Demand demand) {
       if (draft_.uses(Optimisation::kHashJoins)) count_joined(*link, needed);
       count_below(link, needed);
     }
+    if ((*link)->op == PlanOp::kEagerAggregation && estimates_.fixed_graph()) group_join_input(*link);
     if ((*link)->op == PlanOp::kNodeHashJoin || (is_chain_operator(**link) && !in_chain))
       multiway_.intersect(link, needed);
     test_existence(link, needed, demand);

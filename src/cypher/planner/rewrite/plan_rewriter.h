@@ -40,6 +40,7 @@ class PlanRewriter {
   void choose_semi_join(PlanApply* apply);
 
   // ---- Subqueries that still run for each row (repeated_runs.cc)
+  void group_join_input(PlanNode* aggregation);
   void share_runs(PlanNode* apply);
   bool batch_optional(PlanNode* right);
   // arguments: the slots of the argument row.

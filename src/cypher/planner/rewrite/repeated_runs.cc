@@ -29,7 +29,40 @@ bool keeps_rows_apart(const PlanNode& n) {
   return has_trait(n, OperatorTraits::kPerRow) && n.op != PlanOp::kApply;
 }
 
+// The cache or join that answers the runs of a subquery, or null.
+const PlanMemoize* cache_of(const PlanNode* plan) {
+  while (plan->op == PlanOp::kOptional || recheck_of(*plan) != nullptr) plan = plan->left;
+  return plan->op == PlanOp::kMemoize ? static_cast<const PlanMemoize*>(plan) : nullptr;
+}
+
+// Whether the rows come from a leaf that finds just these slots, so that rows with equal values follow each other.
+bool starts_with_slots(const PlanNode* n, const std::vector<Slot>& slots) {
+  while (n->left != nullptr && has_trait(*n, OperatorTraits::kPerRow)) n = n->left;
+  return n->left == nullptr && n->available == slots;
+}
+
 }  // namespace
+
+// A subquery join keeps its matches for every key, unless the rows arrive grouped by key. If all matches together may
+// not fit into memory, a sort groups the rows. The aggregation above has to wait for all rows anyway.
+void PlanRewriter::group_join_input(PlanNode* aggregation) {
+  constexpr double kManyMatches = 1e6;
+  const auto is_node = [&](Slot slot) {
+    return draft_.plan().slots[static_cast<size_t>(slot)].kind == SlotKind::kNode;
+  };
+  for (PlanNode* n = aggregation->left; has_trait(*n, OperatorTraits::kPerRow); n = n->left) {
+    const PlanMemoize* join = n->op == PlanOp::kApply ? cache_of(n->right) : nullptr;
+    if (join == nullptr || join->right == nullptr || join->keys.empty() || !std::ranges::all_of(join->keys, is_node) ||
+        starts_with_slots(n->left, join->keys) || has_given_order(n->left))
+      continue;
+    const double keys = estimates_.distinct_rows(*n->left, {join->keys.begin(), join->keys.end()});
+    if (!draft_.chooses(Optimisation::kSubqueryJoins, keys * join->right->estimated_rows > kManyMatches)) continue;
+    auto* sort = draft_.node<PlanSort>(PlanOp::kSort);
+    for (const Slot key : join->keys) sort->keys.push_back({key});
+    draft_.replace(&n->left, sort, n->left, n->left->available, n->left->estimated_rows);
+    n = sort;
+  }
+}
 
 void PlanRewriter::share_runs(PlanNode* apply) {
   const auto& plan = static_cast<const PlanApply&>(*apply);
@@ -63,9 +96,7 @@ bool PlanRewriter::batch_optional(PlanNode* right) {
 void PlanRewriter::memoize(PlanNode** link, const std::vector<Slot>& arguments, bool first_row_only) {
   PlanNode* const plan = *link;
   if (!estimates_.fixed_graph() || !draft_.uses(Optimisation::kMemoize) || !is_deterministic(*plan)) return;
-  const PlanNode* below = plan;
-  while (below->op == PlanOp::kOptional || recheck_of(*below) != nullptr) below = below->left;
-  if (below->op == PlanOp::kMemoize) return;
+  if (cache_of(plan) != nullptr) return;
   auto* cache = draft_.node<PlanMemoize>();
   const SlotSet keys = arguments_read_by(plan, arguments);
   cache->keys.assign(keys.begin(), keys.end());
