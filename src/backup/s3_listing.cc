@@ -36,7 +36,7 @@ Result<ListPage> parse_list_page(const std::string& xml, const std::string& pref
 }
 
 // Services differ in how they continue a listing, and ignore the parameters that they do not know. So the ways are
-// tried in turn. Tokens come last: Amazon's contain '+', which libcurl 8.14 to 8.18 signs wrongly (its issue 20543).
+// tried in turn.
 class KeyLister {
  public:
   explicit KeyLister(std::string prefix) : prefix_(std::move(prefix)) {}
@@ -62,7 +62,7 @@ class KeyLister {
  private:
   enum class Paging : uint8_t { kStartAfter, kMarker, kToken };
 
-  // libcurl 7 signs the query as it is written, so it has to be sorted and encoded here.
+  // The query is signed as it is written, so it has to be sorted and encoded here.
   std::string query() const {
     const std::string prefix = percent_encoded(prefix_), after = percent_encoded(after_);
     if (paging_ == Paging::kToken)

@@ -23,8 +23,8 @@ Result<std::string> s3_bucket_url(const std::string& bucket, const AwsConfig& co
 // The address of the Security Token Service, by default in the configured region.
 std::string sts_url(const AwsConfig& config);
 
-// Whether the key has only letters, digits and - . _ ~ /, like the keys of all Graft's files. Every version of libcurl
-// signs such keys correctly.
+// Whether the key has only letters, digits and - . _ ~ /, like the keys of all Graft's files. Such a key is the same
+// in a URL's path, in a signature and in an XML answer.
 bool is_plain_key(std::string_view key);
 std::string percent_encoded(std::string_view text);
 

@@ -12,16 +12,17 @@
 #include <vector>
 
 #include <fmt/format.h>
-#include <fmt/ranges.h>
+
+#include "env/posix/aws_signature.h"
 
 namespace graft::env {
 namespace {
 
-// Empty if OpenSSL does not offer the algorithm: MD5 in FIPS mode.
-std::vector<unsigned char> digest(const EVP_MD* algorithm, std::string_view bytes) {
+// Empty if OpenSSL does not offer MD5, as in FIPS mode.
+std::vector<unsigned char> md5_of(std::string_view bytes) {
   std::vector<unsigned char> out(EVP_MAX_MD_SIZE);
   unsigned size = 0;
-  const bool done = EVP_Digest(bytes.data(), bytes.size(), out.data(), &size, algorithm, nullptr) == 1;
+  const bool done = EVP_Digest(bytes.data(), bytes.size(), out.data(), &size, EVP_md5(), nullptr) == 1;
   out.resize(done ? size : 0);
   return out;
 }
@@ -101,23 +102,18 @@ Result<AwsClient::Response> AwsClient::perform() {
 
 Result<AwsClient::Response> AwsClient::send(const Request& request, const AwsCredentials& credentials) {
   reset(request);
-  curl_easy_setopt(curl_, CURLOPT_AWS_SIGV4, ("aws:amz:" + options_.region + ":s3").c_str());
-  curl_easy_setopt(curl_, CURLOPT_USERNAME, credentials.access_key.c_str());
-  curl_easy_setopt(curl_, CURLOPT_PASSWORD, credentials.secret_key.c_str());
-  const std::string sha256 =
-      fmt::format("x-amz-content-sha256: {:02x}", fmt::join(digest(EVP_sha256(), request.body), ""));
-  const std::unique_ptr<curl_slist, void (*)(curl_slist*)> headers(curl_slist_append(nullptr, sha256.c_str()),
-                                                                   curl_slist_free_all);
-  if (!credentials.session_token.empty())
-    curl_slist_append(headers.get(), ("x-amz-security-token: " + credentials.session_token).c_str());
+  HttpHeaders content;
   if (!request.body.empty()) {
     // Buckets with Object Lock refuse uploads without it.
-    if (const std::vector<unsigned char> md5 = digest(EVP_md5(), request.body); !md5.empty())
-      curl_slist_append(headers.get(), ("content-md5: " + base64(md5)).c_str());
-    curl_slist_append(headers.get(), "content-type: application/octet-stream");
+    if (const std::vector<unsigned char> md5 = md5_of(request.body); !md5.empty()) content["content-md5"] = base64(md5);
+    content["content-type"] = "application/octet-stream";
     curl_easy_setopt(curl_, CURLOPT_POSTFIELDSIZE_LARGE, static_cast<curl_off_t>(request.body.size()));
     curl_easy_setopt(curl_, CURLOPT_POSTFIELDS, request.body.data());
   }
+  GRAFT_TRY_ASSIGN(const HttpHeaders all, sign_s3_request(request, std::move(content), credentials, options_.region));
+  std::unique_ptr<curl_slist, void (*)(curl_slist*)> headers(nullptr, curl_slist_free_all);
+  for (const auto& [name, value] : all)
+    headers.reset(curl_slist_append(headers.release(), fmt::format("{}: {}", name, value).c_str()));
   curl_easy_setopt(curl_, CURLOPT_HTTPHEADER, headers.get());
   curl_easy_setopt(curl_, CURLOPT_CUSTOMREQUEST, request.method);
   return perform();

@@ -1,6 +1,6 @@
 #pragma once
 
-// Blocking HTTP(S) requests to S3, signed with AWS Signature Version 4 by libcurl. One thread at a time.
+// Blocking HTTP(S) requests to S3, signed with AWS Signature Version 4. One thread at a time.
 
 #include <atomic>
 #include <chrono>
