@@ -14,7 +14,7 @@ graft_layer(base LIBS xxhash fmt::fmt)
 graft_layer(env DEPS base LIBS boost_context spdlog::spdlog OpenSSL::SSL OpenSSL::Crypto curl minizip z zstd)
 target_link_libraries(graft_env PRIVATE absl::symbolize absl::civil_time)
 # By themselves, so that libcurl's macros reach no other file.
-set_source_files_properties(env/posix/aws_client.cc env/posix/curl_downloader.cc
+set_source_files_properties(env/posix/aws_client.cc env/posix/aws_signature.cc env/posix/curl_downloader.cc
   PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON)
 graft_layer(testing DEPS env base LIBS gtest)  # all tests link it
 graft_layer(storage DEPS env base)
