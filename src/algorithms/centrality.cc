@@ -72,7 +72,7 @@ Ranks rank_by_increments(Workers& workers, const Graph& incoming, const std::vec
   return ranks;
 }
 
-// What a chunk of sources adds to the nodes that it reaches.
+// The scores that a chunk of source nodes contributes to the nodes that it reaches.
 using Contributions = std::vector<std::pair<Node, double>>;
 
 Contributions drained(Tally* tally) {

@@ -11,7 +11,7 @@ namespace graft::algorithms {
 
 std::vector<double> weighted_degrees(Workers& workers, const Graph& graph);
 
-// Brin and Page 1998.
+// The options of PageRank (Brin and Page 1998) and its variants.
 struct PageRankOptions {
   enum class Rule : uint8_t {
     // Ranks start as 1 / n and sum to 1. The rank of a node without outgoing relationships is spread over all nodes.

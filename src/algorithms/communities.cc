@@ -239,7 +239,7 @@ class ModularityLevel {
   Adjacency lists_;  // behind graph_, after the first level; not sorted
   Graph graph_;
   std::vector<double> volume_;  // by node: the weight of its relationships
-  std::vector<double> inside_;  // by node: the weight of those to others in its community
+  std::vector<double> inside_;  // by node: the weight of its relationships within its community
   std::vector<double> total_;   // by community: its volume
   std::vector<Node> community_;
   Node communities_ = 0;

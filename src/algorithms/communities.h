@@ -30,7 +30,7 @@ struct Communities {
   std::vector<double> modularities;  // by level
   bool converged = false;
 };
-// graph: undirected.
+// Finds communities with a high modularity. The graph must be undirected.
 Communities maximise_modularity(Workers& workers, const Graph& graph, const ModularityOptions& options);
 
 // Raghavan, Albert and Kumara 2007: each node takes the label with the most weight among its neighbours, the smallest

@@ -64,7 +64,7 @@ class DisjointSets {
 std::vector<Node> weak_components(Workers& workers, const Graph& graph, std::optional<double> threshold = {},
                                   std::span<const Node> joined = {});
 
-// Tarjan 1972. In boost_graph.cc.
+// Returns each node's strongly connected component (Tarjan 1972). Defined in boost_graph.cc.
 std::vector<Node> strong_components(const Graph& graph);
 
 // Returns for each node of an undirected graph the largest k for which the node is in a subgraph whose degrees are all

@@ -10,7 +10,7 @@
 
 namespace graft::algorithms {
 
-// Chen et al. 2019.
+// The options of node embeddings by fast random projection (Chen et al. 2019).
 struct FastRpOptions {
   size_t dimension = 128;
   std::vector<double> iteration_weights{0, 1, 1};

@@ -1,6 +1,6 @@
 #pragma once
 
-// Clusters of points: Lloyd 1982.
+// Divides points into clusters with k-means (Lloyd 1982).
 
 #include <span>
 #include <vector>

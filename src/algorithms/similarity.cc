@@ -119,7 +119,7 @@ class NeighbourDescent {
 
  private:
   static constexpr uint64_t kMinWidth = 16;              // shorter lists get stuck far from the nearest nodes
-  static constexpr uint64_t kComparisonsPerNode = 1024;  // about what a descent takes
+  static constexpr uint64_t kComparisonsPerNode = 1024;  // roughly the cost of NN-descent
 
   struct Scratch {
     explicit Scratch(Node nodes) : tried_by(filled<Node>(nodes, kNoNode)) {}

@@ -1,6 +1,6 @@
 #pragma once
 
-// Random walks, and samples of a graph by them.
+// Random walks, and the sampling of a graph by such walks.
 
 #include <span>
 #include <vector>

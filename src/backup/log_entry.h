@@ -1,6 +1,6 @@
 #pragma once
 
-// What backups need to know about a committed Raft entry.
+// The facts about a committed Raft entry that backups need.
 
 #include <optional>
 #include <string_view>

@@ -22,7 +22,7 @@ struct Passphrase {
 // Reads the whole file, and strips a byte order mark and trailing white space. Returns nullopt for an empty path.
 Result<std::optional<Passphrase>> read_passphrase(env::FileSystem& fs, const std::string& file);
 
-// Any thread.
+// May be used from any thread.
 class RepositoryKey {
  public:
   static RepositoryKey generate(env::Random& random);

@@ -62,7 +62,7 @@ Shape make_shape(const std::string& name, int64_t size) {
   return shape;
 }
 
-// What shapes.txt knows about the graph, counted without the engine.
+// The counts that the statements of shapes.txt expect, computed without the engine.
 Parameters facts_of(const Shape& shape) {
   const int64_t last = shape.nodes - 1;
   int64_t from_first = 0, first_to_last = 0, loops = 0;

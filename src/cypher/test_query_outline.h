@@ -1,6 +1,6 @@
 #pragma once
 
-// What the tokens of a query mean, as far as a test must know to spell it in another way.
+// Classifies the tokens of a query, so that a test can spell the query in another way.
 
 #include <algorithm>
 #include <map>

@@ -28,7 +28,7 @@ class MemoryPool {
   static constexpr uint64_t kUnlimited = uint64_t{1} << 62;
   static constexpr uint64_t kSmallHolderParts = 16, kReserveParts = 8;
 
-  // parent: outlives this pool; null for a root.
+  // `parent` must outlive this pool, and is null for a root pool.
   explicit MemoryPool(uint64_t limit_bytes = kUnlimited, MemoryPool* parent = nullptr, PoolWording wording = {})
       : parent_(parent), wording_(wording), limit_(limit_bytes) {}
 

@@ -1,4 +1,4 @@
-// Making, listing and dropping projections, and what clients ask about the library itself.
+// The procedures that create, list and drop projections, and those that describe the library itself.
 
 #include <fmt/format.h>
 #include <fmt/ranges.h>

@@ -1,4 +1,4 @@
-// What text cases cannot show: repeated runs of a statement, memory, and the sweep.
+// Tests that the text scripts cannot express: repeated runs of a statement, memory, and garbage collection.
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>

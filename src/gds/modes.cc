@@ -67,7 +67,7 @@ struct Request {
   Selection::Choice choice;
   Computation computation;
   Orientation orientation = Orientation::kNatural;
-  std::string type;  // what mutate and write make
+  std::string type;  // of the relationships that mutate and write create
   Names keys;
 };
 

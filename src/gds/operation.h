@@ -50,7 +50,7 @@ struct Operation {
 };
 using Operations = std::map<std::string, Operation, std::less<>>;
 
-// "name :: TYPE, ...". The type INTEGER may be left out.
+// Parses a list of columns in the form "name :: TYPE, ...". A column without a type is an INTEGER.
 std::vector<ProcedureOutput> columns(std::string_view signature);
 Operation& add_operation(Operations* all, std::string name, std::vector<ProcedureInput> inputs,
                          std::vector<ProcedureOutput> outputs, std::string description, Place place,
@@ -100,7 +100,7 @@ class Stopwatch {
 RowSource keep_projection(const Call& call, Projection projection, const Config& config, Stopwatch* watch,
                           graph::Map row);
 
-// The row of an estimate.
+// The columns that the procedures named *.estimate return.
 std::vector<ProcedureOutput> estimate_columns();
 RowSource estimate_row(const Call& call, uint64_t nodes, uint64_t relationships, uint64_t bytes);
 

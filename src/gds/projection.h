@@ -20,7 +20,7 @@ using algorithms::kNoNode;
 using algorithms::Node;
 
 inline constexpr std::string_view kEverything = "*";
-inline constexpr std::string_view kUnnamed = "__ALL__";  // the label or type of what was projected by kEverything
+inline constexpr std::string_view kUnnamed = "__ALL__";  // the label or type of entities projected by kEverything
 
 struct ProjectedLabel {
   std::string name;

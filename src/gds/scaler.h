@@ -6,7 +6,7 @@
 
 namespace graft::cypher::gds {
 
-// The key `scaler`: a name, or a map with `type`.
+// Normalises scores as the configuration key `scaler` asks. Its value is a scaler's name, or a map with `type`.
 class Scaler {
  public:
   explicit Scaler(Config& config);

@@ -62,7 +62,7 @@ server::Config SimCluster::config(const Machine& own) const {
     if (((has_founders ? m->founder : m->member) || m.get() == &own) && !listed)
       peers.push_back(member(m->number, false));
   }
-  // Far above what any workload needs: statements measure the real heap, which must not decide anything.
+  // Far above any workload's needs. Statements measure the real heap, which must not influence a simulated run.
   server::fill_memory_limits(uint64_t{16} << 30, &config);
   return config;
 }
@@ -80,7 +80,7 @@ replication::ReplicaOptions SimCluster::options(const Machine& m, const server::
   if (m.needs_log) o.kept_log_bytes = uint64_t{1} << 40;
   o.store.map_reserve_bytes = uint64_t{1} << 30;
   o.store.move_all_every = seed_ % 2 == 0 ? 5 : 0;  // a store this small is never worth compacting
-  // Reported a moment later, since checkers forget what they find while they read a damaged store.
+  // Reported a moment later, since checkers discard their findings while they read a damaged store.
   o.store.on_use_after_free = [&process = *m.process, &report = report_, &m](const Error& error) {
     process.scheduler().after(Duration(0), [&report, text = m.host + ": " + error.message] { report.violation(text); });
   };

@@ -103,7 +103,7 @@ TEST(Compaction, AFullDiskStopsItAndNotTheCheckpoints) {
   }
   fs.set_room(0);
   EXPECT_TRUE(env::lacks_room(checkpoint(*store, 2)));
-  fs.set_room(2 << 20);  // less than what was to be moved
+  fs.set_room(2 << 20);  // less than the size of the pages to be moved
   EXPECT_TRUE(checkpoint(*store, 2).ok());
 }
 

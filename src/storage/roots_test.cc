@@ -67,7 +67,7 @@ TEST(Roots, SurviveCheckpointsAndReopeningAndAreFreedWhenDropped) {
   EXPECT_EQ(store->applied().root_after(0), std::nullopt);
   EXPECT_EQ(store->stats().heap_pages, 0u);
   EXPECT_EQ(store->stats().dirty_bytes, 0u);
-  // Reopening finds the free space from what is reachable.
+  // Reopening derives the free space from the reachable pages.
   const uint64_t used = used_file_bytes(*store);
   store = nullptr;
   store = open_store(fs);

@@ -54,7 +54,7 @@ class LenientJson {
     return byte >= 0x80 || absl::ascii_isalnum(byte) || std::string_view("_$@#*+-.").find(c) != std::string_view::npos;
   }
 
-  // Blanks take the place of what is skipped, so that positions in messages stay right.
+  // Blanks replace the skipped text, so that positions in error messages stay right.
   void skip_space(std::string* out) {
     for (;;) {
       context_.tick();

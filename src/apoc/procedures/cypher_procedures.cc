@@ -1,4 +1,4 @@
-// The procedures that control what runs: apoc.cypher.*, apoc.when, apoc.case, apoc.do.* and apoc.util.*.
+// Procedures for nested statements and control flow: apoc.cypher.*, apoc.when, apoc.case, apoc.do.* and apoc.util.*.
 #include <absl/cleanup/cleanup.h>
 
 #include <algorithm>
@@ -15,7 +15,7 @@ namespace {
 using graph::Value;
 using graph::ValueType;
 
-// A procedure that runs statements, and what they may do.
+// A procedure that runs nested statements, and the effects that those statements may have.
 struct StatementRunner {
   std::string_view name;
   QueryType allowed;

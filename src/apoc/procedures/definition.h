@@ -49,7 +49,7 @@ graph::RelationshipId create_relationship(const ProcedureCall& call, graph::Node
 // error message. Otherwise returns null.
 Value violation_of(const ProcedureCall& call, const std::function<void()>& work);
 
-// The families that are defined in this way.
+// Each function registers a family of procedures that uses the definitions above.
 void add_rewiring_procedures(ProcedureRegistry& registry);
 void add_bulk_procedures(ProcedureRegistry& registry);
 void add_route_procedures(ProcedureRegistry& registry);

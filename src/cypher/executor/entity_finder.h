@@ -75,7 +75,7 @@ class EntityFinder {
   std::unique_ptr<IndexReader> seek_;  // null if EntityKey::seek is null
   std::map<uint32_t, Table> tables_;   // by label or type
 
-  // Of the present row
+  // The next fields describe the current input row.
   std::vector<uint32_t> names_;
   uint32_t rarest_ = graph::kNoToken;
   uint64_t tabled_ = 0;

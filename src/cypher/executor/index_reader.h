@@ -13,7 +13,7 @@
 
 namespace graft::cypher {
 
-// An equal value that a property can hold, or null. A stored list has only floats or only integers.
+// Returns an equal value that a property can hold, or null. A stored list has only floats or only integers.
 graph::Value storable_equal(const graph::Value& value);
 
 class IndexReader {
@@ -49,7 +49,7 @@ class IndexReader {
     }
   };
 
-  // False: nothing can match.
+  // Returns false if no entity can match.
   bool evaluate_values(size_t key, const Frame& frame);
   bool evaluate_bounds(const Frame& frame);
   bool has_bounds() const { return choices_.size() < keys_.size(); }

@@ -30,7 +30,7 @@ class JoinKeys {
   std::vector<uint32_t> rows_, kept_;
 };
 
-// Rows by the groups of their keys.
+// Lists the rows that belong to each distinct key.
 class GroupedRows {
  public:
   explicit GroupedRows(QueryContext& context) : memory_(context) {}
@@ -59,7 +59,7 @@ class JoinTable {
   std::vector<Column> keys_of(uint32_t first, uint32_t count) const;
   void finish(bool with_members);
 
-  // After finish(), for any number of threads:
+  // After finish(), any number of threads may call the following methods.
   size_t group_count() const { return range_ > 0 ? range_ : hashed_.size(); }  // some may be empty
   const GroupedRows& rows() const { return rows_; }
   void find(GroupTable::Keys keys, uint32_t count, uint32_t* groups) const;  // GroupTable::kNone: no row has the key

@@ -17,7 +17,7 @@ namespace graft::cypher {
 
 class KeyTable {
  public:
-  // Reads all the entities. label_or_type: kNoToken for any.
+  // Reads all entities with the label or type. With kNoToken, the table covers every entity.
   KeyTable(QueryContext& context, graph::EntityKind entity, uint32_t label_or_type,
            std::vector<graph::PropertyKeyId> keys);
 

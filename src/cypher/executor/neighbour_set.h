@@ -19,11 +19,11 @@ class NeighbourSet {
  public:
   static constexpr uint64_t kSearchCost = 16;  // of searching a list for one node, in steps through the list
 
-  // reversed: the set is that of the nodes whose lists have the owner. *work counts entries read and searches.
+  // With `reversed`, the edge is followed against its direction. *work counts the entries read and the searches.
   NeighbourSet(const ListReader& list, uint64_t* work, bool reversed = false)
       : list_(list), work_(*work), reversed_(reversed) {}
 
-  // Reads nothing yet. kNoId has no neighbours.
+  // Chooses the node whose neighbours form the set, without reading them yet. kNoId has no neighbours.
   void open(graph::NodeId owner) {
     if (owner != owner_) reset(owner);
   }

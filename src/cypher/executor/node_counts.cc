@@ -76,7 +76,7 @@ void NodeCounts::put_large(NodeId node, uint64_t count) {
   if (!fits) elsewhere_[node] = count;
 }
 
-// The first loop does not branch on what it loads, so that its cache misses overlap.
+// The first loop does not branch on the loaded counts, so that its cache misses overlap.
 bool NodeCounts::find_known(std::span<const NodeId> nodes, uint64_t* out) {
   expect(nodes.size());
   const std::atomic<uint8_t>* const cells = small_;

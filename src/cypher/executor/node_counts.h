@@ -15,7 +15,7 @@
 
 namespace graft::cypher {
 
-// How often each node is in one list.
+// A multiset of nodes, such as the entries of one adjacency list.
 class NodeMarks {
  public:
   void clear();
@@ -25,7 +25,7 @@ class NodeMarks {
     nodes_.push_back(node);
   }
   uint32_t count(graph::NodeId node) const { return reader().count(node); }
-  const std::vector<graph::NodeId>& nodes() const { return nodes_; }  // each once
+  const std::vector<graph::NodeId>& nodes() const { return nodes_; }  // without duplicates
 
   // A view for tight loops, valid until the marks change.
   class Reader {
@@ -70,13 +70,13 @@ class NodeCounts {
 
   struct Options {
     uint64_t id_limit = 0;  // the size of the array; 0: use no array
-    // The threads of a pipeline fill one array together. Two that race write the same number.
+    // The threads of a pipeline fill one array together. Racing threads write the same number.
     SharedStates* shared = nullptr;
     const void* owner = nullptr;
   };
-  void start(const Options& options);  // forgets all
+  void start(const Options& options);  // discards all counts
 
-  // kNoId counts 0.
+  // Returns the node's count, or kUnknown. The count of kNoId is 0.
   uint64_t find(graph::NodeId node) const {
     const uint8_t cell = node < size_ ? small_[node].load(std::memory_order_relaxed) : kLarge;
     return cell != kLarge ? uint64_t{cell} - 1 : find_large(node);
@@ -90,7 +90,7 @@ class NodeCounts {
   // Whether lookups are so frequent that counting for all nodes, in id order, is cheaper.
   bool is_crowded() const { return size_ > 0 && asked_ * 8 >= size_; }
 
-  // out[i] := the count of nodes[i]. Calls count(unknown nodes, each once), which has to put() them.
+  // Sets out[i] to the count of nodes[i]. `count` receives the distinct uncached nodes, and must put() their counts.
   template <class Count>
   void look_up(std::span<const graph::NodeId> nodes, uint64_t* out, const Count& count) {
     if (!find_known(nodes, out)) return;

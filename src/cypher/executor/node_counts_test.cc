@@ -8,7 +8,7 @@
 namespace graft::cypher {
 namespace {
 
-// Few ids first, then many: the array appears midway and must take over what the hash table held.
+// Few ids come first, then many. The array is allocated midway, and must take over the hash table's counts.
 TEST(NodeCountsTest, RemembersWhereverTheIdsAre) {
   std::mt19937_64 random(1);
   for (const uint64_t ids : {uint64_t{100}, uint64_t{50'000}, uint64_t{1} << 40}) {

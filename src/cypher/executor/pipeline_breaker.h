@@ -23,7 +23,7 @@ class PipelineBreaker : public Operator {
     uint32_t count = 0;  // its rows or groups
   };
 
-  // After start(), which has to open the input.
+  // Consumes the whole input. start() must have opened the input before.
   void read_input();
   bool reads_morsel() const { return argument().morsel != nullptr; }
   bool has_spilled() const { return spilled_; }  // since read_input() began

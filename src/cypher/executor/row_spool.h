@@ -38,7 +38,7 @@ class RowSpool {
     if (run_) run_->finish();
   }
 
-  // After finish(), for any number of threads:
+  // After finish(), any number of threads may call the following methods.
   size_t batches() const { return run_ ? run_->blocks() : (buffer_.size() + kBatchRows - 1) / kBatchRows; }
   void read(size_t batch, Batch* out) const {
     if (run_) {

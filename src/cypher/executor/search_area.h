@@ -9,9 +9,9 @@
 
 namespace graft::cypher {
 
-// For point.withinBBox(p, lower_left, upper_right).
+// Returns boxes that cover every point p with point.withinBBox(p, lower_left, upper_right).
 std::vector<graph::PointBox> boxes_between(const graph::Value& lower_left, const graph::Value& upper_right);
-// For point.distance(p, centre) <= radius.
+// Returns boxes that cover every point p with point.distance(p, centre) <= radius.
 std::vector<graph::PointBox> boxes_around(const graph::Value& centre, const graph::Value& radius);
 
 }  // namespace graft::cypher

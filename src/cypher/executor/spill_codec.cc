@@ -10,7 +10,7 @@ using graph::Value;
 
 namespace {
 
-// Any other first byte is a ValueType, and begins what graph::encode_value() has written.
+// Any other first byte is a ValueType, and begins the output of graph::encode_value().
 enum class SpillTag : uint8_t { kList = 0x80, kMap, kRange, kKept, kNumbered, kAgain };
 
 constexpr size_t kLongSpilledValue = 512;  // bytes

@@ -22,7 +22,7 @@ class Team {
   void run(size_t items, const std::function<void(size_t thread, size_t item)>& produce,
            const std::function<bool(size_t item)>& consume);
 
-  // For produce().
+  // Returns the executor that produce() must use on the given thread.
   Executor& executor_of(size_t thread) { return thread == 0 ? statement_ : *members_[thread].executor; }
   Operator& operator_of(size_t thread);  // the thread's own instance of the plan's operator
 

@@ -17,7 +17,7 @@ namespace graft::cypher {
 bool compute_words(ExprKind kind, Column* left, Column* right);  // + - * / % ^ || and the predicates on strings
 bool compare_words(ExprKind kind, Column* left, Column* right);  // = <> < <= > >=
 bool negate_words(Column* column);
-// A function's kernel, whose first argument is `left`.
+// Runs a function's kernel. `left` is the first argument, and `others` are the remaining arguments.
 bool run_kernel(Kernel kernel, Column* left, std::span<const Column> others);
 
 // Moves the rows for which a column of booleans is true to the front, and returns their number.

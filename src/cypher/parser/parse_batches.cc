@@ -1,4 +1,4 @@
-// What may follow CALL { }: IN TRANSACTIONS and its options.
+// Parses IN TRANSACTIONS and its options, which may follow CALL { }.
 
 #include "cypher/parser/parser_impl.h"
 

@@ -12,7 +12,7 @@ namespace graft::cypher {
 
 class Distances {
  public:
-  // The automata mirror each other.
+  // `backward` must be the automaton of the same pattern as `forward`, read from its other end.
   Distances(PathAutomaton* forward, PathAutomaton* backward);
 
   // Begins with an open end: the caller expands tree() as far as it needs.

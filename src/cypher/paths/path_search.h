@@ -28,7 +28,7 @@ class PathSearch {
   // to: kNoId for any end node. A nested pattern with a selector requires a known end.
   void start(graph::NodeId from, graph::NodeId to, const PathSelection& selection);
   SearchProgress next();
-  // After kFound:
+  // The next methods describe the current path, after the search has returned kFound.
   graph::NodeId end() const { return end_; }
   void bind();  // puts the wanted results into the locals
 

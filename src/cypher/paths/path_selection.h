@@ -4,7 +4,7 @@
 
 namespace graft::cypher {
 
-// Which of the paths between each two ends are wanted.
+// Says which paths to return for each pair of start node and end node.
 struct PathSelection {
   enum Kind : uint8_t { kAll, kShortest, kShortestGroups };  // a group: all paths of one length
   Kind kind = kAll;

@@ -18,7 +18,7 @@
 
 namespace graft::cypher {
 
-// Not for nested patterns.
+// The table does not support nested patterns.
 class PathTable {
  public:
   struct Path {

@@ -56,7 +56,7 @@ struct PathSegment {
   Slot round_path = kNoSlot;
   std::vector<Expr*> round_conditions;  // read variables of one round
   std::vector<Expr*> late_conditions;   // also for each round, but read other parts of the pattern
-  // Results
+  // The slots that receive the results.
   Slot relationships = kNoSlot, length = kNoSlot;
   std::vector<std::pair<Slot, Slot>> groups;  // variable of a round -> list over the rounds
 
@@ -114,7 +114,7 @@ void each_condition_list(Pattern& pattern, F&& each) {
   for (auto& reduction : pattern.reductions) each(reduction.condition);
 }
 
-// The same paths, from their other end.
+// Returns a segment that matches the same paths, but starts at their other end.
 PathSegment mirrored(PathSegment segment);
 SearchPattern mirrored(SearchPattern pattern);
 

@@ -1,6 +1,6 @@
 #pragma once
 
-// Whether a second evaluation gives the same result on the same graph, by what functions and operators declare.
+// Tells from the declarations of functions and operators whether two evaluations on one graph give the same result.
 
 #include <cstdint>
 

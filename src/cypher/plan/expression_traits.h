@@ -32,7 +32,7 @@ inline bool has_static_names(const LabelExpr* labels) {
   return labels == nullptr || (labels->dynamic == nullptr && std::ranges::all_of(labels->children, has_static_names));
 }
 
-// variable:Name
+// Whether the expression has the form `variable:Name`.
 inline bool is_label_test(const Expr* e) {
   return e->kind == ExprKind::kHasLabels && e->labels->kind == LabelExprKind::kName &&
          e->children[0]->kind == ExprKind::kVariable;

@@ -1,6 +1,6 @@
 #pragma once
 
-// Which predicates can fail because of the row that they are given.
+// Finds the predicates that can raise an error for some rows but not for all rows.
 
 #include <vector>
 

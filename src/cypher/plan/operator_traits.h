@@ -1,6 +1,6 @@
 #pragma once
 
-// What the planner's passes need to know about each kind of operator, in one table.
+// One table with the properties of each kind of operator, for the planner's passes.
 
 #include <cstdint>
 #include <string_view>

@@ -1,4 +1,4 @@
-// Plans that rest on samples and proofs: what they save, and that they stay right and good when things change.
+// Plans that rest on samples and proofs must save work, and stay correct and cheap when the data changes.
 
 #include <gtest/gtest.h>
 

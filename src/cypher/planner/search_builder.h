@@ -13,7 +13,7 @@ namespace graft::cypher {
 
 class SearchBuilder {
  public:
-  // bound: the slots of the input row, `from` among them.
+  // `bound` has the slots of the input row, which include `from`.
   SearchBuilder(PlanDraft* draft, const SlotSet& bound, Slot from, bool trail);
 
   // Call first, for each edge in path order. reversed: the edge is walked against its written direction.

@@ -23,7 +23,7 @@ class NearestVectors {
   // No hit with a lower score is kept.
   float threshold() const { return size() < k_ ? -std::numeric_limits<float>::infinity() : heap_.front().score; }
 
-  // False: the hit is not among the best so far.
+  // Returns false if the hit is not among the best so far.
   bool add(VectorHit hit) {
     if (size() == k_) {
       if (!is_better(hit, heap_.front())) return false;

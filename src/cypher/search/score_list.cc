@@ -31,7 +31,7 @@ float Bm25::inverse_frequency(uint64_t documents, uint64_t matching) {
 }
 
 float Bm25::bound(const graph::PostingBlock& block) const {
-  // Beyond this frequency, rounding may outweigh what one more occurrence adds.
+  // Beyond this frequency, rounding errors may exceed the score that one more occurrence adds.
   constexpr uint32_t kExactFrequency = 256;
   constexpr float kRounding = 1.00001f;
   const float best = score(static_cast<float>(block.max_frequency()), block.min_length());

@@ -26,7 +26,7 @@ struct VectorIndexKey {
 
 class VectorFiles {
  public:
-  // disk may be null. The directory is made when it is needed.
+  // `disk` may be null. The directory is created on first use.
   VectorFiles(env::FileSystem& files, env::DiskMeter* disk, std::string directory)
       : files_(files), disk_(disk), directory_(std::move(directory)) {}
 

@@ -14,7 +14,7 @@ namespace graft::graph {
 
 using ColumnKeys = absl::InlinedVector<PropertyKeyId, 64>;
 
-// Ascending.
+// Returns the keys in ascending order.
 ColumnKeys column_keys(const storage::PageReader& reader, uint32_t generation, EntityKind kind, storage::PageNo no);
 
 // Records that a key's column page has been made or erased. may_pack: a page number without keys so far may use masks.

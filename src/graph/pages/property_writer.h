@@ -18,7 +18,7 @@ namespace graft::graph {
 inline constexpr size_t kFreeColumns = 24;  // keys that get a column without being common
 inline constexpr size_t kCommonValues = 32;
 
-// Writes one key.
+// Writes the values of one property key.
 class PropertyWriter {
  public:
   // packer: null while the cluster's format allows only plain columns.

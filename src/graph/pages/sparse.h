@@ -32,7 +32,7 @@ struct SparseEntry {
   PropertyKeyId key() const { return cell & ((1u << kSparseKeyBits) - 1); }
 };
 
-// The page may be absent. Ids must be of its block.
+// Reads a sparse page, which may be absent. All ids passed in must belong to the page's block.
 class SparsePage {
  public:
   SparsePage() = default;
@@ -53,12 +53,12 @@ class SparsePage {
   std::string_view encoded(const SparseEntry& entry) const {  // entry: in the page
     return {page_.data() + entry.offset, (&entry + 1)->offset - entry.offset};
   }
-  // Empty if the value is long, and nullopt if it is not here.
+  // Returns the encoded value, an empty view for a long value, or nullopt if this page does not have the property.
   std::optional<std::string_view> find(uint64_t id, PropertyKeyId key) const {
     const std::span<const SparseEntry> rest = from(id, key);
     return rest.empty() || rest[0].cell != sparse_cell(id, key) ? std::nullopt : std::optional(encoded(rest[0]));
   }
-  // The values of a key among the entities of a column page.
+  // Counts the key's values among the entities that a column page covers.
   size_t count(storage::PageNo column_page, PropertyKeyId key) const;
 
  private:

@@ -10,7 +10,7 @@
 
 namespace graft::graph {
 
-// Encoded, or the bits of a fixed type (column_format.h).
+// A value in its encoded form, or as the bits of a fixed-width type (column_format.h).
 struct StoredValue {
   std::string_view encoded;
   ValueType type = ValueType::kNull;  // of the bits

@@ -18,7 +18,7 @@ class IdSet {
   }
   bool empty() const { return words_.empty(); }
 
-  // In no particular order.
+  // Visits the ids in no particular order.
   template <class F>
   void for_each(F visit) const {
     for (auto [word, bits] : words_)

@@ -19,7 +19,7 @@ class GraphMutations;
 // replacement by a copy or db.dropDB. DESTROY DATA purges such states with their database.
 inline constexpr DatabaseNo kEarlierState = 1;
 
-// Who drops or replaces a graph, and when.
+// The user who drops or replaces a graph, and the time of that change.
 struct Dropping {
   std::string user;
   uint64_t time_ms = 0;

@@ -81,7 +81,7 @@ class UndoPlan {
   mutable std::optional<absl::flat_hash_map<EntityRef, TxId>> creators_;
 };
 
-// kArgument unless tx is a commit in the window.
+// Fails with kArgument unless `tx` is a commit that the history still retains.
 Status check_in_window(const HistoryState& state, int64_t tx);
 
 }  // namespace graft::graph

@@ -31,7 +31,7 @@ Result<graph::Value> end_backup(backup::Sessions& sessions, const std::vector<gr
 ServerCallHandler backup_handler(BackupStep step, bool may_confirm) {
   return {[step, may_confirm](const StatementSetting& setting, const cypher::ServerCall& call,
                               const cypher::PreparedQuery& query, const ServerCallHandler::Done& done) {
-    // EXECUTE ADMIN PROCEDURES is not enough: pages show what privileges hide, and the hashes of passwords.
+    // EXECUTE ADMIN PROCEDURES is not enough: pages contain password hashes, and data that privileges hide.
     if (setting.rights != nullptr && !setting.rights->may_read_everything())
       return done(Error{ErrorCode::kForbidden,
                         "A backup needs a user with the role admin from whom no DENY hides data, users or roles."});

@@ -83,7 +83,7 @@ Error BoltReply::error() const {
 BoltConversation::BoltConversation(BoltVersion version)
     : version_awaited_{0, 0, static_cast<char>(version.minor), static_cast<char>(version.major)},
       output_("\x60\x60\xB0\x17" + version_awaited_ + std::string(3 * kVersionBytes, '\0')) {
-  reader_.set_limit(size_t{1} << 30);  // servers limit what they send
+  reader_.set_limit(size_t{1} << 30);  // the server limits the size of its messages
 }
 
 Status BoltConversation::receive(std::string_view bytes) {

@@ -53,7 +53,7 @@ class StatementStatistics {
    public:
     explicit Shard(size_t max_entries) : max_entries_(max_entries) {}
 
-    // began: since 1970.
+    // Adds one run to the statistics. `began` is the time since 1970.
     void record(const StatementRun& run, const std::string& user, std::optional<ErrorCode> error, env::Duration began);
     void record_failed_commit(const StatementRun& last_write, const std::string& user, ErrorCode error);
 
@@ -78,7 +78,7 @@ class StatementStatistics {
     absl::flat_hash_map<std::pair<graph::DatabaseNo, graph::IndexId>, Reads> index_reads_ ABSL_GUARDED_BY(mutex_);
   };
 
-  // started: since 1970.
+  // `started` is the time since 1970.
   StatementStatistics(size_t io_roles, env::Duration started);
 
   Shard& shard(size_t io_role) { return shards_[io_role]; }

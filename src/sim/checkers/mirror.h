@@ -24,7 +24,7 @@ struct StreamedChange {
   std::optional<Facts> before, after;  // of an update: at least the facts that differ
 };
 
-// Each error is a violation.
+// Any error that a method returns means that the server has violated a guarantee.
 class Mirror {
  public:
   // Fails unless `change` is the next in the stream's order, and is consistent with the graph so far.
@@ -33,7 +33,7 @@ class Mirror {
   void note_end(int64_t tx = 0);
   int64_t last_whole_tx() const { return whole_tx_; }
 
-  // Both are for commits up to last_whole_tx().
+  // The next two methods accept only commits up to last_whole_tx().
   Status compare(int64_t tx, const GraphFacts& graph) const;
   Status check_undo(int64_t undone, int64_t undo) const;
 

@@ -18,7 +18,7 @@ class StateSummary {
 
   // False while an index is built or a constraint is checked, which will change the state.
   bool is_at_rest() const { return at_rest_; }
-  // The first thing that differs in a later state.
+  // Describes the first difference from a later state, or returns nullopt if the states are equal.
   std::optional<std::string> change_in(const StateSummary& later) const;
 
  private:

@@ -8,7 +8,7 @@ namespace graft::sim {
 namespace {
 
 constexpr Duration kConnectTimeout = std::chrono::seconds(1);
-constexpr Duration kReceiveTimeout = std::chrono::seconds(3);  // what the server's hint tells drivers
+constexpr Duration kReceiveTimeout = std::chrono::seconds(3);  // the timeout that the server suggests to drivers
 
 // decode_value refuses nodes, relationships and paths, so each becomes the list of its fields.
 std::string with_entities_as_lists(std::string_view record) {

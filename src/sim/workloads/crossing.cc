@@ -60,7 +60,7 @@ std::vector<std::string> names_after(const graph::GraphView& view, std::string_v
   return names;
 }
 
-// The statements that drop what is there now, except the administrator and the default database's own content.
+// Returns statements that drop everything except the administrator and the default database's own content.
 std::vector<std::string> dropping_statements(const graph::GraphView& view) {
   std::vector<std::string> statements;
   for (const graph::DatabaseRecord& database : graph::all_databases(view)) {

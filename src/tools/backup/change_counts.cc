@@ -34,7 +34,7 @@ constexpr CountField kCountFields[] = {
     {&ChangeCounts::cluster_changes, "clusterChanges", "cluster record changed", "cluster records changed"},
     {&ChangeCounts::unread_bytes, "unreadBytes", "byte of changes not counted", "bytes of changes not counted"}};
 
-// Null: the change is a system record, or only prepares or completes others.
+// Returns null for a system record, and for a change that only prepares or completes other changes.
 uint64_t ChangeCounts::* count_for(const graph::Change& c) {
   namespace change = graph::change;
   using graph::is_one_of;

@@ -6,7 +6,7 @@
 
 namespace graft::tools {
 
-// `lgraph_backup key`. Files that are not given are empty.
+// The arguments of `lgraph_backup key`. The path of a file that was not given is empty.
 struct KeyCommand {
   enum class Kind : uint8_t { kAdd, kList, kRemove };
   Kind kind = Kind::kList;

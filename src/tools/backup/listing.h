@@ -1,6 +1,6 @@
 #pragma once
 
-// `lgraph_backup list`.
+// Implements `lgraph_backup list`.
 
 #include <string>
 #include <vector>

@@ -96,7 +96,7 @@ FieldShape list_shape(std::string_view text) {
   }
   if (std::ranges::all_of(*items, &ListItem::quoted)) return kStringList;
   if (text[0] == '[') return items->size() > 1 ? kOtherList : kText;
-  // PostgreSQL quotes what has blanks. A colon suggests a map or a point.
+  // PostgreSQL quotes items that contain blanks. A colon suggests a map or a point.
   for (const ListItem& item : *items) {
     if (item.quoted) continue;
     if (item.text.find(':') != std::string::npos && item.text.find("://") == std::string::npos) return kText;

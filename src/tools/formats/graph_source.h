@@ -34,7 +34,7 @@ class GraphSource {
   virtual ~GraphSource() = default;
   // Visits all records from the beginning, in any order, and stops at the first error. May be called again.
   virtual Status read(const Visit& visit) = 0;
-  virtual std::set<std::string> warnings() const { return {}; }  // about what read() has left out
+  virtual std::set<std::string> warnings() const { return {}; }  // about data that read() has left out
   virtual std::string id_property() const { return ""; }         // the property in which nodes keep their ids, if any
 };
 
@@ -49,7 +49,7 @@ std::unique_ptr<GraphSource> apoc_json_source(env::FileSystem& files, const std:
 Result<std::unique_ptr<GraphSource>> json_document_source(env::FileSystem& files, const std::string& path,
                                                           const std::string& id_key,
                                                           const std::vector<std::string>& skipped_keys);
-// apoc.export.csv.all, without bulkImport.
+// Reads the table that apoc.export.csv.all writes without the option bulkImport.
 std::unique_ptr<GraphSource> apoc_table_source(env::FileSystem& files, const std::string& path);
 
 }  // namespace graft::tools

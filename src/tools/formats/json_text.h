@@ -1,6 +1,6 @@
 #pragma once
 
-// JSON as it stands in users' files. Any thread.
+// Parses the JSON in users' files. The functions may be called from any thread.
 
 #include <string_view>
 #include <vector>

@@ -19,7 +19,7 @@ namespace {
 
 using EdgeColumns = std::map<std::string, size_t>;
 
-// Rewrites what Python's repr() gives for simple values. The JSON parser refuses everything else.
+// Converts the output of Python's repr() for simple values to JSON. The JSON parser refuses everything else.
 std::string python_as_json(std::string_view text) {
   static const RE2 kNumpy(R"(np\.\w+\(([^()']*)\))", RE2::Latin1);
   constexpr std::pair<std::string_view, const char*> kSpellings[] = {

@@ -13,7 +13,7 @@ class TextStream {
   static constexpr int kEnd = -1;
   static constexpr size_t kMaxPartBytes = 64 << 20;  // the limit that callers apply to one value or statement
 
-  // Skips a byte order mark. Refuses what is plainly not UTF-8 text.
+  // Skips a byte order mark. Refuses input that is plainly not UTF-8 text.
   static Result<TextStream> open(env::FileSystem& files, const std::string& path);
 
   // Returns kEnd at the end of the file, and after an error. status() tells the two apart.

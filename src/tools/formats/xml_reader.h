@@ -11,7 +11,7 @@
 namespace graft::tools {
 
 inline constexpr size_t kDeepestXml = 64;
-inline constexpr size_t kLongestXmlPartBytes = 16 << 20;  // of a tag, or of what a handler collects
+inline constexpr size_t kLongestXmlPartBytes = 16 << 20;  // of a tag, or of the text that a handler collects
 
 struct XmlElement {
   std::string_view name;  // without its prefix

@@ -51,7 +51,7 @@ Status GraphCopier::read() {
     GRAFT_TRY(copy_entities(graph::EntityKind::kNode, &counts_.nodes));
     return copy_entities(graph::EntityKind::kRelationship, &counts_.relationships);
   }));
-  // The copy of a busy Graft is consistent, but whoever moves to it would lose the later writes.
+  // The copy of a busy Graft is consistent, but an application that moves to the copy would lose the later writes.
   GRAFT_TRY(read_catalog(source_, &after));
   if (sums_of_graph(before) == sums_of_graph(after)) return {};
   return bad_input("{}; or copy one moment with lgraph_export", source_changed().message);

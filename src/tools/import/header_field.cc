@@ -5,7 +5,7 @@
 namespace graft::tools {
 namespace {
 
-// Removes "(...)" or "{...}" from the end of *text and returns what it encloses.
+// Removes "(...)" or "{...}" from the end of *text, and returns the text between the brackets.
 std::string_view take_enclosed(std::string_view* text, char open, char close) {
   const size_t at = text->rfind(open);
   if (!text->ends_with(close) || at == std::string_view::npos) return "";

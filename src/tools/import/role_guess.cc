@@ -72,7 +72,7 @@ std::vector<std::string> words_of_name(std::string_view name) {
   return words;
 }
 
-// What is left of a name without words such as "id" and "from", digits and the plural: "user" for "fromUser_id2".
+// Strips words such as "id" and "from", digits and the plural from a name: "fromUser_id2" becomes "user".
 std::string stem_of_name(std::string name) {
   std::erase_if(name, [](char c) { return absl::ascii_isdigit(static_cast<unsigned char>(c)); });
   std::string stem;
@@ -96,7 +96,7 @@ bool has_word_of(const std::string& name, WordList list) {
   return std::ranges::any_of(words_of_name(name), [&](const std::string& word) { return is_listed(word, list); });
 }
 
-// What a column's name says about it.
+// The hints that a column's name gives about the column's role.
 struct NameHint {
   size_t column = 0;
   bool start = false, end = false;

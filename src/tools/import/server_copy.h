@@ -11,7 +11,7 @@ namespace graft::tools {
 
 struct ServerCopy {
   Target source{.user = "", .password_variable = "GRAFT_FROM_PASSWORD"};
-  bool continue_on_error = false;  // leaves out what Graft cannot hold
+  bool continue_on_error = false;  // leaves out data that Graft cannot hold
   std::string scratch;             // empty: TMPDIR or /tmp
 };
 

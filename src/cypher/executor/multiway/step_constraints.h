@@ -1,6 +1,6 @@
 #pragma once
 
-// The constraints between the node of a step, or the root of a counted branch, and the nodes bound earlier.
+// Each step of a multiway join (plan/multiway_join.h) binds a node. These classes test it against earlier bindings.
 
 #include <span>
 #include <vector>
@@ -13,12 +13,12 @@ namespace graft::cypher {
 
 class Executor;
 
-// The step's tests, its `differs`, and all its edges but the last.
+// The step's last edge supplies candidate nodes. This class checks the step's other edges, `tests` and `differs`.
 class StepSets {
  public:
-  // edges: the readers of the step's edges, which must stay where they are. work: as for NeighbourSet.
+  // `edges` reads the step's edges, and must outlive this object. *work counts the entries read, for PROFILE.
   StepSets(QueryContext& context, const MultiwayStep& step, const std::vector<ListReader>& edges, uint64_t* work);
-  void start();  // the graph may have changed
+  void start();  // discards cached neighbours, since the graph may have changed
   void open(const MultiwayBindings& bindings) {
     for (size_t i = 0; i < edges_.size(); ++i) edges_[i].open(bindings.node(step_.edges[i].from));
     for (size_t i = 0; i < tests_.size(); ++i) tests_[i].open(bindings.node(step_.tests[i].from));
@@ -29,7 +29,7 @@ class StepSets {
   // The smallest of the sets that must contain the step's node, or null if there is no such set.
   NeighbourSet* smallest();
 
-  // Calls visit(node, Walked) for the last edge's relationships, at least for all that lead into these sets.
+  // Calls visit(node, Walked) for the last edge's relationships. May skip nodes that a required set lacks.
   template <class Visit>
   void each_neighbour(const MultiwayBindings& bindings, Visit&& visit) {
     const graph::NodeId from = bindings.node(last_.edge.from);
@@ -38,7 +38,7 @@ class StepSets {
       visit(node, walked_of(run, from, node, i));
     });
   }
-  // In how many ways the edges reach the node.
+  // Counts the combinations of relationships by which the step's other edges reach the node.
   uint64_t ways(graph::NodeId node) {
     uint64_t out = 1;
     for (size_t i = 0; i < edges_.size() && out > 0; ++i) out = checked_product(out, edges_[i].count(node));
@@ -79,7 +79,7 @@ class StepFilter {
   uint64_t* relationships(const MultiwayEdge& edge) {
     return batch_.column(edge.relationship).set_words(Column::Form::kRelationships, batch_.size);
   }
-  // The rows that pass.
+  // Returns the numbers of the rows that satisfy the predicates.
   std::span<const uint32_t> filter();
 
  private:

@@ -33,7 +33,7 @@ struct SampledFilter {
   std::string text;  // tells the filters of a statement apart, also when it is planned again
 };
 
-// What an expression needs in order to be evaluated by itself.
+// The inputs that an expression needs in order to be evaluated outside its statement.
 struct ExpressionInputs {
   bool pure = true;  // no subqueries, dynamic names or random values
   bool parameters = false;
@@ -45,7 +45,7 @@ struct ExpressionInputs {
   void add_part(const Expr* e);
 };
 
-// Made for one call of a statement.
+// A sampler serves one call of a statement, with that call's parameters.
 class FilterSampler {
  public:
   // call: for the parameters and the clock; null: there are none.

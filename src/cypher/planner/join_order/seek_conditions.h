@@ -1,6 +1,6 @@
 #pragma once
 
-// What predicates say about one property, in the forms that an index can seek.
+// The conditions that predicates put on one property, in the forms that an index can seek.
 
 #include <functional>
 #include <string>

@@ -72,7 +72,7 @@ class LookupPlanner {
         continue;
       }
       if (!predicates.empty()) add_lookup(n, predicates, repeated);
-      // The filter has to see what later runs of the right side write.
+      // The filter has to see the writes of the right side's later runs.
       if (n->op != PlanOp::kApply || may_write(*n->right)) predicates.clear();
       if (n->right != nullptr) visit(n->right, repeated || !has_trait(*n, OperatorTraits::kIndependent), predicates);
       predicates.clear();

@@ -9,14 +9,14 @@ namespace graft::cypher {
 
 // The chain of operators from `top` down to its input, and the handling of its rows above.
 double cost_of_pattern(const PlanNode& top);
-// One run of such a chain, up to its first row.
+// Estimates the cost of running a chain of operators until its first row.
 double cost_of_first_row(const PlanNode& top);
 
 struct MultiwayCost {
   double steps = 0;  // comparable with cost_of_pattern()
   double rows = 0;
 };
-// needed: the slots that are read above.
+// Estimates a multiway join in the given order. `needed` has the slots that later operators read.
 MultiwayCost cost_of_multiway(const MultiwayPattern& pattern, const MultiwayOrder& order, const SlotSet& needed,
                               const CardinalityEstimator& estimates);
 // The nodes that pass their own filters, for each node at the other end of the edge.
