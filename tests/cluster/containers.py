@@ -118,9 +118,9 @@ class Container:
 
     def exec(self, script, **options):
         """Like `docker exec`: with the container's user and environment, but not through its entry point."""
-        return run(
-            "nsenter", "-t", self.pid, "-m", "-p", "-n", "-i", "-u", *self.as_user, "bash", "-c", script, **options
-        )
+        # If the tests run in a chroot, the mount namespace begins at the host's root instead of the container's.
+        enter = ["nsenter", "-t", self.pid, "-m", "-p", "-n", "-i", "-u", "--root", f"--wd={self.path('/')}"]
+        return run(*enter, *self.as_user, "bash", "-c", script, **options)
 
     def ask(self, script):
         return self.exec(script).stdout.strip()
