@@ -31,6 +31,10 @@ class AvoidedWork : public testing::Test {
     for (const PlanDescription& child : plan.children) sum += work(child);
     return sum;
   }
+  static bool has_operator(const PlanDescription& plan, std::string_view name) {
+    return plan.operator_name == name ||
+           std::ranges::any_of(plan.children, [&](const PlanDescription& child) { return has_operator(child, name); });
+  }
 
   void expect_saving(Optimisation optimisation, const std::string& text) {
     SCOPED_TRACE(text);
@@ -60,11 +64,13 @@ TEST_F(AvoidedWork, SubqueriesRunOnceForEachArgumentOrAsAJoin) {
 
 TEST_F(AvoidedWork, AJoinLargerThanTheMemoryGetsItsRowsGroupedByKey) {
   const std::string text =
-      "PROFILE MATCH (a)-[:F]->()-[:F {w: 1}]->(b) WITH DISTINCT a, b "
-      "OPTIONAL MATCH (a)-[:F]->()-[:F]->()-[r:F]->(b) RETURN sum(r.w)";
+      "PROFILE MATCH (a:P)-[:F]->(:P)-[f:F]->(b:P) WHERE f.w < 4 WITH DISTINCT a, b "
+      "OPTIONAL MATCH (a)-[:F]->(:P)-[:F]->(:P)-[r:F]->(b) RETURN sum(r.w)";
   const QueryAnswer ample = database_.run(text).value();
   database_.options().memory_budget_bytes = 32 << 20;
   const QueryAnswer scarce = database_.run(text).value();
+  EXPECT_TRUE(has_operator(scarce.profile.value_or(PlanDescription()), "SubqueryJoin"));
+  EXPECT_TRUE(has_operator(scarce.profile.value_or(PlanDescription()), "Sort"));
   EXPECT_EQ(rows_of(scarce, false), rows_of(ample, false));
   EXPECT_EQ(work(scarce.profile.value_or(PlanDescription())), work(ample.profile.value_or(PlanDescription())));
 }
