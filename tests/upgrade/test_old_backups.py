@@ -5,7 +5,6 @@ from backups import create, tool
 from harness import Server, wait_for
 from neo4j.exceptions import ConstraintError
 
-
 KEYS = [b"ab", [97, 98], b"cd"]
 
 
