@@ -13,13 +13,6 @@ namespace {
 
 using graph::Value;
 
-std::string lookup_text(const KeyLookup* lookup) {
-  if (lookup == nullptr) return "";
-  std::string text;
-  each_lookup_expression(*lookup, [&](const Expr* e) { text += (text.empty() ? " by key " : ", ") + to_text(*e); });
-  return text;
-}
-
 // Names the slots of one plan.
 class Describer {
  public:
@@ -56,6 +49,13 @@ class Describer {
     return kept;
   }
   std::string name(Slot s) const { return s == kNoSlot ? "_" : plan_.slots[static_cast<size_t>(s)].name; }
+  std::string text_of(const Expr& e) const { return to_text(e, plan_.slots); }
+  std::string lookup_text(const KeyLookup* lookup) const {
+    if (lookup == nullptr) return "";
+    std::string text;
+    each_lookup_expression(*lookup, [&](const Expr* e) { text += (text.empty() ? " by key " : ", ") + text_of(*e); });
+    return text;
+  }
 
   static std::string operator_name(const PlanNode& node);
   static std::string index_operator(const PlanIndexSeek& n);
@@ -67,7 +67,7 @@ class Describer {
   std::string step(Slot from, Slot relationship, const std::vector<Token>& types, graph::Direction direction, Slot to,
                    const std::string& range) const;
   std::string items(const std::vector<SlotExpr>& list) const;
-  static std::string limit_text(const Expr& limit, const Expr* skip);
+  std::string limit_text(const Expr& limit, const Expr* skip) const;
   std::string count_details(const PlanCountStore& n) const;
   std::string step_text(const MultiwayStep& n) const;
   std::string branch_text(const CountedBranch& branch) const;
@@ -77,9 +77,9 @@ class Describer {
     for (const Token& t : tokens) text += (text.empty() ? "" : "|") + t.name;
     return text;
   }
-  static std::string texts(const std::vector<Expr*>& list, std::string_view separator) {
+  std::string texts(const std::vector<Expr*>& list, std::string_view separator) const {
     std::string text;
-    for (const Expr* e : list) text += (text.empty() ? "" : std::string(separator)) + to_text(*e);
+    for (const Expr* e : list) text += (text.empty() ? "" : std::string(separator)) + text_of(*e);
     return text;
   }
 
@@ -166,14 +166,14 @@ std::string Describer::step(Slot from, Slot relationship, const std::vector<Toke
          (direction == graph::Direction::kOutgoing ? "]->(" : "]-(") + name(to) + ")";
 }
 
-std::string Describer::limit_text(const Expr& limit, const Expr* skip) {
-  return (skip != nullptr ? to_text(*skip) + " + " : "") + to_text(limit);
+std::string Describer::limit_text(const Expr& limit, const Expr* skip) const {
+  return (skip != nullptr ? text_of(*skip) + " + " : "") + text_of(limit);
 }
 
 std::string Describer::items(const std::vector<SlotExpr>& list) const {
   std::string text;
   for (const SlotExpr& item : list) {
-    std::string expression = to_text(*item.expression);
+    std::string expression = text_of(*item.expression);
     if (!text.empty()) text += ", ";
     text += expression == name(item.slot) ? expression : expression + " AS " + name(item.slot);
   }
@@ -197,17 +197,17 @@ std::string Describer::index_details(const PlanIndexSeek& n) const {
     const SeekKey& key = n.keys[i];
     text += (i == 0 ? " WHERE " : " AND ") + n.properties[i].name;
     switch (key.kind) {
-      case SeekKind::kEqual: text += " = " + to_text(*key.lower); break;
-      case SeekKind::kIn: text += " IN " + to_text(*key.lower); break;
-      case SeekKind::kPrefix: text += " STARTS WITH " + to_text(*key.lower); break;
-      case SeekKind::kContains: text += " CONTAINS " + to_text(*key.lower); break;
-      case SeekKind::kEndsWith: text += " ENDS WITH " + to_text(*key.lower); break;
-      case SeekKind::kBox: text += " in " + to_text(*key.lower) + ", " + to_text(*key.upper); break;
-      case SeekKind::kDistance: text += " around " + to_text(*key.lower) + " within " + to_text(*key.upper); break;
+      case SeekKind::kEqual: text += " = " + text_of(*key.lower); break;
+      case SeekKind::kIn: text += " IN " + text_of(*key.lower); break;
+      case SeekKind::kPrefix: text += " STARTS WITH " + text_of(*key.lower); break;
+      case SeekKind::kContains: text += " CONTAINS " + text_of(*key.lower); break;
+      case SeekKind::kEndsWith: text += " ENDS WITH " + text_of(*key.lower); break;
+      case SeekKind::kBox: text += " in " + text_of(*key.lower) + ", " + text_of(*key.upper); break;
+      case SeekKind::kDistance: text += " around " + text_of(*key.lower) + " within " + text_of(*key.upper); break;
       case SeekKind::kExists: text += " IS NOT NULL"; break;
       case SeekKind::kRange:
-        if (key.lower != nullptr) text += (key.lower_inclusive ? " >= " : " > ") + to_text(*key.lower);
-        if (key.upper != nullptr) text += (key.upper_inclusive ? " <= " : " < ") + to_text(*key.upper);
+        if (key.lower != nullptr) text += (key.lower_inclusive ? " >= " : " > ") + text_of(*key.lower);
+        if (key.upper != nullptr) text += (key.upper_inclusive ? " <= " : " < ") + text_of(*key.upper);
         break;
     }
   }
@@ -328,28 +328,28 @@ std::string Describer::details(const PlanNode& node) const {
         text += (text.empty() ? "" : ", ") + name(k.slot) + (k.descending ? " DESC" : " ASC");
       return n.limit != nullptr ? text + " LIMIT " + limit_text(*n.limit, n.skip) : text;
     }
-    case PlanOp::kTopBound: return to_text(*static_cast<const PlanTopBound&>(node).key);
+    case PlanOp::kTopBound: return text_of(*static_cast<const PlanTopBound&>(node).key);
     case PlanOp::kMemoize: {
       const auto& n = static_cast<const PlanMemoize&>(node);
       std::string text = n.right == nullptr ? "once" : "on " + name(n.join_node) + ", once";
       for (const Slot key : n.keys) text += (key == n.keys[0] ? " for each " : ", ") + name(key);
       return text;
     }
-    case PlanOp::kSkip: return to_text(*static_cast<const PlanLimit&>(node).count);
+    case PlanOp::kSkip: return text_of(*static_cast<const PlanLimit&>(node).count);
     case PlanOp::kLimit:
     case PlanOp::kLimitWithTies:
       return limit_text(*static_cast<const PlanLimit&>(node).count, static_cast<const PlanLimit&>(node).skip);
     case PlanOp::kUnwind:
-      return to_text(*static_cast<const PlanUnwind&>(node).list) + " AS " +
+      return text_of(*static_cast<const PlanUnwind&>(node).list) + " AS " +
              name(static_cast<const PlanUnwind&>(node).slot);
     case PlanOp::kEager: return static_cast<const PlanEager&>(node).reason;
     case PlanOp::kNodeCountFromCountStore:
     case PlanOp::kRelationshipCountFromCountStore: return count_details(static_cast<const PlanCountStore&>(node));
     case PlanOp::kNodeByIdSeek: {
       const auto& n = static_cast<const PlanIdSeek&>(node);
-      if (n.entities) return name(n.entity) + (n.many ? " IN " : " = ") + to_text(*n.ids);
+      if (n.entities) return name(n.entity) + (n.many ? " IN " : " = ") + text_of(*n.ids);
       return name(n.entity) + " WHERE " + (n.element_id ? "elementId(" : "id(") + name(n.entity) +
-             (n.many ? ") IN " : ") = ") + to_text(*n.ids);
+             (n.many ? ") IN " : ") = ") + text_of(*n.ids);
     }
     case PlanOp::kProcedureCall:
       return static_cast<const PlanProcedureCall&>(node).name + "(" +
@@ -367,7 +367,7 @@ std::string Describer::details(const PlanNode& node) const {
     case PlanOp::kValueHashJoin: {
       const auto& n = static_cast<const PlanHashJoin&>(node);
       const char* const counted = n.weight == kNoSlot ? "" : n.keeps_left_order ? ", count(right)" : ", count(left)";
-      return to_text(*n.left_key) + " = " + to_text(*n.right_key) + counted;
+      return text_of(*n.left_key) + " = " + text_of(*n.right_key) + counted;
     }
     case PlanOp::kNodeHashJoin: {
       std::string text;

@@ -1,6 +1,7 @@
 #pragma once
 
 #include <functional>
+#include <span>
 #include <string>
 
 #include "cypher/plan/plan.h"
@@ -14,7 +15,8 @@ namespace graft::cypher {
 PlanDescription describe_plan(const Plan& plan, bool with_estimates,
                               const std::function<void(const PlanNode&, PlanDescription*)>& add_runtime = {});
 
-// An expression roughly as it was written, on one line.
-std::string to_text(const Expr& expression);
+// An expression roughly as it was written, on one line. Variables that the planner has added carry no name, and take
+// their name from `slots`.
+std::string to_text(const Expr& expression, std::span<const SlotInfo> slots = {});
 
 }  // namespace graft::cypher

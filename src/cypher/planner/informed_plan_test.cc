@@ -161,7 +161,12 @@ TEST_F(InformedPlans, ARestrictedUsersPlanShowsNothingOfHiddenValues) {
     return "MATCH (a:Person)-[:FOLLOWS]->(b:Person) WHERE a.role = '" + role + "' AND b.age < 20 RETURN a, b";
   };
   EXPECT_EQ(start(text("rare")), start(text("common")));
-  EXPECT_TRUE(shows(text("rare"), "Filter :Person"));
+  EXPECT_TRUE(shows(text("rare"), "Filter a:Person") || shows(text("rare"), "Filter b:Person"));
+}
+
+TEST_F(InformedPlans, DetailsNameTheVariablesOfAPatternsPredicates) {
+  EXPECT_TRUE(shows("MATCH (:Person)-[f:FOLLOWS {gap: 1}]->() RETURN f", "f.gap = "));
+  EXPECT_TRUE(shows("MATCH (a:Person) RETURN a UNION MATCH (a:Person) RETURN a", "Distinct a\n"));
 }
 
 TEST_F(InformedPlans, RareAndCommonParametersGetPlansOfTheirOwn) {
