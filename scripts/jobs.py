@@ -21,6 +21,10 @@ PR_SET_CHILD_SUBREAPER = 36
 
 # The line in which ctest, pytest, vitest or the TCK's runner count their tests.
 COUNTS = re.compile(r"^.*\b\d+(?:% tests)? (?:passed|failed)\b.*$", re.MULTILINE)
+# The whole output of a GoogleTest test that has passed or was skipped. Such output would bury a failure.
+PASSED_TEST = re.compile(r"^\[ RUN +\] .*\n(?:(?!\[ RUN ).*\n)*?\[ +(?:OK|SKIPPED) \] .*\n", re.MULTILINE)
+# The name of a failed test, for GoogleTest, pytest and vitest. A GoogleTest test that crashed has only its first line.
+FAILED_TEST = re.compile(r"^(?:\[ RUN +\]|FAILED|ERROR(?= tests/)| FAIL ) (.+)$", re.MULTILINE)
 
 
 @dataclass(eq=False)
@@ -46,6 +50,7 @@ class Outcome:
     seconds: float = 0
     cpu_seconds: float = 0
     counts: str = ""
+    failed_tests: list[str] = field(default_factory=list)
 
     @property
     def passed(self) -> bool:
@@ -99,9 +104,10 @@ class RunningJob:
     def finish(self, status: int, cpu_seconds: float) -> Outcome:
         self.process.returncode = os.waitstatus_to_exitcode(status)
         verdict = self.stopped_because or ("FAILED" if status else "passed")
-        output = self.log.read_text(errors="replace")
+        output = PASSED_TEST.sub("", self.log.read_text(errors="replace"))
         counts = ["", *COUNTS.findall(output)][-1].strip("= ")
-        outcome = Outcome(verdict, time.monotonic() - self.started, cpu_seconds, counts)
+        failed_tests = FAILED_TEST.findall(output) if status else []
+        outcome = Outcome(verdict, time.monotonic() - self.started, cpu_seconds, counts, failed_tests)
         print(f"== {self.job.name}: {verdict}, {outcome.seconds:.0f} s", flush=True)
         if output.strip() and verdict != "interrupted" and not (self.job.quiet and outcome.passed):
             print(output.rstrip(), flush=True)
@@ -178,6 +184,9 @@ class Scheduler:
         print(f"\n{'':{width}}  {'result':11} seconds  CPU s")
         for name, o in rows:
             print(f"{name:{width}}  {o.verdict:11} {o.seconds:7.0f} {o.cpu_seconds:6.0f}  {o.counts}".rstrip())
+        for name, o in rows:
+            for test in o.failed_tests[:20]:
+                print(f"Failed in {name}: {test}")
         return not failures
 
 

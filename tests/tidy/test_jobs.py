@@ -53,6 +53,23 @@ def test_a_failure_stops_only_what_needs_it(tmp_path):
     assert results == {"build": "FAILED", "test": "not run", "other": "passed", "missing": "FAILED", "all": "FAILED"}
 
 
+def test_the_summary_names_failed_tests_and_the_output_omits_passed_ones(tmp_path):
+    (tmp_path / "unit").write_text(
+        "[ RUN      ] A.Passes\nchatter\n[       OK ] A.Passes (1 ms)\n"
+        "[ RUN      ] A.Fails\nthe reason\n[  FAILED  ] A.Fails (1 ms)\n"
+        "[ RUN      ] A.Skips\n[  SKIPPED ] A.Skips (0 ms)\n"
+        "[ RUN      ] A.Crashes\n"
+    )
+    jobs = 'job("unit", "cat unit; false"), job("servers", "echo FAILED tests/test_a.py::test_b; false")'
+    code, output, _ = finish(start(tmp_path, jobs))
+    assert code == 1 and "the reason" in output and "chatter" not in output
+    assert output.splitlines()[-3:] == [
+        "Failed in unit: A.Fails",
+        "Failed in unit: A.Crashes",
+        "Failed in servers: tests/test_a.py::test_b",
+    ]
+
+
 def test_a_hanging_job_is_ended(tmp_path):
     code, _, results = finish(start(tmp_path, f'job("hangs", "{STUBBORN}", one, limit_s=1), job("next", "true", one)'))
     assert code == 1 and results == {"hangs": "TIMED OUT", "next": "passed", "all": "FAILED"}
