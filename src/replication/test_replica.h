@@ -57,7 +57,7 @@ inline bool eventually(const std::function<bool()>& condition, std::chrono::seco
   auto end = std::chrono::steady_clock::now() + limit;
   while (!condition()) {
     if (std::chrono::steady_clock::now() > end) return false;
-    std::this_thread::yield();
+    std::this_thread::sleep_for(std::chrono::microseconds(500));  // spinning would starve the members' threads
   }
   return true;
 }

@@ -1,6 +1,7 @@
 #include "replication/disk/disk_room.h"
 
 #include <gtest/gtest.h>
+#include <unistd.h>
 
 #include "env/posix/file_system.h"
 #include "replication/disk/write_admission.h"
@@ -31,7 +32,7 @@ class DiskRoomTest : public testing::Test {
   }
 
   env::PosixFileSystem files_;
-  const std::string directory_ = testing::TempDir() + "disk_room_test";
+  const std::string directory_ = testing::TempDir() + "disk_room_test_" + std::to_string(getpid());
   ManualClock clock_;
   SmallDisk disk_;
   DiskRoom room_{files_, &disk_, clock_, directory_, 100'000};

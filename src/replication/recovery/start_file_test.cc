@@ -1,6 +1,7 @@
 #include "replication/recovery/start_file.h"
 
 #include <gtest/gtest.h>
+#include <unistd.h>
 
 #include <filesystem>
 
@@ -14,7 +15,7 @@ namespace stdfs = std::filesystem;
 class StartFileTest : public ::testing::Test {
  protected:
   void SetUp() override {
-    root_ = stdfs::path(::testing::TempDir()) / "start_file_test";
+    root_ = stdfs::path(::testing::TempDir()) / ("start_file_test_" + std::to_string(getpid()));
     stdfs::remove_all(root_);
     stdfs::create_directories(root_ / "a");
   }

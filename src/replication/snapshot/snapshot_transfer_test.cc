@@ -1,6 +1,7 @@
 #include "replication/snapshot/snapshot_transfer.h"
 
 #include <gtest/gtest.h>
+#include <unistd.h>
 
 #include "env/doors.h"
 #include "replication/snapshot/snapshot_messages.h"
@@ -108,7 +109,7 @@ class TestTransport final : public PeerTransport {
 class SnapshotTransfer : public ::testing::Test {
  protected:
   SnapshotTransfer() {
-    directory_ = ::testing::TempDir() + "/snapshot_transfer_test";
+    directory_ = ::testing::TempDir() + "snapshot_transfer_test_" + std::to_string(getpid());
     (void)files_.remove_tree(directory_);
     EXPECT_TRUE(files_.create_directories(directory_ + "/from").ok());
     options_.map_reserve_bytes = uint64_t{1} << 32;
