@@ -144,7 +144,7 @@ class ModularityLevel {
 
   struct Move {
     Node to = kNoNode;
-    double weight = 0;  // of the relationships to that community, less that of those to its own
+    double weight = 0;  // the weight of the node's relationships into `to`, minus the weight into its own community
   };
   struct Groups {
     std::vector<Node> of;

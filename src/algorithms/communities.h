@@ -17,9 +17,9 @@ struct ModularityOptions {
   int64_t levels = 10;
   int64_t rounds = 10;          // the most passes over the nodes of one level
   double tolerance = 1e-4;      // a smaller gain of modularity ends the rounds, and does not count as a level
-  double resolution = 1;        // gamma: higher for smaller communities
-  double randomness = 0.01;     // theta, of the refinement
-  uint64_t seed = 0;            // of the refinement
+  double resolution = 1;        // gamma; a higher value gives smaller communities
+  double randomness = 0.01;     // theta, the randomness of Leiden's refinement step
+  uint64_t seed = 0;            // the random seed of that step
   std::span<const Node> start;  // each node's initial community, below the node count; empty: each node is alone
   bool keep_levels = false;
 };

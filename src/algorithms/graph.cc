@@ -46,7 +46,7 @@ void merge_runs(std::span<T> items, std::vector<T>* scratch) {
   }
 }
 
-// A missing value becomes one that does not change the aggregate.
+// Replaces a missing value by the aggregation's neutral element.
 double or_neutral(Aggregation how, double value) {
   constexpr double kInfinity = std::numeric_limits<double>::infinity();
   if (!std::isnan(value) || how == Aggregation::kFirst) return value;

@@ -11,7 +11,7 @@ namespace {
 
 struct Deviation {
   Path path;
-  size_t spur = 0;  // where it leaves the path that it was derived from
+  size_t spur = 0;  // the position at which this path leaves the path from which it was derived
   bool operator<(const Deviation& other) const {
     if (path.costs.back() != other.path.costs.back()) return path.costs.back() < other.path.costs.back();
     return path.edges < other.path.edges;

@@ -32,7 +32,7 @@ struct PairFilter {
 
 // Options for similarity by common neighbours. Loops are ignored, and only the first of parallel relationships counts.
 struct NeighbourhoodOptions {
-  Metric metric = Metric::kJaccard;  // or kOverlap, kCosine
+  Metric metric = Metric::kJaccard;  // kOverlap and kCosine are allowed too
   uint64_t min_degree = 1, max_degree = ~uint64_t{0};
   double cutoff = 1e-42;  // the least similarity
   uint64_t per_node = 10;

@@ -85,7 +85,7 @@ std::vector<int64_t> sum_opposite_sides(Workers& workers, const Graph& graph, ui
   return sums;
 }
 
-// pairs_each: the ordered pairs of neighbours that one unit of `links` connects.
+// `pairs_each` is the number of ordered pairs of neighbours that one unit of `links` connects.
 std::vector<double> connected_share(const Graph& graph, std::span<const int64_t> links, double pairs_each) {
   return tabulate<double>(graph.nodes(), [&](size_t v) {
     double neighbours = 0;

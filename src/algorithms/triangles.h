@@ -15,11 +15,11 @@ namespace graft::algorithms {
 std::vector<int64_t> count_triangles(Workers& workers, const Graph& graph,
                                      uint64_t max_degree = std::numeric_limits<uint64_t>::max());
 
-// The triangles of an undirected graph, found as they are asked for. max_degree: as above.
+// Finds the triangles of an undirected graph one at a time, skipping nodes with a degree above max_degree.
 class TriangleCursor {
  public:
   TriangleCursor(Workers& workers, const Graph& graph, uint64_t max_degree);
-  bool next(std::array<Node, 3>* corners);  // sorted. False: there are no more
+  bool next(std::array<Node, 3>* corners);  // sets the corners in ascending order; returns false at the end
 
  private:
   const Adjacency lists_;

@@ -7,7 +7,7 @@
 namespace graft::algorithms {
 namespace {
 
-// The share of the shorter list that is in the other too.
+// Returns the share of the shorter neighbour list that the two nodes have in common.
 double shared_neighbours(const Graph& graph, Node a, Node b) {
   if (graph.degree(a) > graph.degree(b)) std::swap(a, b);
   const auto common =

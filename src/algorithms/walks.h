@@ -21,7 +21,7 @@ class BiasedWalks {
  public:
   BiasedWalks(const Graph& graph, const WalkOptions& options);
   void walk(uint64_t round, Node start, std::vector<Node>* nodes) const;
-  Node any_neighbour(Node v, SplitMix* random) const;  // by weight; kNoNode: there is none
+  Node any_neighbour(Node v, SplitMix* random) const;  // a weighted draw; kNoNode if v has no neighbour
 
  private:
   Node step(Node previous, Node v, SplitMix* random) const;

@@ -100,7 +100,7 @@ inline std::vector<Node> all_nodes(Node count) {
   return tabulate<Node>(count, [](size_t i) { return i; });
 }
 
-// A comparison for std::sort and the like that counts its steps.
+// Wraps a comparator, such as that of std::sort, so that each comparison counts as a step of work.
 inline auto metered(auto less) {
   return [less](const auto& a, const auto& b) {
     WorkMeter::steps(1);
@@ -114,7 +114,7 @@ class SplitMix {
   SplitMix(uint64_t seed, uint64_t stream) : state_(mix(mix(seed) + stream)) {}
   uint64_t next() { return mix(state_ += 0x9e3779b97f4a7c15); }
   uint32_t below(uint32_t bound) { return static_cast<uint32_t>((next() >> 32) * bound >> 32); }
-  double fraction() { return static_cast<double>(next() >> 11) * 0x1p-53; }  // from 0, below 1
+  double fraction() { return static_cast<double>(next() >> 11) * 0x1p-53; }  // uniform in [0, 1)
 
  private:
   static uint64_t mix(uint64_t x) {

@@ -27,7 +27,7 @@ namespace {
 using graph::Value;
 
 #ifdef __SANITIZE_ADDRESS__
-constexpr size_t kSmallStackBytes = size_t{512} << 10;  // its frames are larger
+constexpr size_t kSmallStackBytes = size_t{512} << 10;  // a sanitizer's stack frames are larger
 #else
 constexpr size_t kSmallStackBytes = size_t{192} << 10;
 #endif
@@ -133,7 +133,7 @@ class Shapes : public testing::TestWithParam<const char*> {
     const Shape shape = make_shape(GetParam(), test_setting<int64_t>("GRAFT_SHAPE_SIZE", 5000));
     facts_ = facts_of(shape);
     database_.options().imports = &imports_;
-    database_.set_limits(std::chrono::minutes(10), uint64_t{4} << 30);  // they only end a test that has failed
+    database_.set_limits(std::chrono::minutes(10), uint64_t{4} << 30);  // only a failing test reaches these limits
     graph::List pairs;
     for (const auto& [from, to] : shape.relationships)
       pairs.push_back(Value::list({Value::integer(from), Value::integer(to)}));

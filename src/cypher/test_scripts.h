@@ -56,7 +56,7 @@ inline std::vector<ScriptCase> read_script(const std::string& text) {
   return cases;
 }
 
-// By the name of their file, without ".test".
+// Returns the cases of all scripts, keyed by the file's name without ".test".
 inline std::map<std::string, std::vector<ScriptCase>> read_scripts() {
   env::PosixFileSystem files;
   const std::string directory = GRAFT_SOURCE_DIR "/tests/cypher/";

@@ -29,8 +29,8 @@ enum class Results : uint8_t {
 
 struct Outcome {
   RowSource rows;                       // for the mode stream; null for kNodeValues means rows of (nodeId, value)
-  std::function<graph::Map()> summary;  // null: there is none
-  // For kNodeValues.
+  std::function<graph::Map()> summary;  // null if the algorithm has no summary
+  // The results of an algorithm of the kind kNodeValues.
   std::shared_ptr<Column> values;
   std::vector<bool> omitted;  // marks the nodes without a result; may be empty
   std::string seed_property;  // a write to this property skips the nodes whose value is unchanged
@@ -67,8 +67,8 @@ struct Algorithm {
 std::vector<Algorithm> centrality_algorithms();
 std::vector<Algorithm> community_algorithms();
 std::vector<Algorithm> path_algorithms();
-std::vector<Algorithm> property_algorithms();    // they read no relationships
-std::vector<Algorithm> similarity_algorithms();  // with the embeddings
+std::vector<Algorithm> property_algorithms();    // algorithms that read no relationships
+std::vector<Algorithm> similarity_algorithms();  // includes the embeddings
 std::vector<Algorithm> structure_algorithms();
 std::vector<Algorithm> tree_algorithms();
 

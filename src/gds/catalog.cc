@@ -158,7 +158,7 @@ void Catalog::drop_orphans(const std::function<std::optional<graph::GraphView>()
     const MutexLock lock(mutex);
     return entries;
   }();
-  const std::optional<graph::GraphView> view = newest();  // only now, so that it is no older than any of them
+  const std::optional<graph::GraphView> view = newest();  // pinned last, so that no entry is newer than the view
   if (!view) return;
   for (const auto& [key, entry] : known) {
     if (const std::optional<graph::DatabaseRecord> database = graph::database_by_number(*view, key.database)) {

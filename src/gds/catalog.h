@@ -80,7 +80,7 @@ class Job {
     env::Duration started{0};  // wall clock
     std::atomic<double> progress{0};
   };
-  Job(QueryContext& query, std::string task, std::string id);  // id: empty for a new one
+  Job(QueryContext& query, std::string task, std::string id);  // generates an id if `id` is empty
   ~Job();
   Job(const Job&) = delete;
   Job& operator=(const Job&) = delete;

@@ -67,7 +67,7 @@ RowSource project_by_queries(const Call& call) {
   const Value parameters = config.any("parameters", Value::map({}));
   if (parameters.type() != ValueType::kMap) refuse("`parameters` must be a map.");
   config.finish();
-  config.note("parameters", Value());  // they may be long or secret
+  config.note("parameters", Value());  // the parameters may be long or secret
   const graph::Map queries{{"nodeQuery", call.arguments[1]}, {"relationshipQuery", call.arguments[2]}};
   for (const auto& [key, value] : queries) config.note(key, value);
   require_free_name(call.query, call.graph_name());

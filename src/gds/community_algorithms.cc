@@ -199,7 +199,7 @@ Outcome modularity_outcome(const Selection& selection, const Naming& naming, con
 }
 
 Computation configure_modularity(Config& config, bool leiden) {
-  constexpr int64_t kLeidenRounds = 100;  // it ends by the tolerance long before
+  constexpr int64_t kLeidenRounds = 100;  // in practice, the tolerance ends the rounds much earlier
   algorithms::ModularityOptions given{.refine = leiden,
                                       .levels = config.integer("maxLevels", 10, 1),
                                       .rounds = leiden ? kLeidenRounds : config.integer("maxIterations", 10, 1),

@@ -21,7 +21,7 @@ using Names = std::vector<std::string>;
 [[noreturn]] void refuse(std::string message);  // kArgument
 
 Names names_in(const Value& value, std::string_view what);  // a string or a list of strings
-uint64_t id_in(const Value& value, std::string_view what);  // also a whole float, as JavaScript sends it
+uint64_t id_in(const Value& value, std::string_view what);  // accepts a whole float, as JavaScript sends ids
 Value list_of(const Names& names);
 std::string quoted(const Names& names);  // ['a', 'b']
 
@@ -46,12 +46,12 @@ class Config {
   }
   double number(std::string_view key, double otherwise, Interval interval = {});
   bool flag(std::string_view key, bool otherwise = false);
-  std::string text(std::string_view key, bool mandatory = false);  // empty: it is not given
+  std::string text(std::string_view key, bool mandatory = false);  // returns "" if the key is missing
   Names names(std::string_view key, const Names& otherwise);
   // Returns the position of the key's value in `choices`, ignoring case. The first choice is the default.
   size_t choice(std::string_view key, const Names& choices);
   uint64_t seed(std::string_view key);
-  std::vector<uint64_t> node_ids(std::string_view key);  // one or a list; empty: it is not given
+  std::vector<uint64_t> node_ids(std::string_view key);  // accepts one id or a list; empty if the key is missing
   uint64_t node_id(std::string_view key) { return id_in(any(key, std::nullopt), key); }
 
   bool has(std::string_view key) const;
@@ -61,7 +61,7 @@ class Config {
   // The keys that all procedures of the library take. Most are hints that Graft does not need. Returns the job's id.
   std::string common(std::string_view threads_key, const std::string& user);
   void finish() const;
-  Value effective() const { return Value::map(effective_); }  // with the defaults
+  Value effective() const { return Value::map(effective_); }  // the configuration including the defaults
 
  private:
   const Value* find(std::string_view key) const;

@@ -122,7 +122,7 @@ void read_property(const GraphView& view, EntityKind kind, graph::PropertyKeyId 
   }
 }
 
-// The first of a node's labels that gives it a value decides.
+// A node gets its value from the first of its labels that provides a value.
 NodeProperty project_node_property(const GraphView& view, const ProjectionSpec& spec, const Projection& projection,
                                    const std::string& name) {
   NodeProperty property{.name = name, .stored = true};

@@ -15,7 +15,7 @@ namespace graft::cypher::gds {
 
 inline constexpr std::string_view kVersion = "2.13.9";  // the imitated GDS version; clients choose their calls by it
 
-using RowSource = std::function<bool(Row*)>;  // false: there are no more
+using RowSource = std::function<bool(Row*)>;  // sets the next row, or returns false at the end
 RowSource rows_from(std::vector<Row> rows);
 std::vector<Row> all_rows(const RowSource& rows);
 Row row_by_name(const graph::Map& values, const std::vector<ProcedureOutput>& outputs);  // null for the missing ones

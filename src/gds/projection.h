@@ -32,8 +32,8 @@ struct NodeProperty {
   std::string name;
   std::shared_ptr<const Column> column;
   Names labels;         // the labels whose nodes have this property
-  bool stored = false;  // it was read from the database
-  Value otherwise;      // its default value
+  bool stored = false;  // the values were read from the database
+  Value otherwise;      // the value for nodes that lack the property
 };
 
 struct RelationshipProperty {
@@ -81,8 +81,8 @@ Names names_of(const std::vector<Part>& parts) {
   return names;
 }
 
-Node position_of(std::span<const uint64_t> sorted_ids, uint64_t id);  // kNoNode: it is not there
-void require_node_count(uint64_t nodes);                              // throws if a Node cannot number so many
+Node position_of(std::span<const uint64_t> sorted_ids, uint64_t id);  // returns kNoNode for an unknown id
+void require_node_count(uint64_t nodes);                              // throws if `nodes` exceeds a Node's range
 
 Value value_at(const Column& column, Node node);  // null for a missing list
 bool is_missing(const Column& column, Node node);

@@ -9,7 +9,7 @@
 
 namespace graft::cypher {
 
-// indexes: speeds up vector search; null: every vector is compared.
+// `indexes` speeds up vector search. If `indexes` is null, a search compares every vector.
 void add_tugraph_library(ProcedureRegistry& registry, const std::shared_ptr<VectorIndexes>& indexes);
 
 inline constexpr SecretCall kTuGraphSecretCalls[] = {{"dbms.security.", WordSearch("createuser"), 1},

@@ -10,7 +10,7 @@ namespace {
 
 class QueryTarget : public Target {
  protected:
-  // Its changes are rolled back.
+  // Runs the statement, and rolls back its changes.
   void answer(std::string_view text, const cypher::Parameters& parameters) {
     constexpr uint64_t kStatementsPerDatabase = 2000;  // projections and plans pile up
     if (++statements_ % kStatementsPerDatabase == 0) fuzzed_ = std::make_unique<cypher::FuzzedDatabase>();

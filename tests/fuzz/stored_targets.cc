@@ -233,7 +233,7 @@ class BackupTarget final : public Target {
     }
   }
 
-  // Its last line is replaced by a right checksum.
+  // Replaces the input's last line by a correct checksum, and parses the result as a manifest.
   static void read_manifest(std::string_view input) {
     const std::string magic = take_until(&input, '\n');
     env::TextLines lines;

@@ -20,7 +20,7 @@ struct ExportDirectory final : LibraryState {
 // Throws kForbidden without the LOAD privilege, and kArgument or kExternalResource if the file cannot be written.
 class ExportFile {
  public:
-  // name: relative to the directory, with or without file:// in front.
+  // `name` is a path relative to the export directory, and may begin with file://.
   ExportFile(QueryContext& context, std::string_view name);
   ExportFile(const ExportFile&) = delete;
   ~ExportFile();

@@ -6,7 +6,7 @@
 namespace graft::cypher::apoc {
 namespace {
 
-// The first value of a JSON text, or what the path args[at] selects in it with the options args[at + 1].
+// Parses the first JSON value of `text`, and applies the JSONPath args[at] with the options args[at + 1], if given.
 Value selected_json(QueryContext& context, const Value& text, Arguments args, size_t at) {
   if (text.is_null()) return {};
   const List values = values_of_json(context, string_argument(text));

@@ -28,9 +28,9 @@ struct JsonPathOptions {
   bool always_list = false;
 };
 
-// What a JSONPath selects: $, .key, ['key'], [1], [-1], [0, 2], [1:3], * and .. for all depths, and filters of one
-// comparison such as [?(@.price < 10)]. A path that can match several values gives a list; any other gives the value,
-// or null. An empty path gives the whole; .length() at its end gives the size of a list.
+// Evaluates a JSONPath: $, .key, ['key'], [1], [-1], [0, 2], [1:3], * and .. for all depths, and filters of one
+// comparison such as [?(@.price < 10)]. A path that can match several values returns a list. Any other path returns
+// the value, or null. An empty path returns `root`, and a final .length() returns the size of a list.
 graph::Value json_path(QueryContext& context, const graph::Value& root, std::string_view path,
                        JsonPathOptions options = {});
 

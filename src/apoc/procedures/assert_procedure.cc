@@ -1,4 +1,4 @@
-// apoc.schema.assert. It runs the commands that a user would, so that the same rights and checks apply.
+// apoc.schema.assert runs ordinary schema commands, so that their privileges and checks apply.
 #include <fmt/format.h>
 
 #include <algorithm>

@@ -22,7 +22,7 @@ enum ProcedureTrait : uint8_t {
 };
 
 struct Procedure {
-  // Without "apoc.", such as "name(a :: NODE, b = '' :: STRING) :: (c :: MAP)". A default cannot contain ", ".
+  // Omits the prefix "apoc.": "name(a :: NODE, b = '' :: STRING) :: (c :: MAP)". A default cannot contain ", ".
   std::string signature;
   ProcedureFunction call;
   std::string description;

@@ -40,7 +40,7 @@ class LabelFilter {
  public:
   LabelFilter(const graph::Catalog& catalog, std::string_view text);
   bool has_ends() const { return !terminators_.empty() || !ends_.empty(); }
-  // ends_only: some filter of the sequence has_ends(). too_short: the path is below minLevel.
+  // Set `ends_only` if any filter of the sequence has_ends(), and `too_short` if the path is shorter than minLevel.
   PathVerdict judge(const graph::GraphView& view, graph::NodeId node, bool ends_only, bool too_short) const;
 
  private:

@@ -31,8 +31,8 @@ class ApocConfig {
   explicit ApocConfig(graph::Value map) : map_(std::move(map)) {}
 
   graph::Value value(std::string_view key) const;
-  int64_t integer(std::string_view key, int64_t otherwise) const;  // also from a float or a text
-  bool flag(std::string_view key, bool otherwise) const;           // also from a number or a text
+  int64_t integer(std::string_view key, int64_t otherwise) const;  // also converts a float or a string
+  bool flag(std::string_view key, bool otherwise) const;           // also converts a number or a string
   std::string text(std::string_view key, std::string_view otherwise = {}) const;
   graph::Map map(std::string_view key) const;
 

@@ -188,7 +188,7 @@ class SumStates final : public AggregateStates {
   absl::flat_hash_map<uint32_t, Value> durations_;  // by group
 };
 
-// Of equivalent values, the first one stays. kSign: 1 if the larger wins.
+// Keeps the first of several equivalent values. kSign is 1 if the larger value wins.
 template <int kSign>
 class ExtremeStates final : public AggregateStates {
  public:

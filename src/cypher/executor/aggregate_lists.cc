@@ -159,7 +159,7 @@ class ListStates final : public AggregateStates {
   Column log_;
   std::vector<uint32_t> log_groups_;    // for each row of the log, until it is sorted
   std::vector<uint32_t> order_, ends_;  // the log's rows by group, and where those of each group end
-  std::vector<uint32_t> rows_;          // chosen from those that are being added
+  std::vector<uint32_t> rows_;          // the chosen rows of the batch that is being added
   HeldValues held_;
   size_t charged_ = 0, held_values_ = 0;
   std::unique_ptr<SortedRuns> runs_;  // rows of a group's number and a piece of its list; null: none

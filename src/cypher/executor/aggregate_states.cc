@@ -237,8 +237,8 @@ class DistinctStates final : public AggregateStates {
   std::unique_ptr<AggregateStates> states_;
 };
 
-// The rows of a morsel for DistinctStates, with numbers for their values. The rows keep their own values too: of 1 and
-// 1.0, which have one number, each group takes the one that it sees first.
+// The rows of a morsel for DistinctStates, with a number for each distinct value. The rows keep their values too:
+// 1 and 1.0 share a number, and each group must get whichever of the two values it sees first.
 class NumberedRows final : public AggregateStates {
  public:
   NumberedRows(QueryContext& context, bool drops_repeats)

@@ -13,8 +13,8 @@ namespace graft::cypher {
 
 struct AggregatedRows {
   uint32_t count = 0;
-  const uint32_t* groups = nullptr;   // null: there is only group 0
-  const uint64_t* weights = nullptr;  // how many equal rows each stands for; null: one
+  const uint32_t* groups = nullptr;   // each row's group; null if all rows are in group 0
+  const uint64_t* weights = nullptr;  // how many equal rows each row stands for; null means 1 for all
   std::span<const Column> arguments;
 
   uint32_t group(uint32_t row) const { return groups == nullptr ? 0 : groups[row]; }

@@ -46,14 +46,14 @@ class EntityFinder {
   // Returns distinct candidates that have all the labels or the type, valid until the next call. Returns null if the
   // caller should read the entities itself; `otherwise_read` is the number that the caller would read then.
   const std::vector<uint64_t>* find(const Frame& frame, uint64_t otherwise_read);
-  // After find(): the rarest of the labels, or the type. kNoToken: none is known.
+  // After find(), returns the rarest label or the relationship type, or kNoToken if there is neither.
   uint32_t rarest_name() const { return rarest_; }
   uint64_t tabled() const { return tabled_; }  // after find(): the number of entities read into a KeyTable
 
  private:
   struct Table {
-    uint64_t read_without = 0;        // entities read one by one, for lack of this table
-    std::unique_ptr<KeyTable> built;  // null: not yet
+    uint64_t read_without = 0;        // the number of entities that were scanned before the table was built
+    std::unique_ptr<KeyTable> built;  // null until the table is built
   };
   enum class Key : uint8_t { kKnown, kUnknown, kMatchesNothing };
 

@@ -25,8 +25,8 @@ class GroupOverflow {
     virtual void begin_partition() = 0;
     // `rows` has the columns given to divert(), followed by the input position.
     virtual void reduce(const SpillRows& rows, const uint32_t* groups, uint32_t group_count) = 0;
-    virtual void spill_states() = 0;  // memory is short
-    // The rows of the next groups, in their order. False: there are no more.
+    virtual void spill_states() = 0;  // called when memory is short
+    // Writes the result rows of the next groups to `out`, in group order. Returns false when no group is left.
     virtual bool next_groups(const GroupTable& table, SpillRows* out) = 0;
   };
 
@@ -37,9 +37,9 @@ class GroupOverflow {
   // Moves the rows whose keys are not in the table to disk. Sets *groups to the groups of the remaining rows.
   void divert(const GroupTable& table, SpillRows* rows, std::vector<uint32_t>* groups);
 
-  // Once, after all rows. Without a reducer, the result of a group is its first row.
+  // Call once, after all rows have been added. Without a reducer, the result of a group is its first row.
   void reduce(Reducer* reducer);
-  SpillRows* next();  // results, with one more column; null at the end
+  SpillRows* next();  // returns the next result rows, which have one extra column, or null at the end
 
  private:
   struct Partition {
@@ -55,9 +55,9 @@ class GroupOverflow {
   QueryContext& context_;
   const size_t keys_;
   uint64_t position_ = 0;
-  std::optional<HashPartitions> overflow_;  // of the table that is in use
+  std::optional<HashPartitions> overflow_;  // the rows that did not fit into the current table
   std::vector<Partition> waiting_;
-  SortedRuns results_;  // with their positions in the first column
+  SortedRuns results_;  // the first column holds each result's input position
   std::vector<uint32_t> absent_, present_;
   SpillRows staying_;
 };

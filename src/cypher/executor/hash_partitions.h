@@ -16,7 +16,7 @@ class HashPartitions {
   HashPartitions(QueryContext& context, size_t keys, uint32_t level);
 
   void add(const SpillRows& from, std::span<const uint32_t> rows);
-  std::vector<SpillRun> finish();  // kCount of them
+  std::vector<SpillRun> finish();  // returns one run for each of the kCount partitions
 
  private:
   const size_t keys_;

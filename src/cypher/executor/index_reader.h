@@ -39,7 +39,7 @@ class IndexReader {
   // The entries of one combination of sought values, in a k-way merge.
   struct Run {
     std::unique_ptr<graph::NodeCursor> cursor;
-    uint64_t id = graph::kNoId;  // of the next entry
+    uint64_t id = graph::kNoId;  // the entity of the run's next entry
     std::string sort_key;
   };
   struct ComesLater {

@@ -28,7 +28,7 @@ bool equals_itself(const Column& key, uint32_t row) {
   return key.form() != Column::Form::kFloats || !is_nan_word(key.words()[row]);
 }
 
-// The same for all rows, as far as a quick look tells.
+// A quick test for all rows. Returns false if some row may hold a key that is unequal to itself, such as null or NaN.
 bool equals_itself(const Column& key) {
   if (key.form() == Column::Form::kValues || key.form() == Column::Form::kUnset || !key.nulls().empty()) return false;
   const std::span words(key.words(), key.size());

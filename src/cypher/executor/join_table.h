@@ -36,9 +36,9 @@ class GroupedRows {
   explicit GroupedRows(QueryContext& context) : memory_(context) {}
 
   void add(std::span<const uint32_t> groups);  // appends rows, given the group of each
-  // After the last add(). Without members, only count() may be asked.
+  // Call after the last add(). If `with_members` is false, count() works but members() does not.
   void index(size_t group_count, bool with_members);
-  const std::vector<uint32_t>& groups() const { return groups_; }  // of each row
+  const std::vector<uint32_t>& groups() const { return groups_; }  // the group of each row
   uint32_t count(uint32_t group) const { return starts_[group + 1] - starts_[group]; }
   std::span<const uint32_t> members(uint32_t group) const { return {members_.data() + starts_[group], count(group)}; }
 
@@ -53,7 +53,7 @@ class JoinTable {
  public:
   explicit JoinTable(QueryContext& context) : hashed_(context), rows_(context), integers_memory_(context) {}
 
-  void add(GroupTable::Keys keys, uint32_t count);  // as JoinKeys gives them
+  void add(GroupTable::Keys keys, uint32_t count);  // `keys` must come from JoinKeys
   // Call these two before finish(). They return the memory that finish() needs, and the keys of added rows.
   size_t bytes_to_finish() const;
   std::vector<Column> keys_of(uint32_t first, uint32_t count) const;

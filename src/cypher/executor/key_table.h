@@ -21,10 +21,10 @@ class KeyTable {
   KeyTable(QueryContext& context, graph::EntityKind entity, uint32_t label_or_type,
            std::vector<graph::PropertyKeyId> keys);
 
-  // Whether this number of further entries leave the statement enough of its memory budget.
+  // Returns whether the statement's memory budget has room for that many further entries.
   static bool has_room(const QueryContext& context, uint64_t entries);
 
-  // Call before find(). False: the table cannot follow the changes, and has to be dropped.
+  // Applies the transaction's writes; call before find(). If the result is false, the caller must drop the table.
   bool catch_up();
   // Sets *out to the entities whose properties may equal the values, by ascending id. False: there may be more than
   // `most`.

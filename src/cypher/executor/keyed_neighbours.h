@@ -19,7 +19,7 @@ class KeyedNeighbours {
                                                const PlanExpand& expand);
   KeyedNeighbours(QueryContext& context, SubqueryFactory* subqueries, const PlanExpand& expand);
 
-  // Like Neighbours. False: walking the relationships of the node is cheaper.
+  // These two work as in Neighbours, but open() returns false if scanning the node's relationships is cheaper.
   bool open(const Frame& frame, graph::NodeId from, std::span<const graph::TypeId> types);
   uint32_t take(uint32_t most, uint64_t* nodes, uint64_t* relationships);
 

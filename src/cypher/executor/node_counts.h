@@ -58,7 +58,7 @@ class NodeMarks {
 
   size_t beyond_ = 0;  // nodes of all lists that the bitmap did not reach
   std::vector<uint64_t> bits_;
-  absl::flat_hash_map<graph::NodeId, uint32_t> counts_;  // of repeated nodes, and of those beyond the bitmap
+  absl::flat_hash_map<graph::NodeId, uint32_t> counts_;  // only for nodes that repeat or lie beyond the bitmap
   std::vector<graph::NodeId> nodes_;
 };
 
@@ -118,7 +118,7 @@ class NodeCounts {
   std::shared_ptr<Cells> array_;
   std::atomic<uint8_t>* small_ = nullptr;
   uint64_t size_ = 0;
-  absl::flat_hash_map<graph::NodeId, uint64_t> elsewhere_;  // beyond the array, or too large for a cell
+  absl::flat_hash_map<graph::NodeId, uint64_t> elsewhere_;  // counts for nodes beyond the array, and large counts
   NodeMarks unknown_;
   std::vector<uint32_t> places_;
 };

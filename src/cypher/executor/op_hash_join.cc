@@ -370,7 +370,7 @@ class HashJoin final : public Operator {
   GraphState built_from_;
   bool probing_ = false;
   Batch* in_ = nullptr;
-  std::vector<uint32_t> matching_, groups_;  // its rows that match, and their groups
+  std::vector<uint32_t> matching_, groups_;  // the rows of in_ that have a match, and their groups
   uint32_t position_ = 0, given_ = 0;
   std::vector<uint32_t> left_rows_, right_rows_;
 };

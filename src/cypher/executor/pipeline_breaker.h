@@ -20,7 +20,7 @@ class PipelineBreaker : public Operator {
   // A partial result must not refer to a QueryContext, because it is handed to another thread.
   struct Partial {
     virtual ~Partial() = default;
-    uint32_t count = 0;  // its rows or groups
+    uint32_t count = 0;  // the number of rows or groups in this partial result
   };
 
   // Consumes the whole input. start() must have opened the input before.

@@ -33,7 +33,7 @@ class PipelineReader {
   Executor& executor_;
   const PlanNode& plan_;
   Operator* input_ = nullptr;
-  std::unique_ptr<Morsels> morsels_;  // null: the input is read as it is
+  std::unique_ptr<Morsels> morsels_;  // null if the input is read on one thread
   std::unique_ptr<Team> team_;
   size_t next_morsel_ = 0;
   bool streaming_ = false;      // the input is open on a morsel

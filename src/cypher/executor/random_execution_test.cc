@@ -51,7 +51,7 @@ constexpr const char* kGraph[] = {
 
 class RandomAnalytics {
  public:
-  // shows_ids: entities may be returned. Those that a transaction creates have other ids in each run.
+  // If `shows_ids` is set, statements may return entities. New entities get different ids in each run.
   RandomAnalytics(uint32_t seed, bool shows_ids) : random_(seed), shows_ids_(shows_ids) {}
 
   std::string next() {

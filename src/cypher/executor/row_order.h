@@ -21,7 +21,7 @@ inline uint64_t sort_number(const Column& column, bool descending, uint32_t row)
 
 class RowOrder {
  public:
-  static constexpr size_t kBytesPerRow = 28;  // with the result of rows()
+  static constexpr size_t kBytesPerRow = 28;  // includes the memory for the result of rows()
   RowOrder(QueryContext& context, const Batch& rows, std::span<const SortKey> keys);
   size_t size() const { return entries_.size(); }
 
@@ -39,7 +39,7 @@ class RowOrder {
   };
   struct Before;
 
-  std::vector<std::pair<const Column*, bool>> keys_;  // with whether they descend
+  std::vector<std::pair<const Column*, bool>> keys_;  // each key's column, and whether the order is descending
   size_t decided_keys_ = 0;  // the number of leading keys that are equal whenever the entries' numbers are
   MemoryAccount memory_;
   std::vector<Entry> entries_;

@@ -32,7 +32,7 @@ class SpillEncoder {
   void value(const graph::Value& value, bool keeps_long);
 
   std::string_view bytes() const { return bytes_; }
-  size_t memory() const { return memory_; }  // of the texts and values, once they are decoded
+  size_t memory() const { return memory_; }  // the bytes that the texts and values take once decoded
 
  private:
   void content(const graph::Value& value, bool keeps_long);

@@ -31,7 +31,7 @@ class SpilledJoin {
   struct Pair {
     SpillRun leading, other;
     uint32_t level = 0;
-    uint64_t rows_before = 0;  // of the other side, before it was last partitioned
+    uint64_t rows_before = 0;  // the number of rows that `other` had before its last partitioning
   };
   void add_pairs(HashPartitions& leading, HashPartitions& other, uint32_t level);
   bool join(const Pair& pair);

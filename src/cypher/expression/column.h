@@ -125,9 +125,9 @@ class Column {
     return has_ids() ? words_[row] == graph::kNoId : !nulls_.empty() && nulls_[row] != 0;
   }
   uint64_t unboxed_id(uint32_t row, graph::ValueType type) const;
-  void adopt(Form other);  // changes to a form that can also hold values of the other one
+  void adopt(Form other);  // changes this column to a form that can also hold values of the form `other`
   void set_word(uint32_t row, uint64_t word, bool null);
-  void copy_texts(uint32_t first);  // of the words from this row on
+  void copy_texts(uint32_t first);  // copies the strings that the rows from `first` on point to
   template <class Rows>
   void append_rows(const Column& from, uint32_t count, uint32_t size, Rows row_at);
 

@@ -17,18 +17,18 @@ inline bool is_data_error(ErrorCode code) {
     case ErrorCode::kArgument:
     case ErrorCode::kInvalidArgument:
     case ErrorCode::kArithmetic:
-    case ErrorCode::kSyntax:    // of a date in a string
-    case ErrorCode::kSemantic:  // of a regular expression
+    case ErrorCode::kSyntax:    // a malformed date in a string
+    case ErrorCode::kSemantic:  // an invalid regular expression
     case ErrorCode::kEntityNotFound:
     case ErrorCode::kProcedureCallFailed: return true;
     default: return false;
   }
 }
 
-// Holds the first data error back until it is known to count.
+// Holds back the first data error until the caller knows whether the error affects the result.
 class HeldError {
  public:
-  // False: `work` has failed with a data error. Other errors are thrown.
+  // Runs `work`, and returns false if it fails with a data error. Other errors are thrown.
   template <class Work>
   bool attempt(const Work& work) {
     try {

@@ -31,7 +31,7 @@ struct KernelCall {
   std::vector<uint8_t> nulls;  // empty, or for each row whether its result is null
   bool declined = false;
 
-  // For a row of map_words().
+  // The callback of map_words() returns this for a row that the kernel cannot compute.
   template <class T>
   T decline() {
     declined = true;

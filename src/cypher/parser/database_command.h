@@ -31,7 +31,7 @@ struct DatabaseCommand : Command {
   // Names are literals or parameters.
   Expr* name = nullptr;
   Expr* target = nullptr;  // an alias's target, or the new name in UNDROP
-  Expr* id = nullptr;      // of UNDROP and PURGE
+  Expr* id = nullptr;      // the ID clause of UNDROP and PURGE
   bool replace = false;    // CREATE OR REPLACE
   bool tolerant = false;   // IF EXISTS, IF NOT EXISTS
   bool cascade = false;    // CASCADE ALIASES

@@ -14,17 +14,17 @@ namespace graft::cypher {
 
 // The state that all parts of one search share.
 struct SearchContext {
-  Frame frame;                                  // the row
-  SubqueryFactory* subqueries = nullptr;        // for conditions
-  size_t slots = 0;                             // of frame.locals
-  std::vector<graph::RelationshipId> excluded;  // sorted: taken by other parts of the MATCH
-  uint64_t work = 0;                            // nodes and relationships looked at
+  Frame frame;                                  // the input row
+  SubqueryFactory* subqueries = nullptr;        // runs the subqueries in conditions
+  size_t slots = 0;                             // the number of slots in frame.locals
+  std::vector<graph::RelationshipId> excluded;  // the sorted relationships that other parts of the MATCH have bound
+  uint64_t work = 0;                            // the number of nodes and relationships visited
 };
 
 struct Place {
   uint32_t step = 0;    // the next step, counted over all segments
-  uint32_t rounds = 0;  // finished in this segment
-  uint32_t hops = 0;    // taken in this step of a nested segment
+  uint32_t rounds = 0;  // the number of finished repetitions of the current segment
+  uint32_t hops = 0;    // the number of relationships followed in the current step of a nested segment
 };
 
 struct ProductState {

@@ -208,7 +208,7 @@ void BreadthFirst::trace(uint32_t index, Route* route) const {
 
 namespace {
 
-// The first visit of `grown`, from `begin` on, that `other` completes. Meeting::forward is that of `grown`.
+// Finds the first visit of `grown`, from `begin` on, that meets `other`. Meeting::forward refers to `grown`.
 std::optional<Meeting> find_meeting(const BreadthFirst& grown, uint32_t begin, const BreadthFirst& other) {
   for (uint32_t i = begin; i < grown.size(); ++i) {
     if (!other.has_visited(grown[i].node)) continue;

@@ -39,11 +39,11 @@ class DepthFirst {
   // Pauses at the latest when SearchContext::work has reached `until`.
   SearchProgress next(uint64_t until = kUnbounded);
   const Route& route() const { return route_; }  // after kFound
-  // Paths that are longer than the present one are not wanted.
+  // Makes the search skip all paths that are longer than the current path.
   void stop_at_this_length() { task_.max_length = route_.relationships.size(); }
   // After kFound: stores the route, sharing prefixes with other stored routes, and returns a handle for trace().
   uint32_t keep_route() { return link_levels(levels_.size() - 1); }
-  void trace(uint32_t kept, Route* route) const;  // not for nested patterns
+  void trace(uint32_t kept, Route* route) const;  // rebuilds a stored route; does not support nested patterns
   size_t held_bytes() const;
 
  private:

@@ -15,9 +15,9 @@ class Distances {
   // `backward` must be the automaton of the same pattern as `forward`, read from its other end.
   Distances(PathAutomaton* forward, PathAutomaton* backward);
 
-  // Begins with an open end: the caller expands tree() as far as it needs.
+  // Starts a search whose end node is unknown. The caller then expands tree() as far as necessary.
   void start_at(graph::NodeId from);
-  // Begins with both ends known. None: there is no walk of at most max_length.
+  // Starts a search between two known nodes. Returns nullopt if no walk of at most max_length connects them.
   std::optional<Meeting> start_between(graph::NodeId from, graph::NodeId to, uint64_t max_length);
   BreadthFirst& tree() { return forward_; }
   // Sets *route to the walk through the meeting. Returns false if the walk violates the pattern's bounds or has a
@@ -42,7 +42,7 @@ class Distances {
   bool between_ = false;
   uint64_t shortest_ = 0;
   std::optional<uint64_t> horizon_;
-  bool corridor_is_cut_ = false;  // there are longer walks
+  bool corridor_is_cut_ = false;  // walks exist that are longer than those in corridor_
   BreadthFirst rest_forward_, rest_backward_;
   Route tail_;
 };

@@ -267,7 +267,7 @@ void PathSearch::read_table() {
 std::optional<SearchProgress> PathSearch::next_end_of_table() {
   if (!table_ends_) {
     std::vector<graph::NodeId> ends = table_.ends();
-    std::erase_if(ends, [&](graph::NodeId end) {  // those that next_end() has dealt with
+    std::erase_if(ends, [&](graph::NodeId end) {  // drop the ends that next_end() has already handled
       return distances_.tree().nearest_match(backward_, {end, {}}) < next_visit_;
     });
     table_ends_.emplace(ends.rbegin(), ends.rend());

@@ -20,7 +20,7 @@ namespace graft::cypher {
 
 class PathSearch {
  public:
-  // backward: mirrored(forward). wanted: the results to bind, by slot. All must outlive the search.
+  // `backward` is mirrored(forward), and `wanted` marks the slots to bind. All arguments must outlive the search.
   PathSearch(SearchContext* search, const SearchPattern& forward, const SearchPattern& backward,
              const std::vector<bool>& wanted);
   void resolve();
@@ -71,14 +71,14 @@ class PathSearch {
   bool reaching_ = false;  // the ends come from reach_, since no path is wanted
   Phase phase_ = Phase::kDone;
   uint32_t next_visit_ = 0;
-  uint64_t found_ = 0, found_length_ = 0;  // paths or groups to this end
+  uint64_t found_ = 0, found_length_ = 0;  // found_ counts the paths or groups to the current end node
   // The paths of found_length_ that back_ has returned and that table_ must not return again, each stored as its
   // relationships and segment ends. Beyond kMaxGiven, back_ has to finish the current end node itself.
   static constexpr size_t kMaxGiven = 4096;
   std::vector<uint64_t> given_;
   bool given_is_complete_ = true;
-  std::span<const PathTable::Path> table_paths_;          // still to read, to this end
-  std::optional<std::vector<graph::NodeId>> table_ends_;  // still to read, from the back
+  std::span<const PathTable::Path> table_paths_;          // the unread paths to the current end node
+  std::optional<std::vector<graph::NodeId>> table_ends_;  // the unread end nodes; the last is read first
   // The present result is that of a depth-first search, or a visit of a tree, or else route_.
   DepthFirst* source_ = nullptr;
   const BreadthFirst* tree_ = nullptr;

@@ -34,8 +34,8 @@ class PathTable {
   bool is_complete() const { return state_ == State::kComplete; }
 
   // These three require is_complete().
-  std::vector<graph::NodeId> ends() const;                  // the nearest first
-  std::span<const Path> paths_to(graph::NodeId end) const;  // the shortest first; at least those that are selected
+  std::vector<graph::NodeId> ends() const;                  // sorted by distance
+  std::span<const Path> paths_to(graph::NodeId end) const;  // sorted by length; includes all selected paths
   void trace(const Path& path, Route* route) const { listing_->trace(path.route, route); }
 
  private:

@@ -54,10 +54,10 @@ class Reach {
   std::vector<uint64_t> visited_bits_;
   absl::flat_hash_set<graph::NodeId> visited_;  // visited nodes that visited_bits_ does not cover
   Level frontier_, next_;
-  uint32_t depth_ = 0;             // of next_
+  uint32_t depth_ = 0;             // the distance of the nodes in next_ from the start
   uint64_t read_ = 0, given_ = 0;  // positions in frontier_ and next_
   bool next_is_complete_ = false;
-  std::array<graph::NodeId, 16> ahead_{};  // of the frontier; their lists are being fetched
+  std::array<graph::NodeId, 16> ahead_{};  // the frontier's next nodes, whose adjacency lists are being prefetched
   size_t ahead_at_ = 0, ahead_size_ = 0;
   std::vector<uint64_t> nodes_, relationships_;
 };

@@ -36,7 +36,7 @@ struct PathStep {
   Slot list = kNoSlot;
 };
 
-// length(p) <= $n, where a quantifier cannot have a parameter: rounds + others <= parameter, or < if strict.
+// A bound such as length(p) <= $n. The search requires rounds + others <= parameter, or < if the bound is strict.
 struct RoundLimit {
   std::string parameter;
   int64_t others = 0;
@@ -54,8 +54,8 @@ struct PathSegment {
   std::vector<Slot> inner_node;
   std::vector<Expr*> inner_conditions;
   Slot round_path = kNoSlot;
-  std::vector<Expr*> round_conditions;  // read variables of one round
-  std::vector<Expr*> late_conditions;   // also for each round, but read other parts of the pattern
+  std::vector<Expr*> round_conditions;  // conditions that read only the variables of one round
+  std::vector<Expr*> late_conditions;   // conditions on each round that also read other parts of the pattern
   // The slots that receive the results.
   Slot relationships = kNoSlot, length = kNoSlot;
   std::vector<std::pair<Slot, Slot>> groups;  // variable of a round -> list over the rounds
@@ -75,7 +75,7 @@ struct PathReduction {
   Over over = kRelationships;
   size_t first_segment = 0, last_segment = 0;
   Slot of_round = kNoSlot;       // kRounds: the variable whose values are the elements
-  std::vector<Expr*> condition;  // the one call; its list is not evaluated
+  std::vector<Expr*> condition;  // holds exactly one call, whose list argument is not evaluated
 };
 
 struct SearchPattern {

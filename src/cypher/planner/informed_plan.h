@@ -14,7 +14,7 @@ namespace graft::cypher {
 // Whether the plan made from counts is expensive enough to justify planning again with samples.
 bool is_worth_sampling(const PlannedStatement& from_counts, const PlannerOptions& options);
 
-// plan: plans the statement anew. It is called several times, to see which parameters make a difference to the plan.
+// `plan` plans the statement from scratch. It is called several times, to find the parameters that affect the plan.
 PlannedStatement plan_with_samples(const std::function<PlannedStatement()>& plan, FilterSampler* sampler);
 
 // Whether the plan is good for the sampler's call. all: also tries the filters that only a change of the data affects.

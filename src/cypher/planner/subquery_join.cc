@@ -12,7 +12,7 @@ namespace graft::cypher {
 
 namespace {
 
-constexpr double kLookupCost = 8;    // of a run that only looks its node up
+constexpr double kLookupCost = 8;    // the cost of a run that only looks up its node in the join
 constexpr double kRequiredGain = 2;  // the join uses memory, and only one thread
 // Runs that cost this share of the join come first, in case there are far fewer runs than estimated.
 constexpr double kTrialShare = 1.0 / 16;

@@ -10,7 +10,7 @@ namespace graft::cypher {
 
 void add_legacy_index_procedures(ProcedureRegistry& registry);  // db.createIndex, db.createUniquePropertyConstraint
 
-// For db.indexes().
+// The columns and rows of db.indexes().
 std::vector<ProcedureOutput> legacy_index_columns();
 Row legacy_index_row(const graph::GraphView& view, const graph::IndexDefinition& index);
 

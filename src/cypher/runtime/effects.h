@@ -21,8 +21,8 @@ enum class Effect : uint8_t {
   kAsksMember,    // this member's own state: transactions, settings, plans, health. Needs no current version
   kReadsRecords,  // users, roles, databases
   kChangesOwnPassword,
-  kChangesUsers,      // or roles, privileges, allowed hosts
-  kChangesDatabases,  // or aliases
+  kChangesUsers,      // changes users, roles, privileges or allowed hosts
+  kChangesDatabases,  // changes databases or aliases
   kChangesMembers,    // or the leader, or the format
   kTransfersPages,    // transfers any database's pages for lgraph_backup; the procedure checks privileges itself
   kBeginsBackup,

@@ -26,7 +26,7 @@ class SpillSpace {
  public:
   struct Options {
     std::string directory;              // made when it is first needed
-    uint64_t limit_bytes = UINT64_MAX;  // of all files together
+    uint64_t limit_bytes = UINT64_MAX;  // the limit on the total size of all spill files
     uint32_t test_rows = 0;             // for tests: if not 0, operators spill after this many rows
     env::DiskMeter* disk = nullptr;     // null: only a failed write shows that the disk is full
     // Closes deleted files in the background, since that is slow for large files. If null, ~File() closes them.

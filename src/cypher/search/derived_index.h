@@ -115,7 +115,7 @@ class DerivedIndex {
   mutable std::shared_mutex mutex_;  // guards the fields below; the builder reads them without locking
   HnswGraph graph_;
   absl::btree_map<uint64_t, Block> blocks_;
-  absl::btree_set<Entry> entries_;  // of all blocks, without kNoPoint
+  absl::btree_set<Entry> entries_;  // the entries of all blocks, except those with kNoPoint
   graph::VectorBlock total_;
   bool broken_ = false;  // an update threw an exception, so the index is inconsistent
 };

@@ -71,7 +71,7 @@ class DerivedIndex::Search {
       WorkMeter::steps(1);
       const bool usable =
           !std::ranges::binary_search(stale, graph::vector_block_of(at->id), {}, &VectorBlocks::value_type::first);
-      // Equal vectors come in the order of their ids: once one is not among the best, neither are the others.
+      // Equal vectors are sorted by id. Once one of them misses the best hits, the remaining ones miss too.
       if (usable && probe_.accepts(at->id) && !add(*at)) at = entries.upper_bound({point, at->hash, UINT64_MAX});
       else ++at;
     }

@@ -57,12 +57,12 @@ bool VectorFiles::save(VectorIndexKey key, const DerivedIndex& index) {
   if (status.ok()) return true;
   env::trace(env::TraceLevel::kWarning, "search", "{} cannot be written, so the next start has more to build: {}", path,
              status.error().message);
-  static_cast<void>(files_.remove(unfinished));  // it may not exist
+  static_cast<void>(files_.remove(unfinished));  // the file may not exist
   return false;
 }
 
 void VectorFiles::remove(VectorIndexKey key) {
-  static_cast<void>(files_.remove(path_of(key)));  // it may not exist; else keep_only() tries again
+  static_cast<void>(files_.remove(path_of(key)));  // after a real failure, keep_only() tries again
 }
 
 void VectorFiles::keep_only(const std::vector<VectorIndexKey>& keys) {

@@ -39,7 +39,7 @@ class VectorQuantizer {
         x.scale * y.scale * static_cast<double>(dot_product_(a + sizeof(Header), b + sizeof(Header), number_bytes_));
     return similarity_ == graph::VectorSimilarity::kInnerProduct ? -dot : x.square + y.square - 2 * dot;
   }
-  // The highest score that vectors with these codes can be expected to have. distance: that of the codes.
+  // Returns the highest score to expect of vectors with the codes a and b. `distance` is the distance of the codes.
   float best_score(const char* a, const char* b, double distance) const;
 
  private:

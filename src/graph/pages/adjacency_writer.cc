@@ -74,7 +74,7 @@ void AdjacencyWriter::prefetch(Changes changes) const {
     const uint64_t* entry = table.entry(adjacency_page(change.node));
     const char* bytes = entry == std::exchange(last, entry) ? nullptr : table.peek(entry);
     if (bytes == nullptr) continue;
-    __builtin_prefetch(bytes - 1);  // its header tells which fork made it
+    __builtin_prefetch(bytes - 1);  // the page's header names the fork that created the page
     const size_t size = std::min<size_t>(storage::slot_length_field(*entry), kMostBytes);
     for (size_t at = 0; at < size; at += kLineBytes) __builtin_prefetch(bytes + at);
   }
@@ -171,7 +171,7 @@ void AdjacencyWriter::change_group(const AdjacencyGroup* group, Changes changes)
   append_group(type);
 }
 
-// Of entries_.
+// Appends entries_ to the page image as one group.
 void AdjacencyWriter::append_group(TypeId type) {
   const uint32_t count = entries_.count();
   if (count == 0) return;
@@ -270,7 +270,7 @@ bool AdjacencyWriter::join_next_leaf(const std::string& key) {
   return true;
 }
 
-// Of entries_.
+// Writes the range from `from` to `to` of entries_ as a leaf page.
 void AdjacencyWriter::put_leaf(storage::PageNo no, uint32_t from, uint32_t to) {
   const HubLeaf header{to - from, entries_.wide() ? 1u : 0u};
   char* page = fork_.put(leaves_, no, sizeof(header) + entries_.bytes(to - from));

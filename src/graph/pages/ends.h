@@ -47,7 +47,7 @@ class Ends {
     return split(PackedWords(ranks + 1, packing_.width)[rank]);
   }
 
-  // For scans of the form kPacked.
+  // Lets a scan read the packed words directly. The page must have the form kPacked.
   PackedWords words() const { return {page_ + kPackedEndsOffset, packing_.width}; }
   NodePair split(uint64_t word) const {
     return {packing_.start_base + (word >> packing_.end_width),

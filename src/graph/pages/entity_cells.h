@@ -22,7 +22,7 @@ class EntityCells {
   void for_each(uint64_t id, const F& visit) {
     for_each_cell(id, [&](PropertyKeyId key, StoredValue value) {
       if (value.empty()) value.encoded = reader_.page(long_value_table(generation_, kind_, key), id);
-      if (!value.empty()) visit(key, value);  // else damaged, and reported by the store
+      if (!value.empty()) visit(key, value);  // an empty value means damage, which the store reports
     });
   }
 

@@ -46,7 +46,7 @@ class ReceiptReader {
   const uint32_t generation_;
 };
 
-void insert_receipt(storage::Fork& fork, const Meta& meta, const Receipt& receipt);  // its id must be new
-void erase_receipt(storage::Fork& fork, const Meta& meta, const Receipt& receipt);   // as it was read
+void insert_receipt(storage::Fork& fork, const Meta& meta, const Receipt& receipt);  // the id must be unused
+void erase_receipt(storage::Fork& fork, const Meta& meta, const Receipt& receipt);   // pass the stored receipt
 
 }  // namespace graft::graph

@@ -13,7 +13,7 @@ namespace graft::graph {
 // A value in its encoded form, or as the bits of a fixed-width type (column_format.h).
 struct StoredValue {
   std::string_view encoded;
-  ValueType type = ValueType::kNull;  // of the bits
+  ValueType type = ValueType::kNull;  // the type of the value in `bits`
   uint64_t bits = 0;
 
   bool empty() const { return encoded.empty() && type == ValueType::kNull; }

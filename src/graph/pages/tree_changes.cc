@@ -300,7 +300,7 @@ class TreeMerge {
   const storage::TableId table_;
   const uint32_t value_bytes_;
   TreeHeader header_;
-  NodeCells cells_;  // of the node that is being written: the nodes above it wait for their children
+  NodeCells cells_;  // the cells of the node being written; one buffer suffices, as parents wait for children
 };
 
 }  // namespace

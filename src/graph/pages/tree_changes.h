@@ -12,7 +12,7 @@ namespace graft::graph {
 struct TreeChange {
   std::string_view key;  // at most kMaxTreeKeyBytes
   uint64_t value = 0;
-  bool add = true;    // or erase; adding a key that exists replaces its value
+  bool add = true;    // false erases the key; adding a key that exists replaces its value
   bool done = false;  // the result: the key was added, or erased
 };
 

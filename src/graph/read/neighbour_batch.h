@@ -21,7 +21,7 @@ class NeighbourBatch {
     first_ = end_ = 0;
   }
 
-  // As GraphView::expand, for nodes[i], which is not kNoId. i must not decrease.
+  // Works like GraphView::expand for nodes[i], which must not be kNoId. `i` must not decrease from call to call.
   void open(size_t i, NeighbourCursor* cursor) {
     if (i >= end_) look_up_from(i);
     if (view_->direct_) view_->open_section(nodes_[i], direction_, types_, sections_[i - first_], cursor);

@@ -67,13 +67,13 @@ class PropertyReader {
   const EntityKind kind_;
   const PropertyKeyId key_;
   const bool strings_;
-  ValueType type_ = ValueType::kNull;  // of the values read last
+  ValueType type_ = ValueType::kNull;  // the type of the values that were read last
   std::vector<Page> pages_;            // a direct-mapped cache, which grows while it misses often
   std::vector<Packing> packings_;      // parallel to pages_, once packed pages have been read
   storage::TableReader table_;
-  std::optional<OtherTables> other_tables_;  // once the present call has needed them
+  std::optional<OtherTables> other_tables_;  // set when the current call first needs those tables
   storage::PageNo loaded_last_ = 0;
-  size_t misses_ = 0, prefetched_ = 0;  // of the present call
+  size_t misses_ = 0, prefetched_ = 0;  // counted within the current call
 };
 
 }  // namespace graft::graph

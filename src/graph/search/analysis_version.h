@@ -37,7 +37,7 @@ AnalysisVersion cluster_analysis(const GraphView& view);
 AnalysisVersion next_analysis(const IndexDefinition& index, AnalysisVersion cluster);
 
 AnalysisVersion analysis_of(const IndexDefinition& index);
-void set_analysis(const AnalysisVersion& version, IndexDefinition* index);  // and removes the successor
+void set_analysis(const AnalysisVersion& version, IndexDefinition* index);  // also clears the index's successor
 
 // The index that is being built to replace this one. It is kPopulating, and not listed in the catalog.
 std::optional<IndexDefinition> successor_of(const IndexDefinition& index);

@@ -71,7 +71,7 @@ void split_ascii_words(std::string_view text, size_t max_bytes, const Word& word
       continue;
     }
     for (size_t i = 0; i < piece.size(); ++i) {
-      constexpr char kSmallBit = 0x20;  // digits have it too
+      constexpr char kSmallBit = 0x20;  // set in lower-case letters, and also in digits
       folded.clear();
       for (; i < piece.size() && is_ascii_word_character(piece[i]); ++i)
         folded.push_back(static_cast<char>(piece[i] | kSmallBit));

@@ -50,7 +50,7 @@ struct TextSegment {
   // The total size of the segment's original texts, and of the texts that have been deleted since.
   uint64_t size = 0, deleted = 0;
   State state = State::kIdle;
-  uint32_t slot = 0;  // decides the numbers of its pages
+  uint32_t slot = 0;  // determines the page numbers of the segment
   uint32_t pages = 0;
   Place merged;  // for kMergeInput: the position at which the merge resumes
 };

@@ -13,7 +13,7 @@ struct MadeEntity {
   uint64_t id = kNoId;
   Value properties;  // a map that contains no virtual entities
   Value labels;      // of a node: a list of strings
-  Value type;        // of a relationship: a string
+  Value type;        // a relationship's type, as a string
   NodeId start = kNoId, end = kNoId;
   std::string element_id() const { return std::to_string(static_cast<int64_t>(id)); }
 };

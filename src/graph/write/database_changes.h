@@ -36,7 +36,7 @@ bool holds_anything(const GraphView& graph);
 void erase_database(GraphMutations& transaction, const DatabaseRecord& database, const Dropping* dropping,
                     absl::FunctionRef<void()> check);
 void undrop_database(GraphMutations& transaction, const KeptGraph& dropped, const std::string& name);
-void erase_unfinished_database(GraphMutations& transaction, const DatabaseRecord& unfinished);  // with its aliases
+void erase_unfinished_database(GraphMutations& transaction, const DatabaseRecord& unfinished);  // also its aliases
 
 // Returns the database called `name`, if any, which `unfinished` will replace. Fails with kDatabaseExists if `name` is
 // now an alias, or belongs to a database created after `unfinished`.

@@ -13,7 +13,7 @@
 namespace graft::graph {
 namespace {
 
-// A step holds up other writers for about as long as one of their batches.
+// One step delays other writers about as long as one batch of ordinary writes takes.
 constexpr uint64_t kCopiedPerStep = 1024;
 constexpr ReplayCost kCostOfCopyStep = std::chrono::milliseconds(40);
 

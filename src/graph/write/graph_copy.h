@@ -19,7 +19,7 @@ struct CopyPosition {
     kLabels,
     kTypes,
     kKeys,
-    kIndexes,  // and constraints
+    kIndexes,  // indexes and constraints
     kNodes,
     kRelationships,
     kReceipts,

@@ -78,7 +78,7 @@ class WriteBatch final : public PendingWrites {
 
   OpenGraph& graph_;
   const GraphWriter& writer_;
-  std::vector<AdjacencyChange> relationships_;  // as entries of their start nodes
+  std::vector<AdjacencyChange> relationships_;  // each as an entry in its start node's adjacency list
   Concerned nodes_, pairs_;
   std::vector<IndexChanges> indexes_;
   absl::InlinedVector<Count, 8> counts_;

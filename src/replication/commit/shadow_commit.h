@@ -27,7 +27,7 @@ class ShadowCommit : public SteppedCommit {
  private:
   void clean_up() final;
 
-  graph::DatabaseNo shadow_ = 0;  // 0: none yet
+  graph::DatabaseNo shadow_ = 0;  // 0 until the shadow is created
 };
 
 // Commits a huge transaction, which no member could apply at once: its changes go to a copy of the database in pieces.

@@ -22,7 +22,7 @@ bool Presence::is_away(env::Duration now) const {
   return !is_heard(Direction::kIncoming, now) || !is_heard(Direction::kOutgoing, now);
 }
 
-// A member that dies falls silent on its two connections up to a ping apart. That is not one-way contact.
+// A dead member's two connections fall silent up to one ping interval apart, which must not count as one-way contact.
 bool Presence::is_heard_only(Direction direction, env::Duration now) const {
   const Direction other = direction == Direction::kIncoming ? Direction::kOutgoing : Direction::kIncoming;
   if (!is_heard(direction, now) || is_heard(other, now)) return false;

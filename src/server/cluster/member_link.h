@@ -25,7 +25,7 @@ class MemberLink : public std::enable_shared_from_this<MemberLink> {
     std::function<void(Status)> on_end;
   };
 
-  // client: "address:port".
+  // `client` is the address of the original client, as "address:port".
   static std::shared_ptr<MemberLink> open(const StatementServices& services, raft::MemberId member,
                                           const std::string& client, ClientLogin login);
   MemberLink(const StatementServices& services, ClientLogin login);

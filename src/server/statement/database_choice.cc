@@ -8,7 +8,7 @@
 namespace graft::server {
 namespace {
 
-// One error for all causes, so that it does not tell which users exist.
+// All causes give the same error, so that the error does not reveal which users exist.
 Status check_impersonation(const graph::GraphView& newest, const StatementSetting& setting) {
   const auto own = setting.services->rights->of(setting.impersonator, setting.external.get(), newest);
   if (own->password_change_required()) return password_expired_error();

@@ -83,7 +83,7 @@ class PastVersion {
   }
 
   const graph::GraphView& view() const { return *view_; }
-  // Whether its database's pool, or that of all statements, is half full.
+  // Returns whether the memory pool of the database, or the pool of all statements, is half full.
   bool is_in_the_way() const {
     const auto half_full = [](const cypher::MemoryPool* pool) {
       return pool != nullptr && pool->used() > pool->limit() / 2;

@@ -30,7 +30,7 @@ struct CopyState {
     CopyContent content = {};
     std::array<std::optional<CopyContent>, kSnapshotNames> snapshots = {};
     std::optional<CopyContent> before = {};  // the content before the last commit, if that commit can be undone
-    bool earlier_state = false;              // dropped, while its database lived on
+    bool earlier_state = false;              // a dropped former state of a database that still exists
     auto operator<=>(const Database&) const = default;
   };
   std::array<std::optional<Database>, kCopyNames> databases = {};
@@ -42,7 +42,7 @@ struct CopyState {
 struct CopyOperation {
   enum class Kind {
     kWrite,
-    kUndo,  // of the last commit
+    kUndo,  // undoes the last commit
     kRead,
     kCreate,
     kCopy,

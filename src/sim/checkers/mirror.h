@@ -46,7 +46,7 @@ class Mirror {
 
   std::map<std::string, Versions> entities_;
   std::map<std::string, int> degrees_;
-  int64_t tx_ = 0, seq_ = 0;  // of the last change
+  int64_t tx_ = 0, seq_ = 0;  // the position of the last applied change
   int64_t whole_tx_ = 0;
 };
 

@@ -30,7 +30,7 @@ Status check_routing(SimCluster& cluster) {
   if (leading < 0) return Error{ErrorCode::kUnavailable, "nobody leads"};
   const replication::ReplicaStatus leader = cluster.machine(leading).replica->status();
   for (const replication::Member& member : leader.members) {
-    // A copy may run under the same id. The others refuse one of the two processes.
+    // A copy may run under the same id. The other members refuse one of the two processes.
     std::string fault = "is down";
     for (const int i : cluster.up()) {
       const Machine& machine = cluster.machine(i);

@@ -95,7 +95,7 @@ std::vector<std::optional<Incarnation>> TenantModel::meanings(const TenantAccess
   return found;
 }
 
-// The meanings of its name that existed at its log index, and were online.
+// Returns the databases that had the access's name at its log index, and were online.
 std::set<Incarnation> TenantModel::served_by(const TenantAccess& access, bool writes) const {
   const auto was_online = [&](Incarnation incarnation) {
     bool existed = false;

@@ -50,7 +50,7 @@ struct TenantAccess {
   raft::LogIndex sees = 0;                                    // commits up to this index must be visible
   size_t commands_sent = std::numeric_limits<size_t>::max();  // when the transaction had chosen its database
   Outcome outcome = Outcome::kUnknown;
-  raft::LogIndex index = 0;     // of its bookmark
+  raft::LogIndex index = 0;     // the log index in the transaction's bookmark
   bool not_found = false;       // the server answered that the database does not exist
   bool leader_changed = false;  // during a write: see Completion
 

@@ -56,7 +56,7 @@ class ClientConnection final : public env::ConnectionHandler, public std::enable
   Answered done_;
   size_t requests_ = 0;
   std::vector<Response> responses_;
-  Rows rows_;  // of the next response
+  Rows rows_;  // the rows received for the next response
 };
 
 }  // namespace graft::sim

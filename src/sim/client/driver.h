@@ -44,14 +44,14 @@ enum class Outcome { kCommitted, kFailed, kUnknown };  // kFailed: certainly wit
 
 struct Completion {
   Outcome outcome = Outcome::kFailed;
-  std::vector<Rows> results;  // by query; complete only if it has committed
-  raft::LogIndex index = 0;   // of its bookmark
+  std::vector<Rows> results;  // one for each query; complete only if the transaction has committed
+  raft::LogIndex index = 0;   // the log index in the transaction's bookmark
   // Whether the leader changed during the transaction. A write's bookmark may then name a later entry than its commit:
   // a former leader that learns the outcome from its successor, or from a snapshot, does not learn the index.
   bool leader_changed = false;
   std::string server;               // host of the last attempt
-  std::string status;               // of the last attempt's FAILURE, if it had one
-  std::string message;              // likewise
+  std::string status;               // the status code of the last attempt's FAILURE, if any
+  std::string message;              // the message of that FAILURE
   std::string received;             // the bytes that servers sent, in all attempts
   std::vector<Duration> conflicts;  // the duration of each attempt that ended in a conflict
 };

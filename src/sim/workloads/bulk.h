@@ -20,11 +20,11 @@ class BulkWorkload final : public Workload {
 
  private:
   struct Cell {
-    size_t group = 0;  // the number in its label
+    size_t group = 0;  // the number in the cell's label
     Outcome outcome = Outcome::kUnknown;
-    raft::LogIndex earliest = 0, latest = std::numeric_limits<raft::LogIndex>::max();  // of its commit
-    bool follows = false;        // the cell before it belongs to the same statement
-    bool shares_batch = false;   // and to the same batch
+    raft::LogIndex earliest = 0, latest = std::numeric_limits<raft::LogIndex>::max();  // bound the commit's index
+    bool follows = false;        // the previous cell belongs to the same statement
+    bool shares_batch = false;   // the previous cell belongs to the same batch
     int times = 0;               // how often the cell exists at the end of the run
     std::vector<int64_t> marks;  // the cell's marks at the end of the run
   };

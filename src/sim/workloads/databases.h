@@ -27,7 +27,7 @@ class DatabasesWorkload final : public Workload {
   void note_answer(int client, const Completion& completion, TenantAccess* access);
 
   std::deque<TenantModel> tenants_;
-  std::vector<size_t> administered_;       // by client: its tenant
+  std::vector<size_t> administered_;       // the tenant that each client administers
   std::vector<raft::LogIndex> bookmarks_;  // by client
   raft::LogIndex acknowledged_ = 0;        // the newest commit that any client has been told of
   int64_t items_ = 0;

@@ -26,8 +26,8 @@ class ExpiryWorkload final : public Workload {
 
  private:
   struct Owner {
-    bool has_lease = false;         // else a session
-    std::optional<int64_t> due_ms;  // the latest that was acknowledged
+    bool has_lease = false;         // false: the owner has a session instead
+    std::optional<int64_t> due_ms;  // the latest deadline that the server has acknowledged
   };
 
   void operate(int client) override;

@@ -51,7 +51,7 @@ class HistoryWorkload final : public Workload {
 
   const std::string database_, enrichment_;
   const bool audits_all_members_;
-  std::vector<Write> writes_;  // by the number in their metadata
+  std::vector<Write> writes_;  // indexed by the number in each write's transaction metadata
   Mirror mirror_;
   std::string cursor_;                                             // empty: before the first poll
   std::map<int64_t, std::pair<std::string, GraphFacts>> sampled_;  // by txId: the sample's origin and content

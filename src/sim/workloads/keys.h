@@ -28,10 +28,10 @@ class KeysWorkload final : public Workload {
   struct Key {
     size_t database = 0, number = 0;
     bool two_statements = false;
-    size_t rows = 1;  // of its answer, each with the value
+    size_t rows = 1;  // the number of rows in the answer, each of which holds the value
     Duration first_sent{0};
     bool answered = false;
-    std::optional<int64_t> value = {};  // as answered within the window
+    std::optional<int64_t> value = {};  // the value that the server returned within the idempotency window
     bool may_lapse = false;             // a try may have reached the leader after the window
 
     std::string name() const;

@@ -20,7 +20,7 @@ namespace {
 struct ArchivedCommit {
   std::optional<env::Duration> time;  // like the user: unknown in format 1
   std::string user;                   // empty: the cluster itself
-  replication::Position position;     // of its log entry, which other commits may share
+  replication::Position position;     // the position of the commit's log entry, which other commits may share
   ChangeCounts counts;
 
   std::string bookmark_before() const {

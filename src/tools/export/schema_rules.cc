@@ -97,7 +97,7 @@ class ShownRule {
   const graph::Value& row_;
 };
 
-// implied: gets the names of the constraints that come with them.
+// Adds to *implied the names of the constraints that the typed schemas create.
 std::vector<SchemaRule> typed_schema_rules(const graph::CatalogData& catalog, std::set<std::string>* implied) {
   std::vector<SchemaRule> rules;
   for (const graph::LabelSchema& schema : catalog.schemas()) {

@@ -50,9 +50,9 @@ graph::ValueType element_type(const std::vector<ListItem>& items);
 
 class ColumnSurvey {
  public:
-  struct Example {  // the first field of its shape
+  struct Example {  // the first field that has a given shape
     FieldShape shape;
-    uint64_t count;  // of such fields
+    uint64_t count;  // the number of fields with that shape
     size_t file;
     uint64_t line;
     std::string text;

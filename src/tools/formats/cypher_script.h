@@ -1,6 +1,6 @@
 #pragma once
 
-// Scripts that other products write, cut into statements without being parsed. One thread.
+// Splits the Cypher scripts of other products into statements, without parsing the statements. Not thread-safe.
 
 #include <string>
 #include <string_view>

@@ -1,6 +1,6 @@
 #pragma once
 
-// Tells the text formats of graphs from tables, and from one another. Any thread.
+// Detects whether a text file holds a table or a whole graph, and in which format. Thread-safe.
 
 #include <cstdint>
 #include <string_view>

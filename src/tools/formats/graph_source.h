@@ -1,6 +1,6 @@
 #pragma once
 
-// A whole graph, as other products save it: nodes and relationships together, each with keys of its own. One thread.
+// Reads a whole graph as other products save it: nodes and relationships mixed, with varying keys. Not thread-safe.
 
 #include <functional>
 #include <memory>
@@ -20,7 +20,7 @@ struct GraphRecord {
   };
   graph::EntityKind entity = graph::EntityKind::kNode;
   uint64_t line = 0;
-  graph::Value id, start, end;     // within the source; they are not stored
+  graph::Value id, start, end;     // the source's own ids, which are not stored
   std::vector<std::string> names;  // labels, or at most one type
   graph::Map properties;
   std::vector<Text> texts;

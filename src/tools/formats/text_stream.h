@@ -7,7 +7,7 @@
 
 namespace graft::tools {
 
-// A text file, byte by byte, for formats whose parts are not lines. One thread.
+// Reads a text file byte by byte, for formats that are not made of lines. Not thread-safe.
 class TextStream {
  public:
   static constexpr int kEnd = -1;

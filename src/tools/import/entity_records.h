@@ -1,6 +1,6 @@
 #pragma once
 
-// Nodes and relationships as a server streams them. Any thread.
+// Decodes the nodes and relationships that a server streams. Thread-safe.
 
 #include <map>
 #include <set>
@@ -28,7 +28,7 @@ struct RefusedValues {
 
 struct DecodedEntities {
   ImportBatch batch;                             // with the source's ids, as GraphDigest takes them
-  std::map<std::string, RefusedValues> refused;  // by key; they are not in the batch
+  std::map<std::string, RefusedValues> refused;  // the values that were left out of the batch, by property key
   std::set<std::string> zoned_keys;              // the keys that have a date-time in a named zone
 };
 

@@ -39,7 +39,7 @@ class GraphDigest {
       sum += other.sum;
     }
   };
-  std::map<std::string, Part> parts_;  // by their descriptions
+  std::map<std::string, Part> parts_;  // keyed by each part's description
 };
 
 }  // namespace graft::tools

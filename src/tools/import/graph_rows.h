@@ -18,7 +18,7 @@ class GraphRows {
   // Reads everything once, so that a damaged file is refused before anything is written, and finds the types of
   // texts. Returns warnings.
   Result<std::vector<std::string>> survey();
-  // Bad rows are in ImportBatch::bad only.
+  // Passes batches of nodes or relationships to `use`. Bad rows appear only in ImportBatch::bad.
   Status read(graph::EntityKind entity, const IdSpace& nodes, const std::function<Status(ImportBatch)>& use);
 
  private:

@@ -84,7 +84,7 @@ std::string stem_of_name(std::string name) {
   return stem;
 }
 
-// After their label, their id, or both: User, userId, User.email.
+// Tests whether a column is named after the nodes' label, their id or both, as in User, userId or User.email.
 bool is_named_after(const std::string& name, const EndNodes& nodes) {
   const std::string stem = stem_of_name(name), label = stem_of_name(nodes.label);
   if (!label.empty() && stem_of_name(name.substr(0, name.find('.'))) == label) return true;
@@ -100,7 +100,7 @@ bool has_word_of(const std::string& name, WordList list) {
 struct NameHint {
   size_t column = 0;
   bool start = false, end = false;
-  bool certain = false;   // it says start or end, and nothing else
+  bool certain = false;   // the column's name says only "start" or "end"
   bool id = false;        // of anything
   bool own_id = false;    // of the row
   bool property = false;  // a usual one

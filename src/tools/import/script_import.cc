@@ -21,7 +21,7 @@ using graph::Value;
 namespace {
 
 constexpr size_t kStatementsPerTransaction = 1000, kBytesPerTransaction = 1 << 20;
-// A dump gives its nodes such a label and a number, by which its relationships find them, and removes both at its end.
+// A dump marks its nodes with such a label and a number, to connect its relationships. The dump then removes both.
 constexpr const char* kTemporaryLabels[] = {"__mg_vertex__", "UNIQUE IMPORT LABEL"};
 
 // Whether it may share a transaction with its neighbours. A dump has a statement for each node and relationship.

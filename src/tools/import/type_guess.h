@@ -12,7 +12,7 @@ class TypeGuess {
   struct Row {
     size_t file = 0;  // in ImportSource::paths
     uint64_t line = 0;
-    std::vector<std::string> fields;  // of the open columns
+    std::vector<std::string> fields;  // only the columns whose type is not declared
   };
   struct Seen {  // the findings from one block of rows
     std::optional<Row> first;

@@ -1,4 +1,4 @@
-// Who may do what. A user who may not see the others is told why, and sees their own privileges.
+// The Access view. A user who may not list users and roles sees the reason, and their own privileges.
 import { connections } from '../app/session';
 import { isForbidden, type Failure } from '../bolt/errors';
 import { Button } from '../ui/controls';

@@ -13,7 +13,7 @@ export const endedBefore = takeBack<boolean>('ended') === true; // that is why t
 text.value = takeBack<string>('text') ?? text.peek();
 const keepText = () => putAside('text', isSecret(text.peek()) ? '' : text.peek());
 
-// The way to the provider and back loads the page anew.
+// The redirect to the identity provider and back reloads the page.
 addEventListener('pagehide', () => {
   if (!session.peek() || tokenEnded.peek()) keepText();
 });

@@ -1,4 +1,4 @@
-// The labels and types of a graph, each with a way to its look, the meaning of the colours, and what is not drawn.
+// The graph's legend: labels and types with their style controls, the meaning of colours, and hidden elements.
 import { theme } from '../app/theme';
 import { Label } from '../schema/label';
 import { lookOf, typeIn } from '../schema/look';

@@ -13,7 +13,7 @@ export const metadataFor = (statement: string): Parameters | undefined => {
 export const undoneIn = ({ undoes }: Parameters): number | undefined =>
   typeof undoes === 'bigint' ? Number(undoes) : undefined;
 
-// For each commit that is undone, by which one. An undo that was itself undone does not count.
+// Maps each undone commit to the commit that undid it. An undo that was itself undone does not count.
 export const standingUndos = (newestFirst: { txId: number; metadata: Parameters }[]): Map<number, number> => {
   const undoneBy = new Map<number, number>();
   for (const { txId, metadata } of newestFirst) {

@@ -24,7 +24,7 @@ inline uint64_t checked_sum(uint64_t a, uint64_t b) {
 
 struct MultiwayBindings {
   std::vector<graph::NodeId> nodes;                  // by slot
-  std::vector<graph::RelationshipId> relationships;  // by slot, those that are read
+  std::vector<graph::RelationshipId> relationships;  // by slot; set only for the slots that are read
   std::vector<Walked> walked;                        // by edge
   Batch* in = nullptr;
   uint32_t row = 0;

@@ -30,7 +30,7 @@ struct SampledFilter {
   // average is reported as the average, so that only hubs get plans of their own.
   std::optional<GraphSampler::Step> relationships;
   double relationship_count = 0, average_share = 0;
-  std::string text;  // tells the filters of a statement apart, also when it is planned again
+  std::string text;  // identifies the filter within its statement, also across repeated planning
 };
 
 // The inputs that an expression needs in order to be evaluated outside its statement.
@@ -48,9 +48,9 @@ struct ExpressionInputs {
 // A sampler serves one call of a statement, with that call's parameters.
 class FilterSampler {
  public:
-  // call: for the parameters and the clock; null: there are none.
+  // `call` provides the parameters and the clock, and may be null.
   FilterSampler(const graph::GraphView& view, const ExecutionOptions* call) : view_(view), call_(call) {}
-  // Above 0, since the data may change. None: a predicate failed or took too long, or there are too many filters.
+  // Never returns 0, as data may change. Returns nullopt if a predicate fails or is slow, or after too many filters.
   std::optional<double> share(const SampledFilter& filter);
   // Until the next call, share() reports this value for the variable's filters that have parameters. kNoSlot ends that.
   void assume(Slot variable, double share) { assumed_ = {variable, share}; }

@@ -14,7 +14,7 @@
 namespace graft::cypher {
 namespace {
 
-// The comparison with its sides exchanged. None: it is no comparison.
+// Returns the comparison with its sides exchanged, or nullopt if `kind` is not a comparison.
 std::optional<ExprKind> mirrored(ExprKind kind) {
   switch (kind) {
     case ExprKind::kEqual: return kind;
@@ -171,7 +171,7 @@ class Implications {
 }  // namespace
 
 std::vector<Expr*> implied_conditions(Expr* predicate, Arena* arena) {
-  if (!is_repeatable(predicate)) return {};  // its parts will be evaluated by the seek and by the filter
+  if (!is_repeatable(predicate)) return {};  // both the seek and the filter evaluate the operands
   Implications implications(arena);
   implications.add(predicate);
   std::vector<Expr*> out = implications.take();

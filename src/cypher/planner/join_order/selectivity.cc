@@ -87,7 +87,7 @@ std::optional<double> CardinalityEstimator::sampled_selectivity(const std::vecto
   return sample(variable, predicates);
 }
 
-// Of the indexes that serve one of the filter's equalities, the one with the most values. Sets `index_value` for it.
+// Picks the index with the most values among those that serve an equality of the filter. Sets `index_value`.
 const graph::IndexDefinition* CardinalityEstimator::index_for_equality(SampledFilter* filter) const {
   const graph::IndexDefinition* best = nullptr;
   const auto consider = [&](const Expr* property, const Expr* value) {

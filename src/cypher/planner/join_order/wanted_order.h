@@ -43,9 +43,9 @@ ServedOrder order_of_node_scan(Slot node, std::span<const OrderKey> keys);
 // An ORDER BY ... LIMIT after a MATCH.
 struct WantedOrder {
   std::vector<OrderKey> keys;  // the leading keys; empty if there is no such clause
-  double rows = 0;             // including those skipped; a guess for parameters
+  double rows = 0;             // SKIP plus LIMIT; a guess if either is a parameter
   bool more_keys = false;
-  bool grouped = false;  // by an aggregation or DISTINCT
+  bool grouped = false;  // an aggregation or DISTINCT precedes the sort
 };
 WantedOrder order_wanted_by(std::span<Clause* const> following);
 

@@ -62,7 +62,7 @@ class LookupPlanner {
   LookupPlanner(PlanDraft* draft, const Statistics& statistics, uint64_t few)
       : draft_(*draft), statistics_(statistics), few_(few) {}
 
-  // repeated: the plan may run many times. predicates: those that all of its rows have to pass next.
+  // `repeated` says that the plan may run many times. `predicates` are the filters that its rows pass next.
   void visit(PlanNode* top, bool repeated, std::vector<Expr*> predicates = {}) {
     for (PlanNode* n = top; n != nullptr; n = n->left) {
       each_expression(*n, [&](const Expr* e) { visit_subqueries(e); });

@@ -19,7 +19,7 @@ struct MultiwayCost {
 // Estimates a multiway join in the given order. `needed` has the slots that later operators read.
 MultiwayCost cost_of_multiway(const MultiwayPattern& pattern, const MultiwayOrder& order, const SlotSet& needed,
                               const CardinalityEstimator& estimates);
-// The nodes that pass their own filters, for each node at the other end of the edge.
+// Estimates how many candidates for `node` pass their filters, for each node at the other end of the edge.
 double growth_to(const MultiwayPattern& pattern, const PatternEdge& edge, Slot node,
                  const CardinalityEstimator& estimates);
 // The labels by which a scan can find this node of the pattern: its own, or else one that the counts prove.

@@ -29,7 +29,7 @@ void find_aggregations(const Expr* e, std::vector<const Expr*>* out) {
   for (const Expr* child : e->children) find_aggregations(child, out);
 }
 
-// The volatile conjuncts of a WHERE are evaluated last, so the others may move.
+// A WHERE evaluates its volatile conjuncts last, so its other conjuncts may move.
 bool is_volatile_in_filter_only(const Clause& clause) {
   if (clause.kind != ClauseKind::kWith) return false;
   ProjectionClause unfiltered = static_cast<const ProjectionClause&>(clause);
@@ -56,7 +56,7 @@ class PredicatePushdown {
     for (const Expr* e : predicates_) {
       SlotSet slots;
       collect_slots(e, &slots);
-      if (!all_bound(slots, bound)) guard(e);  // the others are evaluated before the pattern
+      if (!all_bound(slots, bound)) guard(e);  // fully bound predicates run before the pattern
     }
   }
 
@@ -285,8 +285,8 @@ class PredicatePushdown {
   const SlotSet& bound_;
   PlanDraft& draft_;
   SlotSet own_;           // the variables that the MATCH binds
-  SlotSet entity_lists_;  // those that are lists of nodes or relationships
-  SlotSet locals_;        // of all(), any(), none() and single()
+  SlotSet entity_lists_;  // the variables of own_ that are lists of nodes or relationships
+  SlotSet locals_;        // the variables that all(), any(), none() and single() declare
   bool has_selector_ = false, rows_dropped_ = false;
   std::vector<Expr*> predicates_;        // of the MATCH
   std::map<Slot, const Expr*> aliases_;  // of the projections passed
