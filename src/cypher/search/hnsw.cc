@@ -55,8 +55,10 @@ std::span<const HnswGraph::Point> links_in_layer(const Hnswlib& graph, HnswGraph
 std::vector<HnswGraph::Neighbour> select_neighbours(Hnswlib& graph, std::vector<HnswGraph::Neighbour> candidates,
                                                     size_t most) {
   constexpr size_t kFewLinks = 3;
+  // In very few dimensions every round chooses few links, so filling a long list would take hundreds of rounds.
+  constexpr size_t kEnoughLinks = 32;
   std::vector<HnswGraph::Neighbour> chosen;
-  while (!candidates.empty() && chosen.size() < most) {
+  while (!candidates.empty() && chosen.size() < std::min(most, kEnoughLinks)) {
     HnswQueue queue({}, candidates);
     graph.getNeighborsByHeuristic2(queue, most - chosen.size());
     const std::vector<HnswGraph::Neighbour> round = nearest_first(std::move(queue));
