@@ -81,7 +81,7 @@ endif
 # The tests that are marked as slow.
 test-slow: programs
 	@scripts/setup --tests
-	@for suite in tidy drivers cluster tools; do \
+	@for suite in tidy drivers cluster tools oidc; do \
 	  .venv/bin/python -m pytest -q -rfEs -s --timeout 1800 -m slow tests/$$suite || exit 1; done
 
 # Adds the slower tests: large graphs, more random statements, more simulator seeds.
