@@ -19,18 +19,6 @@ class ClusterTest : public ReplicaTest {
       ASSERT_TRUE(eventually([&] { return n->replica().status().state == ReplicaState::kServing; }));
     }
   }
-  // A write that finds the leader, whoever that is.
-  CommitOutcome write_somewhere(int64_t number) {
-    auto end = std::chrono::steady_clock::now() + kTestTimeout;
-    while (std::chrono::steady_clock::now() < end) {
-      auto outcome = leader().write(create_node("person", number));
-      if (outcome.ok()) return std::move(*outcome);
-      EXPECT_TRUE(is_retryable(outcome.error().code) || outcome.error().code == ErrorCode::kUnknownOutcome)
-          << outcome.error().message;
-    }
-    ADD_FAILURE() << "no write in time";
-    return {};
-  }
   bool all_equal(uint64_t nodes) {
     return eventually([&] {
       std::string sums;
@@ -43,22 +31,23 @@ class ClusterTest : public ReplicaTest {
       return true;
     });
   }
-  // The change before may not have ended on the leader yet, although its record is applied: as the error says, tried
-  // again.
-  Status add_member(const Member& m) {
-    Status added;
+  // Repeats a change of the members while the leader changes, the previous change is in flight, or a voter is slow.
+  Status change_members(const std::function<void(Replica&, std::function<void(Status)>)>& change) {
+    Status status;
+    const auto says = [&](const char* text) { return status.error().message.find(text) != std::string::npos; };
     eventually([&] {
       Awaited<Status> done;
-      leader().replica().add_member(m, done.callback());
-      added = done.get();
-      return added.ok() || added.error().message.find("in flight") == std::string::npos;
+      change(leader().replica(), done.callback());
+      status = done.get();
+      return status.ok() || !(is_retryable(status.error().code) || says("in flight") || says("would not answer"));
     });
-    return added;
+    return status;
+  }
+  Status add_member(const Member& m) {
+    return change_members([&](Replica& replica, auto done) { replica.add_member(m, std::move(done)); });
   }
   Status remove_member(raft::MemberId id) {
-    Awaited<Status> done;
-    leader().replica().remove_member(id, false, done.callback());
-    return done.get();
+    return change_members([&](Replica& replica, auto done) { replica.remove_member(id, false, std::move(done)); });
   }
   bool votes(raft::MemberId id) {
     for (const Member& m : leader().replica().status().members) {
@@ -88,7 +77,8 @@ TEST_F(ClusterTest, OthersWriteBetweenThePartsOfALargeTransaction) {
   write_somewhere(0);
   constexpr uint64_t kNodes = 3000;
   std::atomic<uint64_t> others{0};
-  for (int round = 1; round <= 3; ++round) {
+  // The scheduler decides how many other writes fit into one round.
+  for (int round = 1; round <= 3 || (others <= 20 && round <= 50); ++round) {
     std::atomic<bool> done{false};
     auto large =
         std::make_shared<TestWork>([](graph::GraphTransaction& t, bool with_budget) -> Result<ClientWrite::Outcome> {

@@ -17,11 +17,8 @@ class DoubtTest : public ReplicaTest {
       add(id, members(3)).newest_format = kOldestFormat;
       ASSERT_TRUE(nodes_.back()->start().ok());
     }
-    for (int i = 0; i < 5; ++i) ASSERT_TRUE(write(i));
+    for (int i = 0; i < 5; ++i) write_somewhere(i);
     ASSERT_TRUE(eventually([&] { return everybody_has(5); }));
-  }
-  bool write(int64_t number) {
-    return eventually([&] { return leader().write(create_node("person", number)).ok(); });
   }
   bool everybody_has(uint64_t nodes) {
     for (auto& n : nodes_) {
@@ -88,7 +85,7 @@ TEST_F(DoubtTest, AnEntryOfANewerProgramWaitsForOne) {
         << n->replica().status().reason;
     EXPECT_FALSE(std::filesystem::exists(n->directory() + "/damaged-1"));
   }
-  EXPECT_TRUE(write(5));
+  write_somewhere(5);
   EXPECT_TRUE(eventually([&] { return everybody_has(6); }));
 }
 

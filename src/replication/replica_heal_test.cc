@@ -61,15 +61,7 @@ class HealTest : public ReplicaTest {
     ASSERT_TRUE(all_equal());
   }
   void write(int count) {
-    for (int i = 0; i < count;) {
-      auto outcome = leader().write(create_node("person", written_));
-      if (!outcome.ok()) {
-        ASSERT_TRUE(is_retryable(outcome.error().code)) << outcome.error().message;
-        continue;
-      }
-      ++i;
-      ++written_;
-    }
+    for (int i = 0; i < count && !HasFailure(); ++i) write_somewhere(written_++);
   }
   bool all_equal() {
     return eventually([&] {

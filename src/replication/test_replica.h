@@ -133,14 +133,10 @@ class TestNode {
     kill();
   }
 
-  // Blocks log writes until `released` is true.
-  void hang_log(std::shared_ptr<std::atomic<bool>> released) {
-    doors_->log.post([released] { released->wait(false); });
-  }
+  // These block the writing or the applying of log entries until `released` is true.
+  void hang_log(std::shared_ptr<std::atomic<bool>> released) { hang(doors_->log, std::move(released)); }
+  void hang_apply(std::shared_ptr<std::atomic<bool>> released) { hang(doors_->apply, std::move(released)); }
 
-  void hang_apply(std::shared_ptr<std::atomic<bool>> released) {
-    doors_->apply.post([released] { released->wait(false); });
-  }
   Replica& replica() { return *replica_; }
   bool running() const { return replica_ != nullptr; }
   raft::MemberId id() const { return id_; }
@@ -191,6 +187,16 @@ class TestNode {
   env::DiskMeter* disk = nullptr;  // null: the real disk
 
  private:
+  // Returns once the role is blocked. A task that was queued earlier would otherwise process the caller's next write.
+  static void hang(env::TaskRunner& role, std::shared_ptr<std::atomic<bool>> released) {
+    Awaited<bool> blocked;
+    role.post([released = std::move(released), done = blocked.callback()] {
+      done(true);
+      released->wait(false);
+    });
+    blocked.get();
+  }
+
   std::string directory_;
   raft::MemberId id_;
   std::vector<Member> peers_;
@@ -253,8 +259,44 @@ class ReplicaTest : public ::testing::Test {
     return *found;
   }
 
+  // Creates exactly one node on the current leader, even if the leader changes meanwhile.
+  CommitOutcome write_somewhere(int64_t number) {
+    const int64_t serial = ++writes_;
+    bool outcome_unknown = false;
+    const auto end = std::chrono::steady_clock::now() + kTestTimeout;
+    while (std::chrono::steady_clock::now() < end) {
+      const auto create = [=](graph::GraphTransaction& t, bool) -> Result<ClientWrite::Outcome> {
+        const std::vector<graph::LabelId> labels{t.label("person")};
+        const graph::PropertyKeyId key = t.property_key("serial");
+        if (outcome_unknown && has_node(t.view(), labels[0], key, serial)) return ClientWrite::Outcome::kDone;
+        GRAFT_TRY(t.create_node(
+            labels, {{t.property_key("number"), graph::Value::integer(number)}, {key, graph::Value::integer(serial)}}));
+        return ClientWrite::Outcome::kDone;
+      };
+      Result<CommitOutcome> outcome = leader().write(std::make_shared<TestWork>(create));
+      if (outcome.ok()) return std::move(*outcome);
+      const ErrorCode code = outcome.error().code;
+      EXPECT_TRUE(is_retryable(code) || code == ErrorCode::kUnknownOutcome) << outcome.error().message;
+      outcome_unknown |= code == ErrorCode::kUnknownOutcome;
+    }
+    ADD_FAILURE() << "no write in time";
+    return {};
+  }
+
   std::string root_;
   std::vector<std::unique_ptr<TestNode>> nodes_;
+
+ private:
+  static bool has_node(const graph::GraphView& view, graph::LabelId label, graph::PropertyKeyId key, int64_t value) {
+    std::vector<graph::NodeId> id(1);
+    for (const auto cursor = view.scan_nodes(label); cursor->next(id) > 0;) {
+      const graph::Value found = view.node_property(id[0], key);
+      if (!found.is_null() && found.as_integer() == value) return true;
+    }
+    return false;
+  }
+
+  int64_t writes_ = 0;
 };
 
 }  // namespace graft::replication
