@@ -1,6 +1,7 @@
 """The server as a process of Linux: signals, its crash report, its sockets, and `-d stop` across namespaces."""
 
 import contextlib
+import ctypes
 import datetime
 import json
 import pathlib
@@ -40,7 +41,8 @@ def test_a_fatal_signal_is_reported_in_the_log(tmp_path, log_format, number):
         client = threading.Thread(target=run_until_the_end)
         client.start()
         wait_for(runs, "the statement runs", interval=0.2)
-        server.signal(number)
+        # To the main thread. Otherwise a thread that is just starting may get the signal, and has no frame of Graft's.
+        assert ctypes.CDLL(None).tgkill(server.process.pid, server.process.pid, number) == 0
         assert server.process.wait(30) == -number
         client.join()
     log = (tmp_path / "log/lgraph.log").read_text()
