@@ -12,6 +12,10 @@ namespace {
 
 constexpr std::string_view kLeaseMagic = "graft lease 1";
 
+std::string lease_name(Lease::Kind kind, uint64_t holder) {
+  return fmt::format("{}-{:016x}", kind == Lease::Kind::kPrune ? "prune" : "backup", holder);
+}
+
 // Zero if the lease is gone or damaged.
 Result<env::Duration> lease_expiry(ObjectStore& store, const std::string& name) {
   const Result<std::string> text = store.get("leases/" + name);
@@ -35,7 +39,7 @@ Lease::~Lease() {
 
 Status Lease::write() {
   const env::Duration now = clock_.wall();
-  const std::string name = fmt::format("{}-{:016x}", kind_ == Kind::kPrune ? "prune" : "backup", holder_);
+  const std::string name = lease_name(kind_, holder_);
   GRAFT_TRY(store_.put("leases/" + name, env::encode_checked_text(
                                              kLeaseMagic, {{"expires", std::to_string((now + kLifetime).count())}})));
   name_ = name;
@@ -57,7 +61,7 @@ Status Lease::acquire() {
     const bool conflicts = prunes || (kind_ == Kind::kPrune && name.starts_with("backup-"));
     if (!conflicts || name == name_ || name.ends_with(".tmp")) continue;
     GRAFT_TRY_ASSIGN(const env::Duration expiry, lease_expiry(store_, name));
-    if (expiry > clock_.wall()) {
+    if (expiry > clock_.wall() && name != lease_name(prunes ? Kind::kPrune : Kind::kBackup, holder_)) {
       return Error{ErrorCode::kConflict,
                    fmt::format("another process is {} {}: try again later. If it was killed, its lease expires at {}",
                                prunes ? "removing old backups from" : "writing a backup to", store_.location(),

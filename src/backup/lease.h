@@ -3,10 +3,13 @@
 // Keeps pruning from removing blobs that a backup in progress depends on. S3 has no locks, so each party writes a file
 // and then looks for the others' files: of two that begin together, at least one sees the other. The lease of a killed
 // process expires. The machines' clocks may differ by less than half the lifetime.
+//
+// A Repository object holds one lease at a time. If a lease could not be deleted, for example because the credentials
+// had expired, the same object's next lease replaces the leftover instead of waiting for its expiry.
 
 #include <string>
 
-#include "backup/object_store.h"
+#include "backup/repository.h"
 #include "env/clock.h"
 
 namespace graft::backup {
@@ -16,8 +19,8 @@ class Lease {
   static constexpr std::chrono::minutes kLifetime{10};
   enum class Kind { kBackup, kPrune };  // backups may run side by side; pruning runs alone
 
-  Lease(ObjectStore& store, Kind kind, const env::Clock& clock, env::Random& random)
-      : store_(store), kind_(kind), clock_(clock), holder_(random.next()) {}
+  Lease(Repository& repository, Kind kind, const env::Clock& clock, env::Random& random)
+      : store_(repository.store()), kind_(kind), clock_(clock), holder_(repository.lease_holder(random)) {}
   ~Lease();
   Lease(const Lease&) = delete;
   Lease& operator=(const Lease&) = delete;

@@ -73,7 +73,7 @@ Status verify_pages(Repository& repository, const std::vector<Moment>& backups, 
 Result<size_t> prune(Repository& repository, const std::string& cluster, size_t keep, const env::Clock& clock,
                      env::Random& random, const OnProgress& progress) {
   GRAFT_CHECK(keep > 0);
-  Lease lease(repository.store(), Lease::Kind::kPrune, clock, random);
+  Lease lease(repository, Lease::Kind::kPrune, clock, random);
   GRAFT_TRY(lease.acquire());
   GRAFT_TRY_ASSIGN(std::vector<Moment> backups, repository.backups());
   // The newest first, by the log: a clock may have been wrong.

@@ -6,11 +6,13 @@
 //   archive/  segments of the log
 //   leases/   who is writing (lease.h)
 
+#include <optional>
 #include <string>
 #include <vector>
 
 #include "backup/manifest.h"
 #include "backup/object_store.h"
+#include "env/random.h"
 
 namespace graft::backup {
 
@@ -31,6 +33,11 @@ class Repository {
   explicit Repository(ObjectStore& store) : store_(store) {}
 
   ObjectStore& store() { return store_; }
+  // The number in the names of this object's leases, drawn at the first call.
+  uint64_t lease_holder(env::Random& random) {
+    if (!lease_holder_) lease_holder_ = random.next();
+    return *lease_holder_;
+  }
 
   Result<std::vector<Moment>> backups();  // the oldest first
   Result<Manifest> manifest(const Moment& backup);
@@ -55,6 +62,7 @@ class Repository {
 
   ObjectStore& store_;
   uint64_t added_blob_bytes_ = 0;
+  std::optional<uint64_t> lease_holder_;
 };
 
 }  // namespace graft::backup

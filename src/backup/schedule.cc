@@ -205,7 +205,7 @@ Status Schedule::keep_up() {
 }
 
 Status Schedule::take_backup(const Source& source) {
-  Lease lease(*store_, Lease::Kind::kBackup, clock_, random_);
+  Lease lease(*repository_, Lease::Kind::kBackup, clock_, random_);
   GRAFT_TRY(lease.acquire());
   const Moment& moment = source.header().moment;
   known_ = {moment.time + options_.interval, std::max(known_.archived, moment.position.index)};

@@ -201,6 +201,24 @@ def test_a_broken_backup_does_not_send_its_blobs_again(s3, source):
     assert blobs_sent("--full") == first
 
 
+@pytest.mark.parametrize("kind", ["prune", "backup"])
+def test_a_lease_that_the_server_could_not_delete_does_not_block_that_server(s3, tmp_path, kind):
+    left = []
+
+    def refuse_one_deletion(method, key):
+        if method == "DELETE" and f"/leases/{kind}-" in key and not left:
+            left.append(len(s3.requests))
+            raise Refusal(403, "ExpiredToken")
+
+    def manifests(method):
+        return [key for used, key, _ in s3.requests[left[0] :] if used == method and "/backups/" in key]
+
+    s3.before = refuse_one_deletion
+    with Server.standalone(tmp_path, backup_to=REPOSITORY, backup_interval_s=1, backup_keep=1) as server:
+        wait_for(lambda: left and manifests("PUT") and manifests("DELETE"), "a new backup replaces the old one")
+        assert "another process" not in server.console()
+
+
 def test_a_running_server_reads_renewed_credentials(s3, tmp_path, monkeypatch):
     def renew(token):
         (tmp_path / "credentials").write_text(

@@ -261,7 +261,7 @@ Result<backup::Manifest> BackupCommands::copy_from(const backup::Source& source,
   const backup::ClusterFiles files = files_of(clusters, source.header().moment.position.cluster);
   GRAFT_TRY(check_same_history(source, *repository_, files));
   if (options.archive) GRAFT_TRY(archive(source, files.end()));
-  backup::Lease lease(*store_, backup::Lease::Kind::kBackup, clock_, random_);
+  backup::Lease lease(*repository_, backup::Lease::Kind::kBackup, clock_, random_);
   if (!is_pipe()) GRAFT_TRY(lease.acquire());
   Progress progress("backup", Progress::Unit::kBytes, source.header().bytes);
   return create_backup(source, *repository_, options.full, [&](uint64_t bytes, uint64_t) {
