@@ -1,7 +1,7 @@
 #include "env/posix/aws_signature.h"
 
 #include <curl/curl.h>
-#include <fmt/chrono.h>
+#include <fmt/format.h>
 #include <fmt/ranges.h>
 #include <openssl/hmac.h>
 #include <openssl/sha.h>
@@ -38,6 +38,14 @@ std::string url_part(CURLU* url, CURLUPart part) {
   return text;
 }
 
+std::string current_aws_time() {
+  const std::time_t now = std::time(nullptr);
+  std::tm utc{};
+  gmtime_r(&now, &utc);
+  return fmt::format("{:04}{:02}{:02}T{:02}{:02}{:02}Z", utc.tm_year + 1900, utc.tm_mon + 1, utc.tm_mday, utc.tm_hour,
+                     utc.tm_min, utc.tm_sec);
+}
+
 }  // namespace
 
 Result<HttpHeaders> sign_s3_request(const AwsClient::Request& request, HttpHeaders headers,
@@ -47,7 +55,7 @@ Result<HttpHeaders> sign_s3_request(const AwsClient::Request& request, HttpHeade
     return Error{ErrorCode::kIo,
                  fmt::format("the URL is not valid ({}): check AWS_ENDPOINT_URL", curl_url_strerror(code))};
   const std::string port = url_part(url.get(), CURLUPART_PORT), body_hash = sha256_hex(request.body);
-  const std::string time = fmt::format("{:%Y%m%dT%H%M%SZ}", fmt::gmtime(std::time(nullptr)));
+  const std::string time = current_aws_time();
   headers["host"] = url_part(url.get(), CURLUPART_HOST) + (port.empty() ? "" : ":" + port);
   headers["x-amz-content-sha256"] = body_hash;
   headers["x-amz-date"] = time;
