@@ -60,8 +60,9 @@ Status Lease::acquire() {
     const bool prunes = name.starts_with("prune-");
     const bool conflicts = prunes || (kind_ == Kind::kPrune && name.starts_with("backup-"));
     if (!conflicts || name == name_ || name.ends_with(".tmp")) continue;
+    const bool is_own_leftover = name == lease_name(prunes ? Kind::kPrune : Kind::kBackup, holder_);
     GRAFT_TRY_ASSIGN(const env::Duration expiry, lease_expiry(store_, name));
-    if (expiry > clock_.wall() && name != lease_name(prunes ? Kind::kPrune : Kind::kBackup, holder_)) {
+    if (expiry > clock_.wall() && !is_own_leftover) {
       return Error{ErrorCode::kConflict,
                    fmt::format("another process is {} {}: try again later. If it was killed, its lease expires at {}",
                                prunes ? "removing old backups from" : "writing a backup to", store_.location(),

@@ -77,7 +77,7 @@ TEST_F(ClusterTest, OthersWriteBetweenThePartsOfALargeTransaction) {
   write_somewhere(0);
   constexpr uint64_t kNodes = 3000;
   std::atomic<uint64_t> others{0};
-  // The scheduler decides how many other writes fit into one round.
+  // On a busy machine few small writes fit into one round, so add rounds until enough small writes have committed.
   for (int round = 1; round <= 3 || (others <= 20 && round <= 50); ++round) {
     std::atomic<bool> done{false};
     auto large =

@@ -41,7 +41,7 @@ def test_a_fatal_signal_is_reported_in_the_log(tmp_path, log_format, number):
         client = threading.Thread(target=run_until_the_end)
         client.start()
         wait_for(runs, "the statement runs", interval=0.2)
-        # To the main thread. Otherwise a thread that is just starting may get the signal, and has no frame of Graft's.
+        # Signal the main thread. A thread that is just starting has no function of Graft on its stack to report.
         assert ctypes.CDLL(None).tgkill(server.process.pid, server.process.pid, number) == 0
         assert server.process.wait(30) == -number
         client.join()
