@@ -38,9 +38,9 @@ void ColumnReader::prefetch(std::span<const uint64_t> ids) const {
   bool any_absent = false;
   for (size_t i = 0; i < count; ++i) {
     any_absent |= entries[i] == nullptr || *entries[i] == 0;
-    columns_.fetch(entries[i]);
-    // Where the cell lies if the page is full of words. To find that out would be to wait for the page.
     if (const char* const page = columns_.peek(entries[i]); page != nullptr) {
+      __builtin_prefetch(page);
+      // The cell lies here if the page is full of words. Checking that would mean waiting for the page's header.
       const size_t bytes = storage::slot_length_field(*entries[i]) - sizeof(ColumnHeader);
       __builtin_prefetch(page + sizeof(ColumnHeader) + slots[i] * bytes / kColumnSlots);
     }

@@ -1,6 +1,7 @@
 #include "graph/read/property_reader.h"
 
 #include <algorithm>
+#include <bit>
 #include <cstring>
 #include <utility>
 
@@ -17,6 +18,8 @@ constexpr uint64_t kNotFull = 0xff, kFullOfCells = 0xfe, kInRows = 0xfd, kInSpar
 constexpr size_t kIdsPerPrefetch = 128;
 constexpr size_t kPrefetchedBytes = sizeof(ColumnHeader) + kColumnSlots * sizeof(uint64_t);
 constexpr size_t kMaxCachedPages = size_t{1} << 18;
+// Scattered ids in ascending order often fall into two adjacent pages by chance. Only a longer run of pages is a scan.
+constexpr size_t kLoadsOfScan = 3;
 
 static_assert(kMaxWordStringBytes >= kMaxInlineBytes);
 
@@ -57,10 +60,18 @@ ValueType PropertyReader::read(std::span<const uint64_t> ids, uint64_t* words, s
     if (scattered) prefetch_cells(ids.subspan(begin, end - begin));
     if (!read_range(ids, begin, end, words, nulls)) return ValueType::kNull;
   }
-  const uint64_t most_pages = std::min<uint64_t>(column_page(view_.id_limit(kind_)), kMaxCachedPages);
-  if (misses_ >= 32 && misses_ * 64 > ids.size() && view_.is_version() && pages_.size() < most_pages)
-    pages_.assign(pages_.size() * 8, Page());
+  if (misses_ >= 32 && misses_ * 64 > ids.size() && view_.is_version()) grow_cache();
   return type_ == ValueType::kNull ? ValueType::kInteger : type_;
+}
+
+// Clearing a larger cache takes time too. The cache therefore grows only after it has missed once for each of its
+// entries, so that a statement that reads a few thousand values does not clear megabytes.
+void PropertyReader::grow_cache() {
+  misses_since_growth_ += misses_;
+  const size_t most_pages = std::min<size_t>(std::bit_ceil(column_page(view_.id_limit(kind_)) + 1), kMaxCachedPages);
+  if (misses_since_growth_ < pages_.size() || pages_.size() >= most_pages) return;
+  pages_.assign(std::min(pages_.size() * 8, most_pages), Page());
+  misses_since_growth_ = 0;
 }
 
 bool PropertyReader::read_presence(std::span<const uint64_t> ids, uint64_t* present) const {
@@ -162,7 +173,8 @@ inline size_t PropertyReader::read_packed(std::span<const uint64_t> ids, size_t 
 void PropertyReader::load(std::span<const uint64_t> ids, size_t at, size_t place) {
   ++misses_;
   const storage::PageNo no = column_page(ids[at]);
-  if (std::exchange(loaded_last_, no) == no - 1) {  // a scan; the processor's own prefetching stops at each page
+  consecutive_loads_ = std::exchange(loaded_last_, no) == no - 1 ? consecutive_loads_ + 1 : 0;
+  if (consecutive_loads_ >= kLoadsOfScan) {  // the processor's own prefetching stops at each page
     const uint64_t* const entry = table_.entry(no + 1);
     const char* const next = table_.peek(entry);
     const size_t size = next == nullptr ? 0 : std::min<size_t>(storage::slot_length_field(*entry), kPrefetchedBytes);

@@ -51,6 +51,7 @@ class PropertyReader {
   };
   enum class Cell : uint8_t { kValue, kNull, kUnfit };
 
+  void grow_cache();
   void prefetch_cells(std::span<const uint64_t> ids) const;
   bool read_range(std::span<const uint64_t> ids, size_t begin, size_t end, uint64_t* words,
                   std::vector<uint8_t>* nulls);
@@ -73,7 +74,9 @@ class PropertyReader {
   storage::TableReader table_;
   std::optional<OtherTables> other_tables_;  // set when the current call first needs those tables
   storage::PageNo loaded_last_ = 0;
+  size_t consecutive_loads_ = 0;        // of pages that each follow the page loaded before
   size_t misses_ = 0, prefetched_ = 0;  // counted within the current call
+  size_t misses_since_growth_ = 0;      // in the calls that missed often
 };
 
 }  // namespace graft::graph
