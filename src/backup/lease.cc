@@ -34,14 +34,15 @@ Result<env::Duration> lease_expiry(ObjectStore& store, const std::string& name) 
 }  // namespace
 
 Lease::~Lease() {
-  if (!name_.empty()) static_cast<void>(store_.remove("leases/" + name_));  // otherwise it expires
+  if (!name_.empty()) static_cast<void>(store().remove("leases/" + name_));  // otherwise it expires
+  repository_.end_lease();
 }
 
 Status Lease::write() {
   const env::Duration now = clock_.wall();
   const std::string name = lease_name(kind_, holder_);
-  GRAFT_TRY(store_.put("leases/" + name, env::encode_checked_text(
-                                             kLeaseMagic, {{"expires", std::to_string((now + kLifetime).count())}})));
+  GRAFT_TRY(store().put("leases/" + name, env::encode_checked_text(
+                                              kLeaseMagic, {{"expires", std::to_string((now + kLifetime).count())}})));
   name_ = name;
   written_ = now;
   return {};
@@ -49,26 +50,26 @@ Status Lease::write() {
 
 Status Lease::acquire() {
   GRAFT_TRY(write());
-  GRAFT_TRY_ASSIGN(const std::vector<std::string> names, store_.list("leases"));
+  GRAFT_TRY_ASSIGN(const std::vector<std::string> names, store().list("leases"));
   if (!std::ranges::binary_search(names, name_)) {
     return Error{ErrorCode::kInvalidArgument,
                  fmt::format("{} does not list a file that was just written, so backups would not be found there: use "
                              "a plainer name, or a service whose listings are consistent",
-                             store_.location())};
+                             store().location())};
   }
   for (const std::string& name : names) {
     const bool prunes = name.starts_with("prune-");
     const bool conflicts = prunes || (kind_ == Kind::kPrune && name.starts_with("backup-"));
     if (!conflicts || name == name_ || name.ends_with(".tmp")) continue;
     const bool is_own_leftover = name == lease_name(prunes ? Kind::kPrune : Kind::kBackup, holder_);
-    GRAFT_TRY_ASSIGN(const env::Duration expiry, lease_expiry(store_, name));
+    GRAFT_TRY_ASSIGN(const env::Duration expiry, lease_expiry(store(), name));
     if (expiry > clock_.wall() && !is_own_leftover) {
       return Error{ErrorCode::kConflict,
                    fmt::format("another process is {} {}: try again later. If it was killed, its lease expires at {}",
-                               prunes ? "removing old backups from" : "writing a backup to", store_.location(),
+                               prunes ? "removing old backups from" : "writing a backup to", store().location(),
                                time_text(expiry))};
     }
-    GRAFT_TRY(store_.remove("leases/" + name));
+    GRAFT_TRY(store().remove("leases/" + name));
   }
   return {};
 }
@@ -80,7 +81,7 @@ Status Lease::renew() {
   GRAFT_TRY(write());
   if (clock_.wall() - before < kLifetime / 2) return {};
   return Error{ErrorCode::kTimeout,
-               fmt::format("the work on {} stalled for so long that its lease ran out: try again", store_.location())};
+               fmt::format("the work on {} stalled for so long that its lease ran out: try again", store().location())};
 }
 
 }  // namespace graft::backup

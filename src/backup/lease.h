@@ -20,7 +20,7 @@ class Lease {
   enum class Kind { kBackup, kPrune };  // backups may run side by side; pruning runs alone
 
   Lease(Repository& repository, Kind kind, const env::Clock& clock, env::Random& random)
-      : store_(repository.store()), kind_(kind), clock_(clock), holder_(repository.lease_holder(random)) {}
+      : repository_(repository), kind_(kind), clock_(clock), holder_(repository.begin_lease(random)) {}
   ~Lease();
   Lease(const Lease&) = delete;
   Lease& operator=(const Lease&) = delete;
@@ -30,9 +30,10 @@ class Lease {
   Status renew();
 
  private:
+  ObjectStore& store() { return repository_.store(); }
   Status write();
 
-  ObjectStore& store_;
+  Repository& repository_;
   const Kind kind_;
   const env::Clock& clock_;
   const uint64_t holder_;

@@ -8,6 +8,7 @@
 
 #include <optional>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "backup/manifest.h"
@@ -33,11 +34,13 @@ class Repository {
   explicit Repository(ObjectStore& store) : store_(store) {}
 
   ObjectStore& store() { return store_; }
-  // The number in the names of this object's leases, drawn at the first call.
-  uint64_t lease_holder(env::Random& random) {
+  // For Lease. Returns the number in the names of this object's leases, which is drawn at the first call.
+  uint64_t begin_lease(env::Random& random) {
+    GRAFT_CHECK(!std::exchange(has_lease_, true));
     if (!lease_holder_) lease_holder_ = random.next();
     return *lease_holder_;
   }
+  void end_lease() { has_lease_ = false; }
 
   Result<std::vector<Moment>> backups();  // the oldest first
   Result<Manifest> manifest(const Moment& backup);
@@ -63,6 +66,7 @@ class Repository {
   ObjectStore& store_;
   uint64_t added_blob_bytes_ = 0;
   std::optional<uint64_t> lease_holder_;
+  bool has_lease_ = false;
 };
 
 }  // namespace graft::backup
