@@ -12,7 +12,7 @@
 
 namespace graft::replication {
 
-// At most one transfer a minute, so that two members with the same trouble do not pass leadership back and forth.
+// At most one handover a minute, so that two members with the same trouble do not pass leadership back and forth.
 class Handover {
  public:
   static constexpr env::Duration kInterval = std::chrono::minutes(1);
@@ -24,11 +24,13 @@ class Handover {
 
   // Call for as long as the reason persists. Returns true if a transfer began. Traces why, or (once) why not.
   bool because(const std::string& reason);
+  // The transfer has ended, and this member still leads. Such a transfer does not count as the handover of its minute.
+  void note_failure();
 
  private:
   const env::Clock& clock_;
   Begin begin_;
-  std::optional<env::Duration> last_;
+  env::Duration next_allowed_ = env::Duration::min();
   std::optional<env::Duration> in_vain_since_;
   std::string told_;  // the last reason without a transfer
 };

@@ -64,5 +64,18 @@ TEST(Handover, HappensAtMostOnceAMinute) {
   EXPECT_TRUE(handover.because("the disk hangs"));
 }
 
+TEST(Handover, IsTriedAgainSoonAfterAFailedTransfer) {
+  ManualClock clock;
+  Handover handover(clock, [] { return Result<raft::MemberId>(raft::MemberId{2}); });
+  EXPECT_TRUE(handover.because("the disk hangs"));
+  clock.now += 2s;
+  handover.note_failure();
+  EXPECT_FALSE(handover.because("the disk hangs"));
+  clock.now += 1s;
+  EXPECT_TRUE(handover.because("the disk hangs"));
+  clock.now += 59s;
+  EXPECT_FALSE(handover.because("the disk hangs"));
+}
+
 }  // namespace
 }  // namespace graft::replication

@@ -140,24 +140,26 @@ void LeadershipTransfer::place_leader() {
 
 // ---- choosing a successor
 
-// Among equally good leaders, the voter with the longest log. Voters that currently respond come first.
+// Among equally good leaders, the voter with the longest log. Voters that can take over at once come first: they
+// respond, and are not waiting for a snapshot.
 raft::MemberId LeadershipTransfer::best_successor() const {
   const ReplicaStatus status = board_.status();
   const std::vector<raft::MemberId> voters = driver_.configuration().voters;
   const MemberSpeed* best = nullptr;
-  bool best_answers = false;
+  bool best_is_available = false;
   raft::LogIndex best_match = 0;
   for (const raft::Progress& progress : driver_.status().progress) {
     if (progress.id == options_.self || std::ranges::find(voters, progress.id) == voters.end()) continue;
     if (!transport_.connected(progress.id) || admission_.is_short(progress.id, clock_.monotonic())) continue;
     const MemberSpeed* speed = status.speed(progress.id);
     if (speed == nullptr || reports_.applied(progress.id) == 0) continue;  // it has no pages
-    const bool answers = reports_.silence_of(progress.id) < driver_.election_timeout();
-    if (best != nullptr && std::tuple(answers, leads_better(*speed, *best), progress.match) <=
-                               std::tuple(best_answers, leads_better(*best, *speed), best_match))
+    const bool is_available =
+        reports_.silence_of(progress.id) < driver_.election_timeout() && progress.pending_snapshot == 0;
+    if (best != nullptr && std::tuple(is_available, leads_better(*speed, *best), progress.match) <=
+                               std::tuple(best_is_available, leads_better(*best, *speed), best_match))
       continue;
     best = speed;
-    best_answers = answers;
+    best_is_available = is_available;
     best_match = progress.match;
   }
   return best == nullptr ? 0 : best->id;
@@ -182,7 +184,9 @@ void LeadershipTransfer::begin(raft::MemberId to, std::string_view reason, std::
 
 Result<raft::MemberId> LeadershipTransfer::hand_over_now() {
   const raft::MemberId to = best_successor();
-  GRAFT_TRY(start(to, true, [](const Status&) {}));
+  GRAFT_TRY(start(to, true, [this](const Status& moved) {
+    if (!moved.ok() && driver_.leads()) handover_.note_failure();
+  }));
   board_.decline_leadership(Handover::kInterval);
   return to;
 }
