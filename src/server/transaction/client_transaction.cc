@@ -37,53 +37,52 @@ ClientTransaction::ClientTransaction(RequestFlow& flow, StatementSetting setting
 // ---- BEGIN ----
 
 void ClientTransaction::begin(Begun done) {
-  begun_ = std::move(done);
-  if (extra_.mode == AccessMode::kRead) return begin_read(linearizable_);
-  if (services_.replica.leader_hint() != 0) return begin_write();
-  auto known = [self = shared_from_this()](const Status& status) {
-    status.ok() ? self->begin_write() : self->begin_without_leader(status.error());
+  if (extra_.mode == AccessMode::kRead) return begin_read(linearizable_, std::move(done));
+  if (services_.replica.leader_hint() != 0) return begin_write(std::move(done));
+  auto known = [self = shared_from_this(), done = std::move(done)](const Status& status) {
+    status.ok() ? self->begin_write(done) : self->begin_without_leader(status.error(), done);
   };
   services_.replica.wait_for_leader(kLeaderWait, flow_.callback<void>(RequestFlow::Wait::kVersion, std::move(known)));
 }
 
-void ClientTransaction::begin_write() {
+void ClientTransaction::begin_write(Begun done) {
   using Writer = std::unique_ptr<replication::ExplicitTransaction>;
-  auto then = [self = shared_from_this()](Result<Writer> writer) {
-    if (!writer.ok() && writer.error().code == ErrorCode::kNotLeader) return self->begin_read(true);
-    if (!writer.ok()) return std::exchange(self->begun_, nullptr)(writer.error());
+  auto then = [self = shared_from_this(), done = std::move(done)](Result<Writer> writer) {
+    if (!writer.ok() && writer.error().code == ErrorCode::kNotLeader) return self->begin_read(true, done);
+    if (!writer.ok()) return done(writer.error());
     auto graph = std::make_shared<Graph>();
     graph->writer = std::move(writer).value();
     replication::Position position = graph->writer->read_position();
-    self->begun(std::move(graph), std::move(position));
+    self->begun(std::move(graph), std::move(position), done);
   };
   services_.replica.begin(extra_.bookmarks, flow_.callback<Writer>(RequestFlow::Wait::kVersion, std::move(then)));
 }
 
-void ClientTransaction::begin_read(bool linearizable) {
+void ClientTransaction::begin_read(bool linearizable, Begun done) {
   replication::ReadRequest request = read_request(extra_, linearizable);
   if (extra_.mode == AccessMode::kWrite)
     request.timeout = std::min(request.timeout, kFollowerTime + services_.replica.latency().failover());
-  auto then = [self = shared_from_this()](Result<replication::ReadVersion> version) {
-    if (!version.ok()) return std::exchange(self->begun_, nullptr)(version.error());
+  auto then = [self = shared_from_this(), done = std::move(done)](Result<replication::ReadVersion> version) {
+    if (!version.ok()) return done(version.error());
     auto graph = std::make_shared<Graph>();
     graph->reader = std::make_shared<graph::GraphView>(version->version);
-    self->begun(std::move(graph), version->position);
+    self->begun(std::move(graph), version->position, done);
   };
   services_.replica.read(std::move(request),
                          flow_.callback<replication::ReadVersion>(RequestFlow::Wait::kVersion, std::move(then)));
 }
 
 // Lets an administrator find out why there is no leader: drivers send such queries inside transactions.
-void ClientTransaction::begin_without_leader(const Error& reason) {
+void ClientTransaction::begin_without_leader(const Error& reason, const Begun& done) {
   const replication::ReadVersion applied = services_.replica.applied();
-  if (!applied.version) return std::exchange(begun_, nullptr)(reason);
+  if (!applied.version) return done(reason);
   leaderless_ = reason;
   auto graph = std::make_shared<Graph>();
   graph->reader = std::make_shared<graph::GraphView>(applied.version);
-  begun(std::move(graph), applied.position);
+  begun(std::move(graph), applied.position, done);
 }
 
-void ClientTransaction::begun(std::shared_ptr<Graph> graph, replication::Position position) {
+void ClientTransaction::begun(std::shared_ptr<Graph> graph, replication::Position position, const Begun& done) {
   graph_ = std::move(graph);
   position_ = std::move(position);
   deadline_ = services_.clock.monotonic() + limit_.time;
@@ -91,13 +90,9 @@ void ClientTransaction::begun(std::shared_ptr<Graph> graph, replication::Positio
   const Status chosen = choose_known_database(graph_->present().unrecorded(), extra_.database, &setting);
   // A user without access to the home or default database is refused at the first statement.
   const bool later = !chosen.ok() && setting.database != setting_.database && !may_be_new(extra_.database);
-  if (!chosen.ok() && !later) {
-    return confirm(chosen, [self = shared_from_this()](const Status& refusal) {
-      std::exchange(self->begun_, nullptr)(refusal.error());
-    });
-  }
+  if (!chosen.ok() && !later) return confirm(chosen, [done](const Status& refusal) { done(refusal.error()); });
   bind(setting);
-  std::exchange(begun_, nullptr)(shared_from_this());  // which may begin again
+  done(shared_from_this());  // which may begin again
 }
 
 void ClientTransaction::confirm(Status outcome, std::function<void(Status)> done) {
@@ -171,7 +166,6 @@ void ClientTransaction::set_idle(bool idle) {
 void ClientTransaction::drop() {
   // A worker may still be charging the changes.
   if (!flow_.has_worker() && graph_ != nullptr && may_write()) graph_->writer->graph().release_charge();
-  begun_ = nullptr;  // in begin_again() it holds the statement, which holds this
   if (std::exchange(awaits_renewal_, false) && graph_ != nullptr) graph_->writer->withdraw();
 }
 

@@ -79,10 +79,11 @@ class ClientTransaction : public std::enable_shared_from_this<ClientTransaction>
   void bind(const StatementSetting& setting);
   // A member without a leader cannot know that a database does not exist: it may have missed its creation.
   Status choose_known_database(const graph::GraphView& newest, std::string_view name, StatementSetting* setting) const;
-  void begin_write();
-  void begin_read(bool linearizable);
-  void begin_without_leader(const Error& reason);
-  void begun(std::shared_ptr<Graph> graph, replication::Position position);
+  // `done` is never stored in the transaction: in begin_again() it owns a statement, which owns the transaction.
+  void begin_write(Begun done);
+  void begin_read(bool linearizable, Begun done);
+  void begin_without_leader(const Error& reason, const Begun& done);
+  void begun(std::shared_ptr<Graph> graph, replication::Position position, const Begun& done);
   void set_idle(bool idle);
   // Calls back with `outcome` once the writer's reads are confirmed (Replica::confirm), or with the reason why not.
   void confirm(Status outcome, std::function<void(Status)> done);
@@ -96,7 +97,6 @@ class ClientTransaction : public std::enable_shared_from_this<ClientTransaction>
   const TransactionExtra extra_;
   const TimeLimit limit_;
   env::Duration deadline_{0};
-  Begun begun_;
 
   std::shared_ptr<Graph> graph_ = std::make_shared<Graph>();
   replication::Position position_;
