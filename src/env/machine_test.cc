@@ -1,26 +1,25 @@
 #include "env/posix/machine.h"
 
 #include <gtest/gtest.h>
-#include <unistd.h>
 
 #include <filesystem>
 #include <fstream>
+
+#include "testing/test_directory.h"
 
 namespace graft::env {
 namespace {
 
 class MemoryLimit : public testing::Test {
  protected:
-  void SetUp() override { std::filesystem::create_directories(root_); }
-  void TearDown() override { std::filesystem::remove_all(root_); }
   void write(const std::string& path, const std::string& text) {
     std::filesystem::create_directories((root_ / path).parent_path());
     std::ofstream(root_ / path) << text << "\n";
   }
   uint64_t read() { return memory_bytes(root_ / "groups", root_ / "own"); }
 
-  const std::filesystem::path root_ =
-      std::filesystem::temp_directory_path() / ("graft-memory-" + std::to_string(::getpid()));
+  const TestDirectory directory_;
+  const std::filesystem::path root_ = directory_.path();
 };
 
 TEST_F(MemoryLimit, IsTheMachinesWithoutAGroup) {

@@ -3,7 +3,6 @@
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
-#include <unistd.h>
 
 #include "cypher/runtime/spill_space.h"
 #include "cypher/test_database.h"
@@ -11,6 +10,7 @@
 #include "env/heap.h"
 #include "env/posix/file_system.h"
 #include "env/posix/thread_runner.h"
+#include "testing/test_directory.h"
 
 namespace graft::cypher {
 namespace {
@@ -37,11 +37,7 @@ class Spill : public testing::Test {
  protected:
   static constexpr uint64_t kSmallMemory = 2 << 20;
 
-  Spill() { EXPECT_TRUE(real_files_.create_directories(directory_).ok()); }
-  ~Spill() override {
-    helpers_.stop();
-    EXPECT_TRUE(real_files_.remove_tree(directory_).ok());
-  }
+  ~Spill() override { helpers_.stop(); }
 
   void use(SpillSpace::Options options, uint64_t memory = kSmallMemory) {
     options.directory = directory_;
@@ -105,7 +101,8 @@ class Spill : public testing::Test {
   env::PosixFileSystem real_files_;
   MemoryFileSystem faulty_files_{512, 8 << 20};
   env::FileSystem* files_ = &real_files_;
-  const std::string directory_ = testing::TempDir() + "graft-spill-test-" + std::to_string(getpid());
+  const TestDirectory test_directory_;
+  const std::string directory_ = test_directory_.path();
   std::optional<SpillSpace> space_;
   InProcessDatabase database_;
   const graph::GraphView view_ = database_.view();

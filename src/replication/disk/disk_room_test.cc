@@ -1,12 +1,12 @@
 #include "replication/disk/disk_room.h"
 
 #include <gtest/gtest.h>
-#include <unistd.h>
 
 #include "env/posix/file_system.h"
 #include "replication/disk/write_admission.h"
 #include "replication/snapshot/snapshot_patience.h"
 #include "testing/manual_runner.h"
+#include "testing/test_directory.h"
 
 namespace graft::replication {
 namespace {
@@ -24,15 +24,14 @@ class SmallDisk final : public env::DiskMeter {
 
 class DiskRoomTest : public testing::Test {
  protected:
-  void SetUp() override { ASSERT_TRUE(files_.create_directories(directory_).ok()); }
-  void TearDown() override { ASSERT_TRUE(files_.remove_tree(directory_).ok()); }
   uint64_t reserve() {
     auto file = files_.read_file(directory_ + "/reserve");
     return file.ok() ? file->size() : 0;
   }
 
   env::PosixFileSystem files_;
-  const std::string directory_ = testing::TempDir() + "disk_room_test_" + std::to_string(getpid());
+  const TestDirectory test_directory_;
+  const std::string directory_ = test_directory_.path();
   ManualClock clock_;
   SmallDisk disk_;
   DiskRoom room_{files_, &disk_, clock_, directory_, 100'000};

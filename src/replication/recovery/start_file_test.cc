@@ -1,11 +1,11 @@
 #include "replication/recovery/start_file.h"
 
 #include <gtest/gtest.h>
-#include <unistd.h>
 
 #include <filesystem>
 
 #include "env/posix/file_system.h"
+#include "testing/test_directory.h"
 
 namespace graft::replication {
 namespace {
@@ -14,12 +14,7 @@ namespace stdfs = std::filesystem;
 
 class StartFileTest : public ::testing::Test {
  protected:
-  void SetUp() override {
-    root_ = stdfs::path(::testing::TempDir()) / ("start_file_test_" + std::to_string(getpid()));
-    stdfs::remove_all(root_);
-    stdfs::create_directories(root_ / "a");
-  }
-  void TearDown() override { stdfs::remove_all(root_); }
+  void SetUp() override { stdfs::create_directories(root_ / "a"); }
 
   StartRecord begin(const std::string& directory, uint64_t start, bool has_promised = true) {
     Result<StartFile> file = StartFile::open(fs_, &fs_, (root_ / directory).string());
@@ -30,7 +25,8 @@ class StartFileTest : public ::testing::Test {
   bool tells_copies() { return !begin("a", 1).identity.empty(); }
 
   env::PosixFileSystem fs_;
-  stdfs::path root_;
+  const TestDirectory directory_;
+  const stdfs::path root_ = directory_.path();
 };
 
 TEST_F(StartFileTest, KeepsTheNewestStartsFirst) {

@@ -1,11 +1,11 @@
 #include "replication/snapshot/snapshot_transfer.h"
 
 #include <gtest/gtest.h>
-#include <unistd.h>
 
 #include "env/doors.h"
 #include "replication/snapshot/snapshot_messages.h"
 #include "testing/manual_runner.h"
+#include "testing/test_directory.h"
 
 namespace graft::replication {
 namespace {
@@ -109,8 +109,6 @@ class TestTransport final : public PeerTransport {
 class SnapshotTransfer : public ::testing::Test {
  protected:
   SnapshotTransfer() {
-    directory_ = ::testing::TempDir() + "snapshot_transfer_test_" + std::to_string(getpid());
-    (void)files_.remove_tree(directory_);
     EXPECT_TRUE(files_.create_directories(directory_ + "/from").ok());
     options_.map_reserve_bytes = uint64_t{1} << 32;
     auto from = storage::Store::open(files_, directory_ + "/from", options_);
@@ -131,7 +129,6 @@ class SnapshotTransfer : public ::testing::Test {
     runner_.run();
     received_.reset();
     runner_.run();
-    (void)files_.remove_tree(directory_);
   }
 
   void fill(int pages, size_t bytes) {
@@ -163,7 +160,8 @@ class SnapshotTransfer : public ::testing::Test {
   }
 
   env::PosixFileSystem files_;
-  std::string directory_;
+  const TestDirectory test_directory_;
+  const std::string directory_ = test_directory_.path();
   storage::StoreOptions options_;
   ManualClock clock_;
   ManualRunner runner_{clock_};
