@@ -8,7 +8,7 @@ from concurrent.futures import ThreadPoolExecutor
 import pytest
 from test_tree import ROOT, SRC, is_test, sources
 
-FLAGS = [f"-I{SRC}"]  # the others are in .clang-tidy
+FLAGS = [f"-I{SRC}", "-isystem/usr/include/libxml2"]  # the others are in .clang-tidy
 MOST_AT_ONCE = 40  # files, which share the time that the headers take
 
 
@@ -30,7 +30,7 @@ def test_clang_tidy_finds_nothing(tmp_path):
             text=True,
         )
         parents = sorted({path.parent for path in files})
-        if "error: redefinition" in done.stdout and len(parents) > 1:  # local names differ only within a folder
+        if "[clang-diagnostic-error]" in done.stdout and len(parents) > 1:  # local names differ only within a folder
             return "".join(check([path for path in files if path.parent == parent]) for parent in parents)
         return "" if done.returncode == 0 else done.stdout or done.stderr
 

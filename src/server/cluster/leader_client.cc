@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <utility>
 
+#include <fmt/format.h>
+
 #include "base/secret.h"
 #include "env/key_pair.h"
 #include "server/bolt/messages.h"
