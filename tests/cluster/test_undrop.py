@@ -2,6 +2,7 @@
 
 import os
 import shutil
+from concurrent.futures import ThreadPoolExecutor
 
 import pytest
 from backups import create, metric, restored, tool
@@ -287,6 +288,27 @@ def test_a_transaction_from_before_the_drop_does_not_commit_after_the_undrop(lea
             late.ask(COMMIT)
     db.plain("CREATE (:Late)")
     assert db.nodes() == 2
+
+
+def test_a_waiting_write_does_not_follow_its_database_to_another_name(leader, db):
+    db.plain("CREATE (:Counter {n: 0})")
+    increment = "MATCH (c:Counter) SET c.n = c.n + 1"
+
+    def is_blocked():
+        holder.run("RETURN 1")  # a silent client would lose its reservation
+        return any(status.startswith("Blocked") for (status,) in db.admin("SHOW TRANSACTIONS YIELD status"))
+
+    with Graph(leader, db.database) as holder, Graph(leader, db.database) as late, ThreadPoolExecutor() as pool:
+        with holder.rolled_back() as run:
+            run(increment)
+            waiting = pool.submit(late.plain, increment)
+            wait_for(is_blocked, "the second write waits")
+            with db.at("system").begun() as command:  # so that the database is never seen to be missing
+                command(f"DROP DATABASE {db.database}")
+                command(f"UNDROP DATABASE {db.database} AS `{db.database}-back`")
+        with pytest.raises(Failure, match=NOT_FOUND):
+            waiting.result()
+    assert db.at(f"{db.database}-back").value("MATCH (c:Counter) RETURN c.n") == 0
 
 
 def test_rights(leader, db):

@@ -22,6 +22,12 @@ bool is_dropped(graph::DatabaseNo database, const Chain::Batch& batch, const For
       .empty();
 }
 
+bool was_undropped(const LaneJob& job, const graph::GraphView& records) {
+  if (!job.undrops) return false;
+  const std::optional<graph::DatabaseRecord> record = graph::database_by_number(records, job.database);
+  return record && record->undrops != *job.undrops;
+}
+
 bool is_open(const graph::GraphView& records, graph::DatabaseNo database) {
   const std::optional<graph::DatabaseRecord> record = graph::database_by_number(records, database);
   return record && graph::check_writable(*record).ok();
@@ -229,6 +235,7 @@ void Lane::run_batch(bool dispatched) {
 // The job's own fork, if it is based on the current head. Then the job has the batch to itself.
 std::unique_ptr<storage::Fork> Lane::take_ready(const Chain::Batch& batch, const std::shared_ptr<LaneJob>& job,
                                                 Made* made) {
+  if (job->undrops && was_undropped(*job, graph::GraphView(batch.head))) return nullptr;  // run_job() refuses the job
   const auto header = [&] { return header_for(batch, *job, graph::GraphView(batch.head)); };
   std::optional<LaneJob::Ready> ready = job->ready(batch, batch.leadership->recent_writes, queued() > 0, header);
   if (!ready) return nullptr;
@@ -271,6 +278,8 @@ void Lane::run_job(const Chain::Batch& batch, ForkWriter& writer, std::shared_pt
   if (is_dropped(job->database, batch, writer))
     return made->ran.push_back(Ran{std::move(job), graph::dropped_database()});
   graph::GraphTransaction& transaction = writer.in(job->database);
+  if (was_undropped(*job, transaction.view()))
+    return made->ran.push_back(Ran{std::move(job), graph::dropped_database()});
   const uint64_t made_before = writer.fork().bytes_made();
   graph::GraphTransaction::Savepoint savepoint = transaction.savepoint();
   Result<LaneJob::Next> next = job->run(transaction, batch, batch.leadership->recent_writes);

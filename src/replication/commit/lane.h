@@ -65,6 +65,9 @@ class LaneJob {
   graph::WriteCounters counters;   // set by the lane
   Author author;                   // set by the end of `run`
   graph::DatabaseNo database = 0;  // the one that `run` gets
+  // DatabaseRecord::undrops when the client chose the database. The job fails if the database has since been dropped
+  // and undropped, because the client's name may now stand for another database.
+  std::optional<uint64_t> undrops;
   using Origin = CommitAdmission::Origin;
   Origin origin = Origin::kCluster;
   bool yields = false;  // if its changes meet a reservation, they are undone, and it runs again when that has ended

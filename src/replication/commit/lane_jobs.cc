@@ -7,6 +7,12 @@
 
 namespace graft::replication {
 
+std::optional<uint64_t> undrops_of(const storage::VersionRef& version, graph::DatabaseNo database) {
+  if (database == 0 || !version) return std::nullopt;
+  const std::optional<graph::DatabaseRecord> record = graph::database_by_number(graph::GraphView(version), database);
+  return record ? std::optional(record->undrops) : std::nullopt;
+}
+
 ForkTransaction::ForkTransaction(std::shared_ptr<storage::Store> store, std::shared_ptr<Leadership> leadership,
                                  AppliedPoint base, Position position, std::shared_ptr<Reservations> reservations,
                                  std::shared_ptr<Reservation> reservation)
@@ -123,6 +129,7 @@ CommitJob::CommitJob(std::unique_ptr<ForkTransaction> transaction, std::string c
       done_(std::move(done)) {
   author = transaction_->author;
   database = transaction_->database();
+  undrops = transaction_->undrops();
   reservation = transaction_->reservation();
   origin = Origin::kClient;
   on_fate = transaction_->pipeline;

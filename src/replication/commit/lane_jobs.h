@@ -14,6 +14,9 @@
 
 namespace graft::replication {
 
+// The value for LaneJob::undrops. Returns nullopt for a missing database, and for database 0, which is never undropped.
+std::optional<uint64_t> undrops_of(const storage::VersionRef& version, graph::DatabaseNo database);
+
 // The log index and counters of a finished job.
 using JobCallback = std::function<void(const Result<raft::LogIndex>&, const graph::WriteCounters&)>;
 
@@ -30,6 +33,7 @@ class ForkTransaction final : public ExplicitTransaction {
   graph::GraphTransaction& graph() override { return *transaction_; }
   void use(graph::DatabaseNo database) override;
   graph::DatabaseNo database() const { return base_.version.root(); }
+  std::optional<uint64_t> undrops() const { return undrops_of(base_.version, database()); }
   Position read_position() const override { return position_; }
   bool outlived_term() const override { return !leadership_->alive; }
   bool reserve_as_remembered() override;

@@ -71,8 +71,9 @@ class Repetition final : public ClientWrite {
 class ClientWork::RoutedWrite : public std::enable_shared_from_this<RoutedWrite> {
  public:
   // write: null for a transaction that cannot be repeated.
-  RoutedWrite(ClientWork& work, graph::DatabaseNo database, std::shared_ptr<ClientWrite> write, CommitCallback done)
-      : work_(work), database_(database), write_(std::move(write)), done_(std::move(done)) {
+  RoutedWrite(ClientWork& work, graph::DatabaseNo database, std::optional<uint64_t> undrops,
+              std::shared_ptr<ClientWrite> write, CommitCallback done)
+      : work_(work), database_(database), undrops_(undrops), write_(std::move(write)), done_(std::move(done)) {
     progress_.repeatable = write_ != nullptr;
   }
 
@@ -83,6 +84,7 @@ class ClientWork::RoutedWrite : public std::enable_shared_from_this<RoutedWrite>
     auto job = std::make_shared<RunJob>(
         write_, work_.limits_.large_bytes, [self = shared_from_this()] { self->run(WriteRoute::kWorker); }, on_end());
     job->reservation = reservation_;
+    job->undrops = undrops_;
     work_.lane_.submit(std::move(job));
   }
 
@@ -199,6 +201,7 @@ class ClientWork::RoutedWrite : public std::enable_shared_from_this<RoutedWrite>
         reservation_ != nullptr ? work_.chain_.standing_at_head() : work_.chain_.standing(), database_, reservation_);
     if (!forked.ok()) return finish(forked.error());
     ForkTransaction& fork = **forked;
+    if (undrops_ && fork.undrops() != undrops_) return finish(graph::dropped_database());
     fork.requester = write_->requester();
     const Status ran = fork.run(*write_);
     if (ran.ok() && fork.graph().has_changes()) return commit(std::move(forked).value());
@@ -286,6 +289,7 @@ class ClientWork::RoutedWrite : public std::enable_shared_from_this<RoutedWrite>
 
   ClientWork& work_;
   const graph::DatabaseNo database_;
+  const std::optional<uint64_t> undrops_;  // see LaneJob
   const std::shared_ptr<ClientWrite> write_;
   const CommitCallback done_;
   WriteProgress progress_;
@@ -315,7 +319,8 @@ void ClientWork::autocommit(std::shared_ptr<ClientWrite> write, CommitCallback d
   if (chain_.leadership() == nullptr && !board_.leads()) return done(board_.not_leader_error());
   if (Status applying = waiters_.check_barrier(); !applying.ok()) return done(applying.error());
   const graph::DatabaseNo database = write->database();
-  std::make_shared<RoutedWrite>(*this, database, std::move(write), std::move(done))->run(WriteRoute::kLane);
+  const std::optional<uint64_t> undrops = database == 0 ? std::nullopt : undrops_of(chain_.applied().version, database);
+  std::make_shared<RoutedWrite>(*this, database, undrops, std::move(write), std::move(done))->run(WriteRoute::kLane);
 }
 
 void ClientWork::commit(std::unique_ptr<ExplicitTransaction> transaction, std::shared_ptr<ClientWrite> again,
@@ -327,7 +332,8 @@ void ClientWork::commit(std::unique_ptr<ExplicitTransaction> transaction, std::s
   }
   fork->set_idle(false);
   if (again != nullptr) again = std::make_shared<Repetition>(std::move(again), *fork);
-  auto write = std::make_shared<RoutedWrite>(*this, fork->database(), std::move(again), std::move(done));
+  auto write =
+      std::make_shared<RoutedWrite>(*this, fork->database(), fork->undrops(), std::move(again), std::move(done));
   if (fork->graph().change_bytes() <= kInlineBytes && !fork->graph().is_huge() &&
       fork->read_set().size() <= kInlineReads)
     return write->commit(std::move(fork));

@@ -10,6 +10,7 @@ class SteppedCommit::StepJob final : public LaneJob {
  public:
   StepJob(std::shared_ptr<SteppedCommit> commit, Step step) : commit_(std::move(commit)), step_(std::move(step)) {
     database = step_.root;
+    if (database == commit_->database_) undrops = commit_->transaction_->undrops();
     origin = commit_->origin_;
     pipelined = step_.pipelined;
     if (step_.then) return;
