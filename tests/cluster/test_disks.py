@@ -257,7 +257,8 @@ def test_a_full_btrfs_disk_fails_a_huge_transaction_and_nothing_else(
     server.write_config()
     with server, Graph(wait_format(server.wait_serving())) as db:
         db.plain("CREATE (:written {id: 1})")
-        with db.refused("TransactionOutOfMemoryError", "is full or refuses writes"), db.begun() as run:
+        # The server's periodic check of the disk may end the transaction before a write to a mapped page fails.
+        with db.refused("OutOfMemoryError", "temp_directory"), db.begun() as run:
             run("UNWIND range(1, 100000) AS i CREATE (:Item {i: i, text: 'text ' + i})")
             fill_for_good()
             run("MATCH (n:Item) SET n.i = -n.i")
