@@ -5,7 +5,6 @@
 // GRAFT_OPTIMISATION_STATEMENTS sets their number, GRAFT_OPTIMISATION_SEED the first seed.
 
 #include <gtest/gtest.h>
-#include <filesystem>
 #include <set>
 
 #include <atomic>
@@ -23,6 +22,7 @@
 #include "env/posix/file_system.h"
 #include "env/posix/thread_runner.h"
 #include "testing/setting.h"
+#include "testing/test_directory.h"
 
 namespace graft::cypher {
 namespace {
@@ -47,11 +47,7 @@ class RandomOptimisations : public testing::Test {
         [](QueryContext&, std::span<const graph::Value>) { return graph::Value::integer(++calls_); },
         "Counts its calls.", kVolatile);
   }
-  ~RandomOptimisations() override {
-    helpers_.stop();
-    std::error_code ignored;
-    std::filesystem::remove_all(spill_directory_, ignored);
-  }
+  ~RandomOptimisations() override { helpers_.stop(); }
 
   static std::vector<Switches> variants(uint32_t seed) {
     std::vector<Switches> all = {{.name = "all"},
@@ -142,8 +138,8 @@ class RandomOptimisations : public testing::Test {
   int64_t work_tolerance_ = 4;
   std::set<std::string> operators_;
   env::PosixFileSystem files_;
-  const std::string spill_directory_ = testing::TempDir() + "graft-random-optimisations-" + std::to_string(getpid());
-  SpillSpace spill_{files_, {.directory = spill_directory_, .test_rows = 20}};
+  const TestDirectory spill_directory_;
+  SpillSpace spill_{files_, {.directory = spill_directory_.path(), .test_rows = 20}};
   env::PosixClock clock_;
   env::ThreadRunner helpers_{"helper", 2};
   env::Processors processors_{helpers_, clock_, {.count = 4, .threads_per_loop = 3, .alone_for = env::Duration(0)}};

@@ -33,6 +33,11 @@ struct QueryAnswer {
   std::optional<PlanDescription> profile;  // of a statement with PROFILE
 };
 
+inline bool has_operator(const PlanDescription& plan, std::string_view name) {
+  return plan.operator_name == name ||
+         std::ranges::any_of(plan.children, [&](const PlanDescription& child) { return has_operator(child, name); });
+}
+
 class InProcessDatabase {
  private:
   struct Transaction : BatchTransaction {

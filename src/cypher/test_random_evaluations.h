@@ -96,7 +96,8 @@ class RandomEvaluations {
         "CALL () { RETURN test.tick() AS t }", "UNWIND [test.tick(), 0] AS t WITH a, b WHERE @S"}},
       // Endings: T needs all rows, L does not, O is ordered, and W writes
       {'T',
-       {"RETURN a.id, b.id", "RETURN count(*)", "RETURN #.id, count(*)", "RETURN count(#) > 0", "RETURN a.id, @C AS v",
+       {"RETURN a.id, b.id", "RETURN count(*)", "RETURN #.id, count(*)", "RETURN count(#) > 0",
+        "RETURN a.id, @C AND true AS v",  // a pattern alone may not be returned
         "RETURN count(DISTINCT test.tick())", "WITH #, test.tick() AS v RETURN #.id, count(DISTINCT v)",
         "RETURN #.id, COUNT { MATCH (#)@h() RETURN test.tick() }"}},
       {'L',

@@ -4,9 +4,9 @@
 // itself. Its scan is cut into ranges of ids, the morsels. Each thread has its own operators, and opens them once for
 // each morsel that it takes.
 //
-// M1 The cuts depend on plan and graph only, and results are put together in the order of the morsels. So rows, their
-//    order, float sums and the first error are the same with any number of threads. Only where memory gets short
-//    does one thread go on alone, and float sums may differ in their last digits.
+// M1 The cuts depend only on plan and graph, and results are merged in morsel order. So rows, their order, float sums
+//    and each expression's first error are the same with any number of threads. When memory gets short, one thread
+//    goes on alone, and float sums may differ in their last digits.
 // M2 The statement's own thread runs the first morsel before any other begins. It builds the tables of joins then.
 
 #include <map>

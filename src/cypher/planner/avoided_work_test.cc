@@ -31,11 +31,6 @@ class AvoidedWork : public testing::Test {
     for (const PlanDescription& child : plan.children) sum += work(child);
     return sum;
   }
-  static bool has_operator(const PlanDescription& plan, std::string_view name) {
-    return plan.operator_name == name ||
-           std::ranges::any_of(plan.children, [&](const PlanDescription& child) { return has_operator(child, name); });
-  }
-
   void expect_saving(Optimisation optimisation, const std::string& text) {
     SCOPED_TRACE(text);
     const uint32_t others =

@@ -246,13 +246,16 @@ class RandomPathSearch : public testing::Test {
       ASSERT_TRUE(wanted.ok() && given.ok()) << text << "\n" << (given.ok() ? wanted : given).error().message;
       ASSERT_EQ(rows_of(*given, false), rows_of(*wanted, false)) << text;
       constexpr int64_t kFewHits = 500;
-      if (const int64_t hits = hits_of(*given); hits > kFewHits) {
-        ASSERT_LE(hits, kFewHits + 6 * hits_of(unpruned.run("PROFILE " + text).value())) << text;
-      }
+      const int64_t hits = hits_of(*given);
+      if (hits > kFewHits && !has_random_costs_ &&
+          hits > kFewHits + 6 * hits_of(unpruned.run("PROFILE " + text).value()))
+        costlier_with_pruning_.push_back(text);
     }
   }
 
   uint32_t with_matches_ = 0;
+  std::vector<std::string> costlier_with_pruning_;
+  bool has_random_costs_ = false;  // the two plans may then differ in more than pruning, so their work is not compared
 };
 
 TEST_F(RandomPathSearch, GivesWhatListingAllPathsGives) {
@@ -260,7 +263,8 @@ TEST_F(RandomPathSearch, GivesWhatListingAllPathsGives) {
   const uint32_t first = test_setting("GRAFT_PATH_SEED", 1U), graphs = test_setting("GRAFT_PATH_GRAPHS", 60U);
   for (uint32_t seed = first; seed < first + graphs && !HasFailure(); ++seed) {
     RandomPaths random(seed);
-    const uint32_t shake = seed % 3 == 0 ? seed : 0;
+    has_random_costs_ = seed % 3 == 0;
+    const uint32_t shake = has_random_costs_ ? seed : 0;
     InProcessDatabase plain(PlannerOptions{.optimise = false}), optimised(PlannerOptions{.shake = shake}),
         unpruned(PlannerOptions{.disabled = PlannerOptions::bit(Optimisation::kPathPruning), .shake = shake});
     const std::string graph = random.graph();
@@ -272,6 +276,8 @@ TEST_F(RandomPathSearch, GivesWhatListingAllPathsGives) {
     for (uint32_t i = 0; i < kPatternsPerGraph && !HasFailure(); ++i) check_pattern(random, plain, unpruned, optimised);
   }
   EXPECT_GE(with_matches_, graphs * kPatternsPerGraph / 5);
+  // Pruning has an overhead, which on so small a graph can exceed the cost of listing all paths. That must stay rare.
+  EXPECT_LE(costlier_with_pruning_.size(), graphs / 100) << testing::PrintToString(costlier_with_pruning_);
 }
 
 }  // namespace

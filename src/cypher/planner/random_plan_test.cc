@@ -11,12 +11,6 @@
 namespace graft::cypher {
 namespace {
 
-bool has_operator(const PlanDescription& plan, std::string_view name) {
-  return plan.operator_name == name ||
-         std::any_of(plan.children.begin(), plan.children.end(),
-                     [&](const PlanDescription& child) { return has_operator(child, name); });
-}
-
 bool has_operator(InProcessDatabase& database, const std::string& text, std::string_view name) {
   auto prepared = database.engine().prepare(text, database.view());
   return prepared.index() == 0 && has_operator(std::get<0>(prepared)->plan(), name);
