@@ -1,11 +1,10 @@
 #pragma once
 
-#include <cstdlib>
 #include <filesystem>
 #include <string>
 #include <system_error>
 
-#include "base/check.h"
+#include "env/posix/temporary.h"
 
 namespace graft {
 
@@ -13,7 +12,7 @@ namespace graft {
 // before the objects that keep files there.
 class TestDirectory {
  public:
-  TestDirectory() { GRAFT_CHECK(::mkdtemp(path_.data()) != nullptr); }
+  TestDirectory() = default;
   ~TestDirectory() {
     std::error_code ignored;
     std::filesystem::remove_all(path_, ignored);
@@ -24,7 +23,7 @@ class TestDirectory {
   [[nodiscard]] const std::string& path() const { return path_; }
 
  private:
-  std::string path_ = std::filesystem::temp_directory_path() / "graft-test-XXXXXX";
+  const std::string path_ = env::make_scratch_directory("", "graft-test", "TMPDIR").value();
 };
 
 }  // namespace graft
