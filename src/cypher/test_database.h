@@ -2,6 +2,8 @@
 
 // A graph and a query engine in one process, without replication or Bolt: for tests of Cypher.
 
+#include <absl/cleanup/cleanup.h>
+
 #include <algorithm>
 #include <functional>
 #include <memory>
@@ -216,8 +218,10 @@ class InProcessDatabase {
     graph::GraphTransaction& work = *tx.work;
     std::shared_ptr<const graph::AccessRights> rights;
     if (!user.empty()) rights = std::make_shared<const graph::AccessRights>(view(), user);
-    std::optional<graph::ActingFor> acting;
-    if (access_ == nullptr) acting.emplace(work, rights);
+    const absl::Cleanup end_of_statement = [&] {
+      if (access_ == nullptr) work.act_for(nullptr);
+    };
+    if (access_ == nullptr) work.act_for(rights);
     else work.restrict(access_);
     GRAFT_TRY_ASSIGN(const auto query, prepare(text, work.view(), parameters));
     ExecutionOptions options = options_;

@@ -1,5 +1,6 @@
 // One member alone: lane, commit, recovery, explicit transactions.
 
+#include "graph/read/read_access.h"
 #include "replication/test_replica.h"
 
 namespace graft::replication {
@@ -123,6 +124,27 @@ TEST_F(SingleReplicaTest, ALargeStatementRunsBesideTheLane) {
   EXPECT_EQ(runs, 2);
   EXPECT_EQ(outcome->counters.nodes_created, 10u);
   EXPECT_EQ(node(0).nodes(), 10u);
+}
+
+TEST_F(SingleReplicaTest, AnErrorOfTheCommitQuotesNoValueThatTheStatementMayNotRead) {
+  constexpr int64_t kHidden = 4711;
+  ASSERT_TRUE(node(0).write(create_node("person", kHidden)).ok());
+  const auto outcome = node(0).write(
+      std::make_shared<TestWork>([&](graph::GraphTransaction& t, bool on_lane) -> Result<ClientWrite::Outcome> {
+        if (on_lane) return ClientWrite::Outcome::kOverBudget;
+        t.restrict(graph::ReadAccess::of({}));
+        graph::ConstraintDefinition unique;
+        unique.name = "numbers";
+        unique.kind = graph::ConstraintKind::kUnique;
+        unique.label_or_type = t.label("person");
+        unique.keys = {t.property_key("number")};
+        GRAFT_TRY(t.create_constraint(unique));
+        GRAFT_TRY(node(0).write(create_node("person", kHidden)));  // commits first, so only the replay fails
+        return ClientWrite::Outcome::kDone;
+      }));
+  ASSERT_FALSE(outcome.ok());
+  EXPECT_EQ(outcome.error().message,
+            "A node that you may not see in full already exists with the label `person` and property `number`");
 }
 
 TEST_F(SingleReplicaTest, ExplicitTransactionsAreSerializable) {

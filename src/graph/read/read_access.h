@@ -4,7 +4,7 @@
 //
 //   std::shared_ptr<const ReadAccess> access = ReadAccess::of(rules);  // keep it as long as the rules stand
 //   const GraphView view = GraphView(version).restricted(access);      // a read
-//   const ActingFor acting(transaction, rights);                       // a write: its view() leaves things out
+//   transaction.act_for(rights);                                       // a write: its view() leaves things out
 //
 // The catalog may change at any time; names in the rules that do not exist yet count from the moment they do.
 

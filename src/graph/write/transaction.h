@@ -35,7 +35,7 @@ class GraphTransaction final : public GraphMutations {
 
   // Sets the next statement's user: view() is restricted, and each change must be allowed (else kForbidden). A name
   // that may not be created yields kNoToken, and the next operation fails. Null: the cluster, or an unrestricted user.
-  // On the lane, which runs the statements of all users in turn, use ActingFor.
+  // The user stays set after the statement, because the errors of the commit must not reveal hidden data either.
   void act_for(std::shared_ptr<const AccessRights> rights);
 
   // Background builds. Processes the next max_entities entities; the last slice makes the index kOnline. If the index
@@ -114,34 +114,6 @@ class GraphTransaction final : public GraphMutations {
 };
 
 Error receipt_conflict();  // kConflict: its id is taken
-
-// Restricts a transaction as long as it exists.
-class AccessScope {
- public:
-  AccessScope(GraphTransaction& transaction, std::shared_ptr<const ReadAccess> access) : transaction_(transaction) {
-    transaction_.restrict(std::move(access));
-  }
-  ~AccessScope() { transaction_.restrict(nullptr); }
-  AccessScope(const AccessScope&) = delete;
-  AccessScope& operator=(const AccessScope&) = delete;
-
- private:
-  GraphTransaction& transaction_;
-};
-
-// Changes of the transaction are made for a user for as long as this lives.
-class ActingFor {
- public:
-  ActingFor(GraphTransaction& transaction, std::shared_ptr<const AccessRights> rights) : transaction_(transaction) {
-    if (rights != nullptr) transaction_.act_for(std::move(rights));
-  }
-  ~ActingFor() { transaction_.act_for(nullptr); }
-  ActingFor(const ActingFor&) = delete;
-  ActingFor& operator=(const ActingFor&) = delete;
-
- private:
-  GraphTransaction& transaction_;
-};
 
 // 128-bit sums that each version carries; independent of page layout.
 struct StateSums {

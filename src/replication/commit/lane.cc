@@ -13,19 +13,12 @@
 namespace graft::replication {
 namespace {
 
-// A job may be older than the drop of its database, also one in the same batch.
-bool is_dropped(graph::DatabaseNo database, const Chain::Batch& batch, const ForkWriter& writer) {
-  if (database == 0) return false;  // its root stays, for the system records
-  const std::string key = graph::database_number_key(database);
-  const graph::GraphTransaction* latest = writer.current();
-  return (latest != nullptr ? latest->view().system_record(key) : graph::GraphView(batch.head).system_record(key))
-      .empty();
-}
-
-bool was_undropped(const LaneJob& job, const graph::GraphView& records) {
-  if (!job.undrops) return false;
+// A job may be older than the drop of its database, and even than the undrop that followed.
+bool is_dropped(const LaneJob& job, const graph::GraphView& records) {
+  if (job.database == 0) return false;  // its root stays, for the system records
+  if (!job.undrops) return records.system_record(graph::database_number_key(job.database)).empty();
   const std::optional<graph::DatabaseRecord> record = graph::database_by_number(records, job.database);
-  return record && record->undrops != *job.undrops;
+  return !record || record->undrops != *job.undrops;
 }
 
 bool is_open(const graph::GraphView& records, graph::DatabaseNo database) {
@@ -235,7 +228,7 @@ void Lane::run_batch(bool dispatched) {
 // The job's own fork, if it is based on the current head. Then the job has the batch to itself.
 std::unique_ptr<storage::Fork> Lane::take_ready(const Chain::Batch& batch, const std::shared_ptr<LaneJob>& job,
                                                 Made* made) {
-  if (job->undrops && was_undropped(*job, graph::GraphView(batch.head))) return nullptr;  // run_job() refuses the job
+  if (job->undrops && is_dropped(*job, graph::GraphView(batch.head))) return nullptr;  // run_job() refuses the job
   const auto header = [&] { return header_for(batch, *job, graph::GraphView(batch.head)); };
   std::optional<LaneJob::Ready> ready = job->ready(batch, batch.leadership->recent_writes, queued() > 0, header);
   if (!ready) return nullptr;
@@ -275,20 +268,21 @@ void Lane::fill(const Chain::Batch& batch, ForkWriter& writer, std::shared_ptr<L
 }
 
 void Lane::run_job(const Chain::Batch& batch, ForkWriter& writer, std::shared_ptr<LaneJob> job, Made* made) {
-  if (is_dropped(job->database, batch, writer))
+  const graph::GraphTransaction* latest = writer.current();  // sees a drop in the same batch
+  if (latest != nullptr ? is_dropped(*job, latest->view()) : is_dropped(*job, graph::GraphView(batch.head)))
     return made->ran.push_back(Ran{std::move(job), graph::dropped_database()});
   graph::GraphTransaction& transaction = writer.in(job->database);
-  if (was_undropped(*job, transaction.view()))
-    return made->ran.push_back(Ran{std::move(job), graph::dropped_database()});
   const uint64_t made_before = writer.fork().bytes_made();
   graph::GraphTransaction::Savepoint savepoint = transaction.savepoint();
   Result<LaneJob::Next> next = job->run(transaction, batch, batch.leadership->recent_writes);
+  const bool handed_on = next.ok() && *next == LaneJob::Next::kHandedOn;
+  Status done = !next.ok() ? Status(std::move(next).error()) : handed_on ? Status() : transaction.check_constraints();
+  transaction.act_for(nullptr);  // the jobs of all users share this transaction
   const auto undo = [&] {
     transaction.rollback_to(savepoint);
     transaction.take_write_set();  // or the next job would wait in its place
   };
-  if (next.ok() && *next == LaneJob::Next::kHandedOn) return undo();
-  Status done = next.ok() ? transaction.check_constraints() : Status(std::move(next).error());
+  if (handed_on) return undo();
   bool found_closed = false;
   if (done.ok() && transaction.has_changes()) {
     // Bytes that are appended in place make no page; adjacency lists and indexes hold them again.

@@ -150,7 +150,7 @@ Result<LaneJob::Next> CommitJob::run(graph::GraphTransaction& transaction, const
 
 Status CommitJob::replay(graph::GraphTransaction& transaction, const RecentWrites& recent_writes) {
   GRAFT_TRY(recent_writes.validate(transaction_->read_set(), transaction_->base(), database));
-  const graph::AccessScope scope(transaction, transaction_->graph().view().access());  // for error messages
+  transaction.restrict(transaction_->graph().view().access());  // for error messages
   Status replayed = transaction.replay(change_set_, true);
   if (!replayed.ok()) return commit_error(std::move(replayed).error());
   return {};

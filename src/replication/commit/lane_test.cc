@@ -4,6 +4,7 @@
 
 #include <gtest/gtest.h>
 
+#include "graph/read/read_access.h"
 #include "replication/commit/applier.h"
 #include "replication/commit/lane_jobs.h"
 #include "testing/manual_runner.h"
@@ -210,6 +211,19 @@ TEST_F(LaneTest, AnErrorUndoesItsOwnJobOnlyAndIsWithheldLikeTheRest) {
   EXPECT_TRUE(first->result->ok());
   EXPECT_TRUE(last->result->ok());
   EXPECT_EQ(failing->result->error().code, ErrorCode::kConstraintViolation);
+}
+
+TEST_F(LaneTest, TheRestrictionOfOneJobDoesNotApplyToTheNext) {
+  make_tokens();
+  uint64_t restricted = 7, next = 7;
+  submit([&](graph::GraphTransaction& t) {
+    t.restrict(graph::ReadAccess::of({}));
+    return read(&restricted)(t);
+  });
+  submit(read(&next));
+  runner.run();
+  EXPECT_EQ(restricted, 0u);
+  EXPECT_EQ(next, 1u);
 }
 
 TEST_F(LaneTest, WhatWroteNothingWaitsForLeadershipAndForTheHeadItRead) {

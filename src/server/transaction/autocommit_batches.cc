@@ -67,7 +67,7 @@ class RepeatedBatch final : public replication::ClientWrite {
 
   Result<Outcome> run(graph::GraphTransaction& transaction, Budget budget) override {
     if (budget == Budget::kLane) return Outcome::kOverBudget;
-    const graph::ActingFor acting(transaction, setting_->limits());
+    transaction.act_for(setting_->limits());
     GRAFT_TRY(execution_->repeat_batch(transaction));
     return Outcome::kDone;
   }

@@ -20,7 +20,7 @@ class BulkChangeStep final : public replication::ClientWrite {
   replication::Author author() const override { return author_; }
   graph::DatabaseNo database() const override { return setting_.database->number(); }
   Result<Outcome> run(graph::GraphTransaction& transaction, Budget) override {
-    const graph::ActingFor acting(transaction, setting_.limits());
+    transaction.act_for(setting_.limits());
     GRAFT_TRY_ASSIGN(to_, cypher::bulk_change_step(*change_, from_, transaction));
     return Outcome::kDone;
   }

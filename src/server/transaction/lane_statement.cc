@@ -73,7 +73,7 @@ Result<replication::ClientWrite::Outcome> LaneStatement::run_now(graph::GraphTra
   rows_.clear();
   profile_.reset();
   if (auto cancelled = statement_->canceller->error()) return std::move(*cancelled);
-  const graph::ActingFor acting(transaction, setting_->limits());
+  transaction.act_for(setting_->limits());
   const bool on_lane = budget == Budget::kLane;
   const bool has_lost = std::exchange(ran_on_worker_, !on_lane) && prepared_->effects().changes_records();
   const env::Duration time = has_lost ? replication::kLaneTimeOfRecords : replication::kLaneTime;

@@ -44,7 +44,7 @@ Result<replication::ClientWrite::Outcome> TransactionHistory::run(graph::GraphTr
   const env::Duration begun = setting_.services->clock.monotonic(), limit = with_budget ? on_lane : 2 * kLongest;
   StatementSetting setting = setting_;
   GRAFT_TRY(renew_rights(transaction.view(), &setting));
-  const graph::ActingFor acting(transaction, setting.limits());
+  transaction.act_for(setting.limits());
   for (const Entry& entry : entries_) {
     const env::Duration left = limit - (setting_.services->clock.monotonic() - begun);
     Status status = left > env::Duration(0) ? run_again(setting, entry, left, transaction)
