@@ -6,20 +6,16 @@
 #include <filesystem>
 
 #include "env/posix/file_system.h"
+#include "testing/test_directory.h"
 
 namespace graft::env {
 namespace {
 
 class PosixFileTest : public ::testing::Test {
  protected:
-  PosixFileTest() {
-    std::string pattern = ::testing::TempDir() + "graft_file_XXXXXX";
-    root_ = ::mkdtemp(pattern.data());
-  }
-  ~PosixFileTest() override { std::filesystem::remove_all(root_); }
-
   PosixFileSystem fs_;
-  std::string root_;
+  TestDirectory directory_;
+  const std::string root_ = directory_.path();
 };
 
 TEST_F(PosixFileTest, WritesReadsTruncatesAndMaps) {

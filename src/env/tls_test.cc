@@ -11,6 +11,7 @@
 #include <fstream>
 
 #include "env/test_transport.h"
+#include "testing/test_directory.h"
 
 namespace graft::env {
 namespace {
@@ -18,8 +19,6 @@ namespace {
 // A key and a self-signed certificate in a new directory.
 struct Certificate {
   explicit Certificate(const std::string& name = "localhost", EVP_PKEY* key = EVP_EC_gen("P-256")) {
-    std::string pattern = ::testing::TempDir() + "graft_tls_XXXXXX";
-    directory = ::mkdtemp(pattern.data());
     files = {directory + "/cert.pem", directory + "/key.pem"};
     X509* certificate = X509_new();
     ASN1_INTEGER_set(X509_get_serialNumber(certificate), 1);
@@ -40,8 +39,8 @@ struct Certificate {
     X509_free(certificate);
     EVP_PKEY_free(key);
   }
-  ~Certificate() { std::filesystem::remove_all(directory); }
-  std::string directory;
+  TestDirectory folder;
+  const std::string directory = folder.path();
   TlsFiles files;
 };
 

@@ -19,6 +19,7 @@
 
 #include "env/doors.h"
 #include "replication/replica.h"
+#include "testing/test_directory.h"
 
 namespace graft::replication {
 
@@ -206,15 +207,7 @@ class TestNode {
 
 class ReplicaTest : public ::testing::Test {
  protected:
-  void SetUp() override {
-    std::string pattern = (std::filesystem::temp_directory_path() / "graft-replica-XXXXXX").string();
-    ASSERT_NE(mkdtemp(pattern.data()), nullptr);
-    root_ = pattern;
-  }
-  void TearDown() override {
-    nodes_.clear();
-    std::filesystem::remove_all(root_);
-  }
+  void TearDown() override { nodes_.clear(); }
 
   static Member member(raft::MemberId id) {
     Member m;
@@ -283,7 +276,8 @@ class ReplicaTest : public ::testing::Test {
     return {};
   }
 
-  std::string root_;
+  TestDirectory directory_;
+  const std::string root_ = directory_.path();
   std::vector<std::unique_ptr<TestNode>> nodes_;
 
  private:

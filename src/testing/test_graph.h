@@ -11,22 +11,17 @@
 
 #include "env/posix/file_system.h"
 #include "graph/write/transaction.h"
+#include "testing/test_directory.h"
 
 namespace graft::graph {
 
 class TestGraph {
  public:
   TestGraph() {
-    std::string path = ::testing::TempDir() + "graft_graph_XXXXXX";
-    directory_ = mkdtemp(path.data());
     storage::StoreOptions options;
     options.map_reserve_bytes = uint64_t{1} << 30;
-    store_ = storage::Store::open(files_, directory_, options).value();
+    store_ = storage::Store::open(files_, directory_.path(), options).value();
     ids_ = std::make_unique<IdAllocator>(view());
-  }
-  ~TestGraph() {
-    store_.reset();
-    (void)files_.remove_tree(directory_).ok();
   }
 
   storage::Store& store() { return *store_; }
@@ -54,7 +49,7 @@ class TestGraph {
 
  private:
   env::PosixFileSystem files_;
-  std::string directory_;
+  TestDirectory directory_;
   std::unique_ptr<storage::Store> store_;
   std::unique_ptr<IdAllocator> ids_;
 };

@@ -19,6 +19,7 @@
 #include "server/session/session.h"
 #include "testing/fake_connection.h"
 #include "testing/manual_runner.h"
+#include "testing/test_directory.h"
 
 namespace graft::server {
 
@@ -190,11 +191,9 @@ class FakeReplica final : public replication::Replica {
 class SessionTest : public testing::Test {
  protected:
   void SetUp() override {
-    directory_ = std::filesystem::temp_directory_path() / ("graft-session-" + std::to_string(::getpid()));
-    std::filesystem::create_directories(directory_);
     storage::StoreOptions options;
     options.map_reserve_bytes = uint64_t{1} << 30;
-    auto store = storage::Store::open(files_, directory_.string(), options);
+    auto store = storage::Store::open(files_, directory_.path(), options);
     ASSERT_TRUE(store.ok()) << store.error().message;
     store_ = std::move(store).value();
     replica_ = std::make_unique<FakeReplica>(*store_);
@@ -210,7 +209,6 @@ class SessionTest : public testing::Test {
     session_.reset();
     replica_.reset();
     store_.reset();
-    std::filesystem::remove_all(directory_);
   }
 
   void settle() {
@@ -245,7 +243,7 @@ class SessionTest : public testing::Test {
     return names_of(answers_);
   }
 
-  std::filesystem::path directory_;
+  TestDirectory directory_;
   ManualClock clock_;
   env::KernelRandom random_;
   env::PosixFileSystem files_;
