@@ -156,6 +156,15 @@ void GroupTable::look_up(Keys keys, uint32_t first, uint32_t count, uint32_t* gr
     const Column& stored = keys_[0];
     const auto same = [&](uint32_t group, uint32_t row) { return stored.words()[group] == words[row]; };
     probe(hashes.data(), first, count, groups, same, missing);
+  } else if (plain && keys.size() == 1 && keys[0].form() == Column::Form::kStrings) {
+    const uint64_t* const words = keys[0].words();
+    const Column& stored = keys_[0];
+    const std::vector<Outline>& outlines = outlines_[0];
+    const auto same = [&](uint32_t group, uint32_t row) {
+      const uint64_t word = stored.words()[group];
+      return words[row] == word || same_strings(words[row], word, outlines[group]);
+    };
+    probe(hashes.data(), first, count, groups, same, missing);
   } else if (plain) {
     const auto same = [&](uint32_t group, uint32_t row) {
       for (size_t k = 0; k < keys.size(); ++k) {

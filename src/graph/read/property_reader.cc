@@ -128,8 +128,13 @@ bool PropertyReader::read_range(std::span<const uint64_t> ids, size_t begin, siz
     } else if (page.tag == page_tag(id, kPacked | static_cast<uint64_t>(type_))) {
       i += read_packed(ids.subspan(i, end - i), place, words + i);
     } else if (page.tag == page_tag(id, kFullOfCells) && type_ == ValueType::kString) {
-      for (; in_page(); ++i) {
-        if (!read_string(header, column_slot(ids[i]), &words[i])) return false;
+      // The loop also crosses into other cached pages, because scattered ids change the page in every row.
+      const Page* const pages = pages_.data();
+      const size_t mask = pages_.size() - 1;
+      for (; i < end; ++i) {
+        const Page& cached = pages[column_page(ids[i]) & mask];
+        if (cached.tag != page_tag(ids[i], kFullOfCells)) break;
+        if (!read_string(cached.header, column_slot(ids[i]), &words[i])) return false;
       }
     } else if (page.tag == page_tag(id, kInRows)) {
       const storage::TableReader rows = other_tables().rows;
