@@ -207,7 +207,9 @@ class InProcessDatabase {
 
   Result<std::shared_ptr<const PreparedQuery>> prepare(std::string_view text, const graph::GraphView& view,
                                                        const Parameters& parameters = {}) {
-    Planning planning({.parameters = parameters});
+    ExecutionOptions options;  // GCC 12 wrongly reports a temporary as uninitialised
+    options.parameters = parameters;
+    Planning planning(options);
     auto prepared = engine_->prepare(text, view, &planning);
     if (auto* error = std::get_if<QueryError>(&prepared)) return Error{error->code, error->message};
     return std::get<std::shared_ptr<const PreparedQuery>>(std::move(prepared));
