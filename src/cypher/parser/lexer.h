@@ -30,6 +30,7 @@ enum class TokenKind : uint8_t {
 struct LexToken {
   TokenKind kind = TokenKind::kEnd;
   bool read_as_name = false;  // set by the parser: it is no keyword here
+  bool redundant = false;     // set by the parser: a parenthesis around a single operand
   Position position;
   uint32_t end_offset = 0;  // in code points
   uint32_t begin_byte = 0, end_byte = 0;

@@ -90,10 +90,14 @@ Expr* Parser::parenthesised() {
     e->pattern = path_pattern(false);
     return e;
   }
+  const size_t opening = next_;
   expect_symbol("(");
   const bool bar = std::exchange(no_bar_, false);
   Expr* e = expression();
   expect_symbol(")");
+  // `[(x) IN xs]` is a list with one test, but `[x IN xs]` is a comprehension.
+  const bool prevents_comprehension = opening > 0 && tokens_[opening - 1].raw == "[" && is_keyword("IN");
+  tokens_[opening].redundant = tokens_[next_ - 1].redundant = e == last_atom_ && !prevents_comprehension;
   no_bar_ = bar;
   e->parenthesised = true;
   return e;

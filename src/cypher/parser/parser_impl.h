@@ -258,6 +258,7 @@ class Parser {
   std::string_view text_;
   Arena* arena_;
   std::vector<LexToken> tokens_;
+  const Expr* last_atom_ = nullptr;
   std::vector<std::string>* spellings_ = nullptr;  // by token, in the arena; null until one is needed
   size_t next_ = 0;
   size_t repeated_ = 0;

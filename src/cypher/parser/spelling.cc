@@ -22,7 +22,7 @@ std::string normal_form(std::span<const LexToken> tokens, size_t i) {
   const auto is_empty_box = [&](size_t at) {
     return is(at - 1, "-") && is(at, "[") && is(at + 1, "]") && is(at + 2, "-");
   };
-  if (is_empty_box(i) || is_empty_box(i - 1)) return "";
+  if (t.redundant || is_empty_box(i) || is_empty_box(i - 1)) return "";
   if (t.kind == TokenKind::kString) return "'" + t.value;
   if (t.kind == TokenKind::kEscaped) return kNameMark + t.value;
   if (t.kind != TokenKind::kIdentifier) return std::string(t.raw);
@@ -43,6 +43,7 @@ std::vector<std::string_view> significant_tokens(const Expr& e) {
 Expr* Parser::spelled_atom() {
   const size_t first = next_;
   Expr* e = atom();
+  last_atom_ = e;
   if ((e->pattern == nullptr && e->query == nullptr) || !e->spelling.empty()) return e;
   if (spellings_ == nullptr) spellings_ = arena_->make<std::vector<std::string>>(tokens_.size());
   WorkMeter::steps(next_ - first);

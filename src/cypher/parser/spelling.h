@@ -1,8 +1,8 @@
 #pragma once
 
 // Whether two patterns or subqueries are written alike. Compares tokens instead of trees, because analysis has already
-// rewritten the first tree when it reaches the second. Ignores layout, quotes, the case of keywords and functions, and
-// an optional MATCH or [].
+// rewritten the first tree when it reaches the second. Ignores layout, quotes, the case of keywords and functions,
+// parentheses around a single operand, and an optional MATCH or [].
 
 #include <string_view>
 #include <vector>
