@@ -101,10 +101,10 @@ TEST(Respelling, OfRandomWrites) {
   EXPECT_GT(compared, 75 * respelling_rounds());
 }
 
-// Not those with several clients, with much data, or whose answers depend on the clock or on chance.
+// Not those with several clients, with much data, or whose answers depend on the clock, on chance or on their own text.
 bool can_be_respelled(const ScriptCase& c) {
   static const re2::RE2 kUnfit(R"(^:[^p]|(?i:rand|uuid|timestamp|timezone|(date|time)(\.\w+)?\(\)|\.realtime|)"
-                               R"(\.statement|\.transaction|password|db\.info)|range\([^)]*\d{4})");
+                               R"(\.statement|\.transaction|password|db\.info|\)\.query)|range\([^)]*\d{4})");
   return std::none_of(c.statements.begin(), c.statements.end(),
                       [](const ScriptStatement& s) { return re2::RE2::PartialMatch(s.text, kUnfit); });
 }
@@ -126,6 +126,7 @@ TEST(Respelling, OfTheScripts) {
   constexpr uint32_t kRoundsForAll = 4;  // each round takes a share of the cases
   uint32_t compared = 0;
   for (const auto& [file, cases] : read_scripts()) {
+    if (file == "apoc_row_order") continue;  // a subquery between two updates may change how their rows interleave
     for (const ScriptCase& c : cases) {
       if (!can_be_respelled(c)) continue;
       SCOPED_TRACE(file + ": " + c.name);

@@ -276,8 +276,10 @@ TEST_F(RandomPathSearch, GivesWhatListingAllPathsGives) {
     for (uint32_t i = 0; i < kPatternsPerGraph && !HasFailure(); ++i) check_pattern(random, plain, unpruned, optimised);
   }
   EXPECT_GE(with_matches_, graphs * kPatternsPerGraph / 5);
-  // Pruning has an overhead, which on so small a graph can exceed the cost of listing all paths. That must stay rare.
-  EXPECT_LE(costlier_with_pruning_.size(), graphs / 100) << testing::PrintToString(costlier_with_pruning_);
+  // A pruned search can cost more than listing all paths of so small a graph, for example if the search starts at the
+  // right end, where allReduce() cannot stop it early. At most one statement in a thousand may be such a case.
+  const uint32_t statements = 2 * graphs * kPatternsPerGraph;
+  EXPECT_LE(costlier_with_pruning_.size(), statements / 1000) << testing::PrintToString(costlier_with_pruning_);
 }
 
 }  // namespace
