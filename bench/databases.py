@@ -88,9 +88,13 @@ def p99(driver: neo4j.Driver, seconds: float) -> float:
 
 
 def idle_load(pid: int, seconds: float) -> float:
-    before = processor_seconds(pid)
-    time.sleep(seconds)
-    return (processor_seconds(pid) - before) / seconds
+    """The lowest of three measurements, since the checkpoint of the earlier writes may fall into one of them."""
+    loads = []
+    for _ in range(3):
+        before = processor_seconds(pid)
+        time.sleep(seconds)
+        loads.append((processor_seconds(pid) - before) / seconds)
+    return min(loads)
 
 
 def measure(uri: str, pid: int, names: list[str], arguments: argparse.Namespace) -> None:

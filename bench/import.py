@@ -1,6 +1,6 @@
 """lgraph_import beside Kùzu's COPY: the same CSV files, in turns, each into a durable database with a primary key.
 
-.venv/bin/pip install kuzu==0.11.3 numpy
+.venv/bin/pip install kuzu==0.11.3 numpy pyarrow
 .venv/bin/python bench/import.py [--nodes N] [--relationships N] [--rounds N] [--sparse]
 """
 
