@@ -86,7 +86,7 @@ test-slow: programs
 
 # Adds the slower tests: large graphs, more random statements, more simulator seeds.
 test-full: test
-	cmake --build build -j $(JOBS) --target graft_sim_program compile_benchmarks
+	cmake --build build -j $(JOBS) --target graft_sim_program benchmarks
 	$(MAKE) test-slow
 	GRAFT_BARRIER_STATEMENTS=20000 build/bin/cypher_test --gtest_brief=1 --gtest_filter='RandomWrites.*'
 	GRAFT_ACCESS_QUERIES=20000 build/bin/cypher_test --gtest_brief=1 --gtest_filter='RandomAccess.*'
