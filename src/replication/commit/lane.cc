@@ -13,7 +13,7 @@
 namespace graft::replication {
 namespace {
 
-// A job may be older than the drop of its database, and even than the undrop that followed.
+// Whether the job's database was dropped while the job waited, even if the database has since been undropped.
 bool is_dropped(const LaneJob& job, const graph::GraphView& records) {
   if (job.database == 0) return false;  // its root stays, for the system records
   if (!job.undrops) return records.system_record(graph::database_number_key(job.database)).empty();
@@ -277,7 +277,7 @@ void Lane::run_job(const Chain::Batch& batch, ForkWriter& writer, std::shared_pt
   Result<LaneJob::Next> next = job->run(transaction, batch, batch.leadership->recent_writes);
   const bool handed_on = next.ok() && *next == LaneJob::Next::kHandedOn;
   Status done = !next.ok() ? Status(std::move(next).error()) : handed_on ? Status() : transaction.check_constraints();
-  transaction.act_for(nullptr);  // the jobs of all users share this transaction
+  transaction.act_for(nullptr);  // the next job shares this transaction, and must not inherit this job's user
   const auto undo = [&] {
     transaction.rollback_to(savepoint);
     transaction.take_write_set();  // or the next job would wait in its place
