@@ -8,7 +8,6 @@ namespace {
 class PipelineTest : public ReplicaTest {
  protected:
   void SetUp() override {
-    ReplicaTest::SetUp();
     for (raft::MemberId id = 1; id <= 3; ++id) {
       TestNode& added = add(id, members(3));
       added.election_ticks = 50;  // these tests need a leader that stays

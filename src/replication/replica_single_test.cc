@@ -1,5 +1,7 @@
 // One member alone: lane, commit, recovery, explicit transactions.
 
+#include <gmock/gmock.h>
+
 #include "graph/read/read_access.h"
 #include "replication/test_replica.h"
 
@@ -9,7 +11,6 @@ namespace {
 class SingleReplicaTest : public ReplicaTest {
  protected:
   void SetUp() override {
-    ReplicaTest::SetUp();
     add(1, members(1));
     Status started = node(0).start();
     ASSERT_TRUE(started.ok()) << started.error().message;
@@ -126,25 +127,43 @@ TEST_F(SingleReplicaTest, ALargeStatementRunsBesideTheLane) {
   EXPECT_EQ(node(0).nodes(), 10u);
 }
 
-TEST_F(SingleReplicaTest, AnErrorOfTheCommitQuotesNoValueThatTheStatementMayNotRead) {
+Status require_unique_numbers(graph::GraphTransaction& t) {
+  graph::ConstraintDefinition unique;
+  unique.name = "numbers";
+  unique.kind = graph::ConstraintKind::kUnique;
+  unique.label_or_type = t.label("person");
+  unique.keys = {t.property_key("number")};
+  return t.create_constraint(unique);
+}
+
+TEST_F(SingleReplicaTest, AnErrorOfTheCommitQuotesNoValueThatTheTransactionMayNotRead) {
   constexpr int64_t kHidden = 4711;
   ASSERT_TRUE(node(0).write(create_node("person", kHidden)).ok());
+  auto restricted = node(0).begin();
+  ASSERT_TRUE(restricted.ok());
+  (*restricted)->graph().restrict(graph::ReadAccess::of({}));
+  ASSERT_TRUE(require_unique_numbers((*restricted)->graph()).ok());
+  ASSERT_TRUE(node(0).write(create_node("person", kHidden)).ok());  // commits first, so only the replay fails
+  const auto outcome = node(0).commit(std::move(*restricted));
+  ASSERT_FALSE(outcome.ok());
+  EXPECT_EQ(outcome.error().code, ErrorCode::kConflict);
+  EXPECT_THAT(outcome.error().message,
+              testing::HasSubstr("A node that you may not see in full already exists with the label `person`"));
+  EXPECT_THAT(outcome.error().message, testing::Not(testing::HasSubstr(std::to_string(kHidden))));
+}
+
+TEST_F(SingleReplicaTest, ADuplicateThatCommitsFirstFailsTheCreationOfAUniquenessConstraint) {
+  ASSERT_TRUE(node(0).write(create_node("person", 1)).ok());
+  bool has_duplicate = false;
   const auto outcome = node(0).write(
       std::make_shared<TestWork>([&](graph::GraphTransaction& t, bool on_lane) -> Result<ClientWrite::Outcome> {
         if (on_lane) return ClientWrite::Outcome::kOverBudget;
-        t.restrict(graph::ReadAccess::of({}));
-        graph::ConstraintDefinition unique;
-        unique.name = "numbers";
-        unique.kind = graph::ConstraintKind::kUnique;
-        unique.label_or_type = t.label("person");
-        unique.keys = {t.property_key("number")};
-        GRAFT_TRY(t.create_constraint(unique));
-        GRAFT_TRY(node(0).write(create_node("person", kHidden)));  // commits first, so only the replay fails
+        GRAFT_TRY(require_unique_numbers(t));
+        if (!std::exchange(has_duplicate, true)) GRAFT_TRY(node(0).write(create_node("person", 1)));
         return ClientWrite::Outcome::kDone;
       }));
   ASSERT_FALSE(outcome.ok());
-  EXPECT_EQ(outcome.error().message,
-            "A node that you may not see in full already exists with the label `person` and property `number`");
+  EXPECT_EQ(outcome.error().code, ErrorCode::kConstraintCreationFailed) << outcome.error().message;
 }
 
 TEST_F(SingleReplicaTest, ExplicitTransactionsAreSerializable) {

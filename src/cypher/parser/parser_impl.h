@@ -258,6 +258,7 @@ class Parser {
   std::string_view text_;
   Arena* arena_;
   std::vector<LexToken> tokens_;
+  // The atom that was parsed last. Parentheses that enclose exactly this atom are redundant.
   const Expr* last_atom_ = nullptr;
   std::vector<std::string>* spellings_ = nullptr;  // by token, in the arena; null until one is needed
   size_t next_ = 0;

@@ -6,6 +6,7 @@
 
 #include "env/posix/crash_report.h"
 #include "graph/read/read_set.h"
+#include "testing/test_directory.h"
 #include "testing/test_graph.h"
 
 namespace graft::graph {
@@ -24,7 +25,8 @@ void raise_bus_error_at(void* address) {
 void write_across_bus_errors() {
   env::report_fatal_signals({.program = "test"});
   env::PosixFileSystem files;
-  const std::string path = testing::TempDir() + "graft_scratch_" + std::to_string(::getpid());
+  const TestDirectory directory;
+  const std::string path = directory.path() + "/scratch";
   const auto file = files.open(path, env::OpenMode::kCreate).value();
   std::vector<char*> last_bytes;
   TestGraph graph;
@@ -43,7 +45,7 @@ void write_across_bus_errors() {
   for (char* address : last_bytes) raise_bus_error_at(address);
   GRAFT_CHECK(t->set_node_property(7, key, Value::integer(-1)).ok());
   GRAFT_CHECK(recompute_state_sums(t->view()).properties == state_sums(t->view()).properties);
-  GRAFT_CHECK(files.read_file(path).value().starts_with(before) && files.remove(path).ok());
+  GRAFT_CHECK(files.read_file(path).value().starts_with(before));
   std::fputs(t->memory_status().error().message.c_str(), stderr);
 }
 

@@ -48,7 +48,13 @@ struct GraphMutations::State::Replayer {
   }
   Status operator()(const change::SetLabel& c) const { return s.change_label(c.id, c.label, c.add); }
 
-  Status operator()(const change::CreateIndex& c) const { return s.apply_create_index(c.index); }
+  Status operator()(const change::CreateIndex& c) const {
+    Status created = s.apply_create_index(c.index);
+    // A duplicate was committed after the statement ran. The statement's rerun reports the duplicate in its own terms.
+    if (!created.ok() && created.error().code == ErrorCode::kConstraintViolation)
+      return Error{ErrorCode::kConflict, created.error().message};
+    return created;
+  }
   Status operator()(const change::DropIndex& c) const { return s.apply_drop_index(c.id); }
   Status operator()(const change::BuildIndexSlice& c) const {
     GRAFT_TRY(s.build_slice(c.id, c.max_entities, nullptr));
@@ -132,7 +138,7 @@ Status GraphTransaction::replay(std::string_view change_set, bool check) {
   if (status.ok()) return status;
   Error error = status.error();
   if (error.code == ErrorCode::kCorruption || (check && error.code == ErrorCode::kConstraintViolation)) return error;
-  if (check) return Error{ErrorCode::kConflict, "what the transaction changed was changed by others: " + error.message};
+  if (check) return Error{ErrorCode::kConflict, "another transaction has changed the same data: " + error.message};
   return Error{ErrorCode::kCorruption, "change set does not fit the version: " + error.message};
 }
 

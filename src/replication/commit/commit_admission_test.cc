@@ -12,7 +12,6 @@ class CommitAdmissionTest : public ReplicaTest {
   static constexpr graph::NodeId kItems = 3000;
 
   void SetUp() override {
-    ReplicaTest::SetUp();
     add(1, members(1));
     ASSERT_TRUE(node(0).start().ok());
     ASSERT_EQ(refusal([](Transaction& t) {

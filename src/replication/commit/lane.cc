@@ -276,7 +276,9 @@ void Lane::run_job(const Chain::Batch& batch, ForkWriter& writer, std::shared_pt
   graph::GraphTransaction::Savepoint savepoint = transaction.savepoint();
   Result<LaneJob::Next> next = job->run(transaction, batch, batch.leadership->recent_writes);
   const bool handed_on = next.ok() && *next == LaneJob::Next::kHandedOn;
-  Status done = !next.ok() ? Status(std::move(next).error()) : handed_on ? Status() : transaction.check_constraints();
+  Status done;
+  if (!next.ok()) done = std::move(next).error();
+  else if (!handed_on) done = transaction.check_constraints();
   transaction.act_for(nullptr);  // the next job shares this transaction, and must not inherit this job's user
   const auto undo = [&] {
     transaction.rollback_to(savepoint);

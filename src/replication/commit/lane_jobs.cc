@@ -105,17 +105,17 @@ Status ForkTransaction::run(ClientWrite& write) {
   return transaction_->check_constraints();
 }
 
+Status ForkTransaction::replay_on(graph::GraphTransaction& head, std::string_view change_set) {
+  head.restrict(transaction_->view().access());
+  return head.replay(change_set, true);
+}
+
 Result<LaneJob::Next> RunJob::run(graph::GraphTransaction& transaction, const Chain::Batch&, const RecentWrites&) {
   GRAFT_TRY_ASSIGN(const ClientWrite::Outcome outcome, write_->run(transaction, ClientWrite::Budget::kLane));
   author = write_->author();
   if (outcome == ClientWrite::Outcome::kDone && transaction.change_bytes() <= max_bytes_) return Next::kFinish;
   hand_on_();
   return Next::kHandedOn;
-}
-
-Error commit_error(Error error) {
-  if (error.code == ErrorCode::kConstraintViolation || error.code == ErrorCode::kCorruption) return error;
-  return Error{ErrorCode::kConflict, "another transaction has changed the same data: " + error.message};
 }
 
 CommitJob::CommitJob(std::unique_ptr<ForkTransaction> transaction, std::string change_set, RouteCounters& routes,
@@ -141,19 +141,12 @@ Result<LaneJob::Next> CommitJob::run(graph::GraphTransaction& transaction, const
   if (transaction_->leadership() != batch.leadership) {
     return leadership_lost_in_transaction();
   }
-  Status replayed = replay(transaction, recent_writes);
+  Status replayed = recent_writes.validate(transaction_->read_set(), transaction_->base(), database);
+  if (replayed.ok()) replayed = transaction_->replay_on(transaction, change_set_);
   if (replayed.ok()) return Next::kFinish;
   if (replayed.error().code != ErrorCode::kConflict) return std::move(replayed).error();
   GRAFT_TRY(reroute_(std::move(replayed).error()));
   return Next::kHandedOn;
-}
-
-Status CommitJob::replay(graph::GraphTransaction& transaction, const RecentWrites& recent_writes) {
-  GRAFT_TRY(recent_writes.validate(transaction_->read_set(), transaction_->base(), database));
-  transaction.restrict(transaction_->graph().view().access());  // for error messages
-  Status replayed = transaction.replay(change_set_, true);
-  if (!replayed.ok()) return commit_error(std::move(replayed).error());
-  return {};
 }
 
 // There is nothing to validate: nobody has written since, and no head was dropped, as the leadership is still the same.

@@ -52,6 +52,9 @@ class ForkTransaction final : public ExplicitTransaction {
   void allow_huge(uint64_t max_change_bytes);  // see GraphTransaction
   // Runs a write as the whole transaction.
   Status run(ClientWrite& write);
+  // Replays this transaction's changes on the lane's head. The replay has this transaction's read restriction, so that
+  // an error quotes no hidden value. Returns kConflict if the changes no longer fit the head.
+  Status replay_on(graph::GraphTransaction& head, std::string_view change_set);
 
   bool reads_ahead = false;  // its base was not applied yet, so read_position() is too early
   FateCallback pipeline;     // if set, the commit may call back once it is proposed, and reports its fate here
@@ -75,9 +78,6 @@ class ForkTransaction final : public ExplicitTransaction {
   std::shared_ptr<graph::ReadSet> read_set_;
   std::unique_ptr<graph::GraphTransaction> transaction_;
 };
-
-// The client's error when its change set does not fit the head.
-Error commit_error(Error error);
 
 // Called on the lane when a job cannot go on. Ok: the write has taken another route. Otherwise the job fails.
 using Reroute = std::function<Status(Error why)>;
@@ -118,8 +118,6 @@ class CommitJob final : public LaneJob {
   void finish(const Result<raft::LogIndex>& result) override { done_(result, written_); }
 
  private:
-  Status replay(graph::GraphTransaction& transaction, const RecentWrites& recent_writes);
-
   const std::unique_ptr<ForkTransaction> transaction_;
   const std::string change_set_;
   const graph::WriteCounters written_;

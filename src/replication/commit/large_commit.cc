@@ -74,9 +74,7 @@ Result<LaneJob::Next> LargeCommit::run_last_step(graph::GraphTransaction& transa
   deps_.routes.add(WriteRoute::kPartsReplayedOnLane);
   env::trace(env::TraceLevel::kInfo, "lane", "other writes wait while a transaction of {} bytes is replayed",
              staged_.bytes);
-  transaction.restrict(transaction_->graph().view().access());  // for error messages
-  Status replayed = transaction.replay(graph::apply_staged(staged_), true);
-  if (!replayed.ok()) return commit_error(std::move(replayed).error());
+  GRAFT_TRY(transaction_->replay_on(transaction, graph::apply_staged(staged_)));
   return LaneJob::Next::kFinish;
 }
 
