@@ -1,4 +1,4 @@
-"""What copies and snapshots cost, on servers that this program starts.
+"""Measures the cost of copies and snapshots, on servers that this program starts.
 
   .venv/bin/python bench/copies.py [--large-mb 1000] [--small-mb 10] [--family-mb 100] [--relatives 100]
 
@@ -40,7 +40,7 @@ def nodes_in(megabytes: int) -> int:
 
 
 def import_items(folder: pathlib.Path, megabytes: int) -> pathlib.Path:
-    """Makes folder/data. The texts are random, so that no compression hides what is stored twice."""
+    """Creates folder/data. The texts are random, so that compression cannot hide duplicated data."""
     folder.mkdir(parents=True)
     with (rows := folder / "items.csv").open("w") as file:
         file.write("id,rank,text\n")

@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""What the history costs, on a server that this program starts.
+"""Measures the cost of the history, on a server that this program starts.
 
   bench/history.py build/bin/lgraph_server [--statements 20000]
 

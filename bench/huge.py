@@ -74,7 +74,7 @@ class SmallWrites:
 
 
 def measure(cluster: Cluster, sampler: Sampler, relationships: int) -> bool:
-    """Whether the data is what it was, and all small writes have committed."""
+    """Returns whether the undo has restored the data, and all small writes have committed."""
     leader: Server = cluster.leader()
     leader.write("CREATE DATABASE other WAIT")
     before = data_sums(leader), checksum(leader)

@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""What an idempotency key costs, on a server that this program starts.
+"""Measures the cost of an idempotency key, on a server that this program starts.
 
   bench/keyed_writes.py build/bin/lgraph_server [--seconds 28]
 

@@ -1,4 +1,4 @@
-"""What other clients wait while a leader is killed or restarted, or commits a large transaction, on three members with
+"""Measures clients' latency while a leader is killed, restarts or commits a large transaction, on three members with
 the default settings. `.venv/bin/python bench/pauses.py [--only failover|large] [--kills N]`"""
 
 import argparse

@@ -9,7 +9,7 @@ from collections.abc import Iterable, Iterator
 from pathlib import Path
 
 ROOT = Path(__file__).resolve().parents[1]
-# Of each library that lives wholly or largely in its headers, one of them.
+# One header of each library that is wholly or largely header-only.
 HEADERS = (
     "CLI/CLI.hpp absl/base/config.h boost/version.hpp fmt/format.h hnswlib/hnswlib.h nlohmann/json.hpp "
     "flatbuffers/flatbuffers.h spdlog/spdlog.h xxhash.h"
@@ -17,7 +17,7 @@ HEADERS = (
 NOTICE_FILE = re.compile(r"licen[cs]e|copying|copyright|notice", re.IGNORECASE)
 COMMON_LICENSES = Path("/usr/share/common-licenses")
 
-Notice = tuple[str, str]  # of what, and the text
+Notice = tuple[str, str]  # the component's name, and the text of its notice
 
 
 def output(*command: str | Path) -> str:

@@ -1,4 +1,4 @@
-"""Writes docs/reference.md from what a server says of itself: .venv/bin/python scripts/reference.py
+"""Writes docs/reference.md from a server's procedures and functions: .venv/bin/python scripts/reference.py
 
 It starts build/bin/lgraph_server, or the one in $GRAFT_BUILD/bin.
 """
@@ -129,7 +129,7 @@ def split_algorithms(rows: list[Row]) -> tuple[dict[str, dict[str, Row]], list[R
 
 
 def summary(modes: dict[str, Row]) -> str:
-    """What the modes other than stream yield beyond the rule in ALGORITHMS."""
+    """Describes the columns of the modes other than stream, where the rule in ALGORITHMS does not cover them."""
     yielded = {mode: columns(row) for mode, row in modes.items() if mode != "stream"}
     ruled = {*USUAL_COLUMNS, *WRITTEN, "mutateMillis :: INTEGER", "writeMillis :: INTEGER"}
     own = defaultdict(list)  # by the modes that have them

@@ -1,4 +1,4 @@
-"""What all pytest suites share: their helper modules, the order of a parallel run, and GRAFT_NO_SKIPS."""
+"""Set-up for all pytest suites: their helper modules, the order of a parallel run, and GRAFT_NO_SKIPS."""
 
 import os
 import pathlib
@@ -9,7 +9,7 @@ import pytest
 TESTS = pathlib.Path(__file__).resolve().parent
 sys.path[:0] = sorted({str(module.parent) for module in TESTS.glob("*/test_*.py")})
 
-# The modules that take longest. They start first, so that no worker begins one when the others are nearly done.
+# The slowest modules start first, so that no worker begins a slow module near the end of the run.
 LONGEST = [
     "cluster/test_tutorial.py",
     "cluster/test_failover.py",

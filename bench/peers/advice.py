@@ -1,4 +1,4 @@
-"""What statement statistics cost, and whether their advice restores a service's speed. See bench/README.md."""
+"""Measures the cost of statement statistics, and a service's speed with the advised indexes. See bench/README.md."""
 
 import argparse
 import statistics

@@ -19,7 +19,7 @@ from sides import BUILD, Graft
 
 SAMPLE = 8 * len(os.sched_getaffinity(0))  # sources for betweenness
 GROUP_NODES = 500
-# What is measured against what, the target for the ratio, and how far the results may differ.
+# Each algorithm with its baseline, the target for the ratio of their times, and the tolerance for their results.
 TARGETS = {
     "pagerank": ("loop", 2.0, 1e-9),
     "wcc": ("loop", 2.0, 0.0),

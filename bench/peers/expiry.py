@@ -1,4 +1,4 @@
-"""How fast three members delete what has expired, and how long another writer waits meanwhile."""
+"""Measures how fast three members delete expired nodes, and how long another writer waits meanwhile."""
 
 import argparse
 import tempfile

@@ -1,4 +1,4 @@
-"""The servers of short.py, and what one turn of load on them costs."""
+"""Starts the servers of short.py, and measures the cost of one turn of load."""
 
 import os
 import socket

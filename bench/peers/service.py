@@ -32,7 +32,7 @@ current_work: list[Work] = []
 
 @dataclass
 class Tally:
-    """What clients have seen."""
+    """The clients' observations."""
 
     seconds: float = 0
     retries: int = 0

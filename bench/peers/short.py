@@ -65,7 +65,7 @@ def routing(graft: Target, options: argparse.Namespace) -> None:
 
 
 def system_calls(sides: list[tuple[Target, str]], folder: Path, seconds: float) -> None:
-    """What idle members do in the same time is subtracted."""
+    """Counts system calls, minus the calls that idle members make in the same time."""
     counts = []
     for target, workload in sides:
         try:
@@ -114,7 +114,7 @@ def single_server(folder: Path, options: argparse.Namespace) -> None:
         else:
             print("\nNeo4j is left out: start one, and give --neo4j.")
         for workload, title in ("read", "point reads"), ("unwind", "UNWIND of 1,000 creates"):
-            for target in targets:  # a JVM compiles what it runs often
+            for target in targets:  # warm up, because a JVM compiles only code that runs often
                 target.turn(workload, 8, options.warm_up if target.name == "neo4j" else min(1, options.seconds))
             compare(f"{title}, one server", [(target, workload) for target in targets], [RATE, CPU], options)
 

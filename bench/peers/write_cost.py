@@ -1,4 +1,4 @@
-"""Whether the cost of a write follows what it touches, and not the size of schema or graph. See bench/README.md."""
+"""Measures whether the cost of a write grows with the size of the schema or the graph. See bench/README.md."""
 
 import argparse
 import random

@@ -1,4 +1,4 @@
-//! Reads a script, however its lines end, and hands over each statement as soon as it is whole.
+//! Reads a script with any kind of line ending, and returns each statement as soon as the statement is complete.
 
 use std::io::{self, BufRead};
 
@@ -17,7 +17,7 @@ impl<R: BufRead> Script<R> {
         Script { input, splitter: Splitter::default(), lines: 0, after_cr: false, over: false }
     }
 
-    /// Up to and including the next CR or LF; empty at the end.
+    /// Reads up to and including the next CR or LF. The result is empty at the end of the input.
     fn read_line(&mut self) -> io::Result<Vec<u8>> {
         let mut line = Vec::new();
         loop {
@@ -70,7 +70,7 @@ impl<R: BufRead> Script<R> {
 }
 
 impl<R: BufRead> Iterator for Script<R> {
-    /// An error says why the script cannot be read on.
+    /// An error explains why the rest of the script cannot be read.
     type Item = Result<Piece, String>;
 
     fn next(&mut self) -> Option<Self::Item> {

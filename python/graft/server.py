@@ -70,7 +70,7 @@ class Server:
 
     @property
     def log(self) -> str:
-        """What the server has reported since its last start, with the address of its browser page."""
+        """The server's output since its last start, which includes the address of the browser page."""
         if self._log_file is None:
             return self._log
         descriptor = self._log_file.fileno()

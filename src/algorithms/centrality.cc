@@ -160,7 +160,7 @@ class Dependencies {
     for (size_t i = 0; i < reached_; ++i) distance_[order_[i]] = kUnreached;
   }
 
-  // False: there are more paths than a Count can hold, as across a large grid.
+  // Returns false if there are more paths than a Count can hold, as across a large grid.
   template <class Count>
   bool accumulate(std::vector<Count>* counts) {
     Count* const paths = counts->data();
@@ -185,7 +185,7 @@ class Dependencies {
 
   const Graph graph_;
   std::vector<Node> level_, order_, successors_;
-  std::vector<uint64_t> ends_;  // of the successors, by place in the order
+  std::vector<uint64_t> ends_;  // for each node of order_, the end of its range in successors_
   size_t reached_ = 0;
   std::vector<double> paths_, distance_;
   std::vector<long double> many_paths_;

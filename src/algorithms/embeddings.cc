@@ -221,7 +221,7 @@ class SkipGram {
   const BiasedWalks walks_;
   VectorRows centres_, contexts_;
   std::vector<float> keep_;               // the probability that a visit is learned from
-  std::vector<std::vector<Node>> noise_;  // by shard: its nodes, each as often as it is to be drawn
+  std::vector<std::vector<Node>> noise_;  // each shard's nodes, repeated in proportion to their sampling weight
   uint64_t episode_ = 0;
 };
 

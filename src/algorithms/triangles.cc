@@ -37,7 +37,7 @@ Adjacency toward_higher_degree(Workers& workers, const Graph& graph, uint64_t ma
 
 struct TriangleMarks {
   explicit TriangleMarks(Node nodes) : place(filled<Node>(nodes)) {}
-  std::vector<Node> place;     // 1 + the position in the list at hand; 0: it is not there
+  std::vector<Node> place;     // 1 + the node's position in the current list, or 0 if the node is absent
   std::vector<int64_t> found;  // by position
 };
 

@@ -24,8 +24,9 @@ class AwsConfig {
   std::string setting(const char* variable, const std::string& key) const;
   bool is_on(const char* variable, const std::string& key) const;
   std::string region() const;
-  std::string endpoint(const std::string& service) const;  // of "s3" or "sts"; empty: Amazon's
-  Result<env::AwsCredentials> credentials() const;         // kInvalidArgument says how to provide them
+  // `service` is "s3" or "sts". An empty result means Amazon's own endpoint.
+  std::string endpoint(const std::string& service) const;
+  Result<env::AwsCredentials> credentials() const;  // kInvalidArgument says how to provide them
 
  private:
   using Section = std::map<std::string, std::string>;

@@ -19,7 +19,7 @@ namespace {
 constexpr std::string_view kSealedMagic = "GRAFTEN1", kKeyFileMagic = "graft backup key 1", kWrappedName = "key";
 constexpr size_t kCipherKeyBytes = 32, kSealSaltBytes = 32, kSealTagBytes = 16, kShortestPassphrase = 12;
 constexpr uint64_t kArgonPasses = 4, kArgonKib = 32 << 10;
-constexpr uint64_t kMaxArgonPasses = 32, kMaxArgonKib = 1 << 20;  // that a file may ask for
+constexpr uint64_t kMaxArgonPasses = 32, kMaxArgonKib = 1 << 20;  // the highest costs that a key file may demand
 constexpr std::string_view kBlobFolder = "blobs/", kHexDigits = "0123456789abcdef";
 
 using CipherContext = std::unique_ptr<EVP_CIPHER_CTX, decltype(&EVP_CIPHER_CTX_free)>;

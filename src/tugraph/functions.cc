@@ -25,7 +25,7 @@ Value labels_or_type_of(QueryContext& context, Arguments args) {
   return Value::list({relationship_type_name(context, args[0].as_relationship())});
 }
 
-// Of several labels the first in alphabetical order, which is the same in every copy of the graph.
+// Returns a node's alphabetically first label, which is the same in every copy of the graph.
 Value sole_label(QueryContext& context, Arguments args) {
   const Value names = labels_or_type_of(context, args);
   const auto least = std::ranges::min_element(names.items(), {}, &Value::as_string);

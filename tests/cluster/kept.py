@@ -1,4 +1,4 @@
-"""What the tests of dropped databases, copies, snapshots and huge transactions share."""
+"""Helpers for the tests of dropped databases, copies, snapshots and huge transactions."""
 
 import contextlib
 import copy

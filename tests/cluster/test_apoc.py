@@ -1,4 +1,4 @@
-"""What APOC's procedures and those of the system need a server for: batches, limits, downloads, virtual entities."""
+"""Tests of APOC's and the system's procedures that need a server: batches, limits, downloads, virtual entities."""
 
 import concurrent.futures
 import contextlib

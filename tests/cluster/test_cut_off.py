@@ -1,4 +1,4 @@
-"""Members whose connections to the others break, while clients still reach them: routing, health and status."""
+"""Routing, health and status of a member that clients can reach, but that is cut off from the other members."""
 
 import json
 import os

@@ -1,4 +1,4 @@
-"""What a transaction reads and writes after db.dropDB or db.dropAllVertex."""
+"""A transaction's reads and writes after db.dropDB or db.dropAllVertex."""
 
 import itertools
 

@@ -27,7 +27,7 @@ EXEMPT_IF_EXPIRED = "UNWIND [] AS none CALL dbms.security.changePassword('a', 'b
 class Guard:
     commands: list
     database: str = "default"
-    may_read: bool = False  # the graph, though in the past not what came later
+    may_read: bool = False  # whether the graph is readable; a past state still hides later data
     hidden: str | None = SECRET  # a pattern that no answer may hold
     exempt: str = EXEMPT
 

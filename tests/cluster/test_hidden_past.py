@@ -1,4 +1,4 @@
-"""The past does not show what is hidden today, or what is older than the history's time (docs/history.md)."""
+"""A past state shows no data that is hidden today, or that is older than the retention window (docs/history.md)."""
 
 import itertools
 

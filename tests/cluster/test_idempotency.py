@@ -104,7 +104,7 @@ def leader(shared):
 
 @pytest.fixture
 def client(shared, leader):
-    """Of a new database, whose state sums have to be equal on all members at the end."""
+    """Uses a new database, whose state sums have to be equal on all members at the end."""
     name = f"shop{next(NUMBERS)}"
     with Client(leader, "system") as system:
         system.plain(f"CREATE DATABASE {name} WAIT")

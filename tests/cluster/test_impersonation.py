@@ -49,7 +49,7 @@ def shared(tmp_path_factory):
 
 @pytest.fixture
 def app(shared):
-    """A user, with a role of the same name, who can only act for others."""
+    """A user who may only impersonate other users, through a role that has the user's name."""
     name = f"app{next(NUMBERS)}"
     administer(
         shared,

@@ -1,4 +1,4 @@
-"""What concerns the clients of all io threads. Servers of tests have three, and each gets the same number of clients."""
+"""Features that span the clients of all io threads. A test server has three io threads, which share clients evenly."""
 
 import concurrent.futures
 import contextlib

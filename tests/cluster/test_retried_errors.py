@@ -1,4 +1,4 @@
-"""What would work at once on another member, or in the database that has the name now, fails with a transient error."""
+"""A request gets a transient error if a retry would work on another member, or in the database's replacement."""
 
 import concurrent.futures
 

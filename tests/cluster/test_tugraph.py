@@ -1,4 +1,4 @@
-"""Moving from TuGraph (docs/from-tugraph.md): its dialect, its configuration, and what needs several members."""
+"""Moving from TuGraph (docs/from-tugraph.md): its dialect, its configuration, and features that need a cluster."""
 
 import datetime
 import json

@@ -1,4 +1,4 @@
-"""What a newcomer types: the commands of README.md, examples/README.md and docs/tutorial.md, against the cluster that
+"""Runs a newcomer's commands from README.md, examples/README.md and docs/tutorial.md, against the cluster that
 `make cluster` starts, on its addresses. They run in a copy of the tree with this build's programs. test_manual.py tells
 how to read a `console` block."""
 

@@ -151,7 +151,7 @@ def finish(loads, patience=1):
         load.tell(name)
 
 
-# ---- what things cost
+# ---- the cost of requests
 
 
 @scenario
@@ -270,7 +270,7 @@ def batches(lab, cluster, rtt=40, sync=20):
     """Loading and upkeep: the time that distance adds, in commit times."""
     begin(cluster)
     driver, rows = cluster.bolt(1), list(range(2000))
-    steps = {  # what is done, and how many units that is
+    steps = {  # each step's action, and its number of units
         "a loader's batch, auto-commit": (
             lambda l: [run(driver, f"UNWIND $r AS i CREATE (:A{l} {{i: i}})", r=rows) for _ in range(25)],
             25,
@@ -494,7 +494,7 @@ FAULTS = {  # member 1 leads
 
 @scenario
 def gray(lab, cluster, fault="none", seconds=20, named=1):
-    """What an application sees while one of FAULTS lasts (2 ms links, 5 ms syncs). `named`: its database. Also etcd."""
+    """A client's view of one of FAULTS (2 ms links, 5 ms fsyncs). `named`: sessions name a database. Also for etcd."""
     begin(cluster)
     lab.links(2), lab.disks(5)
     context = "?writers=followers" if fault == "clients_miss_leader" else ""

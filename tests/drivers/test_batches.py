@@ -1,4 +1,4 @@
-"""CALL { } IN TRANSACTIONS beside a writer that keeps changing what the batches read."""
+"""CALL { } IN TRANSACTIONS beside a writer that keeps changing the data that the batches read."""
 
 import concurrent.futures
 import contextlib

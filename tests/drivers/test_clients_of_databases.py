@@ -1,4 +1,4 @@
-"""What drivers and libraries ask of a cluster with several databases."""
+"""The requests that drivers and libraries send to a cluster with several databases."""
 
 import neo4j
 import pytest

@@ -35,7 +35,7 @@ CLIENTS = {
 
 
 class Faults:
-    """What the proxies of one cluster share."""
+    """The state that the proxies of one cluster share."""
 
     def __init__(self, cluster):
         self.cluster = cluster

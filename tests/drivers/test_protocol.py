@@ -1,4 +1,4 @@
-"""What the server tells drivers about itself and about failures, and how it allows for their differences."""
+"""The server's metadata and failure messages, and its allowances for the differences between drivers."""
 
 import signal
 import socket

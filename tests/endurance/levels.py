@@ -1,4 +1,4 @@
-"""Samples of what the members hold, whether it is level, and the picture."""
+"""Samples the members' use of resources, checks that this use stays level, and draws the chart."""
 
 import os
 import pathlib
@@ -65,7 +65,7 @@ class Levels(threading.Thread):
             self.add("latency, ms", f"{kind}s, 95th percentile", sorted(values)[len(values) * 95 // 100], when)
 
     def compare_quarters(self, minutes):
-        """Prints the medians of the second half, and returns what is not level."""
+        """Prints the medians of the second half, and returns a message for each quantity that has risen."""
         rising = []
         print(f"{'':40}{'third quarter':>15}{'last quarter':>15}")
         for quantity, lines in self.series.items():

@@ -155,7 +155,7 @@ class Service:
             self.run(next(self.statements))
 
     def audit(self):
-        """Compares the stored payments with what clients were told, and then deletes them."""
+        """Compares the stored payments with the clients' acknowledgements, and then deletes the payments."""
         with self.lock:
             due = self.acknowledged - self.found.keys()
         [[total]] = self.run("MATCH (a:Account) RETURN sum(a.balance)")

@@ -1,4 +1,4 @@
-"""What the tests of single sign-on share: npm's oidc-provider on loopback, its keys, and tokens made by hand."""
+"""Helpers for the tests of single sign-on: npm's oidc-provider on loopback, its keys, and self-made tokens."""
 
 import base64
 import json
@@ -127,7 +127,7 @@ class Provider:
             return json.load(answer)["access_token"]
 
     def claims(self, **changes):
-        """Those of a good token, for Key.sign. None removes one."""
+        """Returns the claims of a valid token, for Key.sign. The value None removes a claim."""
         good = {"iss": self.issuer, "aud": "graft", "sub": "ann", "groups": ["admins"], "exp": int(time.time()) + 600}
         return {name: value for name, value in (good | changes).items() if value is not None}
 

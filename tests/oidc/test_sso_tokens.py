@@ -1,4 +1,4 @@
-"""Which tokens are taken (docs/single-sign-on.md). The wrong ones are made here, with the provider's keys or others."""
+"""Tests which tokens are accepted (docs/single-sign-on.md). Invalid tokens use the provider's keys or foreign keys."""
 
 import hmac
 import json

@@ -12,7 +12,7 @@ CELL_ESCAPES = {"\\n": "\n", "\\|": "|", "\\\\": "\\"}
 @dataclasses.dataclass
 class Step:
     text: str  # without its keyword
-    block: str = ""  # what stands between triple quotes
+    block: str = ""  # the text between triple quotes
     table: list = dataclasses.field(default_factory=list)
 
 

@@ -1,4 +1,4 @@
-"""What the steps of a TCK scenario do and check. The server needs `test_procedures`; its graph is emptied."""
+"""Implements the steps of a TCK scenario. The server needs `test_procedures`, and its graph is emptied."""
 
 import json
 import re
@@ -31,7 +31,7 @@ STEPS = []
 
 
 class Mismatch(Exception):
-    """The server did not do what the scenario says."""
+    """The server's behaviour differs from the scenario."""
 
 
 def step(pattern):

@@ -63,7 +63,7 @@ ERROR = """
     Then a SyntaxError should be raised at compile time: UndefinedVariable
 """
 
-# The scenario, what is replaced in it and by what, and the beginning of the runner's complaint.
+# Each case has a scenario, a text in that scenario, the text's replacement, and the start of the expected complaint.
 MISTAKES = {
     "value": (RESULT, "| 2 |", "| 3 |", "rows"),
     "float for integer": (RESULT, "| 1 |", "| 1.0 |", "rows"),

@@ -13,7 +13,7 @@ BUCKET, ACCESS_KEY, SECRET_KEY = "bucket", "graft", "graft/secret+key"
 
 
 class Refusal(Exception):
-    """Its arguments are the status and the code."""
+    """An S3 error. The arguments are the HTTP status and the error code."""
 
 
 def signature(secret, scope, time, canonical_request):

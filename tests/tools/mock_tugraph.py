@@ -1,4 +1,4 @@
-"""A Bolt server on loopback that behaves as the source of TuGraph 4.5 says, in what a copy depends on.
+"""A Bolt server on loopback that imitates the parts of TuGraph 4.5 that a copy uses, according to TuGraph's source.
 
 Source: bolt/connection.cpp, server/bolt_handler.cpp, FieldData::ToBolt and cypher/procedure/procedure.cpp.
 """

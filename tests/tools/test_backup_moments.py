@@ -84,7 +84,7 @@ def envelope_in_format_1(data):
 
 
 def rewrite_in_format_1(files):
-    """What a cluster leaves whose members are not all upgraded: no times and no users."""
+    """The backups of a partly upgraded cluster record neither the times nor the users of commits."""
     for file in files:
         if file.parent.name == "backups":
             edit_manifest(file, format=1, last_entry=None, last_entry_time=None)

@@ -1,4 +1,4 @@
-"""Options say what a column is, so that nobody has to rewrite a file. Each case runs offline and online."""
+"""Options set a column's role, so that nobody has to rewrite a file. Each case runs offline and online."""
 
 import pyarrow as pa
 import pyarrow.parquet as pq

@@ -63,7 +63,7 @@ def with_id(header):
     return R, files, R, files, header.split(",")[1] + ":ID(P)"
 
 
-SAME = {  # arguments and files; those of a clean import; what the output says
+SAME = {  # each case has arguments and files, the same for a clean import, and the expected output
     "own id first": ends("id,start,end\n1,2,3\n2,3,1\n", "from,to,id\n2,3,1\n3,1,2\n", "start:START_ID, end:END_ID"),
     "gremlin": ends("~id,~from,~to\n1,2,3\n", "from,to,~id\n2,3,1\n"),
     "weight first": ends("weight,Source Id,Target Id\n1,2,3\n", "from,to,weight\n2,3,1\n"),
@@ -302,7 +302,7 @@ def test_a_configuration_is_refused_in_a_few_words(tmp_path, text, message):
 
 
 def peak_bytes(directory, text):
-    """Of the memory of an import."""
+    """Returns the peak memory of an import."""
     directory.mkdir()
     (directory / "p.csv").write_text(text)
     child = subprocess.Popen([BUILD / "bin/lgraph_import", "--to", "data", *N.split()], cwd=directory)

@@ -1,4 +1,4 @@
-"""db.readCsv refuses what a server must not read. web/tests/import.test.ts compares its results with the importer's."""
+"""db.readCsv refuses unsafe input. web/tests/import.test.ts compares the procedure's results with the importer's."""
 
 import pytest
 from neo4j.exceptions import ClientError

@@ -1,4 +1,4 @@
-"""lgraph_import --from, on what other graph products save."""
+"""Tests lgraph_import --from with the files that other graph products save."""
 
 import gzip
 import json

@@ -119,7 +119,7 @@ class Application(contextlib.ExitStack):
                 worker.result()
 
     def check_members(self):
-        """Between two rounds, every member has exactly what was acknowledged, in the graph and in its indexes."""
+        """Between two rounds, every member has exactly the acknowledged writes, in the graph and in its indexes."""
         self.going.clear()
         with contextlib.ExitStack() as held:
             for turn in self.turns:

@@ -159,7 +159,7 @@ def test_members_of_both_versions_heal_one_another(tmp_path, old):
         lose_pages(third)
         healed(third.start())
 
-        # The others take their pages from the older member.
+        # The other members fetch their pages from the older member.
         lead(cluster, third)
         for server in (first, second):
             lose_pages(server)

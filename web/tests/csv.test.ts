@@ -6,7 +6,7 @@ import { firstPlan, scriptOf, type Plan } from '../src/import/plan';
 import type { Table } from '../src/import/table';
 
 const textOf = (bytes: Uint8Array) => decode(bytes, encodingOf(bytes));
-// What the server answers for a file of plain texts.
+// Imitates the server's answer for a file that has only string columns.
 const tableOf = (text: string) => {
   const [names, ...rows] = text
     .trim()

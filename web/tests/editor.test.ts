@@ -1,4 +1,4 @@
-// What runs, and what stays, in the query page on a real server. The page is the one in dist/.
+// Tests which statements the editor runs and which results stay, with a real server and the page in dist/.
 import { describe, expect, it } from 'vitest';
 import { faults, run, summary, type } from './pages';
 import { patient, ready, usePage } from './signed-in';

@@ -7,7 +7,7 @@ const times = <T>(count: number, make: (i: number) => T) => Array.from({ length:
 export const filmsAmong = (nodes: number) => Math.round(nodes / 4.5);
 
 export const shapes = {
-  // As the movie graph: the first nodes are films. Most people are in one of them, a few in many.
+  // As in the movie graph, the first nodes are films. Most people appear in one film, and a few appear in many films.
   films: (nodes: number): Pairs => {
     const roll = dice(7);
     const films = filmsAmong(nodes);

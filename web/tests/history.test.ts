@@ -1,4 +1,4 @@
-// What the History page says about commits. The page is the one in dist/.
+// Tests the History view's descriptions of commits, with the page in dist/.
 import { describe, expect, it } from 'vitest';
 import { metadataFor, standingUndos } from '../src/history/undos';
 import { faults, run, summary } from './pages';

@@ -25,7 +25,7 @@ impl fmt::Display for Token {
 }
 
 impl Token {
-    /// The token as it is now. An error names the source.
+    /// Reads the current token. An error names the token's source.
     pub fn read(&self) -> Result<String, String> {
         let mut bytes = Vec::new();
         match self {

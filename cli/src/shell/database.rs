@@ -38,7 +38,7 @@ pub fn enter(client: &mut Client) -> Result<(), Failure> {
     Ok(())
 }
 
-/// `:use`. After an error the database stays as it was.
+/// Runs `:use`. After an error, the session keeps its previous database.
 pub fn choose(client: &mut Client, name: &str) -> Result<(), Failure> {
     if client.in_transaction() {
         return Err(Failure::Usage("a transaction is open; end it with :commit or :rollback".to_owned()));
@@ -55,7 +55,7 @@ pub fn leave_if_dropped(client: &mut Client) {
     }
 }
 
-/// Whether it is a command about a database with WAIT, which waits only in an auto-commit transaction.
+/// Whether the statement is a database command with WAIT. Such a command waits only in an auto-commit transaction.
 pub fn waits_for_members(statement: &str) -> bool {
     let spoken = tokens(statement).filter(|token| !matches!(token.kind, Kind::Blank | Kind::Comment));
     let is = |text: &str, words: &[&str]| words.iter().any(|word| text.eq_ignore_ascii_case(word));

@@ -111,7 +111,8 @@ Value text_phonetic(QueryContext& context, Arguments args) {
 
 // American Soundex, of the Latin letters alone. Empty if there are none.
 std::string soundex(QueryContext& context, std::string_view text) {
-  constexpr std::string_view kCodes = "0123012-02245501262301-202";  // of A to Z; H and W do not separate letters
+  // The codes of A to Z. H and W do not separate letters.
+  constexpr std::string_view kCodes = "0123012-02245501262301-202";
   std::string out;
   char last = 0;
   for (size_t i = 0; i < text.size() && out.size() < 4; ++i) {

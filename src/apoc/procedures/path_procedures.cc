@@ -189,7 +189,8 @@ class FilteredTraversal {
   const TraversalRules rules_;
   std::vector<Step> tree_;
   std::vector<Expansion> open_;
-  size_t expanded_ = 0;                                    // of tree_, breadth first
+  // The number of entries of tree_ that a breadth-first search has expanded.
+  size_t expanded_ = 0;
   absl::flat_hash_set<std::pair<size_t, uint64_t>> seen_;  // level and id
   Step current_;
   int64_t found_ = 0;

@@ -122,7 +122,7 @@ class PeriodicIteration {
   }
 
  private:
-  // False: no row is left.
+  // Returns false if no row is left.
   bool read_ahead(size_t rows) {
     for (Value row; ahead_.size() < rows && source_->next_map(&row);) ahead_.push_back(row);
     return !ahead_.empty();

@@ -1,7 +1,7 @@
 #pragma once
 
 // A hash index that lives as long as one operator: the entities of a label or type by the values of some properties.
-// It is built by a scan, so the read set is that of a scan, and it follows the statement's own writes.
+// A scan builds the table, so the read set is that of a scan. The table reflects the statement's own writes.
 
 #include <absl/container/flat_hash_map.h>
 #include <absl/container/inlined_vector.h>

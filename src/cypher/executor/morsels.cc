@@ -14,8 +14,9 @@ namespace graft::cypher {
 namespace {
 
 constexpr uint64_t kMaxMorsels = 256;  // more would only add to the work of merging them
-constexpr double kNeighbourWork = 8;   // of a row at a random place, in rows of a scan
-constexpr double kSearchWork = 64;     // of a row that starts a search or a subquery, whose rows are not estimated
+constexpr double kNeighbourWork = 8;   // the work for a row that is read by random access, relative to a scanned row
+// The work for a row that starts a search or a subquery, whose rows are not estimated.
+constexpr double kSearchWork = 64;
 
 // The child through which the scan's rows reach the operator; null if the operator needs to see all of them.
 const PlanNode* streamed_input(const PlanNode& node) {

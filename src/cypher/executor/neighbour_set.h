@@ -17,7 +17,7 @@ inline uint64_t visible_work(const QueryContext& context, uint64_t work) {
 
 class NeighbourSet {
  public:
-  static constexpr uint64_t kSearchCost = 16;  // of searching a list for one node, in steps through the list
+  static constexpr uint64_t kSearchCost = 16;  // searching a list for a node costs as much as reading this many entries
 
   // With `reversed`, the edge is followed against its direction. *work counts the entries read and the searches.
   NeighbourSet(const ListReader& list, uint64_t* work, bool reversed = false)

@@ -360,7 +360,7 @@ class HashJoin final : public Operator {
   const PlanHashJoin& join_;
   const bool counts_left_, counts_right_;
   Batch out_;
-  std::vector<Slot> left_slots_, right_slots_;  // that are held or copied
+  std::vector<Slot> left_slots_, right_slots_;  // the slots that the join holds or copies
   JoinKeys right_keys_;
   Portions portions_;
   std::shared_ptr<const BuiltSide> built_;

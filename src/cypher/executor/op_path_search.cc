@@ -149,7 +149,7 @@ class PathSearchOperator final : public Operator {
     return items;
   }
 
-  // False: an end is null.
+  // Returns false if an end of the path is null.
   bool begin(uint32_t row) {
     const graph::NodeId from = in_->column(plan_.from).node(row);
     const graph::NodeId to = plan_.to_is_bound ? in_->column(plan_.to).node(row) : graph::kNoId;

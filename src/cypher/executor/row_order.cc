@@ -54,7 +54,7 @@ RowOrder::RowOrder(QueryContext& context, const Batch& rows, std::span<const Sor
   }
 }
 
-// Not inline, as QueryContext::tick().
+// Kept out of line for the same reason as QueryContext::tick().
 [[gnu::noinline]] void RowOrder::partition(size_t begin, size_t middle, size_t end) {
   std::nth_element(entries_.data() + begin, entries_.data() + middle, entries_.data() + end, Before{*this});
 }

@@ -38,7 +38,8 @@ class SpillEncoder {
   void content(const graph::Value& value, bool keeps_long);
 
   std::vector<graph::Value>& kept_;
-  absl::flat_hash_map<const void*, uint32_t> numbers_;  // of the values that may come again, by address
+  // Maps the address of a value that may recur to the value's number.
+  absl::flat_hash_map<const void*, uint32_t> numbers_;
   std::string bytes_;
   size_t memory_ = 0;
 };

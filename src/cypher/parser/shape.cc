@@ -43,7 +43,7 @@ std::string shape_of(std::string_view text, std::span<const LexToken> tokens,
     const LexToken& token = tokens[at];
     if (at > 0 && token.begin_byte > tokens[at - 1].end_byte) shape += ' ';
     if (is_list_of_values(tokens, at)) {
-      shape += "[?]";  // of any length
+      shape += "[?]";  // lists of all lengths have the same shape
       at = static_cast<size_t>(token.match);
     } else if (is_value_token(token) || (token.kind == TokenKind::kEscaped && hides_name(token))) {
       shape += '?';

@@ -98,7 +98,7 @@ inline void BreadthFirst::add(Visit visit) {
   }
 }
 
-// False: the visit adds nothing.
+// Returns false if the visit is redundant.
 inline bool BreadthFirst::insert(Visit* visit) {
   if (visits_.size() * kSlotsPerVisit >= table_.size()) resize(table_.size() * 2);
   uint32_t first_depth = kNone;

@@ -146,7 +146,7 @@ inline bool DepthFirst::ends_round(const Move& move) const {
   return (move.kind == Move::kHop || move.kind == Move::kEndStep) && automaton_.between_rounds(move.state.place);
 }
 
-// False: a reduction refuses the move, which is on the stack nevertheless.
+// Returns false if a reduction rejects the move. The move is pushed in either case.
 inline bool DepthFirst::push(const Move& move, uint32_t link, Level::Stage stage) {
   const Route::Mark end = route_.end();
   switch (move.kind) {

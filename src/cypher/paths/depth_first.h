@@ -100,8 +100,9 @@ class DepthFirst {
   std::vector<Level> levels_;
   size_t spent_ = 0;                             // bottom levels that were restored only to reach a deferred move
   std::vector<uint64_t> nodes_, relationships_;  // the neighbours of all levels
-  absl::flat_hash_map<graph::RelationshipId, uint32_t> positions_;  // in the route, except the first few
-  absl::flat_hash_map<graph::NodeId, uint32_t> route_nodes_;        // likewise, if the pattern is acyclic
+  // The position of each relationship in the route, except for the first few relationships.
+  absl::flat_hash_map<graph::RelationshipId, uint32_t> positions_;
+  absl::flat_hash_map<graph::NodeId, uint32_t> route_nodes_;  // the same for nodes, if the pattern is acyclic
   std::vector<Link> links_;
   std::priority_queue<Deferred> deferred_;
   std::vector<uint32_t> prefix_;

@@ -86,7 +86,7 @@ bool PathSearch::is_match(const BreadthFirst& tree, uint32_t visit) const {
   return one_path_is_enough() && tree[visit].exact && tree[visit].rounds >= tree.automaton().step(tree[visit].step).min;
 }
 
-// False if the tree does not know, or if its walk will not do, though another path may.
+// Returns false if the tree has no answer, or if the tree's walk is unacceptable while another path may be acceptable.
 bool PathSearch::answer_from(KeptTree* kept, graph::NodeId root, graph::NodeId end) {
   const uint32_t visit = kept->find(root, end);
   phase_ = Phase::kDone;
@@ -227,7 +227,7 @@ std::optional<SearchProgress> PathSearch::next_selected() {
   return progress;
 }
 
-// True: no longer path is wanted.
+// Returns true if the selector needs no path that is longer than this path.
 bool PathSearch::count_selected(uint64_t length) {
   const bool groups = selection_.kind == PathSelection::kShortestGroups;
   if (!groups || found_ == 0 || length != found_length_) ++found_;

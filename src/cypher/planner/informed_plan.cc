@@ -7,8 +7,9 @@
 namespace graft::cypher {
 namespace {
 
-constexpr double kCostOfSampling = 2 * kSampledEntities;  // and of planning again, in rows passed between operators
-constexpr double kShareTolerance = 4;                     // as for counts: see changed_much()
+// The cost of sampling and planning again, in rows passed between operators.
+constexpr double kCostOfSampling = 2 * kSampledEntities;
+constexpr double kShareTolerance = 4;  // as for counts: see changed_much()
 constexpr double kRarestShare = 1e-9;
 constexpr size_t kMaxVariedVariables = 4;  // each costs two more plannings
 

@@ -23,7 +23,7 @@ enum class Effect : uint8_t {
   kChangesOwnPassword,
   kChangesUsers,      // changes users, roles, privileges or allowed hosts
   kChangesDatabases,  // changes databases or aliases
-  kChangesMembers,    // or the leader, or the format
+  kChangesMembers,    // changes the members, the leader or the format
   kTransfersPages,    // transfers any database's pages for lgraph_backup; the procedure checks privileges itself
   kBeginsBackup,
 

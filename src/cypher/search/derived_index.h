@@ -80,7 +80,7 @@ class DerivedIndex {
 
  private:
   using Point = HnswGraph::Point;
-  static constexpr Point kNoPoint = UINT32_MAX;  // of a vector with another number of dimensions
+  static constexpr Point kNoPoint = UINT32_MAX;  // marks a vector with the wrong number of dimensions
 
   // Vectors with equal codes share one point of the graph. Separate points would use all their links on each other and
   // become disconnected from the rest.

@@ -15,7 +15,7 @@ namespace {
 // Numbers of candidates. A walk of the graph is not interrupted, and keeps the builder waiting.
 constexpr size_t kMinSearchEffort = 64, kFirstSearchEffort = 256, kMaxSearchEffort = 8192;
 constexpr size_t kCodesPerCandidate = 16;  // about how many codes a walk compares for each candidate
-constexpr size_t kCandidatesPerRank = 8;   // of the last hit
+constexpr size_t kCandidatesPerRank = 8;   // the wanted ratio of the candidates to the rank of the last hit
 
 }  // namespace
 

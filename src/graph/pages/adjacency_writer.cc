@@ -251,7 +251,7 @@ void AdjacencyWriter::join_small_leaf(const std::string& key) {
   join_next_leaf(!before.empty() && join_next_leaf(before) ? before : key);
 }
 
-// False: the group has no next leaf, or one leaf for both would soon be split again.
+// Returns false if the group has no next leaf, or if the joined leaf would soon be split again.
 bool AdjacencyWriter::join_next_leaf(const std::string& key) {
   TreeCursor cursor(fork_.reader(), tree_);
   if (!cursor.seek(key)) return false;

@@ -75,7 +75,7 @@ void PropertyWriter::pack(storage::PageNo no, bool thinned) {
   if (!packed.empty()) fork_.put(column_table(generation_, kind_, key_), no, packed);
 }
 
-// False: the sparse page has no room. Some is kept for its values to grow.
+// Returns false if the sparse page has no room. Some room stays free, so that the page's values can grow.
 bool PropertyWriter::move_to_sparse(storage::PageNo no, storage::PageView page) {
   const storage::TableId table = sparse_table(generation_, kind_);
   const uint64_t first = no << kColumnSlotBits;

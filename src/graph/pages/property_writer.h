@@ -25,7 +25,7 @@ class PropertyWriter {
   PropertyWriter(storage::Fork& fork, uint32_t generation, EntityKind kind, PropertyKeyId key, PagePacker* packer);
 
   void write(uint64_t id, const Value& value);  // null removes
-  void insert(const ColumnValues& values);      // of entities that do not have the key
+  void insert(const ColumnValues& values);      // the entities must not have the key yet
   void pack(storage::PageNo no, bool thinned);  // for PagePacker
 
  private:

@@ -126,7 +126,7 @@ class TreeMerge {
     return TreeNode(found.data() != nullptr ? found : storage::PageView(kEmptyLeaf, sizeof(kEmptyLeaf)));
   }
 
-  // False: the node has become empty, and is gone.
+  // Returns false if the node has become empty, and was therefore erased.
   bool merge(storage::PageNo page, std::span<TreeChange> changes, std::vector<Sibling>* siblings) {
     const TreeNode at = node(page);
     return at.leaf() ? merge_leaf(page, at, changes, siblings) : merge_children(page, changes, siblings);

@@ -66,7 +66,7 @@ class TermWalk {
   };
 
   std::vector<SegmentCursor> cursors_;
-  std::vector<Word> words_;  // of the tail. A heap, since a prefix needs only the first few
+  std::vector<Word> words_;  // the tail's words, in a heap because a prefix needs only the first few
   SortedTerm term_;
   std::vector<SegmentCursor*> having_;
   std::vector<uint64_t> tail_ids_;

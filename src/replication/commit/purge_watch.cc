@@ -17,7 +17,7 @@ using graph::KeptGraph;
 constexpr env::Duration kPurgeInterval = std::chrono::milliseconds(500);
 constexpr size_t kPurgedAtOnce = 128;
 constexpr env::Duration kRefusalBeforeRescue = std::chrono::seconds(5);
-constexpr env::Duration kUntilSpaceReturns = std::chrono::seconds(60);  // that takes a few checkpoints
+constexpr env::Duration kUntilSpaceReturns = std::chrono::seconds(60);  // freeing space takes a few checkpoints
 
 void purge_due(graph::GraphTransaction& transaction, uint64_t now_ms, const std::vector<graph::DatabaseNo>& for_room) {
   size_t purged = 0;

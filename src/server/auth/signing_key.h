@@ -18,7 +18,7 @@ struct SigningKey {
   std::string id, algorithm;  // each is empty if the provider does not state it
   std::shared_ptr<evp_pkey_st> key;
 
-  // Also returns false if the key is not meant for the token's algorithm.
+  // Returns false if the signature is wrong, or if the key is not meant for the token's algorithm.
   bool verifies(std::string_view token_algorithm, std::string_view text, std::string_view signature) const;
 };
 

@@ -75,7 +75,7 @@ class CopySearch {
       : operations_(operations), purges_early_(purges_early), done_(operations.size()) {}
 
   bool completes(const CopyState& state, size_t depth) {
-    const CopyOperation* due = nullptr;  // nothing that began after its answer comes before it
+    const CopyOperation* due = nullptr;  // this operation precedes every operation that began after its answer
     for (size_t i = 0; i < operations_.size(); i++) {
       if (!done_[i] && operations_[i].answered < (due != nullptr ? due->answered : CopyOperation::kUnanswered))
         due = &operations_[i];

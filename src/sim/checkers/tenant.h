@@ -89,7 +89,7 @@ class TenantModel {
   };
   struct Copy {
     Incarnation source = 0;
-    raft::LogIndex earliest = 0, latest = kNever;  // of the version that was copied
+    raft::LogIndex earliest = 0, latest = kNever;  // bounds on the log index of the copied version
   };
   struct Write {
     TenantAccess access;

@@ -31,7 +31,7 @@ class BulkWorkload final : public Workload {
   struct Sweep {
     size_t group = 0;
     Outcome outcome = Outcome::kUnknown;
-    raft::LogIndex earliest = 0, latest = 0;  // of its commit
+    raft::LogIndex earliest = 0, latest = 0;  // bounds on the log index of the commit
     int64_t counted = 0;
   };
 

@@ -232,9 +232,9 @@ CopyContent CopiesWorkload::content_of_root(const graph::GraphView& view, graph:
   return content;
 }
 
-// Each sample takes some of the roots, which are many towards the end.
+// Inspects only a sample of the roots, because a run ends with many roots.
 void CopiesWorkload::inspect(const graph::GraphView& view, const std::string& where) {
-  constexpr uint64_t kNewestRoots = 5;  // are in all of them
+  constexpr uint64_t kNewestRoots = 5;  // this many of the newest roots are in every sample
   const std::vector<graph::DatabaseNo> roots = whole_roots(view);
   for (size_t age = 0; age < roots.size(); age++) {
     if (random().below(age + 1) >= kNewestRoots) continue;

@@ -19,7 +19,7 @@ constexpr int kKeyClients = 6;
 constexpr const char* kKeyDatabases[] = {"default", "brief"};
 constexpr size_t kLasting = 0, kBrief = 1;
 constexpr int64_t kBriefWindowMs = 2500;  // outlasts an election
-constexpr int64_t kWindowMarginMs = 500;  // no try begins in this last part of it
+constexpr int64_t kWindowMarginMs = 500;  // no attempt begins this close to the end of the window
 constexpr Duration kSettleRetryTime = std::chrono::milliseconds(50);
 
 std::optional<graph::GraphView> key_database(const graph::GraphView& view, size_t database) {
@@ -175,7 +175,7 @@ void KeysWorkload::check_end(const graph::GraphView& view) {
 }
 
 void KeysWorkload::check_database(const graph::GraphView& view, size_t database) {
-  std::map<int64_t, std::set<int64_t>> effects;  // their values, by key
+  std::map<int64_t, std::set<int64_t>> effects;  // the values that were written under each key
   std::set<int64_t> values;
   for (const graph::NodeId node : nodes_of(view, "Effect")) {
     const int64_t value = integer_property(view, node, "value");

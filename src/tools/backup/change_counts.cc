@@ -122,7 +122,8 @@ void ChangeCounter::add_record(std::string_view key, std::string_view value, Cha
 ChangeCounts ChangeCounter::count(std::string_view change_set, graph::DatabaseNo database) {
   ChangeCounts counts;
   add(change_set, false, &counts);
-  if (counts.databases_created + counts.databases_dropped != 0) counts.database_changes = 0;  // their own records
+  // Creating or dropping a database changes its record, which is not a further change.
+  if (counts.databases_created + counts.databases_dropped != 0) counts.database_changes = 0;
   if (counts.database.empty() &&
       counts.size() > counts.access_changes + counts.database_changes + counts.cluster_changes)
     counts.database = databases_[database];

@@ -38,7 +38,7 @@ std::string databases_json(const backup::Manifest& manifest) {
   return fmt::format("[{}]", fmt::join(objects, ","));
 }
 
-// False: the backup lacks that database.
+// Returns false if the backup lacks the database.
 bool narrow_listing(const std::string& database, backup::Manifest* manifest) {
   const backup::ListedDatabase* found = manifest->find_database(database);
   if (found == nullptr) return false;

@@ -168,7 +168,7 @@ bool float_keeps_digits(std::string_view decimal) {
   double number = 0;
   std::from_chars(decimal.data(), decimal.data() + decimal.size(), number);
   // Programs write a float with the fewest digits, or with a fixed number of them.
-  constexpr size_t kMostDigits = 767;  // of any float
+  constexpr size_t kMostDigits = 767;  // no double has more significant digits
   return significant_digits(fmt::format("{}", number)) == digits ||
          significant_digits(fmt::format("{:.{}e}", number, std::min(digits.size(), kMostDigits) - 1)) == digits;
 }

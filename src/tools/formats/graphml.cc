@@ -153,7 +153,7 @@ class GraphmlHandler final : public XmlHandler {
   }
 
   Status end_data() {
-    if (owners_.empty() || !owners_.back()) return {};  // of a graph or a port
+    if (owners_.empty() || !owners_.back()) return {};  // the data of a graph or a port is ignored
     GraphmlEntity& entity = open_.back();
     if (has_markup_) {
       warnings_->insert(

@@ -22,7 +22,8 @@ namespace {
 struct KuzuTable {
   bool nodes = false;
   std::vector<std::pair<std::string, std::string>> columns;  // name and type
-  std::string key, from, to;                                 // of several pairs of ends, the last
+  // If a table has several pairs of ends, the last pair is kept.
+  std::string key, from, to;
 };
 using KuzuTables = std::map<std::string, KuzuTable>;
 

@@ -101,8 +101,8 @@ struct NameHint {
   size_t column = 0;
   bool start = false, end = false;
   bool certain = false;   // the column's name says only "start" or "end"
-  bool id = false;        // of anything
-  bool own_id = false;    // of the row
+  bool id = false;        // the name suggests an id of any entity
+  bool own_id = false;    // the name suggests the row's own id
   bool property = false;  // a usual one
 };
 
@@ -252,7 +252,7 @@ ColumnPair choose_ends(ImportSource* source) {
   if (!source->end_columns.empty() && hints.size() > 2) return std::nullopt;  // the names given may be misspelt
   guess.by_position = true;
   guess.later = later_candidates(*source, hints);
-  for (const size_t rival : guess.rivals) std::erase(guess.later, rival);  // their values may settle it
+  for (const size_t rival : guess.rivals) std::erase(guess.later, rival);  // the rivals' values may settle the guess
   const auto is_only = [](const std::vector<NameHint>& found, size_t column) {
     return found.size() == 1 && found[0].column == column;
   };

@@ -11,7 +11,7 @@ namespace graft::tools {
 
 struct ScriptCounts {
   uint64_t statements = 0;
-  uint64_t nodes = 0, relationships = 0;  // that the database has afterwards
+  uint64_t nodes = 0, relationships = 0;  // the database's totals after the import
 };
 
 // Prints warnings. An error says how far the script got.

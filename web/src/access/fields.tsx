@@ -1,4 +1,4 @@
-// Parts that the access page and its dialogs share. All cope with tens of thousands of names.
+// Components that the access page and its dialogs share. Each component handles tens of thousands of names.
 import { useState } from 'preact/hooks';
 import { system } from '../bolt/connections';
 import { matching, readDatabases } from '../database/list';
@@ -9,7 +9,7 @@ import { number } from '../ui/text';
 import { change, everyone, readRoles } from './source';
 
 const step = 25; // names that are shown at first, and added by each click
-const fewest = 10; // that get a field for searching
+const fewest = 10; // a longer list has a search field
 
 // Filters and pages a list. Returns the items to show, the search field, and the button that shows more items.
 export function useSearch<T>(all: T[], textOf: (item: T) => string, label: string) {
@@ -108,7 +108,7 @@ const builtIn = new Map([
 ]);
 export const noteOnRole = (role: string) => builtIn.get(role);
 
-// Built-in roles first, each of which builds on the one before.
+// Lists the built-in roles first, from the least to the most privileged.
 export const inOrder = (roles: string[]) => [
   ...[...builtIn.keys()].filter((role) => roles.includes(role)),
   ...roles.filter((role) => !builtIn.has(role)),

@@ -53,7 +53,7 @@ const Item = ({ privilege, editable }: { privilege: Privilege; editable: boolean
 // Privileges that name no database come first, because thousands of databases may follow.
 const order = (a: Privilege, b: Privilege) => Number(a.named) - Number(b.named) || a.scope.localeCompare(b.scope);
 
-// `whose`: from ofRole or ofUser. A user's privileges belong to roles, so they are not `editable`.
+// `whose` is a result of ofRole or ofUser. A user's privileges belong to roles, and are therefore not `editable`.
 export const PrivilegeList = ({ whose, editable = false }: { whose: string; editable?: boolean }) => {
   const { value: all, failure } = useLoaded(
     async () => (await readPrivileges(whose)).sort(order),

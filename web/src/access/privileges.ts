@@ -1,4 +1,4 @@
-// Privileges as statements: those that the page offers, and those that the server lists.
+// Builds the GRANT and DENY statements that the page offers, and parses the privileges that the server lists.
 import { backticked } from '../cypher/tokens';
 
 export interface Offer {
@@ -51,10 +51,10 @@ export const bundles: Record<string, string[]> = {
 export interface Grant {
   verb: 'GRANT' | 'DENY';
   choice: string; // a bundle, or the name of an offer
-  database: string; // or *
+  database: string; // a database's name, or * for all databases
   elements: string; // ELEMENTS, NODES or RELATIONSHIPS
-  names: string; // labels or types, with commas; none: all
-  properties: string; // likewise
+  names: string; // comma-separated labels or types; empty means all
+  properties: string; // comma-separated property keys; empty means all
 }
 
 const listed = (text: string) =>
@@ -79,12 +79,12 @@ export const grantStatements = (role: string, grant: Grant): string[] => {
 
 export interface Privilege {
   denied: boolean;
-  scope: string; // a heading: the database's name, or words
+  scope: string; // the heading in the list: a database's name, or a description of a wider scope
   named: boolean; // the scope is one database
-  text: string; // without scope and role
+  text: string; // the privilege, without its scope and role
   words: string;
   role: string;
-  revoke: string; // the statement
+  revoke: string; // the statement that revokes this privilege
 }
 
 const name = '(?:`[^`]*`)+';

@@ -1,4 +1,4 @@
-// The roles, and beside them the users and privileges of the chosen one.
+// The list of roles, with the users and privileges of the selected role.
 import { signal } from '@preact/signals';
 import { useState } from 'preact/hooks';
 import { backticked } from '../cypher/tokens';
@@ -11,7 +11,7 @@ import { openGrant } from './grant';
 import { PrivilegeList } from './privilege-list';
 import { everyone, ofRole, type User } from './source';
 
-const mostNamed = 5; // users of a role
+const mostNamed = 5; // the maximum number of a role's users that are listed by name
 const chosen = signal('');
 
 const NewRole = ({ model }: { model?: string }) => {

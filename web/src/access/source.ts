@@ -9,12 +9,12 @@ export interface User {
   name: string;
   roles: string[]; // without PUBLIC
   suspended: boolean;
-  mustChange: boolean; // the password
+  mustChange: boolean; // whether the user must change the password
   home: string;
 }
 
 export const everyone = 'PUBLIC'; // the role of every user
-export const changes = signal(0); // counts this page's: what is shown is read again after each
+export const changes = signal(0); // counts the changes made on this page, so that views reload after each change
 
 const ask = (statement: string) => connections().ask(system, statement);
 
@@ -32,7 +32,7 @@ export const readRoles = async () => (await ask('SHOW ROLES')).map((row) => Stri
 export const ofRole = (name: string) => `ROLE ${backticked(name)}`;
 export const ofUser = (name: string) => (name === connections().user ? 'USER' : `USER ${backticked(name)}`);
 
-// Row by row, as SHOW ... AS COMMANDS gives them. `whose`: from ofRole or ofUser.
+// Reads the rows of SHOW PRIVILEGES AS COMMANDS. `whose` is a result of ofRole or ofUser.
 export const readPrivileges = async (whose: string) =>
   (await ask(`SHOW ${whose} PRIVILEGES AS COMMANDS`)).map((row) => readPrivilege(String(row.command)));
 

@@ -1,4 +1,4 @@
-// The users, and the dialogs that change one.
+// The list of users, and the dialogs that change a user.
 import { useState } from 'preact/hooks';
 import { NewPassword, openPassword } from '../app/password';
 import { connections } from '../app/session';

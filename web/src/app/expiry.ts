@@ -1,4 +1,4 @@
-// When a token has ended for good: back to the sign-in, with the editor's text.
+// Returns to the sign-in when a token has expired and cannot be renewed. The editor's text is kept.
 import { effect, signal } from '@preact/signals';
 import { isSecret } from '../cypher/tokens';
 import { phase, text } from '../query/run';
@@ -8,7 +8,7 @@ import { session, signOut } from './session';
 import { putAside, takeBack } from './storage';
 
 export const tokenEnded = signal(false);
-export const endedBefore = takeBack<boolean>('ended') === true; // that is why the page was loaded again
+export const endedBefore = takeBack<boolean>('ended') === true; // whether an expired token caused this page load
 
 text.value = takeBack<string>('text') ?? text.peek();
 const keepText = () => putAside('text', isSecret(text.peek()) ? '' : text.peek());

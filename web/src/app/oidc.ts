@@ -4,24 +4,24 @@ import type { TokenSource } from '../bolt/connections';
 import type { Provider } from '../bolt/discovery';
 import { putAside, takeBack } from './storage';
 
-const patience = 10_000; // ms for an answer of the provider
-const mostLead = 30_000; // ms before its end at which a token is renewed
-const pause = 5000; // ms between attempts to renew one
+const patience = 10_000; // the timeout of a request to the provider, in ms
+const mostLead = 30_000; // a token is renewed at most this many ms before its expiry
+const pause = 5000; // ms between attempts to renew a token
 
-// What the page has to know when the provider sends the browser back.
+// The state of a sign-in, which the page needs again when the provider redirects the browser back.
 interface Attempt {
   provider: Provider;
   server: oauth.AuthorizationServer;
   verifier: string;
   state: string;
   nonce?: string;
-  address: string; // for Bolt
+  address: string; // the server's Bolt address
   hash: string; // the page that was asked for
 }
 
 const ownAddress = () => location.origin + location.pathname;
 const clientOf = ({ params }: Provider): oauth.Client => ({ client_id: params.client_id });
-// Members take a provider without https only on loopback.
+// Members accept a provider without https only on loopback.
 const isPlain = (provider: Provider) => provider.well_known_discovery_uri.startsWith('http:');
 const optionsFor = (provider: Provider) => ({
   signal: AbortSignal.timeout(patience),
@@ -50,7 +50,7 @@ class Tokens implements TokenSource {
   private refreshToken?: string;
   private renewAt = 0;
   private endsAt = 0;
-  private renewal?: Promise<void>; // one at a time: a refresh token may be good only once
+  private renewal?: Promise<void>; // renewals never overlap, because a refresh token may be valid only once
   private over = false;
 
   constructor(
@@ -59,14 +59,14 @@ class Tokens implements TokenSource {
     private onExpiry: () => void,
   ) {}
 
-  // Goes by the token's lifetime, since this computer's clock may be wrong.
+  // Uses the token's lifetime rather than its expiry time, since this computer's clock may be wrong.
   take(answer: oauth.TokenEndpointResponse) {
     const identity = this.provider.config.token_type_authentication === 'id_token';
     const token = identity ? answer.id_token : answer.access_token;
     if (!token) throw new Error(`${this.provider.name} gave no ID token. Its scope has to include openid.`);
     const claims = identity && oauth.getValidatedIdTokenClaims(answer);
     const seconds = claims ? claims.exp - claims.iat : (answer.expires_in ?? Infinity);
-    const life = (seconds - 1) * 1000; // its times are rounded down
+    const life = (seconds - 1) * 1000; // the token's timestamps are rounded down to seconds
     this.token = token;
     this.refreshToken = answer.refresh_token ?? this.refreshToken;
     this.endsAt = Date.now() + life;
@@ -90,7 +90,7 @@ class Tokens implements TokenSource {
   async current(): Promise<string> {
     if (!this.over && this.refreshToken && Date.now() >= Math.min(this.renewAt, this.endsAt))
       this.renewal ??= this.renew(this.refreshToken)
-        .catch(() => {}) // the old token serves until its end
+        .catch(() => {}) // the old token stays in use until its expiry
         .finally(() => (this.renewal = undefined));
     if (Date.now() >= this.endsAt) await this.renewal;
     if (Date.now() < this.endsAt) return this.token;
@@ -104,7 +104,7 @@ class Tokens implements TokenSource {
   }
 }
 
-// Leaves the page.
+// Redirects the browser to the provider, which unloads the page.
 export const goToProvider = async (provider: Provider, address: string) => {
   if (!isSecureContext) throw new Error('Single sign-on needs this page on https, or on localhost.');
   const server: oauth.AuthorizationServer | null = await fetch(provider.well_known_discovery_uri, {
@@ -132,7 +132,8 @@ export const goToProvider = async (provider: Provider, address: string) => {
   location.assign(url);
 };
 
-// Null unless a provider has sent the browser here. `onExpiry`: the token has ended, and there is no new one.
+// Returns null unless a provider has redirected the browser here. `onExpiry` is called when the token has expired and
+// could not be renewed.
 export const backFromProvider = async (onExpiry: () => void) => {
   const attempt = takeBack<Attempt>('attempt');
   const answer = new URLSearchParams(location.search);

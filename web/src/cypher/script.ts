@@ -14,7 +14,7 @@ export interface Range {
 export const isCommand = (part: Part) => part.text.startsWith(':');
 
 // A statement ends at a semicolon. A command also ends with its line, unless a bracket is open.
-// With a range, the text outside it is ignored.
+// If a range is given, only the text in that range is split.
 export const split = (script: string, range: Range = { from: 0, to: script.length }): Part[] => {
   const parts: Part[] = [];
   let from = -1;
@@ -28,7 +28,7 @@ export const split = (script: string, range: Range = { from: 0, to: script.lengt
   for (const token of tokenize(script.slice(range.from, range.to))) {
     if (token.kind === 'comment') continue;
     if (token.text === ';') close();
-    // Neo4j Browser asks for an auto-commit transaction by `:auto`. Here every statement has one.
+    // In Neo4j Browser, `:auto` asks for an auto-commit transaction. This page runs every statement that way.
     else if (token.text === 'auto' && from >= 0 && to === from + 1 && script.startsWith(':auto', from)) from = -1;
     else if (!token.text.trim()) {
       if (token.text.includes('\n') && script[from] === ':' && depth <= 0) close();
@@ -49,7 +49,7 @@ interface Position {
   offset?: number;
 }
 
-// Turns a position in a part into one in the whole text.
+// Converts a position within a part to a position in the whole text.
 export const inScript = <T extends Position>(found: T, script: string, part: Part): T => {
   if (found.line === undefined) return found;
   const before = script.slice(0, part.from).split('\n');

@@ -8,17 +8,18 @@ import { toast } from '../ui/overlay';
 import { isPast, presentOf, snapshotInUse, snapshotOf } from './name';
 
 export const database = signal(system);
-export const trouble = signal<Failure | null>(null); // stopped, dropped, forbidden, or a moment outside the window
+// Why the database is unusable: stopped, dropped, forbidden, or at a moment outside the history.
+export const trouble = signal<Failure | null>(null);
 
 let open: Connections | undefined;
-let choices = 0; // counts them: a slow one must not overrule a later one
+let choices = 0; // numbers the user's selections, so that a slow answer does not override a later selection
 
 const isUnavailable = (failure: Failure) => /DatabaseUnavailable/.test(failure.code);
 const isAboutDatabase = (failure: Failure) => /Database|Forbidden|ArgumentError/.test(failure.code);
 
-// The database's own name in place of an alias, and a commit in place of a time: "ten minutes ago" would be another
-// state for each statement. A snapshot keeps its name, since it outlives its commit.
-// `use` is a USE clause, which overrules the name.
+// Resolves an alias to the database's name, and a time to a commit. Otherwise "ten minutes ago" would mean a different
+// state for each statement. A snapshot keeps its name, because a snapshot outlives its commit's record in the history.
+// `use` is a USE clause, which overrides `name`.
 export const resolve = async (connections: Connections, name: string, use = '', parameters: Parameters = {}) => {
   if (!use && name.toLowerCase() === system) return system;
   const past = use ? /\sAT\b|@/i.test([use, ...Object.values(parameters)].join(' ')) : isPast(name);
@@ -56,7 +57,7 @@ const enter = (connections: Connections, name: string, failure: Failure | null) 
   if (!failure) void refreshDatabase();
 };
 
-// A stopped database can be chosen, to be started. Any other refusal is thrown.
+// The user may select a stopped database in order to start it. Any other refusal is thrown.
 const probe = (connections: Connections, name: string): Promise<[string, Failure | null]> =>
   resolve(connections, name).then(
     (resolved) => [resolved, null],

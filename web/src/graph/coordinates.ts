@@ -22,7 +22,7 @@ const project = (x: number, y: number, degrees: boolean): Point | undefined => {
   return { x, y: (-Math.asinh(Math.tan(radians)) * 180) / Math.PI };
 };
 
-// The ways in which these nodes can be located, by their titles.
+// Returns the kinds of coordinates that these nodes have, keyed by title.
 export const coordinatesOf = (nodes: Node[]): Map<string, Locate> => {
   const keys = [...new Set(nodes.flatMap(({ properties }) => Object.keys(properties)))];
   const ways = new Map<string, Locate>();
@@ -41,7 +41,7 @@ export const coordinatesOf = (nodes: Node[]): Map<string, Locate> => {
   return new Map([...ways].filter(([, locate]) => nodes.some(locate)));
 };
 
-// Nodes at one place form a small spiral. Nodes without coordinates stand in rows below all others.
+// Nodes with equal coordinates form a small spiral. Nodes without coordinates are placed in rows at the bottom.
 export const byCoordinates = (nodes: Node[], locate: Locate, room: Size): Places => {
   const points = nodes.map(locate);
   const bounds = boundsOf(points.filter((point) => !!point));

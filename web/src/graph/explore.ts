@@ -6,7 +6,7 @@ import { quoted } from '../cypher/tokens';
 import { result, setGraph, type Result } from '../query/run';
 import { mostConnecting, type GraphData } from './data';
 
-export const mostExpanded = 200; // relationships at a time
+export const mostExpanded = 200; // the maximum number of relationships that one expansion adds
 const timeout = 10_000; // ms
 
 // The relationships of a node that have one type and one direction.
@@ -42,7 +42,7 @@ export const connect = async (on: boolean) => {
   }
 };
 
-// Changes the graph as it is when the answers have come, so that two quick steps both count. Gives the number of new
+// Applies a change to the latest graph, so that two overlapping steps both take effect. Returns the number of new
 // nodes.
 export const amend = async ({ rows, source }: Result, to: (graph: GraphData) => GraphData): Promise<number> => {
   for (let shown = result.value; shown?.rows === rows; shown = result.value) {
@@ -71,7 +71,7 @@ export const bundlesOf = async (database: string, id: string): Promise<Bundle[]>
   return kinds.map((kind, i) => ({ ...kind, count: Number(counts[i]) })).filter(({ count }) => count > 0);
 };
 
-// Adds a node's neighbours, and gives their number. For a bundle, each call adds the next relationships.
+// Adds a node's neighbours, and returns their number. For a bundle, each call adds the next page of relationships.
 export const expand = async (id: string, bundle?: Bundle): Promise<number> => {
   const shown = result.value;
   if (!shown) return 0;
@@ -85,7 +85,7 @@ export const expand = async (id: string, bundle?: Bundle): Promise<number> => {
   return amend(shown, (graph) => graph.expanded(id, rows.flatMap(Object.values)));
 };
 
-// Adds and highlights a path with the fewest relationships. False: there is none.
+// Adds and highlights a path with the fewest relationships. Returns false if no path exists.
 export const showPath = async (shown: Result, from: Node, to: Node, directed: boolean): Promise<boolean> => {
   const [row] = await ask(
     shown.source,

@@ -13,7 +13,7 @@ import { amend } from './explore';
 import { mostFound, search, type Findings } from './search';
 import { found } from './selection';
 
-const pause = 200; // ms after the last key
+const pause = 200; // the search starts this many ms after the last keystroke
 
 const show = async (node: Node) => {
   const shown = result.value;

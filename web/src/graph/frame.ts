@@ -15,8 +15,8 @@ export interface Disc extends Point {
 
 const margin = { side: 56, top: 48, bottom: 72 }; // px for captions, the switch above and the legend below
 const closest = 1.3; // the zoom of a graph that is smaller than the view
-const mostCompared = 1000; // nodes; more are dots, which may touch
-const fill = 0.8; // of the distance between the two closest nodes
+const mostCompared = 1000; // in a graph with more nodes, the nodes are dots and may touch
+const fill = 0.8; // the share of their distance that the two closest nodes may cover
 
 export const boundsOf = (points: Point[]): Frame => {
   const range = (axis: 'x' | 'y'): [number, number] => [
@@ -32,11 +32,11 @@ export const roomIn = ({ width, height }: Size): Size => ({
   height: Math.max(height / 2, height - margin.top - margin.bottom),
 });
 
-// Pixels on the screen for one of the layout, when the view shows the whole frame.
+// Returns the screen pixels per layout unit when the view shows the whole frame.
 export const zoomOf = ({ x, y }: Frame, view: Size): number =>
   Math.min(view.width / (x[1] - x[0]), view.height / (y[1] - y[0]));
 
-// Has the view's shape, and all points within its margins.
+// Returns a frame that has the view's aspect ratio, and contains all points within its margins.
 export const frameOf = (points: Point[], view: Size): Frame => {
   const bounds = boundsOf(points);
   const zoom = Math.min(closest, zoomOf(bounds, roomIn(view)));
@@ -47,7 +47,7 @@ export const frameOf = (points: Point[], view: Size): Frame => {
   return { x: around(bounds.x, view.width, 0), y: around(bounds.y, view.height, (margin.bottom - margin.top) / 2) };
 };
 
-// The factor for all radii. Nodes cover an eighth of the view at most, and no two of them touch.
+// Returns the factor for all radii, such that nodes cover at most an eighth of the view and do not touch.
 export const nodeScale = (discs: Disc[], zoom: number, view: Size): number => {
   let scale = Math.min(1, Math.max(0.15, Math.sqrt((view.width * view.height) / 8 / Math.PI / discs.length) / 11));
   if (discs.length > mostCompared) return scale;

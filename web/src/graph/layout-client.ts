@@ -1,4 +1,5 @@
-// One worker lays out all graphs. It starts with the page, because the member that has its script may die later.
+// One web worker lays out all graphs. The worker starts with the page, because the member that serves its script may
+// die later.
 import type { Places } from './layout';
 import type { Look, Request } from './layout-worker';
 

@@ -10,7 +10,7 @@ import { showHidden } from './explore';
 import { LookDialog } from './look-dialog';
 import { asStyled, stylesOf, type Scale, type Styled } from './styles';
 
-const mostListed = 12; // labels, and values of a property
+const mostListed = 12; // the maximum number of labels, or of a property's values, in the legend
 
 const Values = ({ scale: { title, entries } }: { scale: Scale }) => (
   <p class="values">
@@ -31,7 +31,7 @@ const countsOf = (all: Iterable<Styled>): [string, number][] => {
 };
 
 export const Legend = ({ graph }: { graph: GraphData }) => {
-  theme(); // the palette depends on it
+  theme(); // subscribes to the theme, on which the palette depends
   const relationships = graph.drawn().map(asStyled);
   const open = (label: string) => {
     const nodes = [...graph.allNodes(), ...relationships].filter((node) => (node.labels[0] ?? '') === label);

@@ -20,7 +20,7 @@ const ordered = (all: Branch[]): Branch[] => {
   const left = new Set(all);
   const enterCycle = () => order.add((reached.size ? reached : left).values().next().value!);
   if (!order.size && left.size) enterCycle();
-  // The iteration also reaches the nodes that it adds.
+  // The loop also visits the nodes that are appended during the loop.
   for (const branch of order) {
     left.delete(branch);
     reached.delete(branch);

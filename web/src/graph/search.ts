@@ -10,8 +10,8 @@ const timeout = 3000; // ms for each statement
 
 export interface Hit {
   node: Node;
-  property: string; // that fits best, with its value
-  rank: number; // 0: it equals the text, 1: it begins with it, 2: it contains it
+  property: string; // the property that matches best, with its value
+  rank: number; // 0 for an exact match, 1 for a prefix match, 2 for a substring match
 }
 export interface Findings {
   hits: Hit[];

@@ -1,5 +1,5 @@
-// The course of a relationship on the screen, in pixels: to draw loops and captions that keep clear of others, which
-// sigma cannot, and to find the relationship near the pointer, which sigma finds only on its exact pixels.
+// Computes the course of a relationship on the screen, in pixels. The library sigma cannot draw loops or keep captions
+// from overlapping, and detects the pointer only on a relationship's exact pixels. The page uses these courses instead.
 import type { Point } from './layout';
 
 const pieces = 24;
@@ -17,7 +17,8 @@ export const curve = (a: Point, b: Point, curvature: number): Point[] => {
 export const loop = (node: Point, size: number, nth: number): Point[] => {
   const radius = size * (0.9 + 0.6 * nth);
   const distance = radius + size * 0.5;
-  const hidden = Math.acos((radius ** 2 + distance ** 2 - size ** 2) / (2 * radius * distance)); // by the node
+  // The angle of the arc that the node hides.
+  const hidden = Math.acos((radius ** 2 + distance ** 2 - size ** 2) / (2 * radius * distance));
   return sample((t) => {
     const angle = hidden + t * 2 * (Math.PI - hidden);
     return { x: node.x - radius * Math.sin(angle), y: node.y - distance + radius * Math.cos(angle) };
@@ -50,7 +51,7 @@ export const drawArrow = (context: CanvasRenderingContext2D, course: Point[], wi
   context.fill();
 };
 
-// Writes the text above the middle of a course, if there is room. Gives points that the text covers.
+// Draws the text above the middle of a course, if there is room. Returns points that the text covers.
 export const drawAlong = (
   context: CanvasRenderingContext2D,
   course: Point[],

@@ -1,17 +1,18 @@
-// The layout of some hundred nodes. Forces alone crowd the well connected ones into the middle, so afterwards each node
-// is drawn towards a share of the view of its own, and nodes that touch push each other away.
+// Lays out a few hundred nodes. Forces alone crowd the well-connected nodes into the middle. Each node is therefore
+// pulled towards its own cell of the view afterwards, and nodes that touch push each other away.
 import { forceCollide, forceLink, forceManyBody, forceSimulation, forceX, forceY } from 'd3-force';
 import type { Point } from './layout';
 import { radial } from './radial';
 
-const pitch = 84; // px: a node has the square of this for itself, on average
-const clearance = 27; // px around a node's centre that belong to it alone
+const pitch = 84; // the side of the square that an average node has to itself, in px
+const clearance = 27; // the radius around a node's centre that is kept free, in px
 
 interface Body extends Point {
   home: Point;
 }
 
-// Halves the rectangle and its bodies, again and again: neighbours stay neighbours, and each gets an equal area.
+// Splits the rectangle and its bodies in half recursively. Neighbours stay neighbours, and each body gets an equal
+// area.
 const allot = (bodies: Body[], corner: Point, size: Point): void => {
   if (bodies.length === 1) {
     bodies[0].home = { x: corner.x + size.x / 2, y: corner.y + size.y / 2 };

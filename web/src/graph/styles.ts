@@ -1,4 +1,4 @@
-// The colour and the size of each node, by its label's look: fixed, or from one of its properties.
+// Computes each node's colour and size from its label's look. A look is either fixed or follows a property.
 import { toText, type Node, type Relationship } from '../bolt/values';
 import { typeKey, type Look } from '../schema/look';
 import { fade, type Palette } from './colours';
@@ -39,7 +39,7 @@ const byValue = (title: string, values: unknown[], palette: Palette): Scale => {
   };
 };
 
-// The lowest and the highest number among the values, and where another lies between them, from 0 to 1.
+// Returns the lowest and the highest number among the values, and a function that maps this range to 0..1.
 const spanOf = (values: unknown[]) => {
   const sorted = values.filter(isNumeric).sort((a, b) => Number(a) - Number(b));
   const [low, high] = [Number(sorted[0]), Number(sorted.at(-1))];
@@ -60,7 +60,7 @@ const byShade = (title: string, values: unknown[], palette: Palette): Scale => {
   };
 };
 
-// Labels that name the same property share one scale, so that a community has one colour whatever its members are.
+// Labels that are styled by the same property share a scale, so that a community has the same colour in all labels.
 export const stylesOf = (nodes: Styled[], lookOf: (label: string | undefined) => Look, palette: Palette): Styles => {
   const look = (node: Styled) => lookOf(node.labels[0]);
   const valueOf = (node: Styled, key: string) =>

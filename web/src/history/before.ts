@@ -1,4 +1,4 @@
-// Shows the graph as it was before a commit, around what the commit changed.
+// Shows the part of the graph that a commit changed, as that part was before the commit.
 import { go } from '../app/routes';
 import { connections } from '../app/session';
 import { readFailure } from '../bolt/errors';

@@ -1,4 +1,4 @@
-// The databases that were dropped, replaced or emptied, each with a way to bring it back or to free its space.
+// Lists the databases that were dropped, replaced or emptied, with buttons to undrop or purge each database.
 import { useState } from 'preact/hooks';
 import { Field } from '../access/fields';
 import { connections } from '../app/session';
@@ -31,7 +31,7 @@ const Undrop = ({ dropped, done }: Props) => {
   const taken = isTaken(all, name);
   const text = typed ?? (taken ? '' : name);
   const newName = text.trim();
-  // Without AS it keeps a name that only TuGraph's rules allow.
+  // AS is omitted for an unchanged name, because that name may be valid only under TuGraph's rules.
   const statement = `UNDROP DATABASE $name ID $id${newName === name ? '' : ' AS $newName'}`;
   const run = async () => {
     await connections().write(system, statement, { name, id, newName });

@@ -7,9 +7,9 @@ import { timeOf } from './source';
 export interface Kept {
   name: string;
   at: number; // ms since 1970
-  until?: number; // none: it stays until it is dropped
+  until?: number; // the expiry time; absent if the entry never expires
   user: string | null; // null: hidden from this user
-  size?: { nodes: number; relationships: number; bytes: number }; // only for those who may read all of it
+  size?: { nodes: number; relationships: number; bytes: number }; // absent unless the user may read the whole graph
 }
 export type Snapshot = Kept & { txId: number };
 export type Dropped = Kept & { id: bigint };
@@ -26,7 +26,7 @@ export const hasNeededFormat = (): Promise<boolean> =>
 export const toCopy = 'the privilege CREATE DATABASE and the right to read the whole graph';
 export const toRestore = 'the rights of db.dropDB: to read and write the whole graph, and to drop its schema';
 
-// The server names only the first privilege that it misses.
+// Replaces a Forbidden error with a list of all required rights. The server names only the first missing privilege.
 export const needs = (rights: string) => (error: unknown) => {
   throw isForbidden(readFailure(error)) ? new Error(`For this you need ${rights}.`) : error;
 };
@@ -40,7 +40,7 @@ const keptOf = ({ name, expiresAt, nodes, relationships, bytes }: Parameters, at
     nodes === null ? undefined : { nodes: Number(nodes), relationships: Number(relationships), bytes: Number(bytes) },
 });
 
-// Both give the newest first, and null in a cluster whose format keeps neither.
+// The next two functions return the newest entry first, or null if the cluster's format lacks the feature.
 export const readSnapshots = async (database: string): Promise<Snapshot[] | null> => {
   if (!(await hasNeededFormat())) return null;
   const rows = await connections().ask(database, 'CALL db.snapshot.list()');

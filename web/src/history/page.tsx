@@ -1,5 +1,5 @@
-// The commits that the database keeps, newest first, each with a way to look before it and to undo it. Beside
-// them, its snapshots and the dropped databases.
+// The History view lists the database's commits, newest first. The user can view the graph before a commit, or undo the
+// commit. Further tabs list the snapshots and the dropped databases.
 import { useEffect, useState } from 'preact/hooks';
 import { go } from '../app/routes';
 import { system } from '../bolt/connections';
@@ -21,7 +21,7 @@ import { pageSize, readCommits, readUndos, readWindow, type Commit, type Window 
 import { openUndo } from './undo';
 import { undoneIn } from './undos';
 
-const interval = 2000; // ms between looks for newer commits
+const interval = 2000; // ms between polls for newer commits
 
 const Counts = ({ commit: { counts, schemaChanged }, schema }: { commit: Commit; schema?: string[] }) => {
   const parts = ['Deleted', 'Updated', 'Created'].flatMap((verb) => {
@@ -46,7 +46,7 @@ const Counts = ({ commit: { counts, schemaChanged }, schema }: { commit: Commit;
 interface RowProps {
   database: string;
   commit: Commit;
-  schema?: string[]; // what it did to indexes and constraints
+  schema?: string[]; // the commit's changes to indexes and constraints
   undoneBy?: number;
   undone: () => void;
 }
@@ -136,7 +136,7 @@ const Empty = ({ database, window }: { database: string; window: Window }) => (
   </section>
 );
 
-// The list stands still while it is read: newer commits are announced, not inserted.
+// Newer commits are announced instead of inserted, so that the list does not move while the user reads.
 const useLastCommit = (database: string) => {
   const [last, setLast] = useState(0);
   useEffect(() => {
@@ -148,7 +148,8 @@ const useLastCommit = (database: string) => {
 };
 
 const Commits = ({ database }: { database: string }) => {
-  const [starts, setStarts] = useState<number[]>([]); // of the pages after the first, up to the one that is shown
+  // Where each page starts, from the second page to the current page.
+  const [starts, setStarts] = useState<number[]>([]);
   const [onlyDeletions, setOnlyDeletions] = useState(false);
   const { value, failure } = useLoaded(async () => {
     const window = await readWindow(database);

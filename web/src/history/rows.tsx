@@ -21,8 +21,8 @@ export const contentOf = ({ nodes, relationships }: NonNullable<Kept['size']>) =
   `${plural(nodes, 'node')} and ${plural(relationships, 'relationship')}`;
 
 interface Props<T> {
-  all: T[] | null; // null: the cluster's format keeps none
-  what: string; // one of them
+  all: T[] | null; // null if the cluster's format lacks the feature
+  what: string; // the noun for one entry, such as "snapshot"
   acts: (kept: T) => ComponentChildren;
 }
 

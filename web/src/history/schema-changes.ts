@@ -4,10 +4,10 @@ import { connections } from '../app/session';
 import type { Parameters } from '../bolt/connections';
 import type { Commit } from './source';
 
-// To read the past, the server undoes all later commits in memory. A caption is not worth more than this.
+// To read the past, the server undoes all later commits in memory. This timeout limits the cost of a mere caption.
 const timeout = 3000; // ms
 
-type Definitions = Map<string, string>; // the statement that creates it, and its description
+type Definitions = Map<string, string>; // maps the CREATE statement of an index or constraint to a description
 
 const describe = (noun: string, { name, type, entityType, labelsOrTypes, properties }: Parameters): string => {
   const kind = String(type)

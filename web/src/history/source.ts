@@ -1,4 +1,4 @@
-// A database's commits, and what the undo of one would change.
+// Reads a database's commits, and previews the changes of an undo.
 import { connections } from '../app/session';
 import type { Parameters } from '../bolt/connections';
 import type { Node } from '../bolt/values';
@@ -13,7 +13,7 @@ export interface Commit {
   schemaChanged: boolean;
 }
 export interface Window {
-  earliest: number; // commits above it are kept
+  earliest: number; // the history holds the commits after this txId
   last: number;
 }
 
@@ -36,13 +36,13 @@ export interface Change {
 }
 export type Total = Pick<Change, 'action' | 'entity' | 'conflictTxId'> & { count: number };
 export interface Preview {
-  changes: Change[]; // the first ones, conflicts first
+  changes: Change[]; // a limited number of changes, with conflicts first
   totals: Total[];
   nodes: Map<string, Entity>; // for naming nodes, also as the ends of relationships
 }
 
 export const pageSize = 25;
-const mostChanges = 50; // of nodes, and of relationships
+const mostChanges = 50; // the preview lists at most this many nodes, and as many relationships
 
 const counters = ['Deleted', 'Updated', 'Created'].flatMap((verb) => [`nodes${verb}`, `relationships${verb}`]);
 
@@ -71,7 +71,7 @@ export const readCommits = async (database: string, before: number, onlyDeletion
   }));
 };
 
-// For the commits from `oldest` to `last`: which of them are undone, and by which.
+// Maps each undone commit between `oldest` and `last` to the commit that undid it.
 export const readUndos = async (database: string, oldest: number, last: number): Promise<Map<number, number>> => {
   const rows = await connections().ask(
     database,

@@ -16,8 +16,8 @@ import { lookBefore } from './before';
 import { readPreview, type Change, type Entity, type Preview, type Total } from './source';
 import { metadataFor, undoStatement } from './undos';
 
-const longest = 120; // characters of a value
-const mostInTheWay = 5; // commits that are named
+const longest = 120; // the maximum number of characters that are shown of a value
+const mostInTheWay = 5; // the maximum number of conflicting commits that the dialog names
 
 const cut = (text: string) => (text.length > longest ? `${text.slice(0, longest)}…` : text);
 const sum = (totals: Total[]) => totals.reduce((all, { count }) => all + count, 0);

@@ -1,4 +1,4 @@
-// The history does not record that a commit is an undo, so the page says it in the transaction's metadata.
+// The history does not record that a commit is an undo, so the page marks an undo in the transaction's metadata.
 import type { Parameters } from '../bolt/connections';
 
 export const undoStatement = (txId: number): string => `CALL db.undo(${txId})`;

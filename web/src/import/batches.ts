@@ -1,4 +1,4 @@
-// Sends a table in batches, each a transaction, and keeps account of what is committed.
+// Sends a table in batches, one transaction for each batch, and tracks which rows are committed.
 import type { Parameters } from '../bolt/connections';
 import { readFailure, type Failure } from '../bolt/errors';
 import { list, number, plural } from '../ui/text';
@@ -6,14 +6,14 @@ import type { Script } from './plan';
 import type { Row } from './table';
 
 const mostInBatch = { rows: 1000, characters: 1 << 20 };
-const mostNamed = 10; // rows that were left out
+const mostNamed = 10; // the maximum number of skipped rows that a report lists
 
-// Runs one statement in its own transaction. `rows` says which rows of the file it has.
+// Runs one statement in its own transaction. `rows` describes the rows of the file that the statement imports.
 export type Write = (statement: string, parameters: Parameters, rows?: string) => Promise<Parameters[]>;
 
 export interface Account {
-  done: number; // so many of the table's first rows are in committed batches
-  leftOut: number[]; // the numbers of those among them that made no relationship
+  done: number; // the number of leading rows that are in committed batches
+  leftOut: number[]; // the numbers of the committed rows that created no relationship
   failure?: Failure;
   doubtful?: string; // the rows of a batch whose outcome is unknown
 }
@@ -32,7 +32,8 @@ const batchAt = (rows: Row[], from: number): Row[] => {
 // These errors of the server promise that nothing was committed. A lost connection does not.
 const hadNoEffect = ({ code }: Failure): boolean => /^Neo\.(Client|Transient)Error\./.test(code);
 
-// Goes on from `account`, and yields a new one before the first batch and after each. The last has any failure.
+// Resumes the import from `account`. Yields an updated account before the first batch and after each batch. If the
+// import fails, the last account has the failure.
 export async function* importRows(
   script: Script,
   rows: Row[],

@@ -1,9 +1,9 @@
-// The text of a file, in the encodings that spreadsheets save.
+// Decodes a file's text from the encodings in which spreadsheets save files.
 
 // The file cannot be imported as it is, or with these choices. Nothing has been written.
 export class ImportError extends Error {}
 
-// By their names in the Encoding Standard. Only the first four can be told from the bytes.
+// The encodings, under their names in the Encoding Standard. Only the first four can be detected from the bytes.
 export const encodings = {
   'utf-8': 'UTF-8',
   'utf-16le': 'UTF-16',
@@ -46,7 +46,7 @@ export const encodingOf = (bytes: Uint8Array): Encoding => {
   return strictly(bytes, 'utf-8') === undefined ? 'windows-1252' : 'utf-8';
 };
 
-// Without the byte order mark. No byte is replaced silently.
+// Returns the text without its byte order mark. An invalid byte is never replaced silently.
 export const decode = (bytes: Uint8Array, encoding: Encoding): string => {
   const other = otherFormats.find(([mark]) => beginsWith(bytes, mark));
   if (other) throw new ImportError(other[1]);

@@ -1,4 +1,4 @@
-// The import of a CSV file: how it is read, what becomes of its rows, and the statements that will run.
+// The dialog that imports a CSV file: the options for reading, the mapping of the rows, and the resulting statements.
 import { useEffect, useMemo, useState } from 'preact/hooks';
 import { connections } from '../app/session';
 import { readFailure } from '../bolt/errors';
@@ -24,9 +24,9 @@ interface Attempt<T> {
 }
 
 const pause = 150; // ms after a change, before the file is sent again
-let lastLabel = ''; // of the nodes that were imported last: the next file likely connects them
+let lastLabel = ''; // the label of the last imported nodes, which the next file probably connects
 
-// One step from the bytes to the statements. It passes on the problem of the step before it.
+// Memoizes one step of the pipeline from bytes to statements. A problem of the previous step is passed on.
 const useStep = <A, B>(before: Attempt<A>, work: (value: A) => B, inputs: unknown[]): Attempt<B> =>
   useMemo(() => {
     if (before.value === undefined) return { problem: before.problem };
@@ -38,7 +38,7 @@ const useStep = <A, B>(before: Attempt<A>, work: (value: A) => B, inputs: unknow
     }
   }, [before.value, before.problem, ...inputs]);
 
-// The server's answer for the first rows. The last table stays while the next is read, and `current` is false.
+// Asks the server to parse the first rows. While a request is pending, the previous table stays and `current` is false.
 const usePreview = (database: string, text: Attempt<string>, reading: Reading) => {
   const [answer, setAnswer] = useState<Attempt<Table> & { text?: Attempt<string>; reading?: Reading }>({});
   useEffect(() => {

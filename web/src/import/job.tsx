@@ -1,4 +1,4 @@
-// An import while it runs, and its outcome.
+// Shows the progress and the outcome of an import.
 import { useEffect, useRef, useState } from 'preact/hooks';
 import { go } from '../app/routes';
 import { connections } from '../app/session';
@@ -19,8 +19,8 @@ export interface Job {
 }
 interface Props {
   job: Job;
-  ended?: Account; // of an earlier run; without it the job starts at once
-  back?: () => void; // to the plan
+  ended?: Account; // the outcome of an earlier run; if absent, the job starts at once
+  back?: () => void; // returns to the plan
 }
 
 const askBeforeLeaving = (event: Event) => event.preventDefault();

@@ -1,4 +1,4 @@
-// The ways to the import: a file that is dropped anywhere on the page, or chosen.
+// Opens the import dialog for a file that the user chooses, or drops anywhere on the page.
 import { useEffect, useState } from 'preact/hooks';
 import { system } from '../bolt/connections';
 import { isPast } from '../database/name';
@@ -43,7 +43,7 @@ export const DropZone = () => {
   const [over, setOver] = useState(false);
   useEffect(() => {
     const listening = new AbortController();
-    // In the capture phase, since the editor would take the file for its text.
+    // Listen in the capture phase, since the editor would otherwise insert the file as text.
     const on = (name: 'dragover' | 'dragleave' | 'drop', act: (event: DragEvent) => void) => {
       const listener = (event: DragEvent) => {
         if (!event.dataTransfer?.types.includes('Files')) return;

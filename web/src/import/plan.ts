@@ -4,27 +4,27 @@ import { capital, number } from '../ui/text';
 import { ImportError } from './decode';
 import type { Column, EndCell, Row, Table } from './table';
 
-// The node at one end of a relationship: that with the label whose property `key` equals the column's cell.
+// Identifies one end of a relationship: the node that has the label, and whose property `key` equals the column's cell.
 export interface End {
   label: string;
   key: string;
 }
 export interface Plan {
-  renamed: Record<number, string>; // properties, by column
-  skipped: number[]; // columns
+  renamed: Record<number, string>; // the property key of each renamed column
+  skipped: number[]; // the columns that are not imported
   label: string;
-  key: number | null; // the column by which a node that exists is found, and updated
+  key: number | null; // the column that identifies an existing node to update
   type: string;
   ends: [End, End];
   createEnds: boolean;
-  index: boolean; // on the properties by which nodes are found
+  index: boolean; // whether to index the properties that identify nodes
 }
 
 export interface Script {
   indexes: string[];
-  statement: string; // for a batch, `$rows`
-  namesRows?: boolean; // it may leave rows out, and returns the numbers of the others as `imported`
-  sample: string; // a query for some of what was imported
+  statement: string; // imports the batch in the parameter `$rows`
+  namesRows?: boolean; // whether the statement may skip rows, and so returns the imported rows' numbers as `imported`
+  sample: string; // a query that shows a sample of the imported data
   values: (row: Row) => unknown[]; // an element of `$rows`
 }
 
@@ -70,7 +70,7 @@ interface Property {
   read: (row: Row) => unknown;
 }
 
-// `offset`: the elements of a row's list that come before its properties.
+// `offset` is the number of elements in a row's list that precede the properties.
 const propertiesOf = (plan: Plan, table: Table, offset: number): Property[] => {
   const found: Property[] = [];
   table.columns.forEach((read, column) => {
@@ -106,7 +106,7 @@ const forNodes = (plan: Plan, table: Table): Script => {
   if (!key) throw new ImportError('The key is a column that is left out. Give it a type, or choose another key.');
   const keyless = table.rows.find(({ cells }) => cells[key.column] === null);
   if (keyless) throw new ImportError(`Row ${number(keyless.number)} has no value for the key. Choose another key.`);
-  // An empty cell says nothing about a property, so it does not remove one.
+  // An empty cell leaves an existing property unchanged.
   const updates = properties
     .filter((other) => other !== key)
     .map(({ name, value }) => `n.${name} = coalesce(${value}, n.${name})`);
@@ -120,7 +120,7 @@ const forNodes = (plan: Plan, table: Table): Script => {
   };
 };
 
-// A file does not say whether 7 is a number or a text, so an end is looked for as both. A new node gets the first.
+// A file does not say whether 7 is a number or a string, so both values are looked up. A new node gets the first value.
 const spellings = ([text, integer]: EndCell, allWhole: boolean): unknown[] => {
   if (integer !== null) return allWhole ? [integer, text] : [text, integer];
   return text.includes('.') && String(Number(text)) === text ? [text, Number(text)] : [text];

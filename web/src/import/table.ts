@@ -1,5 +1,5 @@
-// The columns and rows of a CSV text. The server reads it with the code of lgraph_import, so the page has no rules of
-// its own.
+// The columns and rows of a CSV text. The server parses the text with the code of lgraph_import, so the page needs no
+// parser.
 import type { Connections } from '../bolt/connections';
 
 export const mostShown = 5; // rows of a preview
@@ -26,8 +26,8 @@ export interface Column {
   type: string;
 }
 export interface Row {
-  number: number; // its line in the file
-  names: string[]; // the labels or the type that the file gives it
+  number: number; // the row's line number in the file
+  names: string[]; // the row's labels or relationship type, according to the file
   cells: unknown[]; // one for each column
 }
 export type EndCell = [text: string, integer: bigint | null];
@@ -35,10 +35,10 @@ export interface Table {
   kind: 'nodes' | 'relationships';
   delimiter: string;
   columns: Column[];
-  doubt: string | null; // about the columns of the ends
+  doubt: string | null; // a warning that the columns of the relationships' ends are uncertain
   twoKindsOfEnds: boolean;
   warnings: string[];
-  problems: string[]; // of the first bad rows
+  problems: string[]; // the messages for the first bad rows
   goodRows: bigint;
   badRows: bigint;
   rowsWithoutEnd: bigint;

@@ -1,4 +1,4 @@
-// The table of statements. A heading sorts it, and a row opens to its plan.
+// The table of statements. A click on a heading sorts the table, and a click on a row shows the statement's plan.
 import { useState } from 'preact/hooks';
 import { Cypher } from '../cypher/highlight';
 import { Steps } from '../query/plan';

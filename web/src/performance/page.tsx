@@ -1,4 +1,4 @@
-// Why the database is slow: the indexes that it lacks, and its costliest statements.
+// The Performance view shows a database's missing indexes and its costliest statements.
 import { useState } from 'preact/hooks';
 import { connections, session } from '../app/session';
 import { system } from '../bolt/connections';
@@ -17,7 +17,7 @@ import { list, number, plural } from '../ui/text';
 import { Costs } from './costs';
 import { clearFigures, readAdvice, readCosts, type Advice } from './source';
 
-const mostQueries = 3; // named under an advice
+const mostQueries = 3; // the maximum number of statements that are listed under an advised index
 
 interface Place {
   database: string;

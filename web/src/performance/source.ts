@@ -1,4 +1,4 @@
-// What a database's statements have cost on all members, and which indexes would help.
+// Reads a database's statement statistics and index advice from all members.
 import type { Plan } from 'neo4j-driver-lite';
 import { connections } from '../app/session';
 import type { Parameters } from '../bolt/connections';

@@ -1,4 +1,4 @@
-// What a statement changed, in words: "1 node created, 2 properties set".
+// Describes a statement's changes in words: "1 node created, 2 properties set".
 import { number } from '../ui/text';
 
 const singular = (noun: string) => noun.replace(/ies$/, 'y').replace(/(?<=x)es$|s$/, '');

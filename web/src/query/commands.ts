@@ -12,8 +12,8 @@ import { assignParameter, parameters, parameterValues } from './parameters';
 export interface Answer {
   columns: string[];
   rows: unknown[][];
-  database?: string; // for the statements that follow
-  clears?: boolean; // all results are to be forgotten
+  database?: string; // the database for the following statements
+  clears?: boolean; // whether the command discards all results
 }
 
 const help: Answer = {
@@ -53,7 +53,7 @@ const evaluate = async (database: string, expression: string): Promise<unknown> 
 const param = async (database: string, rest: string): Promise<Answer> => {
   if (rest === 'clear') parameters.value = new Map();
   else if (rest.startsWith('{')) {
-    const json = fromInput(rest); // a text if it is no JSON, whose keys are in quotes unlike Cypher's
+    const json = fromInput(rest); // stays a string unless the input is JSON; a Cypher map has unquoted keys
     const map = typeof json === 'string' ? await evaluate(database, rest) : json;
     if (!map || Object.getPrototypeOf(map) !== Object.prototype)
       throw new CommandError('Write `:param {NAME: VALUE, ...}`.');

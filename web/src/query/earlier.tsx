@@ -1,4 +1,4 @@
-// A strip of the kept results. A click shows one again, without asking the server.
+// A strip of the earlier results. A click shows a result again, without asking the server.
 import { isCommand } from '../cypher/script';
 import { oneLine } from '../cypher/tokens';
 import { IconButton } from '../ui/controls';

@@ -1,4 +1,4 @@
-// Queries to begin with: only such as show something in the database at hand.
+// Example queries for a new user. Only queries that return data in the current database are offered.
 import { system } from '../bolt/connections';
 import { database } from '../database/state';
 import { names, nodeCount } from '../schema/names';

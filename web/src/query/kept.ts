@@ -5,7 +5,7 @@ import { isSecret } from '../cypher/tokens';
 import type { Run } from './run';
 
 const mostRuns = 20;
-const mostRows = 1_000_000; // of all runs together; the newest stays in any case
+const mostRows = 1_000_000; // the limit for all runs together; the newest run is always kept
 
 export const kept = signal<Run[]>([]);
 

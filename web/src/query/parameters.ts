@@ -5,7 +5,7 @@ import { fromInput, toText } from '../bolt/values';
 import { parametersOf } from '../cypher/tokens';
 
 interface Parameter {
-  text: string; // what its field shows
+  text: string; // the text in the parameter's input field
   value: unknown;
 }
 

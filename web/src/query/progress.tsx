@@ -1,4 +1,4 @@
-// The statements of a script that have run. A click shows the result of one.
+// Lists the statements of a script that have run. A click on a statement shows its result.
 import { useEffect, useRef } from 'preact/hooks';
 import { oneLine } from '../cypher/tokens';
 import { number, plural } from '../ui/text';

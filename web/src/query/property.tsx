@@ -1,4 +1,4 @@
-// A property in the details, which can be edited in place. The new value has the type of the old one.
+// A property in the details panel, which can be edited in place. An edit keeps the value's type.
 import neo4j from 'neo4j-driver-lite';
 import { useLayoutEffect, useRef, useState } from 'preact/hooks';
 import { connections } from '../app/session';
@@ -20,7 +20,7 @@ interface ValueType {
   title: string;
   has: (value: unknown) => boolean;
   read: (text: string) => unknown;
-  convert?: string; // the Cypher function that makes the value of what `read` gives, and checks it
+  convert?: string; // the Cypher function that validates and converts the result of `read`
 }
 
 const temporals = {
@@ -59,7 +59,7 @@ const Editor = ({ result, entity, name, type, close }: Props & { type: ValueType
   useLayoutEffect(() => field.current!.select(), []);
   const value = type.read(text);
   const valid = !!type.convert || type.has(value);
-  // The test of the old value keeps a change that somebody else has made from being overwritten unseen.
+  // The statement compares the old value, so that another user's change is not overwritten unnoticed.
   const statement =
     `MATCH ${isNode(entity) ? '(e)' : '()-[e]->()'}\nWHERE elementId(e) = $id\n  AND e.${quoted(name)} = $old\n` +
     `SET e.${quoted(name)} = ${type.convert ? `${type.convert}($new)` : '$new'}\nRETURN e`;

@@ -1,4 +1,4 @@
-// The dialog before a change: its fields or consequences, the statements that it runs, and the server's refusal.
+// The dialog that confirms a change. The dialog shows input fields or consequences, the statements, and any error.
 import type { ComponentChildren } from 'preact';
 import { useState } from 'preact/hooks';
 import { readFailure } from '../bolt/errors';
@@ -8,9 +8,9 @@ import { closeDialog, toast } from './overlay';
 
 export interface ActionProps {
   title: string;
-  act: string; // the button: a verb with its object
-  statements: string[]; // none: there is nothing to do
-  run: (fields: FormData) => Promise<string>; // gives the message of success
+  act: string; // the button's caption: a verb with its object
+  statements: string[]; // empty if there is nothing to do
+  run: (fields: FormData) => Promise<string>; // returns the success message
   danger?: boolean;
   other?: ComponentChildren; // a further button
   children?: ComponentChildren;

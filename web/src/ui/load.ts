@@ -1,4 +1,4 @@
-// An answer of the server, for a component. The last one stays until the next is there; a late one is ignored.
+// Loads data for a component. The previous answer stays until the next answer arrives. Outdated answers are ignored.
 import { useEffect, useState } from 'preact/hooks';
 import { readFailure, type Failure } from '../bolt/errors';
 

@@ -1,4 +1,4 @@
-// A text field above the options that fit it: arrows move, Enter chooses.
+// A text field above a list of the matching options. The arrow keys move through the list, and Enter selects.
 import type { ComponentChildren } from 'preact';
 import { useEffect, useRef, useState } from 'preact/hooks';
 

@@ -59,7 +59,8 @@ void defer_errors(PlanNode** top, const PlanNode* input, PlanDraft* draft) {
     top = &(*top)->right;
   if ((*top)->op == PlanOp::kOptional) top = &(*top)->left;
   const PlanNode* last = *top;
-  while (last != input && last->op == PlanOp::kProjection) last = last->left;  // of named paths
+  // Skip the projections that build named paths.
+  while (last != input && last->op == PlanOp::kProjection) last = last->left;
   EarlyPredicates early(input, draft->plan().slots);
   early.visit(last != input && last->op == PlanOp::kFilter ? last->left : last);  // the last filter sees whole rows
   if (!early.found().empty()) add_recheck(top, early.found(), nullptr, draft);

@@ -12,7 +12,7 @@ namespace {
 
 // The aggregated value, traced back through projections.
 struct TracedValue {
-  Slot slot = kNoSlot;  // of the value; once it is known to be a property, of the entity
+  Slot slot = kNoSlot;  // the value's slot, or the entity's slot once the value is known to be a property
   std::string property;
 
   // Returns false if the value is not a property of an entity.

@@ -9,7 +9,7 @@ namespace {
 
 constexpr double kFilterSteps = 2;    // reading a neighbour's properties; those of a scan lie in order, and cost 1
 constexpr double kRowSteps = 1;       // putting a row into a batch
-constexpr double kResultSteps = 3;    // of a row in the operators above the pattern
+constexpr double kResultSteps = 3;    // handling a row in the operators above the pattern
 constexpr double kListSteps = 4;      // fetching one list by itself; an expansion fetches many together
 constexpr double kBranchSteps = 2;    // asking a counted branch
 constexpr double kOpeningSteps = 8;   // starting an operator again for another row
@@ -92,7 +92,7 @@ class MultiwayCoster {
     std::vector<Expr*> predicates;
     bool linked = false, read = false, unique = false, has_branch = false;
     bool correlated = false;  // the node is only counted, and a predicate reads more than the node
-    double share = 1;         // that passes the predicates
+    double share = 1;         // the selectivity of the predicates
     double growth = 1;        // matches for each incoming row
     double below = 1;         // matches of the branches on this node
     double reached = 1;       // how often the node is bound or visited

@@ -289,7 +289,7 @@ class PredicatePushdown {
   SlotSet locals_;        // the variables that all(), any(), none() and single() declare
   bool has_selector_ = false, rows_dropped_ = false;
   std::vector<Expr*> predicates_;        // of the MATCH
-  std::map<Slot, const Expr*> aliases_;  // of the projections passed
+  std::map<Slot, const Expr*> aliases_;  // the aliases that the projections so far have defined
   SlotSet guarded_;
   bool grouped_ = false;  // DISTINCT or an aggregation was passed
   int nodes_left_ = 0;
