@@ -21,7 +21,7 @@ import time
 from collections.abc import Iterator
 
 import neo4j
-from keyed_writes import processor_seconds
+from databases import processor_seconds
 
 ROOT = pathlib.Path(__file__).resolve().parents[1]
 sys.path[:0] = [str(ROOT / "tests" / "cluster")]

@@ -10,6 +10,7 @@ of the page file for each database; and the p99 of one tenant's writes, alone an
 
 import argparse
 import concurrent.futures
+import itertools
 import json
 import multiprocessing
 import os
@@ -28,6 +29,7 @@ FILL = (
 READ = "MATCH (n:Item {key: $key}) RETURN n.name"
 WRITE = "MATCH (n:Item {key: $key}) SET n.seen = $key + rand()"
 BUSY_CLIENTS = 8
+TURN = 500  # statements; the sides take short turns, because the machine's speed drifts
 
 
 def free_port() -> int:
@@ -57,18 +59,22 @@ def start(program: str, config: pathlib.Path, uri: str) -> tuple[subprocess.Pope
 
 
 def processor_seconds(pid: int) -> float:
-    fields = pathlib.Path(f"/proc/{pid}/stat").read_text().rsplit(")", 1)[1].split()
-    return (int(fields[11]) + int(fields[12])) / os.sysconf("SC_CLK_TCK")
+    """Reads the process's CPU clock (clock_getcpuclockid), because a turn is too short for the ticks of /proc."""
+    return time.clock_gettime(~pid << 3 | 2)
 
 
-def cost(driver: neo4j.Driver, pid: int, names: list[str], text: str, statements: int) -> float:
-    """Processor seconds for one statement."""
-    for name in names:
+def costs(driver: neo4j.Driver, pid: int, sides: list[list[str]], text: str, statements: int) -> list[float]:
+    """Returns the CPU seconds of a statement for each side. A side is a list of databases that are used in turn."""
+    for name in itertools.chain(*sides):
         run(driver, name, text)
-    before = processor_seconds(pid)
-    for i in range(statements):
-        run(driver, names[i % len(names)], text, i % 100)
-    return (processor_seconds(pid) - before) / statements
+    totals = [0.0] * len(sides)
+    for first in range(0, statements, TURN):
+        for side, used in enumerate(sides):
+            before = processor_seconds(pid)
+            for i in range(first, min(first + TURN, statements)):
+                run(driver, used[i % len(used)], text, i % 100)
+            totals[side] += processor_seconds(pid) - before
+    return [total / statements for total in totals]
 
 
 def keep_writing(uri: str, seconds: float) -> None:
@@ -109,7 +115,7 @@ def measure(uri: str, pid: int, names: list[str], arguments: argparse.Namespace)
         with concurrent.futures.ThreadPoolExecutor(4) as pool:
             list(pool.map(fill, names))
         for what, text in (("read", READ), ("write", WRITE)):
-            one, many = (cost(driver, pid, used, text, arguments.statements) for used in (names[:1], names))
+            one, many = costs(driver, pid, [names[:1], names], text, arguments.statements)
             print(f"{what}: {one * 1e6:.0f} us with one database, {many * 1e6:.0f} us with {len(names)}")
         alone = p99(driver, arguments.seconds)
         context = multiprocessing.get_context("spawn")

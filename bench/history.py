@@ -16,10 +16,9 @@ import tempfile
 import time
 
 import neo4j
-from databases import FILL, WRITE, cost, free_port, run, start
+from databases import FILL, WRITE, costs, free_port, run, start
 
 OPTIONS = {"without": "{history: 0}", "history": "{}", "full": "{txLogEnrichment: 'FULL'}"}
-ROUNDS = 10  # the databases take turns, so that all see the same machine
 
 
 def wait_delay(driver: neo4j.Driver) -> float:
@@ -42,10 +41,7 @@ def measure(driver: neo4j.Driver, pid: int, statements: int) -> None:
         run(driver, "system", f"CREATE DATABASE {name} OPTIONS {options}")
         run(driver, name, "CREATE INDEX FOR (n:Item) ON (n.key)")
         run(driver, name, FILL)
-    seconds = dict.fromkeys(OPTIONS, 0.0)
-    for _ in range(ROUNDS):
-        for name in OPTIONS:
-            seconds[name] += cost(driver, pid, [name], WRITE, max(statements // ROUNDS, 1)) / ROUNDS
+    seconds = dict(zip(OPTIONS, costs(driver, pid, [[name] for name in OPTIONS], WRITE, statements)))
     for name, each in seconds.items():
         print(f"{name}: {each * 1e6:.0f} us for a write, {each / seconds['without']:.2f} times")
     print(f"db.cdc.wait: {statistics.median(wait_delay(driver) for _ in range(21)) * 1e3:.1f} ms after the writer")

@@ -15,16 +15,11 @@ import time
 import uuid
 
 import neo4j
-from databases import FILL, WRITE, free_port, run, start
+from databases import FILL, WRITE, free_port, processor_seconds, run, start
 
 TARGET = 1.15
 TURN = 100  # writes; both kinds take short turns, so that they see the same machine
 DATABASES = ("plain", "keyed")  # apart, so that receipts cost the plain writes nothing
-
-
-def processor_seconds(pid: int) -> float:
-    """From the process's own clock (clock_getcpuclockid): a turn is too short for the ticks of /proc."""
-    return time.clock_gettime(~pid << 3 | 2)
 
 
 def write(session: neo4j.Session, managed: bool, keyed: bool, item: int) -> None:
