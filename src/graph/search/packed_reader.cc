@@ -180,11 +180,12 @@ uint64_t PackedTextReader::document_frequency(uint8_t number, std::string_view t
     SegmentCursor cursor(field.pages, segment);
     cursor.seek(term);
     if (!cursor.valid() || cursor.term().text != term) continue;
-    for (const SortedTerm stored = cursor.term(); cursor.valid() && cursor.term() == stored; cursor.next()) {
-      if (segment.deleted == 0 && !is_restricted()) count += PostingBlock::count_of(cursor.encoded());
-      else if (const auto block = visible_block(field, cursor))
-        count += block->postings.count() - block->hidden.count();
+    if (segment.deleted == 0 && !is_restricted()) {
+      count += cursor.count_term();
+      continue;
     }
+    for (const SortedTerm stored = cursor.term(); cursor.valid() && cursor.term() == stored; cursor.next())
+      if (const auto block = visible_block(field, cursor)) count += block->postings.count() - block->hidden.count();
   }
   const uint32_t hash = TailText::hash_of(term);
   for (const TailText& text : field.tail) count += text.find(term, hash, nullptr) > 0 ? 1 : 0;

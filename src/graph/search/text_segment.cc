@@ -23,10 +23,14 @@ std::string_view term_at(storage::PageView page, size_t start) {
   return {text, size};
 }
 
-std::string_view term_of_block(storage::PageView page, uint32_t blocks, uint32_t i) {
+uint16_t start_of_block(storage::PageView page, uint32_t blocks, uint32_t i) {
   uint16_t start;
   std::memcpy(&start, page.data() + page.size() - sizeof(BlockCount) - (blocks - i) * sizeof(start), sizeof(start));
-  return term_at(page, start);
+  return start;
+}
+
+std::string_view term_of_block(storage::PageView page, uint32_t blocks, uint32_t i) {
+  return term_at(page, start_of_block(page, blocks, i));
 }
 
 // Binary search: counts the numbers below `end` that satisfy the predicate. Those numbers must come first.
@@ -65,6 +69,21 @@ void SegmentCursor::skip_term(const SortedTerm& term) {
     if (page_no_ > last_read) return seek(std::string(term.text) + '\0');
     next();
   }
+}
+
+uint64_t SegmentCursor::count_term() {
+  uint64_t postings = 0;
+  for (const SortedTerm term = term_; valid() && term_ == term; next()) {
+    postings += PostingBlock::count_of(encoded());
+    // A common term fills whole pages. Without a comparison for each block, the loop's cache misses overlap.
+    if (SortedTerm(term_of_block(page_, blocks_, blocks_ - 1)) == term) {
+      const char* const after_term = encoded() - start_of_block(page_, blocks_, block_);
+      for (uint32_t i = block_ + 1; i < blocks_; ++i)
+        postings += PostingBlock::count_of(after_term + start_of_block(page_, blocks_, i));
+      block_ = blocks_ - 1;
+    }
+  }
+  return postings;
 }
 
 void SegmentCursor::go_to(uint32_t page, uint32_t block) {

@@ -47,6 +47,8 @@ class SegmentCursor {
     else go_to(page_no_ + 1, 0);
   }
   void skip_term(const SortedTerm& term);  // does nothing unless the cursor is at this term
+  // Moves past the blocks of the current term, and returns the number of their postings, including deleted postings.
+  uint64_t count_term();
   bool valid() const { return page_.data() != nullptr; }
 
   const TextSegment& segment() const { return *segment_; }
