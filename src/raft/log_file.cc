@@ -1,5 +1,6 @@
 #include "raft/log_file.h"
 
+#include <algorithm>
 #include <deque>
 #include <mutex>
 #include <optional>
@@ -16,10 +17,14 @@
 //     dead.
 //  3. A segment's header repeats the hard state, so any older segment may be removed.
 //  4. Segments are removed oldest first, each removal durable before the next.
-//  5. Written data is never overwritten, except a record that the disk had no room for.
+//  5. Records are never overwritten, except a record that the disk had no room for.
+//  6. Only the newest segment has preallocated zeros, where older releases take them for a torn write.
 
 namespace graft::raft {
 namespace {
+
+// Small enough that the commit which writes the zeros is not noticeably slower.
+constexpr uint64_t kMaxPreallocationBytes = 128 << 10;
 
 class LogFileImpl final : public LogFile {
  public:
@@ -210,11 +215,16 @@ Status LogFileImpl::do_append(const std::vector<LogEntry>& entries, const HardSt
   if (previous < active.header().previous_index || active.size() >= segment_bytes_) {
     GRAFT_TRY(begin_segment(previous, active.hard_state()));
   }
-  return segments_.back()->append(entries, hard_state, mutex_);
+  Segment& segment = *segments_.back();
+  const uint64_t start = segment.size(), preallocation = std::min(kMaxPreallocationBytes, segment_bytes_ / 4);
+  GRAFT_TRY(segment.append(entries, hard_state, mutex_));
+  // Preallocated space is written twice, which pays only if several fsyncs share the space.
+  const bool is_small = !entries.empty() && segment.size() - start <= preallocation / 4;
+  return is_small ? segment.preallocate(preallocation) : Status();
 }
 
 Status LogFileImpl::begin_segment(LogIndex previous_index, const HardState& hard_state) {
-  GRAFT_TRY(do_sync());
+  GRAFT_TRY(segments_.back()->seal());
   GRAFT_TRY_ASSIGN(Term previous_term, term(previous_index));
   SegmentHeader header{.sequence = segments_.back()->header().sequence + 1,
                        .previous_index = previous_index,

@@ -232,6 +232,42 @@ TEST(LogFile, WithoutRoomAllStaysAsItWasAndTheSameAppendMayBeTriedAgain) {
   }
 }
 
+uint64_t first_file_size(LogDisk& files) { return files.read_file("log/log-0000000001").value().size(); }
+
+TEST(LogFile, SmallAppendsUsePreallocatedSpaceAlsoAfterARestart) {
+  LogDisk files;
+  auto log = open(files);
+  append(*log, make(1, 1, 1));
+  const uint64_t size = first_file_size(files);
+  append(*log, make(2, 1, 1));
+  log = open(files);
+  append(*log, make(3, 1, 1));
+  EXPECT_EQ(first_file_size(files), size);
+  EXPECT_EQ(dump(*open(files)), "1..3: t1i1 t1i2 t1i3");
+
+  const uint64_t used = log->bytes();
+  ASSERT_TRUE(log->roll_over().ok());
+  EXPECT_EQ(first_file_size(files), used);
+}
+
+TEST(LogFile, LargeAppendsPreallocateNothing) {
+  LogDisk files;
+  auto log = open(files);
+  append(*log, make(1, 1, 1, kSegmentBytes / 4));
+  EXPECT_EQ(first_file_size(files), log->bytes());
+}
+
+TEST(LogFile, AnAppendNeedsNoRoomForPreallocation) {
+  LogDisk files;
+  auto log = open(files);
+  files.set_room(1000);
+  append(*log, make(1, 1, 1));
+  append(*log, make(2, 1, 1));
+  files.set_room(~uint64_t{0});
+  ASSERT_TRUE(log->roll_over().ok());
+  EXPECT_EQ(dump(*open(files)), "1..2: t1i1 t1i2");
+}
+
 TEST(LogFile, AFailedSyncIsNotTriedAgain) {
   LogDisk files;
   auto log = open(files);
@@ -295,6 +331,10 @@ class Model {
         auto entries = make(last + 1 - back, 1 + random_() % 5, ++term_, 20 + random_() % 200);
         HardState hard_state{term_, ++vote_, 0};
         bool with_state = random_() % 2 == 0;
+        // An append that goes back into an older segment truncates the log before the new entries are written.
+        State truncated = state_;
+        truncated.entries.resize(truncated.entries.size() - back);
+        possible_.push_back(text(truncated));
         auto status = log.append(entries, with_state ? &hard_state : nullptr);
         written(entries, with_state ? std::optional<uint64_t>(vote_) : std::nullopt);
         return status.ok();
@@ -302,6 +342,7 @@ class Model {
       case 4:
       case 5:
       case 6: {
+        if (random_() % 4 == 0 && !log.roll_over().ok()) return false;
         auto status = log.sync();
         if (!status.ok()) return false;
         durable_ = text(state_);

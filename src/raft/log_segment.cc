@@ -108,7 +108,8 @@ Status Segment::replay(std::string_view bytes, bool last) {
     auto record = get_record(bytes, 0, offset, header_.sequence);
     if (!record) {
       if (!last) return corruption(offset, "a record's checksum is wrong");
-      GRAFT_TRY(cut_tail(bytes, offset));
+      if (bytes.find_first_not_of('\0', offset) == std::string_view::npos) preallocated_end_ = bytes.size();
+      else GRAFT_TRY(cut_tail(bytes, offset));
       break;
     }
     GRAFT_TRY(take_record(*record, offset));
@@ -142,9 +143,15 @@ Status Segment::cut_tail(std::string_view bytes, uint64_t offset) {
     }
   }
   env::trace(env::TraceLevel::kInfo, "log", "{}: {} bytes that were never synced are cut off at offset {}", path_,
-             bytes.size() - offset, offset);
-  GRAFT_TRY(file_->truncate(offset));
+             bytes.find_last_not_of('\0') + 1 - offset, offset);
+  GRAFT_TRY(truncate_file(offset));
   return file_->sync();
+}
+
+Status Segment::truncate_file(uint64_t size) {
+  GRAFT_TRY(file_->truncate(size));
+  preallocated_end_ = 0;
+  return {};
 }
 
 void Segment::add(LogIndex index, Term term, uint64_t offset) {
@@ -182,7 +189,7 @@ Status Segment::append(const std::vector<LogEntry>& entries, const HardState* ha
   GRAFT_CHECK(size_ + bytes.size() <= std::numeric_limits<uint32_t>::max());
   if (Status written = file_->write_at(size_, bytes); !written.ok()) {
     // The part that was written is unsynced, and no reader knows of it.
-    if (env::lacks_room(written)) GRAFT_TRY(file_->truncate(size_));
+    if (env::lacks_room(written)) GRAFT_TRY(truncate_file(size_));
     return written;
   }
   std::unique_lock lock(readers);
@@ -190,6 +197,20 @@ Status Segment::append(const std::vector<LogEntry>& entries, const HardState* ha
   if (hard_state != nullptr) hard_state_ = *hard_state;
   size_ += bytes.size();
   return {};
+}
+
+// fallocate would not do: the first write to each of its blocks still changes the file's metadata.
+Status Segment::preallocate(uint64_t bytes) {
+  if (preallocated_end_ > size_) return {};
+  preallocated_end_ = size_ + bytes;
+  Status written = file_->write_at(size_, std::string(bytes, '\0'));
+  return env::lacks_room(written) ? Status() : written;
+}
+
+// The fsync is needed even without zeros, because a killed process may have truncated the file without an fsync.
+Status Segment::seal() {
+  if (preallocated_end_ > size_) GRAFT_TRY(truncate_file(size_));
+  return sync();
 }
 
 Status Segment::sync() {

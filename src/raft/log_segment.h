@@ -1,6 +1,7 @@
 #pragma once
 
-// One file of the Raft log: a header, then records. See docs/file-formats.md, "Raft log".
+// One file of the Raft log: a header, then records. The newest segment may end in preallocated zeros. See
+// docs/file-formats.md, "Raft log".
 
 #include <cstdint>
 #include <memory>
@@ -50,6 +51,11 @@ class Segment {
   // One writing thread. Entries follow last() or replace entries from their first index on, which is above
   // previous_index. The readers' mutex is held only while the entries are published. env::kNoRoom: nothing has changed.
   Status append(const std::vector<LogEntry>& entries, const HardState* hard_state, std::shared_mutex& readers);
+  // If the records reach the end of the file, extends the file by `bytes` zeros. Later appends then change neither the
+  // file's size nor its block map, so their fsync writes no metadata. A lack of disk space is not an error.
+  Status preallocate(uint64_t bytes);
+  // Removes the preallocated zeros, and makes the file durable. Call this before creating the next segment.
+  Status seal();
   Status sync();
   bool is_durable() const { return durable_size_ == size_; }
 
@@ -73,6 +79,7 @@ class Segment {
   Status replay(std::string_view bytes, bool last);
   Status take_record(const Record& record, uint64_t offset);
   Status cut_tail(std::string_view bytes, uint64_t offset);
+  Status truncate_file(uint64_t size);
   void add(LogIndex index, Term term, uint64_t offset);
   Error corruption(uint64_t offset, const std::string& what) const;
 
@@ -80,7 +87,8 @@ class Segment {
   std::unique_ptr<env::File> file_;
   SegmentHeader header_;
   HardState hard_state_;
-  uint64_t size_ = 0;
+  uint64_t size_ = 0;              // the end of the last record
+  uint64_t preallocated_end_ = 0;  // the file may have zeros from size_ up to this offset
   uint64_t durable_size_ = 0;
   std::vector<uint32_t> offsets_;  // of entry previous_index + 1 + i
   std::vector<TermRun> terms_;
