@@ -138,8 +138,11 @@ class Bench {
     compare("common interest of acquaintances",
             "MATCH (a:Person)-[:KNOWS]->(b:Person)-[:HAS_INTEREST]->(t:Tag)<-[:HAS_INTEREST]-(a) RETURN count(*)",
             [&] { return common_interest(); });
-    compare("degrees by person", "MATCH (p:Person) RETURN sum(COUNT { (p)-[:KNOWS]-() }) AS n",
-            [&] { return knows_.targets.size(); });
+    compare("degrees by person", "MATCH (p:Person) RETURN sum(COUNT { (p)-[:KNOWS]-() }) AS n", [&] {
+      uint64_t n = 0;
+      for (Node p = 0; p < d_.persons; ++p) n += knows_.degree(p);
+      return n;
+    });
     compare("group by tag", "MATCH (p:Person)-[:HAS_INTEREST]->(t:Tag) WITH t, count(*) AS n RETURN max(n)",
             [&] { return max_liked(); });
     compare("filter and group by city",
