@@ -150,7 +150,8 @@ def working(folder: pathlib.Path, source: pathlib.Path, nodes: int, snapshots: i
         session_of(kept) as second,
     ):
         sides = [(plain, first), (kept, second)]
-        second.run("ALTER DATABASE default SET OPTION maxSnapshots $n", n=snapshots).consume()
+        for session in (first, second):  # an option has a small cost of its own, which both sides must pay
+            session.run("ALTER DATABASE default SET OPTION maxSnapshots $n", n=snapshots).consume()
         for number in range(snapshots):  # each differs from the one before
             ids = random.choices(range(nodes), k=3)
             for server, session in sides:
