@@ -454,7 +454,9 @@ def test_a_full_disk_loses_no_snapshot(tmp_path, small_disk):  # noqa: F811
         db.plain("CALL db.snapshot.create('one')")
         filler = fill(server)
         wait_for(lambda: refused(server), "writes are refused")
-        db.each("CALL db.snapshot.create('two')", "CALL db.snapshot.drop('two')")  # snapshots need no pages
+        # Snapshots need no pages. They need the audit log, which resumes once the server has released its reserve.
+        wait_for(lambda: server.write("CALL db.snapshot.create('two')") is not None, "a snapshot on the full disk")
+        db.plain("CALL db.snapshot.drop('two')")
         filler.unlink()
         wait_for(lambda: server.write("CREATE DATABASE trial AS COPY OF default AT 'one'") == [], "writes go on")
         assert db.at("trial").content() == content and db.snapshots() == ["one"]
