@@ -252,7 +252,8 @@ def add_messages(out: Workload, g: Network) -> None:
         object,
     )
     text = np.where(short, rng.integers(0, 5, n), rng.integers(5, len(texts), n))
-    content, length = np.where(photo, None, texts[text]), np.where(photo, 0, np.array([len(t) for t in texts])[text])
+    content = np.where(photo, np.array(None), texts[text])
+    length = np.where(photo, 0, np.array([len(t) for t in texts])[text])
     language = np.where(photo, None, LANGUAGES[g.country[g.moderator[forum]] % len(LANGUAGES)])
     country = np.where(rng.random(n) < 0.05, rng.choice(g.countries, n), g.country[creator])
     tagged = repeated(np.where(photo | short, 0, rng.geometric(1 / 4, n)))
