@@ -35,12 +35,12 @@ HEAVY_STATEMENTS = {
         "RETURN sum(length(p) + again)"
     ),
     "walk": (
-        "MATCH (a:Node)-[:TO]->(b)-[:TO]->(c)-[:TO]->(d)-[:TO]->(e)-[:TO]->(a) WHERE a.i + c.i < d.i + e.i "
-        "RETURN count(*)"
+        "MATCH (a:Node)-[:TO]->(b)-[:TO]->(c)-[:TO]->(d)-[:TO]->(e)-[:TO]->(f)-[:TO]->(g)-[:TO]->(a) "
+        "WHERE a.i + c.i < d.i + e.i RETURN count(*)"
     ),
     "counted walk": (
-        "UNWIND range(1, 100000) AS again MATCH (a:Node)-[:TO]->(b)-[:TO]->(c)-[:TO]->(d) WHERE NOT (a)-->(d) "
-        "RETURN sum(again), count(*)"
+        "MATCH (a:Node)-[:TO]->(b)-[:TO]->(c)-[:TO]->(d)-[:TO]->(e)-[:TO]->(f)-[:TO]->(g) WHERE NOT (a)-->(g) "
+        "RETURN count(*)"
     ),
     "sort": (
         "UNWIND range(1, 500) AS y UNWIND range(1, 1000000) AS x WITH x ORDER BY x % 1000 DESC, x LIMIT 10000 "
@@ -48,7 +48,7 @@ HEAVY_STATEMENTS = {
     ),
     "sort of millions": "UNWIND range(1, 9000000) AS x WITH x ORDER BY (x * 7919) % 10000019 RETURN count(x)",
     "sort of texts": (
-        "UNWIND range(1, 1500000) AS x WITH toString((x * 7919) % 10000019) + 'and some text' AS t ORDER BY t "
+        "UNWIND range(1, 9000000) AS x WITH toString((x * 7919) % 10000019) + 'and some text' AS t ORDER BY t "
         "RETURN count(t)"
     ),
     "aggregation": (
