@@ -38,6 +38,9 @@ HttpReader::State HttpReader::feed_body(std::string* in) {
   parser_->eager(true);
   std::string_view rest = *in;
   while (!parser_->is_done() && !rest.empty()) {
+    // In a debug build, Beast asserts that it is never given a part of the shortest chunked body twice.
+    constexpr std::string_view kEmptyChunkedBody = "0\r\n\r\n";
+    if (parser_->chunked() && rest.starts_with('0') && rest.size() < kEmptyChunkedBody.size()) break;
     const size_t before = rest.size();
     if (put(&rest) == State::kRefused) return State::kRefused;
     if (rest.size() == before) break;

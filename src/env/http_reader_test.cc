@@ -42,6 +42,18 @@ TEST(HttpReader, ARequestWithABodyEndsTheConnection) {
   EXPECT_FALSE(reader.keeps_alive());
 }
 
+TEST(HttpReader, ReadsAnEmptyChunkedBodyByteByByte) {
+  HttpReader reader;
+  std::string in = "POST / HTTP/1.1\r\nTransfer-Encoding: chunked\r\n\r\n";
+  ASSERT_EQ(reader.feed(&in), State::kDone);
+  for (const char byte : std::string_view("0\r\n\r\n")) {
+    EXPECT_EQ(reader.feed_body(&in), State::kWaiting);
+    in += byte;
+  }
+  EXPECT_EQ(reader.feed_body(&in), State::kDone);
+  EXPECT_EQ(reader.take_body(), "");
+}
+
 TEST(HttpReader, ReadsBodiesThatComeInPieces) {
   const std::string text =
       "POST /1 HTTP/1.1\r\nContent-Length: 3\r\n\r\nabc"
