@@ -151,7 +151,7 @@ def test_a_leader_that_falls_silent_is_given_up_by_its_clients(cluster):
     address in each session, and waits there for its connection_timeout.
     """
     leader = cluster.leader()
-    writer = Writer(cluster, "silent", database="default", initial_retry_delay=0.1, first=leader)
+    writer = Writer(cluster, "silent", database="default", initial_retry_delay=0.1, connection_timeout=3, first=leader)
     writer.start()
     try:
         wait_for(lambda: len(writer.acknowledged) > 20, "it writes", 30)
