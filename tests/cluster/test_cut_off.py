@@ -119,13 +119,15 @@ def routes(server):
 def wait_whole(cluster):
     """Every member is current, misses nobody, and names the leader."""
     hosts = {server.host for server in cluster.servers.values()}
+
+    def whole_table():
+        writers = {cluster.leader().host}
+        return {"WRITE": writers, "READ": hosts - writers, "ROUTE": hosts}
+
     for server in cluster.servers.values():
         wait_for(lambda s=server: health(s, "current")[0] == 200, f"node {server.node_id} is current")
         wait_for(lambda s=server: "all reachable\nlog:" in status(s), f"node {server.node_id} has no remarks")
-        wait_for(
-            lambda s=server: (table := routes(s))["WRITE"] == {cluster.leader().host} and table["ROUTE"] == hosts,
-            f"the table of node {server.node_id}",
-        )
+        wait_for(lambda s=server: routes(s) == whole_table(), f"the table of node {server.node_id}")
 
 
 def routing_driver(server):

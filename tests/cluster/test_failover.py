@@ -151,7 +151,7 @@ def test_a_leader_that_falls_silent_is_given_up_by_its_clients(cluster):
     address in each session, and waits there for its connection_timeout.
     """
     leader = cluster.leader()
-    writer = Writer(cluster, "silent", database="default", initial_retry_delay=0.1, connection_timeout=3, first=leader)
+    writer = Writer(cluster, "silent", database="default", initial_retry_delay=0.1, first=leader)
     writer.start()
     try:
         wait_for(lambda: len(writer.acknowledged) > 20, "it writes", 30)
@@ -165,6 +165,16 @@ def test_a_leader_that_falls_silent_is_given_up_by_its_clients(cluster):
         leader.signal(signal.SIGCONT)
         writer.finish()
     check_writes(cluster, [writer])
+
+
+def test_a_driver_that_was_given_only_the_first_leader_survives_its_death(cluster):
+    """Just after the cluster's start, the leader has usually not yet heard that its followers are ready."""
+    leader = cluster.leader()
+    with neo4j.GraphDatabase.driver(leader.bolt_uri.replace("bolt", "neo4j"), auth=AUTH) as driver:
+        driver.execute_query("CREATE (:Step)", database_="default")
+        leader.kill()
+        result = driver.execute_query("CREATE (:Step) RETURN COUNT { (:Step) } AS steps", database_="default")
+    assert result.records[0]["steps"] == 2
 
 
 @pytest.mark.timeout(300)

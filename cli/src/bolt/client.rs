@@ -93,7 +93,7 @@ impl Client {
         self.in_transaction
     }
 
-    /// Known addresses: the routing table's, then those given by the user or learnt from the list of members.
+    /// Known addresses: the routing table's, then those given by the user.
     pub fn addresses(&self) -> Vec<Address> {
         let given = self.target.addresses.iter().filter(|address| !self.members.contains(address));
         self.members.iter().chain(given).cloned().collect()
@@ -168,26 +168,7 @@ impl Client {
         let table = router.route(SYSTEM, &self.bookmarks())?;
         let of_role = |role| table.iter().filter(move |(r, _)| r == role).map(|(_, address)| address.clone());
         self.members = of_role("ROUTE").collect();
-        if self.members.len() == 1 {
-            self.learn_unrouted_members(router)?;
-        }
         Ok(of_role("WRITE").collect())
-    }
-
-    /// A routing table omits members that are starting or slow. If only one member is left in the table, the client
-    /// needs the omitted members to survive that member's failure.
-    fn learn_unrouted_members(&mut self, router: &mut Connection) -> Result<(), Failure> {
-        let statement = "CALL db.bolt.listRaftHealth() YIELD advertised_address AS a, is_self WHERE NOT is_self RETURN a";
-        let rows = match router.ask(statement) {
-            Err(Failure::Server(_)) => return router.reset(), // the user may lack the privilege
-            rows => rows?,
-        };
-        for address in rows.iter().flatten().filter_map(|value| Address::parse(value.as_text()?).ok()) {
-            if !self.target.addresses.contains(&address) {
-                self.target.addresses.push(address);
-            }
-        }
-        Ok(())
     }
 
     fn bookmarks(&self) -> Value {

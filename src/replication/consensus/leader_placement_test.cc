@@ -72,11 +72,11 @@ TEST_F(LeaderPlacementTest, ReadsStayInTheirZoneWhileItHasAFitMember) {
   using Ids = std::vector<raft::MemberId>;
   status.speeds[0].profile.zone = "a";
   status.speeds[2].profile.zone = "c";
-  EXPECT_EQ(choose_routes(status, false, "a").readers, Ids{1});
-  EXPECT_EQ(choose_routes(status, false, "c").readers, Ids{3});
-  EXPECT_EQ(choose_routes(status, false, "unknown").readers, (Ids{2, 3}));
+  EXPECT_EQ(choose_routes(status, {.zone = "a"}).readers, Ids{1});
+  EXPECT_EQ(choose_routes(status, {.zone = "c"}).readers, Ids{3});
+  EXPECT_EQ(choose_routes(status, {.zone = "unknown"}).readers, (Ids{2, 3}));
   status.speeds[2].fit = false;
-  EXPECT_EQ(choose_routes(status, false, "c"), (Routes{{1}, {2}, {1, 2}}));
+  EXPECT_EQ(choose_routes(status, {.zone = "c"}), (Routes{{1}, {2}, {1, 2}}));
 }
 
 TEST(ElectionTimer, GrowsWithTheLatenciesAndWithFruitlessElections) {

@@ -7,6 +7,9 @@
 // or about to stop are omitted too. A client that names a zone reads in that zone as long as a member there is
 // available.
 //
+// A driver that knows only one router cannot survive that router's failure. If the omissions leave only one, as they do
+// just after a cluster's start, the other reachable voters are listed as routers too, but not as readers.
+//
 // If this member has no leader, there are three cases:
 //  1. Other members report a leader. This member is cut off, and sends all clients to the other members.
 //  2. This member reaches a majority. An election is in progress, and the table has no writer yet.
@@ -20,17 +23,20 @@
 
 namespace graft::replication {
 
-// Drivers ask routers in order, and choose among writers and readers at random.
+// Drivers choose among writers and readers at random. Some drivers ask the routers in the given order.
 struct Routes {
   std::vector<raft::MemberId> writers, readers, routers;
   bool operator==(const Routes&) const = default;
 };
 
-// `client_is_ahead` means that the client's bookmarks name commits that this member lacks, so the client cannot read
-// here.
-Routes choose_routes(const ReplicaStatus& status, bool client_is_ahead = false, std::string_view zone = {});
-// Removes the leader from the routes, and lists followers as writers instead. Returns the routes unchanged if no
-// follower can serve.
-Routes through_followers(Routes routes, raft::MemberId leader);
+struct RoutingClient {
+  // The client's bookmarks name commits that this member lacks, so the client cannot read here.
+  bool is_ahead = false;
+  // The client wants followers as writers. The leader is listed only if no follower can serve.
+  bool avoids_leader = false;
+  std::string_view zone{};
+};
+
+Routes choose_routes(const ReplicaStatus& status, const RoutingClient& client = {});
 
 }  // namespace graft::replication

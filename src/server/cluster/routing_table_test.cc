@@ -22,8 +22,8 @@ replication::ReplicaStatus three_members(raft::MemberId leader, const std::vecto
 }
 
 // "WRITE n1; READ n2 n3; ROUTE n1 n2 n3"
-std::string shown(const replication::ReplicaStatus& status, bool client_is_ahead = false) {
-  const graph::Value table = routing_table(status, replication::choose_routes(status, client_is_ahead), "", "", 0);
+std::string shown(const replication::ReplicaStatus& status, const replication::RoutingClient& client = {}) {
+  const graph::Value table = routing_table(status, replication::choose_routes(status, client), "", "", 0);
   std::string text;
   for (const graph::Value& server : table.find("servers")->as_list()) {
     text += (text.empty() ? "" : "; ") + std::string(server.find("role")->as_string());
@@ -52,6 +52,24 @@ TEST(RoutingTable, WhoHasNoGraphYetIsLeftOut) {
   EXPECT_EQ(shown(status), "WRITE n2; READ n1; ROUTE n1 n2");
 }
 
+TEST(RoutingTable, StartingVotersAreRoutersIfOnlyTheLeaderServes) {
+  replication::ReplicaStatus status = three_members(2, {});
+  status.not_serving = {1, 3};
+  EXPECT_EQ(shown(status), "WRITE n2; READ n2; ROUTE n2 n1 n3");
+  EXPECT_EQ(shown(status, {.avoids_leader = true}), "WRITE n2; READ n2; ROUTE n2 n1 n3");
+  status.members[2].learner = true;
+  EXPECT_EQ(shown(status), "WRITE n2; READ n2; ROUTE n2 n1");
+}
+
+TEST(RoutingTable, ASlowVoterIsARouterOnlyIfTheTableNeedsASecond) {
+  replication::ReplicaStatus status = three_members(2, {});
+  status.speeds = {{.id = 1, .fit = true}, {.id = 2, .fit = true}, {.id = 3, .fit = false}};
+  EXPECT_EQ(shown(status), "WRITE n2; READ n1; ROUTE n1 n2");
+  EXPECT_EQ(shown(status, {.avoids_leader = true}), "WRITE n1; READ n1; ROUTE n1 n3");
+  status.speeds[0].fit = false;
+  EXPECT_EQ(shown(status), "WRITE n2; READ n2; ROUTE n2 n1 n3");
+}
+
 TEST(RoutingTable, TheLeaderReadsWhenItIsAlone) {
   EXPECT_EQ(shown(three_members(2, {1, 3})), "WRITE n2; READ n2; ROUTE n2");
 }
@@ -61,7 +79,7 @@ TEST(RoutingTable, AMemberThatHearsNobodyKeepsTheReadsAndLetsWritesTryTheOthers)
 }
 
 TEST(RoutingTable, AClientThatHasWrittenElsewhereReadsThere) {
-  EXPECT_EQ(shown(three_members(0, {1, 3}), true), "WRITE n1 n3; READ n1 n3; ROUTE n1 n3 n2");
+  EXPECT_EQ(shown(three_members(0, {1, 3}), {.is_ahead = true}), "WRITE n1 n3; READ n1 n3; ROUTE n1 n3 n2");
 }
 
 TEST(RoutingTable, MembersThatAreHeardOneWayAreAskedFirst) {

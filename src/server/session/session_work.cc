@@ -240,9 +240,11 @@ void Session::answer_route(const RouteRequest& request) {
     using replication::ReplicaState;
     // A member that has stopped serving still leads its clients to the others.
     const bool knows_cluster = status.state == ReplicaState::kServing || !status.cluster_id.empty();
-    replication::Routes routes = replication::choose_routes(
-        status, status.leader == 0 && is_ahead(request.bookmarks, services_.replica), request.zone);
-    if (request.avoids_leader) routes = replication::through_followers(std::move(routes), status.leader);
+    const replication::RoutingClient client{
+        .is_ahead = status.leader == 0 && is_ahead(request.bookmarks, services_.replica),
+        .avoids_leader = request.avoids_leader,
+        .zone = request.zone};
+    const replication::Routes routes = replication::choose_routes(status, client);
     if (!knows_cluster || routes.readers.empty()) return fail(unavailable_error(services_.replica));
     std::string own_address;
     if (services_.route_to_client_address && status.members.size() == 1)

@@ -20,6 +20,9 @@ std::string routing_fault(const replication::Replica& replica, const replication
     return fmt::format("sends writes to [{}], but node {} leads", fmt::join(routes.writers, ", "), leader.self);
   if (routes.routers.size() != leader.members.size())
     return fmt::format("names the routers [{}] of {} members", fmt::join(routes.routers, ", "), leader.members.size());
+  // Routers can include members that are not fit to serve, so the readers are checked too.
+  if (routes.readers.size() + 1 < leader.members.size())
+    return fmt::format("names the readers [{}] of {} members", fmt::join(routes.readers, ", "), leader.members.size());
   return status.ready ? "" : "is not ready";
 }
 

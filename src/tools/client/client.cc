@@ -119,13 +119,13 @@ Status Client::learn_members(env::Address current) {
       table.push_back({address, graph::Value::boolean(writes)});
   }
   const auto is_first = [&table](const graph::List& row) { return row[0].as_string() == table[0][0].as_string(); };
-  if (std::ranges::all_of(table, is_first)) return learn_unrouted_members(current);
+  if (std::ranges::all_of(table, is_first)) return {};  // a sole member's address may mean another server here
   bool searching = mode_ == Mode::kWrite;
   for (const graph::List& row : table) {
     const Result<Uri> member = parse_uri(row[0].as_string());
     if (!member.ok()) continue;
     const env::Address& address = member->addresses.front();
-    remember(address);
+    if (std::ranges::count(uri_.addresses, address) == 0) uri_.addresses.push_back(address);
     // If the leader cannot be reached, the current member forwards writes to it. A member that is cut off names all
     // others as writers: any that knows a leader will do.
     if (searching && row[1].as_boolean() && address != current && log_in(address).ok()) {
@@ -134,21 +134,6 @@ Status Client::learn_members(env::Address current) {
     }
   }
   return {};
-}
-
-// A routing table omits members that are starting or slow. If only one member is left in the table, the client needs
-// the omitted members to survive that member's failure.
-Status Client::learn_unrouted_members(const env::Address& current) {
-  const auto members = system_rows("CALL db.bolt.listRaftHealth() YIELD advertised_address");
-  if (!members.ok()) return log_in(current);  // the user may lack the privilege; the error has closed the connection
-  if (members->size() == 1) return {};        // a sole member's address may mean another server here
-  for (const graph::List& row : *members)
-    if (const Result<Uri> member = parse_uri(text_of(row[0])); member.ok()) remember(member->addresses.front());
-  return {};
-}
-
-void Client::remember(const env::Address& member) {
-  if (std::ranges::count(uri_.addresses, member) == 0) uri_.addresses.push_back(member);
 }
 
 // For questions about the cluster, which must not depend on the state of the target's database.

@@ -56,8 +56,6 @@ class Client {
   Status reconnect();
   Status log_in(const env::Address& address);
   Status learn_members(env::Address current);  // by value: uri_.addresses grows
-  Status learn_unrouted_members(const env::Address& current);
-  void remember(const env::Address& member);
   Status move_to_neo4j_writer(const env::Address& current);
   Result<std::vector<graph::List>> system_rows(std::string_view statement);
   Status ask(std::string_view request, const RecordHandler& on_record = {});
