@@ -18,8 +18,9 @@ class FakeConnection final : public env::Connection {
   void resume_reading() override { paused = false; }
   void close() override { closed = true; }
   void abort() override { closed = true; }
-  std::string peer() const override { return "127.0.0.1:5555"; }
+  std::string peer() const override { return peer_address; }
 
+  std::string peer_address = "127.0.0.1:5555";
   std::string sent;
   size_t unsent = 0;
   bool hold = false;  // the peer does not read

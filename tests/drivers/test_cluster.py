@@ -108,6 +108,29 @@ def test_a_password_changed_through_a_follower(cluster):
     follower.write("DROP USER carried")
 
 
+def test_a_member_that_catches_up_does_not_refuse_a_new_login(tmp_path):
+    def logs_in(server, auth):
+        try:
+            with Bolt(server.address, (5, 8), auth):
+                return True
+        except Failure as failure:
+            if "TransientError" not in failure.metadata["neo4j_code"]:
+                raise
+            return False
+
+    with Cluster(tmp_path) as cluster:
+        follower = cluster.followers()[0]
+        cluster.wait_applied()
+        follower.stop()
+        for _ in range(10):
+            cluster.leader().write("UNWIND range(1, 20000) AS i CREATE (:Backlog {no: i})")
+        cluster.leader().write("CREATE USER late SET PASSWORD 'late-secret' CHANGE NOT REQUIRED")
+        follower.start()
+        wait_for(lambda: logs_in(follower, ("late", "late-secret")), "the login succeeds", interval=0.002)
+        with pytest.raises(Failure, match="Unauthorized"):
+            wait_for(lambda: logs_in(follower, ("late", "wrong-secret")), "a wrong password is refused")
+
+
 def test_any_member_reads_what_a_bookmark_names(cluster):
     with cluster.driver() as driver, driver.session() as session:
         for i in range(20):

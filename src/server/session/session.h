@@ -129,6 +129,7 @@ class Session final : public env::ConnectionHandler, public RequestFlow {
   void handle_hello(HelloRequest& request);
   graph::Map hello_metadata() const;
   void handle_logon(const AuthToken& token);
+  void confirm_refusal(const AuthToken& token, Error refusal, std::function<bool()> is_outdated);
   void check_password(const AuthToken& token, std::function<void(Result<User>)> then);
   void renew_login(Request request);
   std::function<void(Result<User>)> await_login(std::function<void(Result<User>)> then);

@@ -35,6 +35,11 @@ Status check_client_host(const replication::Replica& replica, std::string_view p
                            host)};
 }
 
+std::string applied_user_record(const replication::Replica& replica, std::string_view user) {
+  const replication::ReadVersion applied = replica.applied();
+  return applied.version ? graph::GraphView(applied.version).system_record(graph::user_key(user)) : "";
+}
+
 }  // namespace
 
 graph::Map Session::hello_metadata() const {
@@ -81,7 +86,8 @@ void Session::handle_logon(const AuthToken& token) {
     const Status allowed = check_client_host(services_.replica, channel_.peer());
     if (!allowed.ok()) {
       env::trace_limited(env::TraceLevel::kWarning, "bolt", "{}: not among the allowed hosts", channel_.peer());
-      return fail_and_close(allowed.error());
+      return confirm_refusal(token, allowed.error(),
+                             [this] { return check_client_host(services_.replica, channel_.peer()).ok(); });
     }
   }
   if (services_.disable_auth) {
@@ -102,7 +108,30 @@ void Session::handle_logon(const AuthToken& token) {
                      : token.scheme == "bearer"  ? ", or give the server an identity provider (oidc)"
                                                  : "")});
   }
-  check_password(token, checked);
+  const auto user_has_changed = [&replica = services_.replica, name = token.principal,
+                                 record = applied_user_record(services_.replica, token.principal)] {
+    return applied_user_record(replica, name) != record;
+  };
+  check_password(token, [this, token, user_has_changed](const Result<User>& user) {
+    user.ok() ? logged_in(*user) : confirm_refusal(token, user.error(), user_has_changed);
+  });
+}
+
+// Drivers do not retry a refused login, and a member that lags or replays its log may lack the user, the password or
+// the allowed host. The member therefore catches up first, and checks the login again if `is_outdated` then holds.
+// Without a leader there is no newer state to wait for, so the refusal stands.
+void Session::confirm_refusal(const AuthToken& token, Error refusal, std::function<bool()> is_outdated) {
+  if (refusal.code != ErrorCode::kUnauthorized) return fail_and_close(refusal);
+  auto then = [this, token, refusal = std::move(refusal),
+               is_outdated = std::move(is_outdated)](const Result<replication::ReadVersion>& current) {
+    if (is_outdated()) return handle_logon(token);
+    if (current.ok() || services_.replica.status().leader == 0) return fail_and_close(refusal);
+    fail_and_close({ErrorCode::kUnavailable,
+                    "This member could not verify the login, and may lack the latest changes to users. Check the user "
+                    "name and the password, then try again or connect to another member."});
+  };
+  services_.replica.read({.linearizable = true, .timeout = 2 * kLeaderWait},
+                         callback<replication::ReadVersion>(Wait::kLogin, std::move(then)));
 }
 
 // The user's password has been set since the login. If it is the same again, the request goes on.
