@@ -111,7 +111,7 @@ void RunningMember::start() {
     Status started = context_.files.healing() ? driver_.start_without_pages() : driver_.start(index, configuration);
     if (!started.ok()) return host_.fail_log(std::move(started).error());
     context_.directory.update();
-    context_.transport.set_applied(index);
+    doubts_.report_applied(index);
     const bool alone = configuration.voters.size() == 1 && configuration.voters[0] == self_;
     if (alone) driver_.campaign();  // nobody to wait for
     catch_up();
@@ -186,7 +186,7 @@ void RunningMember::report_applied() {
   if (!news.changes.empty()) membership_.on_applied(news.changes.back().entry.index, driver_.configuration().voters);
   driver_.applied(news.index, std::move(news.changes));
   context_.monitor.on_applied(news.term, news.index);
-  context_.transport.set_applied(doubts_.vouched(news.index));
+  doubts_.report_applied(news.index);
 }
 
 void RunningMember::outgrow_forgotten(raft::Term applied) {
@@ -413,7 +413,7 @@ void RunningMember::install_snapshot(std::shared_ptr<storage::Store> store, std:
         // Not before the log covers the snapshot: the log is all that remains if the pages are lost.
         if (restarted.ok() && driver_.running()) outgrow_forgotten(term);
         report_applied();  // what is older than the snapshot must not be reported after it
-        context_.transport.set_applied(doubts_.vouched(index));
+        doubts_.report_applied(index);
         done(std::move(restarted));
       });
     });

@@ -10,7 +10,7 @@
 namespace graft::replication {
 
 Doubts::Doubts(raft::MemberId self, RaftDriver& driver, Lane& lane, AppliedWaiters& waiters, StatusBoard& board,
-               LeadershipTransfer& transfer, const PeerTransport& transport, const PeerReports& reports,
+               LeadershipTransfer& transfer, PeerTransport& transport, const PeerReports& reports,
                std::function<bool(const Error&)> heal, env::RoleHandle raft_role)
     : self_(self),
       driver_(driver),
@@ -35,7 +35,7 @@ void Doubts::on_apply_stopped(raft::LogIndex index, Error error) {
 }
 
 void Doubts::on_sums_compared(raft::LogIndex index, Status equal) {
-  if (equal.ok() && !board_.doubtful()) return;
+  // Equal sums are posted too: they must end a doubt whose beginning is still queued.
   role_.post([this, index, equal = std::move(equal)]() mutable {
     if (!equal.ok()) return begin(Doubt{index, std::move(equal).error(), false});
     if (doubt_ && !doubt_->stopped) end();
@@ -54,11 +54,13 @@ void Doubts::begin(Doubt doubt) {
   board_.begin_doubt(doubt.reason.message, !doubt.stopped);
   if (doubt_) doubt.index = std::min(doubt.index, doubt_->index);
   doubt_ = std::move(doubt);
+  report_applied(applied_);
   on_tick();
 }
 
 void Doubts::end() {
   doubt_.reset();
+  report_applied(applied_);
   waiters_.remove_barrier();
   board_.end_doubt();
 }
@@ -79,8 +81,10 @@ void Doubts::on_tick() {
     transfer_.begin(sure.front(), "this member cannot apply the log", [](const Status&) {});
 }
 
-raft::LogIndex Doubts::vouched(raft::LogIndex applied) const {
-  return doubt_ ? std::min(applied, doubt_->index - 1) : applied;
+void Doubts::report_applied(raft::LogIndex index) {
+  GRAFT_CHECK(role_.is_current());
+  applied_ = index;
+  transport_.set_applied(doubt_ ? std::min(index, doubt_->index - 1) : index);
 }
 
 }  // namespace graft::replication

@@ -17,7 +17,7 @@ class Doubts {
  public:
   // heal: starts rebuilding this member; returns false if that is impossible.
   Doubts(raft::MemberId self, RaftDriver& driver, Lane& lane, AppliedWaiters& waiters, StatusBoard& board,
-         LeadershipTransfer& transfer, const PeerTransport& transport, const PeerReports& reports,
+         LeadershipTransfer& transfer, PeerTransport& transport, const PeerReports& reports,
          std::function<bool(const Error&)> heal, env::RoleHandle raft_role);
 
   // Any role. See ApplierHost.
@@ -25,8 +25,8 @@ class Doubts {
   void on_sums_compared(raft::LogIndex index, Status equal);
 
   void on_tick();
-  // The applied index that this member may report to others.
-  raft::LogIndex vouched(raft::LogIndex applied) const;
+  // Tells the other members this member's applied index, but only up to the first entry in doubt.
+  void report_applied(raft::LogIndex index);
 
  private:
   struct Doubt {
@@ -43,11 +43,13 @@ class Doubts {
   AppliedWaiters& waiters_;
   StatusBoard& board_;
   LeadershipTransfer& transfer_;
-  const PeerTransport& transport_;
+  PeerTransport& transport_;
   const PeerReports& reports_;
   const std::function<bool(const Error&)> heal_;
   env::RoleHandle role_;
   std::optional<Doubt> doubt_;
+  // Reported again whenever a doubt begins or ends, because an idle cluster applies no further entry.
+  raft::LogIndex applied_ = 0;
 };
 
 }  // namespace graft::replication
