@@ -55,11 +55,10 @@ server::Config SimCluster::config(const Machine& own) const {
   config.bolt_raft_node_id = own.id;
   config.reservation_timeout_ms = ignores_reservations_ ? 0 : static_cast<uint32_t>(kReservationTimeout.count());
   std::vector<replication::Member>& peers = config.bolt_raft_init_peers;
-  // A newcomer that lists only itself would found a cluster, so it lists the members when all founders are gone.
-  const bool has_founders = std::ranges::any_of(machines_, [](const auto& m) { return m->founder; });
+  // As docs/operations.md prescribes, a newcomer lists the current members, because the founders may all be removed.
   for (const auto& m : machines_) {
     const bool listed = std::ranges::find(peers, m->id, &replication::Member::id) != peers.end();
-    if (((has_founders ? m->founder : m->member) || m.get() == &own) && !listed)
+    if (((own.founder ? m->founder : m->member) || m.get() == &own) && !listed)
       peers.push_back(member(m->number, false));
   }
   // Far above any workload's needs. Statements measure the real heap, which must not influence a simulated run.
