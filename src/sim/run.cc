@@ -173,10 +173,19 @@ class Run {
       result_.report.violation("after the faults ended, " + check_routing(cluster_).error().message);
   }
 
+  // Pauses among the faults raise the members' estimates of the round trip, and with them all timeouts. The limit of
+  // the liveness check allows only for the real round trip.
+  bool estimates_have_settled() {
+    return std::ranges::all_of(cluster_.up(), [this](int i) {
+      return cluster_.machine(i).replica->latency().round_trip <= 4 * geography_.round_trip() + milliseconds(200);
+    });
+  }
+
   void check_liveness() {
     if (!options_.faults || !result_.report.ok()) return;
     geography_.apply();
     run_until(10 * geography_.round_trip(), [] { return false; });  // the members measure their links
+    run_until(kHealTime, [this] { return estimates_have_settled(); });
     if (!await_agreement()) return;
     liveness_.start(geography_.round_trip(), geography_.fsync());
     run_until(kAuditTime, [this] { return liveness_.is_done(); });
