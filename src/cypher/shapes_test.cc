@@ -211,6 +211,27 @@ TEST_P(Shapes, EveryStatementHasItsOutcome) {
 INSTANTIATE_TEST_SUITE_P(Graphs, Shapes, testing::Values("chain", "hub", "grid", "clique", "parallel", "loops"),
                          [](const auto& shape) { return std::string(shape.param); });
 
+// The outcomes in shapes.txt do not apply to these graphs. A statement may be refused, but must not fail internally.
+TEST(ShapeStatements, RunOnGraphsWithoutNodesOrRelationships) {
+  const std::string nodes =
+      "CREATE (a:N {i: 0, text: 'node', v: [1.0, 0.0]}), (b:N {i: 1, text: 'node', v: [1.0, 1.0]})";
+  const std::string linked = nodes + ", (a)-[r:R {w: 1, text: 'link', v: [1.0, 0.0]}]->(b)";
+  const Parameters facts = facts_of(make_shape("chain", 1));
+  for (const std::string& set_up :
+       {std::string("RETURN 1"), nodes, linked + " DELETE r", linked + " DELETE r, b", linked + " DELETE r, a, b"}) {
+    InProcessDatabase database;
+    ASSERT_TRUE(database.run(set_up).ok());
+    for (const ShapeCase& c : read_cases()) {
+      if (std::getenv("GRAFT_SHAPE_VERBOSE") != nullptr) std::fputs(c.statement.c_str(), stderr);
+      if (c.rolled_back) database.begin();
+      const Result<QueryAnswer> answer = database.run(c.statement, facts);
+      database.rollback();
+      EXPECT_TRUE(answer.ok() || answer.error().code != ErrorCode::kInternal) << set_up << '\n'
+                                                                              << c.statement << answer.error().message;
+    }
+  }
+}
+
 TEST(ShapeStatements, CallEveryProcedureAndPathFunction) {
   const std::vector<ShapeCase> cases = read_cases();
   InProcessDatabase database;

@@ -69,8 +69,9 @@ Rows distinct_counts(const ProcedureCall& call) {
 
 Row degree_statistics(QueryContext& context, std::string_view type, bool incoming, bool outgoing) {
   const std::string link = type.empty() ? "" : ":" + graph::quoted_name(type);
-  std::string statement = fmt::format("MATCH (n) WITH COUNT {{ (n){}-[{}]-{}() }} AS d RETURN 0", incoming ? "<" : "",
-                                      link, outgoing ? ">" : "");
+  // The first column is replaced below. As an aggregate, it adds no grouping key, so an empty graph gives a row too.
+  std::string statement = fmt::format("MATCH (n) WITH COUNT {{ (n){}-[{}]-{}() }} AS d RETURN count(*)",
+                                      incoming ? "<" : "", link, outgoing ? ">" : "");
   for (const double share : {0.5, 0.75, 0.9, 0.95, 0.99, 0.999})
     statement += fmt::format(", coalesce(percentileDisc(d, {}), 0)", share);
   Row row = rows_of(context, statement + ", coalesce(max(d), 0), coalesce(min(d), 0), coalesce(avg(d), 0.0)")[0];
