@@ -232,6 +232,17 @@ TEST(ShapeStatements, RunOnGraphsWithoutNodesOrRelationships) {
   }
 }
 
+TEST(ShapeStatements, OptionalCallsArePlannedOrRefused) {
+  InProcessDatabase database;
+  for (const std::string& name : database.procedures()->names()) {
+    const Result<QueryAnswer> answer = database.run("EXPLAIN OPTIONAL CALL " + name);
+    EXPECT_TRUE(answer.ok() || answer.error().code != ErrorCode::kInternal) << name << answer.error().message;
+  }
+  const Result<QueryAnswer> refused = database.run("OPTIONAL CALL db.awaitIndexes()");
+  ASSERT_FALSE(refused.ok());
+  EXPECT_TRUE(absl::StrContains(refused.error().message, "cannot be used with OPTIONAL CALL"));
+}
+
 TEST(ShapeStatements, CallEveryProcedureAndPathFunction) {
   const std::vector<ShapeCase> cases = read_cases();
   InProcessDatabase database;
