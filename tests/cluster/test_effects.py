@@ -234,6 +234,8 @@ def test_each_batch_has_the_rights_of_its_time(server, kind, loss):
         gained = count()
         wait_for(lambda: count() > gained + 1, "batches after a change that takes nothing away")
         server.write(loss.format(name))
+        # Batches are pipelined. This commit follows the batches that had finished but were not yet visible.
+        server.write(f"CREATE ROLE after_{name}")
         lost = count()
         running.exception(60)
     assert count() <= lost + 1  # the one that was under way

@@ -74,7 +74,8 @@ def test_the_log_says_why_a_certificate_was_refused(tmp_path, certificate, port,
         for _ in range(30):
             refused()
         assert server.stop() == 0
-        assert server.console().count("a client was refused for its certificate") <= 12
+        # Each period of the limit allows ten lines and a summary, and a period may end during the test.
+        assert server.console().count("a client was refused for its certificate") <= 22
 
 
 def test_certificates_are_taken_anew_without_a_restart(tmp_path):
