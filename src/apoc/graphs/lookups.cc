@@ -69,16 +69,15 @@ Rows distinct_counts(const ProcedureCall& call) {
 
 Row degree_statistics(QueryContext& context, std::string_view type, bool incoming, bool outgoing) {
   const std::string link = type.empty() ? "" : ":" + graph::quoted_name(type);
-  // The first column is replaced below. As an aggregate, it adds no grouping key, so an empty graph gives a row too.
-  std::string statement = fmt::format("MATCH (n) WITH COUNT {{ (n){}-[{}]-{}() }} AS d RETURN count(*)",
-                                      incoming ? "<" : "", link, outgoing ? ">" : "");
+  // All columns are aggregates, so an empty graph gives a row too.
+  std::string statement = fmt::format("MATCH (n) WITH COUNT {{ (n){}-[{}]-{}() }} AS d RETURN ", incoming ? "<" : "",
+                                      link, outgoing ? ">" : "");
   for (const double share : {0.5, 0.75, 0.9, 0.95, 0.99, 0.999})
-    statement += fmt::format(", coalesce(percentileDisc(d, {}), 0)", share);
-  Row row = rows_of(context, statement + ", coalesce(max(d), 0), coalesce(min(d), 0), coalesce(avg(d), 0.0)")[0];
-  row[0] = rows_of(context, fmt::format("MATCH ()-[{}]->() RETURN count(*)", link))[0][0];
-  row.insert(row.begin(), {type.empty() ? Value() : Value::string(type), Value::string(incoming   ? "INCOMING"
-                                                                                       : outgoing ? "OUTGOING"
-                                                                                                  : "BOTH")});
+    statement += fmt::format("coalesce(percentileDisc(d, {}), 0), ", share);
+  Row row = rows_of(context, statement + "coalesce(max(d), 0), coalesce(min(d), 0), coalesce(avg(d), 0.0)")[0];
+  const Value total = rows_of(context, fmt::format("MATCH ()-[{}]->() RETURN count(*)", link))[0][0];
+  const char* const direction = incoming ? "INCOMING" : outgoing ? "OUTGOING" : "BOTH";
+  row.insert(row.begin(), {type.empty() ? Value() : Value::string(type), Value::string(direction), total});
   return row;
 }
 
