@@ -46,6 +46,7 @@ if(CMAKE_BUILD_TYPE STREQUAL "Release" AND NOT GRAFT_SANITIZER)
     cypher/executor/multiway/branch_root.cc cypher/executor/multiway/counted_branch.cc
     PROPERTIES COMPILE_OPTIONS -O3)
 endif()
+graft_layer(tables DEPS cypher replication graph env base LIBS re2 absl::strings)
 include(${CMAKE_SOURCE_DIR}/cmake/Page.cmake)
 graft_layer(server DEPS backup libraries cypher replication graph raft storage env base
   LIBS graft_page OpenSSL::Crypto nlohmann_json::nlohmann_json absl::strings CLI11::CLI11 COLD admin config)
@@ -58,7 +59,7 @@ file(READ ${openapi} OPENAPI)
 configure_file(server/http/openapi.cc.in ${CMAKE_CURRENT_BINARY_DIR}/openapi.cc @ONLY)
 target_sources(graft_server PRIVATE ${CMAKE_CURRENT_BINARY_DIR}/openapi.cc)
 include(${CMAKE_SOURCE_DIR}/cmake/Parquet.cmake)
-graft_layer(tools DEPS server cypher replication graph raft storage env base LIBS graft_parquet z zstd re2 expat
+graft_layer(tools DEPS server tables cypher replication graph raft storage env base LIBS graft_parquet z zstd re2 expat
   COLD backup)
 graft_layer(sim DEPS tools server backup libraries cypher replication graph raft storage env base
   COLD client workloads)
@@ -68,12 +69,12 @@ endif()
 
 # For the upgrade tests: the same server, but it reads and writes one more format. Its format.cc replaces the layer's.
 set_source_files_properties(replication/members/format.cc PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON)
-graft_program(next_lgraph_server replication/members/format.cc DEPS tools)
+graft_program(next_lgraph_server replication/members/format.cc DEPS server tables)
 target_sources(next_lgraph_server PRIVATE $<TARGET_OBJECTS:lgraph_server>)
 target_compile_definitions(next_lgraph_server PRIVATE GRAFT_FORMATS_AHEAD=1)
 
 graft_program(lgraph_backup tools/backup/lgraph_backup_main.cc DEPS tools LIBS CLI11::CLI11)
-graft_program(lgraph_server server/lgraph_server_main.cc DEPS tools)
+graft_program(lgraph_server server/lgraph_server_main.cc DEPS server tables)
 graft_program(lgraph_import tools/import/lgraph_import_main.cc DEPS tools)
 graft_program(lgraph_export tools/export/lgraph_export_main.cc DEPS tools)
 graft_program(graft_sim sim/graft_sim_main.cc DEPS sim LIBS CLI11::CLI11)

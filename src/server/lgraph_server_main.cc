@@ -24,7 +24,7 @@
 #include "server/config/command_line.h"
 #include "server/config/config.h"
 #include "server/posix_server.h"
-#include "tools/import/csv_procedure.h"
+#include "tables/csv_procedure.h"
 
 namespace graft::server {
 namespace {

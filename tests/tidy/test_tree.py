@@ -22,8 +22,21 @@ ALLOWED = {
     "gds": {"base", "env", "storage", "graph", "algorithms", "cypher"},
     "tugraph": {"base", "env", "storage", "graph", "cypher", "gds"},
     "libraries": {"base", "env", "storage", "graph", "cypher", "apoc", "gds", "tugraph"},
-    "server": {"base", "env", "storage", "graph", "raft", "replication", "backup", "cypher", "libraries"},
-    "tools": {"base", "env", "storage", "graph", "raft", "replication", "backup", "cypher", "libraries", "server"},
+    "tables": {"base", "env", "graph", "replication", "cypher"},
+    "server": {"base", "env", "storage", "graph", "raft", "replication", "backup", "cypher", "libraries", "tables"},
+    "tools": {
+        "base",
+        "env",
+        "storage",
+        "graph",
+        "raft",
+        "replication",
+        "backup",
+        "cypher",
+        "libraries",
+        "tables",
+        "server",
+    },
     "sim": {
         "base",
         "env",
@@ -125,8 +138,6 @@ def test_layers_go_one_way():
         allowed = ALLOWED[layer] | {layer}
         if layer == "cypher" and is_test(path):  # statements are tested with all procedures and functions
             allowed |= {"libraries"}
-        if path.name == "lgraph_server_main.cc":  # the program gives the importer's CSV reader to its server
-            allowed |= {"tools"}
         for included in INCLUDE.findall(path.read_text()):
             if not layers_behind(included) <= allowed:
                 wrong.append(f"{path.relative_to(ROOT)} includes {included}")

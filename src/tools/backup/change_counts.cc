@@ -8,7 +8,7 @@
 
 #include "graph/access/database_records.h"
 #include "graph/write/change_reader.h"
-#include "tools/client/progress.h"
+#include "tables/progress.h"
 
 namespace graft::tools {
 namespace {

@@ -16,11 +16,11 @@
 #include "env/posix/temporary.h"
 #include "graph/write/expiry.h"
 #include "replication/disk/disk_room.h"
+#include "tables/progress.h"
 #include "tools/backup/database_restore.h"
 #include "tools/backup/listing.h"
 #include "tools/backup/pipe_store.h"
 #include "tools/client/client.h"
-#include "tools/client/progress.h"
 
 namespace graft::tools {
 namespace {

@@ -11,7 +11,7 @@
 #include "replication/commit/fork_writer.h"
 #include "replication/members/member_records.h"
 #include "server/admin/restore_procedures.h"
-#include "tools/client/progress.h"
+#include "tables/progress.h"
 
 namespace graft::tools {
 namespace {

@@ -9,7 +9,7 @@
 
 #include "base/user_text.h"
 #include "replication/disk/disk_room.h"
-#include "tools/client/progress.h"
+#include "tables/progress.h"
 
 namespace graft::tools {
 namespace {

@@ -5,7 +5,7 @@
 #include <cstring>
 
 #include "env/printable.h"
-#include "tools/client/progress.h"
+#include "tables/progress.h"
 
 namespace graft::tools {
 namespace {

@@ -12,9 +12,9 @@
 #include "raft/log_file.h"
 #include "replication/members/member_records.h"
 #include "replication/snapshot/store_generations.h"
+#include "tables/progress.h"
 #include "tools/backup/lost_commits.h"
 #include "tools/backup/seed_builder.h"
-#include "tools/client/progress.h"
 
 namespace graft::tools {
 namespace {

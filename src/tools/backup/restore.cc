@@ -6,7 +6,7 @@
 #include <fmt/format.h>
 
 #include "backup/log_entry.h"
-#include "tools/client/progress.h"
+#include "tables/progress.h"
 
 namespace graft::tools {
 namespace {

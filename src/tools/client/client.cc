@@ -7,7 +7,7 @@
 #include <utility>
 
 #include "env/posix/terminal.h"
-#include "tools/client/answer_parts.h"
+#include "tables/answer_parts.h"
 
 namespace graft::tools {
 

@@ -1,6 +1,6 @@
 #include <gtest/gtest.h>
 
-#include "tools/client/progress.h"
+#include "tables/progress.h"
 #include "tools/client/target.h"
 
 namespace graft::tools {

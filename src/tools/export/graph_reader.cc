@@ -4,8 +4,8 @@
 
 #include <algorithm>
 
-#include "tools/client/answer_parts.h"
-#include "tools/client/progress.h"
+#include "tables/answer_parts.h"
+#include "tables/progress.h"
 
 namespace graft::tools {
 namespace {

@@ -9,7 +9,7 @@
 #include "env/duration_text.h"
 #include "env/posix/file_system.h"
 #include "env/posix/machine.h"
-#include "tools/client/progress.h"
+#include "tables/progress.h"
 #include "tools/client/tugraph_usage.h"
 #include "tools/export/exporter.h"
 

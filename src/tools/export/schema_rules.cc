@@ -11,7 +11,7 @@
 #include <set>
 #include <span>
 
-#include "tools/client/answer_parts.h"
+#include "tables/answer_parts.h"
 #include "tools/formats/cypher_text.h"
 
 namespace graft::tools {

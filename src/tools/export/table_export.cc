@@ -9,9 +9,9 @@
 #include <set>
 
 #include "base/user_text.h"
-#include "tools/client/progress.h"
+#include "tables/progress.h"
 #include "tools/export/exporter.h"
-#include "tools/formats/table.h"
+#include "tools/formats/table_files.h"
 
 namespace graft::tools {
 

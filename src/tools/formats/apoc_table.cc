@@ -5,10 +5,10 @@
 
 #include <algorithm>
 
-#include "tools/formats/bad_input.h"
-#include "tools/formats/bracketed_list.h"
+#include "tables/bad_input.h"
+#include "tables/bracketed_list.h"
 #include "tools/formats/graph_source.h"
-#include "tools/formats/table.h"
+#include "tools/formats/table_files.h"
 
 namespace graft::tools {
 namespace {

@@ -4,7 +4,7 @@
 #include <absl/strings/match.h>
 #include <absl/strings/str_replace.h>
 
-#include "tools/formats/bad_input.h"
+#include "tables/bad_input.h"
 
 namespace graft::tools {
 namespace {

@@ -2,7 +2,7 @@
 
 #include <fmt/core.h>
 
-#include "tools/formats/table.h"
+#include "tools/formats/table_files.h"
 
 namespace graft::tools {
 

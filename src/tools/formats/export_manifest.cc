@@ -2,9 +2,9 @@
 
 #include <absl/strings/escaping.h>
 
-#include "tools/formats/bad_input.h"
+#include "tables/bad_input.h"
 #include "tools/formats/json_object.h"
-#include "tools/formats/table.h"
+#include "tools/formats/table_files.h"
 
 namespace graft::tools {
 

@@ -26,7 +26,4 @@ struct ExportManifest {
   Status write(env::FileSystem& files, const std::string& directory) const;
 };
 
-// The column with the internal ids of relationships, for which Neo4j's headers have no keyword.
-inline constexpr std::string_view kRelationshipIdColumn = "id:IGNORE";
-
 }  // namespace graft::tools

@@ -7,8 +7,8 @@
 #include <algorithm>
 #include <map>
 
-#include "tools/formats/bad_input.h"
-#include "tools/formats/column_type.h"
+#include "tables/bad_input.h"
+#include "tables/column_type.h"
 #include "tools/formats/xml_graph_source.h"
 
 namespace graft::tools {

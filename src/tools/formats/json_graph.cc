@@ -3,11 +3,11 @@
 
 #include <algorithm>
 
-#include "tools/formats/bad_input.h"
-#include "tools/formats/column_type.h"
+#include "tables/bad_input.h"
+#include "tables/column_type.h"
+#include "tables/json_text.h"
 #include "tools/formats/graph_source.h"
 #include "tools/formats/json_node_ids.h"
-#include "tools/formats/json_text.h"
 #include "tools/formats/text_stream.h"
 
 namespace graft::tools {

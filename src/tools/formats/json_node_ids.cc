@@ -4,8 +4,8 @@
 
 #include <algorithm>
 
-#include "tools/formats/bad_input.h"
-#include "tools/formats/column_type.h"
+#include "tables/bad_input.h"
+#include "tables/column_type.h"
 
 namespace graft::tools {
 namespace {

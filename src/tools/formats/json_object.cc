@@ -2,8 +2,8 @@
 
 #include <algorithm>
 
-#include "tools/formats/bad_input.h"
-#include "tools/formats/json_text.h"
+#include "tables/bad_input.h"
+#include "tables/json_text.h"
 
 namespace graft::tools {
 

@@ -5,10 +5,10 @@
 #include <utility>
 
 #include "graph/value/json_text.h"
-#include "tools/formats/bad_input.h"
-#include "tools/formats/json_text.h"
-#include "tools/formats/table.h"
-#include "tools/formats/text_blocks.h"
+#include "tables/bad_input.h"
+#include "tables/json_text.h"
+#include "tables/text_blocks.h"
+#include "tools/formats/table_files.h"
 
 namespace graft::tools {
 

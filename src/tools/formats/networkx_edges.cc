@@ -6,10 +6,10 @@
 #include <map>
 #include <utility>
 
-#include "tools/formats/bad_input.h"
-#include "tools/formats/json_text.h"
-#include "tools/formats/table.h"
-#include "tools/formats/text_blocks.h"
+#include "tables/bad_input.h"
+#include "tables/json_text.h"
+#include "tables/text_blocks.h"
+#include "tools/formats/table_files.h"
 
 namespace graft::tools {
 
@@ -142,13 +142,6 @@ class NetworkxReader final : public TableReader {
 };
 
 }  // namespace
-
-bool is_networkx_edge_list(std::string_view start) {
-  static const RE2 kFirstEdge(R"re(^(?:#[^\r\n]*[\r\n]+)*(?:[^\r\n\t{",;|]+ \{\}|)re"
-                              R"re((?:[^\r\n\t{",;|]+[ \t,;|]){2}\{'[^\r\n]*': [^\r\n]*\})[ \t]*(?:[\r\n]|$))re",
-                              RE2::Latin1);
-  return RE2::PartialMatch({start.data(), start.size()}, kFirstEdge);
-}
 
 Result<std::unique_ptr<TableReader>> read_networkx_edges(env::FileSystem& files, const std::string& path,
                                                          uint64_t skip_lines) {

@@ -5,10 +5,10 @@
 
 #include "cypher/query.h"
 #include "graph/value/calendar.h"
-#include "tools/formats/bad_input.h"
-#include "tools/formats/column_survey.h"
+#include "tables/bad_input.h"
+#include "tables/column_survey.h"
 #include "tools/formats/parquet/graft_parquet.h"
-#include "tools/formats/table.h"
+#include "tools/formats/table_files.h"
 
 namespace graft::tools {
 

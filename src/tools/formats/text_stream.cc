@@ -1,6 +1,6 @@
 #include "tools/formats/text_stream.h"
 
-#include "tools/formats/bad_input.h"
+#include "tables/bad_input.h"
 
 namespace graft::tools {
 namespace {

@@ -6,7 +6,7 @@
 #include <memory>
 
 #include "env/input_file.h"
-#include "tools/formats/bad_input.h"
+#include "tables/bad_input.h"
 
 namespace graft::tools {
 namespace {

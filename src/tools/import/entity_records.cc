@@ -6,8 +6,8 @@
 #include <algorithm>
 
 #include "server/bolt/value_codec.h"
-#include "tools/client/answer_parts.h"
-#include "tools/formats/bad_input.h"
+#include "tables/answer_parts.h"
+#include "tables/bad_input.h"
 
 namespace graft::tools {
 namespace {

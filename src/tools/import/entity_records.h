@@ -8,7 +8,7 @@
 #include <string_view>
 #include <vector>
 
-#include "tools/import/row_parser.h"
+#include "tables/row_parser.h"
 
 namespace graft::tools {
 

@@ -8,8 +8,8 @@
 #include <gtest/gtest.h>
 
 #include "server/config/config.h"
+#include "tables/bad_input.h"
 #include "testing/memory_file_system.h"
-#include "tools/formats/bad_input.h"
 #include "tools/formats/json_object.h"
 #include "tools/import/test_import.h"
 

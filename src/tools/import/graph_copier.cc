@@ -4,8 +4,8 @@
 #include <utility>
 
 #include "env/ordered_tasks.h"
-#include "tools/client/progress.h"
-#include "tools/formats/bad_input.h"
+#include "tables/bad_input.h"
+#include "tables/progress.h"
 #include "tools/formats/cypher_text.h"
 
 namespace graft::tools {

@@ -9,7 +9,7 @@
 #include "env/ordered_tasks.h"
 #include "graph/history/event.h"
 #include "graph/read/block_sequence.h"
-#include "tools/client/progress.h"
+#include "tables/progress.h"
 #include "tools/formats/cypher_text.h"
 
 namespace graft::tools {

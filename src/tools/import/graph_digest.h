@@ -12,7 +12,7 @@
 #include "base/checksum.h"
 #include "env/task_runner.h"
 #include "graph/read/view.h"
-#include "tools/import/row_parser.h"
+#include "tables/row_parser.h"
 
 namespace graft::tools {
 

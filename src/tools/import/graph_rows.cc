@@ -4,9 +4,9 @@
 #include <set>
 #include <utility>
 
-#include "tools/client/progress.h"
-#include "tools/formats/bad_input.h"
-#include "tools/import/type_warning.h"
+#include "tables/bad_input.h"
+#include "tables/progress.h"
+#include "tables/type_warning.h"
 
 namespace graft::tools {
 

@@ -3,9 +3,9 @@
 #include <functional>
 #include <map>
 
-#include "tools/formats/column_survey.h"
+#include "tables/column_survey.h"
+#include "tables/row_parser.h"
 #include "tools/formats/graph_source.h"
-#include "tools/import/row_parser.h"
 
 namespace graft::tools {
 

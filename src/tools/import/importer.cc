@@ -4,9 +4,9 @@
 #include <set>
 
 #include "graph/value/cypher_text.h"
-#include "tools/client/progress.h"
-#include "tools/formats/bad_input.h"
-#include "tools/import/columns.h"
+#include "tables/bad_input.h"
+#include "tables/columns.h"
+#include "tables/progress.h"
 #include "tools/import/graph_rows.h"
 #include "tools/import/missing_nodes.h"
 
@@ -33,6 +33,14 @@ std::string only_key_of_ends(const ImportPlan& plan, const ImportSource& nodes) 
 }
 
 }  // namespace
+
+Result<std::unique_ptr<TableReader>> open_typed_table(env::FileSystem& files, const ImportSource& source,
+                                                      const std::string& path) {
+  if (source.format == TableFormat::kJsonLines)
+    return read_json_lines(files, path, source.text.skip_lines, source.header);
+  if (source.format == TableFormat::kNetworkxEdges) return read_networkx_edges(files, path, source.text.skip_lines);
+  return read_parquet(files, path);
+}
 
 Result<Importer::Counts> Importer::run(ImportPlan plan) {
   const Status done = run_steps(plan);

@@ -3,10 +3,15 @@
 #include <cstdio>
 #include <optional>
 
+#include "tables/source_reader.h"
+#include "tools/formats/table_files.h"
 #include "tools/import/node_ids.h"
-#include "tools/import/source_reader.h"
 
 namespace graft::tools {
+
+// Opens a table in any format but CSV.
+Result<std::unique_ptr<TableReader>> open_typed_table(env::FileSystem& files, const ImportSource& source,
+                                                      const std::string& path);
 
 // Carries out a plan: the schema, the headers of all files, nodes, relationships. Files are read here, parsed on the
 // pool and given to the sink in order, so the same input always gives the same graph.
@@ -24,7 +29,7 @@ class Importer {
   Importer(env::FileSystem& files, env::TaskRunner& pool, ImportSink& sink, Options options)
       : files_(files),
         reader_(
-            files, pool, [this](const std::string& text) { warn(text); }, true),
+            files, pool, [this](const std::string& text) { warn(text); }, true, open_typed_table),
         sink_(sink),
         options_(std::move(options)) {}
 

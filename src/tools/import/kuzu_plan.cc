@@ -8,7 +8,7 @@
 #include <charconv>
 
 #include "graph/value/cypher_text.h"
-#include "tools/formats/bad_input.h"
+#include "tables/bad_input.h"
 #include "tools/formats/cypher_script.h"
 #include "tools/import/plan.h"
 

@@ -5,7 +5,7 @@
 #include <algorithm>
 
 #include "graph/value/cypher_text.h"
-#include "tools/formats/bad_input.h"
+#include "tables/bad_input.h"
 
 namespace graft::tools {
 

@@ -12,8 +12,8 @@
 #include "libraries/libraries.h"
 #include "replication/members/member_records.h"
 #include "replication/recovery/seed.h"
-#include "tools/client/progress.h"
-#include "tools/formats/bad_input.h"
+#include "tables/bad_input.h"
+#include "tables/progress.h"
 #include "tools/import/sink.h"
 
 namespace graft::tools {

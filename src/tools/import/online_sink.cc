@@ -1,5 +1,5 @@
+#include "tables/bad_input.h"
 #include "tools/client/client.h"
-#include "tools/formats/bad_input.h"
 #include "tools/formats/cypher_text.h"
 #include "tools/import/sink.h"
 

@@ -1,7 +1,6 @@
 #include "tools/import/plan.h"
 
 #include <absl/strings/ascii.h>
-#include <absl/strings/escaping.h>
 #include <absl/strings/str_split.h>
 
 #include <algorithm>
@@ -9,9 +8,9 @@
 #include <set>
 
 #include "server/bolt/packstream.h"
-#include "tools/client/answer_parts.h"
-#include "tools/formats/bad_input.h"
-#include "tools/formats/column_survey.h"
+#include "tables/answer_parts.h"
+#include "tables/bad_input.h"
+#include "tables/column_survey.h"
 #include "tools/formats/cypher_text.h"
 #include "tools/formats/export_manifest.h"
 #include "tools/formats/json_object.h"
@@ -177,18 +176,6 @@ std::vector<std::string> losses_of_tugraph_export(const JsonObject& json) {
 }
 
 }  // namespace
-
-Result<std::string> parse_delimiter(const std::string& option) {
-  const std::string name = absl::AsciiStrToLower(option);
-  for (const auto& [known, character] :
-       {std::pair("tab", "\t"), {"comma", ","}, {"semicolon", ";"}, {"pipe", "|"}, {"space", " "}})
-    if (name == known) return std::string(character);
-  const std::string escaped = name.size() == 6 && name.starts_with("u+") ? "\\u" + name.substr(2) : option;
-  std::string delimiter;
-  if (absl::CUnescape(escaped, &delimiter) && delimiter.find_first_of("\r\n\"") == std::string::npos) return delimiter;
-  return bad_input(
-      "--delimiter takes characters, tab, or escapes such as \\t, \\001 and U+00A7, but no quote or line end");
-}
 
 Result<ImportPlan> plan_arguments(env::FileSystem& files, const std::vector<std::string>& nodes,
                                   const std::vector<std::string>& relationships, const ImportSource& defaults) {

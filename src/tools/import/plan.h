@@ -2,12 +2,23 @@
 
 // The three ways to specify an import. `defaults` holds the command-line options that apply to all files.
 
-#include "tools/import/source.h"
+#include "tables/source.h"
+#include "tools/formats/graph_source.h"
 
 namespace graft::tools {
 
-// The value of --delimiter.
-Result<std::string> parse_delimiter(const std::string& option);
+struct ImportPlan {
+  std::vector<std::string> schema;  // statements that come first
+  std::vector<ImportSource> sources;
+  // For an exact copy of an export; otherwise null and empty.
+  std::shared_ptr<const graph::CatalogData> catalog;
+  std::string state_sums;
+  // In place of `sources`: a whole graph, with its path and the options; or the path of a script.
+  std::shared_ptr<GraphSource> graph;
+  ImportSource graph_options;
+  std::string script;
+  std::vector<std::string> warnings;
+};
 
 // nodes: [LABEL[:LABEL]...=]FILE[,FILE]...; relationships: [TYPE[:START:END]=]FILE[,FILE]...
 Result<ImportPlan> plan_arguments(env::FileSystem& files, const std::vector<std::string>& nodes,

@@ -7,9 +7,9 @@
 #include <utility>
 
 #include "graph/value/cypher_text.h"
+#include "tables/bad_input.h"
+#include "tables/progress.h"
 #include "tools/client/client.h"
-#include "tools/client/progress.h"
-#include "tools/formats/bad_input.h"
 #include "tools/formats/cypher_script.h"
 #include "tools/import/old_schema.h"
 #include "tools/import/sink.h"

@@ -8,9 +8,9 @@
 #include "env/posix/process.h"
 #include "env/posix/temporary.h"
 #include "env/posix/thread_runner.h"
+#include "tables/answer_parts.h"
+#include "tables/bad_input.h"
 #include "tools/backup/database_restore.h"
-#include "tools/client/answer_parts.h"
-#include "tools/formats/bad_input.h"
 #include "tools/import/graph_copier.h"
 
 namespace graft::tools {

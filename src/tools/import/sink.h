@@ -4,8 +4,9 @@
 
 #include "env/task_runner.h"
 #include "replication/recovery/seed.h"
+#include "tables/row_parser.h"
 #include "tools/client/client.h"
-#include "tools/import/row_parser.h"
+#include "tools/import/plan.h"
 
 namespace graft::tools {
 

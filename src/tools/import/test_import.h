@@ -5,10 +5,10 @@
 #include <absl/strings/str_join.h>
 #include <gtest/gtest.h>
 
+#include "tables/bad_input.h"
+#include "tables/in_memory.h"
 #include "testing/memory_file_system.h"
-#include "tools/formats/bad_input.h"
 #include "tools/import/importer.h"
-#include "tools/import/in_memory.h"
 #include "tools/import/plan.h"
 
 namespace graft::tools {

@@ -6,9 +6,9 @@
 #include <algorithm>
 #include <map>
 
-#include "tools/client/answer_parts.h"
+#include "tables/answer_parts.h"
+#include "tables/json_text.h"
 #include "tools/formats/cypher_text.h"
-#include "tools/formats/json_text.h"
 
 namespace graft::tools {
 

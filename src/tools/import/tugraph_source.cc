@@ -5,11 +5,11 @@
 
 #include "graph/catalog/schema_check.h"
 #include "server/bolt/value_codec.h"
-#include "tools/client/answer_parts.h"
-#include "tools/client/progress.h"
+#include "tables/answer_parts.h"
+#include "tables/bad_input.h"
+#include "tables/column_type.h"
+#include "tables/progress.h"
 #include "tools/export/graph_reader.h"
-#include "tools/formats/bad_input.h"
-#include "tools/formats/column_type.h"
 
 namespace graft::tools {
 

@@ -1,9 +1,9 @@
 #include <re2/re2.h>
 
-#include "tools/formats/bad_input.h"
-#include "tools/formats/graph_format.h"
-#include "tools/formats/json_text.h"
-#include "tools/formats/text_blocks.h"
+#include "tables/bad_input.h"
+#include "tables/graph_format.h"
+#include "tables/json_text.h"
+#include "tables/text_blocks.h"
 #include "tools/import/plan.h"
 
 namespace graft::tools {

@@ -1,7 +1,7 @@
 #pragma once
 
-#include "tools/formats/column_survey.h"
-#include "tools/import/header_check.h"
+#include "tables/column_survey.h"
+#include "tables/header_check.h"
 
 namespace graft::tools {
 

@@ -1,4 +1,4 @@
-#include "tools/import/header_field.h"
+#include "tables/header_field.h"
 
 #include <absl/strings/match.h>
 

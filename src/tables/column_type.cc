@@ -1,4 +1,4 @@
-#include "tools/formats/column_type.h"
+#include "tables/column_type.h"
 
 #include <absl/strings/ascii.h>
 #include <absl/strings/escaping.h>
@@ -12,10 +12,9 @@
 
 #include "cypher/query.h"
 #include "graph/value/json_text.h"
-#include "server/bolt/packstream.h"
-#include "tools/formats/bad_input.h"
-#include "tools/formats/bracketed_list.h"
-#include "tools/formats/column_survey.h"
+#include "tables/bad_input.h"
+#include "tables/bracketed_list.h"
+#include "tables/column_survey.h"
 
 namespace graft::tools {
 
@@ -216,7 +215,8 @@ Result<Value> parse_field(std::string_view text, ColumnType type, char array_del
   }
   if (has_elements(type)) return parse_list_field(text, type, array_delimiter);
   if (type.element == ValueType::kString || type.element == ValueType::kNull) {
-    if (!server::is_valid_utf8(text)) return bad_input("'{}' is not UTF-8: save the file as UTF-8", excerpt(text));
+    if (valid_utf8_bytes(text) != text.size())
+      return bad_input("'{}' is not UTF-8: save the file as UTF-8", excerpt(text));
     return Value::string(text);
   }
   text = without_blanks(text);

@@ -1,11 +1,11 @@
-#include "tools/formats/json_text.h"
+#include "tables/json_text.h"
 
 #include <algorithm>
 #include <nlohmann/json.hpp>
 
 #include "graph/value/json_text.h"
-#include "tools/formats/bad_input.h"
-#include "tools/formats/column_survey.h"
+#include "tables/bad_input.h"
+#include "tables/column_survey.h"
 
 namespace graft::tools {
 namespace {

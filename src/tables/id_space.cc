@@ -1,6 +1,6 @@
-#include "tools/import/id_space.h"
+#include "tables/id_space.h"
 
-#include "tools/formats/column_type.h"
+#include "tables/column_type.h"
 
 namespace graft::tools {
 

@@ -1,9 +1,9 @@
-#include "tools/formats/text_blocks.h"
+#include "tables/text_blocks.h"
 
 #include <algorithm>
 #include <utility>
 
-#include "tools/formats/bad_input.h"
+#include "tables/bad_input.h"
 
 namespace graft::tools {
 namespace {

@@ -1,10 +1,10 @@
-#include "tools/import/type_guess.h"
+#include "tables/type_guess.h"
 
 #include <algorithm>
 
-#include "tools/formats/bad_input.h"
-#include "tools/import/row_parser.h"
-#include "tools/import/type_warning.h"
+#include "tables/bad_input.h"
+#include "tables/row_parser.h"
+#include "tables/type_warning.h"
 
 namespace graft::tools {
 

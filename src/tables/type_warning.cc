@@ -1,4 +1,4 @@
-#include "tools/import/type_warning.h"
+#include "tables/type_warning.h"
 
 #include <fmt/core.h>
 

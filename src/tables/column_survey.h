@@ -8,8 +8,8 @@
 #include <string_view>
 #include <vector>
 
-#include "tools/formats/bracketed_list.h"
-#include "tools/formats/column_type.h"
+#include "tables/bracketed_list.h"
+#include "tables/column_type.h"
 
 namespace graft::tools {
 

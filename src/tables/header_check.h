@@ -5,7 +5,7 @@
 #include <bitset>
 #include <span>
 
-#include "tools/import/source.h"
+#include "tables/source.h"
 
 namespace graft::tools {
 

@@ -1,4 +1,4 @@
-#include "tools/formats/graph_format.h"
+#include "tables/graph_format.h"
 
 #include <re2/re2.h>
 

@@ -1,12 +1,23 @@
 #include <absl/strings/ascii.h>
+#include <re2/re2.h>
 
-#include "tools/formats/bad_input.h"
-#include "tools/formats/graph_format.h"
-#include "tools/formats/json_text.h"
-#include "tools/formats/table.h"
-#include "tools/formats/text_blocks.h"
+#include "tables/bad_input.h"
+#include "tables/graph_format.h"
+#include "tables/json_text.h"
+#include "tables/table.h"
+#include "tables/text_blocks.h"
 
 namespace graft::tools {
+namespace {
+
+bool is_networkx_edge_list(std::string_view start) {
+  static const RE2 kFirstEdge(R"re(^(?:#[^\r\n]*[\r\n]+)*(?:[^\r\n\t{",;|]+ \{\}|)re"
+                              R"re((?:[^\r\n\t{",;|]+[ \t,;|]){2}\{'[^\r\n]*': [^\r\n]*\})[ \t]*(?:[\r\n]|$))re",
+                              RE2::Latin1);
+  return RE2::PartialMatch({start.data(), start.size()}, kFirstEdge);
+}
+
+}  // namespace
 
 Result<TableFormat> detect_table_format(env::FileSystem& files, const std::string& path, bool is_table) {
   std::string name = absl::AsciiStrToLower(path);

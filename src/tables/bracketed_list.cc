@@ -1,10 +1,10 @@
-#include "tools/formats/bracketed_list.h"
+#include "tables/bracketed_list.h"
 
 #include <algorithm>
 #include <charconv>
 
 #include "graph/value/json_text.h"
-#include "tools/formats/column_type.h"
+#include "tables/column_type.h"
 
 namespace graft::tools {
 namespace {

@@ -2,7 +2,7 @@
 
 // The parts of a column's name in Neo4j's form: name:word(space){options}, where the word is a type or a role.
 
-#include "tools/import/source.h"
+#include "tables/source.h"
 
 namespace graft::tools {
 

@@ -3,9 +3,9 @@
 #include <functional>
 
 #include "env/ordered_tasks.h"
-#include "tools/client/progress.h"
-#include "tools/import/id_space.h"
-#include "tools/import/source.h"
+#include "tables/id_space.h"
+#include "tables/progress.h"
+#include "tables/source.h"
 
 namespace graft::tools {
 
@@ -14,9 +14,13 @@ namespace graft::tools {
 class SourceReader {
  public:
   using Warn = std::function<void(const std::string& text)>;
+  // Opens a table in a format other than CSV.
+  using OpenOther = Result<std::unique_ptr<TableReader>> (*)(env::FileSystem& files, const ImportSource& source,
+                                                             const std::string& path);
 
-  SourceReader(env::FileSystem& files, env::TaskRunner& pool, Warn warn, bool shows_progress)
-      : files_(files), pool_(pool), warn_(std::move(warn)), shows_progress_(shows_progress) {}
+  SourceReader(env::FileSystem& files, env::TaskRunner& pool, Warn warn, bool shows_progress,
+               OpenOther open_other = nullptr)
+      : files_(files), pool_(pool), warn_(std::move(warn)), shows_progress_(shows_progress), open_other_(open_other) {}
 
   Status find_columns(ImportSource& source, bool needs_ids);
   // Only for relationships with a plain header.
@@ -34,6 +38,7 @@ class SourceReader {
   env::TaskRunner& pool_;
   const Warn warn_;
   const bool shows_progress_;
+  const OpenOther open_other_;
 };
 
 // parse(block) runs on the pool; use(its result) runs here, in the order of the file.

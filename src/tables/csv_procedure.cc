@@ -1,13 +1,12 @@
-#include "tools/import/csv_procedure.h"
+#include "tables/csv_procedure.h"
 
-#include "tools/client/answer_parts.h"
-#include "tools/formats/bad_input.h"
-#include "tools/import/header_field.h"
-#include "tools/import/in_memory.h"
-#include "tools/import/plan.h"
-#include "tools/import/role_guess.h"
-#include "tools/import/row_parser.h"
-#include "tools/import/source_reader.h"
+#include "tables/answer_parts.h"
+#include "tables/bad_input.h"
+#include "tables/header_field.h"
+#include "tables/in_memory.h"
+#include "tables/role_guess.h"
+#include "tables/row_parser.h"
+#include "tables/source_reader.h"
 
 namespace graft::tools {
 

@@ -2,7 +2,7 @@
 
 // From ImportSource::header to ImportSource::columns. Errors do not name the file.
 
-#include "tools/import/source.h"
+#include "tables/source.h"
 
 namespace graft::tools {
 

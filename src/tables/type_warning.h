@@ -2,7 +2,7 @@
 
 #include <span>
 
-#include "tools/formats/column_survey.h"
+#include "tables/column_survey.h"
 
 namespace graft::tools {
 

@@ -1,4 +1,4 @@
-#include "tools/import/role_guess.h"
+#include "tables/role_guess.h"
 
 #include <absl/strings/ascii.h>
 #include <absl/strings/match.h>
@@ -8,8 +8,8 @@
 #include <span>
 #include <tuple>
 
-#include "tools/formats/bad_input.h"
-#include "tools/formats/column_survey.h"
+#include "tables/bad_input.h"
+#include "tables/column_survey.h"
 
 namespace graft::tools {
 namespace {

@@ -1,14 +1,14 @@
-#include "tools/import/header_check.h"
+#include "tables/header_check.h"
 
 #include <absl/strings/ascii.h>
 
 #include <algorithm>
 
-#include "tools/client/progress.h"
-#include "tools/formats/bad_input.h"
-#include "tools/formats/column_survey.h"
-#include "tools/import/header_field.h"
-#include "tools/import/row_parser.h"
+#include "tables/bad_input.h"
+#include "tables/column_survey.h"
+#include "tables/header_field.h"
+#include "tables/progress.h"
+#include "tables/row_parser.h"
 
 namespace graft::tools {
 namespace {

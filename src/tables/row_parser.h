@@ -3,9 +3,9 @@
 #include <map>
 #include <span>
 
-#include "tools/import/header_check.h"
-#include "tools/import/id_space.h"
-#include "tools/import/source.h"
+#include "tables/header_check.h"
+#include "tables/id_space.h"
+#include "tables/source.h"
 
 namespace graft::tools {
 

@@ -1,9 +1,9 @@
-#include "tools/import/source_reader.h"
+#include "tables/source_reader.h"
 
-#include "tools/formats/bad_input.h"
-#include "tools/import/columns.h"
-#include "tools/import/role_guess.h"
-#include "tools/import/type_guess.h"
+#include "tables/bad_input.h"
+#include "tables/columns.h"
+#include "tables/role_guess.h"
+#include "tables/type_guess.h"
 
 namespace graft::tools {
 namespace {
@@ -20,10 +20,8 @@ Status check_readable(const ImportSource& source, const TableReader& reader) {
 
 Result<std::unique_ptr<TableReader>> SourceReader::open(ImportSource& source, const std::string& path) {
   if (source.format == TableFormat::kCsv) return read_csv(files_, path, &source.text);
-  if (source.format == TableFormat::kJsonLines)
-    return read_json_lines(files_, path, source.text.skip_lines, source.header);
-  if (source.format == TableFormat::kNetworkxEdges) return read_networkx_edges(files_, path, source.text.skip_lines);
-  return read_parquet(files_, path);
+  GRAFT_CHECK(open_other_ != nullptr);
+  return open_other_(files_, source, path);
 }
 
 Result<std::unique_ptr<TableReader>> SourceReader::open_after_header(ImportSource& source, const std::string& path) {

@@ -1,5 +1,7 @@
 // LOAD CSV has a reader of its own: it follows Neo4j's escapes, reads serially and stops at the first error.
 
+#include <absl/strings/ascii.h>
+#include <absl/strings/escaping.h>
 #include <absl/strings/str_replace.h>
 #include <re2/re2.h>
 
@@ -9,9 +11,9 @@
 #include <tuple>
 #include <utility>
 
-#include "tools/formats/bad_input.h"
-#include "tools/formats/table.h"
-#include "tools/formats/text_blocks.h"
+#include "tables/bad_input.h"
+#include "tables/table.h"
+#include "tables/text_blocks.h"
 
 namespace graft::tools {
 namespace {
@@ -292,52 +294,6 @@ class CsvTableReader final : public TableReader {
   std::vector<std::string> header_;
 };
 
-// Source: OWASP, "CSV Injection". A number with a sign is harmless.
-bool is_spreadsheet_formula(std::string_view cell) {
-  const size_t first = cell.find_first_not_of(" \t\r\n");
-  if (first == cell.npos || first + 1 == cell.size()) return false;
-  if (cell[first] != '+' && cell[first] != '-') return cell[first] == '=' || cell[first] == '@';
-  const std::string_view digits = cell.substr(first + 1);
-  double number = 0;
-  return digits[0] < '0' || digits[0] > '9' ||
-         std::from_chars(digits.data(), digits.data() + digits.size(), number).ptr != digits.data() + digits.size();
-}
-
-void append_csv_cell(std::string text, Formulas* formulas, std::string* out) {
-  if (is_spreadsheet_formula(text)) {
-    if (formulas->count++ == 0) formulas->first = excerpt(text);
-    if (formulas->escape) text.insert(0, 1, '\'');
-  }
-  append_csv_field(text, out);
-}
-
-class CsvTableWriter final : public TableWriter {
- public:
-  CsvTableWriter(OutputFile file, std::vector<TableColumn> columns, Formulas* formulas)
-      : file_(std::move(file)), columns_(std::move(columns)), formulas_(formulas) {}
-
-  Status write(std::span<const graph::Value> row) override {
-    line_.clear();
-    for (size_t i = 0; i < row.size(); ++i) {
-      if (!row[i].is_null()) {
-        std::string text;
-        if (columns_[i].type.form == ColumnType::Form::kJson) append_json_value(row[i], &text);
-        else text = field_text(row[i]);
-        append_csv_cell(std::move(text), formulas_, &line_);
-      }
-      line_ += i + 1 < row.size() ? ',' : '\n';
-    }
-    return file_.write(line_);
-  }
-  Status close() override { return file_.close(); }
-
- private:
-  OutputFile file_;
-  const std::vector<TableColumn> columns_;
-  Formulas* const formulas_;
-  std::string line_;
-};
-
 }  // namespace
 
 Result<std::unique_ptr<TableReader>> read_csv(env::FileSystem& files, const std::string& path, TextOptions* options) {
@@ -354,25 +310,16 @@ Result<std::unique_ptr<TableReader>> read_csv(env::FileSystem& files, const std:
   return {std::move(reader)};
 }
 
-Result<std::unique_ptr<TableWriter>> write_csv(OutputFile file, std::vector<TableColumn> columns, Formulas* formulas) {
-  std::string header(formulas->escape ? kByteOrderMark : "");
-  for (const TableColumn& column : columns) {
-    append_csv_cell(column.name, formulas, &header);
-    header += &column == &columns.back() ? '\n' : ',';
-  }
-  GRAFT_TRY(file.write(header));
-  return {std::make_unique<CsvTableWriter>(std::move(file), std::move(columns), formulas)};
-}
-
-void append_csv_field(std::string_view text, std::string* out) {
-  const auto special = [](char c) { return c == ',' || c == '"' || c == '\n' || c == '\r'; };
-  if (!text.empty() && without_blanks(text).size() == text.size() && std::ranges::none_of(text, special)) {
-    *out += text;
-    return;
-  }
-  *out += '"';
-  for (char c : text) out->append(c == '"' ? 2 : 1, c);
-  *out += '"';
+Result<std::string> parse_delimiter(const std::string& option) {
+  const std::string name = absl::AsciiStrToLower(option);
+  for (const auto& [known, character] :
+       {std::pair("tab", "\t"), {"comma", ","}, {"semicolon", ";"}, {"pipe", "|"}, {"space", " "}})
+    if (name == known) return std::string(character);
+  const std::string escaped = name.size() == 6 && name.starts_with("u+") ? "\\u" + name.substr(2) : option;
+  std::string delimiter;
+  if (absl::CUnescape(escaped, &delimiter) && delimiter.find_first_of("\r\n\"") == std::string::npos) return delimiter;
+  return bad_input(
+      "--delimiter takes characters, tab, or escapes such as \\t, \\001 and U+00A7, but no quote or line end");
 }
 
 }  // namespace graft::tools

@@ -2,8 +2,8 @@
 
 // Guesses which columns of a plain header are a node's id or a relationship's ends. Errors do not name the file.
 
-#include "tools/import/id_space.h"
-#include "tools/import/source.h"
+#include "tables/id_space.h"
+#include "tables/source.h"
 
 namespace graft::tools {
 

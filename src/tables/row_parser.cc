@@ -1,12 +1,12 @@
-#include "tools/import/row_parser.h"
+#include "tables/row_parser.h"
 
 #include <algorithm>
 #include <cmath>
 
 #include "base/work_meter.h"
 #include "graph/catalog/schema_check.h"
-#include "tools/formats/bad_input.h"
-#include "tools/formats/bracketed_list.h"
+#include "tables/bad_input.h"
+#include "tables/bracketed_list.h"
 
 namespace graft::tools {
 

@@ -1,4 +1,4 @@
-#include "tools/formats/column_survey.h"
+#include "tables/column_survey.h"
 
 #include <absl/strings/ascii.h>
 #include <absl/strings/match.h>
@@ -9,7 +9,7 @@
 #include <charconv>
 #include <limits>
 
-#include "tools/formats/bad_input.h"
+#include "tables/bad_input.h"
 
 namespace graft::tools {
 

@@ -10,8 +10,7 @@
 #include <vector>
 
 #include "graph/catalog/catalog_data.h"
-#include "tools/formats/graph_source.h"
-#include "tools/formats/table.h"
+#include "tables/table.h"
 
 namespace graft::tools {
 
@@ -99,19 +98,6 @@ struct ImportSource {
       if (column.role == role) return &column;
     return nullptr;
   }
-};
-
-struct ImportPlan {
-  std::vector<std::string> schema;  // statements that come first
-  std::vector<ImportSource> sources;
-  // For an exact copy of an export; otherwise null and empty.
-  std::shared_ptr<const graph::CatalogData> catalog;
-  std::string state_sums;
-  // In place of `sources`: a whole graph, with its path and the options; or the path of a script.
-  std::shared_ptr<GraphSource> graph;
-  ImportSource graph_options;
-  std::string script;
-  std::vector<std::string> warnings;
 };
 
 }  // namespace graft::tools

@@ -1,4 +1,4 @@
-#include "tools/client/progress.h"
+#include "tables/progress.h"
 
 #include <algorithm>
 #include <cstdio>

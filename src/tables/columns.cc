@@ -1,4 +1,4 @@
-#include "tools/import/columns.h"
+#include "tables/columns.h"
 
 #include <absl/strings/ascii.h>
 #include <absl/strings/str_replace.h>
@@ -10,11 +10,10 @@
 #include <set>
 
 #include "graph/catalog/schema_check.h"
-#include "tools/client/progress.h"
-#include "tools/formats/bad_input.h"
-#include "tools/formats/export_manifest.h"
-#include "tools/import/header_field.h"
-#include "tools/import/role_guess.h"
+#include "tables/bad_input.h"
+#include "tables/header_field.h"
+#include "tables/progress.h"
+#include "tables/role_guess.h"
 
 namespace graft::tools {
 
