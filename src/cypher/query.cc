@@ -69,8 +69,7 @@ class Prepared final : public PreparedQuery {
         wait_(wait_of(statement)) {
     shape_.hash = checksum64(shape);
     shape_.text = std::move(shape);
-    // The planner finds the writes by itself.
-    GRAFT_CHECK(planned_.type == QueryType::kRead || effects_.has(Effect::kWritesGraph) || effects_.changes_records());
+    GRAFT_CHECK(planned_.type == QueryType::kRead || effects_.writes());
     if (wait_) columns_ = {"address", "state", "message", "success"};
     if (planned_.plan->root->op != PlanOp::kProduceResults) return;
     for (const auto& column : static_cast<const PlanResults*>(planned_.plan->root)->columns)
@@ -372,8 +371,7 @@ class Engine final : public QueryEngine, public NestedStatements {
     notifications.insert(notifications.end(), planned.notifications.begin(), planned.notifications.end());
     std::shared_ptr<const Plan> unproved;
     if (is_worth_sampling(planned, options_)) {
-      const DataKnowledge knowledge{sampler,
-                                    planned.type == QueryType::kRead && !analysis.effects.has(Effect::kCommitsBatches)};
+      const DataKnowledge knowledge{.sampler = sampler, .fixed_graph = !analysis.effects.writes()};
       unproved = planned.plan;
       planned = plan_with_samples([&] { return plan_again(text, view, knowledge); }, sampler);
       if (planned.proofs_used.empty()) unproved = nullptr;

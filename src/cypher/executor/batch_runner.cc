@@ -13,7 +13,7 @@ namespace {
 bool writes_beside_batches(const PlanNode* node, bool main_line = true) {
   if (node == nullptr) return false;
   if (node->op == PlanOp::kTransactionApply) return writes_beside_batches(node->left, main_line);
-  if (writes_itself(*node) && !(main_line && calls_batches(*node))) return true;
+  if (has_own_side_effects(*node) && !(main_line && calls_batches(*node))) return true;
   return writes_beside_batches(node->left, main_line) || writes_beside_batches(node->right, false);
 }
 

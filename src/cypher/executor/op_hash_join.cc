@@ -230,7 +230,7 @@ class HashJoin final : public Operator {
     if (!probing_) begin_probing();
     if (spilled_ != nullptr || built_->spilled) return next_spilled();
     if (built_->rows.size() == 0) {
-      while (may_write(*plan_node_.right) && right().pull() != nullptr) {
+      while (has_side_effects(*plan_node_.right) && right().pull() != nullptr) {
       }
       return nullptr;
     }

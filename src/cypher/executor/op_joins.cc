@@ -18,7 +18,7 @@ class CartesianProduct final : public Operator {
       : Operator(executor, plan),
         out_(make_batch()),
         kept_left_(make_batch()),
-        writes_(may_write(*plan.left)),
+        writes_(has_side_effects(*plan.left)),
         left_rows_(context(), executor.slot_count(), plan.left->available),
         right_slots_(slots_only_in(plan.right->available, plan.left->available)) {}
 

@@ -13,7 +13,7 @@ class Limit final : public Operator {
       : Operator(executor, plan),
         count_(compile_expression(static_cast<const PlanLimit&>(plan).count)),
         skip_(compile_expression(static_cast<const PlanLimit&>(plan).skip)),
-        exhaustive_(may_write(*plan.left)) {}
+        exhaustive_(has_side_effects(*plan.left)) {}
 
  private:
   void start() override {

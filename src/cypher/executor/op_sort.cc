@@ -56,7 +56,7 @@ class Sort final : public PipelineBreaker {
   }
 
   Batch* next() override {
-    if (!std::exchange(sorted_, true) && (limit_ > 0 || may_write(*plan_node_.left))) {
+    if (!std::exchange(sorted_, true) && (limit_ > 0 || has_side_effects(*plan_node_.left))) {
       read_input();
       if (runs_ != nullptr) spill();
       else sort(skip_);

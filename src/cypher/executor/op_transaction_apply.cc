@@ -103,7 +103,7 @@ class TransactionApply final : public Operator {
       if (batches.available()) {
         batch = batches.begin();
         transaction_name_ = batch->name();
-      } else if (may_write(*plan_node_.right)) {
+      } else if (has_side_effects(*plan_node_.right)) {
         throw_error(ErrorCode::kTransactionStartFailed,
                     "A query with 'CALL { ... } IN TRANSACTIONS' can only be executed in an implicit transaction, but "
                     "tried to execute in an explicit transaction.");

@@ -38,7 +38,7 @@ bool has_deterministic_expressions(const PlanNode& node) {
 
 bool is_deterministic(const PlanNode& plan) {
   for (const PlanNode* n = &plan; n != nullptr; n = n->left) {
-    if (has_trait(*n, OperatorTraits::kWrites | OperatorTraits::kExternal)) return false;
+    if (has_trait(*n, OperatorTraits::kSideEffects | OperatorTraits::kExternal)) return false;
     if (!has_deterministic_expressions(*n) || (n->right != nullptr && !is_deterministic(*n->right))) return false;
   }
   return true;

@@ -5,7 +5,7 @@ namespace graft::cypher {
 OperatorTraits traits_of(PlanOp op) {
   using enum OperatorTraits::Flag;
   constexpr int kStreams = kNarrows | kPerRow | kKeepsOrder | kMapsRows | kParallel;
-  constexpr int kUpdates = kNarrows | kPerRow | kNoRepeat | kWrites;
+  constexpr int kUpdates = kNarrows | kPerRow | kNoRepeat | kSideEffects;
   constexpr int kJoins = kNarrows | kMapsRows | kIndependent | kParallel;
   switch (op) {
     case PlanOp::kArgument: return {"Argument", kNarrows};
@@ -20,7 +20,7 @@ OperatorTraits traits_of(PlanOp op) {
     case PlanOp::kRelationshipIndexSeek: return {"", kNarrows};
     case PlanOp::kNodeCountFromCountStore: return {"NodeCountFromCountStore", kDrains};
     case PlanOp::kRelationshipCountFromCountStore: return {"RelationshipCountFromCountStore", kDrains};
-    case PlanOp::kSchemaCommand: return {"", kWrites};
+    case PlanOp::kSchemaCommand: return {"", kSideEffects};
     case PlanOp::kShow: return {"Show", kExternal};
     case PlanOp::kExpandAll: return {"Expand(All)", kStreams};
     case PlanOp::kExpandInto: return {"Expand(Into)", kStreams};
@@ -55,9 +55,9 @@ OperatorTraits traits_of(PlanOp op) {
     case PlanOp::kApply: return {"Apply", kStreams};
     case PlanOp::kSemiApply:
     case PlanOp::kAntiSemiApply: return {"", kStreams | kNoRepeat};
-    case PlanOp::kForeach: return {"", kPerRow | kNoRepeat | kWrites};
-    case PlanOp::kMerge: return {"Merge", kNarrows | kPerRow | kWrites};
-    case PlanOp::kTransactionApply: return {"", kWrites};
+    case PlanOp::kForeach: return {"", kPerRow | kNoRepeat | kSideEffects};
+    case PlanOp::kMerge: return {"Merge", kNarrows | kPerRow | kSideEffects};
+    case PlanOp::kTransactionApply: return {"", kSideEffects};
     case PlanOp::kCartesianProduct: return {"CartesianProduct", kJoins | kKeepsOrder};
     case PlanOp::kNodeHashJoin: return {"NodeHashJoin", kJoins};
     case PlanOp::kValueHashJoin: return {"ValueHashJoin", kJoins};

@@ -18,7 +18,7 @@ struct OperatorTraits {
     kDrains = 1 << 4,       // has read all of its input, or as a leaf all of its data, when it returns its first row
     kNarrows = 1 << 5,      // returns no slots of its input beyond `available`, and reads none beyond add_reads()
     kRowsOnly = 1 << 6,     // needs the graph for nothing but its expressions
-    kWrites = 1 << 7,       // may change the graph
+    kSideEffects = 1 << 7,  // runs for its effects and not only for its rows: an update or a unit subquery
     kExternal = 1 << 8,     // depends on more than the graph: files, the server, a procedure
     kIndependent = 1 << 9,  // both sides start from the same argument, and run once
     kParallel = 1 << 10,    // threads may share out the rows of its left input, or of the right input of a hash join

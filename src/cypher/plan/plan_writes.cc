@@ -5,14 +5,15 @@
 
 namespace graft::cypher {
 
-bool writes_itself(const PlanNode& node) {
-  if (node.op != PlanOp::kProcedureCall) return has_trait(node, OperatorTraits::kWrites);
+bool has_own_side_effects(const PlanNode& node) {
+  if (node.op != PlanOp::kProcedureCall) return has_trait(node, OperatorTraits::kSideEffects);
   return static_cast<const PlanProcedureCall&>(node).procedure->mode != ProcedureMode::kRead;
 }
 
-bool may_write(const PlanNode& plan) {
-  if (writes_itself(plan)) return true;
-  return (plan.left != nullptr && may_write(*plan.left)) || (plan.right != nullptr && may_write(*plan.right));
+bool has_side_effects(const PlanNode& plan) {
+  if (has_own_side_effects(plan)) return true;
+  return (plan.left != nullptr && has_side_effects(*plan.left)) ||
+         (plan.right != nullptr && has_side_effects(*plan.right));
 }
 
 bool calls_batches(const PlanNode& node) {
@@ -24,7 +25,7 @@ bool begins_with_batches(const PlanNode& plan) {
   for (const PlanNode* node = &plan; node != nullptr; node = node->left) {
     if (calls_batches(*node)) first = node;
   }
-  return first != nullptr && (first->left == nullptr || !may_write(*first->left));
+  return first != nullptr && (first->left == nullptr || !has_side_effects(*first->left));
 }
 
 }  // namespace graft::cypher

@@ -4,10 +4,12 @@
 
 namespace graft::cypher {
 
-// Whether running this part of the plan may change the graph. If so, LIMIT must not stop it early.
-bool may_write(const PlanNode& plan);
+// Whether this part of the plan must run completely, even if a LIMIT or a join needs none of its rows. A statement that
+// only reads can have such parts too, such as a call of tx.setMetaData. Effects::writes() says whether a statement
+// writes.
+bool has_side_effects(const PlanNode& plan);
 // The same for this operator alone.
-bool writes_itself(const PlanNode& node);
+bool has_own_side_effects(const PlanNode& node);
 
 // Whether the operator calls a procedure that divides its changes into batches.
 bool calls_batches(const PlanNode& node);

@@ -135,12 +135,15 @@ bool calls_row_procedure(const PlanNode& op) {
   return is_row_procedure(op);
 }
 
-bool is_update(const PlanNode& op) { return writes_itself(op) || (op.right != nullptr && may_write(*op.right)); }
+bool is_update(const PlanNode& op) {
+  return has_own_side_effects(op) || (op.right != nullptr && has_side_effects(*op.right));
+}
 
 // Whether the operator can finish with the graph for one input row before it returns the first result of that row.
 bool fits_in_sequence(const PlanNode& op) {
   return is_row_procedure(op) || op.op == PlanOp::kApply || op.op == PlanOp::kUnwind ||
-         (has_trait(op, OperatorTraits::kPerRow) && has_trait(op, OperatorTraits::kWrites | OperatorTraits::kRowsOnly));
+         (has_trait(op, OperatorTraits::kPerRow) &&
+          has_trait(op, OperatorTraits::kSideEffects | OperatorTraits::kRowsOnly));
 }
 
 // Maps the first update of each sequence to its last update. `chain` lists the operators from the top down.
@@ -174,7 +177,6 @@ void put_between(PlanNode* op, PlanNode* above, PlanNode* PlanNode::* side = &Pl
 }  // namespace
 
 void EagerAnalysis::run() {
-  if (!may_write(*plan_.root)) return;
   // Barriers decide which of two competing updates wins, so such a plan also needs Neo4j's unnecessary barriers.
   if (GraphWrites seen; has_competing_updates(plan_.root, &access_, &seen)) access_.assume_entities_in_values();
   stream_of(plan_.root, kNoSlot);
@@ -225,7 +227,10 @@ void EagerAnalysis::start(const PlanNode& leaf, Slot outer_entity, Stream* s) {
 
 void EagerAnalysis::put_on(PlanNode* op, const Stream* right, Stream* s) {
   GRAFT_CHECK(op->left != nullptr && (op->right == nullptr) == (right == nullptr));
-  if (has_trait(*op, OperatorTraits::kIndependent)) return put_join_on(op, *right, s);
+  if (has_trait(*op, OperatorTraits::kIndependent)) {
+    GRAFT_CHECK(right != nullptr);
+    return put_join_on(op, *right, s);
+  }
   OperatorAccess access = access_.of(*op, s->entity);
   if (right != nullptr) {  // runs again for each row
     access.other.add(right->all);
@@ -286,7 +291,8 @@ void EagerAnalysis::put_join_on(PlanNode* op, const Stream& right, Stream* s) {
   s->all.add(access.other);
   s->entity_once = s->one_row = false;
   if (op->op == PlanOp::kCartesianProduct) {  // the right side has ended when the left one begins
-    if (may_write(*op->left)) s->running = s->running_on_entity = {};  // then left ends first, and both have ended
+    if (has_side_effects(*op->left))
+      s->running = s->running_on_entity = {};  // then left ends first, and both have ended
     return;
   }
   if (op->op == PlanOp::kUnion) {  // the right side has not begun when the left one returns its rows
@@ -333,7 +339,7 @@ const char* EagerAnalysis::barrier_reason(const OperatorAccess& access, const St
 void EagerAnalysis::run_row_by_row(PlanNode* top, const PlanNode* lowest) {
   std::vector<PlanNode*> updates;
   for (PlanNode* op = top; op->left != nullptr && !has_trait(*op, OperatorTraits::kDrains); op = op->left) {
-    if (writes_itself(*op)) updates.push_back(op);
+    if (has_own_side_effects(*op)) updates.push_back(op);
     else if (op->right != nullptr) run_row_by_row(op->right, nullptr);
     if (op->op == PlanOp::kUnion) lowest = nullptr;
     if (op == lowest) break;

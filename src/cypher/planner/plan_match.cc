@@ -270,7 +270,7 @@ PlanNode* MatchBuilder::emit_join(QueryGraph* g, const MatchStep& step, MatchDon
   join->left = draft_.leaf_or_top(s);
   join->right = right.top;
   if (join->op != PlanOp::kCartesianProduct && step.build_right &&
-      !may_write(*join->left)) {  // a side that writes must run first
+      !has_side_effects(*join->left)) {  // a side that writes must run first
     std::swap(join->left, join->right);
     auto* by_hash = static_cast<PlanHashJoin*>(join);
     std::swap(by_hash->left_key, by_hash->right_key);

@@ -116,7 +116,7 @@ PlanStream PlanBuilder::single_query(const SingleQuery& part, PlanStream s, cons
   auto updates_left = std::ranges::count_if(part.clauses, may_overwrite);
   const auto all_updates = updates_left;
   for (size_t i = 0; i < part.clauses.size(); ++i) {
-    between_updates_ = updates_left > 0 && updates_left < all_updates && s.top != nullptr && may_write(*s.top) &&
+    between_updates_ = updates_left > 0 && updates_left < all_updates && s.top != nullptr && has_side_effects(*s.top) &&
                        part.clauses[i]->kind == ClauseKind::kMatch;
     updates_left -= may_overwrite(part.clauses[i]) ? 1 : 0;
     few_rows_wanted_ = before || (i + 1 < part.clauses.size() && limits(*part.clauses[i + 1]));

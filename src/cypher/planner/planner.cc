@@ -11,12 +11,13 @@ namespace graft::cypher {
 PlannedStatement plan_statement(const Statement& statement, Analysis analysis, std::shared_ptr<Arena> arena,
                                 const ProcedureRegistry& procedures, const graph::GraphView& view,
                                 PlannerOptions options, const DataKnowledge& knowledge) {
+  GRAFT_CHECK(!knowledge.fixed_graph || !analysis.effects.writes());
   PlanDraft draft(std::move(arena), std::move(analysis.slots), view.planning_catalog(), options);
   CardinalityEstimator estimates(view, draft.catalog(), knowledge);
   PlannedStatement out = PlanBuilder(&draft, &estimates, procedures, options).build(statement);
   if (options.uses(Optimisation::kKeyLookups)) add_key_lookups(&draft, estimates.statistics(), options);
   if (options.optimise) PlanRewriter(&draft, estimates).run();
-  EagerAnalysis(&draft.plan(), options.entity_parameters).run();
+  if (analysis.effects.writes()) EagerAnalysis(&draft.plan(), options.entity_parameters).run();
   mark_index_candidates(&draft.plan());
   out.plan = draft.finish();
   out.counts_used = estimates.take_counts_used();

@@ -61,6 +61,11 @@ class Effects {
   constexpr bool changes_records() const {
     return changes_users() || has_any({Effect::kChangesDatabases, Effect::kChangesMembers, Effect::kErasesHistory});
   }
+  // If false, the statement reads one fixed state of the graph from its start to its end. Its plan may then cache
+  // subqueries and reorder clauses, and has no barriers.
+  constexpr bool writes() const {
+    return changes_records() || has_any({Effect::kWritesGraph, Effect::kChangesSchema, Effect::kCommitsBatches});
+  }
 
  private:
   static constexpr uint32_t bit(Effect effect) { return uint32_t{1} << static_cast<unsigned>(effect); }

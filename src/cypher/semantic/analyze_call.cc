@@ -81,6 +81,8 @@ void Analyzer::call_procedure(CallProcedureClause* c, Scope* scope, bool standal
     fail("Procedure `" + info->name + "` can only be called on its own, not inside a query", c->position);
   if (info->server_side && c->optional)
     fail("Procedure `" + info->name + "` cannot be used with OPTIONAL CALL: use CALL", c->position);
+  if (info->server_side && c->where != nullptr)
+    fail("The rows of procedure `" + info->name + "` cannot be filtered: leave out WHERE", c->where->position);
   if (info->takes_type_names)
     quote_field_types(c->arguments, [&](const std::string& name) { return scope->contains(name); });
   call_arguments(c, *info, *scope, standalone);

@@ -73,7 +73,7 @@ class LookupPlanner {
       }
       if (!predicates.empty()) add_lookup(n, predicates, repeated);
       // The filter has to see the writes of the right side's later runs.
-      if (n->op != PlanOp::kApply || may_write(*n->right)) predicates.clear();
+      if (n->op != PlanOp::kApply || has_side_effects(*n->right)) predicates.clear();
       if (n->right != nullptr) visit(n->right, repeated || !has_trait(*n, OperatorTraits::kIndependent), predicates);
       predicates.clear();
     }

@@ -24,7 +24,7 @@ struct OrderSource {
 bool is_node_scan(const PlanNode& n) { return n.op == PlanOp::kAllNodesScan || n.op == PlanOp::kNodeByLabelScan; }
 
 bool hands_order_on(const PlanNode& n) {
-  if (n.right != nullptr && may_write(*n.right)) return false;  // the values may have changed since the seek
+  if (n.right != nullptr && has_side_effects(*n.right)) return false;  // the values may have changed since the seek
   if (n.op == PlanOp::kUnion) return static_cast<const PlanUnion&>(n).fallback_of != nullptr;
   return has_trait(n, OperatorTraits::kKeepsOrder) || n.op == PlanOp::kDistinct || n.op == PlanOp::kOptional;
 }

@@ -20,7 +20,7 @@ namespace {
 
 // Whether the operator can as well go on from the rows of all runs.
 bool takes_rows_singly(const PlanNode& n) {
-  return has_trait(n, OperatorTraits::kPerRow) && !has_trait(n, OperatorTraits::kWrites) && n.op != PlanOp::kApply;
+  return has_trait(n, OperatorTraits::kPerRow) && !has_trait(n, OperatorTraits::kSideEffects) && n.op != PlanOp::kApply;
 }
 
 bool reads_any_of(const PlanNode* plan, const std::vector<Slot>& slots) {
@@ -128,7 +128,7 @@ void PlanRewriter::run_once(PlanNode** link) {
   if (!semi &&
       (apply->op != PlanOp::kApply || apply->right->estimated_rows > kFewRows || apply->left->estimated_rows < 2))
     return;
-  if (!semi && may_write(*apply->left)) return;  // its writes would then come after the reads of the right side
+  if (!semi && has_side_effects(*apply->left)) return;  // its writes would then come after the reads of the right side
   if (apply->right->op == PlanOp::kArgument || reads_any_of(apply->right, apply->left->available) ||
       !is_deterministic(*apply->right))
     return;
