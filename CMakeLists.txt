@@ -49,6 +49,8 @@ endif()
 add_compile_options(-Wall -Wextra -Wno-missing-field-initializers -fno-omit-frame-pointer)
 if(CMAKE_CXX_COMPILER_ID STREQUAL "GNU")  # GCC spends a tenth of its time on garbage collection unless it may use 1 GB
   add_compile_options(--param=ggc-min-heapsize=1000000)
+  # These warnings depend on inlining, and are often wrong about unions and std::string.
+  add_compile_options(-Wno-maybe-uninitialized -Wno-restrict)
 endif()
 if(NOT CMAKE_SYSTEM_PROCESSOR STREQUAL "x86_64")  # members on different processors must compute the same results
   add_compile_options(-fsigned-char -ffp-contract=off)

@@ -6,12 +6,11 @@ file(GLOB benches CONFIGURE_DEPENDS ${CMAKE_CURRENT_SOURCE_DIR}/*.cc)
 foreach(source ${benches})
   get_filename_component(name ${source} NAME_WE)
   add_executable(bench_${name} ${source})
-  target_link_libraries(bench_${name} PRIVATE graft_server graft_cypher graft_replication graft_graph graft_raft
-    graft_storage graft_testing graft_env graft_base benchmark jemalloc)
+  graft_link_fastest_first(bench_${name} graft_server graft_testing benchmark jemalloc)
   add_dependencies(benchmarks bench_${name})
 endforeach()
 
 # The load generator of peers/short.py.
 add_executable(bench_load peers/load.cc)
-target_link_libraries(bench_load PRIVATE graft_server jemalloc)
+graft_link_fastest_first(bench_load graft_server jemalloc)
 add_dependencies(benchmarks bench_load)

@@ -1,8 +1,5 @@
-# graft_layer(<folder> DEPS <layers...> LIBS <libraries...> [COLD <subfolders...>] [TESTS_WITH <layer>])
-# One static library per folder of src/, from every *.cc below it except *_test.cc and *_main.cc.
-# The *_test.cc files become one GoogleTest program, <folder>_test, in build/bin. With TESTS_WITH they join the program
-# of that layer, which then links this library too.
-# COLD names subfolders whose speed does not matter. They compile in half the time, at -Og, into a second library.
+include(GraftUnits)
+
 function(graft_precompile target)
   if(GRAFT_PRECOMPILE)
     target_precompile_headers(${target} PRIVATE ${CMAKE_SOURCE_DIR}/cmake/precompiled.h)
@@ -10,7 +7,7 @@ function(graft_precompile target)
   endif()
 endfunction()
 
-# Unity batches never span folders, so a new file recompiles its own folder at most. A large folder is cut into equal parts.
+# For the preset `quick`. Unity batches never span folders, so a new file recompiles its own folder at most. A large folder is cut into equal parts.
 function(graft_batch_by_folder target)
   set(most_in_a_batch 24)
   set_target_properties(${target} PROPERTIES UNITY_BUILD_MODE GROUP)
@@ -45,7 +42,7 @@ function(graft_batch_tests target)
 endfunction()
 
 # Tests with models and generators, and without real timeouts. They can run at low priority.
-set(compute_only_layers storage graph algorithms cypher sim)
+set(compute_only_layers storage graph algorithms cypher cypher_scripts sim)
 set(sharded_layers cypher sim)
 
 # Tells ctest of a layer's test program. scripts/suites.py reads the labels.
@@ -68,74 +65,71 @@ function(graft_add_tests name)
   endforeach()
 endfunction()
 
+# graft_test_program(<name> SOURCES <files...> DEPS <layers...>)
+# The GoogleTest program <name>_test, in build/bin.
+function(graft_test_program name)
+  cmake_parse_arguments(A "" "" "SOURCES;DEPS" ${ARGN})
+  list(TRANSFORM A_DEPS PREPEND graft_)
+  add_executable(${name}_test ${A_SOURCES})
+  target_compile_definitions(${name}_test PRIVATE GRAFT_SOURCE_DIR="${CMAKE_SOURCE_DIR}" _GLIBCXX_ASSERTIONS)
+  graft_link_fastest_first(${name}_test ${A_DEPS} graft_testing gmock gtest gtest_main)
+  if(NOT name IN_LIST compute_only_layers)
+    target_compile_options(${name}_test PRIVATE -O0)
+  elseif(optimised_build)
+    # Most of their time is spent in the product. At -Og GCC warns wrongly; dev and quick keep -Werror.
+    target_compile_options(${name}_test PRIVATE -Og -Wno-error)
+  endif()
+  graft_precompile(${name}_test)
+  graft_batch_tests(${name}_test ${A_SOURCES})
+  if(NOT GRAFT_SANITIZER)  # like the programs: memory limits use its counters
+    target_link_libraries(${name}_test PRIVATE jemalloc)
+  endif()
+  if(CMAKE_BUILD_TYPE STREQUAL "Quick" AND CMAKE_CROSSCOMPILING AND name MATCHES "^(storage|graph)$")
+    target_compile_options(graft_${name} PRIVATE -Og)  # an emulator runs these tests, and is too slow at -O0
+    target_compile_options(${name}_test PRIVATE -Og)
+  endif()
+  graft_add_tests(${name})
+endfunction()
+
+# graft_layer(<folder> DEPS <layers...> LIBS <libraries...> [UNITS <units...>] [TESTS_WITH <layer>]
+#             [EXCEPT_TESTS <files...>])
+# One static library per folder of src/, from every *.cc below it except *_test.cc and *_main.cc. GraftUnits.cmake
+# explains UNITS. The *_test.cc files become the program <folder>_test, except for those that get a program of their
+# own. With TESTS_WITH they join the program of that layer, which then links this library too.
 function(graft_layer name)
-  cmake_parse_arguments(A "" "TESTS_WITH" "DEPS;LIBS;COLD" ${ARGN})
+  cmake_parse_arguments(A "" "TESTS_WITH" "DEPS;LIBS;UNITS;EXCEPT_TESTS" ${ARGN})
   set(dir ${CMAKE_CURRENT_SOURCE_DIR}/${name})
   file(GLOB_RECURSE sources CONFIGURE_DEPENDS ${dir}/*.cc)
   set(tests ${sources})
   list(FILTER tests INCLUDE REGEX "_test\\.cc$")
+  list(TRANSFORM A_EXCEPT_TESTS PREPEND ${dir}/)
+  list(REMOVE_ITEM tests ${A_EXCEPT_TESTS})
   list(FILTER sources EXCLUDE REGEX "(_test|_main)\\.cc$")
   list(TRANSFORM A_DEPS PREPEND graft_)
-  set(cold_sources)
-  if(A_COLD AND CMAKE_BUILD_TYPE STREQUAL "Release" AND NOT GRAFT_SANITIZER)
-    list(TRANSFORM A_COLD REPLACE "(.+)" "${dir}/\\1/*.cc")
-    file(GLOB cold_sources ${A_COLD})
-    list(FILTER cold_sources EXCLUDE REGEX "(_test|_main)\\.cc$")
-    list(REMOVE_ITEM sources ${cold_sources})
-  endif()
-  if(sources)
+  if(CMAKE_BUILD_TYPE STREQUAL "Release")
+    graft_add_units(${name} "${sources}" "${A_UNITS}")
+  else()
     add_library(graft_${name} STATIC ${sources})
-    set(scope PUBLIC)
     graft_precompile(graft_${name})
     graft_batch_by_folder(graft_${name} ${sources})
-    if(GRAFT_SANITIZER AND name MATCHES "^(storage|graph|algorithms)$")  # the inner loops of all tests above them
-      target_compile_options(graft_${name} PRIVATE -O1)
-    endif()
-  else()
-    add_library(graft_${name} INTERFACE)
-    set(scope INTERFACE)
   endif()
-  target_include_directories(graft_${name} ${scope} ${CMAKE_SOURCE_DIR}/src)
-  target_link_libraries(graft_${name} ${scope} ${A_DEPS} ${A_LIBS} Threads::Threads)
-  if(cold_sources)
-    add_library(graft_${name}_cold STATIC ${cold_sources})
-    graft_batch_by_folder(graft_${name}_cold ${cold_sources})
-    target_compile_options(graft_${name}_cold PRIVATE -Og -Wno-maybe-uninitialized)  # -Og draws false warnings
-    target_link_libraries(graft_${name}_cold PUBLIC graft_${name})
-    target_link_libraries(graft_${name} PUBLIC graft_${name}_cold)
-    set_target_properties(graft_${name} PROPERTIES LINK_INTERFACE_MULTIPLICITY 4)
+  if(GRAFT_SANITIZER AND name MATCHES "^(storage|graph|algorithms)$")  # the inner loops of all tests above them
+    target_compile_options(graft_${name} PRIVATE -O1)
   endif()
+  graft_inherit_units(graft_${name} ${A_DEPS})
+  target_include_directories(graft_${name} PUBLIC ${CMAKE_SOURCE_DIR}/src)
+  target_link_libraries(graft_${name} PUBLIC ${A_DEPS} ${A_LIBS} Threads::Threads)
   if(A_TESTS_WITH)
     target_sources(${A_TESTS_WITH}_test PRIVATE ${tests})
     target_link_libraries(${A_TESTS_WITH}_test PRIVATE graft_${name})
     graft_batch_tests(${A_TESTS_WITH}_test ${tests})
   elseif(tests)
-    add_executable(${name}_test ${tests})
-    target_compile_definitions(${name}_test PRIVATE GRAFT_SOURCE_DIR="${CMAKE_SOURCE_DIR}")
-    target_link_libraries(${name}_test PRIVATE graft_${name} graft_testing gmock gtest gtest_main)
-    if(NOT name IN_LIST compute_only_layers)
-      target_compile_options(${name}_test PRIVATE -O0)
-    elseif(CMAKE_BUILD_TYPE STREQUAL "Release" AND NOT GRAFT_SANITIZER)
-      # Most of their time is spent in the product. At -Og GCC warns wrongly; dev and quick keep -Werror.
-      target_compile_options(${name}_test PRIVATE -Og -Wno-error)
-    endif()
-    graft_precompile(${name}_test)
-    graft_batch_tests(${name}_test ${tests})
-    if(NOT GRAFT_SANITIZER)  # like the programs: memory limits use its counters
-      target_link_libraries(${name}_test PRIVATE jemalloc)
-    endif()
-    if(CMAKE_BUILD_TYPE STREQUAL "Quick" AND CMAKE_CROSSCOMPILING AND name MATCHES "^(storage|graph)$")
-      target_compile_options(graft_${name} PRIVATE -Og)  # an emulator runs these tests, and is too slow at -O0
-      target_compile_options(${name}_test PRIVATE -Og)
-    endif()
-    graft_add_tests(${name})
+    graft_test_program(${name} SOURCES ${tests} DEPS ${name})
   endif()
 endfunction()
 
 # graft_program(<program> <main.cc> DEPS <layers...> LIBS <libraries...>)
 # Those named lgraph_* are the product: they are installed, and part of the target `programs`.
-set(optimised_libraries server apoc gds cypher algorithms backup replication graph raft storage env base)
-list(TRANSFORM optimised_libraries PREPEND graft_)
 add_custom_target(programs)
 function(graft_program name main)
   cmake_parse_arguments(A "" "" "DEPS;LIBS" ${ARGN})
@@ -146,8 +140,7 @@ function(graft_program name main)
   endif()
   add_executable(${target} ${main})
   set_target_properties(${target} PROPERTIES OUTPUT_NAME ${name})
-  # Of several copies of an inline function the linker keeps the first, so optimised libraries precede the cold ones.
-  target_link_libraries(${target} PRIVATE ${A_DEPS} ${optimised_libraries} ${A_LIBS})
+  graft_link_fastest_first(${target} ${A_DEPS} ${A_LIBS})
   if(name MATCHES "^lgraph_")
     add_dependencies(programs ${target})
     install(TARGETS ${target} COMPONENT programs)

@@ -10,21 +10,22 @@
 namespace graft::cypher {
 namespace {
 
-constexpr double kUnbounded = std::numeric_limits<double>::infinity();
+constexpr double kInfiniteCoordinate = std::numeric_limits<double>::infinity();
 constexpr double kRoundingMargin = 1.000001;
 constexpr uint32_t kGlobeSrid = 4326, kGlobeWithHeightSrid = 4979;
 
 bool is_geographic(uint32_t srid) { return srid == kGlobeSrid || srid == kGlobeWithHeightSrid; }
 
 graph::PointBox whole_space(uint32_t srid) {
-  return {{srid, -kUnbounded, -kUnbounded, -kUnbounded}, {srid, kUnbounded, kUnbounded, kUnbounded}};
+  return {{srid, -kInfiniteCoordinate, -kInfiniteCoordinate, -kInfiniteCoordinate},
+          {srid, kInfiniteCoordinate, kInfiniteCoordinate, kInfiniteCoordinate}};
 }
 
 std::vector<graph::PointBox> split_at_date_line(const graph::PointBox& box) {
   if (!is_geographic(box.low.srid) || box.low.x <= box.high.x) return {box};
   std::vector<graph::PointBox> sides{box, box};
-  sides[0].high.x = kUnbounded;
-  sides[1].low.x = -kUnbounded;
+  sides[0].high.x = kInfiniteCoordinate;
+  sides[1].low.x = -kInfiniteCoordinate;
   return sides;
 }
 

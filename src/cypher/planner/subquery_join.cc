@@ -18,7 +18,7 @@ constexpr double kRequiredGain = 2;  // the join uses memory, and only one threa
 constexpr double kTrialShare = 1.0 / 16;
 
 // Both plans share the pattern's expressions, which therefore must not have plans of their own.
-bool can_be_planned_twice(const QueryGraph& g) {
+bool can_be_planned_as_join(const QueryGraph& g) {
   const auto is_plain = [](const GraphEdge& e) {
     return e.inner == nullptr && !e.bound && !e.needs_both_ends && e.step_predicates.empty();
   };
@@ -50,7 +50,7 @@ std::optional<MatchBuilder::SubqueryJoin> MatchBuilder::choose_subquery_join(con
                                                                              const PlanStream& s, JoinOrder* order) {
   const double runs = s.runs * s.rows;
   if (!estimates_.fixed_graph() || !draft_.chooses(Optimisation::kSubqueryJoins, runs > kRequiredGain) ||
-      !can_be_planned_twice(g))
+      !can_be_planned_as_join(g))
     return std::nullopt;
   const SlotSet arguments = arguments_of(g, s.bound, draft_);
   double nested_cost = nested.cost * s.runs;

@@ -50,7 +50,7 @@ void names_in(const PathPattern& path, Slot slot, Names* labels, Names* properti
   }
 }
 
-std::string quoted(const Names& names) {
+std::string quoted_in_hint(const Names& names) {
   std::string out;
   for (const std::string& name : names) out += (out.empty() ? "`" : ", `") + name + "`";
   return out;
@@ -66,7 +66,8 @@ std::string text_of(const Hint& hint) {
 
 std::string found_text(const Names& found, const std::string& kind, const std::string& kinds, const char* none) {
   if (found.empty()) return none;
-  return found.size() == 1 ? "only " + kind + quoted(found) + " was" : "only " + kinds + quoted(found) + " were";
+  return found.size() == 1 ? "only " + kind + quoted_in_hint(found) + " was"
+                           : "only " + kinds + quoted_in_hint(found) + " were";
 }
 
 }  // namespace
@@ -107,7 +108,7 @@ void Analyzer::check_hint(const Hint& hint, const MatchClause& c, const Scope& s
     return std::find(properties.begin(), properties.end(), key) != properties.end();
   });
   if (!all) {
-    refuse("index", std::string(hint.keys.size() > 1 ? "the properties " : "the property ") + quoted(hint.keys),
+    refuse("index", std::string(hint.keys.size() > 1 ? "the properties " : "the property ") + quoted_in_hint(hint.keys),
            found_text(properties, "", "", "none was"),
            "Supported predicates are: equality comparison, inequality (range) comparison, `STARTS WITH`, `IN` "
            "condition or checking property existence. The comparison cannot be performed between two property "

@@ -41,8 +41,10 @@ class RequestFlow : public std::enable_shared_from_this<RequestFlow> {
   void on_runner(Runner& runner, std::shared_ptr<Canceller> running, Work work, Then then);
 
   // Starts waiting for a replica callback, which may come on any role; `then(result)` follows on the io role.
-  template <class T, class Then>
-  std::function<void(Result<T>)> callback(Wait wait, Then then, std::shared_ptr<Canceller> running = nullptr);
+  // The callable's type is erased, because an instantiation for each lambda would be slow to compile.
+  template <class T>
+  std::function<void(Result<T>)> callback(Wait wait, std::function<void(Result<T>)> then,
+                                          std::shared_ptr<Canceller> running = nullptr);
 
  protected:
   // Handles queued requests.
@@ -112,16 +114,17 @@ void RequestFlow::on_runner(Runner& runner, std::shared_ptr<Canceller> running, 
   });
 }
 
-template <class T, class Then>
-std::function<void(Result<T>)> RequestFlow::callback(Wait wait, Then then, std::shared_ptr<Canceller> running) {
-  // std::function requires copyable callables, but `then` may be move-only.
+template <class T>
+std::function<void(Result<T>)> RequestFlow::callback(Wait wait, std::function<void(Result<T>)> then,
+                                                     std::shared_ptr<Canceller> running) {
+  using Then = std::function<void(Result<T>)>;
   auto shared_then = std::make_shared<Then>(std::move(then));
   return [self = shared_from_this(), number = begin_wait(wait, std::move(running)),
           shared_then](Result<T> result) mutable {
     self->io_.post([self, number, shared_then, result = std::move(result)]() mutable {
       if (!self->end_wait(number)) return;
       // The replica may keep its copy of this callback for longer than the versions that `then` leads to may be held.
-      Then once = std::move(*shared_then);
+      const Then once = std::exchange(*shared_then, nullptr);
       self->go_on([&] { once(std::move(result)); });
     });
   };
