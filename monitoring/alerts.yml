@@ -47,6 +47,20 @@ groups:
           summary: "{{ $labels.instance }} has seen {{ $value | humanize }} elections in 15 minutes."
           description: Each one interrupts writes. The network loses messages, or a machine or disk is overloaded.
 
+      - alert: GraftStatementQuarantined
+        expr: max by (job) (graft_quarantined_statements) > 0
+        labels: {severity: critical}
+        annotations:
+          summary: A statement has crashed a member, and all members refuse that statement.
+          description: CALL dbms.quarantine.list() names the user and the client. See docs/crashes.md.
+
+      - alert: GraftInternalErrors
+        expr: increase(graft_internal_errors_total[15m]) > 0
+        labels: {severity: warning}
+        annotations:
+          summary: "Statements have failed on {{ $labels.instance }} because of a bug in Graft."
+          description: The lines of the component "bug" in that member's log have the statements. See docs/crashes.md.
+
       - alert: GraftWritesRefused
         expr: graft_disk_free_bytes < graft_disk_needed_bytes
         labels: {severity: critical}

@@ -81,8 +81,10 @@ graft_program(next_lgraph_server replication/members/format.cc DEPS server)
 target_sources(next_lgraph_server PRIVATE $<TARGET_OBJECTS:lgraph_server>)
 target_compile_definitions(next_lgraph_server PRIVATE GRAFT_FORMATS_AHEAD=1)
 
+graft_program(faulty_lgraph_server ${CMAKE_SOURCE_DIR}/tests/cluster/faulty_server.cc DEPS server)
+
 graft_program(lgraph_backup tools/backup/lgraph_backup_main.cc DEPS tools LIBS CLI11::CLI11)
-graft_program(lgraph_server server/lgraph_server_main.cc DEPS server)
+graft_program(lgraph_server server/server_main.cc DEPS server)
 graft_program(lgraph_import tools/import/lgraph_import_main.cc DEPS tools)
 graft_program(lgraph_export tools/export/lgraph_export_main.cc DEPS tools)
 graft_program(graft_sim sim/graft_sim_main.cc DEPS sim LIBS CLI11::CLI11)

@@ -14,6 +14,7 @@ struct Row {
 constexpr Row kRows[] = {
     {ErrorCode::kInternal, "Neo.DatabaseError.General.UnknownError", false},
     {ErrorCode::kIo, "Neo.DatabaseError.General.UnknownError", false},
+    {ErrorCode::kQuarantined, "Neo.DatabaseError.Statement.ExecutionFailed", false},
     {ErrorCode::kCorruption, "Neo.DatabaseError.General.StorageDamageDetected", false},
     {ErrorCode::kInvalidArgument, "Neo.ClientError.Statement.ArgumentError", false},
     {ErrorCode::kNotFound, "Neo.ClientError.Statement.EntityNotFound", false},

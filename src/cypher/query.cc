@@ -67,6 +67,7 @@ class Prepared final : public PreparedQuery {
         used_databases_(statement.used_databases),
         copy_source_(copy_source_of(statement)),
         wait_(wait_of(statement)) {
+    fingerprint_ = statement_fingerprint(text);
     shape_.hash = checksum64(shape);
     shape_.text = std::move(shape);
     GRAFT_CHECK(planned_.type == QueryType::kRead || effects_.writes());
@@ -197,6 +198,11 @@ bool holds_entity(const graph::Value& value) {
   }
 }
 
+env::StatementIdentity identify_statement(std::string_view text, uint64_t fingerprint,
+                                          const ExecutionOptions& options) {
+  return {text, fingerprint, options.procedure_context.user, options.client, options.database};
+}
+
 class Engine final : public QueryEngine, public NestedStatements {
  public:
   Engine(std::shared_ptr<const ProcedureRegistry> procedures, PlannerOptions options, MemoryPool* plans)
@@ -209,7 +215,9 @@ class Engine final : public QueryEngine, public NestedStatements {
                                                                          const graph::GraphView& view,
                                                                          Planning* limits) override {
     if (auto cached = find_prepared(text, view)) return cached;
-    const env::RunningStatement running(text);
+    const env::RunningStatement running(limits == nullptr
+                                            ? env::StatementIdentity{.text = text}
+                                            : identify_statement(text, statement_fingerprint(text), limits->options()));
     try {
       FilterSampler sampler(view, limits == nullptr ? nullptr : &limits->options());
       const auto work = [&] { return choose_or_make(text, view, &sampler); };
@@ -219,10 +227,10 @@ class Engine final : public QueryEngine, public NestedStatements {
     } catch (Planning::Ended& ended) {
       return std::move(ended.why);
     } catch (const std::bad_alloc&) {
-      throw;                                 // for the caller's env::expendable
-    } catch (const std::exception& error) {  // from a library: it ends the statement, not the server
-      return QueryError{
-          ErrorCode::kInternal, std::string("Planning the query failed unexpectedly: ") + error.what(), {}};
+      throw;  // for the caller's env::expendable
+    } catch (const std::exception& exception) {
+      if (!running.is_outermost()) throw;  // the procedure that runs a nested statement might swallow a QueryError
+      return QueryError{ErrorCode::kInternal, internal_error(exception).message, {}};
     }
   }
 
@@ -257,6 +265,7 @@ class Engine final : public QueryEngine, public NestedStatements {
     options.nested = this;
     options.language = prepared.language();
     options.statement = prepared.text();
+    options.fingerprint = prepared.fingerprint();
     options.shape = prepared.shape().text;
     for (const Library& library : procedures_->libraries()) {
       if (library.convert_parameter == nullptr) continue;
@@ -303,7 +312,6 @@ class Engine final : public QueryEngine, public NestedStatements {
   std::variant<ServerCall, QueryError> server_call(const PreparedQuery& query, const graph::GraphView& view,
                                                    const ExecutionOptions& options) override {
     const PlanProcedureCall& call = *static_cast<const Prepared&>(query).server_side();
-    const env::RunningStatement running(static_cast<const Prepared&>(query).text());
     try {
       require_executable(*call.procedure, options.procedure_context);
       std::vector<graph::Value> arguments;

@@ -16,12 +16,14 @@
 #include "cypher/functions/temporal_text.h"
 #include "cypher/functions/zone_ids.h"
 #include "cypher/moment_text.h"
+#include "cypher/parser/fingerprint.h"
 #include "cypher/plan/planner_options.h"
 #include "cypher/planning.h"
 #include "cypher/procedures/registry.h"
 #include "cypher/runtime/effects.h"
 #include "cypher/runtime/execution.h"
 #include "cypher/runtime/import_hosts.h"
+#include "cypher/runtime/internal_error.h"
 #include "cypher/runtime/other_members.h"
 #include "cypher/runtime/scan_tallies.h"
 #include "cypher/search/vector_index.h"
@@ -91,9 +93,11 @@ class PreparedQuery {
   virtual bool is_large_pure_read(const graph::GraphView& /*view*/) const { return false; }
   const RunningTime& running_time() const { return running_time_; }
   const StatementShape& shape() const { return shape_; }
+  uint64_t fingerprint() const { return fingerprint_; }  // see parser/fingerprint.h
 
  protected:
   StatementShape shape_;
+  uint64_t fingerprint_ = 0;
 
  private:
   RunningTime running_time_;

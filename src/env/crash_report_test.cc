@@ -37,7 +37,7 @@ class CrashReport : public testing::Test {
     ThreadRunner role("victim");
     std::latch survived(1);
     role.post([&] {
-      const RunningStatement statement("RETURN\n1");
+      const RunningStatement statement({.text = "RETURN\n1"});
       crash();
       survived.count_down();
     });
@@ -61,10 +61,10 @@ TEST_F(CrashReport, NamesAFailedCheck) {
 
 TEST_F(CrashReport, ListsOnlyTheOutermostStatementsThatStillRun) {
   const auto crash = [] {
-    std::thread([] { const RunningStatement statement("ended"); }).join();
+    std::thread([] { const RunningStatement statement({.text = "ended"}); }).join();
     std::latch marked(1);
     std::thread other([&] {
-      const RunningStatement statement("RETURN 2"), inner("inner");
+      const RunningStatement statement({.text = "RETURN 2"}), inner({.text = "inner"});
       marked.count_down();
       while (true) ::pause();
     });

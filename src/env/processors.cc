@@ -7,6 +7,8 @@
 #include <mutex>
 #include <vector>
 
+#include "env/running_statement.h"
+
 namespace graft::env {
 
 Processors::Occupied::Occupied(Processors* processors) : processors_(processors) {
@@ -122,6 +124,7 @@ class Processors::Run : public std::enable_shared_from_this<Run> {
     lock.unlock();
     std::exception_ptr error;
     try {
+      const RunningStatement::Override mark(statement_);
       loop_.produce(thread, item);
     } catch (...) {
       error = std::current_exception();
@@ -133,8 +136,9 @@ class Processors::Run : public std::enable_shared_from_this<Run> {
   }
 
   Processors& processors_;
-  const ParallelLoop& loop_;  // valid until close() returns
-  std::mutex mutex_;          // guards all fields below
+  const ParallelLoop& loop_;                                                // valid until close() returns
+  const StatementIdentity* const statement_ = RunningStatement::current();  // likewise
+  std::mutex mutex_;                                                        // guards all fields below
   std::condition_variable changed_;
   std::vector<Outcome> outcomes_;  // a ring buffer, indexed by item
   std::vector<Helper> helpers_;

@@ -8,7 +8,7 @@ namespace graft::env {
 
 // One for each thread, on a cache line of its own. Slots are reused and never freed, so a signal handler can walk them.
 struct alignas(64) RunningStatement::Slot {
-  std::atomic<const std::string_view*> text{nullptr};
+  std::atomic<const StatementIdentity*> identity{nullptr};
   std::atomic<bool> in_use{true};
   Slot* next = nullptr;
 };
@@ -40,29 +40,41 @@ void take_slot_until_thread_ends() {
   thread_local const Lease lease;
 }
 
-}  // namespace
-
-RunningStatement::RunningStatement(std::string_view text) : text_(text) {
+void mark_thread(const StatementIdentity* identity) {
+  const StatementIdentity* const before = RunningStatement::current();
+  if (before == identity) return;
   if (own_statement_slot == nullptr) take_slot_until_thread_ends();
-  if (own_statement_slot->text.load(std::memory_order_relaxed) != nullptr) return;
-  slot_ = own_statement_slot;
-  slot_->text.store(&text_, std::memory_order_release);
-}
-
-// These two accesses and their counterparts in freeze_and_visit are sequentially consistent: either the visitor finds
-// the slot empty, or this thread finds the flag set.
-RunningStatement::~RunningStatement() {
-  if (slot_ == nullptr) return;
-  slot_->text = nullptr;
+  if (before == nullptr) return own_statement_slot->identity.store(identity, std::memory_order_release);
+  // These two accesses and their counterparts in freeze_and_visit are sequentially consistent: either the visitor does
+  // not find the former mark, or this thread finds the flag set.
+  own_statement_slot->identity = identity;
   while (statements_frozen) ::pause();
 }
+
+}  // namespace
+
+const StatementIdentity* RunningStatement::current() {
+  return own_statement_slot == nullptr ? nullptr : own_statement_slot->identity.load(std::memory_order_relaxed);
+}
+
+RunningStatement::RunningStatement(const StatementIdentity& identity)
+    : identity_(identity), outermost_(current() == nullptr) {
+  if (outermost_) mark_thread(&identity_);
+}
+
+RunningStatement::~RunningStatement() {
+  if (outermost_) mark_thread(nullptr);
+}
+
+RunningStatement::Override::Override(const StatementIdentity* identity) : outer_(current()) { mark_thread(identity); }
+RunningStatement::Override::~Override() { mark_thread(outer_); }
 
 void RunningStatement::freeze_and_visit(Visitor visit) {
   statements_frozen = true;
   for (const bool own : {true, false}) {
     for (const Slot* slot = statement_slots; slot != nullptr; slot = slot->next) {
-      const std::string_view* const text = slot->text;
-      if (text != nullptr && (slot == own_statement_slot) == own) visit(own, *text);
+      const StatementIdentity* const identity = slot->identity;
+      if (identity != nullptr && (slot == own_statement_slot) == own) visit(own, identity->text);
     }
   }
 }

@@ -1,5 +1,7 @@
 #include "env/task_runner.h"
 
+#include "env/running_statement.h"
+
 namespace graft::env {
 namespace {
 
@@ -11,6 +13,7 @@ thread_local const TaskRunner* current = nullptr;
 bool TaskRunner::is_current() const { return current == nullptr || current == this; }
 
 void TaskRunner::run(Task task) {
+  const RunningStatement::Override unmarked(nullptr);  // dispatch() may run the task in the middle of a statement
   const TaskRunner* outer = std::exchange(current, this);
   task();
   task = Task();  // destructors run on the role too

@@ -21,6 +21,7 @@
 #include "replication/commit/requests.h"
 #include "replication/health/history.h"
 #include "replication/health/member_health.h"
+#include "replication/health/quarantine.h"
 #include "replication/members/member_metrics.h"
 #include "replication/members/memory_budget.h"
 #include "replication/members/status_board.h"
@@ -61,6 +62,7 @@ struct ReplicaOptions {
   env::Transport::Accept accept_client;  // accepts forwarded client connections; null: refuse them
   std::shared_ptr<MemberMetrics> metrics = std::make_shared<MemberMetrics>();
   std::shared_ptr<MemoryBudget> memory = std::make_shared<MemoryBudget>();
+  std::shared_ptr<Quarantine> quarantine = std::make_shared<Quarantine>();
 };
 
 // An applied version, with what a backup needs to continue from it with the log.

@@ -67,7 +67,8 @@ void ReplicaCore::make_monitor() {
   ClusterMonitor::Options options;
   options.self = options_.self.id;
   options.election_timeout = options_.election_ticks * options_.tick_interval;
-  options.history_path = files_->directory() + "/history";
+  options.directory = files_->directory();
+  options.quarantine = options_.quarantine;
   options.cluster_id = files_->identity().cluster_id;
   options.filling = [this] { return snapshots_->receiving(); };
   monitor_ = std::make_unique<ClusterMonitor>(std::move(options), board_, *directory_, fs_, clock_, role(roles_.raft),
@@ -379,6 +380,10 @@ void ReplicaCore::on_call(CallKind kind, const Hello& hello, std::string request
   if (kind == CallKind::kRemove) return running_->membership().answer_remove(request, std::move(respond));
   if (kind == CallKind::kHistory) return respond(monitor_->encoded_history());
   if (kind == CallKind::kOutcome) return respond(running_->answer_outcome(request));
+  if (kind == CallKind::kQuarantine) {
+    monitor_->on_quarantine(request);
+    return respond("");
+  }
   if (kind == CallKind::kRoom) {
     respond("");
     running_->on_room_report(hello.from.id, request);

@@ -15,12 +15,14 @@
 #include "server/admin/jmx_metrics.h"
 #include "server/admin/pools_procedure.h"
 #include "server/admin/procedures.h"
+#include "server/admin/quarantine_procedures.h"
 #include "server/admin/reports.h"
 #include "server/admin/statement_procedures.h"
 #include "server/auth/users.h"
 #include "server/config/advertised.h"
 #include "server/http/origin.h"
 #include "server/vector_databases.h"
+#include "tables/csv_procedure.h"
 
 namespace graft::server {
 namespace {
@@ -121,6 +123,7 @@ Server::~Server() {
 Status Server::start(replication::ReplicaOptions options) {
   options.disk = &doors_.disk;
   memory_ = options.memory;
+  quarantine_ = options.quarantine;
   tenants_ = std::make_shared<Tenants>(roles_.worker, platform_.max_workers, &memory_->statements);
   options.accept_client = [this](std::shared_ptr<env::Connection> connection) {
     BoltServer* const clients = clients_;
@@ -135,6 +138,8 @@ Status Server::start(replication::ReplicaOptions options) {
   add_server_procedures(*registry, *replica_, config_, doors_.clock);
   add_erasure_procedures(*registry, *replica_);
   add_jmx_procedure(*registry, *replica_, doors_.files, config_.directory);
+  add_quarantine_procedures(*registry, *quarantine_, doors_.clock);
+  tools::add_csv_procedure(*registry);
   if (platform_.add_procedures != nullptr) platform_.add_procedures(*registry);
   if (config_.test_procedures) cypher::add_test_procedures(registry);
   engine_ = cypher::QueryEngine::create(registry, {}, &memory_->plans);
@@ -171,7 +176,8 @@ Status Server::start(replication::ReplicaOptions options) {
                               services.metrics,
                               [this] { return bolt_->connections(); },
                               certificates_,
-                              spill_};
+                              spill_,
+                              *quarantine_};
   const Site& site = site_.emplace(Site::Sources{config_, *replica_, metrics}, Page(doors_.files, config_.web));
   GRAFT_TRY_ASSIGN(bolt_, BoltServer::start(session_services(services, session_options(authenticator)), doors_.bolt,
                                             {config_.host, config_.bolt_port}, tls.get()));
@@ -191,6 +197,7 @@ SharedServices Server::shared_services() {
   services.limits.request_pool = &memory_->requests;
   services.process_memory = &memory_->process;
   services.tenants = tenants_;
+  services.quarantine = quarantine_;
   services.limits.transaction_timeout = std::chrono::milliseconds(config_.transaction_timeout_ms);
   services.limits.idle_timeout = std::chrono::milliseconds(config_.idle_transaction_timeout_ms);
   services.limits.slow_time = std::chrono::milliseconds(config_.slow_query_ms);
@@ -264,7 +271,7 @@ void Server::stop(std::function<void()> done) {
 
 std::string Server::status() const {
   return status_report(*replica_) + backup_report(backup_schedule_->report()) +
-         certificate_lines(certificates_.warnings());
+         certificate_lines(certificates_.warnings()) + warning_line(quarantine_->warning());
 }
 
 Status Server::check_page_origin(std::string_view origin, std::string_view host) const {

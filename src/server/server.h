@@ -74,7 +74,7 @@ struct ServerPlatform {
   std::function<uint64_t()> anonymous_bytes;  // see MemoryWatch
   size_t max_workers = UINT32_MAX;            // the most threads that the worker role may have
   bool workers_can_wait = true;               // whether a worker may block on rows from another member
-  void (*add_procedures)(cypher::ProcedureRegistry&) = nullptr;  // registers procedures from higher layers
+  void (*add_procedures)(cypher::ProcedureRegistry&) = nullptr;  // the test-only server's faults
 };
 
 // Derives the replica's options from the configuration. The caller must set default_password_record.
@@ -126,8 +126,9 @@ class Server {
   const ServerRoles roles_;
   const ServerPlatform platform_;
   env::Processors processors_;
-  std::deque<env::Processors> fewer_processors_;       // for databases with queryThreads
-  std::shared_ptr<replication::MemoryBudget> memory_;  // shared with the replica
+  std::deque<env::Processors> fewer_processors_;         // for databases with queryThreads
+  std::shared_ptr<replication::MemoryBudget> memory_;    // shared with the replica
+  std::shared_ptr<replication::Quarantine> quarantine_;  // likewise
   std::shared_ptr<Tenants> tenants_;
   std::optional<MemoryWatch> memory_watch_;
   const cypher::ImportDirectory imports_{&doors_.files, config_.import_directory};

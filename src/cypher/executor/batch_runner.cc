@@ -48,6 +48,7 @@ bool ends_statement(ErrorCode code) {
     case ErrorCode::kUnknownOutcome:
     case ErrorCode::kCorruption:
     case ErrorCode::kIo:
+    case ErrorCode::kQuarantined:
     case ErrorCode::kInternal: return true;
     default: return false;
   }

@@ -22,7 +22,7 @@ constexpr double kSearchWork = 64;
 const PlanNode* streamed_input(const PlanNode& node) {
   if (!has_trait(node, OperatorTraits::kParallel)) return nullptr;
   if (node.op != PlanOp::kNodeHashJoin && node.op != PlanOp::kValueHashJoin) return node.left;
-  return static_cast<const PlanHashJoin&>(node).keeps_left_order ? nullptr : node.right;
+  return static_cast<const PlanHashJoin&>(node).keeps_left_order ? nullptr : node.right.get();
 }
 
 bool runs_subquery(const Expr* e) {

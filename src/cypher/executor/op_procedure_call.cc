@@ -73,6 +73,7 @@ class ProcedureCallOperator final : public Operator {
         ++position_;
         continue;
       }
+      GRAFT_CHECK(values_.size() >= call_.procedure->outputs.size());
       auto at = static_cast<uint32_t>(sources_.size());
       for (const auto& [field, slot] : call_.yields) out_.column(slot).set(at, values_[field]);
       sources_.push_back(rows[position_]);

@@ -7,6 +7,7 @@
 #include "cypher/plan/describe.h"
 #include "cypher/plan/failure.h"
 #include "cypher/plan/plan_slots.h"
+#include "cypher/runtime/internal_error.h"
 #include "env/fiber.h"
 #include "env/memory_shortage.h"
 #include "env/running_statement.h"
@@ -57,7 +58,11 @@ class PlanExecution final : public Execution {
  public:
   PlanExecution(std::shared_ptr<const Plan> plan, std::string_view text, QueryMode mode, const graph::GraphView& view,
                 graph::GraphMutations* transaction, ExecutionOptions options)
-      : text_(text),
+      : plan_(plan),
+        user_(options.procedure_context.user),
+        client_(options.client),
+        database_(options.database),
+        identity_{text, options.fingerprint, user_, client_, database_},
         explain_(mode == QueryMode::kExplain),
         executor_(std::move(plan), mode, &view, transaction, std::move(options)) {
     if (executor_.plan().root->op == PlanOp::kProduceResults) {
@@ -65,15 +70,17 @@ class PlanExecution final : public Execution {
     }
   }
 
+  ~PlanExecution() override { destroying_.emplace(identity_); }
+
   Result<RowBatch> next(size_t max_rows, bool* done) override {
-    const env::RunningStatement running(text_);
+    const env::RunningStatement running(identity_);
     const env::Processors::Occupied occupied(executor_.context().options().processors);
     const QueryContext::Stretch stretch(executor_.context());
     return run(max_rows, done);
   }
 
   Status run_within(const std::function<Status()>& work) override {
-    const env::RunningStatement running(text_);
+    const env::RunningStatement running(identity_);
     QueryContext& context = executor_.context();
     const QueryContext::Stretch stretch(context);
     const size_t before = context.memory().heap_held();
@@ -139,8 +146,8 @@ class PlanExecution final : public Execution {
       });
     } catch (const QueryError& e) {
       return Error{e.code, e.message};
-    } catch (const std::exception& e) {  // from a library: it ends the statement, not the server
-      return Error{ErrorCode::kInternal, std::string("The query failed unexpectedly: ") + e.what()};
+    } catch (const std::exception& e) {
+      return internal_error(e);
     }
   }
 
@@ -199,7 +206,12 @@ class PlanExecution final : public Execution {
     if (position_ == rows.size()) batch_ = nullptr;
   }
 
-  const std::string_view text_;
+  // These precede the executor, so that a crash in the destruction of operators and values is attributed too.
+  const std::shared_ptr<const Plan> plan_;  // owns the text
+  const std::string user_, client_, database_;
+  const env::StatementIdentity identity_;
+  std::optional<env::RunningStatement> destroying_;
+
   bool explain_;
   Executor executor_;
   const std::vector<std::pair<std::string, Slot>>* columns_ = nullptr;  // null: no rows are returned
@@ -218,7 +230,6 @@ class PlanExecution final : public Execution {
 std::unique_ptr<Execution> start_execution(std::shared_ptr<const Plan> plan, std::string_view text, QueryMode mode,
                                            const graph::GraphView& view, graph::GraphMutations* transaction,
                                            ExecutionOptions options) {
-  const env::RunningStatement running(text);
   return std::make_unique<PlanExecution>(std::move(plan), text, mode, view, transaction, std::move(options));
 }
 

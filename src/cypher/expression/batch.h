@@ -28,13 +28,13 @@ class Batch {
 
   // The reference is valid as long as the batch.
   Column& column(Slot slot) {
-    std::unique_ptr<Chunk>& chunk = chunks_[static_cast<size_t>(slot) / kChunkColumns];
+    std::unique_ptr<Chunk>& chunk = chunks_[chunk_of(slot)];
     if (!chunk) [[unlikely]]
       chunk = std::make_unique<Chunk>();
     return (*chunk)[static_cast<size_t>(slot) % kChunkColumns];
   }
   const Column& column(Slot slot) const {
-    const std::unique_ptr<Chunk>& chunk = chunks_[static_cast<size_t>(slot) / kChunkColumns];
+    const std::unique_ptr<Chunk>& chunk = chunks_[chunk_of(slot)];
     return chunk ? (*chunk)[static_cast<size_t>(slot) % kChunkColumns] : unset();
   }
   uint32_t count() const { return selected ? static_cast<uint32_t>(selection.size()) : size; }
@@ -55,6 +55,11 @@ class Batch {
   static constexpr size_t kChunkColumns = 8;
   using Chunk = std::array<Column, kChunkColumns>;
   static const Column& unset();
+  size_t chunk_of(Slot slot) const {
+    const size_t chunk = static_cast<size_t>(slot) / kChunkColumns;
+    GRAFT_CHECK(chunk < chunks_.size());
+    return chunk;
+  }
 
   std::vector<std::unique_ptr<Chunk>> chunks_;  // null: none of its columns was ever set
 };

@@ -11,6 +11,7 @@
 #include <utility>
 #include <vector>
 
+#include "cypher/parser/plan_link.h"
 #include "cypher/parser/position.h"
 #include "graph/catalog/catalog.h"
 #include "graph/value/ids.h"
@@ -201,7 +202,7 @@ struct Expr {
   std::span<const std::string> spelling;
   // Resolved
   const FunctionInfo* function = nullptr;
-  PlanNode* plan = nullptr;     // runs with the row as its argument
+  PlanLink plan;                // runs with the row as its argument
   std::vector<Slot> arguments;  // with plan: slots of the outer row that it reads
 };
 

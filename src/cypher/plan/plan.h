@@ -88,13 +88,14 @@ enum class PlanOp : uint8_t {
   kUnion,
   kMemoize,  // the right child is optional
 };
+// The operators are listed by the number of their children.
+inline constexpr PlanOp kFirstUnaryOp = PlanOp::kExpandAll, kFirstBinaryOp = PlanOp::kApply;
 
 struct KeyLookup;  // key_lookup.h
 
 struct PlanNode {
   PlanOp op;
-  PlanNode* left = nullptr;
-  PlanNode* right = nullptr;
+  PlanLink left, right;
   double estimated_rows = 0;
   std::vector<Slot> available;
   const KeyLookup* lookup = nullptr;  // of a scan or an expansion; null: none
@@ -447,7 +448,7 @@ struct PlanMemoize : PlanNode {
 
 struct Plan {
   std::shared_ptr<Arena> arena;  // owns everything below
-  PlanNode* root = nullptr;      // kProduceResults or kEmptyResult
+  PlanLink root;                 // kProduceResults or kEmptyResult
   std::vector<SlotInfo> slots;
   int node_count = 0;  // PlanNode::id < node_count
   std::vector<IndexCandidate> index_candidates;

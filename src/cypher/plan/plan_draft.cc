@@ -95,7 +95,7 @@ void PlanDraft::push_leaf(PlanStream* s, PlanNode* leaf, double rows) {
   place(s, apply, rows);
 }
 
-void PlanDraft::replace(PlanNode** link, PlanNode* by, PlanNode* left, std::vector<Slot> available, double rows) {
+void PlanDraft::replace(PlanLink* link, PlanNode* by, PlanNode* left, std::vector<Slot> available, double rows) {
   by->left = left;
   by->available = std::move(available);
   by->estimated_rows = rows;

@@ -16,7 +16,7 @@ namespace graft::cypher {
 
 // A chain of operators under construction. top is null while there is nothing but the argument row.
 struct PlanStream {
-  PlanNode* top = nullptr;
+  PlanLink top;
   SlotSet bound;
   double rows = 1;
   double runs = 1;                  // how often it runs: once per row outside
@@ -63,7 +63,7 @@ class PlanDraft {
   // The stream's top; an Argument if there was none.
   PlanNode* leaf_or_top(PlanStream* s);
   // Puts `by`, with `left` below it, where *link points.
-  void replace(PlanNode** link, PlanNode* by, PlanNode* left, std::vector<Slot> available, double rows);
+  void replace(PlanLink* link, PlanNode* by, PlanNode* left, std::vector<Slot> available, double rows);
 
   // Enclose the planning of an expression's subquery; end_subplan returns its top. A subplan runs on top of the stack
   // of the plan around it, so their depths count together.

@@ -165,7 +165,7 @@ absl::flat_hash_map<const PlanNode*, const PlanNode*> find_sequences(const std::
 }
 
 // Inserts `op` as the new input of `above`.
-void put_between(PlanNode* op, PlanNode* above, PlanNode* PlanNode::* side = &PlanNode::left) {
+void put_between(PlanNode* op, PlanNode* above, PlanLink PlanNode::* side = &PlanNode::left) {
   op->left = above->*side;
   op->available = op->left->available;
   op->estimated_rows = op->left->estimated_rows;

@@ -1,5 +1,6 @@
 #include "cypher/planner/planner.h"
 
+#include "cypher/plan/plan_verifier.h"
 #include "cypher/planner/eager_analysis.h"
 #include "cypher/planner/index_candidates.h"
 #include "cypher/planner/plan_builder.h"
@@ -20,6 +21,7 @@ PlannedStatement plan_statement(const Statement& statement, Analysis analysis, s
   if (analysis.effects.writes()) EagerAnalysis(&draft.plan(), options.entity_parameters).run();
   mark_index_candidates(&draft.plan());
   out.plan = draft.finish();
+  verify_plan(*out.plan, analysis.effects);
   out.counts_used = estimates.take_counts_used();
   out.samples_used = estimates.take_samples_used();
   out.proofs_used = estimates.take_proofs_used();

@@ -193,6 +193,8 @@ struct ExecutionOptions : ExecutionLimits, ExecutionServices, StateBetweenRuns {
   LanguageVersion language = LanguageVersion::kCypher5;  // set by QueryEngine::start
   std::string_view statement;                            // the same; of a long text only the first bytes
   std::string_view shape;                                // the same: parser/shape.h
+  uint64_t fingerprint = 0;                              // the same: parser/fingerprint.h
+  std::string client;                                    // address and port, for the report of a bug
   int nesting = 0;                                       // the nested statements that are running, one within the other
   uint64_t morsel_rows = 32768;                          // the work of one morsel: executor/morsels.h
   bool row_by_row = false;                               // the oracle of tests: boxed values, one row at a time

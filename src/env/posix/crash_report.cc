@@ -18,6 +18,8 @@
 #include <utility>
 
 #include "base/failed_check.h"
+#include "env/posix/crash_notice.h"
+#include "env/posix/supervisor.h"
 #include "env/running_statement.h"
 #include "env/scratch_mapping.h"
 
@@ -104,6 +106,25 @@ class CrashLine {
   size_t size_ = 0;
 };
 
+void open_crash_log() {
+  if (!crash_options->log_file.empty())
+    crash_log = ::open(crash_options->log_file.c_str(), O_WRONLY | O_APPEND | O_CREAT | O_CLOEXEC, 0644);
+}
+
+// No statement is at fault for a signal from another process, or for SIGBUS, which a failing disk causes.
+const StatementIdentity* statement_at_fault(int number, const siginfo_t& info) {
+  const StatementIdentity* const statement = RunningStatement::current();
+  const bool own_fault = number != SIGBUS && (info.si_code > 0 || info.si_pid == ::getpid());
+  return own_fault && statement != nullptr && statement->fingerprint != 0 ? statement : nullptr;
+}
+
+void report_origin(const StatementIdentity& statement) {
+  CrashLine line;
+  line.text("this thread's statement has the fingerprint ").number(statement.fingerprint, 16, 16);
+  line.text(", and came from ").text(statement.client).text(", user '").text(statement.user);
+  line.text("', database '").text(statement.database).text("'").write();
+}
+
 void report_signal(int number, const siginfo_t& info) {
   char thread[16] = {};
   ::prctl(PR_GET_NAME, thread);
@@ -148,6 +169,8 @@ void handle_signal(int number, const struct sigaction& action) {
 }
 
 [[noreturn]] void die_of_fatal_signal(int) {
+  if (sigset_t pending; ::sigpending(&pending) == 0 && sigismember(&pending, SIGTERM) == 1)
+    tell_supervisor(ServerEvent::kStopRequested);
   struct sigaction action{};
   action.sa_handler = SIG_DFL;
   handle_signal(fatal_signal, action);
@@ -163,11 +186,17 @@ void on_fatal_signal(int number, siginfo_t* info, void*) {
   struct sigaction timeout{};
   timeout.sa_handler = die_of_fatal_signal;
   handle_signal(SIGALRM, timeout);
+  const StatementIdentity* const at_fault = statement_at_fault(number, *info);
+  if (at_fault != nullptr) {  // before the report, which a full pipe or a hanging disk may block
+    tell_supervisor(ServerEvent::kCrashedInStatement);
+    ::alarm(kCrashNoticeSeconds + kReportTimeoutSeconds);
+    give_crash_notice(*at_fault);
+  }
   ::alarm(kReportTimeoutSeconds);
-  if (!crash_options->log_file.empty())
-    crash_log = ::open(crash_options->log_file.c_str(), O_WRONLY | O_APPEND | O_CREAT | O_CLOEXEC, 0644);
+  open_crash_log();
   report_signal(number, *info);
   RunningStatement::freeze_and_visit(report_statement);
+  if (at_fault != nullptr) report_origin(*at_fault);
   size_t frames = 0;
   _Unwind_Backtrace(report_frame, &frames);  // last, since a damaged stack may end the process here
   die_of_fatal_signal(number);
@@ -203,6 +232,15 @@ class SignalStack {
 }  // namespace
 
 void use_signal_stack() { thread_local const SignalStack stack; }
+
+void write_crash_line(const CrashReportOptions& options, std::string_view text) {
+  GRAFT_CHECK(crash_options == nullptr);
+  crash_options = &options;
+  open_crash_log();
+  CrashLine().text(text).write();
+  if (crash_log >= 0) ::close(std::exchange(crash_log, -1));
+  crash_options = nullptr;
+}
 
 void report_fatal_signals(CrashReportOptions options) {
   crash_options = new CrashReportOptions(std::move(options));  // never destroyed: a signal may come during exit

@@ -5,6 +5,7 @@
 // enabled.
 
 #include <string>
+#include <string_view>
 
 namespace graft::env {
 
@@ -17,6 +18,9 @@ struct CrashReportOptions {
 
 // Call once, from the main thread.
 void report_fatal_signals(CrashReportOptions options);
+
+// Writes one line like those of a report. For a process that has no log writer, because it must not start threads.
+void write_crash_line(const CrashReportOptions& options, std::string_view text);
 
 // Gives the calling thread an alternate signal stack, so that a stack overflow in the thread or in one of its fibers
 // can be reported. Call at the start of every thread.

@@ -19,6 +19,7 @@
 
 #include "env/fiber.h"
 #include "env/posix/machine.h"
+#include "env/posix/supervisor.h"
 
 namespace graft::env {
 namespace {
@@ -113,12 +114,17 @@ Result<std::unique_ptr<PidFile>> PidFile::create(const std::string& path) {
     file->path_.clear();  // another process's: not ours to remove
     return Error{ErrorCode::kUnavailable, path + ": held by another process: the server runs already"};
   }
-  const std::string text = std::to_string(::getpid()) + "\n";
-  if (::ftruncate(descriptor, 0) != 0 ||
-      ::pwrite(descriptor, text.data(), text.size(), 0) != static_cast<ssize_t>(text.size())) {
-    return system_error(path, "write");
-  }
+  GRAFT_TRY(file->write_own_pid());
   return file;
+}
+
+// Truncates last, so that a reader never finds the file of a running server empty.
+Status PidFile::write_own_pid() {
+  const std::string text = std::to_string(::getpid()) + "\n";
+  if (::pwrite(descriptor_, text.data(), text.size(), 0) != std::ssize(text) ||
+      ::ftruncate(descriptor_, std::ssize(text)) != 0)
+    return system_error(path_, "write");
+  return {};
 }
 
 PidFile::~PidFile() {
@@ -158,7 +164,10 @@ Signal wait_for_signal(Duration timeout) {
       if (number < 0 && errno == EAGAIN) return Signal::kTimeout;
     }
     if (number == kWakeUpSignal) return Signal::kWakeUp;
-    if (number > 0) return Signal::kStop;
+    if (number > 0) {
+      tell_supervisor(ServerEvent::kStopRequested);
+      return Signal::kStop;
+    }
   }
 }
 

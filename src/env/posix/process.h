@@ -21,6 +21,7 @@ class Launch {
   ~Launch();
   void ready();                         // the parent exits with 0
   void failed(const std::string& why);  // the parent prints it and exits with 1
+  void close() { tell(""); }            // leaves the report to a child process
 
  private:
   void tell(const std::string& text);
@@ -36,6 +37,8 @@ class PidFile {
  public:
   static Result<std::unique_ptr<PidFile>> create(const std::string& path);
   ~PidFile();
+  // For a child that has inherited the file and its lock.
+  Status write_own_pid();
 
  private:
   PidFile(std::string path, int descriptor) : path_(std::move(path)), descriptor_(descriptor) {}

@@ -179,8 +179,8 @@ Status trace_setup(const TraceOptions& options) {
   return {};
 }
 
-void trace_fatal_signals(std::string program, const TraceOptions& options) {
-  report_fatal_signals({std::move(program), log_file(options), options.terminal, state().json});
+CrashReportOptions crash_report_options(std::string program, const TraceOptions& options) {
+  return {std::move(program), log_file(options), options.terminal, state().json};
 }
 
 void trace_sink(Sink sink, TraceLevel level) {

@@ -4,6 +4,7 @@
 
 #include <string>
 
+#include "env/posix/crash_report.h"
 #include "env/trace.h"
 
 namespace graft::env {
@@ -11,8 +12,8 @@ namespace graft::env {
 // Each line becomes a JSON object: time, level, component, message. Call before trace_setup.
 void trace_as_json();
 
-// From now on a fatal signal is reported where the trace goes (crash_report.h). Call after trace_setup.
-void trace_fatal_signals(std::string program, const TraceOptions& options);
+// Options that send a crash report where the trace goes. Call after trace_as_json.
+CrashReportOptions crash_report_options(std::string program, const TraceOptions& options);
 
 // Reports how many lines trace_limited has suppressed, and resets its limits. Call once a minute and at shutdown.
 void trace_suppressed();

@@ -250,7 +250,7 @@ std::unique_ptr<storage::Fork> Lane::take_ready(const Chain::Batch& batch, const
   return std::move(ready->fork);
 }
 
-// One job was too large, so the batch's fork is dropped. The other jobs have no results yet.
+// One job was too large or met a bug, so the batch's fork is dropped. The other jobs have no results yet.
 void Lane::run_again(std::vector<Ran> ran) {
   MutexLock lock(mutex_);
   for (auto it = ran.rbegin(); it != ran.rend(); ++it) queue_.push_first(std::move(it->job));
@@ -275,6 +275,10 @@ void Lane::run_job(const Chain::Batch& batch, ForkWriter& writer, std::shared_pt
   const uint64_t made_before = writer.fork().bytes_made();
   graph::GraphTransaction::Savepoint savepoint = transaction.savepoint();
   Result<LaneJob::Next> next = job->run(transaction, batch, batch.leadership->recent_writes);
+  if (!next.ok() && next.error().code == ErrorCode::kInternal) {  // a bug may have left a change half done
+    made->spoilt = true;
+    return job->finish(std::move(next).error());
+  }
   const bool handed_on = next.ok() && *next == LaneJob::Next::kHandedOn;
   Status done;
   if (!next.ok()) done = std::move(next).error();

@@ -8,6 +8,7 @@
 #include "base/checksum.h"
 #include "base/version.h"
 #include "env/duration_text.h"
+#include "env/printable.h"
 #include "env/trace_limited.h"
 
 namespace graft::replication {
@@ -50,12 +51,22 @@ ClusterMonitor::ClusterMonitor(Options options, StatusBoard& board, const PeerDi
       directory_(directory),
       clock_(clock),
       role_(std::move(raft_role)),
-      file_(fs, options_.history_path, std::move(background)),
+      file_(fs, options_.directory + "/history", background),
+      quarantine_file_(fs, options_.directory + "/quarantine", background),
       leaders_(options_.self, options_.election_timeout, clock.monotonic()),
       cluster_id_(options_.cluster_id),
-      history_(file_.load(cluster_id_)),
       started_wall_(clock.wall()),
-      last_poll_(clock.monotonic()) {}
+      last_poll_(clock.monotonic()) {
+  if (const std::string bytes = file_.load(); !bytes.empty()) {
+    Result<History> history = decode_history(bytes, cluster_id_);
+    if (history.ok()) history_ = std::move(*history);
+    else
+      env::trace(env::TraceLevel::kInfo, "cluster", "{}/history is not used: {}", options_.directory,
+                 history.error().message);
+  }
+  on_quarantine(quarantine_file_.load());
+  options_.quarantine->merge(read_crash_record(fs, options_.directory, options_.self), clock.wall());
+}
 
 void ClusterMonitor::start() {
   ClusterEvent started = event(event_kind::kStarted, options_.self, "started", fmt::format("version {}", kVersion));
@@ -66,8 +77,13 @@ void ClusterMonitor::start() {
 }
 
 std::vector<MemberHealth> ClusterMonitor::health() const {
+  const std::string warning = options_.quarantine->warning();
   MutexLock lock(mutex_);
-  return health_;
+  std::vector<MemberHealth> health = health_;
+  for (MemberHealth& member : health) {
+    if (member.reason.empty()) member.reason = warning;
+  }
+  return health;
 }
 
 std::vector<ClusterEvent> ClusterMonitor::events() const {
@@ -97,6 +113,7 @@ void ClusterMonitor::look() {
   const ReplicaStatus status = board_.status();
   if (!status.cluster_id.empty()) cluster_id_ = status.cluster_id;
   commit_ = std::max(commit_, status.raft.commit);
+  publish_quarantine();
   report_self(status);
   if (status.state != ReplicaState::kServing || options_.filling()) leaders_.on_out_of_service(clock_.monotonic());
   if (is_attentive()) {
@@ -268,6 +285,7 @@ void ClusterMonitor::on_snapshot_installed(raft::MemberId from, raft::LogIndex i
 void ClusterMonitor::on_peer_report(raft::MemberId id, SelfReport report) {
   GRAFT_CHECK(role_.is_current());
   Watched& watched = watched_[id];
+  if (!report.quarantine.empty()) on_quarantine(report.quarantine);
   const uint64_t theirs = report.history_checksum;
   watched.tracker.on_report(std::move(report));
   const bool news = theirs != 0 && theirs != self_report_.history_checksum && theirs != watched.fetched;
@@ -284,6 +302,7 @@ std::string ClusterMonitor::self_report() const {
   SelfReport report = self_report_;
   report.wall = clock_.wall();
   report.profile = board_.speed(options_.self).profile;
+  if (!options_.quarantine->empty()) report.quarantine = encode_quarantine(options_.quarantine->entries());
   if (board_.is_leaving()) {
     report.ready = false;
     report.cut_off = true;  // older programs keep a member in their routing tables unless it is cut off
@@ -308,6 +327,29 @@ ClusterEvent ClusterMonitor::event(const char* kind, raft::MemberId member, std:
 void ClusterMonitor::record(ClusterEvent event) {
   GRAFT_CHECK(role_.is_current());
   if (history_.add(std::move(event))) history_changed_ = true;
+}
+
+// Every member records the same event for a crash, so the merged history has that event once.
+void ClusterMonitor::publish_quarantine() {
+  if (options_.quarantine->empty() && quarantined_.empty()) return;
+  options_.quarantine->merge({}, clock_.wall());
+  std::vector<QuarantineEntry> entries = options_.quarantine->entries();
+  if (entries == quarantined_) return;
+  for (const QuarantineEntry& entry : entries) {
+    if (entry.cleared || std::ranges::count(quarantined_, entry) != 0) continue;
+    const ClusterEvent crash{
+        .time = entry.crashed_at,
+        .kind = event_kind::kQuarantine,
+        .member = entry.member,
+        .summary = fmt::format("node {} crashed in a statement", entry.member),
+        .detail = fmt::format("statement {} is refused for an hour, or until dbms.quarantine.clear() is called",
+                              entry.fingerprint_text())};
+    env::trace(env::TraceLevel::kError, "cluster", "{} of user '{}' in database '{}', sent from {}: {}", crash.summary,
+               env::printable(entry.user), env::printable(entry.database), env::printable(entry.client), crash.detail);
+    record(crash);
+  }
+  quarantine_file_.store(encode_quarantine(entries));
+  quarantined_ = std::move(entries);
 }
 
 void ClusterMonitor::publish_history() {

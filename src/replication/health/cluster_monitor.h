@@ -11,9 +11,11 @@
 #include <string>
 #include <vector>
 
+#include "replication/health/history.h"
 #include "replication/health/history_file.h"
 #include "replication/health/leader_watch.h"
 #include "replication/health/member_health.h"
+#include "replication/health/quarantine.h"
 #include "replication/peers/peer_directory.h"
 
 namespace graft::replication {
@@ -23,11 +25,12 @@ class ClusterMonitor {
   struct Options {
     raft::MemberId self = 0;
     env::Duration election_timeout{0};
-    std::string history_path;
+    std::string directory;
+    std::shared_ptr<Quarantine> quarantine;
     std::string cluster_id;         // empty: not known yet
     std::function<bool()> filling;  // whether a snapshot is being received
   };
-  // Reads the history's file. Any thread.
+  // Reads the files of the history and the quarantine. Any thread.
   ClusterMonitor(Options options, StatusBoard& board, const PeerDirectory& directory, env::FileSystem& fs,
                  const env::Clock& clock, env::RoleHandle raft_role, env::RoleHandle background);
 
@@ -41,6 +44,7 @@ class ClusterMonitor {
   // ---- from and for other members
   void on_peer_applied(raft::MemberId id, raft::LogIndex applied);
   void on_peer_report(raft::MemberId id, SelfReport report);
+  void on_quarantine(std::string_view bytes) { options_.quarantine->merge(decode_quarantine(bytes), clock_.wall()); }
   void on_message(raft::MemberId from);
   std::string self_report() const;
   std::string encoded_history() const { return encode_history(history_, cluster_id_); }
@@ -70,13 +74,15 @@ class ClusterMonitor {
   ClusterEvent event(const char* kind, raft::MemberId member, std::string_view what, std::string detail) const;
   void record(ClusterEvent event);
   void publish_history();
+  void publish_quarantine();
 
   const Options options_;
   StatusBoard& board_;
   const PeerDirectory& directory_;
   const env::Clock& clock_;
   env::RoleHandle role_;
-  HistoryFile file_;
+  HistoryFile file_, quarantine_file_;
+  std::vector<QuarantineEntry> quarantined_;  // as last published
   LeaderWatch leaders_;
   std::string cluster_id_;
   History history_;

@@ -23,6 +23,7 @@ inline constexpr char kAway[] = "away";
 inline constexpr char kBack[] = "back";  // duration: of the absence
 inline constexpr char kStarted[] = "started";
 inline constexpr char kFailed[] = "failed";
+inline constexpr char kQuarantine[] = "quarantine";  // a statement has crashed the member
 inline constexpr char kMembership[] = "membership";
 inline constexpr char kSnapshot[] = "snapshot";  // duration: of the transfer
 }  // namespace event_kind

@@ -4,14 +4,9 @@
 
 namespace graft::replication {
 
-History HistoryFile::load(std::string_view cluster_id) const {
-  const Result<bool> exists = fs_.exists(path_);
-  if (!exists.ok() || !*exists) return {};
-  const Result<std::string> bytes = fs_.read_file(path_);
-  Result<History> history = bytes.ok() ? decode_history(*bytes, cluster_id) : Result<History>(bytes.error());
-  if (history.ok()) return std::move(*history);
-  env::trace(env::TraceLevel::kInfo, "cluster", "{} is not used: {}", path_, history.error().message);
-  return {};
+std::string HistoryFile::load() const {
+  Result<std::string> bytes = fs_.read_file(path_);
+  return bytes.ok() ? std::move(*bytes) : std::string();
 }
 
 void HistoryFile::store(std::string bytes) {
@@ -22,7 +17,7 @@ void HistoryFile::store(std::string bytes) {
   background_.post([this] {
     const Status written = write_pending();
     if (written.ok()) return;
-    env::trace_limited(env::TraceLevel::kWarning, "cluster", "the history is not stored: {}", written.error().message);
+    env::trace_limited(env::TraceLevel::kWarning, "cluster", "{} is not stored: {}", path_, written.error().message);
   });
 }
 

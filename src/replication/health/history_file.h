@@ -6,18 +6,17 @@
 #include "base/mutex.h"
 #include "env/file.h"
 #include "env/role_handle.h"
-#include "replication/health/history.h"
 
 namespace graft::replication {
 
-// Keeps the history across restarts. The file is never synced and its errors are only traced: the other members still
-// have anything lost to a power failure or a full disk.
+// Keeps the history, or the quarantine, across restarts. The file is never synced and its errors are only traced: the
+// other members still have anything lost to a power failure or a full disk.
 class HistoryFile {
  public:
   HistoryFile(env::FileSystem& fs, std::string path, env::RoleHandle background)
       : fs_(fs), path_(std::move(path)), background_(std::move(background)) {}
 
-  History load(std::string_view cluster_id) const;  // at the start; waits for the disk
+  std::string load() const;  // at the start; waits for the disk. Empty: the file is missing or unreadable
   // Any role; never waits. While the disk is busy, only the newest content is kept.
   void store(std::string bytes);
 

@@ -50,6 +50,7 @@ std::string encode_self_report(const SelfReport& report) {
   out.u8(report.profile.fsync_is_recent ? 1 : 0);
   write_latency(&out, report.profile.commit_time);
   out.varint(report.profile.erasure);
+  out.bytes(report.quarantine);
   return bytes;
 }
 
@@ -65,6 +66,7 @@ SelfReport decode_self_report(std::string_view bytes) {
   if (!in.done())
     report.profile = {env::printable(in.bytes()), in.u32(), read_latency(&in), in.u8() != 0, read_latency(&in)};
   if (!in.done()) report.profile.erasure = in.varint();
+  if (!in.done()) report.quarantine = in.bytes();
   if (!in.ok() || report.health > Health::kFailed) return {};
   return report;
 }

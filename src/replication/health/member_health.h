@@ -42,6 +42,7 @@ struct SelfReport {
   bool cut_off = false;
   std::optional<env::Duration> wall;  // its clock when it sent the report
   MemberProfile profile;              // sent only together with `wall`
+  std::string quarantine = {};        // likewise; see encode_quarantine. Empty: there are no entries
 };
 std::string encode_self_report(const SelfReport& report);
 // What an older program leaves out has its default, as has all of a malformed report.

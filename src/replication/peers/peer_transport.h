@@ -32,7 +32,8 @@ enum class CallKind : uint8_t {
   kRoom = 5,
   kReinstate = 6,
   kHistory = 7,
-  kOutcome = 12
+  kOutcome = 12,
+  kQuarantine = 13
 };
 using Respond =
     std::function<void(std::string answer)>;  // any role, at most once; without an answer the connection closes

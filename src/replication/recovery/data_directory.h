@@ -34,6 +34,9 @@ class DataDirectory {
   // kUnsupported: a newer program has written it.
   static Result<std::unique_ptr<DataDirectory>> open(env::FileSystem& fs, const std::string& path);
 
+  // Takes no lock, and only serves to read the identity, the key and the members of a directory that is in use.
+  static DataDirectory inspect(env::FileSystem& fs, const std::string& path) { return {fs, path}; }
+
   const std::string& path() const { return path_; }
   env::FileSystem& fs() const { return fs_; }
   std::string log_directory() const { return path_ + "/log"; }

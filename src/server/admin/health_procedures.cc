@@ -8,12 +8,6 @@ namespace {
 using cypher::count_value;
 using graph::Value;
 
-Value wall_time_value(env::Duration wall) {
-  const int64_t ms = wall / std::chrono::milliseconds(1);
-  return Value::date_time(
-      {graph::floor_div(ms, 1000), static_cast<int32_t>(graph::floor_mod(ms, 1000) * 1'000'000), 0, ""});
-}
-
 Value count_if_known(uint64_t count, bool known) { return known ? count_value(count) : Value(); }
 Value milliseconds_value(std::optional<env::Duration> time) {
   return time ? Value::floating(static_cast<double>(*time / std::chrono::microseconds(10)) / 100) : Value();
@@ -51,6 +45,12 @@ std::vector<std::vector<Value>> event_rows(const replication::Replica& replica) 
 }
 
 }  // namespace
+
+Value wall_time_value(env::Duration wall) {
+  const int64_t ms = wall / std::chrono::milliseconds(1);
+  return Value::date_time(
+      {graph::floor_div(ms, 1000), static_cast<int32_t>(graph::floor_mod(ms, 1000) * 1'000'000), 0, ""});
+}
 
 void add_health_procedures(cypher::ProcedureRegistry& registry, const replication::Replica& replica) {
   cypher::ProcedureInfo health;

@@ -9,4 +9,7 @@ namespace graft::server {
 // outlives the registry.
 void add_health_procedures(cypher::ProcedureRegistry& registry, const replication::Replica& replica);
 
+// A time of the wall clock as a datetime in UTC, in whole milliseconds.
+graph::Value wall_time_value(env::Duration wall);
+
 }  // namespace graft::server

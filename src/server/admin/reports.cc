@@ -122,6 +122,8 @@ std::string status_report(const replication::Replica& replica) {
 
 std::string backup_report(std::string_view health) { return health.empty() ? "" : report_line("backups", health); }
 
+std::string warning_line(std::string_view warning) { return warning.empty() ? "" : report_line("warning", warning); }
+
 bool reports_ready(std::string_view report) { return report.starts_with(report_line("state", "ready")); }
 
 Result<std::string> config_report(const ParsedConfig& parsed, env::FileSystem& fs) {

@@ -86,6 +86,10 @@ void add_statements(const MetricSources& sources, Families* out) {
   gauge(out, "graft_transactions", "Transactions and statements under way.", sources.transactions.all().size());
   gauge(out, "graft_temp_bytes", "The temporary files of statements.", sources.spill.used_bytes());
   counter(out, "graft_spilled_bytes_total", "What statements wrote to temporary files.", sources.spill.written_bytes());
+  counter(out, "graft_internal_errors_total", "Statements that failed because of a bug in Graft.",
+          cypher::internal_error_count());
+  gauge(out, "graft_quarantined_statements", "Statements that are refused because they crashed a member.",
+        sources.quarantine.in_force().size());
   const cypher::QueryEngine::PlanUse plans = sources.engine.plan_use();
   counter(out, "graft_plan_cache_hits_total", "How often the plan of a statement was in the cache.", plans.cached);
   counter(out, "graft_plans_made_total", "How often a statement had to be parsed and planned.", plans.made);

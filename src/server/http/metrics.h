@@ -25,6 +25,7 @@ struct MetricSources {
   std::function<size_t()> bolt_connections;
   const CertificateWatch& certificates;
   const cypher::SpillSpace& spill;
+  const replication::Quarantine& quarantine;
 };
 
 // In Prometheus' text form, version 0.0.4. Io role.

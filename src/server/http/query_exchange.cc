@@ -167,6 +167,7 @@ Result<QueryExchange::Messages> QueryExchange::translate(std::string_view body, 
   if (head.route.kind == Kind::kBegin || (whole && !alone))
     messages.begin = LocalBoltClient::request("BEGIN", {Value::map(request.extra)});
   for (QueryStatement& statement : request.statements) {
+    messages.fingerprint = cypher::statement_fingerprint(statement.text);
     messages.contents.push_back(statement.contents);
     messages.runs.push_back(
         LocalBoltClient::request("RUN", {Value::string(statement.text), Value::map(std::move(statement.parameters)),
@@ -181,6 +182,7 @@ void QueryExchange::run(Result<Messages> messages) {
   if (!messages.ok() && head_.is_transactional() && messages.error().code == ErrorCode::kRequestInvalid)
     return fail("Neo.ClientError.Request.InvalidFormat", messages.error().message);
   if (!messages.ok()) return fail(messages.error());
+  fingerprint_ = messages->fingerprint;
   response_->expect(std::move(messages->contents));
   const Kind kind = head_.route.kind;
   const bool commits = kind == Kind::kCommit || (kind == Kind::kQuery && !messages->begin.empty());
@@ -202,6 +204,15 @@ void QueryExchange::on_sent() {
   pump();
 }
 
+// Only the session knows which database an alias or a USE clause has chosen, so a crash counts for all databases.
+std::function<Status()> QueryExchange::conversion(std::string answers, QueryResponse::Effort effort) const {
+  return [response = response_, answers = std::move(answers), effort, fingerprint = fingerprint_, user = user_,
+          client = reply_.peer()] {
+    return cypher::run_contained({"(a result that is being converted to JSON)", fingerprint, user, client},
+                                 [&] { return response->read(answers, effort); });
+  };
+}
+
 void QueryExchange::pump() {
   GRAFT_CHECK(services_.io.is_current());
   while (!converting_ && !over_ && reply_.unsent_bytes() <= kMaxUnsentJson) {
@@ -212,20 +223,20 @@ void QueryExchange::pump() {
       return;
     }
     if (!left_over && answers.size() <= kShortAnswers) {
-      pass_on(response_->read(answers, QueryResponse::Effort::kBrief));
+      pass_on(conversion(std::move(answers), QueryResponse::Effort::kBrief)());
       continue;
     }
     converting_ = true;
-    services_.worker.post(
-        [&io = services_.io, response = response_, answers = std::move(answers), weak = weak_from_this()] {
-          io.post([weak, converted = response->read(answers, QueryResponse::Effort::kFull)] {
-            resume(weak, [&](QueryExchange& self) {
-              self.converting_ = false;
-              self.pass_on(converted);
-              self.pump();
-            });
-          });
+    services_.worker.post([&io = services_.io, convert = conversion(std::move(answers), QueryResponse::Effort::kFull),
+                           weak = weak_from_this()] {
+      io.post([weak, converted = convert()] {
+        resume(weak, [&](QueryExchange& self) {
+          self.converting_ = false;
+          self.pass_on(converted);
+          self.pump();
         });
+      });
+    });
   }
 }
 

@@ -69,6 +69,7 @@ class QueryExchange final : public HttpResponder, public std::enable_shared_from
     std::string begin;
     std::vector<std::string> runs;
     std::vector<ResultContents> contents;  // for each run
+    uint64_t fingerprint = 0;              // of the last statement
   };
   static Result<Messages> translate(std::string_view body, const QueryHead& head,
                                     cypher::MemoryPool* pool);  // any thread
@@ -88,6 +89,8 @@ class QueryExchange final : public HttpResponder, public std::enable_shared_from
   void ask_encoded(Step step, std::string request);
   void run(Result<Messages> messages);
   void pump();
+  // Returns a task for any thread that converts the answers to JSON.
+  std::function<Status()> conversion(std::string answers, QueryResponse::Effort effort) const;
   void pass_on(const Status& converted);
   void fail_conversion(Error error);
   bool take_answer(const BoltReply& answer);
@@ -111,6 +114,7 @@ class QueryExchange final : public HttpResponder, public std::enable_shared_from
   std::shared_ptr<HttpTransaction> transaction_;  // marked busy by this exchange
   std::deque<Step> asked_;                        // requests awaiting a reply
   std::shared_ptr<QueryResponse> response_;       // owned by a worker while converting_
+  uint64_t fingerprint_ = 0;                      // see Messages
   bool converting_ = false;
   bool streaming_ = false;  // the head of the response is sent
   bool over_ = false;

@@ -2,6 +2,7 @@
 
 #include <fmt/format.h>
 
+#include "server/statement/containment.h"
 #include "server/statement/refusals.h"
 
 namespace graft::server {
@@ -32,6 +33,7 @@ Status check_runs_in(const DatabaseChoice& database, const Statement& statement,
 Status admit(const StatementSetting& setting, const Statement& statement, const cypher::PreparedQuery& query,
              AccessMode mode) {
   const DatabaseChoice& database = *setting.database;
+  GRAFT_TRY(check_quarantine(setting, query.fingerprint()));
   GRAFT_TRY(check_runs_in(database, statement, query));
   if (const auto entry = statement.entry.lock())
     entry->note_database(database.record, query.effects().needs_graph() && !database.system);

@@ -4,6 +4,7 @@
 
 #include "env/heap.h"
 #include "graph/read/lost_pin.h"
+#include "server/statement/containment.h"
 
 namespace graft::server {
 namespace {
@@ -62,6 +63,7 @@ Result<bool> StatementResult::read_first(const Statement& statement, std::shared
   const env::Duration ended = services.clock.monotonic();
   prepared_->running_time().note(whole ? ended - begun : kTooLong);
   if (on_io) services.io_backoff->ran(begun, ended);
+  if (!status.ok() && status.error().code == ErrorCode::kInternal) return status.error();  // a worker would fail alike
   if (!on_io && !status.ok() && (role == RunOn::kWorker || status.error().code != ErrorCode::kTimeout))
     return status.error();
   if (whole || role == RunOn::kWorker) return true;
@@ -112,8 +114,10 @@ Status StatementResult::run_write(const Statement& statement, graph::GraphTransa
   transaction.act_for(setting_.limits());
   view_ = std::shared_ptr<const graph::GraphView>(std::shared_ptr<void>(), &transaction.view());
   const graph::WriteCounters before = transaction.counters();
-  execute(view_, &transaction, execution_options(setting_, statement, *view_, &transaction));
-  GRAFT_TRY(produce_all());
+  GRAFT_TRY(run_contained(setting_, statement.text, *prepared_, [&] {
+    execute(view_, &transaction, execution_options(setting_, statement, *view_, &transaction));
+    return produce_all();
+  }));
   counters_ = transaction.counters() - before;
   return transaction.memory_status();
 }
@@ -167,7 +171,12 @@ Status StatementResult::produce_batch(size_t max_rows) {
   told_->rows_produced += batch.rows();
   told_->all_produced = ended;
   if (ended) {
-    if (prepared_->mode() == cypher::QueryMode::kProfile) plan_ = execution_->profile();
+    if (prepared_->mode() == cypher::QueryMode::kProfile) {
+      GRAFT_TRY(execution_->run_within([&] {
+        plan_ = execution_->profile();
+        return Status();
+      }));
+    }
     abandon();
     return {};
   }

@@ -6,6 +6,7 @@
 #include <any>
 #include <functional>
 
+#include "server/statement/containment.h"
 #include "server/statement/request_flow.h"
 #include "server/statement/statement.h"
 
@@ -19,6 +20,16 @@ struct ServerCallHandler {
   // Use kCommit if the procedure makes changes, so that the client gets the outcome even after a RESET.
   RequestFlow::Wait wait = RequestFlow::Wait::kVersion;
   bool in_transactions = false;  // also allowed in explicit transactions; such a procedure returns no rows
+
+  // Calls `run`. A bug fails the statement: RequestFlow ignores a second call of `done`.
+  void start(const StatementSetting& setting, const cypher::ServerCall& call, const cypher::PreparedQuery& query,
+             const Done& done) const {
+    const Status started = run_contained(setting, query.shape().text, query, [&] {
+      run(setting, call, query, done);
+      return Status();
+    });
+    if (!started.ok()) done(started.error());
+  }
 };
 
 // Returns null if the call is a bulk change, which has no handler.

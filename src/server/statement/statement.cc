@@ -5,6 +5,7 @@
 #include <absl/cleanup/cleanup.h>
 
 #include "graph/access/access_rights.h"
+#include "server/statement/containment.h"
 
 namespace graft::server {
 namespace {
@@ -80,6 +81,8 @@ Result<Prepared> prepare(const StatementSetting& setting, const Statement& state
   cypher::QueryEngine& engine = setting.services->engine;
   if (Prepared known = engine.find_prepared(statement.text, view)) return charged(std::move(known), setting);
   if (role == RunOn::kIo) return Prepared();
+  if (!setting.services->quarantine->empty())
+    GRAFT_TRY(check_quarantine(setting, cypher::statement_fingerprint(statement.text)));
   if (role == RunOn::kControl) time = kTimeOnControl;
   const auto planning = std::make_shared<cypher::Planning>(execution_options(setting, statement, view, nullptr, time));
   statement.canceller->attach(planning);
@@ -131,6 +134,7 @@ cypher::ExecutionOptions execution_options(const StatementSetting& setting, cons
     options.random = statement.sources.get();
   }
   options.database = setting.database->name();
+  options.client = setting.client;
   options.moment = setting.database->moment_text;
   options.change_wait = statement.change_wait;
   options.copy = statement.copy;

@@ -83,6 +83,7 @@ struct SharedServices {
   std::shared_ptr<ClientMetrics> metrics = std::make_shared<ClientMetrics>();
   const cypher::ProcedureRegistry* registry = nullptr;  // the engine's; null: its libraries are not swept
   std::shared_ptr<StatementStatistics> statistics;      // null: none are kept
+  std::shared_ptr<const replication::Quarantine> quarantine = std::make_shared<replication::Quarantine>();
 };
 
 // What the statements of one io role use.

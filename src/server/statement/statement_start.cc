@@ -2,6 +2,7 @@
 
 #include "server/statement/admission.h"
 #include "server/statement/change_wait.h"
+#include "server/statement/containment.h"
 #include "server/statement/index_wait.h"
 #include "server/statement/keyed_transaction.h"
 
@@ -44,7 +45,8 @@ Result<StartAction> StatementStart::attempt(RunOn role) {
   if (const StartAction action = next_action(facts); action != StartAction::kRun)
     return action == StartAction::kRefuse ? Result<StartAction>(admitted.error()) : action;
 
-  const Result<bool> begun = run(std::move(view), facts);
+  const Result<bool> begun =
+      run_contained(setting_, started_.text, *prepared_, [&] { return run(std::move(view), facts); });
   if (wants_commit(started_)) return StartAction::kAwaitCommit;
   if (!begun.ok()) return begun.error();
   if (!*begun) {

@@ -1,6 +1,7 @@
 // Procedures that the server runs itself, because they have to wait for the cluster.
 
 #include "server/statement/admission.h"
+#include "server/statement/containment.h"
 #include "server/statement/refusals.h"
 #include "server/statement/server_call.h"
 #include "server/transaction/autocommit_statement.h"
@@ -15,13 +16,18 @@ using replication::CommitOutcome;
 class BulkChangeStep final : public replication::ClientWrite {
  public:
   BulkChangeStep(std::shared_ptr<const cypher::BulkChange> change, cypher::BulkPosition from, StatementSetting setting,
-                 replication::Author author)
-      : change_(std::move(change)), from_(from), setting_(std::move(setting)), author_(std::move(author)) {}
+                 replication::Author author, Prepared query)
+      : change_(std::move(change)),
+        from_(from),
+        setting_(std::move(setting)),
+        author_(std::move(author)),
+        query_(std::move(query)) {}
   replication::Author author() const override { return author_; }
   graph::DatabaseNo database() const override { return setting_.database->number(); }
   Result<Outcome> run(graph::GraphTransaction& transaction, Budget) override {
     transaction.act_for(setting_.limits());
-    GRAFT_TRY_ASSIGN(to_, cypher::bulk_change_step(*change_, from_, transaction));
+    const auto step = [&] { return cypher::bulk_change_step(*change_, from_, transaction); };
+    GRAFT_TRY_ASSIGN(to_, run_contained(setting_, query_->shape().text, *query_, step));
     return Outcome::kDone;
   }
   const cypher::BulkPosition& reached() const { return to_; }
@@ -32,6 +38,7 @@ class BulkChangeStep final : public replication::ClientWrite {
   cypher::BulkPosition to_;
   const StatementSetting setting_;
   const replication::Author author_;
+  const Prepared query_;
 };
 
 // Cleans up after a failed bulk change.
@@ -66,7 +73,7 @@ void AutocommitStatement::run_handler(const ServerCallHandler& handler) {
     if (!rows.ok()) return self->finish(rows.error());
     self->answer_call(*rows, CommitOutcome{.position = self->services_.replica.applied().position});
   };
-  handler.run(setting_, *call_, *prepared_, flow_.callback<cypher::RowBatch>(handler.wait, std::move(then)));
+  handler.start(setting_, *call_, *prepared_, flow_.callback<cypher::RowBatch>(handler.wait, std::move(then)));
 }
 
 void AutocommitStatement::answer_call(const cypher::RowBatch& rows, const CommitOutcome& outcome) {
@@ -79,7 +86,8 @@ void AutocommitStatement::answer_call(const cypher::RowBatch& rows, const Commit
 }
 
 void AutocommitStatement::run_bulk_change(const cypher::BulkPosition& from) {
-  auto step = std::make_shared<BulkChangeStep>(call_->bulk_change, from, setting_, author_of(setting_, statement_));
+  auto step =
+      std::make_shared<BulkChangeStep>(call_->bulk_change, from, setting_, author_of(setting_, statement_), prepared_);
   auto then = [self = shared_from_this(), step, from](Result<CommitOutcome> outcome) {
     const cypher::BulkPosition& at = step->reached();
     const bool begun = outcome.ok() || from.phase > 0 || from.visiting;

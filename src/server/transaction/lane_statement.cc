@@ -5,6 +5,7 @@
 #include <absl/cleanup/cleanup.h>
 
 #include "replication/commit/write_limits.h"
+#include "server/statement/containment.h"
 
 namespace graft::server {
 namespace {
@@ -50,8 +51,10 @@ LaneStatement::LaneStatement(std::shared_ptr<const StatementSetting> setting,
       rows_(setting_->new_share()) {}
 
 Result<replication::ClientWrite::Outcome> LaneStatement::run(graph::GraphTransaction& transaction, Budget budget) {
-  return with_memory_errors(
-      [&] { return idempotency_key_.empty() ? run_now(transaction, budget) : run_once(transaction, budget); });
+  const auto work = [&] {
+    return idempotency_key_.empty() ? run_now(transaction, budget) : run_once(transaction, budget);
+  };
+  return with_memory_errors([&] { return run_contained(*setting_, statement_->text, *prepared_, work); });
 }
 
 Result<replication::ClientWrite::Outcome> LaneStatement::run_once(graph::GraphTransaction& transaction, Budget budget) {

@@ -51,7 +51,7 @@ Result<replication::ClientWrite::Outcome> TransactionHistory::run(graph::GraphTr
                                             : Status(Error{ErrorCode::kTimeout, "no time is left"});
     if (status.ok()) continue;
     if (with_budget && status.error().code == ErrorCode::kTimeout) return Outcome::kOverBudget;
-    return told_otherwise();
+    return status.error().code == ErrorCode::kInternal ? status.error() : told_otherwise();
   }
   if (receipt_) GRAFT_TRY(transaction.add_receipt(*receipt_));
   return Outcome::kDone;

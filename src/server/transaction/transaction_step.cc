@@ -212,7 +212,7 @@ void ClientTransaction::Step::run_handler() {
   };
   transaction_->set_idle(true);  // the handler may wait for an index whose build waits for this transaction
   const ServerCallHandler& handler = *handler_of(*call_);
-  handler.run(setting_, *call_, *prepared_, flow_.callback<cypher::RowBatch>(handler.wait, std::move(then)));
+  handler.start(setting_, *call_, *prepared_, flow_.callback<cypher::RowBatch>(handler.wait, std::move(then)));
 }
 
 void ClientTransaction::Step::opened() {

@@ -53,7 +53,7 @@ class EarlyPredicates {
 
 }  // namespace
 
-void defer_errors(PlanNode** top, const PlanNode* input, PlanDraft* draft) {
+void defer_errors(PlanLink* top, const PlanNode* input, PlanDraft* draft) {
   if (*top == input) return;
   if ((*top)->op == PlanOp::kApply && (*top)->left == input && (*top)->right->op == PlanOp::kOptional)
     top = &(*top)->right;
@@ -66,7 +66,7 @@ void defer_errors(PlanNode** top, const PlanNode* input, PlanDraft* draft) {
   if (!early.found().empty()) add_recheck(top, early.found(), nullptr, draft);
 }
 
-void add_recheck(PlanNode** top, std::vector<Expr*> predicates, PlanNode* listing, PlanDraft* draft) {
+void add_recheck(PlanLink* top, std::vector<Expr*> predicates, PlanNode* listing, PlanDraft* draft) {
   auto* filter = draft->node<PlanFilter>();
   filter->predicates = {make_expr(ExprKind::kRecheck, std::move(predicates), draft->arena())};
   filter->predicates[0]->plan = listing;

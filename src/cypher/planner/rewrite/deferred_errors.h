@@ -16,9 +16,9 @@ namespace graft::cypher {
 
 // For the operators of one MATCH or WHERE: those from *top down to `input`, which is null or belongs to an earlier
 // clause. Puts a recheck at *top if one is needed.
-void defer_errors(PlanNode** top, const PlanNode* input, PlanDraft* draft);
+void defer_errors(PlanLink* top, const PlanNode* input, PlanDraft* draft);
 
 // Puts a recheck above *top. listing: its plan, or null.
-void add_recheck(PlanNode** top, std::vector<Expr*> predicates, PlanNode* listing, PlanDraft* draft);
+void add_recheck(PlanLink* top, std::vector<Expr*> predicates, PlanNode* listing, PlanDraft* draft);
 
 }  // namespace graft::cypher

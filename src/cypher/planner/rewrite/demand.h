@@ -23,6 +23,6 @@ Demand demand_on_right(const PlanNode& n, const Demand& above);
 
 // Restricts a path search to the paths that the demand needs. The search is *link itself, or the search whose
 // relationships *link must not reuse. May insert further operators at *link.
-void meet_demand(PlanNode** link, const Demand& demand, PlanDraft* draft);
+void meet_demand(PlanLink* link, const Demand& demand, PlanDraft* draft);
 
 }  // namespace graft::cypher

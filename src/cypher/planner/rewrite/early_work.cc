@@ -41,7 +41,7 @@ Slot variable_of_key(const Expr* key, const Plan& plan) {
 
 // A filtered expansion whose results are not read only tests its input rows. As a subquery, the test ends at its first
 // match, and can be cached.
-void PlanRewriter::test_existence(PlanNode** link, const SlotSet& needed, const Demand& demand) {
+void PlanRewriter::test_existence(PlanLink* link, const SlotSet& needed, const Demand& demand) {
   constexpr double kManyNeighbours = 64;
   PlanNode* const filter = *link;
   if (!estimates_.fixed_graph() || demand.every_row || demand.count != nullptr || filter->op != PlanOp::kFilter ||
@@ -79,7 +79,7 @@ void PlanRewriter::skip_duplicates(PlanExpand* expand, const Demand& demand) {
 }
 
 // Turns a path of a fixed length into single expansions, which a multiway join can count without listing them.
-void PlanRewriter::unroll_path(PlanNode** link, const SlotSet& reads) {
+void PlanRewriter::unroll_path(PlanLink* link, const SlotSet& reads) {
   constexpr uint64_t kMaxUnrolledSteps = 6;
   const auto& search = static_cast<const PlanPathSearch&>(**link);
   const PathSegment& segment = search.pattern.segments[0];
@@ -122,7 +122,7 @@ void PlanRewriter::pass_bound_down(PlanSort* top) {
   if (!draft_.chooses(Optimisation::kTopBound, top->left->estimated_rows > kManyRows + 4 * top->estimated_rows)) return;
   Expr* key = variable_of(top->keys[0].slot, draft_.arena());
   Expr* chosen_key = nullptr;
-  PlanNode** chosen = nullptr;
+  PlanLink* chosen = nullptr;
   for (PlanNode* n = top->left; has_trait(*n, OperatorTraits::kPerRow) && has_deterministic_expressions(*n) &&
                                 (n->right == nullptr || is_deterministic(*n->right));
        n = n->left) {

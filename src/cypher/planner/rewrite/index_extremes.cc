@@ -62,7 +62,7 @@ PlanNode* copy_of_chain(const PlanNode& n, PlanDraft* draft) {
     case PlanOp::kExpandInto: copy = draft->node<PlanExpand>(static_cast<const PlanExpand&>(n)); break;
     default: copy = draft->node<PlanIndexSeek>(static_cast<const PlanIndexSeek&>(n)); break;
   }
-  PlanNode* placed = nullptr;
+  PlanLink placed;
   draft->replace(&placed, copy, n.left ? copy_of_chain(*n.left, draft) : nullptr, n.available, n.estimated_rows);
   return placed;
 }
@@ -72,7 +72,7 @@ bool has_right_side(const PlanNode* chain) {
   return chain != nullptr;
 }
 
-void keep_first_row(PlanNode** link, const TracedValue& value, bool descending, PlanDraft* draft) {
+void keep_first_row(PlanLink* link, const TracedValue& value, bool descending, PlanDraft* draft) {
   PlanIndexSeek* seek = seek_ordered_by(*link, value);
   seek->ordered = true;
   seek->descending = descending;
@@ -83,8 +83,8 @@ void keep_first_row(PlanNode** link, const TracedValue& value, bool descending, 
 }
 
 // The first row of each direction.
-void keep_both_ends(PlanNode** link, const TracedValue& value, PlanDraft* draft) {
-  PlanNode* ascending = *link;
+void keep_both_ends(PlanLink* link, const TracedValue& value, PlanDraft* draft) {
+  PlanLink ascending = *link;
   auto* both = draft->node<PlanUnion>();
   both->right = copy_of_chain(*ascending, draft);
   both->left_slots = both->right_slots = both->slots = {value.slot};
@@ -107,8 +107,8 @@ PlanNode* apply_within_groups(const PlanAggregation& aggregation) {
   return std::ranges::all_of(aggregation.grouping, is_outer) ? n : nullptr;
 }
 
-void move_filters_into(PlanNode* apply, PlanNode** top) {
-  PlanNode** bottom = top;
+void move_filters_into(PlanNode* apply, PlanLink* top) {
+  PlanLink* bottom = top;
   while (*bottom != apply) bottom = &(*bottom)->left;
   *bottom = apply->right;
   apply->right = *top;
@@ -139,7 +139,7 @@ void serve_extremes(PlanNode* op, PlanDraft* draft) {
   if ((!least && !greatest) || !value.follow(*aggregation.aggregations[0].expression->children[0])) return;
   PlanNode* apply = apply_within_groups(aggregation);
   if (apply == nullptr && !aggregation.grouping.empty()) return;
-  PlanNode** link = apply != nullptr ? &apply->right : &op->left;
+  PlanLink* link = apply != nullptr ? &apply->right : &op->left;
   if (seek_ordered_by(*link, value) == nullptr || (least && greatest && has_right_side(*link))) return;
   if (apply != nullptr) move_filters_into(apply, &op->left);
   if (least && greatest) return keep_both_ends(link, value, draft);

@@ -11,11 +11,11 @@
 
 namespace graft::cypher {
 
-PlanNode** hash_join_below(PlanNode** link) {
-  PlanNode** bottom = link;
+PlanLink* hash_join_below(PlanLink* link) {
+  PlanLink* bottom = link;
   while (is_chain_operator(**bottom)) bottom = &(*bottom)->left;
   if ((*bottom)->op != PlanOp::kNodeHashJoin || !static_cast<const PlanHashJoin*>(*bottom)->instead) return nullptr;
-  for (PlanNode** top = link; top != bottom; top = &(*top)->left) {
+  for (PlanLink* top = link; top != bottom; top = &(*top)->left) {
     if (*top == static_cast<const PlanHashJoin*>(*bottom)->top) return top;
   }
   return bottom;
@@ -114,7 +114,7 @@ std::vector<Slot> MultiwayRewriter::nodes_from(const MultiwayPattern& p, Slot st
 }
 
 // Compares the chain with joins that go on from its input, and with joins from a scan of each of its nodes.
-std::optional<double> MultiwayRewriter::count(PlanNode** link, const SlotSet& needed, Slot* weight, double less_than) {
+std::optional<double> MultiwayRewriter::count(PlanLink* link, const SlotSet& needed, Slot* weight, double less_than) {
   if (!draft_.uses(Optimisation::kMultiwayJoins)) return std::nullopt;
   const MultiwayPattern* best = nullptr;
   SlotSet read, best_read;
@@ -169,7 +169,7 @@ PlanNode* MultiwayRewriter::start_of(MultiwayPattern* p, Slot start) {
   std::vector<Slot> available = p->input;
   available.push_back(start);
   std::sort(available.begin(), available.end());
-  PlanNode* top = nullptr;
+  PlanLink top;
   draft_.replace(&top, scan, nullptr, available, estimates_.nodes_with(labels));
   for (const PatternPredicate& predicate : p->predicates) {
     const bool here = std::none_of(predicate.needs.begin(), predicate.needs.end(),
@@ -185,7 +185,7 @@ PlanNode* MultiwayRewriter::start_of(MultiwayPattern* p, Slot start) {
   return top;
 }
 
-void MultiwayRewriter::emit(PlanNode** link, MultiwayPattern pattern, const MultiwayOrder& order, const SlotSet& needed,
+void MultiwayRewriter::emit(PlanLink* link, MultiwayPattern pattern, const MultiwayOrder& order, const SlotSet& needed,
                             double rows, Slot weight) {
   std::vector<Slot> available = (*link)->available;
   PlanNode* bottom = pattern.bottom ? pattern.bottom : start_of(&pattern, order.nodes[0]);
@@ -212,16 +212,16 @@ void MultiwayRewriter::emit(PlanNode** link, MultiwayPattern pattern, const Mult
 }
 
 // The alternative to a hash join is also considered.
-void MultiwayRewriter::intersect(PlanNode** link, const SlotSet& needed) {
+void MultiwayRewriter::intersect(PlanLink* link, const SlotSet& needed) {
   if (!draft_.uses(Optimisation::kMultiwayJoins)) return;
-  PlanNode** join_link = hash_join_below(link);
-  PlanNode* join = join_link ? *join_link : nullptr;
+  PlanLink* join_link = hash_join_below(link);
+  PlanNode* join = join_link ? join_link->get() : nullptr;
   const double cost = join ? hash_join_of(join)->cost : kAnyCost;
   if (join) *join_link = hash_join_of(join)->instead;
   if (!intersect_chain(link, needed, cost) && join) *join_link = join;
 }
 
-bool MultiwayRewriter::intersect_chain(PlanNode** link, const SlotSet& needed, double less_than) {
+bool MultiwayRewriter::intersect_chain(PlanLink* link, const SlotSet& needed, double less_than) {
   MultiwayPattern p;
   if (!is_chain_operator(**link) || !take_pattern_apart(*link, false, &p) || p.edges.size() <= p.nodes.size() ||
       p.nodes.size() > 40 || (p.rows < kNegligible && !has_common_neighbour(p)))

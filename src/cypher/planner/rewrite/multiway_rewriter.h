@@ -20,16 +20,16 @@ class MultiwayRewriter {
   // Binds only `needed` and counts the rest of the chain's pattern. *weight: the slot that says how many matches a row
   // stands for. Returns the cost, as in plan_cost.h. None, and nothing changed: nothing could be counted, the chain is
   // cheaper, or so is a hash join that costs less_than by JoinSearch.
-  std::optional<double> count(PlanNode** link, const SlotSet& needed, Slot* weight, double less_than);
+  std::optional<double> count(PlanLink* link, const SlotSet& needed, Slot* weight, double less_than);
   // Finds the nodes that close a cycle by intersecting neighbour lists, if the chain has a cycle and that saves rows.
-  void intersect(PlanNode** link, const SlotSet& needed);
+  void intersect(PlanLink* link, const SlotSet& needed);
 
  private:
-  bool intersect_chain(PlanNode** link, const SlotSet& needed, double less_than);
+  bool intersect_chain(PlanLink* link, const SlotSet& needed, double less_than);
   std::vector<Slot> nodes_from(const MultiwayPattern& p, Slot start, const SlotSet& needed) const;
   SlotSet defer_errors_of(MultiwayPattern* p, bool counts, SlotSet needed);
   PlanNode* start_of(MultiwayPattern* p, Slot start);
-  void emit(PlanNode** link, MultiwayPattern pattern, const MultiwayOrder& order, const SlotSet& needed, double rows,
+  void emit(PlanLink* link, MultiwayPattern pattern, const MultiwayOrder& order, const SlotSet& needed, double rows,
             Slot weight);
 
   PlanDraft& draft_;
@@ -38,7 +38,7 @@ class MultiwayRewriter {
 
 // The link to a hash join at the bottom of a chain, with the filters that belong to it. Null: there is none, or the
 // planner has no alternative to it.
-PlanNode** hash_join_below(PlanNode** link);
+PlanLink* hash_join_below(PlanLink* link);
 const PlanHashJoin* hash_join_of(const PlanNode* top);
 
 }  // namespace graft::cypher

@@ -127,7 +127,7 @@ PlanPathSearch* avoided_search(PlanNode* top) {
   return tied && search->pattern.has_local_conditions_only() ? search : nullptr;
 }
 
-void check_path_after_steps(PlanNode** link, Demand demand, PlanDraft* draft) {
+void check_path_after_steps(PlanLink* link, Demand demand, PlanDraft* draft) {
   PlanNode* top = *link;
   PlanPathSearch* search = avoided_search(top);
   if (search == nullptr) return;
@@ -159,7 +159,7 @@ void check_path_after_steps(PlanNode** link, Demand demand, PlanDraft* draft) {
 
 }  // namespace
 
-void meet_demand(PlanNode** link, const Demand& demand, PlanDraft* draft) {
+void meet_demand(PlanLink* link, const Demand& demand, PlanDraft* draft) {
   if (demand.every_row) return;
   const auto search_at_link = [&] {
     return (*link)->op == PlanOp::kPathSearch ? static_cast<PlanPathSearch*>(*link) : nullptr;

@@ -125,7 +125,7 @@ void limit_sort_below(const PlanLimit& limit) {
 }  // namespace
 
 // Turns an OPTIONAL MATCH of one relationship into an optional expansion, so that no plan runs per row.
-void PlanRewriter::optional_expand(PlanNode** link) {
+void PlanRewriter::optional_expand(PlanLink* link) {
   if ((*link)->op != PlanOp::kApply || (*link)->right->op != PlanOp::kOptional) return;
   const auto& optional = static_cast<const PlanOptional&>(*(*link)->right);
   const PlanNode* inner = optional.left;
@@ -154,7 +154,7 @@ void PlanRewriter::optional_expand(PlanNode** link) {
 
 // Removes an ORDER BY whose order a leaf provides. If it provides only the first keys, or the order of the input of an
 // aggregation, or may give up, the Top stays and its input ends early.
-void PlanRewriter::serve_order(PlanNode** link) {
+void PlanRewriter::serve_order(PlanLink* link) {
   if ((*link)->op == PlanOp::kLimit && draft_.uses(Optimisation::kTopRows))
     return limit_sort_below(*static_cast<const PlanLimit*>(*link));
   if ((*link)->op != PlanOp::kSort && (*link)->op != PlanOp::kTop) return;
@@ -162,8 +162,8 @@ void PlanRewriter::serve_order(PlanNode** link) {
   std::vector<OrderKey> keys;
   keys.reserve(sort->keys.size());
   for (const SortKey& key : sort->keys) keys.push_back({key.slot, key.descending});
-  PlanNode* grouped = aggregation_below(*sort, &keys);
-  PlanNode** input = grouped != nullptr ? &grouped->left : &sort->left;
+  PlanLink grouped(aggregation_below(*sort, &keys));
+  PlanLink* input = grouped != nullptr ? &grouped->left : &sort->left;
   const OrderSource source = source_of_order(*input, keys);
   // What is random or meant to fail has to see all rows.
   if (source.served.keys == 0 || !is_deterministic(*sort->left)) return;

@@ -18,7 +18,7 @@ namespace {
 SlotSet set_of(const std::vector<Slot>& slots) { return {slots.begin(), slots.end()}; }
 
 // Stops at a volatile one, which has to see each row.
-PlanNode** skip_projections(PlanNode** link, SlotSet* reads) {
+PlanLink* skip_projections(PlanLink* link, SlotSet* reads) {
   while ((*link)->op == PlanOp::kProjection && has_deterministic_expressions(**link)) {
     add_reads(**link, reads);
     link = &(*link)->left;
@@ -27,7 +27,7 @@ PlanNode** skip_projections(PlanNode** link, SlotSet* reads) {
 }
 
 // True: nothing was left of the operator, and *link is the one below.
-bool drop_unread_paths(PlanNode** link, const SlotSet& needed) {
+bool drop_unread_paths(PlanLink* link, const SlotSet& needed) {
   auto* projection = (*link)->op == PlanOp::kProjection ? static_cast<PlanProjection*>(*link) : nullptr;
   if (projection == nullptr || !projection->of_paths) return false;
   std::erase_if(projection->items, [&](const SlotExpr& item) { return !needed.contains(item.slot); });
@@ -36,7 +36,7 @@ bool drop_unread_paths(PlanNode** link, const SlotSet& needed) {
 }
 
 // An OPTIONAL MATCH that nothing reads only repeats rows. True: that does not matter, and *link is the operator below.
-bool drop_unread_optional(PlanNode** link, const SlotSet& needed, const Demand& demand) {
+bool drop_unread_optional(PlanLink* link, const SlotSet& needed, const Demand& demand) {
   const PlanNode& apply = **link;
   if (demand.every_row || demand.count != nullptr || apply.op != PlanOp::kApply || apply.right->op != PlanOp::kOptional)
     return false;
@@ -55,9 +55,9 @@ void PlanRewriter::run() {
   for (PlanSort* top : tops_) pass_bound_down(top);
 }
 
-void PlanRewriter::rewrite(PlanNode** link, SlotSet needed, Demand demand) {
+void PlanRewriter::rewrite(PlanLink* link, SlotSet needed, Demand demand) {
   bool in_chain = false;
-  for (PlanNode** n = link; *n && draft_.uses(Optimisation::kSubqueries); n = &(*n)->left) {
+  for (PlanLink* n = link; *n && draft_.uses(Optimisation::kSubqueries); n = &(*n)->left) {
     while (unnest(n)) {
     }
     drop_repeated_labels(*n);
@@ -143,7 +143,7 @@ void PlanRewriter::rewrite_subquery(Expr* e) {
     e->slot = kNoSlot;
     SlotSet nothing;
     Slot weight = kNoSlot;
-    PlanNode** link = skip_projections(&e->plan, &nothing);
+    PlanLink* link = skip_projections(&e->plan, &nothing);
     if (is_chain_operator(**link) && multiway_.count(link, SlotSet{}, &weight, kAnyCost).has_value()) {
       e->plan = *link;  // the results of the projections are not read
       e->slot = weight;
@@ -156,18 +156,18 @@ void PlanRewriter::rewrite_subquery(Expr* e) {
 }
 
 // Below an aggregation or DISTINCT, binds only the nodes that it reads and counts the rest of the pattern.
-void PlanRewriter::count_below(PlanNode** top, const SlotSet& needed) {
+void PlanRewriter::count_below(PlanLink* top, const SlotSet& needed) {
   if (!has_deterministic_expressions(**top)) return;
   auto* aggregation = (*top)->op == PlanOp::kEagerAggregation ? static_cast<PlanAggregation*>(*top) : nullptr;
   SlotSet reads;
-  PlanNode** link = skip_projections(&(*top)->left, &reads);
+  PlanLink* link = skip_projections(&(*top)->left, &reads);
   if (aggregation && (*link)->op == PlanOp::kPathSearch && demand_on_left(**top, {}, draft_.arena()).every_row) {
     SlotSet all = reads;
     add_reads(**top, &all);
     unroll_path(link, all);
   }
-  PlanNode** join_link = hash_join_below(link);
-  PlanNode* join = join_link ? *join_link : nullptr;
+  PlanLink* join_link = hash_join_below(link);
+  PlanNode* join = join_link ? join_link->get() : nullptr;
   const auto keep_join = [&] {
     if (join) *join_link = join;
   };
@@ -223,7 +223,7 @@ void PlanRewriter::count_rows(PlanNode* chain, PlanAggregation* aggregation) {
 }
 
 // MATCH (:L)-[:T]->() RETURN count(*): the counts are kept with the graph.
-bool PlanRewriter::count_from_store(PlanNode** top, PlanNode* chain) {
+bool PlanRewriter::count_from_store(PlanLink* top, PlanNode* chain) {
   const auto* aggregation = static_cast<const PlanAggregation*>(*top);
   if (!aggregation->grouping.empty() || aggregation->aggregations.size() != 1 ||
       aggregation->aggregations[0].expression->kind != ExprKind::kCountStar)

@@ -21,22 +21,22 @@ class PlanRewriter {
 
  private:
   // needed: the slots that are read above.
-  void rewrite(PlanNode** link, SlotSet needed, Demand demand = {});
+  void rewrite(PlanLink* link, SlotSet needed, Demand demand = {});
   void rewrite_expressions(PlanNode* n);
   void rewrite_subquery(Expr* e);
-  void count_below(PlanNode** top, const SlotSet& needed);
+  void count_below(PlanLink* top, const SlotSet& needed);
   void count_joined(PlanNode* top, const SlotSet& needed);
   void count_rows(PlanNode* chain, PlanAggregation* aggregation);
-  bool count_from_store(PlanNode** top, PlanNode* chain);
+  bool count_from_store(PlanLink* top, PlanNode* chain);
 
   // ---- plan_order.cc
-  void optional_expand(PlanNode** link);
-  void serve_order(PlanNode** link);
+  void optional_expand(PlanLink* link);
+  void serve_order(PlanLink* link);
 
   // ---- The Apply family (unnest.cc)
-  static bool unnest(PlanNode** link);
+  static bool unnest(PlanLink* link);
   static void drop_repeated_labels(PlanNode* apply);
-  void run_once(PlanNode** link);
+  void run_once(PlanLink* link);
   void choose_semi_join(PlanApply* apply);
 
   // ---- Subqueries that still run for each row (repeated_runs.cc)
@@ -44,12 +44,12 @@ class PlanRewriter {
   void share_runs(PlanNode* apply);
   bool batch_optional(PlanNode* right);
   // arguments: the slots of the argument row.
-  void memoize(PlanNode** link, const std::vector<Slot>& arguments, bool first_row_only);
+  void memoize(PlanLink* link, const std::vector<Slot>& arguments, bool first_row_only);
 
   // ---- Rows that are dropped or counted early (early_work.cc)
-  void test_existence(PlanNode** link, const SlotSet& needed, const Demand& demand);
+  void test_existence(PlanLink* link, const SlotSet& needed, const Demand& demand);
   void skip_duplicates(PlanExpand* expand, const Demand& demand);
-  void unroll_path(PlanNode** link, const SlotSet& reads);
+  void unroll_path(PlanLink* link, const SlotSet& reads);
   void batch_paths(PlanPathSearch* search);
   void pass_bound_down(PlanSort* top);
 

@@ -93,7 +93,7 @@ bool PlanRewriter::batch_optional(PlanNode* right) {
   return true;
 }
 
-void PlanRewriter::memoize(PlanNode** link, const std::vector<Slot>& arguments, bool first_row_only) {
+void PlanRewriter::memoize(PlanLink* link, const std::vector<Slot>& arguments, bool first_row_only) {
   PlanNode* const plan = *link;
   if (!estimates_.fixed_graph() || !draft_.uses(Optimisation::kMemoize) || !is_deterministic(*plan)) return;
   if (cache_of(plan) != nullptr) return;

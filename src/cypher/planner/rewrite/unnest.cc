@@ -72,7 +72,7 @@ bool ensures_label(const PlanNode* n, Slot node, const std::string& label) {
 // MATCH (a:L)--(b) WHERE NOT (a:L)-->(b): without the second label test, the subquery needs no plan for each row.
 void PlanRewriter::drop_repeated_labels(PlanNode* apply) {
   if (apply->op != PlanOp::kSemiApply && apply->op != PlanOp::kAntiSemiApply) return;
-  PlanNode** link = &apply->right;
+  PlanLink* link = &apply->right;
   while ((*link)->left != nullptr && (*link)->left->op != PlanOp::kArgument) link = &(*link)->left;
   if ((*link)->op != PlanOp::kFilter) return;
   std::vector<Expr*>& predicates = static_cast<PlanFilter*>(*link)->predicates;
@@ -83,10 +83,10 @@ void PlanRewriter::drop_repeated_labels(PlanNode* apply) {
 }
 
 // CALL (p) { MATCH (p)-->(q) RETURN q }: the chain continues from the outer rows.
-bool PlanRewriter::unnest(PlanNode** link) {
+bool PlanRewriter::unnest(PlanLink* link) {
   PlanNode* apply = *link;
   if (apply->op != PlanOp::kApply) return false;
-  PlanNode** bottom = &apply->right;
+  PlanLink* bottom = &apply->right;
   while (takes_rows_singly(**bottom)) bottom = &(*bottom)->left;
   if ((*bottom)->op != PlanOp::kArgument) return false;
   for (PlanNode* n = apply->right; n != *bottom; n = n->left) {
@@ -104,7 +104,7 @@ bool PlanRewriter::unnest(PlanNode** link) {
 }
 
 void PlanRewriter::choose_semi_join(PlanApply* apply) {
-  PlanNode* joined = std::exchange(apply->instead, nullptr);
+  PlanLink joined(std::exchange(apply->instead, nullptr));
   if (joined == nullptr) return;
   if (apply->right->op == PlanOp::kFilter && draft_.uses(Optimisation::kProvedLabels)) {
     drop_proved_labels(apply->right, estimates_);
@@ -121,7 +121,7 @@ void PlanRewriter::choose_semi_join(PlanApply* apply) {
 }
 
 // Runs a right side that reads nothing of the left one once instead of once per row.
-void PlanRewriter::run_once(PlanNode** link) {
+void PlanRewriter::run_once(PlanLink* link) {
   constexpr double kFewRows = 100'000;  // the most rows that are held instead of being found again
   PlanNode* apply = *link;
   const bool semi = apply->op == PlanOp::kSemiApply || apply->op == PlanOp::kAntiSemiApply;

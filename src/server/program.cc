@@ -1,5 +1,7 @@
 // lgraph_server: a member of a cluster, or a standalone server (a cluster of one).
 
+#include "server/program.h"
+
 #include <algorithm>
 #include <cstdio>
 #include <cstdlib>
@@ -16,6 +18,7 @@
 #include "env/posix/machine.h"
 #include "env/posix/process.h"
 #include "env/posix/service.h"
+#include "env/posix/supervisor.h"
 #include "env/posix/temporary.h"
 #include "env/posix/trace.h"
 #include "env/trace.h"
@@ -23,13 +26,17 @@
 #include "server/auth/users.h"
 #include "server/config/command_line.h"
 #include "server/config/config.h"
+#include "server/crash_announcer.h"
 #include "server/posix_server.h"
-#include "tables/csv_procedure.h"
 
 namespace graft::server {
 namespace {
 
 constexpr env::Duration kStopTime = replication::kLongestRequestAtStop + std::chrono::seconds(60);
+
+constexpr const char* kCrashLoopAdvice =
+    "The lines above have the cause. If only this member fails, replace it (docs/operations.md). If all members crash "
+    "while they apply the log, use lgraph_backup to restore an earlier moment or to recover (docs/backup.md).";
 
 int complain(const std::string& message) {
   std::fprintf(stderr, "lgraph_server: %s\n", escape_controls_in_lines(message).c_str());
@@ -85,12 +92,16 @@ void attend_temporary(const PosixServer& server, const Config& config, pid_t par
 }
 
 // Runs in the serving process.
-Status serve(const ParsedConfig& parsed, bool temporary, env::Launch* launch) {
+Status serve(const ParsedConfig& parsed, bool temporary, env::Launch* launch, ExtendRegistry extend) {
   const pid_t parent = env::parent_process();
   Config config = parsed.config;
   if (temporary && std::ranges::count(config.given, "directory") == 0) config.directory.clear();
   fill_memory_limits(env::memory_bytes(), &config);
   GRAFT_TRY(leave_root(config));
+  if (config.log_format == "json") env::trace_as_json();
+  const env::TraceOptions trace = trace_options(config, launch == nullptr);
+  const env::CrashReportOptions crash_log = env::crash_report_options(fmt::format("lgraph_server {}", kVersion), trace);
+  if (launch != nullptr) env::supervise({pid_path(config), crash_log, kCrashLoopAdvice}, *launch);
   std::unique_ptr<env::TemporaryFolder> folder;
   if (temporary && config.directory.empty()) {
     GRAFT_TRY_ASSIGN(folder, env::TemporaryFolder::create());
@@ -102,19 +113,25 @@ Status serve(const ParsedConfig& parsed, bool temporary, env::Launch* launch) {
   env::wait_for_memory_when_short();
   env::return_free_memory_in_background();
   std::unique_ptr<env::PidFile> pid_file;  // outlives the server: -d restart and -d stop wait until the ports are free
-  PosixServer server(config, env::raise_descriptor_limit(), tools::add_csv_procedure);
-  GRAFT_TRY(server.probe());
-  if (config.log_format == "json") env::trace_as_json();
-  const env::TraceOptions trace = trace_options(config, launch == nullptr);
+  PosixServer server(config, env::raise_descriptor_limit(), extend);
+  if (Status usable = server.probe(); !usable.ok()) {
+    // After a restart, no terminal waits for this error.
+    if (launch != nullptr) env::write_crash_line(crash_log, usable.error().message);
+    return usable;
+  }
   GRAFT_TRY(env::trace_setup(trace));
-  env::trace_fatal_signals(fmt::format("lgraph_server {}", kVersion), trace);
+  env::report_fatal_signals(crash_log);
+#if !defined(__SANITIZE_ADDRESS__) && !defined(__SANITIZE_THREAD__)
+  cypher::contain_failed_checks();
+#endif
   if (!parsed.ignored.empty())
     env::trace(env::TraceLevel::kWarning, "config", "{}", ignored_keys_warning(parsed.ignored));
   if (!keys_are_safe) env::trace(env::TraceLevel::kWarning, "server", "core files would have private keys in them");
   if (config.disable_auth)
     env::trace(env::TraceLevel::kWarning, "config", "disable_auth is true: everybody who connects is an administrator");
   GRAFT_TRY(server.start(from_environment("GRAFT_PASSWORD", kDefaultPassword)));
-  GRAFT_TRY_ASSIGN(pid_file, env::PidFile::create(pid_path(config)));
+  prepare_crash_announcer(config);
+  GRAFT_TRY_ASSIGN(pid_file, env::claim_pid_file(pid_path(config)));
   const auto status_socket = env::StatusSocket::open(pid_path(config), [&server] { return server.status(); });
   if (!status_socket.ok())
     env::trace(env::TraceLevel::kWarning, "server", "-d status will get no answer: {}", status_socket.error().message);
@@ -168,7 +185,7 @@ int check_configuration(ParsedConfig parsed) {
   return 0;
 }
 
-int run_command(Command command, const ParsedConfig& parsed) {
+int run_command(Command command, const ParsedConfig& parsed, ExtendRegistry extend) {
   if (command == Command::kStatus) return show_status(parsed.config);
   if (command == Command::kCheck) return check_configuration(parsed);
   if (command == Command::kRestart && env::holder_keeps_container_alive(pid_path(parsed.config))) {
@@ -191,7 +208,7 @@ int run_command(Command command, const ParsedConfig& parsed) {
   env::PosixFileSystem files;
   static_cast<void>(backup::read_passphrase(files, parsed.config.backup_key_file));
   const std::unique_ptr<env::Launch> launch = background ? env::go_to_background() : nullptr;
-  const Status status = serve(parsed, command == Command::kTemporary, launch.get());
+  const Status status = serve(parsed, command == Command::kTemporary, launch.get(), extend);
   if (!status.ok() && launch != nullptr) env::trace(env::TraceLevel::kError, "server", "{}", status.error().message);
   env::trace_flush();
   if (status.ok()) return 0;
@@ -223,7 +240,10 @@ Result<ParsedConfig> load(const CommandLine& line) {
   return parsed;
 }
 
-int main_of(const std::vector<std::string>& arguments) {
+}  // namespace
+
+int run_program(const std::vector<std::string>& arguments, ExtendRegistry extend) {
+  if (arguments.size() == 2 && arguments[0] == kAnnounceCrashFlag) run_crash_announcer(arguments[1]);
   const Result<CommandLine> line = parse_command_line(arguments);
   if (!line.ok()) return complain(line.error().message);
   switch (line->command) {
@@ -236,10 +256,7 @@ int main_of(const std::vector<std::string>& arguments) {
   }
   const Result<ParsedConfig> parsed = load(*line);
   if (!parsed.ok()) return complain(parsed.error().message);
-  return run_command(line->command, *parsed);
+  return run_command(line->command, *parsed, extend);
 }
 
-}  // namespace
 }  // namespace graft::server
-
-int main(int argc, char** argv) { return graft::server::main_of(std::vector<std::string>(argv + 1, argv + argc)); }

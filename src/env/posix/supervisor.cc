@@ -1,0 +1,165 @@
+#include "env/posix/supervisor.h"
+
+#include <signal.h>
+#include <sys/mman.h>
+#include <sys/prctl.h>
+#include <sys/wait.h>
+#include <unistd.h>
+
+#include <algorithm>
+#include <atomic>
+#include <cerrno>
+#include <cstring>
+#include <fstream>
+#include <iterator>
+
+#include <fmt/format.h>
+
+#include "env/posix/clock.h"
+
+namespace graft::env {
+namespace {
+
+constexpr int kMaxFailedStarts = 5;
+// A start has failed if the server ends before it has served for this long.
+constexpr Duration kStableUptime = std::chrono::minutes(1);
+constexpr Duration kFirstRestartPause = std::chrono::milliseconds(500);
+
+// Shared memory between the supervisor and its current child.
+struct SupervisedState {
+  std::atomic<Duration> serving_since{Duration::max()};
+  std::atomic<bool> stop_requested{false}, crashed_in_statement{false};
+};
+
+SupervisedState* supervised = nullptr;
+PidFile* supervisors_pid_file = nullptr;  // the supervisor never removes the file, which a new server may own by then
+
+// Operators' scripts look for the server with pgrep, pidof or ps, and expect one process.
+class ProcessTitle {
+ public:
+  ProcessTitle() {
+    std::ifstream file("/proc/self/cmdline");
+    arguments_.assign(std::istreambuf_iterator<char>(file), {});
+    ::prctl(PR_GET_NAME, name_);
+  }
+  void set(const std::string& title) const {
+    ::prctl(PR_SET_NAME, title.c_str());
+    if (arguments_.empty()) return;
+    std::memset(program_invocation_name, 0, arguments_.size());
+    title.copy(program_invocation_name, arguments_.size() - 1);
+  }
+  void restore() const {
+    ::prctl(PR_SET_NAME, name_);
+    std::ranges::copy(arguments_, program_invocation_name);
+  }
+
+ private:
+  std::string arguments_;
+  char name_[16] = {};
+};
+
+sigset_t supervisor_signals() {
+  sigset_t set;
+  sigemptyset(&set);
+  for (const int number : {SIGTERM, SIGINT, SIGCHLD}) sigaddset(&set, number);
+  return set;
+}
+
+// Passes requests to stop on to the child. Returns the child's wait status.
+int await_child(pid_t child) {
+  const sigset_t signals = supervisor_signals();
+  int status = 0;
+  while (::waitpid(child, &status, WNOHANG) == 0) {
+    const int number = ::sigwaitinfo(&signals, nullptr);
+    if (number != SIGTERM && number != SIGINT) continue;
+    supervised->stop_requested = true;
+    ::kill(child, SIGTERM);
+  }
+  return status;
+}
+
+bool is_failure(int status) { return WIFSIGNALED(status) ? WTERMSIG(status) != SIGKILL : WEXITSTATUS(status) != 0; }
+
+// Returns false if an operator has started another server since the crash.
+bool hold_pid_file(const std::string& path) {
+  if (supervisors_pid_file != nullptr) {
+    static_cast<void>(supervisors_pid_file->write_own_pid());
+    return true;
+  }
+  // `-d status` locks the file for a moment, so one refusal proves nothing.
+  for (int attempt = 0; attempt < 10 && supervisors_pid_file == nullptr; ++attempt) {
+    if (auto created = PidFile::create(path); created.ok()) supervisors_pid_file = created->release();
+    else ::usleep(10'000);
+  }
+  return supervisors_pid_file != nullptr || !pid_file_holder(path);
+}
+
+// Returns when the next server is to start, or ends the supervisor.
+void prepare_restart(const SupervisorOptions& options, int* failed_starts) {
+  const Duration serving_since = supervised->serving_since.exchange(Duration::max());
+  const bool was_stable = serving_since < PosixClock().monotonic() - kStableUptime;
+  // A statement's crash must not count, or a client could exhaust the attempts.
+  const bool start_succeeded = supervised->crashed_in_statement.exchange(false) || was_stable;
+  *failed_starts = start_succeeded ? 0 : *failed_starts + 1;
+  if (*failed_starts == kMaxFailedStarts) {
+    write_crash_line(
+        options.log,
+        fmt::format("the server has failed {} times in a row soon after its start, and is not started again. {}",
+                    kMaxFailedStarts, options.advice));
+    ::_exit(1);
+  }
+  if (!hold_pid_file(options.pid_file)) ::_exit(0);
+  const Duration pause = *failed_starts < 2 ? Duration(0) : kFirstRestartPause * (1 << (*failed_starts - 2));
+  write_crash_line(options.log, fmt::format("the server has ended unexpectedly, and is started again in {} ms",
+                                            pause / std::chrono::milliseconds(1)));
+  if (pause > Duration(0) && wait_for_signal(pause) == Signal::kStop) ::_exit(0);
+}
+
+}  // namespace
+
+void supervise(const SupervisorOptions& options, Launch& launch) {
+  void* const shared =
+      ::mmap(nullptr, sizeof(SupervisedState), PROT_READ | PROT_WRITE, MAP_SHARED | MAP_ANONYMOUS, -1, 0);
+  GRAFT_CHECK(supervised == nullptr && shared != MAP_FAILED);
+  supervised = new (shared) SupervisedState;
+  take_signals();
+  ::signal(SIGCHLD, SIG_DFL);  // an inherited SIG_IGN would discard the child's status
+  const sigset_t signals = supervisor_signals();
+  ::sigprocmask(SIG_BLOCK, &signals, nullptr);
+  const ProcessTitle title;
+  title.set("graft-restarter");
+  const pid_t supervisor = ::getpid();
+  int failed_starts = 0;
+  for (bool first = true;; first = false) {
+    const pid_t child = ::fork();
+    if (child == 0) {
+      ::prctl(PR_SET_PDEATHSIG, SIGKILL);
+      if (::getppid() != supervisor) ::_exit(1);
+      return title.restore();
+    }
+    if (child < 0) write_crash_line(options.log, fmt::format("the server cannot be started: {}", std::strerror(errno)));
+    launch.close();
+    const bool failed = child < 0 || is_failure(await_child(child));
+    if (!failed || supervised->stop_requested) ::_exit(0);
+    if (first && supervised->serving_since.load() == Duration::max()) ::_exit(1);
+    prepare_restart(options, &failed_starts);
+  }
+}
+
+Result<std::unique_ptr<PidFile>> claim_pid_file(const std::string& path) {
+  std::unique_ptr<PidFile> file(std::exchange(supervisors_pid_file, nullptr));
+  if (file == nullptr) {
+    GRAFT_TRY_ASSIGN(file, PidFile::create(path));
+  } else if (!supervised->stop_requested) {  // `-d stop` would take a new number for the end of the server
+    GRAFT_TRY(file->write_own_pid());
+  }
+  if (supervised != nullptr) supervised->serving_since = PosixClock().monotonic();
+  return file;
+}
+
+void tell_supervisor(ServerEvent event) {
+  if (supervised == nullptr) return;
+  (event == ServerEvent::kStopRequested ? supervised->stop_requested : supervised->crashed_in_statement) = true;
+}
+
+}  // namespace graft::env

@@ -1,0 +1,35 @@
+#pragma once
+
+// Restarts a background server after a crash. The supervisor is the server's parent, and has no threads. It forks
+// without exec, so each new server has the configuration and the secrets that the first server had.
+//
+// The pid file names the server while the server serves, and the supervisor from a crash until the next server serves.
+// SIGTERM to either process stops both cleanly, and SIGKILL to either process ends both at once.
+
+#include <cstdint>
+#include <memory>
+#include <string>
+
+#include "env/posix/crash_report.h"
+#include "env/posix/process.h"
+
+namespace graft::env {
+
+struct SupervisorOptions {
+  std::string pid_file;
+  CrashReportOptions log;
+  std::string advice;  // logged when the supervisor gives up
+};
+
+// Turns the calling process into the supervisor, and returns only in its children. Call before any thread exists, and
+// after any change of user. The first child reports to `launch`, and is not restarted unless it has served.
+void supervise(const SupervisorOptions& options, Launch& launch);
+
+// Creates the pid file, or takes it over from the supervisor. Call when the server begins to serve.
+Result<std::unique_ptr<PidFile>> claim_pid_file(const std::string& path);
+
+enum class ServerEvent : uint8_t { kStopRequested, kCrashedInStatement };
+// Async-signal-safe. Does nothing in a process without a supervisor.
+void tell_supervisor(ServerEvent event);
+
+}  // namespace graft::env
