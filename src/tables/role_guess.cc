@@ -49,29 +49,6 @@ constexpr size_t kSharedLetters = 4;  // follower and followed
 
 bool is_listed(std::string_view word, WordList words) { return std::ranges::find(words, word) != words.end(); }
 
-// "FromNodeId", "~from", "from_node_id" and "fromid" begin with the same word.
-std::vector<std::string> words_of_name(std::string_view name) {
-  std::vector<std::string> words(1);
-  unsigned char before = ' ';
-  for (const char byte : name) {
-    const auto c = static_cast<unsigned char>(byte);
-    const bool letter = absl::ascii_isalnum(c) || c >= 0x80;
-    if (!letter || (absl::ascii_isupper(c) && absl::ascii_islower(before))) words.emplace_back();
-    if (letter) words.back() += absl::ascii_tolower(c);
-    before = c;
-  }
-  std::erase(words, "");
-  for (const std::string_view suffix : {"id", "node"}) {
-    if (words.empty() || !words[0].ends_with(suffix)) continue;
-    const std::string stem = words[0].substr(0, words[0].size() - suffix.size());
-    const std::string_view side = std::string_view(stem).substr(0, stem.rfind("node"));
-    if (!is_listed(side, kStartWords) && !is_listed(side, kEndWords) && side != "start" && side != "end") continue;
-    words[0] = stem;
-    words.emplace_back(suffix);
-  }
-  return words;
-}
-
 // Strips words such as "id" and "from", digits and the plural from a name: "fromUser_id2" becomes "user".
 std::string stem_of_name(std::string name) {
   std::erase_if(name, [](char c) { return absl::ascii_isdigit(static_cast<unsigned char>(c)); });
@@ -268,6 +245,29 @@ std::pair<size_t, size_t> places_of_ends(const ImportSource& source) {
 }
 
 }  // namespace
+
+// "FromNodeId", "~from", "from_node_id" and "fromid" begin with the same word.
+std::vector<std::string> words_of_name(std::string_view name) {
+  std::vector<std::string> words(1);
+  unsigned char before = ' ';
+  for (const char byte : name) {
+    const auto c = static_cast<unsigned char>(byte);
+    const bool letter = absl::ascii_isalnum(c) || c >= 0x80;
+    if (!letter || (absl::ascii_isupper(c) && absl::ascii_islower(before))) words.emplace_back();
+    if (letter) words.back() += absl::ascii_tolower(c);
+    before = c;
+  }
+  std::erase(words, "");
+  for (const std::string_view suffix : {"id", "node"}) {
+    if (words.empty() || !words[0].ends_with(suffix)) continue;
+    const std::string stem = words[0].substr(0, words[0].size() - suffix.size());
+    const std::string_view side = std::string_view(stem).substr(0, stem.rfind("node"));
+    if (!is_listed(side, kStartWords) && !is_listed(side, kEndWords) && side != "start" && side != "end") continue;
+    words[0] = stem;
+    words.emplace_back(suffix);
+  }
+  return words;
+}
 
 void keep_unnamed_column(ImportSource* source) {
   if (!source->header.front().empty() || holds_whole_numbers(source->sample.columns.front())) return;

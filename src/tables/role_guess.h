@@ -7,6 +7,9 @@
 
 namespace graft::tools {
 
+// Splits a name into words in lower case.
+std::vector<std::string> words_of_name(std::string_view name);
+
 // Names a first column that has no name, unless it only numbers the rows.
 void keep_unnamed_column(ImportSource* source);
 

@@ -7,6 +7,7 @@
 #include "graph/catalog/schema_check.h"
 #include "tables/bad_input.h"
 #include "tables/bracketed_list.h"
+#include "tables/row_keys.h"
 
 namespace graft::tools {
 
@@ -167,6 +168,14 @@ Status RowParser::parse_column(const Field& field, ImportBatch* batch, Parts* pa
 
 Status RowParser::parse_row(const TableRow& in, ImportBatch* batch, Parts* parts) const {
   GRAFT_TRY(check_shape(in, source_.columns.size()));
+  if (source_.format == TableFormat::kDatabase) {  // the reader has converted and checked the values
+    for (size_t i = 0; i < in.values.size(); ++i) {
+      if (in.values[i].is_null() || !source_.columns[i].stored()) continue;
+      batch->values.push_back(in.values[i]);
+      batch->value_keys.push_back(key_of_column_[i]);
+    }
+    return {};
+  }
   if (source_.doubts_header() && names_.repeated_by(in.texts))
     return bad_input("the row repeats the header (if it is data, give --trust-header)");
   const auto parse = [&](const Field& field) {
@@ -225,7 +234,9 @@ ImportBatch RowParser::parse(std::unique_ptr<TableBlock> block) const {
       row.names = name_places.try_emplace(parts.names, static_cast<uint32_t>(batch.names.size())).first->second;
       if (row.names == batch.names.size()) batch.names.push_back(std::move(parts.names));
     }
-    if (source_.nodes()) continue;
+    row.first_key = static_cast<uint32_t>(batch.row_keys.size());
+    if (source_.mapped) append_row_keys(source_, in, &batch.row_keys);
+    if (source_.nodes() || source_.mapped) continue;
     end_keys.push_back(std::move(parts.start));
     end_keys.push_back(std::move(parts.end));
   }

@@ -13,7 +13,8 @@ namespace graft::tools {
 struct ImportBatch {
   struct Row {
     uint64_t line = 0;
-    uint32_t place = 0;  // in the block: rows may share a line
+    uint32_t place = 0;      // in the block: rows may share a line
+    uint32_t first_key = 0;  // in row_keys
     std::string_view source;
     uint32_t names = 0, first_value = 0, value_count = 0;  // offsets into the batch
     graph::Value key;                                      // its id in the input, if any
@@ -39,6 +40,7 @@ struct ImportBatch {
   // format that has types.
   std::vector<graph::Value> end_keys;
   bool text_starts = false, text_ends = false;
+  std::vector<graph::Value> row_keys;  // of a mapped table: see row_keys.h
 
   std::span<graph::Value> properties(const Row& row) {
     return std::span(values).subspan(row.first_value, row.value_count);

@@ -3,6 +3,7 @@
 // Describes the input of an import.
 
 #include <algorithm>
+#include <functional>
 #include <map>
 #include <memory>
 #include <optional>
@@ -51,7 +52,23 @@ struct EndNodes {
   bool operator==(const EndNodes&) const = default;
 };
 
-// Files with the same columns.
+// Columns of a mapped table that foreign keys refer to.
+struct SourceKey {
+  size_t index = 0;  // identifies the key within the plan
+  std::vector<size_t> columns;
+};
+
+// A foreign key of a mapped table.
+struct SourceReference {
+  size_t index = 0;  // of the SourceKey
+  std::vector<size_t> columns;
+  std::vector<size_t> matched_columns;  // none, or the referenced key as the database has looked it up
+  std::string type;                     // empty for the ends of a join table
+  bool reverse = false;
+  std::string title, parent_title;  // for messages
+};
+
+// Files with the same columns, or a table of a database.
 struct ImportSource {
   enum class Header : uint8_t {
     kInFile,      // in the first file; the others may repeat it
@@ -89,6 +106,14 @@ struct ImportSource {
   std::vector<SourceColumn> columns;
   bool plain = false;    // the header has no :ID, :START_ID or :END_ID: roles and types are inferred
   bool of_apoc = false;  // it is laid out as by APOC's bulkImport, which gives lists no type
+
+  // A mapping has set the columns and the keys. The references of a join table are its start and its end.
+  bool mapped = false;
+  std::vector<SourceKey> keys;
+  std::vector<SourceReference> references;
+  // For TableFormat::kDatabase, where `paths` has the table's name.
+  std::function<Result<std::unique_ptr<TableReader>>()> open_rows;
+  uint64_t estimated_rows = 0;
 
   bool nodes() const { return entity == graph::EntityKind::kNode; }
   bool skips(const std::string& name) const { return std::ranges::count(skipped_columns, name) != 0; }

@@ -45,10 +45,14 @@ class SourceReader {
 template <class Parse, class Use>
 Status SourceReader::read(ImportSource& source, const std::string& path, const std::string& title, Parse parse,
                           Use use) {
-  GRAFT_TRY_ASSIGN(const auto file, files_.open(path, env::OpenMode::kRead));
-  GRAFT_TRY_ASSIGN(const uint64_t size, file->size());
+  const bool is_file = source.format != TableFormat::kDatabase;
+  uint64_t size = source.estimated_rows;
+  if (is_file) {
+    GRAFT_TRY_ASSIGN(const auto file, files_.open(path, env::OpenMode::kRead));
+    GRAFT_TRY_ASSIGN(size, file->size());
+  }
   GRAFT_TRY_ASSIGN(const auto reader, open_after_header(source, path));
-  Progress progress(title, Progress::Unit::kBytes, size);
+  Progress progress(title, is_file ? Progress::Unit::kBytes : Progress::Unit::kRows, size);
   env::OrderedTasks<decltype(parse(nullptr))> tasks(pool_);
   for (uint64_t position = 0;; position = reader->position()) {
     Result<std::unique_ptr<TableBlock>> block = reader->next();
@@ -60,6 +64,7 @@ Status SourceReader::read(ImportSource& source, const std::string& path, const s
     if (shows_progress_) progress.advance(reader->position() - position);
   }
   if (const std::string warning = reader->warning(); !warning.empty()) warn_(warning);
+  for (const std::string& warning : reader->column_warnings()) warn_(warning);
   return {};
 }
 

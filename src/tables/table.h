@@ -11,7 +11,7 @@
 
 namespace graft::tools {
 
-enum class TableFormat : uint8_t { kCsv, kJsonLines, kParquet, kNetworkxEdges };
+enum class TableFormat : uint8_t { kCsv, kJsonLines, kParquet, kNetworkxEdges, kDatabase };
 
 // The column with the internal ids of relationships, for which Neo4j's headers have no keyword.
 inline constexpr std::string_view kRelationshipIdColumn = "id:IGNORE";
@@ -45,6 +45,8 @@ class TableReader {
   virtual Result<std::unique_ptr<TableBlock>> next() = 0;  // null at the end; blocks must not outlive the reader
   virtual uint64_t position() const = 0;                   // bytes of the file that have been read
   virtual std::string warning() const { return ""; }       // about what has been read; it names the place
+  // After the last block: the columns with values that were not kept exactly.
+  virtual std::vector<std::string> column_warnings() const { return {}; }
   // Why all values of a column read as null, and the remedy; empty if they do not.
   virtual std::string column_problem(size_t /*column*/) const { return ""; }
 };

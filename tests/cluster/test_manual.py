@@ -16,7 +16,7 @@ import pytest
 from containers import Container, Network, require_containers
 from harness import BUILD, ROOT
 
-PAGES = ["operations.md", "upgrade.md", "backup.md", "import.md"]
+PAGES = ["operations.md", "upgrade.md", "backup.md", "import.md", "from-sql.md"]
 STEP = re.compile(r"^(?:node(\d))?\$ (.*<<'?EOF'?\n(?s:.*?)\nEOF|(?:.*\\\n)*.*)\n((?:(?!(?:node\d)?\$ ).*\n)*)", re.M)
 # These only look. Like an operator, the test repeats them until the cluster has caught up.
 LOOKS = re.compile(r"-d status|listRaft|getRaft|:cluster|^curl |^grep |^tail ")

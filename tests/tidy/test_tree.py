@@ -91,7 +91,7 @@ ROOMS = {
         "http",
         ".",
     ],
-    "tools": ["client", "formats/parquet", "formats", "export", "backup", "import"],
+    "tools": ["client", "formats/parquet", "formats", "export", "backup", "relational", "import"],
 }
 
 # The libraries of procedures and functions. They use the engine's inner parts.

@@ -175,7 +175,7 @@ def test_parquet_types(tmp_path):
         ("--nodes p.jsonl", {"p.jsonl": '{"a": 1}\n{"a": {}}'}, "p.jsonl:2: column 'a'"),
         ("--nodes p.parquet", {"p.parquet": PEOPLE}, "p.parquet: "),
         ("-c c.json", {"c.json": '{"files": [{"label": 1}]}'}, "files[0].label must be a string"),
-        ("--from .", {}, "no export.json"),
+        ("--from .", {"nodes-a.csv": ":ID\n1\n"}, "no export.json"),
     ],
 )
 def test_bad_input_is_explained_and_leaves_nothing(tmp_path, arguments, files, message):

@@ -1,5 +1,7 @@
 #include "tools/formats/json_object.h"
 
+#include <absl/strings/str_join.h>
+
 #include <algorithm>
 
 #include "tables/bad_input.h"
@@ -54,6 +56,18 @@ std::vector<std::string> JsonObject::texts(std::string_view key) const {
   for (const Value& item : list(key, graph::ValueType::kString, "a list of strings"))
     texts.emplace_back(item.as_string());
   return texts;
+}
+
+JsonObject JsonObject::object(std::string_view key) const {
+  JsonObject inner = *this;
+  inner.value_ = member(key, Value::map({}), "an object");
+  inner.place_ += fmt::format("{}.", key);
+  return inner;
+}
+
+void JsonObject::allow_only(const std::vector<std::string>& keys) const {
+  for (const auto& [key, value] : value_.as_map())
+    if (std::ranges::count(keys, key) == 0) refuse(key, "one of the members " + absl::StrJoin(keys, ", "));
 }
 
 std::vector<JsonObject> JsonObject::objects(std::string_view key) const {

@@ -21,10 +21,13 @@ class JsonObject {
   bool flag(std::string_view key) const;  // may be missing
   std::vector<std::string> texts(std::string_view key) const;
   std::vector<JsonObject> objects(std::string_view key) const;
+  JsonObject object(std::string_view key) const;
   const graph::Value& value() const { return value_; }
 
   // Notes that a member "must be `expected`".
   void refuse(std::string_view key, std::string_view expected) const;
+  // Notes any other member, which is probably misspelt.
+  void allow_only(const std::vector<std::string>& keys) const;
   Status status() const { return *status_; }
 
  private:

@@ -36,6 +36,7 @@ std::string only_key_of_ends(const ImportPlan& plan, const ImportSource& nodes) 
 
 Result<std::unique_ptr<TableReader>> open_typed_table(env::FileSystem& files, const ImportSource& source,
                                                       const std::string& path) {
+  if (source.format == TableFormat::kDatabase) return source.open_rows();
   if (source.format == TableFormat::kJsonLines)
     return read_json_lines(files, path, source.text.skip_lines, source.header);
   if (source.format == TableFormat::kNetworkxEdges) return read_networkx_edges(files, path, source.text.skip_lines);
@@ -48,6 +49,8 @@ Result<Importer::Counts> Importer::run(ImportPlan plan) {
   GRAFT_TRY(done);
   GRAFT_TRY(closed);
   ids_.clear();  // free the memory for the sink
+  linker_ = nullptr;
+  plan = {};  // ends the snapshot of a source database
   GRAFT_TRY(sink_.finish());
   return counts_;
 }
@@ -61,6 +64,7 @@ Status Importer::run_steps(ImportPlan& plan) {
     for (ImportSource& source : plan.sources)
       if (source.nodes() == nodes) sources.push_back(&source);
   for (ImportSource* source : sources) {
+    if (source->mapped) continue;
     if (source->nodes()) source->wanted_id = only_key_of_ends(plan, *source);
     const auto has_its_nodes = [&](const ImportSource* other) {
       return other->nodes() && other->paths == source->paths;
@@ -70,7 +74,12 @@ Status Importer::run_steps(ImportPlan& plan) {
     GRAFT_TRY(source->nodes() ? ids_.declare_nodes(*source) : ids_.declare_ends(*source));
   }
   GRAFT_TRY(check_named_columns(plan.sources));
-  for (ImportSource* source : sources) GRAFT_TRY(load(*source));
+  linker_ = std::make_unique<KeyLinker>(plan.sources, std::bind_front(&Importer::add_links, this));
+  for (ImportSource* source : sources) {
+    GRAFT_TRY(load(*source));
+    GRAFT_TRY(linker_->finish(*source));
+  }
+  linker_->report(std::bind_front(print_line, options_.reports), std::bind_front(&Importer::warn, this));
   return {};
 }
 
@@ -85,7 +94,7 @@ Status Importer::find_columns(ImportSource& source, bool needs_ids) {
 }
 
 Status Importer::settle_guesses(ImportSource& source) {
-  if (source.plain && !source.nodes()) {
+  if (source.plain && !source.nodes() && !source.mapped) {
     GRAFT_TRY_ASSIGN(const NodeIds::Index* starts, ids_.of_end(source, SourceColumn::Role::kStart));
     GRAFT_TRY_ASSIGN(const NodeIds::Index* ends, ids_.of_end(source, SourceColumn::Role::kEnd));
     GRAFT_TRY(reader_.review_ends(source, starts->ids, ends->ids));
@@ -135,7 +144,7 @@ Status Importer::load(ImportSource& source) {
   GRAFT_TRY(settle_guesses(source));
   source.sample = {};
   const IdSpace *starts = nullptr, *ends = nullptr;
-  if (!source.nodes()) {
+  if (!source.nodes() && !source.mapped) {
     if (source.create_nodes) GRAFT_TRY(create_missing_nodes(source));
     GRAFT_TRY_ASSIGN(const NodeIds::Index* of_starts, ids_.of_end(source, SourceColumn::Role::kStart));
     GRAFT_TRY_ASSIGN(const NodeIds::Index* of_ends, ids_.of_end(source, SourceColumn::Role::kEnd));
@@ -186,6 +195,7 @@ Status Importer::add(const ImportSource& source, const std::string& path, Import
   if (space != nullptr) reject_duplicate_ids(*id, space, &batch);
   if (!options_.continue_on_error && !batch.bad.empty())
     std::erase_if(batch.rows, [&](const ImportBatch::Row& row) { return row.place > batch.bad.begin()->first; });
+  if (source.mapped && !source.nodes()) linker_->find_ends(source, &batch);
   const size_t all = batch.rows.size() + batch.bad.size();
   if (!batch.rows.empty())
     GRAFT_TRY(with_place(path, source.nodes() ? ids_.add_nodes(&batch, options_.continue_on_error)
@@ -193,7 +203,15 @@ Status Importer::add(const ImportSource& source, const std::string& path, Import
   if (space != nullptr)
     for (const ImportBatch::Row& row : batch.rows) space->set(row.key, row.node);
   (source.nodes() ? counts_.nodes : counts_.relationships) += all - batch.bad.size();
+  if (source.mapped && source.nodes()) GRAFT_TRY(linker_->add_nodes(source, batch));
   return report_bad_rows(source, path, batch);
+}
+
+Status Importer::add_links(const ImportSource& source, ImportBatch* batch) {
+  const std::string& path = source.paths.front();
+  GRAFT_TRY(with_place(path, sink_.add(graph::EntityKind::kRelationship, batch, options_.continue_on_error)));
+  counts_.relationships += batch->rows.size() - batch->bad.size();
+  return report_bad_rows(source, path, *batch);
 }
 
 Status Importer::report_bad_rows(const ImportSource& source, const std::string& path, const ImportBatch& batch) {

@@ -5,6 +5,7 @@
 
 #include "tables/source_reader.h"
 #include "tools/formats/table_files.h"
+#include "tools/import/key_linker.h"
 #include "tools/import/node_ids.h"
 
 namespace graft::tools {
@@ -43,6 +44,7 @@ class Importer {
   Status load(ImportSource& source);
   Status load_graph(GraphSource& graph, ImportSource options);
   Status add(const ImportSource& source, const std::string& path, ImportBatch batch);
+  Status add_links(const ImportSource& source, ImportBatch* batch);
   Status report_bad_rows(const ImportSource& source, const std::string& path, const ImportBatch& batch);
   void warn(const std::string& text) const;
 
@@ -51,6 +53,7 @@ class Importer {
   ImportSink& sink_;
   const Options options_;
   NodeIds ids_{sink_};
+  std::unique_ptr<KeyLinker> linker_;
   std::optional<OutputFile> bad_rows_;
   Counts counts_;
 };

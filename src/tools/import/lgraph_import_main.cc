@@ -1,6 +1,7 @@
 // lgraph_import: loads files or a server's graph into a new data directory, or into a running database. docs/import.md
 
 #include <absl/strings/ascii.h>
+#include <re2/re2.h>
 
 #include <CLI/CLI.hpp>
 #include <cstdlib>
@@ -18,13 +19,15 @@
 #include "tools/import/plan.h"
 #include "tools/import/script_import.h"
 #include "tools/import/server_copy.h"
+#include "tools/import/table_import.h"
 
 namespace graft::tools {
 namespace {
 
 constexpr const char* kExamples =
     R"(Files are CSV, JSON or Parquet; text may be compressed with gzip, zstd or ZIP.
---from takes the URI of a running Neo4j, TuGraph or Graft, an export of lgraph_export or Kuzu,
+--from takes an SQLite file, a postgresql:// URI, a folder of tables,
+the URI of a running Neo4j, TuGraph or Graft, an export of lgraph_export or Kuzu,
 GraphML, GEXF, the JSON of NetworkX, D3, graphology or Cytoscape, APOC's JSON or CSV,
 and with --online a Cypher dump of Neo4j or Memgraph.
 
@@ -34,11 +37,13 @@ Examples:
                 --relationships LIVES_IN:person:city=lives_in.parquet
   lgraph_import --to data -c import.json
   lgraph_import --to data --from export
+  lgraph_import --to data --from shop.sqlite
+  lgraph_import --from postgresql://ann@192.0.2.7/shop --write-mapping shop.json
   lgraph_import --to data --from neo4j://192.0.2.7
   lgraph_import --online --uri neo4j://192.0.2.1 --database sales --relationships KNOWS:person:person=new.csv)";
 
 struct Arguments {
-  std::string to, from, configuration, delimiter, id_type, password, url;
+  std::string to, from, configuration, delimiter, id_type, password, url, mapping, write_mapping;
   std::vector<std::string> nodes, relationships;
   bool online = false, no_header = false;
   ImportSource defaults;
@@ -59,12 +64,19 @@ void add_options(CLI::App& app, Arguments& a) {
   auto* nodes = app.add_option("--nodes", a.nodes, "May be repeated")->option_text("[LABEL[:LABEL]...=]FILE[,FILE]...");
   auto* relationships = app.add_option("--relationships", a.relationships, "May be repeated")
                             ->option_text("[TYPE[:START_LABEL:END_LABEL]=]FILE[,FILE]...");
-  auto* from = app.add_option("--from", a.from, "A whole graph: see below")
+  auto* from = app.add_option("--from", a.from, "A whole graph or database: see below")
                    ->option_text("PATH|URI")
                    ->excludes(nodes, relationships);
   auto* configuration = app.add_option("-c,--config_file", a.configuration, "TuGraph's import configuration")
                             ->option_text("FILE")
                             ->excludes(nodes, relationships, from);
+  auto* mapping = app.add_option("--mapping", a.mapping, "With --from and tables: import by this mapping")
+                      ->option_text("FILE")
+                      ->check(refuse_empty);
+  app.add_option("--write-mapping", a.write_mapping, "Write the proposed mapping for editing, and import nothing")
+      ->option_text("FILE")
+      ->check(refuse_empty)
+      ->excludes(mapping);
   app.add_option("--delimiter", a.delimiter, "Between fields; by default the header tells: , ; | or \\t");
   app.add_option("--array-delimiter", a.defaults.array_delimiter, "Between a list's elements")->option_text("CHAR [;]");
   app.add_option("--skip-lines", a.defaults.text.skip_lines, "Lines above the header of each file")->option_text("N");
@@ -123,14 +135,39 @@ void add_copy_options(CLI::App& app, ServerCopy& copy) {
 }
 
 // An option that is silently ignored would give another graph than the user expects.
-Status check_copy_options(const CLI::App& app, bool copies) {
+Status check_copy_options(const CLI::App& app, bool copies, bool logs_in) {
   for (const CLI::Option* option : app.get_options())
-    if (!copies && option->count() != 0 && option->get_group() == kCopyOptions)
+    if (!logs_in && option->count() != 0 && option->get_group() == kCopyOptions)
       return bad_input("{} needs a server to copy: give --from neo4j://HOST", option->get_name());
   for (const char* name :
        {"--skip-column", "--label-column", "--type-column", "--null", "--ignore-empty-strings", "--trim-strings"})
     if (copies && app.count(name) != 0) return bad_input("a server's graph is copied as it is: leave out {}", name);
   return {};
+}
+
+Status check_table_options(const CLI::App& app, TableOrigin origin) {
+  const auto refuse = [&](std::initializer_list<const char*> names, const char* reason) -> Status {
+    for (const char* name : names)
+      if (app.count(name) != 0) return bad_input("{} {}", name, reason);
+    return {};
+  };
+  if (origin == TableOrigin::kNone)
+    return refuse({"--mapping", "--write-mapping"},
+                  "needs --from with an existing SQLite file, a postgresql:// URI or a folder of tables");
+  GRAFT_TRY(
+      refuse({"--ends", "--label-column", "--type-column", "--label", "--type", "--id-key", "--id-type", "--scratch"},
+             "is not for --from with tables: to change the graph, edit the file of --write-mapping"));
+  if (origin == TableOrigin::kFolder) return {};
+  return refuse({"--delimiter", "--array-delimiter", "--skip-lines", "--no-header", "--null", "--ignore-empty-strings",
+                 "--trim-strings"},
+                "is for text files, not for a database: leave it out");
+}
+
+// A mistyped or misplaced connection string is repeated in errors about files and arguments.
+std::string without_passwords(std::string message) {
+  RE2::GlobalReplace(&message, R"((:/+[^\s:/]*:).*@)", R"(\1***@)");
+  RE2::GlobalReplace(&message, R"((?i)(password\s*=).*)", R"(\1***)");
+  return message;
 }
 
 // Left out of --help.
@@ -162,10 +199,25 @@ Status check_neo4j_options(const CLI::App& app) {
   return {};
 }
 
-Result<ImportPlan> make_plan(env::FileSystem& files, Arguments& a) {
+Status complete_defaults(Arguments& a) {
   GRAFT_TRY_ASSIGN(a.defaults.text.delimiter, parse_delimiter(a.delimiter));
   a.defaults.integer_ids = a.id_type == "integer";
   if (a.no_header) a.defaults.header_kind = ImportSource::Header::kNone;
+  return {};
+}
+
+TableImport table_import(const Arguments& a, TableOrigin origin) {
+  const Target& source = a.copy.source;
+  const char* password = std::getenv(source.password_variable);
+  return {origin,
+          a.from,
+          {a.from, source.user, password != nullptr ? password : "", source.database, source.certificate.chain,
+           source.certificate.key},
+          a.defaults};
+}
+
+Result<ImportPlan> make_plan(env::FileSystem& files, const Arguments& a, TableOrigin origin) {
+  if (origin != TableOrigin::kNone) return plan_tables(files, table_import(a, origin), a.mapping);
   if (!a.from.empty()) return plan_whole_graph(files, a.from, a.defaults);
   if (!a.configuration.empty()) return plan_configuration(files, a.configuration, a.defaults);
   if (a.nodes.empty() && a.relationships.empty())
@@ -183,7 +235,7 @@ Status run_script(env::FileSystem& files, const std::string& path, const Argumen
   return {};
 }
 
-Result<Importer::Counts> run_plan(env::FileSystem& files, const ImportPlan& plan, const Arguments& a,
+Result<Importer::Counts> run_plan(env::FileSystem& files, ImportPlan plan, const Arguments& a,
                                   const std::string& alias) {
   env::ThreadRunner pool("worker", env::processor_count() + 1);  // one may be waiting for the disk
   std::unique_ptr<ImportSink> sink;
@@ -192,7 +244,7 @@ Result<Importer::Counts> run_plan(env::FileSystem& files, const ImportPlan& plan
   } else {
     GRAFT_TRY_ASSIGN(sink, make_offline_sink(files, a.to, plan, pool, alias));
   }
-  return Importer(files, pool, *sink, a.importer).run(plan);
+  return Importer(files, pool, *sink, a.importer).run(std::move(plan));
 }
 
 Result<Importer::Counts> run_copy(env::FileSystem& files, const CLI::App& app, Arguments& a, const std::string& alias) {
@@ -208,9 +260,14 @@ Result<Importer::Counts> run_copy(env::FileSystem& files, const CLI::App& app, A
 }
 
 Status run(const CLI::App& app, Arguments& a) {
-  const bool copies = a.from.find("://") != std::string::npos;
-  GRAFT_TRY(check_copy_options(app, copies));
+  env::PosixFileSystem files;
+  const TableOrigin origin = find_table_origin(files, a.from);
+  const bool copies = origin == TableOrigin::kNone && a.from.find("://") != std::string::npos;
+  GRAFT_TRY(check_copy_options(app, copies, copies || origin == TableOrigin::kPostgres));
+  GRAFT_TRY(check_table_options(app, origin));
   GRAFT_TRY(check_neo4j_options(app));
+  GRAFT_TRY(complete_defaults(a));
+  if (!a.write_mapping.empty()) return write_proposed_mapping(files, table_import(a, origin), a.write_mapping);
   if (a.dry_run) return bad_input("there is no dry run: import into a directory that you remove afterwards");
   if (!a.url.empty()) return bad_input("Graft imports through Bolt: give --uri neo4j://HOST:7687 in place of --url");
   if (!a.online && a.to.empty() && !a.configuration.empty()) a.to = "./db";  // TuGraph's default
@@ -220,15 +277,14 @@ Status run(const CLI::App& app, Arguments& a) {
   if (!a.password.empty()) setenv("GRAFT_PASSWORD", a.password.c_str(), 1);
   const env::PosixClock clock;
   const env::Duration begun = clock.monotonic();
-  env::PosixFileSystem files;
-  GRAFT_TRY_ASSIGN(const ImportPlan plan, copies ? ImportPlan() : make_plan(files, a));
+  GRAFT_TRY_ASSIGN(ImportPlan plan, copies ? ImportPlan() : make_plan(files, a, origin));
   for (const char* name : {"--label", "--type", "--id-key"})
     if (plan.graph == nullptr && app.count(name) != 0)
       return bad_input("{} is only for a graph in one file, such as GraphML or JSON: leave it out", name);
   if (!plan.script.empty()) return run_script(files, plan.script, a);
   GRAFT_TRY_ASSIGN(const std::string alias, a.online ? std::string() : offline_alias(a.target.database));
   GRAFT_TRY_ASSIGN(const Importer::Counts counts,
-                   copies ? run_copy(files, app, a, alias) : run_plan(files, plan, a, alias));
+                   copies ? run_copy(files, app, a, alias) : run_plan(files, std::move(plan), a, alias));
   fmt::print("Imported {} and {} in {}.\n", counted(counts.nodes, "node"),
              counted(counts.relationships, "relationship"), env::duration_text(clock.monotonic() - begun));
   if (counts.skipped != 0) fmt::print("Skipped {}: see {}.\n", counted(counts.skipped, "bad row"), a.importer.bad_rows);
@@ -243,9 +299,13 @@ Status run(const CLI::App& app, Arguments& a) {
 
 int main(int argc, char** argv) {
   using namespace graft::tools;
-  CLI::App app("Loads nodes and relationships from files, or from a running Neo4j, TuGraph or Graft.", "lgraph_import");
+  CLI::App app("Loads nodes and relationships from files, SQLite, PostgreSQL, or a running Neo4j, TuGraph or Graft.",
+               "lgraph_import");
   app.footer(kExamples);
   app.set_version_flag("--version", std::string(graft::kVersion));
+  app.failure_message([](const CLI::App* failed, const CLI::Error& error) {
+    return without_passwords(CLI::FailureMessage::simple(failed, error));
+  });
   Arguments arguments;
   add_options(app, arguments);
   add_copy_options(app, arguments.copy);
@@ -254,7 +314,8 @@ int main(int argc, char** argv) {
   CLI11_PARSE(app, argc, argv);
   std::setvbuf(stdout, nullptr, _IOLBF, 0);
   const graft::Status done = run(app, arguments);
-  if (!done.ok()) fmt::print(stderr, "lgraph_import: {}\n", graft::escape_controls_in_lines(done.error().message));
+  if (!done.ok())
+    fmt::print(stderr, "lgraph_import: {}\n", graft::escape_controls_in_lines(without_passwords(done.error().message)));
   if (!done.ok() && done.error().message.find("is not empty") != std::string::npos) {
     if (arguments.overwrite) std::fputs(kOverwriteAdvice, stderr);
     if (!arguments.target.database.empty()) std::fputs(kSecondGraphAdvice, stderr);

@@ -93,24 +93,7 @@ Status add_argument_source(env::FileSystem& files, const std::string& argument, 
   if (!std::ranges::all_of(source.names, valid) || (!source.nodes() && source.names.size() > 1))
     return bad_input("'{}' must be {}", argument, source.nodes() ? "LABEL=FILE" : "TYPE=FILE or TYPE:LABEL:LABEL=FILE");
   const std::vector<std::string> paths = absl::StrSplit(argument.substr(equals + 1), ',');
-  for (const std::string& path : paths) GRAFT_TRY(add_source_path(files, path, &source));
-  GRAFT_TRY(type_partitions(&source));
-  auto partitions = std::exchange(source.partitions, {});
-  const std::vector<std::string> found = std::exchange(source.paths, {});
-  const ImportSource without_files = source;
-  const bool is_table = source.trust_header || source.text.skip_lines != 0 || !source.text.delimiter.empty() ||
-                        !source.skipped_columns.empty();
-  // Only CSV files share a header.
-  for (const std::string& path : found) {
-    GRAFT_TRY_ASSIGN(TableFormat format, detect_table_format(files, path, is_table));
-    if (format == TableFormat::kNetworkxEdges && source.nodes()) format = TableFormat::kCsv;
-    ImportSource& own = format == TableFormat::kCsv ? source : plan->sources.emplace_back(without_files);
-    own.format = format;
-    own.paths.push_back(path);
-    own.partitions.insert(partitions.extract(path));
-  }
-  if (!source.paths.empty()) plan->sources.push_back(std::move(source));
-  return {};
+  return add_table_files(files, paths, std::move(source), plan);
 }
 
 std::string configured_label_statement(const JsonObject& label) {
@@ -176,6 +159,28 @@ std::vector<std::string> losses_of_tugraph_export(const JsonObject& json) {
 }
 
 }  // namespace
+
+Status add_table_files(env::FileSystem& files, const std::vector<std::string>& paths, ImportSource source,
+                       ImportPlan* plan) {
+  for (const std::string& path : paths) GRAFT_TRY(add_source_path(files, path, &source));
+  GRAFT_TRY(type_partitions(&source));
+  auto partitions = std::exchange(source.partitions, {});
+  const std::vector<std::string> found = std::exchange(source.paths, {});
+  const ImportSource without_files = source;
+  const bool is_table = source.trust_header || source.text.skip_lines != 0 || !source.text.delimiter.empty() ||
+                        !source.skipped_columns.empty();
+  // Only CSV files share a header.
+  for (const std::string& path : found) {
+    GRAFT_TRY_ASSIGN(TableFormat format, detect_table_format(files, path, is_table));
+    if (format == TableFormat::kNetworkxEdges && source.nodes()) format = TableFormat::kCsv;
+    ImportSource& own = format == TableFormat::kCsv ? source : plan->sources.emplace_back(without_files);
+    own.format = format;
+    own.paths.push_back(path);
+    own.partitions.insert(partitions.extract(path));
+  }
+  if (!source.paths.empty()) plan->sources.push_back(std::move(source));
+  return {};
+}
 
 Result<ImportPlan> plan_arguments(env::FileSystem& files, const std::vector<std::string>& nodes,
                                   const std::vector<std::string>& relationships, const ImportSource& defaults) {

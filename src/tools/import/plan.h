@@ -20,6 +20,10 @@ struct ImportPlan {
   std::vector<std::string> warnings;
 };
 
+// Adds the files, and those in the folders, as sources with the settings of `source`.
+Status add_table_files(env::FileSystem& files, const std::vector<std::string>& paths, ImportSource source,
+                       ImportPlan* plan);
+
 // nodes: [LABEL[:LABEL]...=]FILE[,FILE]...; relationships: [TYPE[:START:END]=]FILE[,FILE]...
 Result<ImportPlan> plan_arguments(env::FileSystem& files, const std::vector<std::string>& nodes,
                                   const std::vector<std::string>& relationships, const ImportSource& defaults);

@@ -39,7 +39,7 @@ Result<GraphFormat::Kind> kind_of_graph(env::FileSystem& files, const std::strin
   if (RE2::PartialMatch(path, kScriptName)) return kCypher;
   return bad_input(
       "{} is not GraphML, GEXF, a graph in JSON, APOC's table or a Cypher script: give a table with --nodes or "
-      "--relationships",
+      "--relationships. Load an SQL dump into its database first",
       path);
 }
 

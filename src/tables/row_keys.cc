@@ -1,0 +1,80 @@
+#include "tables/row_keys.h"
+
+#include <cmath>
+
+#include "tables/bad_input.h"
+#include "tables/id_space.h"
+
+namespace graft::tools {
+
+using graph::Value;
+using graph::ValueType;
+
+namespace {
+
+// UTF-8 never has these bytes, so a key that contains one differs from every text.
+constexpr char kOtherTypeMark = '\xFF', kKeyPartMark = '\xFE', kUnmatchedMark = '\xFD';
+
+// In a database, the number 7 equals 7.0, but differs from the text '7'.
+Value database_key(const Value& value) {
+  if (value.is_null() || value.type() == ValueType::kInteger || value.type() == ValueType::kString) return value;
+  if (value.type() == ValueType::kFloat && std::trunc(value.as_float()) == value.as_float() &&
+      std::fabs(value.as_float()) < 0x1p63)
+    return Value::integer(static_cast<int64_t>(value.as_float()));
+  return Value::string(kOtherTypeMark + (value.type() == ValueType::kList ? to_text(value) : field_text(value)));
+}
+
+// In files, 7, "7" and "7.0" are one key.
+Value file_key(std::string_view text) {
+  const std::string_view bare = without_blanks(text);
+  if (bare.empty()) return {};
+  if (const auto integer = canonical_integer(bare)) return Value::integer(*integer);
+  const auto whole = integer_with_point(bare);
+  return whole ? Value::integer(*whole) : Value::string(text);
+}
+
+Value key_of_field(const ImportSource& source, const TableRow& row, size_t column) {
+  if (source.format == TableFormat::kDatabase) return database_key(row.values[column]);
+  if (!row.texts.empty()) return file_key(source.trim_strings ? without_blanks(row.texts[column]) : row.texts[column]);
+  if (row.sparse) column = static_cast<size_t>(std::ranges::find(row.columns, column) - row.columns.begin());
+  if (column == row.values.size()) return {};
+  const Value& value = row.values[column];
+  if (value.type() == ValueType::kFloat && std::isnan(value.as_float())) return {};  // pandas' missing value
+  return value.type() == ValueType::kString ? file_key(value.as_string()) : id_key(value);
+}
+
+Value key_of_fields(const ImportSource& source, const TableRow& row, const std::vector<size_t>& columns) {
+  if (columns.size() == 1) return key_of_field(source, row, columns.front());
+  std::string joined;
+  for (const size_t column : columns) {
+    const Value part = key_of_field(source, row, column);
+    if (part.is_null()) return {};
+    if (!joined.empty()) joined += kKeyPartMark;
+    if (part.type() == ValueType::kInteger) joined += std::to_string(part.as_integer());
+    else joined.append("'").append(part.as_string()).append("'");
+  }
+  return Value::string(joined);
+}
+
+}  // namespace
+
+void append_row_keys(const ImportSource& source, const TableRow& row, std::vector<Value>* keys) {
+  for (const SourceKey& key : source.keys) keys->push_back(key_of_fields(source, row, key.columns));
+  for (const SourceReference& reference : source.references) {
+    Value& key = keys->emplace_back(key_of_fields(source, row, reference.columns));
+    if (key.is_null() || reference.matched_columns.empty()) continue;
+    const Value matched = key_of_fields(source, row, reference.matched_columns);
+    key = matched.is_null() ? Value::string(kUnmatchedMark + field_text(key)) : matched;
+  }
+}
+
+std::string describe_row_key(const Value& key) {
+  std::string text;
+  for (const char c : field_text(key)) {
+    if (c == kKeyPartMark) text += ", ";
+    else if (c != kOtherTypeMark && c != kUnmatchedMark) text += c;
+  }
+  return fmt::format("({})", excerpt(text));
+}
+
+}  // namespace graft::tools

@@ -1,0 +1,16 @@
+#pragma once
+
+// Extracts the keys of a mapped table's rows. Any thread.
+
+#include "tables/source.h"
+
+namespace graft::tools {
+
+// Appends a value for each of the source's keys, and then for each of its references. The value is null if a column is
+// null. Otherwise it is an integer or a string for IdSpace, which two rows share only if their keys are equal.
+void append_row_keys(const ImportSource& source, const TableRow& row, std::vector<graph::Value>* keys);
+
+// Formats such a value for a message.
+std::string describe_row_key(const graph::Value& key);
+
+}  // namespace graft::tools

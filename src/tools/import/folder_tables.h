@@ -1,0 +1,12 @@
+#pragma once
+
+#include "tools/relational/table_set.h"
+
+namespace graft::tools {
+
+// Each file in the folder is a table, as is each subfolder of parts. `defaults` holds the command line's options for
+// files.
+Result<std::unique_ptr<TableSet>> open_folder_tables(env::FileSystem& files, const std::string& folder,
+                                                     const ImportSource& defaults);
+
+}  // namespace graft::tools

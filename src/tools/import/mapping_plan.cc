@@ -1,0 +1,112 @@
+#include "tools/import/mapping_plan.h"
+
+#include <absl/strings/str_join.h>
+
+#include <set>
+
+#include "graph/value/cypher_text.h"
+#include "tables/bad_input.h"
+
+namespace graft::tools {
+namespace {
+
+Result<std::vector<size_t>> places_of_key(const ImportSource& source, const ColumnNames& names) {
+  std::vector<size_t> places;
+  for (const std::string& name : names) {
+    const auto found = std::ranges::find(source.columns, name, &SourceColumn::name);
+    if (found == source.columns.end())
+      return bad_input("{} lacks the key column '{}', which other parts of its table have", source.paths.front(), name);
+    places.push_back(static_cast<size_t>(found - source.columns.begin()));
+  }
+  return places;
+}
+
+std::string key_constraint_statement(const MappedTable& mapped) {
+  const auto append = [&](std::string* out, const std::string& column) {
+    out->append("n.").append(graph::quoted_name(mapped.property(column)));
+  };
+  return fmt::format("CREATE CONSTRAINT IF NOT EXISTS FOR (n:{}) REQUIRE ({}) IS UNIQUE",
+                     graph::quoted_name(mapped.name), absl::StrJoin(mapped.key, ", ", append));
+}
+
+void apply_mapped_columns(const MappedTable& mapped, ImportSource* source) {
+  for (SourceColumn& column : source->columns) {
+    if (!mapped.stores(column.name)) column.role = SourceColumn::Role::kIgnore;
+    if (!column.stored()) continue;
+    if (mapped.types.contains(column.name)) column.type = mapped.types.at(column.name);
+    // Unlike a database, a file does not enforce its key. As an id, a missing or repeated key makes a bad row.
+    if (source->format != TableFormat::kDatabase && mapped.key == ColumnNames{column.name}) {
+      column.role = SourceColumn::Role::kId;
+      column.space = mapped.table;
+    }
+    column.name = mapped.property(column.name);
+  }
+}
+
+class MappingPlanner {
+ public:
+  MappingPlanner(const TableSet& tables, const Mapping& mapping) : tables_(tables), mapping_(mapping) {
+    size_t count = 0;
+    for (const MappedTable& mapped : mapping.tables)
+      for (const MappedForeignKey& reference : mapped.foreign_keys)
+        if (indexes_[reference.key.parent].try_emplace(reference.key.parent_columns, count).second) ++count;
+  }
+
+  Result<ImportPlan> plan() {
+    for (const MappedTable& mapped : mapping_.tables) GRAFT_TRY(add_after_parents(mapped));
+    return std::move(plan_);
+  }
+
+ private:
+  // In this order, only the references within a cycle have to wait in memory.
+  Status add_after_parents(const MappedTable& mapped) {
+    if (!visited_.insert(&mapped).second) return {};
+    for (const MappedForeignKey& reference : mapped.foreign_keys)
+      GRAFT_TRY(add_after_parents(*mapping_.nodes_of(reference.key.parent)));
+    if (!mapped.key.empty()) plan_.schema.push_back(key_constraint_statement(mapped));
+    if (const std::string& warning = tables_.schema().table(mapped.table)->warning; !warning.empty())
+      plan_.warnings.push_back(fmt::format("{}: {}", mapped.table, warning));
+    for (ImportSource& source : tables_.sources(mapped.table)) {
+      source.mapped = true;
+      source.entity = mapped.is_join_table ? graph::EntityKind::kRelationship : graph::EntityKind::kNode;
+      source.names = {mapped.name};
+      GRAFT_TRY(add_keys(mapped, &source));
+      apply_mapped_columns(mapped, &source);
+      GRAFT_TRY(tables_.prepare(mapping_, mapped, &source));
+      plan_.sources.push_back(std::move(source));
+    }
+    return {};
+  }
+
+  Status add_keys(const MappedTable& mapped, ImportSource* source) {
+    for (const auto& [key, type, reverse] : mapped.foreign_keys) {
+      GRAFT_TRY_ASSIGN(auto columns, places_of_key(*source, key.columns));
+      source->references.push_back({.index = indexes_.at(key.parent).at(key.parent_columns),
+                                    .columns = std::move(columns),
+                                    .type = type,
+                                    .reverse = reverse,
+                                    .title = qualified_columns(mapped.table, key.columns),
+                                    .parent_title = qualified_columns(key.parent, key.parent_columns)});
+    }
+    if (mapped.is_join_table) return {};
+    for (const auto& [names, index] : indexes_[mapped.table]) {
+      GRAFT_TRY_ASSIGN(auto columns, places_of_key(*source, names));
+      source->keys.push_back({index, std::move(columns)});
+    }
+    return {};
+  }
+
+  const TableSet& tables_;
+  const Mapping& mapping_;
+  std::map<std::string, std::map<ColumnNames, size_t>> indexes_;  // numbers the referenced keys, by table and columns
+  std::set<const MappedTable*> visited_;
+  ImportPlan plan_;
+};
+
+}  // namespace
+
+Result<ImportPlan> plan_mapping(const TableSet& tables, const Mapping& mapping) {
+  return MappingPlanner(tables, mapping).plan();
+}
+
+}  // namespace graft::tools

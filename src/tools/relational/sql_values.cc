@@ -1,0 +1,166 @@
+// The helpers return null if a value does not have the wanted type.
+
+#include "tools/relational/sql_values.h"
+
+#include <absl/strings/escaping.h>
+
+#include <charconv>
+
+#include "base/user_text.h"
+#include "graph/value/calendar.h"
+#include "tables/column_survey.h"
+
+namespace graft::tools {
+
+using graph::Value;
+using graph::ValueType;
+
+namespace {
+
+Value parsed_or_null(std::string_view text, ColumnType type) {
+  Result<Value> value = parse_field(text, type, kArrayDelimiter);
+  return value.ok() ? std::move(value).value() : Value();
+}
+
+Value sql_decimal(std::string_view text, bool is_key, SqlLoss* loss) {
+  if (is_key)
+    if (const auto integer = canonical_integer(text)) return Value::integer(*integer);
+  double number = 0;
+  const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), number);
+  if (error != std::errc() || end != text.data() + text.size()) return {};
+  if (!float_keeps_digits(text)) {
+    if (is_key) return {};
+    *loss = SqlLoss::kRounded;
+  }
+  return Value::floating(number);
+}
+
+// Returns -1 unless there are two digits at that place.
+int two_digits_at(std::string_view text, size_t at) {
+  const auto is_digit = [](char c) { return c >= '0' && c <= '9'; };
+  return is_digit(text[at]) && is_digit(text[at + 1]) ? (text[at] - '0') * 10 + (text[at + 1] - '0') : -1;
+}
+
+// A fast path for "2024-01-31 12:00:00.25+00", with or without the fraction and the offset, which large tables have in
+// every row.
+Value plain_sql_timestamp(std::string_view text) {
+  constexpr size_t kPoint = 19;
+  const bool utc = text.ends_with("+00");
+  if (utc) text.remove_suffix(3);
+  if (text.size() < kPoint || text[10] != ' ' || text[13] != ':' || text[16] != ':') return {};
+  if (text.size() > kPoint && text[kPoint] != '.') return {};
+  int32_t nanos = 0, unit = 100'000'000;
+  for (size_t at = kPoint + 1; at < text.size(); ++at, unit /= 10) {
+    if (unit == 0 || text[at] < '0' || text[at] > '9') return {};
+    nanos += (text[at] - '0') * unit;
+  }
+  const int century = two_digits_at(text, 0), years = two_digits_at(text, 2), year = century * 100 + years;
+  const int month = two_digits_at(text, 5), day = two_digits_at(text, 8);
+  const int64_t hour = two_digits_at(text, 11), minute = two_digits_at(text, 14), second = two_digits_at(text, 17);
+  if (century < 0 || years < 0 || month < 1 || month > 12 || day < 1 || day > graph::days_in_month(year, month))
+    return {};
+  if (hour < 0 || hour > 23 || minute < 0 || minute > 59 || second < 0 || second > 59) return {};
+  const int64_t seconds =
+      graph::days_from_civil(year, month, day) * graph::kSecondsPerDay + hour * 3600 + minute * 60 + second;
+  return utc ? Value::date_time({seconds, nanos, 0, ""}) : Value::local_date_time({seconds, nanos});
+}
+
+// In SQLite, a value may have a time or a zone that its column's type lacks. The value then keeps those parts.
+Value sql_date_or_timestamp(std::string_view text, ValueType type) {
+  constexpr size_t kDateBytes = 10;
+  if (text.size() < kDateBytes || text[4] != '-' || text[7] != '-') return {};
+  if (text.size() > kDateBytes && (type != ValueType::kDateTime || text.ends_with("+00"))) {
+    if (Value plain = plain_sql_timestamp(text); !plain.is_null()) return plain;
+    type = text.find_first_of("Z+-[", kDateBytes) == std::string_view::npos ? ValueType::kLocalDateTime
+                                                                            : ValueType::kDateTime;
+  }
+  return parsed_or_null(text, {type});
+}
+
+Value sql_scalar(std::string_view text, ColumnType type, bool is_key, SqlLoss* loss) {
+  switch (type.element) {
+    case ValueType::kInteger: {
+      const auto integer = canonical_integer(text);
+      return integer ? Value::integer(*integer) : parsed_or_null(text, type);
+    }
+    case ValueType::kFloat: return sql_decimal(text, is_key, loss);
+    case ValueType::kDate:
+    case ValueType::kLocalDateTime:
+    case ValueType::kDateTime: return sql_date_or_timestamp(text, type.element);
+    case ValueType::kLocalTime:
+      if (text.find(':') != 2) return {};
+      return parsed_or_null(text,
+                            {text.find_first_of("Z+-") == std::string_view::npos ? type.element : ValueType::kTime});
+    case ValueType::kBytes:
+      if (!text.starts_with("\\x")) return parsed_or_null(text, type);
+      return Value::bytes(absl::HexStringToBytes({text.data() + 2, text.size() - 2}));
+    default: return parsed_or_null(text, type);
+  }
+}
+
+// A property cannot hold nulls, further dimensions or a lower bound. Source: PostgreSQL's manual, "Array Input and
+// Output Syntax".
+Value postgres_array(std::string_view text, ValueType element, SqlLoss* loss) {
+  if (!text.starts_with('{') || text.starts_with("{{")) return {};
+  graph::List items;
+  for (size_t at = 1; at + 1 < text.size(); ++at) {
+    const bool quoted = text[at] == '"';
+    std::string item;
+    for (at += quoted ? 1 : 0; at + 1 < text.size() && text[at] != (quoted ? '"' : ','); ++at)
+      item += text[at] == '\\' ? text[++at] : text[at];
+    if (quoted) ++at;
+    else if (item == "NULL") return {};
+    if (items.emplace_back(sql_scalar(item, {element}, false, loss)).type() != element) return {};
+  }
+  const Value list = Value::list(std::move(items));
+  return is_storable(list) ? list : Value();
+}
+
+Value sql_text_value(std::string_view text, const SqlField& field, SqlDialect dialect, SqlLoss* loss) {
+  const ColumnType type = field.type;
+  if (type.declared() && type != ColumnType{ValueType::kString}) {
+    Value value;
+    if (type.form == ColumnType::Form::kSingle) value = sql_scalar(text, type, field.is_key, loss);
+    else if (type.form == ColumnType::Form::kList && dialect == SqlDialect::kPostgres)
+      value = postgres_array(text, type.element, loss);
+    else value = parsed_or_null(text, type);
+    if (!value.is_null()) return value;
+    *loss = SqlLoss::kUnconverted;
+  } else if (!field.unsupported_type.empty()) {
+    *loss = SqlLoss::kUnsupportedType;
+  }
+  if (valid_utf8_bytes(text) == text.size()) return Value::string(text);
+  *loss = SqlLoss::kNotUtf8;
+  return Value::bytes(text);
+}
+
+// A number never becomes a date, because its unit and its epoch are unknown.
+Value sql_typed_value(Value value, ColumnType type, SqlLoss* loss) {
+  using enum ValueType;
+  if (!type.declared() || value.type() == type.element) return value;
+  constexpr int64_t kExactInFloat = int64_t{1} << 53;
+  if (value.type() == kInteger) {
+    const int64_t integer = value.as_integer();
+    if (type.element == kBoolean && (integer == 0 || integer == 1)) return Value::boolean(integer == 1);
+    if (type.element == kFloat && integer >= -kExactInFloat && integer <= kExactInFloat)
+      return Value::floating(value.as_number());
+  }
+  if (value.is_number() && type.element == kString) return Value::string(field_text(value));
+  *loss = SqlLoss::kUnconverted;
+  return value;
+}
+
+}  // namespace
+
+Value sql_value(const env::SqlCell& cell, const SqlField& field, SqlDialect dialect, SqlLoss* loss) {
+  using enum env::SqlCell::Kind;
+  switch (cell.kind) {
+    case kText: return sql_text_value(cell.text, field, dialect, loss);
+    case kInteger: return sql_typed_value(Value::integer(cell.integer), field.type, loss);
+    case kFloat: return sql_typed_value(Value::floating(cell.floating), field.type, loss);
+    case kBytes: return sql_typed_value(Value::bytes(cell.text), field.type, loss);
+    default: return {};
+  }
+}
+
+}  // namespace graft::tools
