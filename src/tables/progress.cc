@@ -1,6 +1,5 @@
 #include "tables/progress.h"
 
-#include <algorithm>
 #include <cstdio>
 
 #include <fmt/format.h>
@@ -39,12 +38,16 @@ std::string Progress::line(env::Duration elapsed) const {
   };
   const double rate = static_cast<double>(done_) / std::chrono::duration<double>(elapsed).count();
   const std::string so_far = fmt::format("{}, {}/s", amount(done_), amount(static_cast<uint64_t>(rate)));
-  if (total_ == 0 || done_ == 0) return title_ + "  " + so_far;
-  const double part = std::clamp(static_cast<double>(done_) / static_cast<double>(total_), 1e-4, 1.0);
-  const auto left = std::chrono::duration_cast<env::Duration>(elapsed * (1 / part - 1));
-  return fmt::format("{} [{:-<{}}] {:.0f}%  {}, {} left", title_,
-                     std::string(static_cast<size_t>(part * kBarWidth), '#'), kBarWidth, 100 * part, so_far,
-                     env::duration_text(left));
+  if (done_ == 0 || done_ > total_) return title_ + "  " + so_far;
+  const double part = static_cast<double>(done_) / static_cast<double>(total_);
+  std::string text =
+      fmt::format("{} [{:-<{}}] {:.0f}%  {}", title_, std::string(static_cast<size_t>(part * kBarWidth), '#'),
+                  kBarWidth, 100 * part, so_far);
+  // The first moments say little about the pace.
+  if (part >= 0.02 && elapsed >= std::chrono::seconds(1))
+    text += fmt::format(", {} left",
+                        env::duration_text(std::chrono::duration_cast<env::Duration>(elapsed * (1 / part - 1))));
+  return text;
 }
 
 }  // namespace graft::tools

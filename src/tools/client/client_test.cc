@@ -29,5 +29,13 @@ TEST(Progress, TellsRateAndRemainingTime) {
             "nodes [#####---------------] 25%  1.0 GB, 41 MB/s, 1 min 15 s left");
 }
 
+TEST(Progress, GivesNoEstimateFromTheFirstRowsOrBeyondTheTotal) {
+  Progress progress("linking", Progress::Unit::kRows, 1000);
+  progress.advance(10);
+  EXPECT_EQ(progress.line(std::chrono::seconds(10)), "linking [--------------------] 1%  10 rows, 1 rows/s");
+  progress.advance(1990);
+  EXPECT_EQ(progress.line(std::chrono::seconds(10)), "linking  2,000 rows, 200 rows/s");
+}
+
 }  // namespace
 }  // namespace graft::tools

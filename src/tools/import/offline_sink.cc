@@ -135,10 +135,11 @@ class OfflineSink final : public DirectorySink {
   }
 
   Status with_progress(const char* title, Status (BulkLoader::*step)(const BulkLoader::OnProgress&)) {
-    Progress progress(title, Progress::Unit::kRows, 0);
+    // A step sorts for a long time before its first report. That time must not count towards the pace.
+    std::unique_ptr<Progress> progress;
     return (loader().*step)([&](uint64_t more, uint64_t total) {
-      progress.set_total(total);
-      progress.advance(more);
+      if (!progress) progress = std::make_unique<Progress>(title, Progress::Unit::kRows, total);
+      progress->advance(more);
     });
   }
 
