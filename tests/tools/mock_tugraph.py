@@ -9,9 +9,23 @@ import json
 import re
 import struct
 
-from mock_neo4j import FAILURE, HELLO, PASSWORD, PULL, RECORD, RUN, SUCCESS, MockNeo4j, Reader, Session, framed
+from mock_neo4j import (
+    FAILURE,
+    HELLO,
+    PASSWORD,
+    PULL,
+    RECORD,
+    RUN,
+    SUCCESS,
+    MockNeo4j,
+    Reader,
+    Session,
+    Structure,
+    framed,
+)
 
 UNSENDABLE = {"BLOB", "POINT", "LINESTRING", "POLYGON", "SPATIAL"}
+KEYWORD_AS_NAME = re.compile(r"\be[.:](start|call|profile|join|yield|using|explain|regexp)\b", re.IGNORECASE)
 COLUMNS = {
     "db.indexes": ["label", "field", "label_type", "unique", "pair_unique"],
     "db.fullTextIndexes": ["is_vertex", "label", "field"],
@@ -22,6 +36,11 @@ COLUMNS = {
 def evaluate(expression: str, types: dict[str, str], entity: dict) -> object:
     if expression.startswith("id("):
         return entity[expression]
+    if expression == "e":
+        properties = {name: evaluate(f"e.{name}", types, entity) for name in types}
+        if "id(e)" in entity:
+            return Structure(ord("N"), [entity["id(e)"], ["label"], properties])
+        return Structure(ord("R"), [0, entity["id(a)"], entity["id(b)"], "type", properties])
     name = re.search(r"e\.([^\] ]+)", expression)[1]  # backticks would be a part of the name
     value, kind = entity.get(name), types.get(name)
     if expression.startswith("["):
@@ -80,6 +99,9 @@ class MockTuGraph(MockNeo4j):
             return ["schema"], [[json.dumps({"schema": list(self.labels.values())})]]
         if call := re.fullmatch(r"CALL (.*)\(\)", statement):
             return COLUMNS[call[1]], self.listed[call[1]]
+        if KEYWORD_AS_NAME.search(statement):
+            raise ValueError("no viable alternative at input")
+        statement = re.sub(r"(?:\(e\) WHERE label|\(a\)-\[e]->\(b\) WHERE type)\(e\) = '(\w+)'", r"e:\1", statement)
         label, returned, limit = re.fullmatch(r"MATCH \S*e:(\w+)\S* RETURN (.*?)( LIMIT 1)?", statement).groups()
         entities, columns = self.entities[label][: 1 if limit else None], returned.split(", ")
         if returned == "count(e)":

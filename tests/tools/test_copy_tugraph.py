@@ -84,6 +84,15 @@ def test_fields_that_cannot_be_sent_exactly_are_named(tugraph, tmp_path):
     assert "Otherwise the copy equals" in output
 
 
+def test_names_that_tugraph_takes_for_keywords(tugraph, tmp_path):
+    profile = {"id(e)": 3, "id": 1, "day": FIELDS["day"][1], "join": "yes"}
+    tugraph.add_label("Profile", {"id": "INT8", "day": "DATE", "join": "STRING"}, [profile], primary="id")
+    tugraph.add_label("CALL", {"start": "INT8"}, [{"id(a)": 3, "id(b)": 9, "start": 7}], constraints=[])
+    assert "Warning" not in load(tmp_path, f"--to data --from bolt://{tugraph.address}")
+    with serving(tmp_path) as server:
+        assert rows(server, "MATCH (p:Profile)-[c:CALL]->(t) RETURN p.join, c.start, t.id") == [("yes", 7, 2)]
+
+
 @pytest.mark.parametrize("changed", ["value", "schema"])
 def test_a_concurrent_write_leaves_nothing(tugraph, tmp_path, changed):
     def write(statement):

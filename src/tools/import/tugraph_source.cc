@@ -64,6 +64,28 @@ Result<Value> read_tugraph_field(const graph::SchemaField& field, server::PackRe
   return value;
 }
 
+Status skip_tugraph_value(server::PackReader* in) {
+  using enum server::PackType;
+  for (uint64_t left = 1; left > 0; --left) {
+    const server::PackItem item = in->next();
+    if (item.type == kInvalid || item.type == kMap) return malformed_answer();
+    if (item.type == kList || item.type == kStructure) left += item.size;
+  }
+  return {};
+}
+
+// Reads a node or a relationship, and calls `read_field` when the value of a wanted field is next.
+Status read_entity_fields(const std::vector<graph::SchemaField>& wanted, server::PackReader* in,
+                          const std::function<Status(const graph::SchemaField&)>& read_field) {
+  if (in->next().type != server::PackType::kStructure) return malformed_answer();
+  while (server::PackReader(*in).next().type != server::PackType::kMap) GRAFT_TRY(skip_tugraph_value(in));
+  for (uint64_t left = in->next().size; left > 0; --left) {
+    const auto field = std::ranges::find(wanted, in->next().text, &graph::SchemaField::name);
+    GRAFT_TRY(field != wanted.end() ? read_field(*field) : skip_tugraph_value(in));
+  }
+  return {};
+}
+
 Result<std::vector<std::string>> read_tugraph_definitions(Client& client) {
   GRAFT_TRY_ASSIGN(const auto labels, read_tugraph_labels(client));
   GRAFT_TRY_ASSIGN(const auto rules, read_tugraph_rules(client, labels));
@@ -90,18 +112,27 @@ Status TuGraphSource::plan_scan(TuGraphLabel* label, std::vector<std::string>* l
                      : fmt::format("MATCH (a)-[e:{}]->(b) RETURN ", label->name);
   scan.columns = nodes ? "id(e)" : "id(a), id(b)";
   const auto probe = [&](const std::string& columns) { return client_.run(scan.match + columns + " LIMIT 1"); };
+  // TuGraph's schemas allow names that its parser takes for keywords, such as CALL and start.
+  if (const std::string name = to_text(Value::string(label->name)); !probe(scan.columns).ok())
+    scan.match = nodes ? fmt::format("MATCH (e) WHERE label(e) = {} RETURN ", name)
+                       : fmt::format("MATCH (a)-[e]->(b) WHERE type(e) = {} RETURN ", name);
   if (const Status read = probe(scan.columns); !read.ok())
     return bad_input("TuGraph does not send the label {} ({}): use its export, as docs/from-tugraph.md describes",
                      label->name, read.error().message);
+  const bool sends_entities = std::ranges::none_of(label->schema.fields, is_sent_in_list);
   for (graph::SchemaField& field : label->schema.fields) {
     const std::string title = fmt::format("{}.{} ({})", label->name, field.name, field.type);
     const Status exact = probe(exact_expression(field));
     if (!exact.ok() && exact.error().code == ErrorCode::kUnavailable) return exact.error();
     const bool rounded = !exact.ok() && field.type == "FLOAT" && probe("e." + field.name).ok();
-    if (rounded) losses->push_back(fmt::format("the decimals of {} after the fifth: TuGraph rounds them", title));
+    const bool in_entity = !exact.ok() && !rounded && sends_entities && probe("e").ok();
+    if (rounded || (in_entity && field.type == "FLOAT"))
+      losses->push_back(fmt::format("the decimals of {} after the fifth: TuGraph rounds them", title));
     if (exact.ok() || rounded) {
       scan.columns += ", " + (rounded ? "e." + field.name : exact_expression(field));
       scan.fields.push_back(field);
+    } else if (in_entity) {
+      scan.entity_fields.push_back(field);
     } else {
       losses->push_back(fmt::format("the values of {}: TuGraph answers '{}'", title, excerpt(exact.error().message)));
       field.optional = true;
@@ -110,6 +141,7 @@ Status TuGraphSource::plan_scan(TuGraphLabel* label, std::vector<std::string>* l
     losses->push_back(fmt::format("the type of {}: Graft keeps its values as STRING, in hexadecimal EWKB", title));
     field.type = "STRING";
   }
+  if (!scan.entity_fields.empty()) scan.columns += ", e";
   return {};
 }
 
@@ -131,7 +163,7 @@ Status TuGraphSource::translate(const Scan& scan, std::string_view record, std::
   server::PackReader in(record);
   server::PackWriter out(translated);
   out.structure_header(1, in.next().tag);
-  if (in.next().size != ids + scan.fields.size()) return malformed_answer();
+  if (in.next().size != ids + scan.fields.size() + (scan.entity_fields.empty() ? 0 : 1)) return malformed_answer();
   out.list_header(ids + 2);
   server::PackItem id;
   for (size_t i = 0; i < ids; ++i) {
@@ -144,7 +176,7 @@ Status TuGraphSource::translate(const Scan& scan, std::string_view record, std::
   std::string entries;
   server::PackWriter properties(&entries);
   uint64_t count = 0;
-  for (const graph::SchemaField& field : scan.fields) {
+  const auto copy_field = [&](const graph::SchemaField& field) -> Status {
     // decode_entities() checks strings, and can leave out one that is not UTF-8 if its field is optional.
     if (field.type == "STRING" && field.optional && server::PackReader(in).next().type == server::PackType::kString) {
       properties.entry(field.name, in.next().text);
@@ -153,12 +185,15 @@ Status TuGraphSource::translate(const Scan& scan, std::string_view record, std::
       if (!value.ok())
         return bad_input("correct {}.{} of {} vertex with id() {} in TuGraph: {}", scan.label, field.name,
                          ids == 1 ? "the" : "an edge to the", id.integer, value.error().message);
-      if (value->is_null()) continue;
+      if (value->is_null()) return {};
       properties.string(field.name);
       server::encode_value(*value, {}, nullptr, &properties);
     }
     ++count;
-  }
+    return {};
+  };
+  for (const graph::SchemaField& field : scan.fields) GRAFT_TRY(copy_field(field));
+  if (!scan.entity_fields.empty()) GRAFT_TRY(read_entity_fields(scan.entity_fields, &in, copy_field));
   out.map_header(count);
   *translated += entries;
   return {};

@@ -22,7 +22,8 @@ class TuGraphSource {
   struct Scan {
     graph::EntityKind entity;
     std::string label, match, columns;
-    std::vector<graph::SchemaField> fields;  // the columns that follow the ids
+    std::vector<graph::SchemaField> fields;         // the columns that follow the ids
+    std::vector<graph::SchemaField> entity_fields;  // if there are any, a last column has the whole entity
     Sum128 received;
   };
   Status plan_scan(TuGraphLabel* label, std::vector<std::string>* losses);
