@@ -202,6 +202,7 @@ void ColumnSurvey::see_decimals(std::string_view number, size_t file, uint64_t l
 void ColumnSurvey::see(std::string_view field, size_t file, uint64_t line) {
   const FieldShape shape = shape_of(field);
   if (shape == FieldShape::kEmpty) return;
+  if (field.size() == 1 && is_word_among(field, {"t", "f"})) ++boolean_letters_;
   if (shape == FieldShape::kFloat || shape == FieldShape::kFloatOrThousands)
     see_decimals(without_blanks(field), file, line);
   const auto known = std::ranges::find(examples_, shape, &Example::shape);
@@ -217,6 +218,7 @@ void ColumnSurvey::merge(const ColumnSurvey& later) {
   }
   fewest_decimals_ = std::min(fewest_decimals_, later.fewest_decimals_);
   most_decimals_ = std::max(most_decimals_, later.most_decimals_);
+  boolean_letters_ += later.boolean_letters_;
   all_whole_ = all_whole_ && later.all_whole_;
   if (!padded_) padded_ = later.padded_;
   tenths_ |= later.tenths_;
@@ -259,6 +261,10 @@ const ColumnSurvey::Example* ColumnSurvey::obstacle() const {
 const ColumnSurvey::Example* ColumnSurvey::meaningful_zero() const {
   if (!padded_ || padded_->text.size() - padded_->text.find('.') - 1 <= fewest_decimals_) return nullptr;
   return &*padded_;
+}
+
+const ColumnSurvey::Example* ColumnSurvey::boolean_letter() const {
+  return examples_.size() == 1 && examples_.front().count == boolean_letters_ ? &examples_.front() : nullptr;
 }
 
 const ColumnSurvey::Example* ColumnSurvey::find(FieldShape shape) const {

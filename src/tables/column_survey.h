@@ -71,6 +71,8 @@ class ColumnSurvey {
   // Returns the first number with a trailing zero, such as 3.10, if other numbers have fewer decimals. The zero is then
   // not padding, and may be significant, as in a version number.
   const Example* meaningful_zero() const;
+  // Returns the first field if the column has only t and f, as PostgreSQL and R write booleans.
+  const Example* boolean_letter() const;
   const Example* find(FieldShape shape) const;
   uint64_t count(std::initializer_list<FieldShape> shapes) const;
 
@@ -79,6 +81,7 @@ class ColumnSurvey {
   bool holds_versions() const;
 
   std::vector<Example> examples_;
+  uint64_t boolean_letters_ = 0;
   // Statistics about the fields that are floats.
   size_t fewest_decimals_ = SIZE_MAX, most_decimals_ = 0;
   bool all_whole_ = true;

@@ -60,10 +60,16 @@ bool is_column_called(const std::string& text, const std::string& name) {
   return !name.empty() && (text == name || split_header_field(text).name == name);
 }
 
+// Skipping an object of JSON skips its members.
+bool is_skipped_by(const std::string& text, const std::string& name, const ImportSource& source) {
+  return is_column_called(text, name) || (source.format == TableFormat::kJsonLines && text.starts_with(name + '.'));
+}
+
 // The role that an option, or Neptune's name, gives a column.
 std::optional<ColumnRole> given_role(const std::string& text, const ImportSource& source) {
   const auto called = [&](const std::string& name) { return is_column_called(text, name); };
-  if (std::ranges::any_of(source.skipped_columns, called)) return ColumnRole::kIgnore;
+  for (const std::string& name : source.skipped_columns)
+    if (is_skipped_by(text, name, source)) return ColumnRole::kIgnore;
   const std::string& named = source.nodes() ? source.label_column : source.type_column;
   const bool has_type = !source.names.empty() && !source.names.front().empty();
   const bool of_neptune = text == "~label" && (source.nodes() || (!has_type && named.empty()));
@@ -241,7 +247,8 @@ Status check_named_columns(const std::vector<ImportSource>& sources) {
   const auto check = [&](const char* option, const std::string& name, std::optional<bool> nodes) -> Status {
     for (const ImportSource& source : sources)
       for (const std::string& text : source.header)
-        if (nodes.value_or(source.nodes()) == source.nodes() && is_column_called(text, name)) return {};
+        if (nodes ? *nodes == source.nodes() && is_column_called(text, name) : is_skipped_by(text, name, source))
+          return {};
     return name.empty() ? Status() : bad_input("{}: none of the files has a column '{}'", option, name);
   };
   const ImportSource& options = sources.front();  // all have the same

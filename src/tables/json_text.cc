@@ -1,6 +1,7 @@
 #include "tables/json_text.h"
 
 #include <algorithm>
+#include <limits>
 #include <nlohmann/json.hpp>
 
 #include "graph/value/json_text.h"
@@ -49,14 +50,56 @@ std::string json_syntax_problem(std::string_view text) {
     [[maybe_unused]] const nlohmann::json nothing = nlohmann::json::parse(text, discard);
     return "";
   } catch (const nlohmann::json::parse_error& error) {
-    const std::string_view rest = text.substr(std::min(text.size(), error.byte - 1)), what = error.what();
+    const std::string_view what = error.what();
     const std::string place = "not valid JSON at " + json_place(text, error.byte);
-    for (const char* word : {"NaN", "Infinity"})
-      if (rest.starts_with(word)) return fmt::format("{}: JSON has no {}; write null", place, word);
     return fmt::format("{}: {}", place, abbreviated(what.substr(what.find(": ") + 2), 200));
   } catch (const nlohmann::json::out_of_range&) {
     return "a number is too large for a float";
   }
+}
+
+// Python writes these words, which JSON lacks. Each is replaced by a string of the same length, so that errors keep
+// their places. The strings consist of the character DEL.
+constexpr char kNonFiniteFiller = '\x7F';
+constexpr std::pair<std::string_view, double> kNonFiniteWords[] = {
+    {"NaN", std::numeric_limits<double>::quiet_NaN()},
+    {"Infinity", std::numeric_limits<double>::infinity()},
+    {"-Infinity", -std::numeric_limits<double>::infinity()}};
+
+// Returns the number of replacements.
+size_t mask_non_finite(std::string* text) {
+  size_t count = 0;
+  for (size_t at = 0; at < text->size(); ++at) {
+    for (const auto& [word, number] : kNonFiniteWords) {
+      if (text->compare(at, word.size(), word) != 0) continue;
+      std::fill_n(text->data() + at, word.size(), kNonFiniteFiller);
+      (*text)[at] = (*text)[at + word.size() - 1] = '"';
+      ++count;
+    }
+    if ((*text)[at] == '"') at = json_string_end(*text, at);
+  }
+  return count;
+}
+
+graph::Value unmask_non_finite(const graph::Value& value, size_t* count) {
+  if (value.type() == graph::ValueType::kList) {
+    graph::List items = value.as_list();
+    for (graph::Value& item : items) item = unmask_non_finite(item, count);
+    return graph::Value::list(std::move(items));
+  }
+  if (value.type() == graph::ValueType::kMap) {
+    graph::Map members = value.as_map();
+    for (auto& [key, member] : members) member = unmask_non_finite(member, count);
+    return graph::Value::map(std::move(members));
+  }
+  if (value.type() != graph::ValueType::kString || value.as_string().find_first_not_of(kNonFiniteFiller) != kNoPlace)
+    return value;
+  for (const auto& [word, number] : kNonFiniteWords) {
+    if (value.as_string().size() + 2 != word.size()) continue;
+    ++*count;
+    return graph::Value::floating(number);
+  }
+  return value;
 }
 
 }  // namespace
@@ -64,6 +107,13 @@ std::string json_syntax_problem(std::string_view text) {
 Result<graph::Value> parse_json_text(std::string_view text) {
   Result<graph::Value> parsed = graph::read_json(text, {.subject = "The JSON"});
   if (parsed.ok()) return parsed;
+  std::string masked(text);
+  if (const size_t words = mask_non_finite(&masked); words != 0) {
+    GRAFT_TRY_ASSIGN(const graph::Value with_masks, parse_json_text(masked));
+    size_t restored = 0;
+    graph::Value value = unmask_non_finite(with_masks, &restored);
+    if (restored == words) return value;  // otherwise a word was a key, or the text has such a string itself
+  }
   const std::string problem = json_syntax_problem(text);
   if (!problem.empty()) return bad_input("{}", problem);
   return bad_input("{}", abbreviated(parsed.error().message, 200));

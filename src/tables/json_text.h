@@ -10,7 +10,7 @@
 
 namespace graft::tools {
 
-// The error names the cause and its place in the text.
+// Also accepts NaN, Infinity and -Infinity. The error names the cause and its place in the text.
 Result<graph::Value> parse_json_text(std::string_view text);
 
 // The first number of valid JSON whose digits a float does not keep; empty if there is none.

@@ -36,6 +36,9 @@ std::string type_warning(const ColumnSurvey& survey, const std::string& column, 
   if (const auto* word = survey.find(FieldShape::kNullWord))
     return fmt::format("{}: '{}' in column '{}' is kept as text. {}.", place(word), word->text, column,
                        remedy_for_strings(*word));
+  if (const auto* letter = survey.boolean_letter())
+    return fmt::format("{0}: '{1}' in column '{2}' is kept as text. For booleans, write {2}:boolean.", place(letter),
+                       letter->text, column);
   const auto* zero = survey.meaningful_zero();
   if (zero != nullptr && strings && survey.type() == type && survey.find(FieldShape::kText) == nullptr)
     return fmt::format(

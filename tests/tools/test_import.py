@@ -172,7 +172,7 @@ def test_parquet_types(tmp_path):
         (BOTH + " --nodes city=p.csv", {}, "KNOWS:START_LABEL:END_LABEL=k.csv"),
         (BOTH + ",l.csv", {"l.csv": "to,from,since\n"}, "another order"),
         ("--nodes q.csv", {}, "there is no file 'q.csv'"),
-        ("--nodes p.jsonl", {"p.jsonl": '{"a": 1}\n{"a": {}}'}, "p.jsonl:2: column 'a'"),
+        ("--nodes p.jsonl", {"p.jsonl": '{"a": 1}\n{"a": [{}]}'}, "p.jsonl:2: column 'a'"),
         ("--nodes p.parquet", {"p.parquet": PEOPLE}, "p.parquet: "),
         ("-c c.json", {"c.json": '{"files": [{"label": 1}]}'}, "files[0].label must be a string"),
         ("--from .", {"nodes-a.csv": ":ID\n1\n"}, "no export.json"),

@@ -124,7 +124,7 @@ def test_the_graph(online_server, tmp_path, case):
 
 
 def test_options_name_properties(online_server, tmp_path):
-    text = '{"nodes": [{"id": 1, "kind": "A", "at": {"x": 1}}], "links": [{"source": 1, "target": 1, "as": "R"}]}'
+    text = '{"nodes": [{"id": 1, "kind": "A", "at": {"x": [{}]}}], "links": [{"source": 1, "target": 1, "as": "R"}]}'
     assert "--skip-column" in load(tmp_path, "--to data --from g", {"g": text}, code=1)
     options = "--from g --skip-column at --label-column kind --type-column as"
     assert both_ways(online_server, tmp_path, options, {}) == ["(:A {id: 1})-[:R]->(:A {id: 1})"]

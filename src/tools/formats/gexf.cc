@@ -2,6 +2,7 @@
 
 #include <absl/strings/ascii.h>
 
+#include <algorithm>
 #include <map>
 
 #include "tables/bad_input.h"
@@ -176,10 +177,31 @@ class GexfHandler final : public XmlHandler {
   std::vector<GexfEntity> open_;        // a node may contain nodes
 };
 
+// Gephi leaves out a weight of 1, which is GEXF's default. The importer's first reading finds out whether the graph has
+// weights.
+class GexfSource final : public XmlGraphSource<GexfHandler> {
+ public:
+  using XmlGraphSource::XmlGraphSource;
+
+  Status read(const Visit& visit) override {
+    return XmlGraphSource::read([&](GraphRecord& record) {
+      if (record.entity == EntityKind::kNode) return visit(record);
+      const auto weight = std::ranges::find(record.properties, "weight", &graph::Map::value_type::first);
+      if (weight != record.properties.end()) weighted_ = weighted_ || weight->second.is_number();
+      else if (weighted_ && std::ranges::count(record.texts, "weight", &GraphRecord::Text::key) == 0)
+        record.properties.emplace_back("weight", Value::floating(1));
+      return visit(record);
+    });
+  }
+
+ private:
+  bool weighted_ = false;
+};
+
 }  // namespace
 
 std::unique_ptr<GraphSource> gexf_source(env::FileSystem& files, const std::string& path) {
-  return std::make_unique<XmlGraphSource<GexfHandler>>(files, path);
+  return std::make_unique<GexfSource>(files, path);
 }
 
 }  // namespace graft::tools

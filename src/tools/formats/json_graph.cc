@@ -56,12 +56,41 @@ Status for_json_items(TextStream& in, char close, const std::function<Status()>&
   return {};
 }
 
-// Null, with record->problem, if the next value is no object.
+// Calls `member` with the JSON text of each key, when the key's value is next.
+Status for_json_members(TextStream& in, const std::function<Status(const std::string& key)>& member) {
+  return for_json_items(in, '}', [&]() -> Status {
+    GRAFT_TRY_ASSIGN(const std::string key, take_json_value(in));
+    if (in.peek_after_blanks() != ':') return in.error(in.line(), "not valid JSON: a colon is missing");
+    in.take();
+    return member(key);
+  });
+}
+
+// A node may be written as its id, or as [id, {...}]. A link may be [start, end], with a weight or {...} as a third
+// item.
+Value expand_short_form(const Value& value, EntityKind entity) {
+  const bool node = entity == EntityKind::kNode;
+  if (node && (value.is_number() || value.type() == ValueType::kString)) return Value::map({{"id", value}});
+  const size_t ids = node ? 1 : 2;
+  if (value.type() != ValueType::kList || value.list_size() < ids || value.list_size() > ids + 1) return value;
+  const graph::List& items = value.as_list();
+  graph::Map members{{node ? "id" : "source", items[0]}};
+  if (!node) members.emplace_back("target", items[1]);
+  if (items.size() > ids) {
+    const bool weight = !node && items.back().is_number();
+    if (!weight && items.back().type() != ValueType::kMap) return value;
+    members.emplace_back(weight ? "weight" : "attributes", items.back());
+  }
+  return Value::map(std::move(members));
+}
+
+// Null, with record->problem, if the next value is neither an object nor a short form for record->entity.
 Result<Value> take_json_object(TextStream& in, GraphRecord* record, std::set<std::string>* warnings) {
   in.peek_after_blanks();
   record->line = in.line();
   GRAFT_TRY_ASSIGN(const std::string text, take_json_value(in));
-  const Result<Value> value = parse_json_text(text);
+  Result<Value> value = parse_json_text(text);
+  if (value.ok()) value = expand_short_form(*value, record->entity);
   if (!value.ok() || value->type() != ValueType::kMap) {
     record->problem = value.ok() ? "a node or relationship must be a JSON object" : value.error().message;
     return Value();
@@ -199,6 +228,7 @@ class JsonDocumentSource final : public GraphSource {
   Status read(const Visit& visit) override {
     GRAFT_TRY_ASSIGN(TextStream in, TextStream::open(files_, path_));
     nodes_read_ = 0;
+    of_networkx_ = false;
     lists_.clear();
     GRAFT_TRY(read_member(in, "\"elements\"", 0, visit));
     if (lists_.size() != 2) return no_graph();
@@ -220,32 +250,52 @@ class JsonDocumentSource final : public GraphSource {
   Status read_member(TextStream& in, const std::string& key, int depth, const Visit& visit) {
     const bool nodes = key == "\"nodes\"", links = key == "\"links\"" || key == "\"edges\"" || key == "\"rels\"";
     const bool elements = key == "\"elements\"" && depth < 2 && lists_.empty();
-    if (in.peek_after_blanks() == '{' && elements) {
-      return for_json_items(in, '}', [&]() -> Status {
-        GRAFT_TRY_ASSIGN(const std::string inner, take_json_value(in));
-        if (in.peek_after_blanks() != ':') return in.error(in.line(), "not valid JSON: a colon is missing");
-        in.take();
-        return read_member(in, inner, depth + 1, visit);
+    // In the JSON Graph Format, "graph" holds the lists. NetworkX keeps attributes there, after "multigraph".
+    of_networkx_ = of_networkx_ || key == "\"multigraph\"";
+    const bool may_wrap = depth == 1 && lists_.empty() && !of_networkx_;
+    if (in.peek_after_blanks() == '{' && (elements || (may_wrap && key == "\"graph\"")))
+      return for_json_members(in, [&](const std::string& inner) { return read_member(in, inner, depth + 1, visit); });
+    if (in.peek() == '[' && may_wrap && key == "\"graphs\"")
+      return for_json_items(in, ']', [&]() -> Status {
+        if (!lists_.empty()) return in.error(in.line(), "a second graph begins: save each graph in its own file");
+        return read_member(in, "\"graph\"", depth, visit);
       });
-    }
+    if (in.peek() == '{' && nodes) return read_keyed_nodes(in, visit);
     if (in.peek() != '[' || !(nodes || links || elements)) {
       GRAFT_TRY(take_json_value(in));
       return {};
     }
     if (!elements) lists_.insert(nodes ? EntityKind::kNode : EntityKind::kRelationship);
     return for_json_items(in, ']', [&]() -> Status {
-      GraphRecord record;
+      GraphRecord record{.entity = links ? EntityKind::kRelationship : EntityKind::kNode};
       GRAFT_TRY_ASSIGN(const Value object, take_json_object(in, &record, &warnings_));
       if (is_cytoscape_element(object)) lists_.insert({EntityKind::kNode, EntityKind::kRelationship});
       else if (elements && lists_.empty()) return no_graph();
       const Value data = json_member(object, "data");
       const bool has_ends = !json_member(data, "source").is_null() && !json_member(data, "target").is_null();
-      if (links || (elements && has_ends && !is_json_text(json_member(object, "group"), "nodes")))
+      if (elements && has_ends && !is_json_text(json_member(object, "group"), "nodes"))
         record.entity = EntityKind::kRelationship;
       if (is_apoc_entity(object)) fill_from_apoc(object, &record);
       else if (!object.is_null())
         fill(is_cytoscape_element(object) ? Value::map(members_of_cytoscape_element(object)) : object, &record);
       if (record.entity == EntityKind::kNode) ++nodes_read_;
+      return visit(record);
+    });
+  }
+
+  Status read_keyed_nodes(TextStream& in, const Visit& visit) {
+    lists_.insert(EntityKind::kNode);
+    return for_json_members(in, [&](const std::string& key) -> Status {
+      const Result<Value> id = parse_json_text(key);
+      if (!id.ok()) return in.error(in.line(), id.error().message);
+      GraphRecord record;
+      GRAFT_TRY_ASSIGN(const Value object, take_json_object(in, &record, &warnings_));
+      if (!object.is_null()) {
+        graph::Map members{{"id", *id}};
+        for (const auto& [name, value] : object.as_map()) add_json_member(name, value, &members);
+        fill(Value::map(std::move(members)), &record);
+      }
+      ++nodes_read_;
       return visit(record);
     });
   }
@@ -285,6 +335,7 @@ class JsonDocumentSource final : public GraphSource {
   std::set<std::string> warnings_;
   // The state of one reading.
   int64_t nodes_read_ = 0;
+  bool of_networkx_ = false;
   std::set<EntityKind> lists_;
 };
 

@@ -8,6 +8,7 @@
 #include "tables/bad_input.h"
 #include "tables/json_text.h"
 #include "tables/text_blocks.h"
+#include "tools/formats/nested_json.h"
 #include "tools/formats/table_files.h"
 
 namespace graft::tools {
@@ -18,6 +19,14 @@ using graph::ValueType;
 namespace {
 
 using JsonColumns = std::unordered_multimap<std::string, size_t>;  // a configuration may repeat SKIP
+
+// `flat` holds the result if the row has inner objects.
+const graph::Map& columns_of_json_row(const Value& row, graph::Map* flat) {
+  if (!has_nested_object(row.as_map())) return row.as_map();
+  *flat =
+      flatten_objects(row.as_map(), [](const std::string& name, const Value&) { return name.ends_with(":IGNORE"); });
+  return *flat;
+}
 
 class JsonBlock final : public TableBlock {
  public:
@@ -47,7 +56,7 @@ class JsonBlock final : public TableBlock {
     Value value;
     if (!next_value(row, &value)) return false;
     row->sparse = value.type() == ValueType::kMap;
-    if (row->sparse) take_members(value.as_map(), row);
+    if (graph::Map flat; row->sparse) take_members(columns_of_json_row(value, &flat), row);
     else if (value.type() == ValueType::kList) row->values = value.as_list();
     return true;
   }
@@ -61,7 +70,6 @@ class JsonBlock final : public TableBlock {
     }
   }
 
-  // Of two members with one key the last counts.
   void take_members(const graph::Map& members, TableRow* row) {
     found_.clear();
     for (const auto& [key, item] : members) {
@@ -72,7 +80,8 @@ class JsonBlock final : public TableBlock {
     row->columns.clear();
     row->values.clear();
     for (size_t i = 0; i < found_.size(); ++i) {
-      if (i + 1 < found_.size() && found_[i + 1].first == found_[i].first) continue;
+      if (i + 1 < found_.size() && found_[i + 1].first == found_[i].first)
+        row->problem = "a key with a dot repeats the name of an inner object's member: rename one";
       row->columns.push_back(found_[i].first);
       row->values.push_back(*found_[i].second);
     }
@@ -110,7 +119,7 @@ class JsonTableReader final : public TableReader {
       if (block == nullptr) return header_.empty() ? first_problem : Status();
       TableRow row;
       for (Value value; block->next_value(&row, &value);) {
-        if (value.type() == ValueType::kMap) add_columns(value.as_map(), row);
+        if (graph::Map flat; value.type() == ValueType::kMap) add_columns(columns_of_json_row(value, &flat), row);
         else if (first_problem.ok() && !row.problem.empty())
           first_problem = bad_input("{}:{}: {}", path_, row.line, row.problem);
       }

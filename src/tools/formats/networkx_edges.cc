@@ -23,7 +23,8 @@ using EdgeColumns = std::map<std::string, size_t>;
 std::string python_as_json(std::string_view text) {
   static const RE2 kNumpy(R"(np\.\w+\(([^()']*)\))", RE2::Latin1);
   constexpr std::pair<std::string_view, const char*> kSpellings[] = {
-      {"True", "true"}, {"False", "false"}, {"None", "null"}, {"(", "["}, {",)", "]"}, {")", "]"}};
+      {"True", "true"},    {"False", "false"}, {"None", "null"}, {"nan", "NaN"},
+      {"inf", "Infinity"}, {"(", "["},         {",)", "]"},      {")", "]"}};
   std::string json, number;
   char quote = 0;
   for (size_t used = 1; !text.empty(); text.remove_prefix(std::exchange(used, 1))) {

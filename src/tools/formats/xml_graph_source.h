@@ -7,7 +7,7 @@ namespace graft::tools {
 
 // A graph in XML. Each reading has a new Handler, which turns the elements into records.
 template <class Handler>
-class XmlGraphSource final : public GraphSource {
+class XmlGraphSource : public GraphSource {
  public:
   XmlGraphSource(env::FileSystem& files, std::string path) : files_(files), path_(std::move(path)) {}
 

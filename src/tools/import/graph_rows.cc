@@ -7,6 +7,7 @@
 #include "tables/bad_input.h"
 #include "tables/progress.h"
 #include "tables/type_warning.h"
+#include "tools/formats/nested_json.h"
 
 namespace graft::tools {
 
@@ -27,6 +28,13 @@ Value with_point_restored(Value value) {
   if (json.empty()) return value;
   const Result<Value> point = parse_field(json, {ValueType::kPoint}, kArrayDelimiter);
   return point.ok() ? *point : value;
+}
+
+void flatten_properties(const ImportSource& options, GraphRecord* record) {
+  if (!has_nested_object(record->properties)) return;
+  record->properties = flatten_objects(record->properties, [&](const std::string& name, const Value& object) {
+    return options.skips(name) || with_point_restored(object).type() == ValueType::kPoint;
+  });
 }
 
 bool looks_like_a_date(const Value& value) {
@@ -125,6 +133,7 @@ Result<std::vector<std::string>> GraphRows::survey() {
   Progress progress("checking " + path, Progress::Unit::kRows, 0);
   GRAFT_TRY(graph_.read([&](GraphRecord& record) {
     if (++counts_[record.entity] % kGraphBatchRows == 0) progress.advance(kGraphBatchRows);
+    flatten_properties(options_, &record);
     const auto is_stored = [&](const std::string& key) {
       unseen.erase(key);
       return !options_.skips(key) && key != names_column(record.entity);
@@ -160,6 +169,7 @@ Result<std::vector<std::string>> GraphRows::survey() {
 Status GraphRows::convert(GraphRecord* record) const {
   if (!record->problem.empty()) return bad_input("{}", record->problem);
   const bool node = record->entity == EntityKind::kNode;
+  flatten_properties(options_, record);
   graph::Map given = std::exchange(record->properties, {});
   const size_t typed = given.size();
   for (const GraphRecord::Text& text : record->texts)

@@ -1,0 +1,17 @@
+#pragma once
+
+#include <functional>
+
+#include "graph/value/value.h"
+
+namespace graft::tools {
+
+using KeepsObject = std::function<bool(const std::string& name, const graph::Value& object)>;
+
+bool has_nested_object(const graph::Map& members);
+
+// Replaces each inner object by its members, under names such as "address.town", unless `keeps` says otherwise. An
+// empty object becomes null. Names may then repeat.
+graph::Map flatten_objects(const graph::Map& members, const KeepsObject& keeps);
+
+}  // namespace graft::tools
