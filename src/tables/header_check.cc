@@ -1,6 +1,7 @@
 #include "tables/header_check.h"
 
 #include <absl/strings/ascii.h>
+#include <absl/strings/str_split.h>
 
 #include <algorithm>
 
@@ -176,6 +177,17 @@ Status check_delimiter(const ImportSource& source, const std::vector<std::string
         source.text.delimiter, other);
   }
   return {};
+}
+
+bool may_be_divided_by_blanks(const ImportSource& source, const std::vector<std::string>& first_row) {
+  const auto words = [](const std::string& text) {
+    const std::vector<absl::string_view> parts = absl::StrSplit(text, ' ', absl::SkipEmpty());
+    return parts.size();
+  };
+  if (first_row.size() != 1 || source.sample.rows == 0 || words(first_row.front()) < 2) return false;
+  return std::ranges::all_of(source.sample.columns.front(), [&](const std::string& row) {
+    return words(row) == words(first_row.front()) && row.find_first_of("0123456789") != std::string::npos;
+  });
 }
 
 Status check_header(const ImportSource& source) {

@@ -31,4 +31,7 @@ void add_to_sample(TableBlock& block, size_t columns, RowSample* sample);
 Status check_delimiter(const ImportSource& source, const std::vector<std::string>& first_row, bool given);
 Status check_header(const ImportSource& source);
 
+// Whether a single column has the same number of words in each row, and digits, which a list of full names lacks.
+bool may_be_divided_by_blanks(const ImportSource& source, const std::vector<std::string>& first_row);
+
 }  // namespace graft::tools

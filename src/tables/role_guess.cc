@@ -61,14 +61,6 @@ std::string stem_of_name(std::string name) {
   return stem;
 }
 
-// Tests whether a column is named after the nodes' label, their id or both, as in User, userId or User.email.
-bool is_named_after(const std::string& name, const EndNodes& nodes) {
-  const std::string stem = stem_of_name(name), label = stem_of_name(nodes.label);
-  if (!label.empty() && stem_of_name(name.substr(0, name.find('.'))) == label) return true;
-  return !stem.empty() &&
-         (stem == label || stem == stem_of_name(nodes.key) || stem == stem_of_name(nodes.label + ' ' + nodes.key));
-}
-
 bool has_word_of(const std::string& name, WordList list) {
   return std::ranges::any_of(words_of_name(name), [&](const std::string& word) { return is_listed(word, list); });
 }
@@ -167,7 +159,7 @@ std::vector<size_t> later_candidates(const ImportSource& source, const std::vect
   std::vector<size_t> later;
   for (size_t i = 2; i < hints.size(); ++i) {
     const bool of_nodes = is_named_after(name(i), source.start_nodes) || is_named_after(name(i), source.end_nodes);
-    const bool measure = hints[i].property || (!hints[i].id && has_word_of(name(i), kMeasureWords));
+    const bool measure = suggests_measure(name(i));
     if (of_nodes || (!measure && !hints[i].own_id && (!paired || hints[i].id || akin(i))))
       later.push_back(hints[i].column);
   }
@@ -269,6 +261,23 @@ std::vector<std::string> words_of_name(std::string_view name) {
   return words;
 }
 
+bool is_named_after(const std::string& name, const EndNodes& nodes) {
+  const std::string stem = stem_of_name(name), label = stem_of_name(nodes.label);
+  if (!label.empty() && stem_of_name(name.substr(0, name.find('.'))) == label) return true;
+  return !stem.empty() &&
+         (stem == label || stem == stem_of_name(nodes.key) || stem == stem_of_name(nodes.label + ' ' + nodes.key));
+}
+
+bool suggests_reference(const std::string& name) {
+  const NameHint hint = hint_of_name(name, 0);
+  return hint.id || hint.start || hint.end || has_word_of(name, kPeerWords);
+}
+
+bool suggests_measure(const std::string& name) {
+  const NameHint hint = hint_of_name(name, 0);
+  return hint.property || (!hint.id && has_word_of(name, kMeasureWords));
+}
+
 void keep_unnamed_column(ImportSource* source) {
   if (!source->header.front().empty() || holds_whole_numbers(source->sample.columns.front())) return;
   const bool is_id = source->nodes() && source->plain && !property_called(*source, "id");
@@ -316,6 +325,8 @@ void guess_end_columns(ImportSource* source) {
   for (const size_t end : {ends->first, ends->second})
     if (!source->guess.by_position && absl::EqualsIgnoreCase(source->columns[end].name, "id"))
       source->optional_ends = true;
+  source->guess.start_name = source->columns[ends->first].name;
+  source->guess.end_name = source->columns[ends->second].name;
   source->columns[ends->first].role = SourceColumn::Role::kStart;
   source->columns[ends->second].role = SourceColumn::Role::kEnd;
 }

@@ -3,10 +3,12 @@
 // Describes the input of an import.
 
 #include <algorithm>
+#include <array>
 #include <functional>
 #include <map>
 #include <memory>
 #include <optional>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -44,6 +46,7 @@ struct EndGuess {
   std::vector<size_t> rivals;  // none, or another start and end that the names suggest
   std::vector<size_t> others;  // if the names speak against the ends and suggest no better: the remaining columns
   std::vector<size_t> later;   // if position alone decides: the columns whose names could as well be those of ends
+  std::string start_name, end_name;  // of the chosen columns
 };
 
 // The nodes at one end of relationships, as far as they are known.
@@ -77,6 +80,11 @@ struct ImportSource {
     kExported,    // as lgraph_export writes it
     kDeclared,    // the plan has set `header` and `columns`
   };
+  enum class EndsScope : uint8_t {
+    kOnly,    // the command has one --relationships, or no --ends for this one
+    kShared,  // one --ends serves several --relationships
+    kOwn,     // this --relationships has one of several --ends
+  };
   graph::EntityKind entity = graph::EntityKind::kNode;
   std::vector<std::string> names;        // labels, or the type
   std::string start, end;                // the endpoints: LABEL or LABEL.PROPERTY; empty: taken from the header
@@ -94,6 +102,8 @@ struct ImportSource {
   bool create_nodes = false;  // for unknown ends
   Header header_kind = Header::kInFile;
   bool trust_header = false;  // whatever the rows say against it
+  EndsScope ends_scope = EndsScope::kOnly;
+  bool keys_only = false;  // if the file supplies nodes, its relationships get no properties
 
   // Determined before the rows are read.
   std::vector<std::string> header;
@@ -101,8 +111,11 @@ struct ImportSource {
   std::string wanted_id;  // of nodes: the property by which relationships will refer to them, if they name one
   EndNodes start_nodes, end_nodes;
   EndGuess guess;
-  bool optional_ends = false;  // the rows are nodes with a foreign key, so an empty end means no relationship
-  std::string rival_id;        // of nodes whose id is the first column for want of a better: another that may be it
+  bool supplies_nodes = false, has_several_keys = false;  // other options read nodes, or relationships, from this file
+  std::array<std::string, 2> own_keys;  // for the start and the end: the key, if this file supplies those nodes
+  std::set<std::string> all_labels;     // of the import's node files
+  bool optional_ends = false;           // the rows are nodes with a foreign key, so an empty end means no relationship
+  std::string rival_id;  // of nodes whose id is the first column for want of a better: another that may be it
   std::vector<SourceColumn> columns;
   bool plain = false;    // the header has no :ID, :START_ID or :END_ID: roles and types are inferred
   bool of_apoc = false;  // it is laid out as by APOC's bulkImport, which gives lists no type

@@ -2,6 +2,7 @@
 
 #include "tables/bad_input.h"
 #include "tables/columns.h"
+#include "tables/foreign_key_guess.h"
 #include "tables/role_guess.h"
 #include "tables/type_guess.h"
 
@@ -64,6 +65,8 @@ Status SourceReader::find_columns(ImportSource& source, bool needs_ids) {
   if (source.doubts_header()) GRAFT_TRY(with_place(path, check_header(source)));
   if (csv && !source.trust_header)
     GRAFT_TRY(with_place(path, check_delimiter(source, reader->header(), delimiter_given)));
+  if (csv && !source.trust_header && !delimiter_given && may_be_divided_by_blanks(source, reader->header()))
+    warn_(fmt::format("{} is read as one column. If blanks divide its columns, give --delimiter space.", path));
   GRAFT_TRY(with_place(path, columns_from_header(&source, needs_ids)));
   return check_readable(source, *reader);
 }
@@ -100,12 +103,13 @@ Status SourceReader::infer_types(ImportSource& source) {
 
 Status SourceReader::review_ends(ImportSource& source, const IdSpace& starts, const IdSpace& ends) {
   const std::string& path = source.paths.front();
-  const Result<bool> changed = review_end_columns(&source, starts, ends);
+  Result<bool> changed = review_foreign_key(&source, starts, ends);
+  if (changed.ok() && !*changed) changed = review_end_columns(&source, starts, ends);
   if (!changed.ok()) return with_place(path, changed.error());
   if (*changed) GRAFT_TRY(with_place(path, columns_from_header(&source, true)));
   const Result<std::string> shared = &starts == &ends ? review_shared_ids(source) : std::string();
   if (!shared.ok()) return with_place(path, shared.error());
-  for (const std::string& doubt : {doubt_header_of_edges(source), *shared})
+  for (const std::string& doubt : {doubt_header_of_edges(source), *shared, settle_copied_columns(&source)})
     if (!doubt.empty()) warn_(fmt::format("{}: {}", path, doubt));
   return {};
 }

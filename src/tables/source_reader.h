@@ -29,9 +29,9 @@ class SourceReader {
   template <class Parse, class Use>
   Status read(ImportSource& source, const std::string& path, const std::string& title, Parse parse, Use use);
   Result<std::unique_ptr<TableReader>> open_after_header(ImportSource& source, const std::string& path);
+  Result<std::unique_ptr<TableReader>> open(ImportSource& source, const std::string& path);
 
  private:
-  Result<std::unique_ptr<TableReader>> open(ImportSource& source, const std::string& path);
   Status take_sample(ImportSource& source);
 
   env::FileSystem& files_;

@@ -86,6 +86,38 @@ CASES = {  # the arguments, the file, the graph, and a part of the warning if th
         ["({id: 'a', label: 'Sales'})"],
         "the first caption",
     ),
+    "GEXF's default weight": (
+        "--from g",
+        '<gexf><node id="a"/><edge source="a" target="a"/><edge source="a" target="a" weight="3"/></gexf>',
+        [f"({{id: 'a'}})-[:RELATED {{weight: {weight}}}]->({{id: 'a'}})" for weight in (1.0, 3.0)],
+    ),
+    "GEXF without weights": (
+        "--from g",
+        '<gexf><node id="a"/><edge source="a" target="a"/></gexf>',
+        ["({id: 'a'})-[:RELATED]->({id: 'a'})"],
+    ),
+    "PostgreSQL's booleans": ("--nodes g", "id,on\n1,t\n", ["({id: 1, on: 't'})"], "on:boolean"),
+    "blanks in a table": ("--nodes g", "node group\n1 7\n", ["({node group: '1 7'})"], "--delimiter space"),
+    "inner objects": (
+        "--nodes g --skip-column old",
+        {"id": 1, "home": {"code": "01", "at": {"x": float("-inf")}, "more": {}}, "old": {"a": 1}},
+        ["({home.at.x: -inf, home.code: '01', id: 1})"],
+    ),
+    "NaN": (
+        "--from g",
+        {"nodes": [{"id": "NaN", "size": {"x": float("nan"), "y": [float("inf")]}}], "edges": []},
+        ["({id: 'NaN', size.x: nan, size.y: [inf]})"],
+    ),
+    "pairs": (
+        "--from g",
+        {"nodes": ["a", {"id": "b"}], "edges": [["a", "b"], ["b", "a", 2]]},
+        ["({id: 'a'})-[:RELATED]->({id: 'b'})", "({id: 'b'})-[:RELATED {weight: 2}]->({id: 'a'})"],
+    ),
+    "the JSON Graph Format": (
+        "--from g",
+        {"graphs": [{"nodes": {"a": {"label": "Oslo"}, "b": {}}, "edges": [{"source": "a", "target": "b"}]}]},
+        ["({id: 'a', label: 'Oslo'})-[:RELATED]->({id: 'b'})"],
+    ),
     "GEXF": (
         "--from g",
         GEXF,

@@ -9,6 +9,7 @@
 #include "tables/progress.h"
 #include "tools/import/graph_rows.h"
 #include "tools/import/missing_nodes.h"
+#include "tools/import/related_sources.h"
 
 namespace graft::tools {
 namespace {
@@ -66,11 +67,7 @@ Status Importer::run_steps(ImportPlan& plan) {
   for (ImportSource* source : sources) {
     if (source->mapped) continue;
     if (source->nodes()) source->wanted_id = only_key_of_ends(plan, *source);
-    const auto has_its_nodes = [&](const ImportSource* other) {
-      return other->nodes() && other->paths == source->paths;
-    };
-    source->optional_ends = !source->nodes() && std::ranges::any_of(sources, has_its_nodes);
-    GRAFT_TRY(find_columns(*source, !sources.back()->nodes()));
+    GRAFT_TRY(find_columns(*source, plan.sources, !sources.back()->nodes()));
     GRAFT_TRY(source->nodes() ? ids_.declare_nodes(*source) : ids_.declare_ends(*source));
   }
   GRAFT_TRY(check_named_columns(plan.sources));
@@ -83,14 +80,16 @@ Status Importer::run_steps(ImportPlan& plan) {
   return {};
 }
 
-Status Importer::find_columns(ImportSource& source, bool needs_ids) {
+Status Importer::find_columns(ImportSource& source, const std::vector<ImportSource>& all, bool needs_ids) {
+  source.start_nodes = ids_.describe(source.start);
+  source.end_nodes = ids_.describe(source.end);
+  if (!source.nodes()) note_related_sources(files_, all, &source);
   if (source.header_kind == ImportSource::Header::kConfigured) {
     GRAFT_TRY_ASSIGN(const auto catalog, sink_.catalog());
     return with_place(source.paths.front(), columns_from_schema(&source, *catalog));
   }
-  source.start_nodes = ids_.describe(source.start);
-  source.end_nodes = ids_.describe(source.end);
-  return reader_.find_columns(source, needs_ids);
+  GRAFT_TRY(reader_.find_columns(source, needs_ids));
+  return source.nodes() ? prefer_referenced_id(reader_, all, &source) : Status();
 }
 
 Status Importer::settle_guesses(ImportSource& source) {

@@ -38,7 +38,7 @@ class Importer {
 
  private:
   Status run_steps(ImportPlan& plan);
-  Status find_columns(ImportSource& source, bool needs_ids);
+  Status find_columns(ImportSource& source, const std::vector<ImportSource>& all, bool needs_ids);
   Status settle_guesses(ImportSource& source);
   Status create_missing_nodes(ImportSource& source);
   Status load(ImportSource& source);

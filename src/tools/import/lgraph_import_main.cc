@@ -45,6 +45,7 @@ Examples:
 struct Arguments {
   std::string to, from, configuration, delimiter, id_type, password, url, mapping, write_mapping;
   std::vector<std::string> nodes, relationships;
+  std::vector<EndsOption> ends;
   bool online = false, no_header = false;
   ImportSource defaults;
   Importer::Options importer;
@@ -85,10 +86,17 @@ void add_options(CLI::App& app, Arguments& a) {
   app.add_flag("!--no-quotes", a.defaults.text.quotes, "In CSV a quote is a character like any other");
   app.add_option("--null", a.defaults.text.nulls, "A CSV field that means no value; may be repeated")
       ->option_text("TEXT");
-  app.add_option("--ends", a.defaults.end_columns, "The columns of the start and the end, in plain headers")
+  const auto add_ends = [&a, relationships](const std::vector<std::string>& columns) {
+    a.ends.push_back({relationships->count(), columns});
+  };
+  app.add_option_function<std::vector<std::string>>(
+         "--ends", add_ends, "The columns of the start and the end; each of several follows its --relationships")
+      ->trigger_on_parse()
       ->delimiter(',')
       ->expected(2)
       ->option_text("START,END");
+  app.add_flag("--keys-only", a.defaults.keys_only, "Relationships from a file of nodes get no properties")
+      ->excludes(from, configuration);
   app.add_option("--label-column", a.defaults.label_column, "The column with the nodes' labels")->option_text("NAME");
   app.add_option("--type-column", a.defaults.type_column, "The column with the relationships' types")
       ->option_text("NAME");
@@ -222,7 +230,7 @@ Result<ImportPlan> make_plan(env::FileSystem& files, const Arguments& a, TableOr
   if (!a.configuration.empty()) return plan_configuration(files, a.configuration, a.defaults);
   if (a.nodes.empty() && a.relationships.empty())
     return bad_input("say what to import with --nodes and --relationships, -c or --from; --help has examples");
-  return plan_arguments(files, a.nodes, a.relationships, a.defaults);
+  return plan_arguments(files, a.nodes, a.relationships, a.ends, a.defaults);
 }
 
 Status run_script(env::FileSystem& files, const std::string& path, const Arguments& a) {

@@ -96,6 +96,24 @@ Status add_argument_source(env::FileSystem& files, const std::string& argument, 
   return add_table_files(files, paths, std::move(source), plan);
 }
 
+// A single --ends serves all files. Each of several belongs to the --relationships before it.
+Status assign_end_columns(const std::vector<EndsOption>& ends, std::vector<ImportSource>* sources) {
+  if (ends.size() == 1) {
+    for (ImportSource& source : *sources) {
+      source.end_columns = ends.front().columns;
+      if (sources->size() > 1) source.ends_scope = ImportSource::EndsScope::kShared;
+    }
+    return {};
+  }
+  for (const auto& [before, columns] : ends) {
+    if (before == 0 || before > sources->size() || !(*sources)[before - 1].end_columns.empty())
+      return bad_input("each of several --ends must follow its own --relationships");
+    (*sources)[before - 1].end_columns = columns;
+    (*sources)[before - 1].ends_scope = ImportSource::EndsScope::kOwn;
+  }
+  return {};
+}
+
 std::string configured_label_statement(const JsonObject& label) {
   const std::string type = absl::AsciiStrToUpper(label.text("type"));
   if (type != "VERTEX" && type != "EDGE") label.refuse("type", "VERTEX or EDGE");
@@ -183,12 +201,16 @@ Status add_table_files(env::FileSystem& files, const std::vector<std::string>& p
 }
 
 Result<ImportPlan> plan_arguments(env::FileSystem& files, const std::vector<std::string>& nodes,
-                                  const std::vector<std::string>& relationships, const ImportSource& defaults) {
+                                  const std::vector<std::string>& relationships, const std::vector<EndsOption>& ends,
+                                  const ImportSource& defaults) {
   ImportPlan plan;
   ImportSource source = defaults;
   for (const std::string& argument : nodes) GRAFT_TRY(add_argument_source(files, argument, source, &plan));
   source.entity = EntityKind::kRelationship;
-  for (const std::string& argument : relationships) GRAFT_TRY(add_argument_source(files, argument, source, &plan));
+  std::vector<ImportSource> sources(relationships.size(), source);
+  GRAFT_TRY(assign_end_columns(ends, &sources));
+  for (size_t i = 0; i < sources.size(); ++i)
+    GRAFT_TRY(add_argument_source(files, relationships[i], sources[i], &plan));
   return plan;
 }
 

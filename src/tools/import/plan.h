@@ -24,9 +24,15 @@ struct ImportPlan {
 Status add_table_files(env::FileSystem& files, const std::vector<std::string>& paths, ImportSource source,
                        ImportPlan* plan);
 
+struct EndsOption {
+  size_t relationships_before = 0;  // on the command line
+  std::vector<std::string> columns;
+};
+
 // nodes: [LABEL[:LABEL]...=]FILE[,FILE]...; relationships: [TYPE[:START:END]=]FILE[,FILE]...
 Result<ImportPlan> plan_arguments(env::FileSystem& files, const std::vector<std::string>& nodes,
-                                  const std::vector<std::string>& relationships, const ImportSource& defaults);
+                                  const std::vector<std::string>& relationships, const std::vector<EndsOption>& ends,
+                                  const ImportSource& defaults);
 // Source: TuGraph's guide, "Data Importing".
 Result<ImportPlan> plan_configuration(env::FileSystem& files, const std::string& path, const ImportSource& defaults);
 // The value of --from: a whole graph, whose format is told by its content.

@@ -1,0 +1,107 @@
+"""Files from a relational database give the right joins or an error, although every table numbers its rows from 1."""
+
+import pyarrow as pa
+import pyarrow.parquet as pq
+import pytest
+from transfer import load, load_online, rows
+
+FILES = {
+    "readers": "id,name,pay,boss\n1,Ann,90,\n2,Bo,40,1\n",
+    "loans": "id,borrower_id,name\n1,2,Atlas\n2,2,Poems\n",
+    "letters": "id,from,to,name\n1,1,2,Hi\n2,2,1,Bye\n",
+    "shelves": "name,shelf_id\nMaps,1\nVerse,2\n",
+    "books": "book_id,name,shelf_id\n2,Atlas,1\n",
+    "vans": "id,name\n1,Red\n2,Blue\n",
+    "parcels": "parcel_id,reader_id,sent_with,name\n2,1,2,Box\n",
+    "cards": "id,reader_id,name\n1,2,Gold\n",
+}
+FILES["copy"] = FILES["loans"]
+NODES = "--nodes Reader=readers Loan=loans Letter=letters Shelf=shelves Book=books Van=vans Parcel=parcels Card=cards"
+PARCELS = "FOR:Parcel:Reader=parcels --relationships IN:Parcel:Van=parcels"
+
+
+def links(server):
+    return sorted(text for (text,) in rows(server, "MATCH (a)-[r]->(b) RETURN a.name + ' ' + type(r) + ' ' + b.name"))
+
+
+@pytest.mark.parametrize(
+    "arguments, expected",
+    [
+        ("TOOK:Reader:Loan=./loans", ["Bo TOOK Atlas", "Bo TOOK Poems"]),
+        ("BY:Loan:Reader=loans", ["Atlas BY Bo", "Poems BY Bo"]),
+        ("TO:Letter:Reader=letters", ["Bye TO Ann", "Hi TO Bo"]),
+        ("ON:Book:Shelf=books", ["Atlas ON Maps"]),
+        ("UNDER:Reader:Reader=readers", ["Bo UNDER Ann"]),
+        (
+            PARCELS + " --ends parcel_id,sent_with --relationships LEADS:Reader:Reader=readers --ends boss,id",
+            ["Ann LEADS Bo", "Box FOR Ann", "Box IN Blue"],
+        ),
+    ],
+)
+def test_a_foreign_key(online_server, tmp_path, arguments, expected):
+    load_online(online_server, tmp_path, f"{NODES} --relationships {arguments}", FILES)
+    assert links(online_server) == expected
+
+
+@pytest.mark.parametrize(
+    "arguments, message",
+    [
+        ("R:Letter:Reader=letters", "--ends id,from or --ends id,to"),
+        (PARCELS, "--ends parcel_id,reader_id or --ends parcel_id,sent_with"),
+        (PARCELS + " --ends parcel_id,sent_with", "'reader_id' may be meant"),
+        ("A:Letter:Reader=letters B:Letter:Reader=letters --ends id,to", "'from' may be meant"),
+        ("TOOK:Reader:Loan=loans --ends id,borrower_id", "give --ends borrower_id,id"),
+        ("TOOK:Reader:Loan=copy", "--ends id,borrower_id or --ends borrower_id,id"),
+        ("SENT:Parcel:Reader=parcels", "'reader_id' and 'sent_with' may both"),
+        ("R:Card:Van=cards", "--ends id,COLUMN"),
+        (PARCELS + " --ends a,b --ends c,d", "its own --relationships"),
+    ],
+)
+def test_two_readings_stop_the_import(tmp_path, arguments, message):
+    assert message in load(tmp_path, f"--to data {NODES} --relationships {arguments}", FILES, code=1)
+
+
+def test_copies_of_the_nodes_properties(online_server, tmp_path):
+    for option, properties in (("", {"name": "Bo", "pay": 40}), ("--keys-only", {})):
+        output = load_online(
+            online_server, tmp_path, f"--nodes R=readers --relationships B=readers --ends id,boss {option}", FILES
+        )
+        assert ("nodes: name, pay" in output and "--keys-only" in output) == bool(properties)
+        assert rows(online_server, "MATCH (a)-[r]->() RETURN a.pay, properties(r)") == [(40, properties)]
+
+
+def test_a_folder_is_mapped_by_its_names(online_server, tmp_path):
+    files = {
+        "shop/raw_shelves.csv": "name;ShelfID;parent_id\nMaps;1;2.0\nAll;2;\n",
+        "shop/raw_people.jsonl": '{"id": 1, "name": "Ann", "boss": 2}\n{"id": 2, "name": "Bo", "best_book_id": "1"}\n',
+        "shop/raw_likes.tsv": "person_id\tbook_id\tstars\n1\t2\t5\n1\t9\t1\n",
+        "shop/unused.csv": "",
+        "shop/README.md": "A shop",
+    }
+    (tmp_path / "shop/raw_books").mkdir(parents=True)
+    for i, name in enumerate(["Atlas", "Poems"], 1):
+        pq.write_table(pa.table({"id": [i], "name": [name], "shelf_id": [1]}), tmp_path / f"shop/raw_books/{i}.parquet")
+    output = load_online(online_server, tmp_path, "--from shop", files)
+    assert links(online_server) == [
+        "Ann RAW_LIKES Poems",
+        "Atlas SHELF Maps",
+        "Bo BEST_BOOK Atlas",
+        "Maps PARENT All",
+        "Poems SHELF Maps",
+    ]
+    assert rows(online_server, "MATCH ()-[r:RAW_LIKES]->() RETURN properties(r)") == [({"stars": 5},)]
+    for text in ("refer to a table: boss", "README.md, unused.csv", "raw_likes.book_id: no relationship for 1 row"):
+        assert text in output
+
+
+@pytest.mark.parametrize(
+    "vans, message",
+    [
+        ("id,van_id\n1,2\n2,1\n", "trips.van_id may refer to vans.id or to vans.van_id"),
+        ("id\n1\n1\n", "vans.csv:3: another node"),
+    ],
+)
+def test_a_folder_with_an_unclear_key_is_refused(tmp_path, vans, message):
+    assert message in load(
+        tmp_path, "--to data --from f", {"f/vans.csv": vans, "f/trips.csv": "id,van_id\n1,1\n"}, code=1
+    )
