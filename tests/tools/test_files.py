@@ -352,6 +352,15 @@ def test_load_csv_reads_packed_files_and_any_terminator(server):
     assert load_csv(server, b"a,a\nx,y\n", "WITH [r.a, keys(r)] AS r") == [["y", ["a"]]]
 
 
+@pytest.mark.parametrize("header, advice", [("id;name", [";"]), ("id\tname", ["\\t"]), ("id,a;b", []), ('"a;b"', [])])
+def test_load_csv_names_a_likely_terminator(server, header, advice):
+    (server.imports / "a").write_text(f"{header}\n1\n")
+    with server.driver() as driver, driver.session() as session:
+        summary = session.run("LOAD CSV WITH HEADERS FROM 'file:///a' AS r RETURN r").consume()
+    texts = [status.status_description for status in summary.gql_status_objects]
+    assert [text.split("'")[-2] for text in texts if "FIELDTERMINATOR" in text] == advice
+
+
 def test_load_csv_names_what_it_cannot_read(server):
     for content, message in [
         ("name\nZoë\n".encode("cp1252"), r"line 2: 'Zo\\xEB' is not UTF-8"),

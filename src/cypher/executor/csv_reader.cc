@@ -77,6 +77,7 @@ void CsvReader::add(std::string* text, int c) const {
 bool CsvReader::next_row(std::vector<graph::Value>* fields) {
   fields->clear();
   if (!skip_blank_lines()) return false;
+  const bool is_unquoted_first_row = row_line_ == 0 && peek() != '"';
   row_line_ = line_;
   bool more = true;
   while (more) {
@@ -85,6 +86,10 @@ bool CsvReader::next_row(std::vector<graph::Value>* fields) {
     if (fields->size() == kMaxFields)
       fail("a row has more than a million fields: is the field terminator right?", row_line_);
     fields->push_back(std::move(field));
+  }
+  if (is_unquoted_first_row && fields->size() == 1 && !fields->front().is_null()) {
+    const std::string_view text = fields->front().as_string();
+    if (const size_t at = text.find_first_of(",;\t|"); at != std::string_view::npos) unused_delimiter_ = text[at];
   }
   return true;
 }

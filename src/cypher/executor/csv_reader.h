@@ -28,6 +28,8 @@ class CsvReader {
   bool next_record(graph::Value* record);
   // The line on which the last row began, from 1.
   uint64_t line() const { return row_line_; }
+  // A usual delimiter that the first row contains, if that row is one field without quotes. Otherwise 0.
+  char unused_delimiter() const { return unused_delimiter_; }
 
  private:
   static constexpr int kEnd = -1;
@@ -46,6 +48,7 @@ class CsvReader {
   std::unique_ptr<env::InputFile> file_;
   const std::string delimiter_;
   bool more_ = true;  // of the file, after buffer_
+  char unused_delimiter_ = 0;
   std::string buffer_;
   size_t position_ = 0;
   uint64_t line_ = 1, row_line_ = 0;
