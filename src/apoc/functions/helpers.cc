@@ -81,7 +81,7 @@ std::vector<std::string_view> split_text(std::string_view text, std::string_view
   std::vector<std::string_view> parts;
   for (size_t at = 0, end = 0; at < text.size(); at = end + separator.size()) {
     WorkMeter::steps(1);
-    end = std::min(text.find(separator, at), text.size());
+    end = std::min(find_text(text, separator, at), text.size());
     if (end > at) parts.push_back(text.substr(at, end - at));
   }
   return parts;

@@ -17,6 +17,55 @@ icu::UnicodeString number_text(std::string_view text) {
   return icu::UnicodeString::fromUTF8(text);
 }
 
+[[noreturn]] void refuse_number_pattern(std::string_view pattern) {
+  throw_error(ErrorCode::kArgument, fmt::format("'{}' is not a number pattern such as #,##0.00", pattern));
+}
+
+// The prefix or suffix of a pattern in ICU's syntax.
+class NumberAffix {
+ public:
+  void add(char16_t c, bool is_literal) {
+    if (c == u'\'' || std::exchange(quoted_, is_literal) != is_literal) text_ += u'\'';
+    text_ += c;
+  }
+  icu::UnicodeString text() const { return quoted_ ? text_ + u"'" : text_; }
+
+ private:
+  icu::UnicodeString text_;
+  bool quoted_ = false;
+};
+
+// Quotes all characters that are plain text in Java. ICU gives a meaning to more of them, such as ~, * and @, and
+// aborts the process when it builds a parser for some.
+icu::UnicodeString icu_number_pattern(std::string_view pattern) {
+  constexpr std::u16string_view kDigits = u"#0,.", kSigns = u"-%‰¤";
+  const icu::UnicodeString given = number_text(pattern);
+  icu::UnicodeString out, number;
+  NumberAffix prefix, suffix;
+  bool quoted = false, in_digits = false;
+  for (int32_t at = 0; at < given.length(); ++at) {
+    const char16_t c = given[at];
+    const bool is_exponent = c == u'E' && in_digits;
+    in_digits = !quoted && kDigits.find(c) != std::u16string_view::npos;
+    if (in_digits || is_exponent) {
+      number += c;
+    } else if (c == u';' && !quoted) {
+      out += prefix.text() + number + suffix.text() + u";";
+      prefix = suffix = {};
+      number.remove();
+    } else if (c == u'\'' && given[at + 1] != c) {
+      quoted = !quoted;
+    } else {
+      if (c == u'\'') ++at;
+      (number.length() == 0 ? prefix : suffix).add(c, quoted || kSigns.find(c) == std::u16string_view::npos);
+    }
+  }
+  out += prefix.text() + number + suffix.text();
+  // Java has two forms of the currency sign. ICU has five, and aborts on a longer run.
+  if (quoted || out.indexOf(icu::UnicodeString(u"¤¤¤")) >= 0) refuse_number_pattern(pattern);
+  return out;
+}
+
 // From the arguments pattern and language. Null: the language is unknown.
 std::unique_ptr<icu::DecimalFormat> decimal_format(Arguments args) {
   const std::string_view pattern = string_at(args, 1, ""), wanted = string_at(args, 2, "");
@@ -25,10 +74,9 @@ std::unique_ptr<icu::DecimalFormat> decimal_format(Arguments args) {
   if (*language == nullptr) return nullptr;
   UErrorCode status = U_ZERO_ERROR;
   const icu::DecimalFormatSymbols symbols(icu::Locale(*language), status);
-  auto format =
-      std::make_unique<icu::DecimalFormat>(number_text(pattern.empty() ? "#,##0.###" : pattern), symbols, status);
-  if (U_FAILURE(status))
-    throw_error(ErrorCode::kArgument, fmt::format("'{}' is not a number pattern such as #,##0.00", pattern));
+  auto format = std::make_unique<icu::DecimalFormat>(icu_number_pattern(pattern.empty() ? "#,##0.###" : pattern),
+                                                     symbols, status);
+  if (U_FAILURE(status)) refuse_number_pattern(pattern);
   format->setSecondaryGroupingSize(0);  // Java has one size of groups
   return format;
 }

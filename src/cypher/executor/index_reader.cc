@@ -7,6 +7,7 @@
 
 #include "cypher/executor/search_area.h"
 #include "cypher/functions/operators.h"
+#include "cypher/functions/unicode.h"
 #include "graph/read/equal_seek.h"
 
 namespace graft::cypher {
@@ -274,7 +275,8 @@ bool IndexReader::matches(size_t key, uint64_t id) const {
   const SeekKind kind = seek_.keys[key].kind;
   if (kind == SeekKind::kContains || kind == SeekKind::kEndsWith) {
     if (v.type() != ValueType::kString) return false;
-    return kind == SeekKind::kContains ? v.as_string().find(lower_.value.as_string()) != std::string_view::npos
+    context_.reads(v.as_string().size());
+    return kind == SeekKind::kContains ? find_text(v.as_string(), lower_.value.as_string()) != std::string_view::npos
                                        : v.as_string().ends_with(lower_.value.as_string());
   }
   const auto holds = [&](const Bound& bound, graph::Comparison wanted) {

@@ -19,6 +19,9 @@ void refuse_made_within(QueryContext& context, const Value& value) {
     for (const Value& item : value.items()) refuse_made_within(context, item);
   } else if (value.type() == ValueType::kMap) {
     for (const auto& entry : value.as_map()) refuse_made_within(context, entry.second);
+  } else if (value.type() == ValueType::kPath) {
+    for (const uint64_t id : value.as_path().nodes) refuse_made_within(context, Value::node(id));
+    for (const uint64_t id : value.as_path().relationships) refuse_made_within(context, Value::relationship(id));
   }
 }
 
