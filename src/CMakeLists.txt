@@ -5,7 +5,6 @@ find_package(OpenSSL REQUIRED)
 find_package(nlohmann_json REQUIRED)
 find_package(absl REQUIRED)
 find_package(CLI11 REQUIRED)
-find_package(LibXml2 REQUIRED)
 
 graft_crate(graft_raft_core src/raft/core ${CMAKE_BINARY_DIR}/libgraft_raft_core.a)
 graft_imported_library(graft_raft_core ${CMAKE_BINARY_DIR}/libgraft_raft_core.a dl m)
@@ -47,7 +46,7 @@ graft_layer(cypher DEPS algorithms graph storage env base
         "core executor/* executor/multiway/* paths/* *"
         "core **"
   EXCEPT_TESTS script_test.cc)
-graft_layer(apoc DEPS cypher LIBS LibXml2::LibXml2 UNITS "warm functions/* procedures/path*" "cold **" TESTS_WITH cypher)
+graft_layer(apoc DEPS cypher LIBS expat UNITS "warm functions/* procedures/path*" "cold **" TESTS_WITH cypher)
 graft_layer(gds DEPS cypher algorithms UNITS "warm **" TESTS_WITH cypher)
 graft_layer(tugraph DEPS gds cypher UNITS "cold **" TESTS_WITH cypher)
 graft_layer(libraries DEPS apoc gds tugraph cypher UNITS "cold **" TESTS_WITH cypher)

@@ -5,7 +5,7 @@
 #include <map>
 
 #include "apoc/files/contents.h"
-#include "apoc/files/xml_document.h"
+#include "apoc/files/xpath.h"
 #include "apoc/functions/json_value.h"
 #include "base/user_text.h"
 #include "base/utf8.h"
@@ -152,6 +152,7 @@ class CsvImport : GraphImport {
   }
 
  private:
+  static constexpr size_t kMaxHeaderBytes = size_t{128} << 10;  // RE2 cannot be interrupted
   struct Column {
     std::string name, type, system, space, brackets;
   };
@@ -184,6 +185,8 @@ class CsvImport : GraphImport {
     std::vector<Column> columns;
     for (const std::string& header : take_line(&text)) {
       Column& c = columns.emplace_back();
+      if (header.size() > kMaxHeaderBytes) throw_error(ErrorCode::kArgument, "A column's header has at most 128 KiB");
+      WorkMeter::steps(header.size());
       if (!RE2::FullMatch(header, form, &c.name, &c.type, &c.system, &c.space, &c.brackets))
         throw_error(ErrorCode::kArgument, "The header '" + abbreviated(header, 100) + "' must have the form name:type");
     }
@@ -291,13 +294,12 @@ class GraphmlImport : GraphImport {
   explicit GraphmlImport(const ProcedureCall& call) : GraphImport(call, "graphml") {}
 
   Rows run() {
-    const XmlDocument document(context_, read(call_.arguments[0]));
     const auto all = [&](const char* name) {
-      return document.select(fmt::format("/descendant::*[local-name()='{}']", name));
+      return select_xpath(context_, document_, fmt::format("/descendant::*[local-name()='{}']", name));
     };
-    for (const xmlNode* key : all("key")) add_key(key);
-    for (const xmlNode* node : all("node")) add(node, true);
-    for (const xmlNode* edge : all("edge")) add(edge, false);
+    for (const XmlNode* key : all("key")) add_key(key);
+    for (const XmlNode* node : all("node")) add(node, true);
+    for (const XmlNode* edge : all("edge")) add(edge, false);
     return summary(call_.arguments[0]);
   }
 
@@ -307,8 +309,8 @@ class GraphmlImport : GraphImport {
     Value otherwise{};
   };
 
-  static ApocConfig attributes_of(const xmlNode* element) {
-    return ApocConfig(Value::map(xml_attributes(element, true)));
+  ApocConfig attributes_of(const XmlNode* element) const {
+    return ApocConfig(Value::map(document_.attributes(*element, true)));
   }
 
   Value value_of(const Key& key, const std::string& text) const {
@@ -317,17 +319,17 @@ class GraphmlImport : GraphImport {
     return converted(context_, parsed_if_text(context_, Value::string(text)), key.item_type);
   }
 
-  void add_key(const xmlNode* element) {
+  void add_key(const XmlNode* element) {
     const ApocConfig a = attributes_of(element);
     Key key{a.text("attr.name", a.text("id")), a.text("attr.type"), a.text("attr.list")};
-    for (const xmlNode* child = element->children; child != nullptr; child = child->next)
-      if (xml_string(child->name) == "default") key.otherwise = value_of(key, xml_text(child->children));
+    for (const XmlNode* child = element->first_child; child != nullptr; child = child->next)
+      if (child->name == "default") key.otherwise = value_of(key, xml_text(*child));
     const std::string owner = a.text("for", "all");
     if (owner == "all" || owner == "node") node_keys_[a.text("id")] = key;
     if (owner == "all" || owner == "edge") edge_keys_[a.text("id")] = key;
   }
 
-  void add(const xmlNode* element, bool node) {
+  void add(const XmlNode* element, bool node) {
     const ApocConfig a = attributes_of(element);
     const std::map<std::string, Key>& keys = node ? node_keys_ : edge_keys_;
     const bool reads_labels = config_.flag("readLabels", false);
@@ -337,9 +339,9 @@ class GraphmlImport : GraphImport {
     WorkMeter::steps(keys.size());
     for (const auto& [id, key] : keys)
       if (!key.otherwise.is_null()) properties.set(key.name, key.otherwise);
-    for (const xmlNode* child = element->children; child != nullptr; child = child->next) {
-      if (xml_string(child->name) != "data") continue;
-      const std::string id = attributes_of(child).text("key"), text = xml_text(child->children);
+    for (const XmlNode* child = element->first_child; child != nullptr; child = child->next) {
+      if (child->name != "data") continue;
+      const std::string id = attributes_of(child).text("key"), text = xml_text(*child);
       const Key key = keys.contains(id) ? keys.at(id) : Key{id};
       if (reads_labels && id == (node ? "labels" : "label")) names = trim(text, ": \n", TrimSide::kBoth);
       else properties.set(key.name, value_of(key, text));
@@ -363,6 +365,7 @@ class GraphmlImport : GraphImport {
                          converted(context_, edge.value(side), edge.text(side + "Type")));
   }
 
+  const XmlDocument document_{context_, read(call_.arguments[0])};
   std::map<std::string, Key> node_keys_, edge_keys_;
 };
 

@@ -1,6 +1,6 @@
 // apoc.xml.parse and apoc.load.xml give XML as nested maps. apoc.import.xml stores it as a graph.
 #include "apoc/files/contents.h"
-#include "apoc/files/xml_document.h"
+#include "apoc/files/xpath.h"
 #include "cypher/functions/unicode.h"
 #include "cypher/regex/regex_search.h"
 
@@ -14,19 +14,25 @@ std::string in_one_line(std::string_view text) {
 }
 
 // Several pieces of text between elements follow these elements in the list of children, as in APOC.
-Value xml_map(QueryContext& context, const xmlNode* node, bool simple) {
+Value xml_map(QueryContext& context, const XmlDocument& document, const XmlNode& node, bool simple) {
   MapBuilder map(context);
-  map.set("_type", Value::string(xml_string(node->name)));
-  for (const auto& [name, value] : xml_attributes(node, true)) map.set(name, value);
+  context.room_for(node.name.size());
+  map.set("_type", Value::string(node.name));
+  for (const auto& [name, value] : document.attributes(node, true)) map.set(name, value);
   List children, texts;
-  for (const xmlNode* child = node->children; child != nullptr; child = child->next) {
-    if (child->type == XML_ELEMENT_NODE) push(context, xml_map(context, child, simple), &children);
-    const std::string text = is_xml_text(child) ? in_one_line(xml_string(child->content)) : "";
-    if (!text.empty()) push(context, Value::string(text), &texts);
+  const auto add_text = [&](const XmlNode& holder) {
+    context.room_for(holder.text.size());
+    if (const std::string text = in_one_line(holder.text); !text.empty()) push(context, Value::string(text), &texts);
+  };
+  add_text(node);
+  for (const XmlNode* child = node.first_child; child != nullptr; child = child->next) {
+    context.tick();
+    if (child->kind == XmlNode::Kind::kElement) push(context, xml_map(context, document, *child, simple), &children);
+    if (child->is_text()) add_text(*child);
   }
   if (texts.size() > 1 && !children.empty()) children.insert(children.end(), texts.begin(), texts.end());
   else if (!texts.empty()) map.set("_text", texts.size() == 1 ? texts[0] : Value::list(texts));
-  if (!children.empty()) map.set(simple ? "_" + xml_string(node->name) : "_children", make_list(children));
+  if (!children.empty()) map.set(simple ? "_" + node.name : "_children", make_list(children));
   return map.build();
 }
 
@@ -37,8 +43,11 @@ List selected_xml(QueryContext& context, Arguments args, bool loads) {
         context, loads ? read_source(context, "apoc.load.xml", args[0], config) : std::string(args[0].as_string()));
     const std::string path(string_at(args, 1, ""));
     List maps;
-    for (const xmlNode* node : document.select(path.empty() ? "/" : path))
-      push(context, xml_map(context, node, boolean_at(args, 3, false)), &maps);
+    for (const XmlNode* node : select_xpath(context, document, path.empty() ? "/" : path)) {
+      if (node->kind == XmlNode::Kind::kDocument) node = select_xpath(context, document, "*").at(0);
+      if (node->kind == XmlNode::Kind::kElement || node->kind == XmlNode::Kind::kAttribute)
+        push(context, xml_map(context, document, *node, boolean_at(args, 3, false)), &maps);
+    }
     return maps;
   } catch (const QueryError& error) {
     if (!is_ignored(error, config)) throw;
@@ -65,14 +74,12 @@ class XmlImport {
     if (config_.flag("filterLeadingWhitespace", false))
       text = replace_matches(call_.query, from_charset(call_.query, text, "UTF-8").as_string(), R"(\n[ \t]*)", "");
     const XmlDocument document(call_.query, text);
-    const xmlDoc& tree = document.tree();
-    const bool declared = tree.standalone != -1;
     Parent root{node("XmlDocument",
-                     {{"_xmlVersion", declared ? Value::string(xml_string(tree.version)) : Value()},
-                      {"_xmlEncoding", Value::string(tree.encoding == nullptr ? "UTF-8" : xml_string(tree.encoding))},
+                     {{"_xmlVersion", document.version().empty() ? Value() : Value::string(document.version())},
+                      {"_xmlEncoding", Value::string(document.encoding().empty() ? "UTF-8" : document.encoding())},
                       {"url", source.type() == ValueType::kString ? source : Value()}})};
     last_ = last_word_ = root.node;
-    add_children(tree.children, &root);
+    add_children(document, document.nodes().front(), &root);
     return Value::node(root.node);
   }
 
@@ -95,19 +102,18 @@ class XmlImport {
     return last_ = parent->last_child = child;
   }
 
-  void add_children(const xmlNode* first, Parent* parent) {
-    for (const xmlNode* child = first; child != nullptr; child = child->next) {
-      const Value name = Value::string(xml_string(child->name));
-      if (is_xml_text(child)) add_text(xml_string(child->content), parent);
-      if (child->type == XML_PI_NODE)
-        attach(node("XmlProcessingInstruction",
-                    {{"_piTarget", name}, {"_piData", Value::string(xml_string(child->content))}}),
+  void add_children(const XmlDocument& document, const XmlNode& element, Parent* parent) {
+    for (const XmlNode* child = element.first_child; child != nullptr; child = child->next) {
+      const Value name = Value::string(child->name);
+      if (child->is_text()) add_text(child->text, parent);
+      if (child->kind == XmlNode::Kind::kInstruction)
+        attach(node("XmlProcessingInstruction", {{"_piTarget", name}, {"_piData", Value::string(child->text)}}),
                parent);
-      if (child->type != XML_ELEMENT_NODE) continue;
-      Map properties = xml_attributes(child, false);
+      if (child->kind != XmlNode::Kind::kElement) continue;
+      Map properties = document.attributes(*child, false);
       properties.emplace_back("_name", name);
       Parent tag{attach(node("XmlTag", properties), parent)};
-      add_children(child->children, &tag);
+      add_children(document, *child, &tag);
       add_word(ApocConfig(config_.value("charactersForTag")).text(name.as_string()), &tag);
       if (tag.last_child != graph::kNoId) create_relationship(call_, tag.last_child, "LAST_CHILD_OF", tag.node);
     }

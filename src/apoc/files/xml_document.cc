@@ -1,109 +1,195 @@
 #include "apoc/files/xml_document.h"
 
 #include <absl/cleanup/cleanup.h>
+#include <expat.h>
 #include <fmt/format.h>
-#include <libxml/parser.h>
-#include <libxml/xpath.h>
 
-#include <atomic>
-#include <climits>
-
-#include "base/utf8.h"
-#include "cypher/functions/unicode.h"
+#include <cstdlib>
+#include <exception>
 
 namespace graft::cypher::apoc {
-namespace {
 
-void ignore_xml_message(void*, const char*, ...) {}
+// Builds the nodes from Expat's events. Namespaces are resolved here, because Expat would copy the URI into each name.
+class XmlDocument::Parser {
+ public:
+  Parser(QueryContext& context, XmlDocument& document) : context_(context), document_(document) {
+    document.nodes_.assign(1, {});
+    open_ = &document.nodes_.front();
+    declare("xml", "http://www.w3.org/XML/1998/namespace");
+  }
 
-// libxml2 would print some errors. The setting belongs to the thread.
-void prepare_libxml() {
-  [[maybe_unused]] static const bool initialised = (xmlInitParser(), true);
-  xmlSetGenericErrorFunc(nullptr, ignore_xml_message);
-}
+  // Returns false if Expat does not know the declared encoding. An `encoding` overrides the declared one.
+  bool parse(std::string_view text, const char* encoding) {
+    running_ = this;
+    const XML_Memory_Handling_Suite memory{[](size_t bytes) { return reallocate(nullptr, bytes); }, reallocate,
+                                           std::free};
+    expat_ = XML_ParserCreate_MM(encoding, &memory, nullptr);
+    const absl::Cleanup end = [this] {
+      XML_ParserFree(expat_);
+      running_ = nullptr;
+    };
+    if (expat_ == nullptr) std::rethrow_exception(failure_ ? failure_ : std::make_exception_ptr(std::bad_alloc()));
+    XML_SetXmlDeclHandler(expat_, handle<&Parser::on_declaration>);
+    XML_SetStartDoctypeDeclHandler(expat_, handle<&Parser::on_doctype>);
+    XML_SetElementHandler(expat_, handle<&Parser::on_start>, handle<&Parser::on_end>);
+    XML_SetCharacterDataHandler(expat_, handle<&Parser::on_text>);
+    XML_SetCdataSectionHandler(expat_, handle<&Parser::on_cdata_boundary>, handle<&Parser::on_cdata_boundary>);
+    XML_SetCommentHandler(expat_, handle<&Parser::on_comment>);
+    XML_SetProcessingInstructionHandler(expat_, handle<&Parser::on_instruction>);
+    do {
+      context_.check();
+      const std::string_view piece = text.substr(0, kChunkBytes);
+      text.remove_prefix(piece.size());
+      const XML_Status status = XML_Parse(expat_, piece.data(), static_cast<int>(piece.size()), text.empty() ? 1 : 0);
+      if (failure_) std::rethrow_exception(failure_);
+      if (XML_GetErrorCode(expat_) == XML_ERROR_UNKNOWN_ENCODING && encoding == nullptr) return false;
+      if (status != XML_STATUS_OK) refuse(XML_ErrorString(XML_GetErrorCode(expat_)));
+    } while (!text.empty());
+    open_->end = document_.nodes_.size();
+    return true;
+  }
 
-// libxml2 compares each attribute of an element with all others, and cannot be interrupted meanwhile.
-void refuse_crowded_elements(std::string_view text) {
-  constexpr size_t kMaxAttributes = 10'000;
-  size_t signs = 0, quotes = 0;
-  for (const char c : text) {
-    if (c == '<') signs = quotes = 0;
-    if (c == '"' || c == '\'') ++quotes;
-    if (c == '=' && std::min(++signs, quotes / 2) > kMaxAttributes)
+ private:
+  using Kind = XmlNode::Kind;
+  static constexpr size_t kChunkBytes = size_t{1} << 20, kMaxDepth = 256, kMaxAttributes = 10'000;
+
+  // An exception must not pass through Expat's C code, so parse() throws it afterwards.
+  template <class Work>
+  bool attempt(const Work& work) noexcept {
+    try {
+      if (!failure_) work();
+    } catch (...) {
+      failure_ = std::current_exception();
+    }
+    return !failure_;
+  }
+
+  template <auto kMethod, class... Event>
+  static void handle(void*, Event... event) {
+    if (!running_->attempt([&] { (running_->*kMethod)(event...); })) XML_StopParser(running_->expat_, XML_FALSE);
+  }
+
+  // Expat reports a tag only when it has read all of it, so its allocations are the place to check the limits.
+  static void* reallocate(void* memory, size_t bytes) {
+    const bool allowed = running_->attempt([&] {
+      running_->context_.tick();
+      running_->context_.room_for(bytes);
+    });
+    return allowed ? std::realloc(memory, bytes) : nullptr;
+  }
+
+  [[noreturn]] void refuse(std::string_view problem) const {
+    throw_error(ErrorCode::kArgument,
+                fmt::format("The XML is not well-formed in line {}: {}", XML_GetCurrentLineNumber(expat_), problem));
+  }
+
+  XmlNode& add(Kind kind, std::string_view name, std::string_view text) {
+    context_.tick();
+    context_.room_for(name.size() + text.size());
+    const size_t at = document_.nodes_.size();
+    XmlNode& node = document_.nodes_.emplace_back(XmlNode{kind, at, at + 1, std::string(name), std::string(text)});
+    node.parent = open_;
+    if (node.is_attached()) return node;
+    node.previous = std::exchange(last_child_, &node);
+    (node.previous == nullptr ? open_->first_child : node.previous->next) = &node;
+    return node;
+  }
+
+  void declare(std::string_view prefix, std::string_view uri) {
+    const XmlNode& declaration = add(Kind::kNamespace, prefix, uri);
+    scopes_[declaration.name].push_back(&declaration);
+  }
+
+  // A prefix that is not declared remains a part of the name.
+  void resolve(XmlNode& node) const {
+    const size_t colon = node.name.find(':');
+    const bool prefixed = colon != std::string::npos && colon != 0;
+    if (!prefixed && node.kind == Kind::kAttribute) return;
+    const auto scope = scopes_.find(node.name.substr(0, prefixed ? colon : 0));
+    if (scope == scopes_.end() || scope->second.empty() || scope->second.back()->text.empty()) return;
+    node.space = scope->second.back();
+    if (prefixed) node.name.erase(0, colon + 1);
+  }
+
+  void on_start(const char* name, const char** attributes) {
+    if (depth_++ > kMaxDepth) refuse("elements are nested more than 256 deep");
+    const auto count = static_cast<size_t>(XML_GetSpecifiedAttributeCount(expat_));
+    if (count / 2 > kMaxAttributes)
       throw_error(ErrorCode::kArgument, "An XML element may have at most 10000 attributes");
+    open_ = &add(Kind::kElement, name, "");
+    last_child_ = nullptr;
+    const auto declares = [](std::string_view key) { return key == "xmlns" || key.starts_with("xmlns:"); };
+    for (size_t i = 0; i < count; i += 2) {
+      const std::string_view key = attributes[i];
+      if (declares(key)) declare(key == "xmlns" ? "" : key.substr(key.find(':') + 1), attributes[i + 1]);
+    }
+    resolve(*open_);
+    for (size_t i = 0; i < count; i += 2)
+      if (!declares(attributes[i])) resolve(add(Kind::kAttribute, attributes[i], attributes[i + 1]));
   }
-}
 
-}  // namespace
+  void on_end(const char*) {
+    const std::deque<XmlNode>& nodes = document_.nodes_;
+    open_->end = nodes.size();
+    for (size_t at = open_->begin + 1; at < open_->end && nodes[at].kind == Kind::kNamespace; ++at)
+      scopes_[nodes[at].name].pop_back();
+    last_child_ = std::exchange(open_, open_->parent);
+    --depth_;
+  }
 
-XmlDocument::XmlDocument(QueryContext& context, std::string_view text) : context_(context) {
+  void on_text(const char* text, int size) {
+    const Kind kind = in_cdata_ ? Kind::kCdata : Kind::kText;
+    if (last_child_ == nullptr || last_child_->kind != kind) add(kind, "", "");
+    append(context_, {text, static_cast<size_t>(size)}, &last_child_->text);
+  }
+
+  void on_declaration(const char* version, const char* encoding, int) {
+    if (version != nullptr) document_.version_ = version;
+    if (encoding != nullptr) document_.encoding_ = encoding;
+  }
+  void on_doctype(const char*, const char*, const char*, int) {
+    throw_error(ErrorCode::kArgument, "XML documents with a DOCTYPE are not allowed.");
+  }
+  void on_cdata_boundary() { in_cdata_ = !in_cdata_; }
+  void on_comment(const char* text) { add(Kind::kComment, "", text); }
+  void on_instruction(const char* target, const char* text) { add(Kind::kInstruction, target, text); }
+
+  static inline thread_local Parser* running_ = nullptr;  // Expat passes no user data to its allocator
+
+  QueryContext& context_;
+  XmlDocument& document_;
+  XML_Parser expat_ = nullptr;
+  std::exception_ptr failure_;
+  XmlNode *open_ = nullptr, *last_child_ = nullptr;
+  absl::flat_hash_map<std::string, std::vector<const XmlNode*>> scopes_;  // declarations by prefix, innermost last
+  size_t depth_ = 0;
+  bool in_cdata_ = false;
+};
+
+XmlDocument::XmlDocument(QueryContext& context, std::string_view text) {
   context.refuse_briefly();
-  prepare_libxml();
-  refuse_crowded_elements(text);
-  xmlParserCtxt* parser = xmlCreatePushParserCtxt(nullptr, nullptr, nullptr, 0, nullptr);
-  if (parser == nullptr) throw std::bad_alloc();
-  const absl::Cleanup free = [parser] {
-    xmlFreeDoc(parser->myDoc);
-    xmlFreeParserCtxt(parser);
-  };
-  xmlCtxtUseOptions(parser, XML_PARSE_NONET | XML_PARSE_NOERROR | XML_PARSE_NOWARNING);
-  parser->sax->internalSubset = [](void* self, auto...) { xmlStopParser(static_cast<xmlParserCtxt*>(self)); };
-  do {
-    context.check();
-    const std::string_view piece = text.substr(0, size_t{64} << 10);
-    text.remove_prefix(piece.size());
-    if (xmlParseChunk(parser, piece.data(), static_cast<int>(piece.size()), text.empty() ? 1 : 0) == 0) continue;
-    const xmlError* error = xmlCtxtGetLastError(parser);
-    if (error == nullptr || error->message == nullptr)
-      throw_error(ErrorCode::kArgument, "XML documents with a DOCTYPE are not allowed.");
-    throw_error(ErrorCode::kArgument, fmt::format("The XML is not well-formed in line {}: {}", error->line,
-                                                  trim(error->message, TrimSide::kBoth)));
-  } while (!text.empty());
-  tree_.reset(std::exchange(parser->myDoc, nullptr), xmlFreeDoc);
-  if (xmlDocGetRootElement(tree_.get()) == nullptr) throw_error(ErrorCode::kArgument, "The XML has no element");
-  xmlXPathOrderDocElems(tree_.get());  // lets XPath compare positions in constant time
+  if (Parser(context, *this).parse(text, nullptr)) return;
+  const Value converted = from_charset(context, text, encoding_);
+  Parser(context, *this).parse(converted.as_string(), "UTF-8");
 }
 
-std::vector<const xmlNode*> XmlDocument::select(const std::string& xpath) const {
-  const std::shared_ptr<xmlXPathContext> search(xmlXPathNewContext(tree_.get()), xmlXPathFreeContext);
-  if (search == nullptr) throw std::bad_alloc();
-  search->node = reinterpret_cast<xmlNode*>(tree_.get());
-  search->opLimit = ULONG_MAX;  // lowering this limit ends the search
-  std::shared_ptr<xmlXPathObject> found;
-  context_.run_stoppable(
-      [&] {
-        found.reset(xmlXPathEval(reinterpret_cast<const xmlChar*>(xpath.c_str()), search.get()), xmlXPathFreeObject);
-      },
-      [&] { std::atomic_ref(search->opLimit).store(1); });
-  if (found == nullptr || found->type != XPATH_NODESET)
-    throw_error(ErrorCode::kArgument, "'" + abbreviated(xpath, 200) + "' is not an XPath that selects nodes");
-  std::vector<const xmlNode*> nodes;
-  for (int i = 0; i < xmlXPathNodeSetGetLength(found->nodesetval); ++i) {
-    const xmlNode* node = found->nodesetval->nodeTab[i];
-    if (node->type == XML_DOCUMENT_NODE) node = xmlDocGetRootElement(tree_.get());
-    if (node->type == XML_ELEMENT_NODE || node->type == XML_ATTRIBUTE_NODE) nodes.push_back(node);
+Map XmlDocument::attributes(const XmlNode& element, bool qualified) const {
+  Map all;
+  for (size_t at = element.begin + 1; at < element.end && nodes_[at].is_attached(); ++at) {
+    const XmlNode& a = nodes_[at];
+    WorkMeter::room_for(a.name.size() + a.text.size());
+    if (a.kind == XmlNode::Kind::kAttribute)
+      all.emplace_back(qualified ? a.qualified_name() : a.name, Value::string(a.text));
+    else if (qualified) all.emplace_back(a.name.empty() ? "xmlns" : "xmlns:" + a.name, Value::string(a.text));
   }
-  return nodes;
+  return all;
 }
 
-std::string xml_text(const xmlNode* first) {
+std::string xml_text(const XmlNode& element) {
   std::string text;
-  for (const xmlNode* node = first; node != nullptr; node = node->next)
-    if (is_xml_text(node)) text += xml_string(node->content);
+  for (const XmlNode* child = element.first_child; child != nullptr; child = child->next)
+    if (child->is_text()) text += child->text;
   return text;
-}
-
-Map xml_attributes(const xmlNode* element, bool qualified) {
-  Map attributes;
-  if (element->type != XML_ELEMENT_NODE) return attributes;
-  for (const xmlNs* space = element->nsDef; qualified && space != nullptr; space = space->next)
-    attributes.emplace_back((space->prefix == nullptr ? "xmlns" : "xmlns:") + xml_string(space->prefix),
-                            Value::string(xml_string(space->href)));
-  for (const xmlAttr* a = element->properties; a != nullptr; a = a->next) {
-    const std::string prefix = qualified && a->ns != nullptr ? xml_string(a->ns->prefix) + ":" : "";
-    attributes.emplace_back(prefix + xml_string(a->name), Value::string(xml_text(a->children)));
-  }
-  return attributes;
 }
 
 }  // namespace graft::cypher::apoc
