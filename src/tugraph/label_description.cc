@@ -15,6 +15,8 @@ using nlohmann::json;
 }
 
 json parse(std::string_view text) {
+  constexpr size_t kMaxBytes = size_t{256} << 10;  // the library checks neither time nor memory
+  if (text.size() > kMaxBytes) bad("it is longer than 256 KiB");
   try {
     return json::parse(text);
   } catch (const json::exception& error) {

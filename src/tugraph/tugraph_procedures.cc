@@ -20,6 +20,7 @@ using graph::ValueType;
 // As TuGraph writes values: an empty map is null, and a duration its seconds.
 nlohmann::json tugraph_json(const Value& value) {
   WorkMeter::steps(1);
+  if (value.type() == ValueType::kString || value.type() == ValueType::kBytes) WorkMeter::room_for(value.heap_bytes());
   nlohmann::json json;
   switch (value.type()) {
     case ValueType::kNull: return json;

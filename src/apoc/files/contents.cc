@@ -27,7 +27,10 @@ std::string decompressed(QueryContext& context, std::string_view bytes, std::str
   std::string out, piece(kPieceBytes, '\0');
   for (bool whole = false; !whole || !bytes.empty(); context.check()) {
     std::span<char> room(piece);
-    const Result<bool> ended = decompressor->step(&bytes, &room);
+    std::string_view input = bytes.substr(0, kPieceBytes);  // empty blocks take time without filling the output
+    const size_t offered = input.size();
+    const Result<bool> ended = decompressor->step(&input, &room);
+    bytes.remove_prefix(offered - input.size());
     if (!ended.ok() || (!*ended && bytes.empty() && !room.empty()))
       throw_error(ErrorCode::kArgument, "The data is damaged, cut off, or not compressed with " + std::string(method));
     whole = *ended;

@@ -1,12 +1,29 @@
 // apoc.coll: sorting, extremes and random order.
 #include <unicode/coll.h>
+#include <unicode/uchar.h>
 
 #include <memory>
 
 #include "apoc/functions/helpers.h"
+#include "apoc/functions/locales.h"
+#include "cypher/functions/unicode.h"
 
 namespace graft::cypher::apoc {
 namespace {
+
+// ICU's time to compare a run of accents grows much faster than the run. As in Unicode's stream-safe format, a grapheme
+// joiner, which has no weight itself, ends each run after 30 accents.
+std::string with_short_accent_runs(std::string_view text) {
+  constexpr uint32_t kMaxRun = 30, kGraphemeJoiner = 0x34F;
+  std::string out;
+  for (uint32_t run = 0; const uint32_t c : decode_utf8(text)) {
+    const bool is_accent = u_getIntPropertyValue(static_cast<UChar32>(c), UCHAR_LEAD_CANONICAL_COMBINING_CLASS) != 0;
+    run = is_accent ? run + 1 : 0;
+    append_utf8(c, &out);
+    if (is_accent && run % kMaxRun == 0) append_utf8(kGraphemeJoiner, &out);
+  }
+  return out;
+}
 
 List copy_of(QueryContext& context, Arguments items) {
   List out;
@@ -80,14 +97,14 @@ std::string for_collation(QueryContext& context, std::string_view text) {
     else if (const size_t place = kJavaOrder.find(c); place != std::string_view::npos) out += kIcuOrder[place];
     else out += c;
   }
-  return out;
+  return with_short_accent_runs(out);
 }
 
 Value coll_sort_text(QueryContext& context, Arguments args) {
   const Value language = option_of(value_at(args, 1), "locale");
   const std::string name(language.is_null() ? "en" : string_argument(language).substr(0, ULOC_FULLNAME_CAPACITY));
   UErrorCode status = U_ZERO_ERROR;
-  const std::unique_ptr<icu::Collator> collator(icu::Collator::createInstance(icu::Locale(name.c_str()), status));
+  const std::unique_ptr<icu::Collator> collator(icu::Collator::createInstance(closest_locale(name), status));
   if (U_FAILURE(status)) throw_error(ErrorCode::kArgument, "'" + name + "' is not a locale such as de or en_US");
   if (items_of(args[0]).size() == 1) return args[0];
   std::vector<std::pair<std::string, Value>> keyed;

@@ -6,6 +6,7 @@
 #include <cmath>
 
 #include "apoc/functions/helpers.h"
+#include "apoc/functions/locales.h"
 #include "cypher/functions/decimal.h"
 #include "cypher/functions/entities.h"
 #include "cypher/functions/unicode.h"
@@ -21,8 +22,7 @@ class JavaFormatter {
       : context_(context), values_(values) {
     if (language == "en" || language.empty()) return;
     UErrorCode status = U_ZERO_ERROR;
-    const icu::Locale locale(std::string(language.substr(0, ULOC_FULLNAME_CAPACITY)).c_str());
-    const icu::DecimalFormatSymbols symbols(locale, status);
+    const icu::DecimalFormatSymbols symbols(closest_locale(language), status);
     if (U_FAILURE(status)) fail("its language is unknown");
     point_.clear();
     comma_.clear();

@@ -276,6 +276,9 @@ class QueryParser {
 }  // namespace
 
 std::unique_ptr<TextQuery> parse_text_query(std::string_view text, bool join_words) {
+  constexpr size_t kMaxQueryBytes = size_t{1} << 20;  // the analysis of a word or phrase cannot be interrupted
+  if (text.size() > kMaxQueryBytes)
+    throw_error(ErrorCode::kArgument, "A full-text query has at most 1 MiB: search for fewer words");
   return QueryParser(text, join_words).parse();
 }
 

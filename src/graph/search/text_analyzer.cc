@@ -141,6 +141,24 @@ UnicodeString lower_each_character(const UnicodeString& text) {
   return lower;
 }
 
+// ICU takes quadratic time to sort the accents of one letter, and to transliterate a text. The pieces end where the
+// result does not depend on the cut, unless a letter has hundreds of accents.
+UnicodeString normalize_in_pieces(const UnicodeString& text, const icu::Normalizer2& normalizer, bool remove_accents) {
+  constexpr int32_t kPieceCharacters = 256, kMaxPieceUnits = 1024;
+  UnicodeString out;
+  for (int32_t begin = 0, end = 0; begin < text.length(); begin = end) {
+    end = text.moveIndex32(begin, kPieceCharacters);
+    while (end < text.length() && end - begin < kMaxPieceUnits && normalizer.hasBoundaryBefore(text.char32At(end)) == 0)
+      end = text.moveIndex32(end, 1);
+    UErrorCode status = U_ZERO_ERROR;
+    UnicodeString piece = normalizer.normalize(text.tempSubStringBetween(begin, end), status);
+    if (U_FAILURE(status)) return text;
+    if (remove_accents) accent_remover().transliterate(piece);
+    out += piece;
+  }
+  return out;
+}
+
 UnicodeString fold(const TextAnalyzer::Rules& rules, uint8_t revision, UnicodeString text) {
   if (!rules.fold_case) return text;
   if (rules.name == "turkish") text.toLower(icu::Locale("tr"));
@@ -150,13 +168,9 @@ UnicodeString fold(const TextAnalyzer::Rules& rules, uint8_t revision, UnicodeSt
   if (revision >= kFirstLuceneRevision && !rules.fold_accents && rules.name != "greek" && rules.name != "hindi") {
     if (rules.name != "cjk") return lower_each_character(text);
     const icu::UnicodeSet other_widths(0xFF01, 0xFF9F);
-    UnicodeString usual_width;
-    return lower_each_character(icu::FilteredNormalizer2(casefold, other_widths).normalize(text, usual_width, status));
+    return lower_each_character(normalize_in_pieces(text, icu::FilteredNormalizer2(casefold, other_widths), false));
   }
-  UnicodeString folded = casefold.normalize(text, status);
-  if (U_FAILURE(status)) return text;
-  if (rules.fold_accents) accent_remover().transliterate(folded);
-  return folded;
+  return normalize_in_pieces(text, casefold, rules.fold_accents);
 }
 
 // Calls word(begin, end) in code units.
@@ -362,6 +376,8 @@ uint32_t TextAnalyzer::analyze_with_icu(std::string_view text, uint32_t position
 std::string TextAnalyzer::normalize(std::string_view part, Spelling spelling) const {
   std::string folded = utf8_of(fold(rules_, revision_, unicode_of(part)));
   if (spelling == Spelling::kFolded || rules_.stemmer == nullptr) return folded;
+  // No term is this long, and some stemmers take quadratic time.
+  if (folded.size() > size_t{8} * kMaxWordUnits) return folded;
   if (!is_first_revision()) normalize_word(rules_.name, &folded);
   return letters_as_stemmed(rules_.stemmer, folded);
 }
