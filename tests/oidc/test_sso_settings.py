@@ -42,6 +42,25 @@ def test_an_unverified_address_is_no_user_name(provider, claim, flag):
             assert "has not verified" in failure(server, provider.token(**{claim: "a", flag: value})).message
 
 
+def test_an_unverified_address_gives_no_role(provider):
+    settings = provider.settings(claims={"groups": "email"}, group_to_role_mapping={"a@example.com": "admin"})
+    with Server.standalone(oidc=[settings]) as server:
+        server.wait_serving()
+        assert whoami(server, provider.token(email="a@example.com", email_verified=True))[1] == ["PUBLIC", "admin"]
+        assert whoami(server, provider.token(email="a@example.com", email_verified=False))[1] == ["PUBLIC"]
+
+
+def test_a_provider_can_demand_a_role_and_claims(provider):
+    required = {"hd": ["example.com", "example.org"], "staff.active": True}
+    good = {"hd": "example.org", "staff": {"active": True}}
+    with Server.standalone(oidc=[provider.settings(require_role=True, required_claims=required)]) as server:
+        assert whoami(server.wait_serving(), provider.token("readers", **good))[1] == ["PUBLIC", "reader"]
+        assert "require_role" in failure(server, provider.token("strangers", **good)).message
+        for wrong in ({"hd": None}, {"hd": "example.net"}, {"hd_verified": False}, {"staff": {"active": False}}):
+            error = failure(server, provider.token("readers", **good | wrong))
+            assert error.code == UNAUTHORIZED and "required_claims" in error.message
+
+
 def test_the_names_in_a_path_may_contain_dots(provider):
     claims = {"username": "kubernetes.io.pod.name", "groups": "resource_access.graft.example.com.roles"}
     access = {"graft": {"roles": ["admins"]}, "graft.example.com": {"roles": ["readers"]}}
@@ -107,6 +126,8 @@ def assert_refused(oidc, key):
         ("group_to_role_mapping", ["admin"]),
         ("group_to_role_mapping", {"a": 1}),
         ("group_to_role_mapping", "admins"),
+        ("require_role", "yes"),
+        ("required_claims", {"hd": []}),
         ("token_type", "refresh_token"),
         ("params", "audience"),
         ("params", {"response_type": "token"}),

@@ -72,7 +72,19 @@ bool is_unverified(const nlohmann::json& claims, const std::string& name) {
   return flag != nullptr && *flag != true && *flag != "true";
 }
 
+// Every claim that admits a user or grants a role is read here, so that an unverified claim counts as absent.
+std::vector<std::string> verified_values(const nlohmann::json& claims, const std::string& name) {
+  if (is_unverified(claims, name)) return {};
+  const nlohmann::json* claim = find_claim(claims, name);
+  return claim != nullptr && claim->is_boolean() ? std::vector{claim->dump()} : claim_texts(claims, name);
+}
+
 void warn_of_missing_groups(const nlohmann::json& claims, const OidcProvider& provider, const std::string& name) {
+  if (is_unverified(claims, provider.groups_claim)) {
+    return env::trace_limited(env::TraceLevel::kWarning, "auth",
+                              "{}:{} gets no role: the provider has not verified the claim '{}'", provider.name, name,
+                              provider.groups_claim);
+  }
   if (provider.roles_of_group.empty() || find_claim(claims, provider.groups_claim) != nullptr) return;
   if (find_claim(claims, "_claim_names." + provider.groups_claim) != nullptr || claims.contains("hasgroups")) {
     return env::trace_limited(
@@ -88,7 +100,7 @@ void warn_of_missing_groups(const nlohmann::json& claims, const OidcProvider& pr
 
 std::vector<std::string> mapped_roles(const nlohmann::json& claims, const OidcProvider& provider) {
   std::set<std::string> roles;
-  for (const std::string& group : claim_texts(claims, provider.groups_claim)) {
+  for (const std::string& group : verified_values(claims, provider.groups_claim)) {
     if (const auto mapped = provider.roles_of_group.find(group); mapped != provider.roles_of_group.end())
       roles.insert(mapped->second.begin(), mapped->second.end());
   }
@@ -124,11 +136,20 @@ Result<User> user_of_claims(std::string_view text, const OidcProvider& provider,
     return refused("its claim " + provider.username_claim + " is no user name of 1 to 255 printable bytes");
   if (is_unverified(claims, provider.username_claim))
     return refused("the provider has not verified its claim " + provider.username_claim + ". Verify that claim there");
+  for (const auto& [claim, accepted] : provider.required_claims) {
+    const std::vector<std::string> given = verified_values(claims, claim);
+    if (std::ranges::find_first_of(given, accepted) == given.end())
+      return refused("its claim " + claim + " is missing, unverified, or not one that required_claims accepts");
+  }
   if (*expiry <= now) return token_expired_error();
   warn_of_missing_groups(claims, provider, name);
+  std::vector<std::string> roles = mapped_roles(claims, provider);
+  if (provider.require_role && roles.empty())
+    return refused("its claim " + provider.groups_claim +
+                   " gives no role (require_role). Ask an administrator for one");
   // No local user has a colon in the name.
   return User{provider.name + ":" + name, false,
-              std::make_shared<const ExternalLogin>(ExternalLogin{mapped_roles(claims, provider), *expiry})};
+              std::make_shared<const ExternalLogin>(ExternalLogin{std::move(roles), *expiry})};
 }
 
 Error token_expired_error() {

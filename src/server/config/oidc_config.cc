@@ -102,6 +102,12 @@ class ProviderReader {
       return take_mapping(value.is_string() ? mapping_from_text(value.get<std::string>()) : value);
     if (field == "params" || field == "token_params")
       return take_parameters(field, value.is_string() ? parameters_from_text(value.get<std::string>()) : value);
+    if (field == "required_claims") return take_required_claims(value);
+    if (field == "require_role") {
+      if (!value.is_boolean()) return wrong(field, "must be true or false");
+      provider_.require_role = value.get<bool>();
+      return {};
+    }
     if (field == "audience") {
       provider_.audiences = one_or_more_texts(value);
       return {};
@@ -113,7 +119,7 @@ class ProviderReader {
       provider_.*member = value.get<std::string>();
       return {};
     }
-    std::string known = "audience, group_to_role_mapping, params, token_params";
+    std::string known = "audience, group_to_role_mapping, require_role, required_claims, params, token_params";
     for (const auto& [name, member] : kOidcTexts) known.append(", ").append(name);
     return wrong(field, "is not known: a provider has " + known);
   }
@@ -126,6 +132,16 @@ class ProviderReader {
       if (roles.empty() || !std::ranges::all_of(roles, [](const std::string& r) { return is_plain_word(r, "_"); }))
         return wrong("group_to_role_mapping." + group, "must be the name of a role, or a list of names");
       provider_.roles_of_group[group] = roles;
+    }
+    return {};
+  }
+
+  Status take_required_claims(const nlohmann::json& claims) {
+    if (!claims.is_object()) return wrong("required_claims", R"(must be like {"hd": "example.com"})");
+    for (const auto& [name, given] : claims.items()) {
+      const std::vector<std::string> values = given.is_boolean() ? std::vector{given.dump()} : one_or_more_texts(given);
+      if (values.empty()) return wrong("required_claims." + name, "must be a text, a list of texts, true or false");
+      provider_.required_claims[name] = values;
     }
     return {};
   }
@@ -155,6 +171,8 @@ class ProviderReader {
     if (p.issuer.empty()) return wrong("issuer", "is missing: give the claim iss of the provider's tokens");
     if (p.audiences.empty() || std::ranges::count(p.audiences, "") > 0)
       return wrong("audience", "is missing or malformed: give the claim aud of tokens for this cluster, or a list");
+    if (p.require_role && p.roles_of_group.empty())
+      return wrong("require_role", "would refuse everybody: add a group_to_role_mapping");
     if (p.token_type != "access_token" && p.token_type != "id_token")
       return wrong("token_type", R"(must be "access_token" or "id_token")");
     if (!p.jwks_file.empty() && !p.jwks_uri.empty()) return wrong("jwks_file", "and jwks_uri are both set: keep one");

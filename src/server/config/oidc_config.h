@@ -19,6 +19,8 @@ struct OidcProvider {
   std::string jwks_uri, jwks_file;  // if both are empty, the discovery document says where the keys are
   std::string username_claim = "sub", groups_claim = "groups";
   std::map<std::string, std::vector<std::string>> roles_of_group;
+  bool require_role = false;  // refuses a token whose groups are mapped to no role
+  std::map<std::string, std::vector<std::string>> required_claims;  // each claim must have one of its listed values
 
   // The remaining fields configure the login on the browser page.
   std::string client_id;  // empty: the page does not offer this provider
