@@ -17,8 +17,8 @@ std::shared_ptr<ProcedureRegistry> make_procedure_registry(const std::shared_ptr
   return registry;
 }
 
-void allow_exports(ProcedureRegistry& registry, env::FileSystem& files, const std::string& directory) {
-  registry.add_library({.state = std::make_shared<apoc::ExportDirectory>(files, directory)});
+void allow_exports(ProcedureRegistry& registry, ExportServices services) {
+  registry.add_library({.state = std::make_shared<apoc::ExportState>(std::move(services))});
 }
 
 void allow_log_reading(ProcedureRegistry& registry, env::FileSystem& files, const std::string& directory) {

@@ -5,6 +5,7 @@
 #include <memory>
 #include <span>
 
+#include "apoc/files/export_services.h"
 #include "cypher/query.h"
 
 namespace graft::cypher {
@@ -14,8 +15,8 @@ namespace graft::cypher {
 std::shared_ptr<ProcedureRegistry> make_procedure_registry(
     const std::shared_ptr<VectorIndexes>& vector_indexes = nullptr, Dialect dialect = Dialect::kCypher);
 
-// Lets apoc.export.* write files below the directory. Call it before an engine uses the registry.
-void allow_exports(ProcedureRegistry& registry, env::FileSystem& files, const std::string& directory);
+// Connects apoc.export.* to a server. Call it before the first statement runs.
+void allow_exports(ProcedureRegistry& registry, ExportServices services);
 // Lets apoc.log.stream read the server's log files in the directory. Call it before an engine uses the registry.
 void allow_log_reading(ProcedureRegistry& registry, env::FileSystem& files, const std::string& directory);
 

@@ -12,6 +12,7 @@
 #include "replication/recovery/page_file_in_use.h"
 #include "server/admin/dbms_procedures.h"
 #include "server/admin/erasure_procedures.h"
+#include "server/admin/export_support.h"
 #include "server/admin/jmx_metrics.h"
 #include "server/admin/pools_procedure.h"
 #include "server/admin/procedures.h"
@@ -129,11 +130,11 @@ Status Server::start(replication::ReplicaOptions options) {
     BoltServer* const clients = clients_;
     return clients == nullptr ? nullptr : clients->accept(std::move(connection), true);
   };
+  const bool has_old_exports = may_have_exported(doors_.files, config_);
   GRAFT_TRY_ASSIGN(replica_, replication::Replica::start(options, roles_, doors_.clock, doors_.random, doors_.files,
                                                          doors_.members));
   const auto dialect = config_.dialect == "tugraph" ? cypher::Dialect::kTuGraph : cypher::Dialect::kCypher;
   auto registry = cypher::make_procedure_registry(make_vector_indexes(), dialect);
-  if (!config_.export_directory.empty()) cypher::allow_exports(*registry, doors_.files, config_.export_directory);
   if (!config_.log_dir.empty()) cypher::allow_log_reading(*registry, doors_.files, config_.log_dir);
   add_server_procedures(*registry, *replica_, config_, doors_.clock);
   add_erasure_procedures(*registry, *replica_);
@@ -159,6 +160,8 @@ Status Server::start(replication::ReplicaOptions options) {
   add_statement_procedures(*registry, services.statistics);
   add_dbms_procedures(*registry, config_, services.transactions, services.connections);
   add_pools_procedure(*registry, *memory_, *tenants_);
+  cypher::allow_exports(*registry, export_services({config_, doors_.files, *export_files_, doors_.disk, options.metrics,
+                                                    services.transactions, audit_log(), has_old_exports}));
   GRAFT_TRY(start_backups(options.metrics->registry));
   services.backups = backup_sessions_.get();
   if (!config_.import_directory.empty()) services.imports = &imports_;

@@ -21,6 +21,7 @@
 #include "replication/replica.h"
 #include "server/admin/certificate_watch.h"
 #include "server/admin/information.h"
+#include "server/admin/statement_files.h"
 #include "server/audit/audit_log.h"
 #include "server/bolt_server.h"
 #include "server/config/config.h"
@@ -131,7 +132,11 @@ class Server {
   std::shared_ptr<replication::Quarantine> quarantine_;  // likewise
   std::shared_ptr<Tenants> tenants_;
   std::optional<MemoryWatch> memory_watch_;
-  const cypher::ImportDirectory imports_{&doors_.files, config_.import_directory};
+  const std::unique_ptr<env::FileSystem> import_files_ =
+      files_for_statements(doors_.files, config_, config_.import_directory);
+  const std::unique_ptr<env::FileSystem> export_files_ =
+      files_for_statements(doors_.files, config_, config_.export_directory);
+  const cypher::ImportDirectory imports_{import_files_.get(), config_.import_directory};
   cypher::ImportHosts import_hosts_{doors_.downloader,
                                     {},
                                     uint64_t{config_.import_download_mb} << 20,

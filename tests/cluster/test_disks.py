@@ -272,3 +272,16 @@ def test_a_full_btrfs_disk_fails_a_huge_transaction_and_nothing_else(
         filler.unlink()
         subprocess.run(["sync", "-f", btrfs], check=True)
         wait_for(lambda: server.write("CREATE () RETURN 1"), "writes go on")
+
+
+def test_an_export_leaves_the_space_that_commits_need(tmp_path, small_disk):
+    disk = small_disk(tmp_path / "disk")
+    export = "CALL apoc.export.csv.query('UNWIND range(1, 40) AS i RETURN $text', $name, {params: {text: $text}})"
+    with Server.standalone(disk, export_directory=str(disk)) as server:
+        server.wait_serving()
+        (disk / "other").write_bytes(bytes(shutil.disk_usage(disk).free - (48 << 20)))
+        with pytest.raises(neo4j.exceptions.ClientError, match="kept for commits"):
+            for number in range(20):
+                server.query(export, {"name": f"{number}.csv", "text": "x" * 100_000})
+        assert (disk / "0.csv").exists() and not list(disk.glob(".export-*"))
+        assert server.write("CREATE (n) RETURN count(n) AS n") == [{"n": 1}]

@@ -64,8 +64,7 @@ void Export::flush(bool ends_file) {
   const std::string bytes = compressed(context, std::exchange(text_, {}), compression_);
   if (streams())
     return batches_.push_back(progress(ends_file, compression_ == "NONE" ? Value::string(bytes) : Value::bytes(bytes)));
-  const size_t ending = std::min(file_name_.find('.', file_name_.rfind('/') + 1), file_name_.size());
-  if (!file_) file_.emplace(context, std::string(file_name_).insert(ending, part_));
+  if (!file_) file_.emplace(context, file_name_, part_);
   file_->append(bytes);
   if (!ends_file) return;
   file_->finish();

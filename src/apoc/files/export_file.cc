@@ -1,64 +1,169 @@
 #include "apoc/files/export_file.h"
 
+#include <absl/cleanup/cleanup.h>
+#include <absl/strings/ascii.h>
+#include <absl/strings/escaping.h>
 #include <fmt/format.h>
 
+#include "apoc/files/export_owners.h"
+#include "base/user_text.h"
 #include "base/utf8.h"
-#include "graph/access/access_rights.h"
 
 namespace graft::cypher::apoc {
 namespace {
 
-// kIo would tell the client that the server's own storage has failed.
-template <class Outcome>
-auto written(Outcome outcome) {
-  if (!outcome.ok())
-    throw_error(ErrorCode::kExternalResource,
-                "The export cannot be written: " + abbreviated(outcome.error().message, 500));
-  return unwrap(std::move(outcome));
+constexpr std::string_view kUnfinishedExportPrefix = ".export-";
+constexpr size_t kMaxExportPathBytes = 4096;
+
+// A percent sign that begins no escape stands for itself.
+std::string path_in_export_url(std::string_view name) {
+  if (!name.starts_with("file:") && !name.starts_with("FILE:")) return std::string(name);
+  std::string path;
+  for (name.remove_prefix(name.find(':') + 1); !name.empty();) {
+    const bool escape =
+        name.size() >= 3 && name[0] == '%' && absl::ascii_isxdigit(name[1]) && absl::ascii_isxdigit(name[2]);
+    path += escape ? absl::HexStringToBytes(std::string(name.substr(1, 2)))[0] : name[0];
+    name.remove_prefix(escape ? 3 : 1);
+  }
+  return path;
+}
+
+// An ending such as .csv.gz counts as one extension.
+size_t export_extension_start(std::string_view path) {
+  const size_t dot = path.find_last_of("./");
+  if (dot == std::string_view::npos || path[dot] == '/') return path.size();
+  return path.substr(dot) == ".gz" ? export_extension_start(path.substr(0, dot)) : dot;
+}
+
+Status check_export_privileges(const graph::AccessRights* rights) {
+  if (rights == nullptr) return {};
+  // PUBLIC has LOAD, so that privilege alone would let every login write files.
+  const bool loads = rights->allows(graph::PrivilegeAction::kLoad);
+  if (loads && rights->is_granted_for_some(graph::PrivilegeAction::kTraverse)) return {};
+  return Error{ErrorCode::kForbidden,
+               fmt::format("Export to files needs {}, and is not allowed for {}.",
+                           loads ? "a MATCH or TRAVERSE privilege on this database" : "the LOAD privilege",
+                           rights->description())};
 }
 
 }  // namespace
 
-ExportFile::ExportFile(QueryContext& context, std::string_view name)
-    : directory_(context.options().procedures->state<ExportDirectory>()) {
-  const graph::AccessRights* rights = context.options().procedure_context.rights;
-  if (rights != nullptr && !rights->allows(graph::PrivilegeAction::kLoad))
-    throw_error(ErrorCode::kForbidden,
-                "Export to files needs the LOAD privilege, and is not allowed for " + rights->description() + ".");
-  if (directory_ == nullptr)
-    throw_error(ErrorCode::kArgument,
-                "Export to files is not enabled: set export_directory (lgraph.json), or pass null as the file and "
-                "{stream: true} (for Arrow, use apoc.export.arrow.stream.*)");
-  if (name.starts_with("file:")) name.remove_prefix(name.find(':') + 1);
-  env::FileSystem& files = directory_->files;
-  const std::string root = written(files.real_path(directory_->path));
-  const size_t base = name.rfind('/') + 1;
-  // A folder outside the export directory gets the same error whether or not it exists. If the file itself is a
-  // symbolic link, the final rename replaces the link instead of following it.
-  const Result<std::string> folder = files.real_path(fmt::format("{}/{}", root, name.substr(0, base)));
-  if (!folder.ok() || !(*folder + "/").starts_with(root == "/" ? root : root + "/") ||
-      name.find('\0') != std::string_view::npos)
-    throw_error(ErrorCode::kArgument, "The file must be in the export_directory, or in an existing folder below it");
-  folder_ = *folder;
-  path_ = fmt::format("{}/{}", folder_, name.substr(base));
-  temporary_ = fmt::format("{}/.export-{:016x}", folder_, context.random());
-  file_ = written(files.open(temporary_, env::OpenMode::kCreateNew));
+ExportFile::ExportFile(QueryContext& context, std::string_view name, std::string_view part)
+    : context_(context), state_(context.options().procedures->state<ExportState>()) {
+  if (name.size() > kMaxExportPathBytes) throw_error(ErrorCode::kArgument, "A file's path has at most 4096 bytes");
+  context.check();
+  path_ = path_in_export_url(name);
+  path_.insert(export_extension_start(path_), part);
+  require(open());
 }
 
 ExportFile::~ExportFile() {
-  if (file_ != nullptr) static_cast<void>(directory_->files.remove(temporary_));  // the export has failed already
+  if (file_ != nullptr) static_cast<void>(state_->services.files.remove(temporary_));  // the export has failed already
+  audit(Error{ErrorCode::kProcedureCallFailed, {}});
+}
+
+Status ExportFile::open() {
+  GRAFT_TRY(check_export_privileges(context_.options().procedure_context.rights));
+  if (state_ == nullptr || state_->services.directory.empty())
+    return Error{ErrorCode::kArgument,
+                 "Export to files is not enabled: set export_directory (lgraph.json), or pass null as the file and "
+                 "{stream: true} (for Arrow, use apoc.export.arrow.stream.*)"};
+  GRAFT_TRY(locate());
+  GRAFT_TRY(check_owner());
+  GRAFT_TRY(check_room(0));
+  temporary_ = fmt::format("{}/{}{:016x}", folder_, kUnfinishedExportPrefix, context_.random());
+  GRAFT_TRY_ASSIGN(file_, state_->services.files.open(temporary_, env::OpenMode::kCreateNew));
+  return {};
+}
+
+Status ExportFile::locate() {
+  env::FileSystem& files = state_->services.files;
+  GRAFT_TRY_ASSIGN(std::string root, files.real_path(state_->services.directory));
+  if (!root.ends_with('/')) root += '/';
+  const std::string parent = path_.substr(0, path_.rfind('/') + 1);
+  // A folder outside the export directory gets the same error whether or not it exists. If the file itself is a
+  // symbolic link, the final rename replaces the link instead of following it.
+  Result<std::string> folder = files.real_path(root + parent);
+  if (!folder.ok() && parent.starts_with('/')) folder = files.real_path(parent);
+  if (!folder.ok() || !(*folder + "/").starts_with(root) || path_.find('\0') != std::string::npos)
+    return Error{ErrorCode::kArgument, "The file must be in the export_directory, or in an existing folder below it"};
+  folder_ = *folder;
+  name_ = path_.substr(parent.size());
+  path_ = (folder_ + "/" + name_).substr(root.size());
+  const std::string lower = absl::AsciiStrToLower("/" + path_);  // some file systems ignore case
+  for (const std::string_view reserved : {ExportOwners::kFolderName, kUnfinishedExportPrefix}) {
+    if (lower.find(fmt::format("/{}", reserved)) != std::string::npos)
+      return Error{ErrorCode::kForbidden,
+                   fmt::format("Names that begin with {} are reserved: choose another.", reserved)};
+  }
+  GRAFT_TRY_ASSIGN(const bool is_folder, files.exists(folder_ + "/" + name_ + "/"));
+  if (is_folder) return Error{ErrorCode::kArgument, "The export's path names a folder: add the name of a file"};
+  return {};
+}
+
+Status ExportFile::check_owner() const {
+  const graph::AccessRights* rights = context_.options().procedure_context.rights;
+  if (rights == nullptr) return {};
+  const ExportOwners owners(state_->services.files, folder_);
+  GRAFT_TRY_ASSIGN(const bool allowed, owners.may_write(name_, *rights, state_->services.unclaimed.contains(path_)));
+  if (allowed) return {};
+  return Error{ErrorCode::kForbidden,
+               fmt::format("The export's file exists and belongs to somebody else, so {} may not replace it. Choose "
+                           "another name, or have the file deleted.",
+                           rights->description())};
+}
+
+Status ExportFile::check_room(uint64_t bytes) const {
+  if (state_->services.has_room(folder_, bytes)) return {};
+  return Error{ErrorCode::kExternalResource,
+               "the remaining disk space is kept for commits. Delete old exports, or put the export_directory on "
+               "another disk"};
 }
 
 void ExportFile::append(std::string_view bytes) {
-  written(file_->write_at(size_, bytes));
+  const uint64_t in_flight = state_->bytes_in_flight += bytes.size();
+  const absl::Cleanup landed = [&] { state_->bytes_in_flight -= bytes.size(); };
+  require(check_room(in_flight));
+  require(file_->write_at(size_, bytes));
   size_ += bytes.size();
 }
 
 void ExportFile::finish() {
-  written(file_->sync());
-  written(directory_->files.rename(temporary_, path_));
+  require(file_->sync());
+  require(publish());
+  require(state_->services.files.sync_directory(folder_));
+  audit({});
+}
+
+// The owner is recorded first, so that a crash leaves no export without an owner.
+Status ExportFile::publish() {
+  constexpr uint64_t kExportsBetweenSweeps = 256;
+  const MutexLock lock(state_->publishing);
+  GRAFT_TRY(check_owner());  // another user may have taken the name meanwhile
+  const ExportOwners owners(state_->services.files, folder_);
+  if (state_->exports_by_folder[folder_]++ % kExportsBetweenSweeps == 0)
+    static_cast<void>(owners.forget_deleted_files());  // a leftover record only takes space
+  if (const graph::AccessRights* rights = context_.options().procedure_context.rights)
+    GRAFT_TRY(owners.record(name_, *rights, temporary_ + "-owner"));
+  GRAFT_TRY(state_->services.files.rename(temporary_, folder_ + "/" + name_));
   file_ = nullptr;
-  written(directory_->files.sync_directory(folder_));
+  return {};
+}
+
+void ExportFile::require(const Status& status) {
+  if (status.ok()) return;
+  Error error = status.error();
+  // kIo would tell the client that the server's own storage has failed.
+  if (error.code != ErrorCode::kForbidden && error.code != ErrorCode::kArgument)
+    error = {ErrorCode::kExternalResource,
+             "The export cannot be written: " + escape_controls(abbreviated(error.message, 500))};
+  audit(error);
+  throw_error(error);
+}
+
+void ExportFile::audit(const Status& outcome) {
+  if (state_ != nullptr && !std::exchange(audited_, true))
+    state_->services.audit(context_.options(), abbreviated(path_, kMaxExportPathBytes), outcome);
 }
 
 }  // namespace graft::cypher::apoc

@@ -37,8 +37,6 @@ class LoadCsv final : public Operator {
       const uint32_t capacity = growth_.next();
       uint32_t n = 0;
       while (n < capacity && read_row(n)) ++n;
-      if (const auto& report = context().options().report; report != nullptr && reader_->unused_delimiter() != 0)
-        report->note_unused_delimiter(reader_->unused_delimiter());
       if (n < capacity) reader_.reset();
       if (n == 0) continue;
       out_.append_repeated(*in_, in_->rows()[position_ - 1], n, keep_);

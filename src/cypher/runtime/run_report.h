@@ -8,8 +8,7 @@
 
 namespace graft::cypher {
 
-// The peak memory and the indexes that a statement used over all its runs, for the server's statistics, and the
-// findings that its summary reports. Thread-safe.
+// The peak memory and the indexes that a statement used over all its runs, for the server's statistics. Thread-safe.
 class RunReport {
  public:
   void note_memory(uint64_t bytes) {
@@ -34,13 +33,7 @@ class RunReport {
     }
   }
 
-  // LOAD CSV has read a first row as one field, although the row contains this usual delimiter. 0: that has not
-  // happened.
-  void note_unused_delimiter(char delimiter) { unused_delimiter_.store(delimiter, std::memory_order_relaxed); }
-  char unused_delimiter() const { return unused_delimiter_.load(std::memory_order_relaxed); }
-
  private:
-  std::atomic<char> unused_delimiter_{0};
   std::atomic<uint64_t> memory_bytes_{0};
   std::array<std::atomic<uint32_t>, 16> indexes_{};  // index id + 1; 0 marks a free slot
 };

@@ -31,6 +31,7 @@ const char* event_name(AuditEvent event) {
     case AuditEvent::kSchema: return "schema";
     case AuditEvent::kBackup: return "backup";
     case AuditEvent::kDatabases: return "databases";
+    case AuditEvent::kExport: return "export";
     case AuditEvent::kStatement: return "statement";
   }
   return "unknown";
@@ -77,6 +78,7 @@ std::string AuditLog::line_of(const AuditEntry& entry, uint64_t unlisted) const 
     json[entry.event == AuditEvent::kStart ? "configuration" : "statement"] = entry.text.substr(0, kMaxTextBytes);
     if (entry.text.size() > kMaxTextBytes) json["statement_bytes"] = entry.text.size();
   }
+  if (!entry.file.empty()) json["file"] = entry.file;
   json["result"] = entry.result;
   if (unlisted > 0) json["unlisted_before"] = unlisted;
   return json.dump(-1, ' ', false, nlohmann::json::error_handler_t::replace) + "\n";

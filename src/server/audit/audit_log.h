@@ -20,7 +20,18 @@
 
 namespace graft::server {
 
-enum class AuditEvent : uint8_t { kStart, kStop, kLogin, kUsers, kMembers, kSchema, kBackup, kDatabases, kStatement };
+enum class AuditEvent : uint8_t {
+  kStart,
+  kStop,
+  kLogin,
+  kUsers,
+  kMembers,
+  kSchema,
+  kBackup,
+  kDatabases,
+  kExport,
+  kStatement
+};
 
 struct AuditEntry {
   AuditEvent event = AuditEvent::kStatement;
@@ -29,6 +40,7 @@ struct AuditEntry {
   std::string result;             // "ok", or the status that the client gets: Neo.ClientError...
   std::string database = {};      // in which the statement ran; empty: `default` or `system`
   std::string impersonator = {};  // who has logged in, if that is not `user`
+  std::string file = {};          // the file that an export writes
 };
 std::string audit_result(const Status& status);
 AuditEntry audit_entry(AuditEvent event, std::string user, std::string client, std::string text, const Status& status);

@@ -424,6 +424,7 @@ Result<Json> parse_file(std::string_view text, std::string_view file) {
 Result<ParsedConfig> parse_config(std::string_view text, std::string_view file,
                                   const std::vector<std::pair<std::string, std::string>>& flags) {
   ParsedConfig parsed;
+  parsed.config.file = file;
   GRAFT_TRY_ASSIGN(const Json json, parse_file(text, file));
   auto in_file = [&](Error error) { return bad_value(fmt::format("{}: {}", file, error.message)); };
   const auto ignore = [&, off = turns_rpc_cluster_off(json, flags)](const std::string& name) {

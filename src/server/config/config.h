@@ -81,6 +81,7 @@ struct Config {
   bool backup_archive = false;
   uint32_t backup_log_keep_mb = 0;
   std::vector<std::string> given;  // keys set by the file or a flag
+  std::string file;                // the configuration's own file, as given to parse_config
 };
 
 enum class KeyType : uint8_t {

@@ -23,21 +23,9 @@ const char* type_text(cypher::QueryType type) {
   }
 }
 
-cypher::Notification field_terminator_warning(char delimiter) {
-  const std::string shown = delimiter == '\t' ? std::string("\\t") : std::string(1, delimiter);
-  return {
-      .code = "Neo.ClientNotification.Statement.FieldTerminatorWarning",
-      .title = "LOAD CSV found only one column.",
-      .description =
-          "The first row of the file was read as one field. If the file has several columns, write FIELDTERMINATOR '" +
-          shown + "'.",
-      .severity = "WARNING",
-      .category = "GENERIC"};
-}
-
 // The metadata of a result's last SUCCESS. took: since RUN.
 graph::Map summary(const StatementResult& result, std::string_view database, env::Duration took,
-                   const NotificationFilter& notifications, BoltVersion version, char unused_delimiter) {
+                   const NotificationFilter& notifications, BoltVersion version, RunningTransaction& entry) {
   using graph::Value;
   const cypher::PreparedQuery& prepared = *result.prepared();
   graph::Map metadata;
@@ -49,11 +37,15 @@ graph::Map summary(const StatementResult& result, std::string_view database, env
     metadata.emplace_back("stats", stats_value(result.counters()));
   const bool profiled = prepared.mode() == cypher::QueryMode::kProfile;
   if (result.plan()) metadata.emplace_back(profiled ? "profile" : "plan", plan_value(*result.plan(), profiled));
-  std::vector<cypher::Notification> wanted = notifications.filter(prepared.notifications());
-  if (unused_delimiter != 0)
-    for (cypher::Notification& warning : notifications.filter({field_terminator_warning(unused_delimiter)}))
-      wanted.push_back(std::move(warning));
-  add_notifications(wanted, version, !prepared.columns().empty(), result.had_rows(), &metadata);
+  std::vector<cypher::Notification> all = prepared.notifications();
+  for (std::string& text : entry.take_warnings()) {
+    all.push_back({.code = "Neo.ClientNotification.Procedure.ProcedureWarning",
+                   .title = "The query used a procedure that generated a warning.",
+                   .description = std::move(text),
+                   .severity = "WARNING",
+                   .category = "GENERIC"});
+  }
+  add_notifications(notifications.filter(all), version, !prepared.columns().empty(), result.had_rows(), &metadata);
   return metadata;
 }
 
@@ -108,11 +100,10 @@ void Session::end_fetch() {
   const Fetch fetch = *std::exchange(fetch_, std::nullopt);
   StatementResult& result = *fetch.result;
   const env::Duration now = services_.clock.monotonic();
-  const char unused_delimiter = meter_.current() != nullptr ? meter_.current()->report.unused_delimiter() : '\0';
   meter_.fetched(now - last_request_, result.rows_told(), result.exhausted() ? entry_.get() : nullptr);
   if (!result.exhausted()) return channel_.succeed({{"has_more", graph::Value::boolean(true)}});
   graph::Map metadata =
-      summary(result, database_, now - statement_started_, notifications_, channel_.version(), unused_delimiter);
+      summary(result, database_, now - statement_started_, notifications_, channel_.version(), *entry_);
   if (transaction_ == nullptr) {
     metadata.emplace_back("bookmark", graph::Value::string(statement_->bookmark()));
     statement_ = nullptr;

@@ -16,8 +16,7 @@ class StatementMeter {
 
   std::shared_ptr<StatementRun> begin();  // call at RUN; returns null if measuring is off
   void answered(int64_t result, env::Duration took);
-  void fetches(int64_t result);                                   // call at PULL or DISCARD
-  const StatementRun* current() const { return current_.get(); }  // null if measuring is off
+  void fetches(int64_t result);  // call at PULL or DISCARD
   // `ended_in` is the statement's transaction if these were the last rows, and null otherwise.
   void fetched(env::Duration took, uint64_t all_rows, const RunningTransaction* ended_in);
   // Counts the error against a statement only if the request was RUN, PULL or DISCARD. `transaction` may be null.

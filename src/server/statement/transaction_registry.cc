@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <charconv>
+#include <utility>
 
 #include <fmt/format.h>
 
@@ -92,6 +93,17 @@ void RunningTransaction::query_ended() {
   MutexLock lock(mutex_);
   query_.running = false;
   canceller_ = nullptr;
+}
+
+void RunningTransaction::warn(std::string text) {
+  constexpr size_t kMaxWarnings = 20;
+  MutexLock lock(mutex_);
+  if (warnings_.size() < kMaxWarnings && std::ranges::count(warnings_, text) == 0) warnings_.push_back(std::move(text));
+}
+
+std::vector<std::string> RunningTransaction::take_warnings() {
+  MutexLock lock(mutex_);
+  return std::exchange(warnings_, {});
 }
 
 bool RunningTransaction::terminate() {

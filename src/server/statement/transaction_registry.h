@@ -65,6 +65,11 @@ class RunningTransaction {
                     std::shared_ptr<Canceller> canceller);
   void query_ended();
 
+  // Keeps a procedure's warning for the summary of the next result that ends. Repeated and surplus warnings are
+  // dropped.
+  void warn(std::string text);
+  std::vector<std::string> take_warnings();
+
   // Records the memory held between statements: the transaction's changes.
   void note_memory(uint64_t bytes) { held_bytes_.store(bytes, std::memory_order_relaxed); }
 
@@ -93,6 +98,7 @@ class RunningTransaction {
   std::optional<graph::DatabaseNo> used_graph_ ABSL_GUARDED_BY(mutex_);
   Query query_ ABSL_GUARDED_BY(mutex_);
   std::shared_ptr<Canceller> canceller_ ABSL_GUARDED_BY(mutex_);
+  std::vector<std::string> warnings_ ABSL_GUARDED_BY(mutex_);
   bool terminated_ ABSL_GUARDED_BY(mutex_) = false;
   std::atomic<uint64_t> held_bytes_{0};
   std::atomic<Tenant*> tenant_{nullptr};

@@ -1,0 +1,109 @@
+"""Who may write which file with apoc.export.*, and the files that no statement reaches."""
+
+import json
+
+import neo4j.exceptions
+import pytest
+from harness import AUTH, Server, wait_for
+
+PASSWORD = "a long password"
+USERS = {"ann": "shop", "amy": "shop", "bob": "blog", "rita": "reader", "nobody": None}
+
+
+def add_tenants(server):
+    with server.wait_serving().driver() as driver, driver.session() as session:
+        for name in ("shop", "blog"):
+            session.run(f"CREATE DATABASE {name}")
+            session.run(f"CREATE ROLE {name}")
+            session.run(f"GRANT ACCESS ON DATABASE {name} TO {name}")
+            session.run(f"GRANT MATCH {{*}} ON GRAPH {name} NODES Item TO {name}")
+        for user, role in USERS.items():
+            session.run(f"CREATE USER {user} SET PASSWORD '{PASSWORD}' CHANGE NOT REQUIRED")
+            if role:
+                session.run(f"GRANT ROLE {role} TO {user}")
+
+
+@pytest.fixture(scope="module")
+def server(tmp_path_factory):
+    """Its folders for imports and exports hold all of its own files."""
+    folder = tmp_path_factory.mktemp("exports")
+    (folder / "backup.key").write_text("a passphrase for backups")
+    keys = {"backup_to": str(folder / "backups"), "backup_key_file": str(folder / "backup.key")}
+    with Server.standalone(folder, export_directory=str(folder), import_directory=str(folder), **keys) as s:
+        add_tenants(s)
+        yield s
+
+
+def export(server, user, database, name):
+    """Writes the user's name, from a nested statement. Returns whether that was allowed."""
+    call = f"CALL apoc.export.csv.query('RETURN 1 AS {user}', $name, {{quotes: 'none'}}) YIELD file RETURN file"
+    with server.driver(auth=AUTH if user == "admin" else (user, PASSWORD)) as driver:
+        try:
+            driver.execute_query("CALL apoc.cypher.run($call, {name: $name})", call=call, name=name, database_=database)
+        except neo4j.exceptions.Forbidden:
+            return False
+    return True
+
+
+def test_a_user_without_grants_writes_no_file(server):
+    assert not export(server, "nobody", "default", "nobody.csv")
+    assert not (server.directory / "nobody.csv").exists()
+
+
+def test_a_tenant_cannot_replace_anothers_file(server):
+    (server.directory / "sub").mkdir()
+    (server.directory / "alias").symlink_to("sub")
+    (server.directory / "sub/operators.csv").write_text("input")
+    assert export(server, "ann", "shop", "sub/a.csv")
+    for name in ("sub/a.csv", "alias/a.csv", "file:///sub/./%61.csv", "sub/.graft-owners/b.csv", "sub/operators.csv"):
+        assert not export(server, "bob", "blog", name), name
+    assert not export(server, "rita", "shop", "sub/a.csv")
+    assert (server.directory / "sub/a.csv").read_text() == "ann\n1\n"
+    assert all(export(server, user, "shop", "sub/a.csv") for user in ("ann", "amy", "ann", "admin"))
+    assert not export(server, "ann", "shop", "sub/a.csv")
+    (server.directory / "sub/a.csv").unlink()
+    assert export(server, "bob", "blog", "sub/a.csv")
+
+
+def test_exports_and_refusals_are_audited(server):
+    export(server, "ann", "shop", "audited.csv")
+    export(server, "bob", "blog", "audited.csv")
+
+    def entries():
+        lines = (server.directory / "data/audit/audit.log").read_text().split("\n")[:-1]
+        return [entry for entry in map(json.loads, lines) if entry.get("file") == "audited.csv"]
+
+    wait_for(lambda: len(entries()) == 2, "two lines in the audit log")
+    assert [(e["event"], e["user"], e["database"], e["result"]) for e in entries()] == [
+        ("export", "ann", "shop", "ok"),
+        ("export", "bob", "blog", "Neo.ClientError.Security.Forbidden"),
+    ]
+    assert all(e["client"] and "apoc" in e["statement"] for e in entries())
+
+
+def test_no_statement_reaches_the_servers_own_files(server):
+    (server.directory / "way").symlink_to("data")
+    pages = str(next(server.directory.glob("data/store/*/pages.graft")).relative_to(server.directory))
+    own = [pages, "way/identity", "data/audit/audit.log", "log/lgraph.log", "lgraph.json", "backup.key"]
+    for name in [*own, "way", "data/healing", "backups"]:
+        assert not export(server, "admin", "default", name), name
+    for name in own:
+        for read in ("LOAD CSV FROM $url AS row RETURN row", "CALL apoc.load.json($url)"):
+            with pytest.raises(neo4j.exceptions.ClientError, match="server's own files"):
+                server.query(read, {"url": f"file:///{name}"})
+
+
+def test_owners_survive_a_restart_and_older_exports_can_be_repeated(tmp_path):
+    folder = tmp_path / "data/exports"
+    with Server.standalone(tmp_path, export_directory=str(folder)) as server:
+        add_tenants(server)
+        (folder / "sub").mkdir(parents=True)
+        assert export(server, "ann", "shop", "new.csv")
+        server.kill()
+        # This is the state that a release without owners leaves.
+        (tmp_path / "data/unclaimed-exports").unlink()
+        (folder / "sub/old.csv").write_text("old")
+        server.start()
+        server.wait_serving()
+        assert [export(server, user, USERS[user], "new.csv") for user in ("bob", "ann")] == [False, True]
+        assert [export(server, user, USERS[user], "sub/old.csv") for user in ("bob", "ann")] == [True, False]
