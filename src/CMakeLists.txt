@@ -87,3 +87,14 @@ graft_program(lgraph_server server/server_main.cc DEPS server)
 graft_program(lgraph_import tools/import/lgraph_import_main.cc DEPS tools)
 graft_program(lgraph_export tools/export/lgraph_export_main.cc DEPS tools)
 graft_program(graft_sim sim/graft_sim_main.cc DEPS sim LIBS CLI11::CLI11)
+
+# A program of its own, so that a long run under a sanitizer need not build all of cypher_test.
+add_executable(generator_test ${CMAKE_SOURCE_DIR}/tests/generator/generator_test.cc)
+target_compile_definitions(generator_test PRIVATE GRAFT_SOURCE_DIR="${CMAKE_SOURCE_DIR}")
+target_link_libraries(generator_test PRIVATE graft_libraries graft_testing gtest gtest_main)
+target_compile_options(generator_test PRIVATE -O1 -Wno-error)  # below -O2, GCC warns wrongly
+if(NOT GRAFT_SANITIZER)  # memory limits use jemalloc's counters
+  target_link_libraries(generator_test PRIVATE jemalloc)
+endif()
+add_test(NAME generator COMMAND generator_test)
+set_tests_properties(generator PROPERTIES LABELS "layer=generator;compute_only")
