@@ -159,7 +159,7 @@ const ProcedureInfo* ProcedureRegistry::find(std::string_view name) const {
   std::string lower = to_lower(name);
   for (const ProcedureInfo* p : sorted_) {
     if (p->name == name) return p;
-    if (alike == nullptr && to_lower(p->name) == lower) alike = p;
+    if (alike == nullptr && p->name.size() == lower.size() && to_lower(p->name) == lower) alike = p;
   }
   const auto alias = aliases_.find(lower);
   return alike != nullptr || alias == aliases_.end() ? alike : &alias->second;
