@@ -4,6 +4,7 @@
 #include <unicode/utf8.h>
 
 #include <algorithm>
+#include <charconv>
 
 #include "base/utf8.h"
 #include "base/work_meter.h"
@@ -165,10 +166,30 @@ class Lexer {
         advance();
         if (peek() != '`') return;  // `` is a backtick inside the name
       }
+      if (scan_escape_in_name(out)) continue;
       const size_t from = byte_;
-      advance();
+      advance_by(peek() == '\\' && peek(1) == '\\' ? 2 : 1);  // the second of two backslashes begins no escape
       out->append(text_.substr(from, byte_ - from));
     }
+  }
+
+  // Returns the UTF-16 unit of the Unicode escape that begins `ahead` bytes on, or -1 if there is no such escape.
+  int32_t escaped_unit(size_t ahead) const {
+    if (peek(ahead) != '\\' || peek(ahead + 1) != 'u' || byte_ + ahead + 6 > text_.size()) return -1;
+    const char* const hex = text_.data() + byte_ + ahead + 2;
+    uint16_t unit = 0;
+    return std::from_chars(hex, hex + 4, unit, 16).ptr == hex + 4 ? unit : -1;
+  }
+
+  // Unlike in Neo4j, an escaped backtick never ends the name. Clients that quote names only by doubling their backticks
+  // would otherwise be open to injection.
+  bool scan_escape_in_name(std::string* out) {
+    const int32_t unit = escaped_unit(0);
+    if (unit < 0 || U16_IS_TRAIL(unit) || (U16_IS_LEAD(unit) && !U16_IS_TRAIL(escaped_unit(6)))) return false;
+    advance();
+    scan_unicode_escape(out, at_);
+    if (unit == '`' && escaped_unit(0) == '`') advance_by(6);
+    return true;
   }
 
   void scan_number(LexToken* token) {

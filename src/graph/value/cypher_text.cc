@@ -67,7 +67,14 @@ void append_literal(const Value& value, Quotes quotes, std::string* out) {
 
 std::string quoted_name(std::string_view name) {
   std::string out = "`";
-  for (const char c : name) out.append(c == '`' ? 2 : 1, c);
+  for (size_t backslashes = 0; const char c : name) {
+    // Backslashes before a u could be read as the start of a Unicode escape, so they are written as escapes themselves.
+    if (c == 'u') {
+      for (out.resize(out.size() - backslashes); backslashes > 0; --backslashes) out += "\\u005C";
+    }
+    backslashes = c == '\\' ? backslashes + 1 : 0;
+    out.append(c == '`' ? 2 : 1, c);
+  }
   return out + '`';
 }
 
