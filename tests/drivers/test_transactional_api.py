@@ -109,3 +109,12 @@ def test_a_follower_forwards_a_write_once(cluster):
         assert [node["labels"] for node in answer["results"][0]["data"][0]["graph"]["nodes"]] == [["TxFrom"], ["TxTo"]]
     headers = {"Access-Mode": "READ", "Bookmarks": json.dumps(answer["lastBookmarks"])}
     assert len(data(follower, "MATCH (n:TxFrom) RETURN n", headers=headers)) == 1
+
+
+def test_a_header_limits_the_time(standalone):
+    def outcome(limit):
+        headers = {"max-execution-time": limit}
+        return code(send(standalone, "tx/commit", "CALL apoc.util.sleep(600000)", headers=headers)[2])
+
+    assert "TransactionTimedOut" in outcome("50")
+    assert "Request.Invalid" in outcome("soon")

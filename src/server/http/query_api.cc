@@ -176,6 +176,7 @@ std::shared_ptr<HttpResponder> QueryApi::respond(const env::HttpReader& request,
   if (api->transactional) {
     head.access_mode = request.header("Access-Mode");
     head.bookmarks = request.header("Bookmarks");
+    head.time_limit_ms = request.header("Max-Execution-Time");
     head.database_url = database_url(request);
   }
   auto exchange = std::make_shared<QueryExchange>(services_, std::move(head), reply);

@@ -155,7 +155,7 @@ Result<QueryExchange::Messages> QueryExchange::translate(std::string_view body, 
   GRAFT_TRY_ASSIGN(QueryRequest request,
                    read_query_request(body, head.body, head.route.database, has_room ? most_values : kUnchargedValues));
   if (!head.idempotency_key.empty()) GRAFT_TRY(add_idempotency_key(head.idempotency_key, &request));
-  GRAFT_TRY(add_transaction_headers(head.access_mode, head.bookmarks, &request));
+  GRAFT_TRY(add_transaction_headers(head.access_mode, head.bookmarks, head.time_limit_ms, &request));
   // A single statement is an auto-commit one, so it may have CALL { } IN TRANSACTIONS.
   const bool whole = head.route.kind == Kind::kQuery, alone = whole && request.statements.size() == 1;
   if (whole && !alone && !head.is_transactional()) {

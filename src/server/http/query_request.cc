@@ -2,6 +2,7 @@
 
 #include <absl/strings/ascii.h>
 #include <absl/strings/escaping.h>
+#include <absl/strings/numbers.h>
 #include <fmt/format.h>
 
 #include <algorithm>
@@ -45,6 +46,8 @@ constexpr FieldShape kFields[] = {
     {"impersonatedUser", ValueType::kString, "text", "imp_user"},
     {"txMetadata", ValueType::kMap, "an object", "tx_metadata"},
 };
+
+constexpr int64_t kLongestHttpTimeoutS = int64_t{366} * 24 * 3600;
 
 class BodyReader {
  public:
@@ -112,9 +115,8 @@ class BodyReader {
   }
 
   static Status take_time(int64_t seconds, QueryRequest* request) {
-    constexpr int64_t kLongest = int64_t{366} * 24 * 3600;
     if (seconds < 0) return bad_field("maxExecutionTime", "a number of seconds, 0 or more");
-    request->extra.emplace_back("tx_timeout", Value::integer(1000 * std::min(seconds, kLongest)));
+    request->extra.emplace_back("tx_timeout", Value::integer(1000 * std::min(seconds, kLongestHttpTimeoutS)));
     return {};
   }
 
@@ -160,7 +162,13 @@ Result<QueryRequest> read_query_request(std::string_view body, JsonForm form, st
   return request;
 }
 
-Status add_transaction_headers(std::string_view access_mode, std::string_view bookmarks, QueryRequest* request) {
+Status add_transaction_headers(std::string_view access_mode, std::string_view bookmarks, std::string_view time_limit_ms,
+                               QueryRequest* request) {
+  int64_t limit_ms = 0;
+  if (!time_limit_ms.empty() && !absl::SimpleAtoi(std::string(time_limit_ms), &limit_ms))
+    return bad_field("Max-Execution-Time", "a number of milliseconds");
+  if (limit_ms > 0)
+    request->extra.emplace_back("tx_timeout", Value::integer(std::min(limit_ms, 1000 * kLongestHttpTimeoutS)));
   graph::Map fields;
   if (!access_mode.empty()) fields.emplace_back("accessMode", Value::string(access_mode));
   if (!bookmarks.empty()) {

@@ -34,8 +34,10 @@ struct QueryRequest {
 Result<QueryRequest> read_query_request(std::string_view body, JsonForm form, std::string_view database,
                                         size_t max_values);
 
-// Adds the transactional API's headers Access-Mode and Bookmarks; each may be empty. kRequestInvalid.
-Status add_transaction_headers(std::string_view access_mode, std::string_view bookmarks, QueryRequest* request);
+// Adds the transactional API's headers Access-Mode, Bookmarks and Max-Execution-Time; each may be empty.
+// kRequestInvalid.
+Status add_transaction_headers(std::string_view access_mode, std::string_view bookmarks, std::string_view time_limit_ms,
+                               QueryRequest* request);
 
 // Puts the header Idempotency-Key into the transaction's metadata. kRequestInvalid: that has another key.
 Status add_idempotency_key(std::string_view header, QueryRequest* request);
