@@ -48,15 +48,22 @@ class ArrowMetadata {
     builder_.AddElement<Number>(at, member, 0);
   }
 
+  Offset timestamp(const ArrowField& field) {
+    constexpr int16_t kMicrosecond = 2, kNanosecond = 3;
+    const Offset zone = field.in_utc ? builder_.CreateString("UTC").Union() : Offset();
+    return table(field.in_nanoseconds ? kNanosecond : kMicrosecond, zone);
+  }
+
   Offset fields(const std::vector<ArrowField>& all) {
     constexpr uint8_t kSigned = 1, kNullable = 1;
     std::vector<Offset> tables;
     for (const ArrowField& field : all) {
       const Offset name = builder_.CreateString(field.name).Union();
-      const Offset children = field.type == ArrowType::kList ? fields({{"$data$", field.item}}) : fields({});
-      const Offset type = field.type == ArrowType::kInt64    ? table(int32_t{64}, kSigned)
-                          : field.type == ArrowType::kDouble ? table(kArrowDoublePrecision)
-                                                             : table();
+      const Offset children = field.type == ArrowType::kList ? fields({field.item_field()}) : fields({});
+      const Offset type = field.type == ArrowType::kInt64       ? table(int32_t{64}, kSigned)
+                          : field.type == ArrowType::kDouble    ? table(kArrowDoublePrecision)
+                          : field.type == ArrowType::kTimestamp ? timestamp(field)
+                                                                : table();
       tables.push_back(
           table(name, kNullable, static_cast<uint8_t>(field.type), type, /*dictionary*/ Offset(), children));
     }
@@ -102,7 +109,7 @@ struct ArrowBody {
       ByteWriter(&offsets).u32(static_cast<uint32_t>(end));
     }
     add_buffer(offsets);
-    if (field.type == ArrowType::kList) add_column({"", field.item}, items);
+    if (field.type == ArrowType::kList) add_column(field.item_field(), items);
     else add_buffer(text);
   }
 

@@ -8,12 +8,24 @@
 namespace graft::cypher::apoc {
 
 // The numbers are the tags of the union Type in Schema.fbs.
-enum class ArrowType : uint8_t { kInt64 = 2, kDouble = 3, kUtf8 = 5, kBool = 6, kDateMillis = 8, kList = 12 };
+enum class ArrowType : uint8_t {
+  kInt64 = 2,
+  kDouble = 3,
+  kUtf8 = 5,
+  kBool = 6,
+  kDateMillis = 8,
+  kTimestamp = 10,
+  kList = 12
+};
 
 struct ArrowField {
+  ArrowField item_field() const { return {"$data$", item, item, in_utc, in_nanoseconds}; }
+
   std::string name;
   ArrowType type = ArrowType::kUtf8;
   ArrowType item = ArrowType::kUtf8;  // for kList; lists are not nested
+  bool in_utc = false;                // timestamps are instants, and not local times
+  bool in_nanoseconds = false;        // otherwise timestamps count microseconds
 };
 
 class ArrowWriter {
@@ -21,7 +33,7 @@ class ArrowWriter {
   enum class Format : uint8_t { kStream, kFile };
   ArrowWriter(QueryContext& context, std::vector<ArrowField> fields, Format format);
 
-  // Takes one column for each field. A value is null or has its field's type. kDateMillis takes integers.
+  // Takes one column for each field. A value is null or has its field's type. Dates and timestamps are integers.
   void write_batch(const std::vector<List>& columns, size_t rows);
   void finish();
   std::string take_bytes();  // returns the output since the last call

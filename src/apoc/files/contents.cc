@@ -1,7 +1,6 @@
 #include "apoc/files/contents.h"
 
 #define ZLIB_CONST
-#include <absl/cleanup/cleanup.h>
 #include <zlib.h>
 
 #include "cypher/runtime/import_file.h"
@@ -59,25 +58,34 @@ Value util_decompress(QueryContext& context, Arguments args) {
 
 }  // namespace
 
-std::string compressed(QueryContext& context, std::string_view bytes, std::string_view method) {
-  if (method == "NONE") return std::string(bytes);
+struct StreamCompressor::Zlib {
+  ~Zlib() { deflateEnd(&stream); }
   z_stream stream{};
-  if (deflateInit2(&stream, Z_DEFAULT_COMPRESSION, Z_DEFLATED, MAX_WBITS + (is_gzip(method) ? 16 : 0), 8,
+  gz_header header{.os = 255};  // "unknown", as Java writes it
+};
+
+StreamCompressor::StreamCompressor(QueryContext& context, std::string_view method) : context_(context) {
+  if (method == "NONE") return;
+  zlib_ = std::make_shared<Zlib>();
+  if (deflateInit2(&zlib_->stream, Z_DEFAULT_COMPRESSION, Z_DEFLATED, MAX_WBITS + (is_gzip(method) ? 16 : 0), 8,
                    Z_DEFAULT_STRATEGY) != Z_OK)
     throw std::bad_alloc();
-  const absl::Cleanup end = [&] { deflateEnd(&stream); };
-  gz_header header{.os = 255};  // "unknown", as Java writes it
-  if (is_gzip(method)) deflateSetHeader(&stream, &header);
+  if (is_gzip(method)) deflateSetHeader(&zlib_->stream, &zlib_->header);
+}
+
+std::string StreamCompressor::add(std::string_view bytes, bool is_last) {
+  if (zlib_ == nullptr) return std::string(bytes);
+  z_stream& stream = zlib_->stream;
   std::string out, piece(kPieceBytes, '\0');
-  for (int code = Z_OK; code != Z_STREAM_END; context.check()) {
+  for (int code = Z_OK; is_last ? code != Z_STREAM_END : !bytes.empty(); context_.check()) {
     const size_t offered = std::min(bytes.size(), kPieceBytes);
     stream.next_in = reinterpret_cast<const Bytef*>(bytes.data());
     stream.avail_in = static_cast<uInt>(offered);
     stream.next_out = reinterpret_cast<Bytef*>(piece.data());
     stream.avail_out = kPieceBytes;
-    code = deflate(&stream, offered == bytes.size() ? Z_FINISH : Z_NO_FLUSH);
+    code = deflate(&stream, is_last && offered == bytes.size() ? Z_FINISH : Z_NO_FLUSH);
     bytes.remove_prefix(offered - stream.avail_in);
-    append(context, {piece.data(), piece.size() - stream.avail_out}, &out);
+    append(context_, {piece.data(), piece.size() - stream.avail_out}, &out);
   }
   return out;
 }

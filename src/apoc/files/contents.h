@@ -19,7 +19,20 @@ std::string read_source(QueryContext& context, const std::string& reader, const 
 // Whether the option failOnError: false hides this error.
 bool is_ignored(const QueryError& error, const ApocConfig& config);
 
-// method: NONE, GZIP or DEFLATE.
-std::string compressed(QueryContext& context, std::string_view bytes, std::string_view method);
+// Compresses one stream, piece by piece.
+class StreamCompressor {
+ public:
+  StreamCompressor(QueryContext& context, std::string_view method);  // NONE, GZIP or DEFLATE
+  std::string add(std::string_view bytes, bool is_last);             // returns the output that is ready
+
+ private:
+  struct Zlib;
+  QueryContext& context_;
+  std::shared_ptr<Zlib> zlib_;  // null for NONE
+};
+
+inline std::string compressed(QueryContext& context, std::string_view bytes, std::string_view method) {
+  return StreamCompressor(context, method).add(bytes, true);
+}
 
 }  // namespace graft::cypher::apoc

@@ -1,8 +1,11 @@
 #include "apoc/files/export.h"
 
+#include <fmt/format.h>
+
 #include "apoc/files/contents.h"
 #include "apoc/functions/json_value.h"
 #include "apoc/functions/types.h"
+#include "base/utf8.h"
 #include "cypher/functions/entities.h"
 #include "cypher/functions/unicode.h"
 
@@ -22,6 +25,8 @@ Value entity_fields(QueryContext& context, const Value& entity) {
                    {"properties", properties}});
 }
 
+}  // namespace
+
 std::string exported_type(const Value& value) {
   switch (value.type()) {
     case ValueType::kList: return (value.list_size() == 0 ? "string" : exported_type(value.list_item(0))) + "[]";
@@ -34,13 +39,10 @@ std::string exported_type(const Value& value) {
   }
 }
 
-}  // namespace
-
 Export::Export(const ProcedureCall& call, std::string_view format, std::string source)
     : context(call.query), config(call.arguments.back()), format_(format), source_(std::move(source)) {
   if (batch_size < 1) throw_error(ErrorCode::kArgument, "batchSize must be positive");
-  if (!config.flag("stream", false) && !config.flag("streamStatements", false))
-    file_name_ = string_at(call.arguments, call.arguments.size() - 2, "");
+  file_name_ = string_at(call.arguments, call.arguments.size() - 2, "");
 }
 
 void Export::count(const Value& value) {
@@ -48,24 +50,40 @@ void Export::count(const Value& value) {
   properties += is_entity(value) ? any_properties(context, value).as_map().size() : 1;
 }
 
+void Export::write(std::string_view text) {
+  constexpr size_t kBufferBytes = size_t{256} << 10;
+  append(context, text, &text_);
+  if (!streams() && text_.size() >= kBufferBytes) flush(false);
+}
+
 void Export::end_row() {
-  // The pieces of a gzip file may be compressed one by one, but not those of a DEFLATE file.
-  if (++rows_ % batch_size == 0 && (streams() ? has_batches_ : compression_ != "DEFLATE")) flush(false);
+  if (++rows_ % batch_size == 0 && streams() && has_batches_) flush(false);
+}
+
+void Export::warn(std::string_view problem, std::string_view example) {
+  if (!warned_.insert(problem).second) return;
+  if (const ExportState* state = context.options().procedures->state<ExportState>())
+    state->services.warn(context.options(),
+                         fmt::format("{} The first case is '{}'.", problem, abbreviated(example, 100)));
 }
 
 void Export::begin_file(std::string_view part) {
   if (streams()) throw_error(ErrorCode::kArgument, "This export consists of several files, so it cannot be streamed");
+  GRAFT_CHECK(part.find('/') == std::string_view::npos);
   if (!part_.empty()) flush(true);
   part_ = "." + std::string(part);
-  std::ranges::replace(part_, '/', '_');
 }
 
 void Export::flush(bool ends_file) {
-  const std::string bytes = compressed(context, std::exchange(text_, {}), compression_);
-  if (streams())
+  if (streams()) {
+    const std::string bytes = compressed(context, take_text(), compression_);
     return batches_.push_back(progress(ends_file, compression_ == "NONE" ? Value::string(bytes) : Value::bytes(bytes)));
-  if (!file_) file_.emplace(context, file_name_, part_);
-  file_->append(bytes);
+  }
+  if (!file_ || !compressor_) {
+    compressor_.emplace(context, compression_);
+    file_.emplace(context, file_name_, part_);
+  }
+  file_->append(compressor_->add(take_text(), ends_file));
   if (!ends_file) return;
   file_->finish();
   file_.reset();
@@ -117,15 +135,18 @@ std::string joined_labels(QueryContext& context, const Value& entity, std::strin
   return text;
 }
 
-std::map<std::string, std::string> property_types(QueryContext& context, const List& entities) {
+std::map<std::string, std::string> property_types(QueryContext& context, const EntitySequence& entities) {
   std::map<std::string, std::string> types;
+  std::set<std::string> with_empty_lists;  // an empty list fits every type of list
   for (const Value& entity : entities) {
-    context.tick();
     for (const Value all = any_properties(context, entity); const auto& [key, value] : all.as_map()) {
       const std::string type = exported_type(value);
-      if (types.try_emplace(key, type).first->second != type) types[key] = "string";
+      if (is_empty_list(value)) with_empty_lists.insert(key);
+      else if (types.try_emplace(key, type).first->second != type) types[key] = "string";
     }
   }
+  for (const std::string& key : with_empty_lists)
+    if (!types.try_emplace(key, "string[]").first->second.ends_with("[]")) types[key] = "string";
   return types;
 }
 

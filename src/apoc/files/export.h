@@ -6,8 +6,9 @@
 #include <map>
 #include <optional>
 
+#include "apoc/files/contents.h"
 #include "apoc/files/export_file.h"
-#include "apoc/procedures/subgraph.h"
+#include "apoc/files/exported_graph.h"
 #include "cypher/runtime/nested_statement.h"
 
 namespace graft::cypher::apoc {
@@ -17,8 +18,11 @@ class Export {
   // The call's last two arguments must be the file and the options. `source` becomes the result column of that name.
   Export(const ProcedureCall& call, std::string_view format, std::string source);
 
-  void write(std::string_view text) { append(context, text, &text_); }
-  void end_row();  // the text is passed on after batchSize rows
+  void write(std::string_view text);
+  void end_row();  // streamed CSV gets a result row for each batchSize rows
+  std::string take_text() { return std::exchange(text_, {}); }  // removes the streamed text written so far
+  // Tells the client of data that a reader would misread. Each `problem`, a literal, is reported once.
+  void warn(std::string_view problem, std::string_view example);
   // Adds an entity and its properties to the totals. Any other value counts as one property.
   void count(const Value& value);
   // Sends further text to another file. For the file name g.csv and the part "nodes", that file is g.nodes.csv.
@@ -40,6 +44,8 @@ class Export {
   const env::Duration begun_ = context.monotonic();
   std::string file_name_, part_, text_;
   std::optional<ExportFile> file_;
+  std::optional<StreamCompressor> compressor_;  // of file_
+  std::set<std::string_view> warned_;
   int64_t rows_ = 0;
   std::vector<Row> batches_;
 };
@@ -51,13 +57,15 @@ std::string joined_labels(QueryContext& context, const Value& entity, std::strin
 inline int64_t signed_id(const Value& entity) {
   return static_cast<int64_t>(entity.type() == ValueType::kNode ? entity.as_node() : entity.as_relationship());
 }
+std::string exported_type(const Value& value);
 // The properties of the entities with their types, such as long or date[]. A property of several types is a string.
-std::map<std::string, std::string> property_types(QueryContext& context, const List& entities);
+std::map<std::string, std::string> property_types(QueryContext& context, const EntitySequence& entities);
+inline bool is_empty_list(const Value& value) { return value.type() == ValueType::kList && value.list_size() == 0; }
 
-void write_csv_graph(const Subgraph& graph, Export& out);
+void write_csv_graph(const ExportedGraph& graph, Export& out);
 void write_csv_rows(NestedStatement& statement, Export& out);
-void write_json_graph(const Subgraph& graph, Export& out);
+void write_json_graph(const ExportedGraph& graph, Export& out);
 void write_json_rows(NestedStatement& statement, Export& out);
-void write_graphml(const Subgraph& graph, Export& out);
+void write_graphml(const ExportedGraph& graph, Export& out);
 
 }  // namespace graft::cypher::apoc

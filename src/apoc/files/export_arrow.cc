@@ -10,36 +10,56 @@
 namespace graft::cypher::apoc {
 namespace {
 
-// Returns milliseconds since 1970, or null if the value has no date or is out of range. Local times count as UTC.
-Value arrow_millis(const Value& value) {
-  const auto millis = [](int64_t seconds, int64_t nanos) {
-    return std::abs(seconds) < INT64_MAX / 1000 ? Value::integer(seconds * 1000 + nanos / 1'000'000) : Value();
+constexpr int64_t kArrowMillis = 1000, kArrowMicros = 1'000'000, kArrowNanos = 1'000'000'000;  // units in a second
+
+// Counts the units since 1970 of a date or datetime. Returns null if the count is not whole or needs more than 64 bits.
+Value arrow_time(const Value& value, int64_t units) {
+  const auto count = [units](int64_t seconds, int64_t nanos) {
+    const int64_t unit_nanos = kArrowNanos / units;
+    const bool fits = std::abs(seconds) < INT64_MAX / units && nanos % unit_nanos == 0;
+    return fits ? Value::integer(seconds * units + nanos / unit_nanos) : Value();
   };
   switch (value.type()) {
-    case ValueType::kDate: return millis(value.as_date().days * 86'400, 0);
-    case ValueType::kLocalDateTime: return millis(value.as_local_date_time().seconds, value.as_local_date_time().nanos);
-    case ValueType::kDateTime: return millis(value.as_date_time().seconds, value.as_date_time().nanos);
+    case ValueType::kDate: return count(value.as_date().days * 86'400, 0);
+    case ValueType::kLocalDateTime: return count(value.as_local_date_time().seconds, value.as_local_date_time().nanos);
+    case ValueType::kDateTime: return count(value.as_date_time().seconds, value.as_date_time().nanos);
     default: return {};
   }
 }
 
-// Finds the type that fits all values of a column. Mixed types give text.
+// Finds the type that holds all values of a column without loss. Mixed types give text.
 struct CommonArrowType {
   void add(const Value& value) {
-    switch (value.type()) {
-      case ValueType::kNull: return;
-      case ValueType::kBoolean: return add(ArrowType::kBool);
-      case ValueType::kInteger: return add(ArrowType::kInt64);
-      case ValueType::kFloat: return add(ArrowType::kDouble);
-      case ValueType::kList: return add(ArrowType::kList);
-      default: return add(arrow_millis(value).is_null() ? ArrowType::kUtf8 : ArrowType::kDateMillis);
+    if (value.is_null()) return;
+    common = common == ValueType::kNull || common == value.type() ? value.type() : ValueType::kString;
+    fits_millis = fits_millis && !arrow_time(value, kArrowMillis).is_null();
+    fits_micros = fits_micros && !arrow_time(value, kArrowMicros).is_null();
+    fits_nanos = fits_nanos && !arrow_time(value, kArrowNanos).is_null();
+  }
+
+  ArrowType type() const {
+    switch (common) {
+      case ValueType::kBoolean: return ArrowType::kBool;
+      case ValueType::kInteger: return ArrowType::kInt64;
+      case ValueType::kFloat: return ArrowType::kDouble;
+      case ValueType::kList: return ArrowType::kList;
+      case ValueType::kDate: return fits_millis ? ArrowType::kDateMillis : ArrowType::kUtf8;
+      case ValueType::kDateTime:
+      case ValueType::kLocalDateTime: return fits_micros || fits_nanos ? ArrowType::kTimestamp : ArrowType::kUtf8;
+      default: return ArrowType::kUtf8;
     }
   }
-  void add(ArrowType other) { type = std::exchange(seen, true) && type != other ? ArrowType::kUtf8 : other; }
 
-  ArrowType type = ArrowType::kUtf8;
-  bool seen = false;
+  ValueType common = ValueType::kNull;
+  bool fits_millis = true, fits_micros = true, fits_nanos = true;
 };
+
+// A property must not take a column of the format, nor the column to which such a property has moved.
+std::string arrow_column_name(const std::string& key) {
+  constexpr std::string_view kOwnColumns[] = {"<id>", "labels", "<source.id>", "<target.id>", "<type>"};
+  const std::string_view stem = std::string_view(key).substr(0, key.find_last_not_of('_') + 1);
+  return std::ranges::count(kOwnColumns, stem) > 0 ? key + "_" : key;
+}
 
 enum class ArrowSource : uint8_t { kDatabase, kGraph, kStatement };
 
@@ -57,12 +77,12 @@ class ArrowExport {
   // As in APOC, each batch is a complete stream with its own schema.
   Rows to_streams() {
     std::vector<Row> streams;
-    while (written_ < rows_.size()) {
+    each_batch([&](const Batch& batch) {
       ArrowWriter writer(context_, fields_, ArrowWriter::Format::kStream);
-      write_next_batch(writer);
+      write_batch(batch, writer);
       writer.finish();
       streams.push_back({Value::bytes(writer.take_bytes())});
-    }
+    });
     return make_rows(std::move(streams));
   }
 
@@ -70,10 +90,11 @@ class ArrowExport {
     ExportFile file(context_, name.as_string());
     ArrowWriter writer(context_, fields_, ArrowWriter::Format::kFile);
     size_t batches = 0;
-    for (; written_ < rows_.size(); ++batches) {
-      write_next_batch(writer);
+    each_batch([&](const Batch& batch) {
+      ++batches;
+      write_batch(batch, writer);
       file.append(writer.take_bytes());
-    }
+    });
     writer.finish();
     file.append(writer.take_bytes());
     file.finish();
@@ -84,6 +105,23 @@ class ArrowExport {
   }
 
  private:
+  using Batch = std::vector<Map>;
+
+  void each_row(const std::function<void(Map)>& visit) const {
+    for (const Value& row : rows_) visit(cells_of(row));
+    for (const EntitySequence* entities : {&graph_.nodes(), &graph_.relationships()})
+      for (const Value& entity : *entities) visit(cells_of(entity));
+  }
+
+  void each_batch(const std::function<void(const Batch&)>& visit) const {
+    Batch batch;
+    each_row([&](Map cells) {
+      batch.push_back(std::move(cells));
+      if (std::ssize(batch) == batch_size_) visit(std::exchange(batch, {}));
+    });
+    if (!batch.empty()) visit(batch);
+  }
+
   void read_statement(std::string_view text) {
     const auto statement = start_nested(context_, text, config_.map("params"), QueryType::kRead);
     for (const std::string& name : statement->columns()) column_of(name);
@@ -95,15 +133,12 @@ class ArrowExport {
   }
 
   void read_graph(ArrowSource source, const Value& given) {
-    Subgraph part(context_);
-    if (source == ArrowSource::kDatabase) part.add_database();
+    if (source == ArrowSource::kDatabase) graph_.add_database();
     else if (given.type() == ValueType::kMap && !option_of(given, "nodes").is_null())
-      part.add(make_list({option_of(given, "nodes"), option_of(given, "relationships")}));
+      graph_.add(make_list({option_of(given, "nodes"), option_of(given, "relationships")}));
     else throw_error(ErrorCode::kArgument, "The graph must be a map with `nodes`, and optionally `relationships`");
-    rows_ = part.nodes();
-    rows_.insert(rows_.end(), part.relationships().begin(), part.relationships().end());
-    nodes_ = part.nodes().size();
-    relationships_ = part.relationships().size();
+    nodes_ = graph_.nodes().size();
+    relationships_ = graph_.relationships().size();
     source_ = fmt::format("graph: nodes({}), rels({})", nodes_, relationships_);
   }
 
@@ -121,7 +156,7 @@ class ArrowExport {
       cells.emplace_back("<type>", names[0]);
     }
     const Value properties = any_properties(context_, row);
-    cells.insert(cells.end(), properties.as_map().begin(), properties.as_map().end());
+    for (const auto& [key, value] : properties.as_map()) cells.emplace_back(arrow_column_name(key), value);
     return cells;
   }
 
@@ -133,26 +168,33 @@ class ArrowExport {
 
   void choose_types() {
     std::map<size_t, CommonArrowType> types, item_types;
-    for (const Value& row : rows_) {
-      for (const auto& [name, value] : cells_of(row)) {
+    each_row([&](const Map& cells) {
+      for (const auto& [name, value] : cells) {
         const size_t column = column_of(name);
         types[column].add(value);
         if (value.type() != ValueType::kList) continue;
         WorkMeter::steps(value.list_size());
         for (CommonArrowType& common = item_types[column]; const Value& item : value.items()) common.add(item);
       }
+    });
+    for (const auto& [column, common] : types) {
+      ArrowField& field = fields_[column];
+      field.type = common.type();
+      const CommonArrowType& scalar = field.type == ArrowType::kList ? item_types[column] : common;
+      if (scalar.type() != ArrowType::kList) field.item = scalar.type();
+      field.in_utc = scalar.common == ValueType::kDateTime;
+      field.in_nanoseconds = !scalar.fits_micros;
     }
-    for (const auto& [column, common] : types) fields_[column].type = common.type;
-    for (const auto& [column, common] : item_types)
-      if (common.type != ArrowType::kList) fields_[column].item = common.type;
   }
 
   Value as_cell(const Value& value, const ArrowField& field) const {
     if (value.is_null()) return value;
-    if (field.type == ArrowType::kDateMillis) return arrow_millis(value);
+    if (field.type == ArrowType::kDateMillis) return arrow_time(value, kArrowMillis);
+    if (field.type == ArrowType::kTimestamp)
+      return arrow_time(value, field.in_nanoseconds ? kArrowNanos : kArrowMicros);
     if (field.type == ArrowType::kList) {
       List items;
-      for (const Value& item : value.items()) push(context_, as_cell(item, {"", field.item}), &items);
+      for (const Value& item : value.items()) push(context_, as_cell(item, field.item_field()), &items);
       return make_list(std::move(items));
     }
     if (field.type != ArrowType::kUtf8) return value;
@@ -160,12 +202,13 @@ class ArrowExport {
     return Value::string(has_entities ? json_of_value(context_, value) : field_text(context_, value));
   }
 
-  void write_next_batch(ArrowWriter& writer) {
-    const size_t count = std::min(rows_.size() - written_, static_cast<size_t>(batch_size_));
+  void write_batch(const Batch& batch, ArrowWriter& writer) {
+    const size_t count = batch.size();
+    written_ += count;
     room_for_many(context_, count, (fields_.size() + 1) * sizeof(Value));
     std::vector<List> columns(fields_.size(), List(count));
     for (size_t row = 0; row < count; ++row) {
-      for (const auto& [name, value] : cells_of(rows_[written_++])) {
+      for (const auto& [name, value] : batch[row]) {
         const size_t column = columns_.at(name);
         columns[column][row] = as_cell(value, fields_[column]);
       }
@@ -177,7 +220,8 @@ class ArrowExport {
   const ApocConfig config_;
   const int64_t batch_size_ = config_.integer("batchSize", 2000);
   const env::Duration begun_ = context_.monotonic();
-  List rows_;  // entities, or a map for each row of a statement
+  ExportedGraph graph_{context_};
+  List rows_;  // a map for each row of a statement
   std::vector<ArrowField> fields_;
   std::map<std::string, size_t> columns_;  // positions in fields_
   std::string source_;

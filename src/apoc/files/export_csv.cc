@@ -1,11 +1,21 @@
 // The format of apoc.export.csv.
+#include <absl/strings/numbers.h>
 #include <absl/strings/str_replace.h>
+#include <fmt/format.h>
 
 #include "apoc/files/export.h"
+#include "base/utf8.h"
 #include "cypher/functions/entities.h"
+#include "cypher/functions/unicode.h"
 
 namespace graft::cypher::apoc {
 namespace {
+
+bool is_spreadsheet_formula(const std::string& text) {
+  double number = 0;
+  return text.size() > 1 && std::string_view("=+-@\t\r").find(text[0]) != std::string_view::npos &&
+         !absl::SimpleAtod(text, &number);
+}
 
 class CsvExport {
  public:
@@ -34,7 +44,7 @@ class CsvExport {
   }
 
   // One table, with the columns of nodes to the left of those of relationships.
-  void write_table(const Subgraph& graph) {
+  void write_table(const ExportedGraph& graph) {
     const Types of_nodes = property_types(context_, graph.nodes()),
                 of_links = property_types(context_, graph.relationships());
     const bool typed = out_.config.flag("useTypes", false);
@@ -43,6 +53,11 @@ class CsvExport {
     end_line();
     for (const Value& node : graph.nodes()) {
       const std::string labels = joined_labels(context_, node, ":");
+      for (const Value& label : sorted_labels_or_type(context_, node)) {
+        if (label.as_string().find(':') != std::string_view::npos)
+          out_.warn("A label with a colon reads as several labels: export with bulkImport, or as JSON.",
+                    label.as_string());
+      }
       identity(node);
       field(labels.empty() ? "" : ":" + labels);
       properties(node, of_nodes);
@@ -58,10 +73,12 @@ class CsvExport {
   }
 
   // A file for each type or combination of labels, with the headers that bulk importers read.
-  void write_files(const List& entities, bool nodes) {
-    std::map<std::string, List> files;
-    for (const Value& entity : entities)
-      push(context_, entity, &files[(nodes ? "nodes." : "relationships.") + joined_labels(context_, entity, ".")]);
+  void write_files(const EntitySequence& entities, bool nodes) {
+    std::map<std::string, EntitySequence> files;
+    for (const Value& entity : entities) {
+      const std::string name = absl::StrReplaceAll(joined_labels(context_, entity, "."), {{"/", "_"}});
+      files[(nodes ? "nodes." : "relationships.") + name].add(entity);
+    }
     const bool header_apart = out_.config.flag("separateHeader", false);
     array_delimiter_ = out_.config.text("arrayDelim", ";");
     for (const auto& [name, members] : files) {
@@ -74,7 +91,7 @@ class CsvExport {
       for (const Value& entity : members) {
         identity(entity);
         properties(entity, types);
-        if (nodes) field(joined_labels(context_, entity, array_delimiter_));
+        if (nodes) field(joined_items(sorted_labels_or_type(context_, entity)));
         end_entity(entity);
       }
     }
@@ -90,15 +107,30 @@ class CsvExport {
     skip(1);
     const bool needed = text.empty() ? marks_nulls_ : text.find_first_of(delimiter_ + "\"\r\n") != std::string::npos;
     const bool quoted = quotes_ == "always" || (quotes_ == "ifNeeded" && needed);
+    if (needed && !quoted)
+      out_.warn("A value cannot be read back without quotation marks: set quotes to 'ifNeeded'.", text);
+    if (is_spreadsheet_formula(text))
+      out_.warn("A spreadsheet would run a value as a formula. For one, use lgraph_export --spreadsheet.", text);
     out_.write(quoted ? '"' + absl::StrReplaceAll(text, {{"\"", "\"\""}}) + '"' : text);
   }
   void value(const Value& one) {
     if (one.is_null() && marks_nulls_) return skip(1);
     if (one.type() != ValueType::kList || array_delimiter_.empty()) return field(field_text(context_, one));
+    field(joined_items(one.items()));
+  }
+  // The importers know no escape for the delimiter of a list.
+  std::string joined_items(Arguments items) const {
     std::string text;
-    for (size_t i = 0; i < one.list_size(); ++i)
-      append(context_, (i == 0 ? "" : array_delimiter_) + field_text(context_, one.list_item(i)), &text);
-    field(text);
+    for (size_t i = 0; i < items.size(); ++i) {
+      const std::string item = field_text(context_, items[i]);
+      if (!array_delimiter_.empty() && find_text(item, array_delimiter_) != std::string::npos)
+        throw_error(ErrorCode::kArgument,
+                    fmt::format("The label or list item '{}' contains the arrayDelim, so an import would split it: set "
+                                "arrayDelim to a character that does not occur in the data",
+                                abbreviated(item, 100)));
+      append(context_, (i == 0 ? "" : array_delimiter_) + item, &text);
+    }
+    return text;
   }
   void end_line() {
     out_.write("\n");
@@ -114,7 +146,12 @@ class CsvExport {
     for (const std::string_view name : split_text(fixed, " ")) field(std::string(name));
     for (const auto& [key, type] : types) {
       const bool is_text = type == "string" || (type.ends_with("[]") && array_delimiter_.empty());
-      field(typed && !is_text ? key + ":" + type : key);
+      // Importers take the text after the last colon for the type.
+      const bool states_type = typed && (!is_text || key.find(':') != std::string::npos);
+      field(states_type ? fmt::format("{}:{}", key, is_text ? "string" : type) : key);
+      constexpr std::string_view kOwnColumns[] = {"_id", "_labels", "_start", "_end", "_type"};
+      if (array_delimiter_.empty() && std::ranges::count(kOwnColumns, key) > 0)
+        out_.warn("A property is named like a column of the format: export with bulkImport, or as JSON.", key);
     }
   }
   void identity(const Value& entity) {
@@ -125,7 +162,18 @@ class CsvExport {
   }
   void properties(const Value& entity, const Types& types) {
     const Value all = any_properties(context_, entity);
-    for (const auto& column : types) value(option_of(all, column.first));
+    for (const auto& [key, type] : types) {
+      const Value one = option_of(all, key);
+      if (!array_delimiter_.empty()) warn_if_import_differs(key, type, one);
+      value(one);
+    }
+  }
+  void warn_if_import_differs(const std::string& key, const std::string& type, const Value& one) {
+    if (one.is_null() ? type.starts_with("string") : is_empty_list(one))
+      out_.warn("An import cannot tell a missing property from an empty text or list. lgraph_export keeps both.", key);
+    else if (!one.is_null() && (exported_type(one) != type || one.type() == ValueType::kBytes ||
+                                one.type() == ValueType::kVector || one.type() == ValueType::kUuid))
+      out_.warn("A property has mixed types, or a type that an import reads as text. lgraph_export keeps types.", key);
   }
 
   Export& out_;
@@ -138,7 +186,7 @@ class CsvExport {
 
 }  // namespace
 
-void write_csv_graph(const Subgraph& graph, Export& out) {
+void write_csv_graph(const ExportedGraph& graph, Export& out) {
   CsvExport csv(out);
   if (!out.config.flag("bulkImport", false)) return csv.write_table(graph);
   csv.write_files(graph.nodes(), true);

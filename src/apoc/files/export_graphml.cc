@@ -9,13 +9,6 @@
 namespace graft::cypher::apoc {
 namespace {
 
-// Leaves out the characters that XML cannot hold.
-std::string xml_escaped(std::string text) {
-  std::erase_if(text, [](unsigned char c) { return c < ' ' && c != '\t' && c != '\n' && c != '\r'; });
-  return absl::StrReplaceAll(
-      text, {{"&", "&amp;"}, {"<", "&lt;"}, {">", "&gt;"}, {"\r", "&#xd;"}, {"\ufffe", ""}, {"\uffff", ""}});
-}
-
 std::string graphml_type(const std::string& type) {
   const std::string item = type.substr(0, type.find('['));
   return item == "long" || item == "double" || item == "boolean" ? item : "string";
@@ -25,13 +18,13 @@ class GraphmlExport {
  public:
   explicit GraphmlExport(Export& out) : out_(out) {}
 
-  void write(const Subgraph& graph) {
+  void write(const ExportedGraph& graph) {
     out_.write(fmt::format(R"(<?xml version="1.0" encoding="UTF-8"?>
 <graphml xmlns="{0}" xmlns:xsi="{1}" xsi:schemaLocation="{0} {0}/1.0/graphml.xsd">
 )",
                            "http://graphml.graphdrawing.org/xmlns", "http://www.w3.org/2001/XMLSchema-instance"));
-    keys(graph.nodes(), "node", node_key_);
-    keys(graph.relationships(), "edge", edge_key_);
+    node_ids_ = declare_keys(graph.nodes(), "node", node_key_);
+    edge_ids_ = declare_keys(graph.relationships(), "edge", edge_key_);
     out_.write("<graph id=\"G\" edgedefault=\"directed\">\n");
     for (const Value& one : graph.nodes()) node(one);
     for (const Value& one : graph.relationships()) edge(one);
@@ -39,8 +32,20 @@ class GraphmlExport {
   }
 
  private:
+  using KeyIds = std::map<std::string, std::string>;  // by the property's name
+
+  std::string xml_escaped(const std::string& text) {
+    std::string kept = absl::StrReplaceAll(text, {{"\ufffe", ""}, {"\uffff", ""}});
+    std::erase_if(kept, [](unsigned char c) { return c < ' ' && c != '\t' && c != '\n' && c != '\r'; });
+    if (kept.size() != text.size())
+      out_.warn("Control characters were left out, because XML cannot hold them. JSON keeps them.", kept);
+    return absl::StrReplaceAll(kept, {{"&", "&amp;"}, {"<", "&lt;"}, {">", "&gt;"}, {"\r", "&#xd;"}});
+  }
+
   void attribute(std::string_view name, const std::string& text) {
-    out_.write(fmt::format(R"( {}="{}")", name, absl::StrReplaceAll(xml_escaped(text), {{"\"", "&quot;"}})));
+    out_.write(
+        fmt::format(R"( {}="{}")", name,
+                    absl::StrReplaceAll(xml_escaped(text), {{"\"", "&quot;"}, {"\n", "&#xa;"}, {"\t", "&#x9;"}})));
   }
   void data(const std::string& key, const std::string& text) {
     out_.write("<data");
@@ -48,21 +53,29 @@ class GraphmlExport {
     out_.write(fmt::format(">{}</data>", xml_escaped(text)));
   }
 
-  void keys(const List& entities, const char* element, const char* label_key) {
-    std::map<std::string, std::string> types = property_types(context_, entities);
-    if (!entities.empty()) types[label_key] = "string";
-    if (gephi_) types["TYPE"] = "string";
-    for (const auto& [key, type] : types) {
+  // A key's id is the property's name, unless the format or a key of the nodes has taken that id.
+  KeyIds declare_keys(const EntitySequence& entities, const char* element, const std::string& label_key) {
+    std::map<std::string, std::pair<std::string, std::string>> keys;  // names and types by id
+    if (!entities.empty()) keys[label_key] = {label_key, "string"};
+    if (gephi_) keys.insert({{"TYPE", {"TYPE", "string"}}, {"label", {"label", "string"}}});
+    KeyIds ids;
+    for (const auto& [name, type] : property_types(context_, entities)) {
+      std::string id = name;
+      while (keys.contains(id) || !taken_ids_.insert(xml_escaped(id)).second) append(context_, "_", &id);
+      keys[id] = {name, type};
+      ids[name] = id;
+    }
+    for (const auto& [id, key] : keys) {
+      const auto& [name, type] = key;
       out_.write("<key");
-      attribute("id", key);
+      attribute("id", id);
       attribute("for", element);
-      attribute("attr.name", key);
-      if (out_.config.flag("useTypes", false)) {
-        if (type.ends_with("[]")) attribute("attr.type", "string");
-        attribute(type.ends_with("[]") ? "attr.list" : "attr.type", graphml_type(type));
-      }
+      attribute("attr.name", name);
+      if (typed_ && type.ends_with("[]")) attribute("attr.type", "string");
+      if (typed_) attribute(type.ends_with("[]") ? "attr.list" : "attr.type", graphml_type(type));
       out_.write("/>\n");
     }
+    return ids;
   }
 
   std::string caption(const Value& properties) const {
@@ -79,6 +92,14 @@ class GraphmlExport {
     const std::string labels = joined_labels(context_, entity, ":");
     out_.write(fmt::format(R"(<node id="n{}")", signed_id(entity)));
     if (!labels.empty() && !tinkerpop_) attribute("labels", ":" + labels);
+    const List names = sorted_labels_or_type(context_, entity);
+    const auto is_ambiguous = [](std::string_view name) {
+      return name.find(':') != std::string_view::npos || trim(name, TrimSide::kBoth) != name;
+    };
+    if (std::ranges::any_of(names, is_ambiguous, &Value::as_string)) {
+      attribute("labelList", field_text(context_, Value::list(names)));
+      out_.warn("Only Graft's apoc.import.graphml reads a label with a colon or with outer spaces unchanged.", labels);
+    }
     out_.write(">");
     if (!labels.empty()) data(gephi_ ? "TYPE" : node_key_, tinkerpop_ ? labels : ":" + labels);
     if (!labels.empty() && gephi_) data("label", caption(any_properties(context_, entity)));
@@ -107,12 +128,12 @@ class GraphmlExport {
       throw_error(ErrorCode::kArgument,
                   fmt::format("The {} node {} has no property '{}'", side, signed_id(entity), key));
     attribute(side, field_text(context_, id));
-    attribute(side + "Type", graphml_type(property_types(context_, {entity})[key]));
+    attribute(side + "Type", graphml_type(exported_type(id)));
   }
 
   void end(const Value& entity, const char* tag) {
     for (const Value all = any_properties(context_, entity); const auto& [key, value] : all.as_map())
-      data(key, field_text(context_, value));
+      data((entity.type() == ValueType::kNode ? node_ids_ : edge_ids_).at(key), field_text(context_, value));
     out_.write(tag);
     out_.count(entity);
     out_.end_row();
@@ -124,10 +145,13 @@ class GraphmlExport {
   const bool gephi_ = variant_ == "gephi", tinkerpop_ = variant_ == "tinkerpop";
   const char* const node_key_ = tinkerpop_ ? "labelV" : "labels";
   const char* const edge_key_ = tinkerpop_ ? "labelE" : "label";
+  const bool typed_ = out_.config.flag("useTypes", false);
+  std::set<std::string> taken_ids_{"labels", "label", node_key_, edge_key_};
+  KeyIds node_ids_, edge_ids_;
 };
 
 }  // namespace
 
-void write_graphml(const Subgraph& graph, Export& out) { GraphmlExport(out).write(graph); }
+void write_graphml(const ExportedGraph& graph, Export& out) { GraphmlExport(out).write(graph); }
 
 }  // namespace graft::cypher::apoc

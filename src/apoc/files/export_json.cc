@@ -22,7 +22,7 @@ class JsonExport {
     out_.write(array_ ? "]" : "");
   }
 
-  void write_graph(const Subgraph& graph) {
+  void write_graph(const ExportedGraph& graph) {
     const bool divided = keyed_ || format_ == "JSON";
     const char* const separator = divided || array_ ? "," : "\n";
     out_.write(keyed_ ? R"({"nodes":{)" : divided ? R"({"nodes":[)" : array_ ? "[" : "");
@@ -88,7 +88,7 @@ class JsonExport {
 
 }  // namespace
 
-void write_json_graph(const Subgraph& graph, Export& out) { JsonExport(out).write_graph(graph); }
+void write_json_graph(const ExportedGraph& graph, Export& out) { JsonExport(out).write_graph(graph); }
 void write_json_rows(NestedStatement& statement, Export& out) { JsonExport(out).write_rows(statement); }
 
 }  // namespace graft::cypher::apoc

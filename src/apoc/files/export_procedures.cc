@@ -4,15 +4,14 @@
 #include "apoc/files/contents.h"
 #include "apoc/files/cypher_script.h"
 #include "apoc/files/export.h"
-#include "cypher/functions/unicode.h"
 
 namespace graft::cypher::apoc {
 namespace {
 
 // source: database, data, graph or statement.
-Subgraph exported_part(const ProcedureCall& call, std::string_view source) {
+ExportedGraph exported_part(const ProcedureCall& call, std::string_view source) {
   const Row& a = call.arguments;
-  Subgraph part(call.query);
+  ExportedGraph part(call.query);
   if (source == "database") part.add_database();
   if (source == "statement") part.add_result(a[0].as_string(), ApocConfig(a.back()).map("params"));
   if (source == "data") part.add(make_list({a[0], a[1]}));
@@ -27,7 +26,7 @@ std::string source_text(std::string_view source, size_t nodes, size_t relationsh
 
 struct ExportFormat {
   const char *name, *title;
-  void (*write_graph)(const Subgraph&, Export&) = nullptr;  // null: Cypher, whose result has other columns
+  void (*write_graph)(const ExportedGraph&, Export&) = nullptr;  // null: Cypher, whose result has other columns
   void (*write_rows)(NestedStatement&, Export&) = nullptr;  // null: a statement stands for the entities in its result
 };
 
@@ -39,54 +38,28 @@ Rows export_text(const ProcedureCall& call, std::string_view source, const Expor
     format.write_rows(*statement, out);
     return make_rows(out.finish());
   }
-  const Subgraph part = exported_part(call, source);
+  const ExportedGraph part = exported_part(call, source);
   Export out(call, format.name, source_text(source, part.nodes().size(), part.relationships().size()));
   format.write_graph(part, out);
   return make_rows(out.finish());
 }
 
-std::string script_text(const Export& out, const std::vector<std::string>& statements, size_t per_transaction) {
-  const std::string format = to_lower(out.config.text("format", "cypher-shell"));
-  const bool plain = format == "plain", old = format == "neo4j-shell";
-  if (!plain && !old && format != "cypher-shell")
-    throw_error(ErrorCode::kArgument, "The format must be cypher-shell, neo4j-shell or plain");
-  std::string text;
-  for (size_t i = 0; i < statements.size(); ++i) {
-    if (!plain && i % per_transaction == 0) text += old ? "BEGIN\n" : ":begin\n";
-    append(out.context, statements[i] + ";\n", &text);
-    if (!plain && ((i + 1) % per_transaction == 0 || i + 1 == statements.size()))
-      text += old ? "COMMIT\n" : ":commit\n";
-  }
-  return text;
-}
-
-Rows export_script(const ProcedureCall& call, std::string_view source, const CypherScript& script) {
-  Export out(call, "cypher", source_text(source, script.nodes.size(), script.relationships.size()));
-  if (to_lower(out.config.text("cypherFormat", "create")) != "create")
-    throw_error(ErrorCode::kArgument, "The only cypherFormat is 'create'");
-  const bool separate = out.config.flag("separateFiles", false);
-  const auto write = [&](const char* part, const std::vector<std::string>& statements, int64_t per_transaction) {
-    const std::string text = script_text(out, statements, static_cast<size_t>(per_transaction));
-    if (separate && out.streams()) return Value::string(text);
-    if (separate) out.begin_file(part);
-    out.write(text);
-    return Value();
-  };
-  // Neo4j does not change schema and data in one transaction, so each statement of the cleanup has its own.
-  const Value nodes = write("nodes", script.nodes, out.batch_size),
-              schema = write("schema", script.schema, out.batch_size),
-              relationships = write("relationships", script.relationships, out.batch_size),
-              cleanup = write("cleanup", script.cleanup, 1);
-  enum : uint8_t { kFile, kSource, kFormat, kTime = 6, kData = 11 };
+Rows export_script(const ProcedureCall& call, std::string_view source, ExportedGraph part, bool whole_schema) {
+  part.add_end_nodes();
+  part.sort();
+  Export out(call, "cypher", "");
+  const ScriptParts parts = write_cypher_script(part, whole_schema, out);
+  enum : uint8_t { kFile = 0, kFormat = 2, kTime = 6, kData = 11 };
   const Row done = out.finish()[0];
-  return make_rows({{done[kFile], count_value(1), done[kSource], done[kFormat], count_value(script.nodes.size()),
-                     count_value(script.relationships.size()), count_value(script.properties), done[kTime],
-                     count_value(script.nodes.size() + script.relationships.size()), Value::integer(out.batch_size),
-                     separate ? Value() : done[kData], nodes, relationships, schema, cleanup}});
+  return make_rows(
+      {{done[kFile], count_value(1), Value::string(source_text(source, out.nodes, out.relationships)), done[kFormat],
+        count_value(out.nodes), count_value(out.relationships), count_value(out.properties), done[kTime],
+        count_value(out.nodes + out.relationships), Value::integer(out.batch_size),
+        parts.nodes.is_null() ? done[kData] : Value(), parts.nodes, parts.relationships, parts.schema, parts.cleanup}});
 }
 
 Rows export_schema(const ProcedureCall& call) {
-  return export_script(call, "database", make_schema_script(call.query));
+  return export_script(call, "database", ExportedGraph(call.query), /*whole_schema=*/true);
 }
 
 }  // namespace
@@ -105,7 +78,7 @@ void add_export_procedures(ProcedureRegistry& registry) {
     const bool is_script = format.write_graph == nullptr;
     const auto add = [&](const char* start, const char* source, const char* subject) {
       const auto body = [=](const ProcedureCall& call) {
-        return is_script ? export_script(call, source, make_cypher_script(call.query, exported_part(call, source)))
+        return is_script ? export_script(call, source, exported_part(call, source), /*whole_schema=*/false)
                          : export_text(call, source, format);
       };
       add_procedures(

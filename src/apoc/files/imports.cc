@@ -163,37 +163,62 @@ class CsvImport : GraphImport {
     return text[0];
   }
 
-  // Plain RFC 4180. The reader of LOAD CSV would take backslashes for escapes, and has a fixed quotation mark.
+  bool ends_field(std::string_view rest) const {
+    return rest.empty() || rest[0] == delimiter_ || rest[0] == '\n' || rest[0] == '\r';
+  }
+
+  // Reads up to the closing quotation mark. Like APOC, it keeps inner marks that are not doubled, as in "a \"b\" c".
+  std::string take_quoted(std::string_view* text) const {
+    std::string field;
+    for (bool in_inner_pair = false;; field += quote_) {
+      const size_t mark = text->find(quote_);
+      if (mark == std::string_view::npos) throw_error(ErrorCode::kArgument, "The CSV file ends inside quotation marks");
+      append(context_, text->substr(0, mark), &field);
+      text->remove_prefix(mark + 1);
+      if (text->starts_with(quote_) && !(in_inner_pair && ends_field(text->substr(1)))) {
+        text->remove_prefix(1);
+        continue;
+      }
+      const size_t next = text->find_first_of(std::string{quote_, delimiter_, '\n'});
+      const bool has_later_mark = next != std::string_view::npos && (*text)[next] == quote_;
+      const bool escaped = field.ends_with('\\');
+      if (ends_field(*text) ? !(escaped && in_inner_pair) : !(escaped || in_inner_pair || has_later_mark)) return field;
+      in_inner_pair = !in_inner_pair;
+    }
+  }
+
+  // RFC 4180. The reader of LOAD CSV would take backslashes for escapes, and has a fixed quotation mark.
   std::vector<std::string> take_line(std::string_view* text) const {
     std::vector<std::string> fields(1);
-    for (bool quoted = false; quoted || !text->empty(); context_.tick()) {
-      if (text->empty()) throw_error(ErrorCode::kArgument, "The CSV file ends inside quotation marks");
+    for (; !text->empty(); context_.tick()) {
       const char c = text->front();
       text->remove_prefix(1);
-      if (c == quote_ && quoted && text->starts_with(quote_)) text->remove_prefix(1), fields.back() += c;
-      else if (c == quote_ && (quoted || fields.back().empty())) quoted = !quoted;
-      else if (c == '\n' && !quoted) break;
-      else if (c == delimiter_ && !quoted) fields.emplace_back();
-      else if (c != '\r' || quoted) fields.back() += c;
+      if (c == quote_ && fields.back().empty()) fields.back() = take_quoted(text);
+      else if (c == '\n') break;
+      else if (c == delimiter_) fields.emplace_back();
+      else if (c != '\r') fields.back() += c;
     }
     return fields;
   }
 
   void add_file(std::string_view text, const ApocConfig& file, bool nodes) {
-    static const RE2 form(R"(\x{feff}?([^:]*)(?::(\w+))?(?:\{ *(?:crs|timezone) *: *(.*)\})?(\(.*\))?(\[\])?)");
+    static const RE2 form(R"(([^:]*)(?::(\w+))?(?:\{ *(?:crs|timezone) *: *(.*)\})?(\(.*\))?(\[\])?)"),
+        with_colons(R"((?s)(.*):(\w+)(\[\])?)");
+    if (constexpr std::string_view kMark = "\ufeff"; text.starts_with(kMark)) text.remove_prefix(kMark.size());
     if (valid_utf8_bytes(text) != text.size()) throw_error(ErrorCode::kArgument, "The CSV file must be in UTF-8");
     std::vector<Column> columns;
     for (const std::string& header : take_line(&text)) {
       Column& c = columns.emplace_back();
       if (header.size() > kMaxHeaderBytes) throw_error(ErrorCode::kArgument, "A column's header has at most 128 KiB");
       WorkMeter::steps(header.size());
-      if (!RE2::FullMatch(header, form, &c.name, &c.type, &c.system, &c.space, &c.brackets))
+      if (!RE2::FullMatch(header, form, &c.name, &c.type, &c.system, &c.space, &c.brackets) &&
+          !RE2::FullMatch(header, with_colons, &c.name, &c.type, &c.brackets))
         throw_error(ErrorCode::kArgument, "The header '" + abbreviated(header, 100) + "' must have the form name:type");
     }
     for (int64_t line = 2; !text.empty(); ++line) {
       const std::vector<std::string> fields = take_line(&text);
       if (line <= config_.integer("skipLines", 1) || (fields.size() == 1 && fields[0].empty())) continue;
-      if (fields.size() != columns.size())
+      if (fields.size() < columns.size())  // APOC ignores surplus fields
         throw_error(ErrorCode::kArgument,
                     fmt::format("Row {} has {} fields, but the header has {}", line, fields.size(), columns.size()));
       add_row(columns, fields, file, nodes);
@@ -343,7 +368,8 @@ class GraphmlImport : GraphImport {
       if (child->name != "data") continue;
       const std::string id = attributes_of(child).text("key"), text = xml_text(*child);
       const Key key = keys.contains(id) ? keys.at(id) : Key{id};
-      if (reads_labels && id == (node ? "labels" : "label")) names = trim(text, ": \n", TrimSide::kBoth);
+      if (reads_labels && names.empty() && id == (node ? "labels" : "label"))
+        names = trim(text, ": \n", TrimSide::kBoth);
       else properties.set(key.name, value_of(key, text));
     }
     if (!node) {
@@ -355,6 +381,8 @@ class GraphmlImport : GraphImport {
     List labels;
     for (const std::string_view label : split_text(names, ":"))
       labels.push_back(Value::string(trim(label, TrimSide::kBoth)));
+    if (reads_labels && !a.value("labelList").is_null())
+      labels = list_argument(parsed_if_text(context_, a.value("labelList")));
     ids_[a.text("id")] = add_node(labels, properties.build());
   }
 
