@@ -3,7 +3,7 @@ FROM rust:1-bookworm AS build
 COPY --from=node:24-bookworm-slim /usr/local/ /usr/local/
 WORKDIR /graft
 # The packages come before the sources, so that a changed source does not install them again.
-COPY scripts/setup scripts/toolchain scripts/conda-install scripts/packages.txt scripts/
+COPY scripts/setup scripts/apt-install scripts/toolchain scripts/conda-install scripts/packages.txt scripts/
 RUN scripts/setup
 COPY . .
 # The number of compilers that run at once. The default depends on cores and memory.
