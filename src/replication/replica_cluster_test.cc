@@ -1,4 +1,4 @@
-// Several members in one process, over real sockets and files: election, failover, membership, snapshots.
+// Several members in one process: election, failover, membership, snapshots.
 
 #include <array>
 
@@ -57,6 +57,8 @@ class ClusterTest : public ReplicaTest {
   }
 };
 
+using RealClusterTest = WithRealDoors<ClusterTest>;
+
 TEST_F(ClusterTest, ThreeFoundersElectAndReplicate) {
   start_three();
   for (int i = 0; i < 50; ++i) write_somewhere(i);
@@ -66,7 +68,7 @@ TEST_F(ClusterTest, ThreeFoundersElectAndReplicate) {
 }
 
 // Others commit between the parts of a large transaction, and it takes effect on all members as a whole.
-TEST_F(ClusterTest, OthersWriteBetweenThePartsOfALargeTransaction) {
+TEST_F(RealClusterTest, OthersWriteBetweenThePartsOfALargeTransaction) {
   for (raft::MemberId id = 1; id <= 3; ++id) {
     add(id, members(3)).large_bytes = 2000;
     ASSERT_TRUE(node(id - 1).start().ok());
@@ -138,7 +140,7 @@ TEST_F(ClusterTest, BookmarksAndLinearizableReadsOnFollowers) {
   }
 }
 
-TEST_F(ClusterTest, KilledLeaderIsReplacedAndNothingIsLost) {
+TEST_F(RealClusterTest, KilledLeaderIsReplacedAndNothingIsLost) {
   start_three();
   int written = 0;
   for (int round = 0; round < 3; ++round) {
@@ -184,7 +186,6 @@ TEST_F(ClusterTest, LeaderWhoseDiskHangsGivesLeadershipAway) {
   EXPECT_TRUE(eventually([&] { return old.replica().leader_hint() != old.id() && old.replica().leader_hint() != 0; }));
   write_somewhere(3);  // while the disk still hangs
   released->store(true);
-  released->notify_all();
   static_cast<void>(stuck.get());
   EXPECT_TRUE(all_equal(3));  // what the leader had sent on was not lost
 }
@@ -379,7 +380,7 @@ TEST_F(ClusterTest, ALostDirectoryIsRefused) {
   raft::MemberId lost = leader().id() == 1 ? 2 : 1;
   TestNode& n = node(lost - 1);
   n.kill();
-  std::filesystem::remove_all(n.directory());
+  remove_tree(n.directory());
   ASSERT_TRUE(n.start().ok());
   ASSERT_TRUE(eventually([&] { return n.replica().status().state == ReplicaState::kFailed; }))
       << n.replica().status().reason;
@@ -391,7 +392,7 @@ TEST_F(ClusterTest, ADirectoryCopiedFromAStoppedMemberIsUsed) {
   for (int i = 0; i < 20; ++i) write_somewhere(i);
   raft::MemberId source = leader().id() == 3 ? 2 : 3;
   node(source - 1).stop();
-  std::filesystem::copy(node(source - 1).directory(), root_ + "/node4", std::filesystem::copy_options::recursive);
+  SimulatedEnvironment::current().copy_directory(node(source - 1).directory(), environment_->root() + "/node4");
   ASSERT_TRUE(node(source - 1).start().ok());
   Status added = add_member(member(4));
   ASSERT_TRUE(added.ok()) << added.error().message;
@@ -399,24 +400,24 @@ TEST_F(ClusterTest, ADirectoryCopiedFromAStoppedMemberIsUsed) {
   write_somewhere(20);
   ASSERT_TRUE(eventually([&] { return votes(4); })) << node(3).replica().status().reason;
   EXPECT_TRUE(all_equal(21));
-  EXPECT_FALSE(std::filesystem::exists(root_ + "/node4/set-aside-1"));
+  EXPECT_FALSE(exists(node(3).directory() + "/set-aside-1"));
 }
 
 TEST_F(ClusterTest, ADirectoryCopiedFromARunningMemberIsSetAside) {
   start_three();
   for (int i = 0; i < 20; ++i) write_somewhere(i);
   raft::MemberId source = leader().id() == 3 ? 2 : 3;
-  std::filesystem::copy(node(source - 1).directory(), root_ + "/node4", std::filesystem::copy_options::recursive);
+  SimulatedEnvironment::current().copy_directory(node(source - 1).directory(), environment_->root() + "/node4");
   Status added = add_member(member(4));
   ASSERT_TRUE(added.ok()) << added.error().message;
   ASSERT_TRUE(add(4, members(4)).start().ok());
   ASSERT_TRUE(eventually([&] { return votes(4); })) << node(3).replica().status().reason;
   write_somewhere(20);
   EXPECT_TRUE(all_equal(21));
-  EXPECT_TRUE(std::filesystem::exists(root_ + "/node4/set-aside-1"));
+  EXPECT_TRUE(exists(node(3).directory() + "/set-aside-1"));
 }
 
-TEST_F(ClusterTest, ANewcomerIsFilledWhileWritesGoOn) {
+TEST_F(RealClusterTest, ANewcomerIsFilledWhileWritesGoOn) {
   ASSERT_TRUE(add(1, members(1)).start().ok());
   leader();
   std::atomic<uint64_t> written{0};

@@ -1,6 +1,5 @@
 // Entries that members cannot apply.
 
-#include "env/posix/file_system.h"
 #include "raft/log_file.h"
 #include "replication/commit/envelope.h"
 #include "replication/recovery/data_directory.h"
@@ -28,12 +27,11 @@ class DoubtTest : public ReplicaTest {
   }
   // All are down: each log gets the same entry, as if it had been replicated just before.
   raft::LogIndex append_everywhere(const std::string& bytes) {
-    env::PosixFileSystem fs;
     raft::LogIndex last = 0;
     raft::Term term = 0;
     std::vector<std::unique_ptr<raft::LogFile>> logs;
     for (auto& n : nodes_) {
-      logs.push_back(raft::LogFile::open(fs, n->directory() + "/log").value());
+      logs.push_back(raft::LogFile::open(files(), n->directory() + "/log").value());
       last = std::max(last, logs.back()->last_index());
       term = std::max(term, logs.back()->term(logs.back()->last_index()).value());
     }
@@ -83,7 +81,7 @@ TEST_F(DoubtTest, AnEntryOfANewerProgramWaitsForOne) {
     ASSERT_TRUE(n->start().ok());
     ASSERT_TRUE(eventually([&] { return n->replica().applied().position.index >= index; }))
         << n->replica().status().reason;
-    EXPECT_FALSE(std::filesystem::exists(n->directory() + "/damaged-1"));
+    EXPECT_FALSE(exists(n->directory() + "/damaged-1"));
   }
   write_somewhere(5);
   EXPECT_TRUE(eventually([&] { return everybody_has(6); }));
@@ -99,7 +97,7 @@ TEST_F(DoubtTest, AnEntryThatNobodyCanApplyEmptiesNobody) {
     EXPECT_TRUE(n->read(false).ok());
     EXPECT_EQ(n->nodes(), 5u);
     EXPECT_EQ(n->replica().status().state, ReplicaState::kServing);
-    EXPECT_FALSE(std::filesystem::exists(n->directory() + "/damaged-1"));
+    EXPECT_FALSE(exists(n->directory() + "/damaged-1"));
   }
 }
 

@@ -1,14 +1,11 @@
 // Members that lost, or can no longer trust, their log or their store, and get well by themselves.
 
 #include <cstring>
-#include <fstream>
-#include <iterator>
 #include <set>
 
 #include <gmock/gmock.h>
 
 #include "base/checksum.h"
-#include "env/posix/file_system.h"
 #include "graph/pages/layout.h"
 #include "raft/log_file.h"
 #include "replication/consensus/vote_file.h"
@@ -18,15 +15,12 @@
 namespace graft::replication {
 namespace {
 
-namespace stdfs = std::filesystem;
+std::string content_of(const std::string& path) { return TestEnvironment::current().files().read_file(path).value(); }
 
-std::string content_of(const stdfs::path& path) {
-  std::ifstream in(path, std::ios::binary);
-  return std::string(std::istreambuf_iterator<char>(in), {});
-}
-
-void write_content(const stdfs::path& path, const std::string& bytes) {
-  std::ofstream(path, std::ios::binary | std::ios::trunc) << bytes;
+// Writes in place, so that the file keeps its identity and is not taken for a copy.
+void write_content(const std::string& path, const std::string& bytes) {
+  const auto file = TestEnvironment::current().files().open(path, env::OpenMode::kCreate).value();
+  EXPECT_TRUE(file->truncate(0).ok() && file->write_at(0, bytes).ok()) << path;
 }
 
 // Offsets of the contents of all whole extents of a page file but root records, of tables from one on:
@@ -94,15 +88,15 @@ class HealTest : public ReplicaTest {
     Status started = n.start();
     ASSERT_TRUE(started.ok()) << started.error().message;
     EXPECT_TRUE(all_equal()) << describe_all();
-    EXPECT_FALSE(stdfs::exists(path(n, "healing")));
-    EXPECT_TRUE(stdfs::exists(path(n, "damaged-1")));
+    EXPECT_FALSE(exists(path(n, "healing")));
+    EXPECT_TRUE(exists(path(n, "damaged-1")));
     // It is a member as before, also after the next start.
     n.kill();
     write(5);
     ASSERT_TRUE(n.start().ok());
     write(5);
     EXPECT_TRUE(all_equal()) << describe_all();
-    EXPECT_FALSE(stdfs::exists(path(n, "damaged-2")));
+    EXPECT_FALSE(exists(path(n, "damaged-2")));
   }
   std::string describe_all() {
     std::string text;
@@ -115,10 +109,9 @@ class HealTest : public ReplicaTest {
   }
   // Of a member that was stopped: a well formed store with something else in it.
   static void alter_state(const TestNode& n) {
-    env::PosixFileSystem fs;
     storage::StoreOptions options;
     options.map_reserve_bytes = uint64_t{1} << 30;
-    auto store = storage::Store::open(fs, page_file(n).parent_path().string(), options);
+    auto store = storage::Store::open(files(), store_directory(n), options);
     ASSERT_TRUE(store.ok());
     storage::CheckpointMeta meta = (*store)->durable_meta();
     graph::IdAllocator ids{graph::GraphView((*store)->applied())};
@@ -140,8 +133,7 @@ class HealTest : public ReplicaTest {
     write_content(page_file(n), bytes);
   }
   static std::unique_ptr<raft::LogFile> log_of(const TestNode& n) {
-    static env::PosixFileSystem fs;
-    return raft::LogFile::open(fs, path(n, "log").string()).value();
+    return raft::LogFile::open(files(), path(n, "log")).value();
   }
   // As after checkpoints: the log of a stopped member begins after its last entry.
   static void drop_entries(const TestNode& n) {
@@ -163,19 +155,19 @@ class HealTest : public ReplicaTest {
   static bool says(TestNode& n, const std::string& text) {
     return eventually([&] { return n.replica().status().reason.find(text) != std::string::npos; });
   }
-  static stdfs::path path(const TestNode& n, const std::string& name) { return stdfs::path(n.directory()) / name; }
-  static stdfs::path page_file(const TestNode& n) {
-    return path(n, "store") / content_of(path(n, "store/CURRENT")) / "pages.graft";
+  static std::string path(const TestNode& n, const std::string& name) { return n.directory() + "/" + name; }
+  static std::string store_directory(const TestNode& n) {
+    return path(n, "store/" + content_of(path(n, "store/CURRENT")));
   }
-  static std::vector<stdfs::path> segments(const TestNode& n) {
-    std::vector<stdfs::path> all;
-    for (auto& entry : stdfs::directory_iterator(path(n, "log"))) all.push_back(entry.path());
-    std::sort(all.begin(), all.end());
-    return all;
+  static std::string page_file(const TestNode& n) { return store_directory(n) + "/pages.graft"; }
+  static std::string first_segment(const TestNode& n) {
+    return path(n, "log/" + files().list(path(n, "log")).value().front());
   }
 
   int64_t written_ = 0;
 };
+
+using RealHealTest = WithRealDoors<HealTest>;
 
 TEST_F(HealTest, StoreThatCannotBeOpened) {
   start_three();
@@ -197,7 +189,7 @@ TEST_F(HealTest, DamagedPages) {
   heals(n);
 }
 
-TEST_F(HealTest, DamagedPagesAreMetWhileItServes) {
+TEST_F(RealHealTest, DamagedPagesAreMetWhileItServes) {
   start_three();
   TestNode& n = stopped_follower();
   damage_columns(n);
@@ -208,7 +200,7 @@ TEST_F(HealTest, DamagedPagesAreMetWhileItServes) {
   graph::recompute_state_sums(graph::GraphView(held.version));
   EXPECT_TRUE(held.version.cancelled());
   ASSERT_TRUE(all_equal()) << describe_all();
-  EXPECT_TRUE(stdfs::exists(path(n, "damaged-1")));
+  EXPECT_TRUE(exists(path(n, "damaged-1")));
   graph::recompute_state_sums(graph::GraphView(held.version));
   held = {};
   write(5);
@@ -218,22 +210,22 @@ TEST_F(HealTest, DamagedPagesAreMetWhileItServes) {
 TEST_F(HealTest, DeletedLog) {
   start_three();
   TestNode& n = stopped_follower();
-  stdfs::remove_all(path(n, "log"));
+  remove_tree(path(n, "log"));
   heals(n);
 }
 
 TEST_F(HealTest, DeletedStore) {
   start_three();
   TestNode& n = stopped_follower();
-  stdfs::remove_all(path(n, "store"));
+  remove_tree(path(n, "store"));
   heals(n);
 }
 
 TEST_F(HealTest, DeletedLogAndStore) {
   start_three();
   TestNode& n = stopped_follower();
-  stdfs::remove_all(path(n, "log"));
-  stdfs::remove_all(path(n, "store"));
+  remove_tree(path(n, "log"));
+  remove_tree(path(n, "store"));
   heals(n);
 }
 
@@ -247,17 +239,17 @@ TEST_F(HealTest, FileThatNamesTheStoreIsDamaged) {
 TEST_F(HealTest, DamageInTheMiddleOfTheLog) {
   start_three();
   TestNode& n = stopped_follower();
-  std::string bytes = content_of(segments(n).front());
+  std::string bytes = content_of(first_segment(n));
   bytes[100] = static_cast<char>(bytes[100] ^ 1);  // the first record: later ones tell that it had been synced
-  write_content(segments(n).front(), bytes);
+  write_content(first_segment(n), bytes);
   heals(n);
 }
 
 TEST_F(HealTest, NothingIsKnownOfWhatItPromised) {
   start_three();
   TestNode& n = stopped_follower();
-  stdfs::remove_all(path(n, "log"));
-  stdfs::remove(path(n, "vote"));
+  remove_tree(path(n, "log"));
+  remove_tree(path(n, "vote"));
   Status started = n.start();
   ASSERT_FALSE(started.ok());
   EXPECT_EQ(started.error().code, ErrorCode::kCorruption);
@@ -268,7 +260,7 @@ TEST_F(HealTest, DirectoryOfAnEarlierVersionGetsAVoteFile) {
   start_three();
   TestNode& n = stopped_follower();
   VoteFile::Vote before = *decode_vote(content_of(path(n, "vote")));
-  stdfs::remove(path(n, "vote"));
+  remove_tree(path(n, "vote"));
   ASSERT_TRUE(n.start().ok());
   EXPECT_TRUE(all_equal());
   n.kill();
@@ -281,11 +273,11 @@ TEST_F(HealTest, LoneServerRefusesAndSaysWhatToDo) {
   ASSERT_TRUE(n.start().ok());
   write(10);
   n.stop();
-  stdfs::remove_all(path(n, "log"));
+  remove_tree(path(n, "log"));
   Status started = n.start();
   ASSERT_FALSE(started.ok());
   EXPECT_NE(started.error().message.find("restore a backup"), std::string::npos) << started.error().message;
-  EXPECT_TRUE(stdfs::exists(page_file(n)));  // nothing was moved
+  EXPECT_TRUE(exists(page_file(n)));  // nothing was moved
 }
 
 TEST_F(HealTest, StateThatDiffers) {
@@ -320,7 +312,7 @@ TEST_F(HealTest, StatesThatDifferOnMost) {
 TEST_F(HealTest, WaitsForALeaderAndSaysSo) {
   start_three();
   TestNode& n = stopped_follower();
-  stdfs::remove_all(path(n, "log"));
+  remove_tree(path(n, "log"));
   for (auto& other : nodes_) other->kill();
   ASSERT_TRUE(n.start().ok());
   ASSERT_TRUE(eventually([&] { return n.replica().status().reason.find("waits for a leader") != std::string::npos; }))
@@ -338,7 +330,7 @@ TEST_F(HealTest, WaitsForALeaderAndSaysSo) {
 TEST_F(HealTest, BeginsAnewAfterACrashOnTheWay) {
   start_three();
   TestNode& n = stopped_follower();
-  stdfs::remove_all(path(n, "log"));
+  remove_tree(path(n, "log"));
   for (int i = 0; i < 5; ++i) {  // at whatever point it is then
     ASSERT_TRUE(n.start().ok());
     write(1 + i * 3);
@@ -355,16 +347,16 @@ TEST_F(HealTest, PagesOfTwoWhileTheThirdIsBehind) {
   const std::vector<TestNode*> damaged = others_than(stopped_follower());
   write(30);
   for (TestNode* n : damaged) n->stop();
-  stdfs::remove_all(path(*damaged[0], "store"));
+  remove_tree(path(*damaged[0], "store"));
   damage_columns(*damaged[1]);
   start_all();
   EXPECT_TRUE(all_equal()) << describe_all();
   write(5);
   EXPECT_TRUE(all_equal()) << describe_all();
   for (TestNode* n : damaged) {
-    EXPECT_TRUE(stdfs::exists(path(*n, "damaged-1/store")));
-    EXPECT_FALSE(stdfs::exists(path(*n, "damaged-1/log")));
-    EXPECT_FALSE(stdfs::exists(path(*n, "healing")));
+    EXPECT_TRUE(exists(path(*n, "damaged-1/store")));
+    EXPECT_FALSE(exists(path(*n, "damaged-1/log")));
+    EXPECT_FALSE(exists(path(*n, "healing")));
   }
 }
 
@@ -391,7 +383,7 @@ TEST_F(HealTest, PagesOfTwoWhileTheThirdDoesNotKnowWhatIsCommitted) {
       ASSERT_TRUE(log->reset(last, log->term(last).value(), {hard_state.term, hard_state.vote, last}).ok());
       ASSERT_TRUE(log->append(rest, &hard_state).ok());
       ASSERT_TRUE(log->sync().ok());
-      stdfs::remove_all(path(*n, "store"));
+      remove_tree(path(*n, "store"));
     }
   }
   start_all();
@@ -402,10 +394,9 @@ TEST_F(HealTest, PagesOfTwoWhileTheThirdDoesNotKnowWhatIsCommitted) {
 class CrampedDisk final : public env::DiskMeter {
  public:
   Result<env::DiskSpace> space(const std::string&) override { return env::DiskSpace{1000, 2000}; }
-  Result<std::string> file_identity(const std::string& path) override { return files_.file_identity(path); }
-
- private:
-  env::PosixFileSystem files_;
+  Result<std::string> file_identity(const std::string& path) override {
+    return SimulatedEnvironment::current().files().file_identity(path);
+  }
 };
 
 TEST_F(HealTest, VotesAndAppendsWithoutPages) {
@@ -413,7 +404,7 @@ TEST_F(HealTest, VotesAndAppendsWithoutPages) {
   TestNode& n = stopped_follower();
   const std::vector<TestNode*> whole = others_than(n);
   for (TestNode* other : whole) other->stop();
-  stdfs::remove_all(path(n, "store"));
+  remove_tree(path(n, "store"));
   static CrampedDisk disk;
   n.disk = &disk;
   ASSERT_TRUE(n.start().ok());
@@ -431,8 +422,8 @@ TEST_F(HealTest, VotesAndAppendsWithoutPages) {
 TEST_F(HealTest, PagesOfOneAndLogOfAnother) {
   start_three();
   for (auto& n : nodes_) n->stop();
-  stdfs::remove_all(path(node(0), "store"));
-  stdfs::remove_all(path(node(1), "log"));
+  remove_tree(path(node(0), "store"));
+  remove_tree(path(node(1), "log"));
   start_all();
   EXPECT_TRUE(all_equal()) << describe_all();
 }
@@ -440,7 +431,7 @@ TEST_F(HealTest, PagesOfOneAndLogOfAnother) {
 TEST_F(HealTest, PagesOfAllAndItSaysSo) {
   start_three();
   for (auto& n : nodes_) n->stop();
-  for (auto& n : nodes_) stdfs::remove_all(path(*n, "store"));
+  for (auto& n : nodes_) remove_tree(path(*n, "store"));
   start_all();
   for (auto& n : nodes_) EXPECT_TRUE(says(*n, "no member has whole pages: restore a backup")) << describe_all();
 }
@@ -453,7 +444,7 @@ TEST_F(HealTest, PagesThatNoLogContinuesAreNotTaken) {
   for (TestNode* n : damaged) n->stop();
   for (TestNode* n : damaged) {
     drop_entries(*n);
-    stdfs::remove_all(path(*n, "store"));
+    remove_tree(path(*n, "store"));
   }
   start_all();
   for (TestNode* n : damaged)
@@ -467,8 +458,8 @@ TEST_F(HealTest, LogThatWasSetAsideIsNotTakenForKept) {
   TestNode& n = stopped_follower();
   for (auto& other : nodes_) other->kill();
   write_content(path(n, "healing"), encode_healing_note({"a reason", "damaged-1", {}, true}));
-  stdfs::create_directory(path(n, "damaged-1"));
-  stdfs::rename(path(n, "log"), path(n, "damaged-1/log"));
+  ASSERT_TRUE(files().create_directories(path(n, "damaged-1")).ok());
+  ASSERT_TRUE(files().rename(path(n, "log"), path(n, "damaged-1/log")).ok());
   log_of(n);
   ASSERT_TRUE(n.start().ok());
   EXPECT_TRUE(says(n, "waits for a leader")) << n.replica().status().reason;

@@ -23,15 +23,8 @@ class PipelineTest : public ReplicaTest {
       if (n.get() != first) followers.push_back(n.get());
     }
   }
-  void TearDown() override {
-    release();
-    ReplicaTest::TearDown();
-  }
 
-  void release() {
-    *released = true;
-    released->notify_all();
-  }
+  void release() { *released = true; }
   std::shared_ptr<CommitPipeline> propose_nodes(uint64_t count) {
     std::shared_ptr<CommitPipeline> pipeline = first->replica().begin_pipeline().value();
     for (uint64_t i = 0; i < count; ++i) {
@@ -56,7 +49,7 @@ class PipelineTest : public ReplicaTest {
 
   TestNode* first = nullptr;
   std::vector<TestNode*> followers;
-  const std::shared_ptr<std::atomic<bool>> released = std::make_shared<std::atomic<bool>>(false);
+  const ReleaseFlag released = std::make_shared<std::atomic<bool>>(false);
 };
 
 TEST_F(PipelineTest, BatchesRunAheadButAreFlushedAndConfirmedOnlyWhenCommitted) {

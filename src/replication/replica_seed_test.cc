@@ -11,7 +11,7 @@ class SeedTest : public ReplicaTest {
   void plant(const TestNode& node, int nodes, bool alone = false) {
     storage::StoreOptions options;
     options.map_reserve_bytes = uint64_t{1} << 30;
-    const auto seed = SeedWriter::create(fs_, node.directory(), options).value();
+    const auto seed = SeedWriter::create(files(), node.directory(), options).value();
     graph::IdAllocator ids{graph::GraphView(seed->store().applied())};
     graph::GraphTransaction transaction(seed->fork(), ids, nullptr);
     for (int i = 0; i < nodes; ++i)
@@ -28,8 +28,6 @@ class SeedTest : public ReplicaTest {
   static bool says(TestNode& node, const std::string& text) {
     return eventually([&] { return node.replica().status().reason.find(text) != std::string::npos; });
   }
-
-  env::PosixFileSystem fs_;
 };
 
 TEST_F(SeedTest, FoundersWithTheSameSeedFoundANewCluster) {
@@ -64,13 +62,13 @@ TEST_F(SeedTest, ASeedForOneIgnoresThePeersAndAnotherSeedDoesNotJoinIt) {
 
 TEST_F(SeedTest, NoServerStartsOnPartOfASeed) {
   plant(add(1, members(1)), 5);
-  ASSERT_TRUE(fs_.remove_tree(node(0).directory() + "/store").ok());
+  ASSERT_TRUE(files().remove_tree(node(0).directory() + "/store").ok());
   EXPECT_FALSE(node(0).start().ok());
   plant(add(2, members(2)), 5);
-  ASSERT_TRUE(write_seed_note(fs_, node(1).directory(), {}).ok());
+  ASSERT_TRUE(write_seed_note(files(), node(1).directory(), {}).ok());
   EXPECT_FALSE(node(1).start().ok());
   plant(node(1), 5);
-  EXPECT_FALSE(SeedWriter::create(fs_, node(1).directory()).ok());
+  EXPECT_FALSE(SeedWriter::create(files(), node(1).directory()).ok());
 }
 
 }  // namespace

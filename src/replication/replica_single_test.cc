@@ -18,6 +18,8 @@ class SingleReplicaTest : public ReplicaTest {
   }
 };
 
+using RealSingleReplicaTest = WithRealDoors<SingleReplicaTest>;
+
 TEST_F(SingleReplicaTest, CommitsAndReads) {
   auto outcome = node(0).write(create_node("person", 7));
   ASSERT_TRUE(outcome.ok()) << outcome.error().message;
@@ -44,7 +46,7 @@ TEST_F(SingleReplicaTest, AcknowledgedWritesSurviveAKill) {
   }
 }
 
-TEST_F(SingleReplicaTest, RecoversFromCheckpointAndLog) {
+TEST_F(RealSingleReplicaTest, RecoversFromCheckpointAndLog) {
   node(0).kill();
   node(0).checkpoint_interval = std::chrono::milliseconds(1);
   ASSERT_TRUE(node(0).start().ok());
@@ -70,7 +72,7 @@ TEST_F(SingleReplicaTest, RecoversFromCheckpointAndLog) {
 TEST_F(SingleReplicaTest, CleanStopAndStart) {
   ASSERT_TRUE(node(0).write(create_node("person", 1)).ok());
   node(0).stop();
-  ASSERT_TRUE(std::filesystem::exists(node(0).directory() + "/clean-stop"));
+  ASSERT_TRUE(exists(node(0).directory() + "/clean-stop"));
   ASSERT_TRUE(node(0).start().ok());
   leader();
   ASSERT_TRUE(node(0).read(true).ok());
@@ -152,7 +154,7 @@ TEST_F(SingleReplicaTest, AnErrorOfTheCommitQuotesNoValueThatTheTransactionMayNo
   EXPECT_THAT(outcome.error().message, testing::Not(testing::HasSubstr(std::to_string(kHidden))));
 }
 
-TEST_F(SingleReplicaTest, ADuplicateThatCommitsFirstFailsTheCreationOfAUniquenessConstraint) {
+TEST_F(RealSingleReplicaTest, ADuplicateThatCommitsFirstFailsTheCreationOfAUniquenessConstraint) {
   ASSERT_TRUE(node(0).write(create_node("person", 1)).ok());
   bool has_duplicate = false;
   const auto outcome = node(0).write(
@@ -245,7 +247,7 @@ TEST_F(SingleReplicaTest, ATransactionThatMetAConflictIsRepeated) {
 }
 
 // Each run reads one node more than the one before, and just that one is changed meanwhile.
-TEST_F(SingleReplicaTest, ALongWriteCommitsAlthoughItsRunsReadMoreAndMore) {
+TEST_F(RealSingleReplicaTest, ALongWriteCommitsAlthoughItsRunsReadMoreAndMore) {
   constexpr size_t kNodes = 8;
   for (size_t i = 0; i < kNodes; ++i) ASSERT_TRUE(node(0).write(create_node("counter", 0)).ok());
   std::vector<graph::NodeId> ids(kNodes);

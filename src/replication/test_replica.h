@@ -1,29 +1,34 @@
 #pragma once
 
-// Real replicas on the real doors, each in a directory of its own below the system's temporary directory.
+// Whole replicas in one process, each with a directory of its own. test_environment.h provides their doors.
 
 #include <atomic>
 #include <chrono>
-#include <condition_variable>
-#include <filesystem>
 #include <functional>
 #include <memory>
 #include <mutex>
 #include <optional>
 #include <string>
-#include <thread>
 #include <vector>
 
 #include <gtest/gtest.h>
-#include <unistd.h>
 
-#include "env/doors.h"
 #include "replication/replica.h"
-#include "testing/test_directory.h"
+#include "replication/test_environment.h"
 
 namespace graft::replication {
 
 constexpr auto kTestTimeout = std::chrono::seconds(30);
+
+inline bool eventually(const std::function<bool()>& condition, std::chrono::seconds limit = std::chrono::seconds(15)) {
+  TestEnvironment& environment = TestEnvironment::current();
+  const env::Duration end = environment.now() + limit;
+  while (!condition()) {
+    if (environment.now() > end) return false;
+    environment.advance();
+  }
+  return true;
+}
 
 // Waits for a callback's value; a test fails rather than hangs.
 template <class T>
@@ -33,12 +38,15 @@ class Awaited {
     return [state = state_](T value) {
       std::lock_guard lock(state->mutex);
       state->value.emplace(std::move(value));
-      state->ready.notify_all();
     };
   }
   T get() {
-    std::unique_lock lock(state_->mutex);
-    if (!state_->ready.wait_for(lock, kTestTimeout, [&] { return state_->value.has_value(); })) {
+    TestEnvironment::current().advance();  // a loop of calls that are answered at once must not stop simulated time
+    const auto has_value = [&] {
+      std::lock_guard lock(state_->mutex);
+      return state_->value.has_value();
+    };
+    if (!eventually(has_value, kTestTimeout)) {
       ADD_FAILURE() << "no callback in time";
       std::abort();
     }
@@ -48,20 +56,10 @@ class Awaited {
  private:
   struct State {
     std::mutex mutex;
-    std::condition_variable ready;
     std::optional<T> value;
   };
   std::shared_ptr<State> state_ = std::make_shared<State>();
 };
-
-inline bool eventually(const std::function<bool()>& condition, std::chrono::seconds limit = std::chrono::seconds(15)) {
-  auto end = std::chrono::steady_clock::now() + limit;
-  while (!condition()) {
-    if (std::chrono::steady_clock::now() > end) return false;
-    std::this_thread::sleep_for(std::chrono::microseconds(500));  // spinning would starve the members' threads
-  }
-  return true;
-}
 
 // A ClientWrite built from a lambda.
 class TestWork final : public ClientWrite {
@@ -94,12 +92,13 @@ class TestNode {
   ~TestNode() { kill(); }
 
   Status start() {
-    doors_ = std::make_unique<env::PosixDoors>(2);
+    kill();  // a failed start leaves its process behind
     ReplicaOptions options;
     options.directory = directory_;
     for (const Member& member : peers_) {
       if (member.id == id_) options.self = member;
     }
+    process_ = TestEnvironment::current().spawn(options.self);
     options.initial_peers = peers_;
     options.raft_listen = env::Address{options.self.ip, options.self.bolt_raft_port};
     options.checkpoint_interval = checkpoint_interval;
@@ -110,22 +109,18 @@ class TestNode {
     options.state_sums_interval = state_sums_interval;
     options.log_segment_bytes = log_segment_bytes;
     options.newest_format = newest_format;
-    options.disk = disk != nullptr ? disk : &doors_->files;
+    options.disk = disk != nullptr ? disk : &process_->disk();
     options.disk_reserve_bytes = 64 << 10;
     options.store.map_reserve_bytes = uint64_t{1} << 30;  // several members share the address space of a sanitizer
-    Roles roles{doors_->raft,   doors_->log,        doors_->lane,
-                doors_->apply,  doors_->background, doors_->transport.runner(),
-                doors_->workers};
-    GRAFT_TRY_ASSIGN(replica_,
-                     Replica::start(options, roles, doors_->clock, doors_->random, doors_->files, doors_->transport));
+    GRAFT_TRY_ASSIGN(replica_, process_->start(options));
     return {};
   }
   // Simulates a process crash; data already handed to the kernel survives.
   void kill() {
-    if (!doors_) return;
-    doors_->stop();
+    if (!process_) return;
+    process_->kill();
     replica_.reset();
-    doors_.reset();
+    process_.reset();
   }
   void stop() {
     Awaited<bool> stopped;
@@ -135,8 +130,10 @@ class TestNode {
   }
 
   // These block the writing or the applying of log entries until `released` is true.
-  void hang_log(std::shared_ptr<std::atomic<bool>> released) { hang(doors_->log, std::move(released)); }
-  void hang_apply(std::shared_ptr<std::atomic<bool>> released) { hang(doors_->apply, std::move(released)); }
+  void hang_log(const ReleaseFlag& released) { SimulatedEnvironment::hang(*process_, process_->roles().log, released); }
+  void hang_apply(const ReleaseFlag& released) {
+    SimulatedEnvironment::hang(*process_, process_->roles().apply, released);
+  }
 
   Replica& replica() { return *replica_; }
   bool running() const { return replica_ != nullptr; }
@@ -181,27 +178,17 @@ class TestNode {
   env::Duration checkpoint_interval = std::chrono::seconds(60);
   uint64_t max_in_index_slice = 1 << 20;
   uint64_t large_bytes = 2 << 20;
-  uint32_t election_ticks = 10;
+  uint32_t election_ticks = TestEnvironment::current().election_ticks();
   env::Duration state_sums_interval = std::chrono::seconds(10);
   uint64_t log_segment_bytes = 64 << 20;
   FormatVersion newest_format = kNewestFormat;
-  env::DiskMeter* disk = nullptr;  // null: the real disk
+  env::DiskMeter* disk = nullptr;  // null: the environment's disk
 
  private:
-  // Returns once the role is blocked. A task that was queued earlier would otherwise process the caller's next write.
-  static void hang(env::TaskRunner& role, std::shared_ptr<std::atomic<bool>> released) {
-    Awaited<bool> blocked;
-    role.post([released = std::move(released), done = blocked.callback()] {
-      done(true);
-      released->wait(false);
-    });
-    blocked.get();
-  }
-
   std::string directory_;
   raft::MemberId id_;
   std::vector<Member> peers_;
-  std::unique_ptr<env::PosixDoors> doors_;
+  std::unique_ptr<TestProcess> process_;
   std::unique_ptr<Replica> replica_;
 };
 
@@ -209,11 +196,17 @@ class ReplicaTest : public ::testing::Test {
  protected:
   void TearDown() override { nodes_.clear(); }
 
+  static env::FileSystem& files() { return TestEnvironment::current().files(); }
+  static bool exists(const std::string& path) { return files().exists(path).value(); }
+  static void remove_tree(const std::string& path) {
+    EXPECT_TRUE(exists(path) && files().remove_tree(path).ok()) << path;
+  }
+
   static Member member(raft::MemberId id) {
     Member m;
     m.id = id;
     m.ip = "127.0.0." + std::to_string(100 + id);
-    m.bolt_port = static_cast<uint16_t>(20000 + getpid() % 20000);
+    m.bolt_port = TestEnvironment::current().first_port();
     m.bolt_raft_port = static_cast<uint16_t>(m.bolt_port + 1);
     return m;
   }
@@ -223,7 +216,7 @@ class ReplicaTest : public ::testing::Test {
     return all;
   }
   TestNode& add(raft::MemberId id, std::vector<Member> peers) {
-    nodes_.push_back(std::make_unique<TestNode>(root_, id, std::move(peers)));
+    nodes_.push_back(std::make_unique<TestNode>(environment_->root(), id, std::move(peers)));
     return *nodes_.back();
   }
   TestNode& node(size_t i) { return *nodes_[i]; }
@@ -256,8 +249,8 @@ class ReplicaTest : public ::testing::Test {
   CommitOutcome write_somewhere(int64_t number) {
     const int64_t serial = ++writes_;
     bool outcome_unknown = false;
-    const auto end = std::chrono::steady_clock::now() + kTestTimeout;
-    while (std::chrono::steady_clock::now() < end) {
+    const auto end = environment_->now() + kTestTimeout;
+    while (environment_->now() < end) {
       const auto create = [=](graph::GraphTransaction& t, bool) -> Result<ClientWrite::Outcome> {
         const std::vector<graph::LabelId> labels{t.label("person")};
         const graph::PropertyKeyId key = t.property_key("serial");
@@ -276,8 +269,7 @@ class ReplicaTest : public ::testing::Test {
     return {};
   }
 
-  TestDirectory directory_;
-  const std::string root_ = directory_.path();
+  std::unique_ptr<TestEnvironment> environment_ = std::make_unique<SimulatedEnvironment>();
   std::vector<std::unique_ptr<TestNode>> nodes_;
 
  private:
@@ -291,6 +283,16 @@ class ReplicaTest : public ::testing::Test {
   }
 
   int64_t writes_ = 0;
+};
+
+// A fixture whose replicas have real threads, sockets and files.
+template <class Fixture>
+class WithRealDoors : public Fixture {
+ protected:
+  WithRealDoors() {
+    this->environment_.reset();
+    this->environment_ = std::make_unique<RealEnvironment>();
+  }
 };
 
 }  // namespace graft::replication

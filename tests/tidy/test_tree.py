@@ -136,6 +136,8 @@ def test_layers_go_one_way():
     for path in sources():
         layer = path.relative_to(SRC).parts[0]
         allowed = ALLOWED[layer] | {layer}
+        if path == SRC / "replication/test_environment.h":  # replicas are tested on the simulated doors
+            allowed |= {"sim"}
         if layer == "cypher" and is_test(path):  # statements are tested with all procedures and functions
             allowed |= {"libraries"}
         for included in INCLUDE.findall(path.read_text()):
