@@ -37,6 +37,7 @@ def rows(server, *arguments, **more):
 # ---- scripts ----
 
 
+@pytest.mark.smoke
 def test_each_format_prints_data_alone(server):
     statement = "UNWIND [[1, 'a,b', null], [20, 'c', [true]]] AS r RETURN r[0] AS id, r[1] AS name, r[2] AS more"
     expected = {
@@ -72,6 +73,7 @@ def test_many_rows_come_whole(server):
     assert rows(server, "UNWIND range(1, 25000) AS n RETURN n") == [{"n": n} for n in range(1, 25001)]
 
 
+@pytest.mark.smoke
 def test_a_script_has_parameters_transactions_and_comments(server):
     script = """
         // comment; no end
@@ -111,6 +113,7 @@ def test_an_open_transaction_at_the_end_is_a_failure(server):
     assert rows(server, "MATCH (n:unfinished) RETURN n") == []
 
 
+@pytest.mark.smoke
 def test_exit_codes_tell_what_went_wrong(server):
     assert ask(server, "--format", "xml").returncode == 2
     assert ask(server, "RETURN 1", GRAFT_PASSWORD="secret").returncode == 3

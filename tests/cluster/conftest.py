@@ -14,13 +14,6 @@ def cluster(tmp_path):
 
 
 @pytest.fixture
-def steady_cluster(tmp_path):
-    """For tests that expect no election: with the default timeout, a pause of a busy machine would cause one."""
-    with Cluster(tmp_path, bolt_raft_tick_interval=20, bolt_raft_election_tick=100) as c:
-        yield c
-
-
-@pytest.fixture
 def standalone(tmp_path):
     with Server.standalone(tmp_path) as server:
         yield server.wait_serving()

@@ -28,6 +28,8 @@ SHELL = BUILD / "bin" / "lgraph_cli"
 AUTH = ("admin", "73@TuGraph")
 # Tests cover what crosses io threads on a machine of any size. Benchmarks and `make cluster` get the server's defaults.
 TEST_KEYS = {"io_threads": 3} if "pytest" in sys.modules else {}
+# With the server's default election timeout of 200 ms, a pause of a busy machine would cause an election.
+STEADY_KEYS = {"bolt_raft_tick_interval": 20, "bolt_raft_election_tick": 100} if "pytest" in sys.modules else {}
 os.environ.pop("GRAFT_PASSWORD", None)  # a developer's own would become that of the servers
 
 
@@ -192,7 +194,10 @@ class Server:
         return self.process is not None and self.process.poll() is None
 
     def signal(self, number):
+        """SIGSTOP takes effect asynchronously, so this call waits until all threads have stopped."""
         self.process.send_signal(number)
+        if number == signal.SIGSTOP and self.running():
+            os.waitid(os.P_PID, self.process.pid, os.WSTOPPED | os.WEXITED | os.WNOWAIT)
 
     def kill(self):
         """kill -9, and waits for the process to end."""
@@ -222,6 +227,32 @@ class Server:
     def console(self):
         path = self.directory / "console.txt"
         return path.read_text(errors="replace") if path.exists() else ""
+
+    def audit_entries(self):
+        """The complete lines of the audit log. On a slow disk, a line can appear after the client has its answer."""
+        lines = pathlib.Path(self.config["directory"], "audit/audit.log").read_bytes().split(b"\n")
+        return [json.loads(line) for line in lines[:-1]]
+
+    def wait_audited(self, statement="", **fields):
+        """Waits for audit entries that have these fields and contain this part of a statement, and returns them."""
+
+        def matches(entry):
+            return statement in entry.get("statement", "") and fields.items() <= entry.items()
+
+        return wait_for(lambda: list(filter(matches, self.audit_entries())), f"the audit entry {statement} {fields}")
+
+    def write_when_auditable(self, text):
+        """Runs a statement once the audit log has recovered from a disk error. Any other refusal fails the test."""
+
+        def accepted():
+            try:
+                self.write(text)
+            except neo4j.exceptions.Neo4jError as error:
+                assert "audit log" in error.message, error
+                raise
+            return True
+
+        wait_for(accepted, f"the audit log can record {text}")
 
     def driver(self, auth=AUTH, **keys):
         return neo4j.GraphDatabase.driver(self.bolt_uri, auth=auth, **keys)
@@ -275,7 +306,7 @@ class Cluster:
         self.directory = pathlib.Path(directory)
         self.first_host = first_host
         self.ports = (bolt_port, raft_port, http_port) if bolt_port else free_ports("127.0.0.1", 3)
-        self.keys = keys
+        self.keys = STEADY_KEYS | keys
         self.founders = [self.peer(i) for i in range(1, size + 1)]
         self.servers = {i: self.make(i, self.founders) for i in range(1, size + 1)}
 
@@ -318,7 +349,7 @@ class Cluster:
     def alive(self):
         return [s for s in self.servers.values() if s.running()]
 
-    def leader(self, seconds=20):
+    def leader(self, seconds=20, interval=0.02):
         """The server that a majority names as leader."""
         # A frozen member's kernel still accepts connections, and the driver would wait a minute for the handshake.
         impatient = {"connection_acquisition_timeout": 3.0}
@@ -336,7 +367,7 @@ class Cluster:
                             return self.servers[row["node_id"]]
             return None
 
-        return wait_for(find, "a leader", seconds)
+        return wait_for(find, "a leader", seconds, interval)
 
     def followers(self):
         leader = self.leader()
@@ -359,7 +390,7 @@ class Cluster:
                         f"node {server.node_id} ended with {server.process.returncode}:\n{server.console()[-2000:]}"
                     )
             try:
-                leader = self.leader(1)
+                leader = self.leader(1, interval=0.2)  # the first election takes a whole timeout
             except AssertionError:  # no leader yet
                 return False
             return leader.write("RETURN 1 AS one") == [{"one": 1}]

@@ -170,8 +170,8 @@ def assert_equal_members(cluster):
 
 @contextlib.contextmanager
 def steady(directory, **keys):
-    """A cluster in which a busy machine causes no election, and whose members have to be equal at the end."""
-    with Cluster(directory, **{"bolt_raft_election_tick": 100} | keys) as cluster:
+    """A cluster in the newest format, whose members have to be equal at the end."""
+    with Cluster(directory, **keys) as cluster:
         wait_format(cluster.leader())
         yield cluster
         assert len(cluster.alive()) == len(cluster.servers)

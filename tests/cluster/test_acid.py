@@ -71,6 +71,7 @@ def clients(work, workers=WORKERS, rounds=ROUNDS):
     in_parallel(*[lambda s=s: client(s) for s in range(workers)])
 
 
+@pytest.mark.smoke
 def test_atomicity_of_commit_and_rollback(database):
     run(database, "CREATE (:Person {id: 0, emails: ['a']})")
     committed = []
@@ -318,6 +319,7 @@ def test_lost_update(database):
     assert run(database, "MATCH (c:Counter {id: 0}) RETURN c.n AS n") == [{"n": 4 * 15 + WORKERS * 20}]
 
 
+@pytest.mark.smoke
 def test_write_skew(database):
     run(database, "UNWIND range(0, 4) AS id CREATE (:Pair {id: id, a: 70, b: 80})")
 
@@ -330,6 +332,7 @@ def test_write_skew(database):
     assert run(database, "MATCH (p:Pair) WHERE p.a + p.b < 0 RETURN p.id AS id") == []
 
 
+@pytest.mark.smoke
 def test_write_skew_by_a_phantom(database):
     """Two transactions each see that no doctor is on call and add one: only one may succeed."""
 

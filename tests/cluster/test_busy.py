@@ -93,9 +93,9 @@ def test_one_statement_commits_in_every_kind_of_transaction(standalone):
         once(driver, "MATCH (u:User) WITH u LIMIT 1000 SET u.degree = COUNT { (u)--() }")
 
 
-def test_a_forwarded_statement_commits(steady_cluster):
-    fill(steady_cluster.leader())
-    with steady_cluster.driver() as routed, steady_cluster.followers()[0].driver() as direct, traffic(routed):
+def test_a_forwarded_statement_commits(cluster):
+    fill(cluster.leader())
+    with cluster.driver() as routed, cluster.followers()[0].driver() as direct, traffic(routed):
         auto(direct, HARVEST)
         once(direct, HARVEST)
 

@@ -40,11 +40,11 @@ def copy_beside(server, directory, host):
     return copy
 
 
-def test_a_copy_beside_its_original_is_refused(steady_cluster, tmp_path):
-    write(steady_cluster, 0, 50)
-    steady_cluster.wait_applied()
-    original, other = steady_cluster.followers()
-    term = steady_cluster.leader().raft_status()["term"]
+def test_a_copy_beside_its_original_is_refused(cluster, tmp_path):
+    write(cluster, 0, 50)
+    cluster.wait_applied()
+    original, other = cluster.followers()
+    term = cluster.leader().raft_status()["term"]
     copy = copy_beside(original, tmp_path / "copy", "127.0.0.99")
     with copy:
         wait_for(
@@ -55,13 +55,13 @@ def test_a_copy_beside_its_original_is_refused(steady_cluster, tmp_path):
         with pytest.raises(neo4j.exceptions.Neo4jError) as raised:
             copy.wait_listening().query("RETURN 1")
         assert original.host in raised.value.message and "copy" in raised.value.message, raised.value.message
-        write(steady_cluster, 50, 50)
+        write(cluster, 50, 50)
         other.kill()  # the majority needs the original now
-        write(steady_cluster, 100, 50)
+        write(cluster, 100, 50)
         other.start()
-        steady_cluster.wait_applied()
-    assert steady_cluster.leader().raft_status()["term"] == term, "nobody was disturbed"
-    assert [count(server) for server in steady_cluster.alive()] == [150] * 3
+        cluster.wait_applied()
+    assert cluster.leader().raft_status()["term"] == term, "nobody was disturbed"
+    assert [count(server) for server in cluster.alive()] == [150] * 3
 
 
 def test_an_older_state_is_brought_up_to_date_before_it_votes(cluster, tmp_path):

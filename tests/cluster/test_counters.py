@@ -52,7 +52,7 @@ def test_the_last_term_that_numbers_large_transactions(standalone: Server) -> No
 @pytest.mark.slow
 def test_a_change_that_no_frame_can_carry_is_not_proposed(tmp_path: pathlib.Path) -> None:
     with (
-        Cluster(tmp_path, query_memory_mb=1500, total_query_memory_mb=2000, bolt_raft_election_tick=100) as cluster,
+        Cluster(tmp_path, query_memory_mb=1500, total_query_memory_mb=2000) as cluster,
         Graph(wait_format(cluster.leader())) as db,
     ):
         with db.refused("TransactionOutOfMemoryError", "150 MiB"):

@@ -14,9 +14,7 @@ GONE = "has left the history's window"
 
 @pytest.fixture(scope="module")
 def shared(tmp_path_factory):
-    with Cluster(
-        tmp_path_factory.mktemp("dropped"), bolt_raft_tick_interval=20, bolt_raft_election_tick=100
-    ) as cluster:
+    with Cluster(tmp_path_factory.mktemp("dropped")) as cluster:
         wait_for_format(cluster)
         yield cluster
         assert len(cluster.alive()) == 3

@@ -4,7 +4,6 @@ procedure; here are the answers that single statements must get."""
 import concurrent.futures
 import itertools
 import json
-import pathlib
 
 import pytest
 from bolt import BEGIN, COMMIT, PULL, RUN, Bolt, Failure
@@ -62,8 +61,7 @@ def new_user(server, *privileges, role="architect", change="NOT REQUIRED"):
 
 
 def audit_lines(server, part):
-    lines = (pathlib.Path(server.config["directory"]) / "audit/audit.log").read_text().splitlines()
-    return [(e["event"], e["result"]) for e in map(json.loads, lines) if part in e.get("statement", "")]
+    return [(e["event"], e["result"]) for e in server.audit_entries() if part in e.get("statement", "")]
 
 
 # ---- guards
@@ -130,6 +128,7 @@ def test_a_change_is_audited_wherever_it_stands(server, explicit):
             (f"USE {kept} CALL db.history.purge()", None, "databases"),
         ]:
             run(bolt, text, database, explicit)
+            server.wait_audited(text[:22])
             assert audit_lines(server, text[:22]) == [(event, "ok")]
         hidden = "CALL apoc.cypher.doIt('CALL db.history.purge()', {})"
         assert refusal(bolt, hidden, kept, explicit) == "Forbidden"
@@ -204,11 +203,13 @@ def test_a_replaced_user_is_closed_at_the_next_statement(server, explicit):
             bolt.ask(RUN, "MATCH (n) RETURN n.s", {}, {})  # unless the periodic check has closed it already
 
 
+# Both statements would outlast the test's timeout, so only the loss of a right ends them. APOC goes on after a failed
+# batch, and therefore sleeps last: its remaining batches then fail without sleeping.
 BATCHES = {
     "in transactions": "UNWIND range(1, 100000) AS i CALL () { CALL apoc.util.sleep(20) CREATE () } "
     "IN TRANSACTIONS OF 1 ROW",
-    "apoc": "CALL apoc.periodic.iterate('UNWIND range(1, 300) AS i RETURN i', "
-    "'CALL apoc.util.sleep(20) CREATE ()', {batchSize: 1})",
+    "apoc": "CALL apoc.periodic.iterate('UNWIND range(1, 3000) AS i RETURN i', "
+    "'CREATE () WITH 1 AS one CALL apoc.util.sleep(200)', {batchSize: 1})",
 }
 LOSSES = [
     "ALTER USER {0} SET STATUS SUSPENDED",

@@ -68,6 +68,7 @@ def state_sums(cluster):
 
 @pytest.mark.timeout(600)
 @pytest.mark.parametrize("rounds", [4, pytest.param(20, marks=pytest.mark.slow)])
+@pytest.mark.smoke
 def test_the_leader_is_killed_repeatedly(cluster, rounds):
     writers = [
         Writer(cluster, "eager-1", initial_retry_delay=0.1),
@@ -197,6 +198,7 @@ def test_a_bookmark_is_honoured_on_every_follower(cluster):
             reader.close()
 
 
+@pytest.mark.smoke
 def test_a_bookmark_is_honoured_by_a_follower_that_was_stopped(cluster):
     leader, follower = cluster.leader(), cluster.followers()[0]
     leader.write("CREATE (:b {id: 0, n: 0})")
@@ -240,15 +242,16 @@ def test_a_foreign_bookmark_is_refused(cluster):
             assert "Bookmark" in raised.value.code
 
 
-def test_an_idle_cluster_holds_no_election(steady_cluster):
-    leader = steady_cluster.leader()
+def test_an_idle_cluster_holds_no_election(cluster):
+    leader = cluster.leader()
     before = leader.raft_status()
     longest_timeout_ms = 2 * leader.config["bolt_raft_election_tick"] * leader.config["bolt_raft_tick_interval"]
     time.sleep(longest_timeout_ms / 1000)  # the idleness under test
-    after = steady_cluster.leader().raft_status()
+    after = cluster.leader().raft_status()
     assert (after["term"], after["id"]) == (before["term"], before["id"])
 
 
+@pytest.mark.smoke
 def test_reads_and_writes_over_the_routing_driver(cluster):
     with cluster.driver() as driver:
         driver.execute_query("CREATE (:r {id: 1})")

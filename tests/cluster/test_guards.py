@@ -7,7 +7,6 @@ in the audit log, and the server lives."""
 import dataclasses
 import itertools
 import json
-import pathlib
 import re
 
 import pytest
@@ -125,8 +124,7 @@ def graph_sums(server):
 
 
 def audited_numbers(server):
-    lines = (pathlib.Path(server.config["directory"]) / "audit/audit.log").read_text().splitlines()
-    texts = [entry.get("statement", "") for entry in map(json.loads, lines) if entry["result"] == "ok"]
+    texts = [entry.get("statement", "") for entry in server.audit_entries() if entry["result"] == "ok"]
     return {int(found[1]) for text in texts if (found := re.match(r"/\* (\d+) \*/", text))}
 
 

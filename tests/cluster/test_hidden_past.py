@@ -35,7 +35,7 @@ QUESTIONS = [
 
 @pytest.fixture(scope="module")
 def shared(tmp_path_factory):
-    with Cluster(tmp_path_factory.mktemp("hidden"), bolt_raft_tick_interval=20, bolt_raft_election_tick=100) as cluster:
+    with Cluster(tmp_path_factory.mktemp("hidden")) as cluster:
         wait_for_format(cluster)
         yield cluster
         assert_equal_members(cluster)

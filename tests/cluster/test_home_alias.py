@@ -9,8 +9,8 @@ BOB = ("bob", "a long password")
 
 
 @pytest.mark.parametrize("scheme", ["bolt", "neo4j"])
-def test_the_home_and_its_privileges_follow_the_alias(steady_cluster, scheme):
-    leader = steady_cluster.leader()
+def test_the_home_and_its_privileges_follow_the_alias(cluster, scheme):
+    leader = cluster.leader()
     wait_for(lambda: leader.raft_status()["format"] >= 4, "format 4")
     for text in (
         "CREATE DATABASE blue",

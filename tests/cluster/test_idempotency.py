@@ -91,8 +91,7 @@ def wait_format(server):
 
 @pytest.fixture(scope="module")
 def shared(tmp_path_factory):
-    steady = {"bolt_raft_tick_interval": 20, "bolt_raft_election_tick": 100}
-    with Cluster(tmp_path_factory.mktemp("keys"), **steady) as cluster:
+    with Cluster(tmp_path_factory.mktemp("keys")) as cluster:
         wait_format(cluster.leader())
         yield cluster
 

@@ -4,7 +4,6 @@ import base64
 import http.client
 import itertools
 import json
-import pathlib
 
 import neo4j
 import pytest
@@ -92,8 +91,7 @@ def test_both_users_are_recorded(shared, app):
     [change] = leader.write(text, {"c": cursor, "u": app})
     assert (change["metadata"]["executingUser"], change["metadata"]["authenticatedUser"]) == ("ann", app)
     assert leader.write(text, {"c": cursor, "u": "ann"}) == []
-    logs = [pathlib.Path(server.config["directory"], "audit/audit.log") for server in shared.alive()]
-    lines = [json.loads(line) for log in logs for line in log.read_text().splitlines() if "audited" in line]
+    lines = leader.wait_audited("audited")
     assert {(line["user"], line["authenticatedUser"]) for line in lines} == {("ann", app)}
 
 

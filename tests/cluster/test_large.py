@@ -51,18 +51,18 @@ def writers(cluster):
 
 
 @pytest.mark.timeout(300)
-def test_sixty_megabytes_beside_small_writes(steady_cluster):
-    writers = start_writers(steady_cluster)
-    leader = steady_cluster.leader()
+def test_sixty_megabytes_beside_small_writes(cluster):
+    writers = start_writers(cluster)
+    leader = cluster.leader()
     term = leader.raft_status()["term"]
     write_large(leader, 60, "all three")
-    next(s for s in steady_cluster.servers.values() if s is not leader).kill()
+    next(s for s in cluster.servers.values() if s is not leader).kill()
     write_large(leader, 20, "two of three")
     took = [seconds for writer in writers for seconds in writer.finish()]
     assert leader.raft_status()["term"] == term
     assert count(leader, "all three") == 60_000 and count(leader, "two of three") == 20_000
     assert leader.query("MATCH (n:small) RETURN count(n) AS n")[0]["n"] == len(took) + 1
-    assert equal_sums(steady_cluster)
+    assert equal_sums(cluster)
 
 
 SHAPES = {
@@ -80,22 +80,22 @@ SHAPES = {
 
 @pytest.mark.timeout(300)
 @pytest.mark.slow
-def test_large_transactions_of_other_shapes(steady_cluster):
-    writers = start_writers(steady_cluster)
-    leader = steady_cluster.leader()
+def test_large_transactions_of_other_shapes(cluster):
+    writers = start_writers(cluster)
+    leader = cluster.leader()
     term = leader.raft_status()["term"]
     with leader.driver() as driver, driver.session() as session:
         for shape, statements in SHAPES.items():
             with session.begin_transaction() as transaction:
                 for statement in statements:
                     transaction.run(statement, n=50_000, of=shape, text=TEXT).consume()
-            steady_cluster.wait_applied(120)
+            cluster.wait_applied(120)
     for writer in writers:
         writer.finish()
     assert leader.raft_status()["term"] == term
     assert count(leader, "50 MB and an index") == 50_000
     assert leader.query("MATCH (n:leaf|hub) RETURN count(n) AS n") == [{"n": 0}]
-    assert equal_sums(steady_cluster)
+    assert equal_sums(cluster)
     assert taken(leader, "parts_replayed_on_lane") == 0
 
 
@@ -130,9 +130,9 @@ def test_an_update_of_all_nodes_beside_updates_of_another_property(cluster):
 
 @pytest.mark.timeout(300)
 @pytest.mark.slow
-def test_an_update_of_all_nodes_beside_writers_that_create_nodes(steady_cluster):
-    writers = start_writers(steady_cluster)
-    leader = steady_cluster.leader()
+def test_an_update_of_all_nodes_beside_writers_that_create_nodes(cluster):
+    writers = start_writers(cluster)
+    leader = cluster.leader()
     term = leader.raft_status()["term"]
     nodes = 30_000 if CLEAN_EXIT else 800_000  # sanitizers are slow
     leader.write(f"UNWIND range(1, {nodes}) AS i CALL (i) {{ CREATE (:old) }} IN TRANSACTIONS OF 20000 ROWS")
@@ -147,7 +147,7 @@ def test_an_update_of_all_nodes_beside_writers_that_create_nodes(steady_cluster)
     flags = [row["flag"] for row in leader.query("MATCH (n:small) RETURN n.flag AS flag ORDER BY id(n)")]
     assert flags == sorted(flags, key=lambda flag: flag is None)
     assert leader.raft_status()["term"] == term
-    assert equal_sums(steady_cluster)
+    assert equal_sums(cluster)
 
 
 @pytest.mark.parametrize("kind", ["autocommit", "explicit", "batches"])
@@ -179,19 +179,19 @@ def test_removing_a_long_value_is_a_large_transaction(tmp_path, explicit):
 
 @pytest.mark.timeout(300)
 @pytest.mark.slow
-def test_removing_a_huge_value_beside_small_writes(steady_cluster):
-    writers = start_writers(steady_cluster)
-    leader = steady_cluster.leader()
+def test_removing_a_huge_value_beside_small_writes(cluster):
+    writers = start_writers(cluster)
+    leader = cluster.leader()
     term = leader.raft_status()["term"]
     text = "x" * 50_000_000
     for removal in REMOVALS:
         leader.write("CREATE (:huge {text: $text})", {"text": text})
-        steady_cluster.wait_applied(120)
+        cluster.wait_applied(120)
         leader.write(f"MATCH (n:huge) REMOVE n:huge {removal}")
     for writer in writers:
         writer.finish()
     assert leader.raft_status()["term"] == term
-    assert equal_sums(steady_cluster)
+    assert equal_sums(cluster)
     assert taken(leader, "parts_replayed_on_lane") == 0
 
 

@@ -32,9 +32,7 @@ CASES = {
 
 @pytest.fixture(scope="module")
 def shared(tmp_path_factory):
-    with Cluster(
-        tmp_path_factory.mktemp("indexes"), bolt_raft_tick_interval=20, bolt_raft_election_tick=100
-    ) as cluster:
+    with Cluster(tmp_path_factory.mktemp("indexes")) as cluster:
         wait_for(lambda: cluster.leader().raft_status()["format"] >= 4, "format 4")
         yield cluster
         assert_equal_members(cluster)

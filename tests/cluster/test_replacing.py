@@ -21,7 +21,7 @@ COUNT = "MATCH (n) RETURN count(n) AS n"
 
 @pytest.fixture(scope="module")
 def shared(tmp_path_factory):
-    with Cluster(tmp_path_factory.mktemp("replacing"), bolt_raft_tick_interval=20, bolt_raft_election_tick=100) as c:
+    with Cluster(tmp_path_factory.mktemp("replacing")) as c:
         wait_for_format(c)
         for text in (
             f"CREATE USER ann SET PASSWORD '{ANN[1]}' CHANGE NOT REQUIRED",

@@ -193,8 +193,8 @@ def test_they_can_be_switched_off(tmp_path):
         assert server.query("CALL db.stats.retrieve('QUERIES')") == []
 
 
-def test_all_members_are_added_up_and_a_missing_one_is_named(steady_cluster):
-    leader, (first, second) = steady_cluster.leader(), steady_cluster.followers()
+def test_all_members_are_added_up_and_a_missing_one_is_named(cluster):
+    leader, (first, second) = cluster.leader(), cluster.followers()
     with first.driver() as driver, driver.session() as session:
         fill(session)  # carried on to the leader
         for member in (leader, first, second):

@@ -32,6 +32,7 @@ def is_voter(cluster, node_id):
     return bool(progress and progress["voter"] and listed and not listed[0]["is_learner"])
 
 
+@pytest.mark.smoke
 def test_members_are_listed_on_every_node(cluster):
     leader = cluster.leader()
     expected = [
@@ -62,6 +63,7 @@ def test_status_on_every_node(cluster):
     assert set(leader.raft_status()["progress"]) == {"1", "2", "3"}
 
 
+@pytest.mark.smoke
 def test_a_node_dies_another_is_added_and_a_learner(cluster):
     write_persons(cluster, range(100))
     dead = cluster.followers()[0]
@@ -107,6 +109,7 @@ def test_a_node_dies_another_is_added_and_a_learner(cluster):
     assert dead.node_id not in {r["node_id"] for r in cluster.leader().raft_nodes()}
 
 
+@pytest.mark.smoke
 def test_grows_from_one_node_to_two_without_stopping_writes(tmp_path):
     cluster = Cluster(tmp_path, size=1)
     with cluster:
@@ -144,6 +147,7 @@ def test_removing_the_leader_hands_over_first(cluster):
         cluster.servers[leader.node_id] = leader
 
 
+@pytest.mark.smoke
 def test_leadership_is_transferred(cluster):
     target = cluster.followers()[0]
     cluster.leader().write("CALL db.bolt.transferRaftLeader($id)", {"id": target.node_id})
@@ -180,6 +184,7 @@ def test_the_last_voter_stays(standalone):
     assert "last" in raised.value.message.lower()
 
 
+@pytest.mark.smoke
 def test_directory_copied_from_a_stopped_member(cluster):
     write_persons(cluster, range(50))
     cluster.wait_applied()

@@ -154,11 +154,11 @@ def attack(cluster, keys, ids):
     return everything
 
 
-def test_a_strangers_key_opens_nothing(steady_cluster, stranger):
-    before = state(steady_cluster)
-    attack(steady_cluster, stranger, ids=(1, 2, 3, 9))
-    assert state(steady_cluster) == before
-    leader = steady_cluster.leader()
+def test_a_strangers_key_opens_nothing(cluster, stranger):
+    before = state(cluster)
+    attack(cluster, stranger, ids=(1, 2, 3, 9))
+    assert state(cluster) == before
+    leader = cluster.leader()
     asked = hello(FOR_CALL, 2, leader.node_id), frame(CALL, bytes([PROBE]))
     with socket.create_connection((leader.host, leader.config["bolt_raft_port"]), timeout=10) as plain:
         assert len(received(plain, *asked)) < 20  # at most TLS's alert
@@ -166,16 +166,16 @@ def test_a_strangers_key_opens_nothing(steady_cluster, stranger):
     assert leader.console().count("is refused") < 20
 
 
-def test_a_removed_members_key_opens_nothing(steady_cluster, tmp_path):
-    gone = steady_cluster.followers()[0]
-    steady_cluster.leader().write(f"CALL db.bolt.removeRaftNode({gone.node_id})")
-    wait_for(lambda: len(steady_cluster.leader().raft_nodes()) == 2, "it is removed")
+def test_a_removed_members_key_opens_nothing(cluster, tmp_path):
+    gone = cluster.followers()[0]
+    cluster.leader().write(f"CALL db.bolt.removeRaftNode({gone.node_id})")
+    wait_for(lambda: len(cluster.leader().raft_nodes()) == 2, "it is removed")
     gone.kill()
-    steady_cluster.wait_applied()
+    cluster.wait_applied()
     keys = make_key(tmp_path, next(pathlib.Path(gone.config["directory"]).glob("key-*.pem")))
-    before = state(steady_cluster)
-    said = attack(steady_cluster, keys, ids=(1, 2, 3))
-    assert state(steady_cluster) == before
+    before = state(cluster)
+    said = attack(cluster, keys, ids=(1, 2, 3))
+    assert state(cluster) == before
     assert b"was removed" in said
 
 

@@ -295,8 +295,7 @@ def retried_for_memory(work):
 @counts_heap
 def test_forgotten_readers_and_a_returning_follower_within_a_small_budget(tmp_path):
     text = os.urandom(25_000).hex()
-    keys = {"memory_limit_mb": 192, "bolt_raft_election_tick": 100}
-    with Cluster(tmp_path, **keys) as cluster, contextlib.ExitStack() as stack:
+    with Cluster(tmp_path, memory_limit_mb=192) as cluster, contextlib.ExitStack() as stack:
         leader, away = cluster.leader(), cluster.followers()[0]
         away.stop()
         writer = stack.enter_context(Bolt(leader.address, (5, 8), AUTH))

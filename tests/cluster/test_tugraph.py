@@ -41,6 +41,7 @@ def run(server):
         yield lambda text, **parameters: session.run(text, parameters).values()
 
 
+@pytest.mark.smoke
 def test_the_stock_configuration_starts_with_a_warning(server):
     assert any("ignored" in line and "enable_ha" in line for line in server.console().splitlines())
 
@@ -58,6 +59,7 @@ def test_flags(tmp_path):
         assert done.returncode == 1 and remedy in done.stderr
 
 
+@pytest.mark.smoke
 def test_delete_detaches(run):
     run("CREATE (:p {id: 1})-[:k]->(:p {id: 2})-[:k]->(:p {id: 3})")
     run("MATCH (n:p {id: 1}) DELETE n")
@@ -70,6 +72,7 @@ def test_set_keeps_other_properties(run):
     assert run("MATCH (n) SET n = {name: 'a'} RETURN properties(n)") == [[{"id": 1, "name": "a"}]]
 
 
+@pytest.mark.smoke
 def test_merge_reuses_nodes(run):
     run("CREATE (:p {id: 1})")
     merge = "MERGE path = (a:p {id: 1})-[r:k]->(:p {id: 9}) ON CREATE SET r.w = 1 ON MATCH SET r.w = 2 "
@@ -127,6 +130,7 @@ def test_maps_of_procedures_are_json(run, server):
     assert dict(run("CALL dbms.system.info()"))["lgraph_version"] == "4.5.2"
 
 
+@pytest.mark.smoke
 def test_algorithms(run):
     run("UNWIND range(0, 22) AS i MERGE (:p {id: i})-[:k {w: i}]->(:p {id: i + 1})")
     ends = "MATCH (a:p {id: 0}), (b:p {id: $to}) CALL algo."

@@ -455,8 +455,8 @@ def test_a_full_disk_loses_no_snapshot(tmp_path, small_disk):  # noqa: F811
         filler = fill(server)
         wait_for(lambda: refused(server), "writes are refused")
         # Snapshots need no pages. They need the audit log, which resumes once the server has released its reserve.
-        wait_for(lambda: server.write("CALL db.snapshot.create('two')") is not None, "a snapshot on the full disk")
-        db.plain("CALL db.snapshot.drop('two')")
+        server.write_when_auditable("CALL db.snapshot.create('two')")
+        server.write_when_auditable("CALL db.snapshot.drop('two')")
         filler.unlink()
         wait_for(lambda: server.write("CREATE DATABASE trial AS COPY OF default AT 'one'") == [], "writes go on")
         assert db.at("trial").content() == content and db.snapshots() == ["one"]

@@ -51,7 +51,7 @@ def test_a_killed_leader_is_replaced_without_an_election_timeout(tmp_path):
 
 
 def test_a_rolling_restart_fails_no_auto_commit_statement(tmp_path):
-    with Cluster(tmp_path, bolt_raft_election_tick=100) as cluster, ThreadPoolExecutor() as pool:
+    with Cluster(tmp_path) as cluster, ThreadPoolExecutor() as pool:
         over = threading.Event()
 
         def write_and_read(driver):
@@ -75,25 +75,30 @@ def test_a_rolling_restart_fails_no_auto_commit_statement(tmp_path):
             assert application.result() > 0
 
 
-def test_a_stopping_leader_finishes_its_long_requests(steady_cluster):
-    leader = steady_cluster.leader()
-    slowly = "UNWIND range(1, 14) AS i CALL (i) { CALL apoc.util.sleep(500) CREATE (:Batch) } IN TRANSACTIONS OF 1 ROW"
+def test_a_stopping_leader_finishes_its_long_requests(cluster):
+    leader = cluster.leader()
+    # The batches are slow until the test commits its own transaction, and would otherwise outlast the stop.
+    slowly = (
+        "UNWIND range(1, 200) AS i CALL (i) { OPTIONAL MATCH (l:Long) WHERE l.releases >= i "
+        "CALL apoc.util.sleep(CASE WHEN l IS NULL THEN 500 ELSE 0 END) CREATE (:Batch) } IN TRANSACTIONS OF 1 ROW"
+    )
     count = "MATCH (b:Batch) RETURN count(b) AS n"
-    with ThreadPoolExecutor() as pool, steady_cluster.driver() as driver, driver.session() as session:
+    with ThreadPoolExecutor() as pool, cluster.driver() as driver, driver.session() as session:
         batches = pool.submit(leader.write, slowly)
         wait_for(lambda: leader.query(count)[0]["n"], "the first batch")
         with session.begin_transaction() as transaction:
-            transaction.run("CREATE (:Long)").consume()
+            transaction.run("CREATE (:Long {releases: 200})").consume()
             stopped = pool.submit(leader.stop, 90)
-            while not batches.done():
+            for _ in range(70):  # the long transaction under test
                 transaction.run("CALL apoc.util.sleep(100)").consume()
+            assert not batches.done() and not stopped.done()
         batches.result(), stopped.result()
-        assert driver.execute_query("MATCH (n:Batch|Long) RETURN count(n)").records[0][0] == 15
+        assert driver.execute_query("MATCH (n:Batch|Long) RETURN count(n)").records[0][0] == 201
 
 
 def test_a_follower_keeps_the_replies_of_forwarded_requests_in_order(tmp_path):
     with (
-        Cluster(tmp_path, bolt_raft_election_tick=100) as cluster,
+        Cluster(tmp_path) as cluster,
         cluster.followers()[0].driver() as driver,
         driver.session(database="default") as session,
     ):

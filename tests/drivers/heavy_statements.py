@@ -19,7 +19,7 @@ HEAVY_STATEMENTS = {
     "variable length": "MATCH p = (a:Node)-[:TO*]->(b) WHERE length(p) % 2 > 1 RETURN count(*)",
     "variable length into": "MATCH (a:Node {i: 1}), (b:Node {i: 19}) MATCH p = (a)-[:TO*1..12]->(b) RETURN count(p)",
     "distinct ends": (
-        "UNWIND range(1, 10000) AS again MATCH (a:Leaf {i: again})-[*..6]-(b) RETURN sum(again), count(DISTINCT b)"
+        "UNWIND range(1, 10000) AS again MATCH (a:Leaf {i: again})-[*..6]-(b) RETURN sum(again) + count(DISTINCT b)"
     ),
     "quantified path": "MATCH (a:Node)((x)-[:TO]->(y) WHERE x.i > 0){1,30}(b) RETURN count(*)",
     "all shortest paths": (
@@ -52,22 +52,18 @@ HEAVY_STATEMENTS = {
         "RETURN count(t)"
     ),
     "aggregation": (
-        "UNWIND range(1, 1000) AS y UNWIND range(1, 1000000) AS x RETURN x % 1000 AS k, sum(x), collect(DISTINCT x % 7)"
+        "UNWIND range(1, 1000) AS y UNWIND range(1, 1000000) AS x RETURN x % 1000 AS k, collect(DISTINCT x % 7) + sum(x)"
     ),
     "percentile of millions": "UNWIND range(1, 15000000) AS x RETURN percentileCont((x * 7919) % 10000019, 0.5)",
     "groups": "UNWIND range(1, 4000000) AS x WITH x AS k, count(*) AS c, collect(x) AS l RETURN sum(size(l))",
     "distinct lists": "UNWIND range(1, 3000000) AS x WITH DISTINCT [x, toString(x)] AS l RETURN count(l)",
     "unwind": "UNWIND range(1, 100000000000) AS x WITH x WHERE x < 0 RETURN x",
-    "list comprehension": (
-        "UNWIND range(1, 1000) AS y RETURN size([x IN range(1, 1000000) WHERE x % 3 = y | x * 2]) AS s"
-    ),
-    "one list comprehension": "RETURN size([x IN range(1, 20000000) WHERE x % 3 < 2 | x * 2]) AS s",
-    "reduce": "UNWIND range(1, 1000) AS y RETURN reduce(s = 0, x IN range(1, 1000000) | s + x % 7) AS s",
-    "nested reduce": (
-        "RETURN reduce(s = 0, x IN range(1, 1000000) | s + reduce(t = 0, y IN range(1, 1000) | t + y)) AS s"
-    ),
+    "list comprehension": ("UNWIND range(1, 1000) AS y RETURN size([x IN range(1, 1000000) WHERE x % 3 = y | x * 2])"),
+    "one list comprehension": "RETURN size([x IN range(1, 20000000) WHERE x % 3 < 2 | x * 2])",
+    "reduce": "UNWIND range(1, 1000) AS y RETURN reduce(s = 0, x IN range(1, 1000000) | s + x % 7)",
+    "nested reduce": ("RETURN reduce(s = 0, x IN range(1, 1000000) | s + reduce(t = 0, y IN range(1, 1000) | t + y))"),
     "growing list": (
-        "UNWIND range(1, 100000) AS y RETURN max(size(reduce(l = [], x IN range(1, 300000) | l + (x + y)))) AS s"
+        "UNWIND range(1, 100000) AS y RETURN max(size(reduce(l = [], x IN range(1, 300000) | l + (x + y))))"
     ),
     "regular expressions": (
         "UNWIND range(1, 100000000) AS x WITH x WHERE toString(x) + 'aaaaaaaaaaaaaaaaaaaaaaaaaaaaab' =~ '(a|aa|1)+c' "
@@ -143,6 +139,13 @@ HEAVY_STATEMENTS = {
     "import in one statement": "LOAD CSV WITH HEADERS FROM 'file:///large.csv' AS row CREATE (:Made {name: row.name})",
     "rows that nobody reads": "UNWIND range(1, 1000000000) AS x RETURN x",
 }
+
+
+def until_cancelled(statement):
+    """The statement's work, followed by a sleep that outlasts any test. No speed-up lets such a statement end."""
+    work, returns, columns = statement.rpartition("RETURN ")
+    finished = f"{work}WITH {columns} AS result WITH collect(result)" if returns else f"{statement} WITH count(*)"
+    return f"{finished} AS finished CALL apoc.util.sleep(3600000) RETURN finished"
 
 
 def fill(bolt, import_directory, csv_rows):

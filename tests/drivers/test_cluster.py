@@ -49,6 +49,7 @@ def test_jdbc_writes_on_a_follower_although_it_sends_routing(cluster):
 
 
 @pytest.mark.parametrize("version", [(4, 0), (4, 4), (5, 0), (5, 8), (6, 1)])
+@pytest.mark.smoke
 def test_any_member_takes_a_write(cluster, version):
     """bolt:// and clients without routing: what only the leader can do is carried on to it."""
     for server in cluster.followers():
@@ -131,6 +132,7 @@ def test_a_member_that_catches_up_does_not_refuse_a_new_login(tmp_path):
             wait_for(lambda: logs_in(follower, ("late", "wrong-secret")), "a wrong password is refused")
 
 
+@pytest.mark.smoke
 def test_any_member_reads_what_a_bookmark_names(cluster):
     with cluster.driver() as driver, driver.session() as session:
         for i in range(20):

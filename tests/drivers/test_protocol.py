@@ -1,6 +1,5 @@
 """The server's metadata and failure messages, and its allowances for the differences between drivers."""
 
-import os
 import signal
 import socket
 
@@ -114,7 +113,6 @@ def test_an_unknown_outcome_is_no_rollback(tmp_path):
         bolt.run("CREATE (:InDoubt)")
         for follower in cluster.followers():
             follower.signal(signal.SIGSTOP)
-            os.waitid(os.P_PID, follower.process.pid, os.WSTOPPED)  # the signal takes effect asynchronously
         with pytest.raises(Failure) as failure:
             bolt.ask(COMMIT)
         assert failure.value.metadata["gql_status"] == "08007", failure.value.metadata

@@ -2,7 +2,6 @@
 
 import contextlib
 import http.client
-import json
 import pathlib
 import re
 import shutil
@@ -74,8 +73,8 @@ def test_the_log_says_why_a_certificate_was_refused(tmp_path, certificate, port,
         for _ in range(30):
             refused()
         assert server.stop() == 0
-        # Each period of the limit allows ten lines and a summary, and a period may end during the test.
-        assert server.console().count("a client was refused for its certificate") <= 22
+        # TraceLimited in env_test checks the exact number of lines, with periods that the test ends itself.
+        assert re.search(r"similar lines were left out .* a client was refused for its certificate", server.console())
 
 
 def test_certificates_are_taken_anew_without_a_restart(tmp_path):
@@ -101,11 +100,6 @@ def test_certificates_are_taken_anew_without_a_restart(tmp_path):
                 "the new certificate is shown",
             )
             assert open_before.run("RETURN 1 AS one").single()["one"] == 1
-
-
-def audit(server, directory=None):
-    path = pathlib.Path(directory or pathlib.Path(server.config["directory"]) / "audit") / "audit.log"
-    return [json.loads(line) for line in path.read_text().splitlines()]
 
 
 def dumped_memory(pid):
@@ -190,7 +184,9 @@ def test_the_audit_log_has_logins_and_changes(tmp_path):
             with pytest.raises(neo4j.exceptions.ClientError, match="voter"):
                 session.run("CALL db.bolt.removeRaftNode(1)").consume()
             session.run("CREATE (:N {x: 1})").consume()
-        entries = audit(server)
+        server.wait_audited("removeRaftNode")
+        server.wait_audited("DROP INDEX")
+        entries = server.audit_entries()
         assert (
             entries[0]["event"] == "start" and f"bolt_port={server.config['bolt_port']}" in entries[0]["configuration"]
         )
@@ -205,8 +201,8 @@ def test_the_audit_log_has_logins_and_changes(tmp_path):
             e["event"] == "login" and e["user"] == "mallory" and e["result"] == "Neo.ClientError.Security.Unauthorized"
             for e in entries
         )
-        wait_for(lambda: len([e for e in audit(server) if "statement" in e]) == 3, "the rollback is recorded")
-        changes = [(e["event"], e["statement"].split("(")[0], e["result"]) for e in audit(server) if "statement" in e]
+        changes = [(e["event"], e["statement"].split("(")[0], e["result"]) for e in entries if "statement" in e]
+        assert len(changes) == 3
         assert changes[0] == ("schema", "CREATE INDEX audited FOR ", "ok")
         assert ("schema", "DROP INDEX audited", "rolled back") in changes
         assert any(
@@ -217,7 +213,8 @@ def test_the_audit_log_has_logins_and_changes(tmp_path):
 def test_a_change_through_a_follower_is_audited_once(tmp_path):
     with Cluster(tmp_path) as cluster:
         cluster.followers()[0].wait_serving().write("CREATE ROLE clerks")
-        entries = [e for server in cluster.servers.values() for e in audit(server) if "statement" in e]
+        cluster.leader().wait_audited("CREATE ROLE clerks")
+        entries = [e for server in cluster.servers.values() for e in server.audit_entries() if "statement" in e]
         assert [(e["user"], e["result"]) for e in entries] == [("admin", "ok")]
 
 

@@ -23,6 +23,7 @@ def any_driver(request, standalone):
         yield d
 
 
+@pytest.mark.smoke
 def test_both_schemes(any_driver):
     any_driver.verify_connectivity()
     assert any_driver.execute_query("RETURN 1 AS one").records[0]["one"] == 1
@@ -70,6 +71,7 @@ def test_another_database_is_not_found(driver):
     ],
     ids=lambda v: repr(v)[:30],
 )
+@pytest.mark.smoke
 def test_values_come_back(driver, value):
     back = driver.execute_query("RETURN $v AS v", v=value).records[0]["v"]
     assert back == value and (isinstance(value, (bytes, bytearray)) or type(back) is type(value))
@@ -80,6 +82,7 @@ def test_a_zoned_date_time(driver):
     assert record["t"].utcoffset() == datetime.timedelta(hours=2) and str(record["t"].tzinfo) == "Europe/Berlin"
 
 
+@pytest.mark.smoke
 def test_entities(driver):
     record = driver.execute_query(
         "CREATE p = (a:Person:Boss {name: 'Ann', age: 3})-[r:KNOWS {since: 1}]->(b:Person) RETURN a, r, b, p"
@@ -92,6 +95,7 @@ def test_entities(driver):
     assert [row["n"].element_id for row in found] == [a.element_id]
 
 
+@pytest.mark.smoke
 def test_counters_and_type(driver):
     summary = driver.execute_query("CREATE (:C {x: 1, y: 2})").summary
     assert (
@@ -103,6 +107,7 @@ def test_counters_and_type(driver):
     assert driver.execute_query("RETURN 1").summary.query_type == "r"
 
 
+@pytest.mark.smoke
 def test_explicit_transactions(driver):
     with driver.session() as session:
         with session.begin_transaction() as tx:
@@ -116,6 +121,7 @@ def test_explicit_transactions(driver):
         assert session.run("MATCH (t:T) RETURN count(t) AS c").single()["c"] == 1
 
 
+@pytest.mark.smoke
 def test_a_read_transaction_may_not_write(driver):
     with driver.session() as session, pytest.raises(neo4j.exceptions.ClientError) as error:
         session.execute_read(lambda tx: tx.run("CREATE (:Never)").consume())
@@ -139,6 +145,7 @@ def test_a_large_result_comes_in_pieces(driver):
         assert session.run("RETURN 1 AS one").single()["one"] == 1
 
 
+@pytest.mark.smoke
 def test_errors_have_neo4js_codes_and_gql_status(driver):
     with driver.session() as session:
         with pytest.raises(neo4j.exceptions.CypherSyntaxError) as error:
@@ -173,6 +180,7 @@ def test_a_statement_ends_at_its_timeout(driver):
         assert error.value.code == "Neo.ClientError.Transaction.TransactionTimedOutClientConfiguration"
 
 
+@pytest.mark.smoke
 def test_bookmarks_chain_sessions(driver):
     with driver.session() as session:
         session.run("CREATE (:B)").consume()
@@ -197,6 +205,7 @@ def test_wrong_passwords_cost_time_and_right_ones_do_not(standalone):
     assert "73@tugraph" not in standalone.console() and "73@TuGraph" not in standalone.console()
 
 
+@pytest.mark.smoke
 def test_change_of_password(tmp_path):
     with Server.standalone(tmp_path) as server:
         server.wait_serving()
@@ -237,6 +246,7 @@ def test_the_last_voter_stays(standalone):
 
 
 @pytest.mark.parametrize("scheme", ["bolt", "bolt+ssc", "neo4j+ssc"])
+@pytest.mark.smoke
 def test_tls_and_plain_on_one_port(tmp_path, certificate, scheme):
     with Server.standalone(tmp_path, **certificate) as server:
         server.wait_serving()

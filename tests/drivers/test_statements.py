@@ -11,7 +11,7 @@ import neo4j.exceptions
 import pytest
 from bolt import BEGIN, FAILURE, PULL, RESET, RUN, SUCCESS, Bolt, Failure
 from harness import AUTH, Server, wait_for
-from heavy_statements import GRAPH, HEAVY_STATEMENTS, TEXT, fill
+from heavy_statements import GRAPH, HEAVY_STATEMENTS, TEXT, fill, until_cancelled
 
 DEADLINE_SECONDS = 100
 
@@ -136,7 +136,7 @@ def test_without_a_folder_there_is_no_import(standalone):
 
 # ---- SHOW and TERMINATE TRANSACTIONS, dbms.task ----
 
-HEAVY = "UNWIND range(1, 100000000) AS x WITH x WHERE x % 2 = 3 RETURN count(x) AS heavy"
+HEAVY = until_cancelled("UNWIND range(1, 100000000) AS heavy WITH heavy WHERE heavy % 2 = 3 RETURN count(heavy)")
 
 
 def running(driver, word):
@@ -208,10 +208,12 @@ def test_unknown_transactions(driver):
 # ---- RESET ----
 
 
-def interrupt(bolt, statement, streams=False):
+def interrupt(server, bolt, statement, streams=False):
     """Sends RESET once the statement runs, and checks that it ended for that reason. bench/cancel.py times this."""
-    bolt.send(RUN, statement, {}, {})
+    text = statement if streams else until_cancelled(statement)
+    bolt.send(RUN, text, {}, {})
     bolt.send(PULL, {"n": -1})
+    wait_for(lambda: server.query("SHOW TRANSACTIONS WHERE currentQuery = $text", {"text": text}), "the statement runs")
     ended_by_itself = select.select([bolt.socket], [], [], 0.3)[0] and not streams
     assert not ended_by_itself, bolt.receive()
     bolt.send(RESET)
@@ -237,14 +239,14 @@ def graph(tmp_path_factory):
 def test_reset_stops_it_whatever_it_does(graph, kind):
     with Bolt(graph.address, (5, 8), AUTH) as bolt:
         bolt.socket.settimeout(120)
-        interrupt(bolt, HEAVY_STATEMENTS[kind], streams=kind == "rows that nobody reads")
+        interrupt(graph, bolt, HEAVY_STATEMENTS[kind], streams=kind == "rows that nobody reads")
         assert bolt.run("RETURN 1")[0] == [[1]]
 
 
 def test_a_stopped_delete_deleted_nothing(graph):
     with Bolt(graph.address, (5, 8), AUTH) as bolt:
         before = bolt.run("MATCH (l:Leaf) RETURN count(*)")[0]
-        interrupt(bolt, HEAVY_STATEMENTS["delete"])
+        interrupt(graph, bolt, HEAVY_STATEMENTS["delete"])
         assert bolt.run("MATCH (l:Leaf) RETURN count(*)")[0] == before
 
 

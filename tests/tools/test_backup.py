@@ -59,6 +59,7 @@ def test_later_backups_store_what_changed_and_outlive_the_first(source, reposito
     tool("verify", repository)
 
 
+@pytest.mark.smoke
 def test_any_moment_is_restored_from_the_archive(source, repository, tmp_path):
     too_early = now()
     create(source, repository, "--archive")
@@ -195,6 +196,7 @@ def test_a_pipe(source, tmp_path):
         assert "No space" in create(source, "-", stdout=full, fails=True).stderr
 
 
+@pytest.mark.smoke
 def test_a_restore_keeps_the_users_and_overwrites_nothing(source, repository, tmp_path):
     source.write("CALL dbms.security.changePassword('73@TuGraph', 'another password')")
     create(source, repository, environment={"GRAFT_PASSWORD": "another password"})

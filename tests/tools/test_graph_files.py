@@ -141,6 +141,7 @@ def test_the_graph_and_its_warning(online_server, tmp_path, case):
     assert output.count("Warning") == len(warning) and all(part in output for part in warning), output
 
 
+@pytest.mark.smoke
 def test_options_give_a_label_with_an_index_and_a_type(tmp_path):
     load(tmp_path, "--to data --from g --label Town --type ROAD", {"g": json.dumps(SHUFFLED)})
     with serving(tmp_path) as server:

@@ -22,6 +22,7 @@ def uri(server):
     return "--uri " + server.bolt_uri.replace("bolt", "neo4j")
 
 
+@pytest.mark.smoke
 def test_import_and_export_keep_to_their_database(server, tmp_path):
     server.write("CREATE DATABASE sales")
     server.write("CREATE DATABASE other")
@@ -62,6 +63,7 @@ def test_a_database_that_takes_no_import_names_the_remedy(server, tmp_path):
         assert said in load(tmp_path, f"--online {uri(server)} --database {name} {PEOPLE}", FILES, code=1)
 
 
+@pytest.mark.smoke
 def test_an_offline_import_answers_to_the_name_of_its_graph(tmp_path):
     assert "not valid" in load(tmp_path, f"--to data --graph a/b {PEOPLE}", FILES, code=1)
     assert "alias" in load(tmp_path, f"--to data --graph Movies {PEOPLE}")

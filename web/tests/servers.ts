@@ -87,6 +87,7 @@ export class Servers {
       bolt_raft_port: ports.raft,
       bolt_raft_node_id: id,
       bolt_raft_init_peers: this.count > 1 ? peers : [],
+      bolt_raft_election_tick: 100, // so that a pause of a busy machine causes no election
       ...this.settings,
       ...own,
     };
