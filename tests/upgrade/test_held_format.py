@@ -14,7 +14,7 @@ def test_the_old_behaviour_holds_until_the_format_is_released(tmp_path, old):
     server.program = old / "lgraph_server"
     with server:
         if server.wait_serving().raft_status()["newestFormat"] != 3:
-            pytest.skip("the last release has format 4")
+            pytest.skip("this test needs a release of format 3: name one in GRAFT_OLD_BIN")
         wait_for(lambda: server.raft_status()["format"] == 3, "format 3")
         server.write("CALL db.bolt.holdFormat()")
 

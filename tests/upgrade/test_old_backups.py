@@ -1,4 +1,4 @@
-"""Data that the last release accepted is restored, even where this build would refuse to write it."""
+"""Data that an earlier release accepted is restored, even where this build would refuse to write it."""
 
 import pytest
 from backups import create, tool
@@ -12,7 +12,9 @@ def test_a_byte_array_and_its_list_under_one_constraint(tmp_path, old):
     source = Server.standalone(tmp_path / "source")
     source.program = old / "lgraph_server"
     with source:
-        source.wait_serving().write("CREATE CONSTRAINT FOR (n:Item) REQUIRE n.key IS UNIQUE")
+        if source.wait_serving().raft_status()["newestFormat"] >= 5:
+            pytest.skip("only a release before format 5 accepts such a pair: name one in GRAFT_OLD_BIN")
+        source.write("CREATE CONSTRAINT FOR (n:Item) REQUIRE n.key IS UNIQUE")
         source.write("UNWIND $keys AS key CREATE (:Item {key: key})", {"keys": KEYS})
         create(source, tmp_path / "backups")
 
