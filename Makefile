@@ -1,10 +1,12 @@
 # The commands for daily use. `make cluster` and `make test` need no other step.
 .PHONY: all setup configure build server cluster clean-cluster test test-full unit test-sanitizers differential bench soak clean
 .PHONY: programs install uninstall deb dist test-packaging test-slow test-upgrade bench-loops fuzz endurance test-distance
-.PHONY: test-machine test-arm64 bench-standard bench-venv
+.PHONY: test-machine test-arm64 bench-standard bench-venv check check-programs
 
 # scripts/toolchain links Python, Rust or Node.js into this folder if the machine has no suitable version.
 export PATH := $(CURDIR)/build/toolchain:$(PATH)
+
+MAKEFLAGS += --no-print-directory
 
 ifndef JOBS
 JOBS := $(shell scripts/count-jobs)
@@ -58,47 +60,38 @@ dist: programs
 	rm -rf build/dist
 	packaging/dist/build build/bin build/dist
 
-# Three nodes on 127.0.0.2-4, until Ctrl-C. Keeps its data. The first run shows a client and kills the leader.
-cluster: server
+# Three members on 127.0.0.2-4, until Ctrl-C. Keeps its data. The first run shows a client and kills the leader.
+cluster:
+	@scripts/announce-cluster $(JOBS)
 	@scripts/setup --cluster
+	@$(MAKE) server
 	@.venv/bin/python scripts/cluster.py
 
 clean-cluster:
 	rm -rf cluster
 
-# All suites: tests/README.md lists them. LAYERS="raft replication" builds and runs only those layers' unit tests.
-ifdef LAYERS
-test: configure
-	@scripts/setup --unit
+# A part of each layer's tests: see tests/README.md. LAYERS="raft replication" runs only those layers' unit tests.
+# The set-up comes first, so that sudo asks for a password only once, at the start.
+test:
+	@scripts/setup $(if $(LAYERS),--unit,--smoke)
+	@$(MAKE) $(if $(LAYERS),configure,programs)
 	@JOBS=$(JOBS) scripts/run-tests $(LAYERS)
-else
-test: programs
+
+check-programs: setup
+	@$(MAKE) programs
 	cmake --build build -j $(JOBS) --target next_lgraph_server
-	@scripts/setup --tests
-	@JOBS=$(JOBS) scripts/run-tests
-endif
+
+# The linters, the type checkers, and the tests that `make test` leaves out, except the slow ones.
+check: check-programs
+	@JOBS=$(JOBS) scripts/run-tests --tier check
 
 # The tests that are marked as slow.
-test-slow: programs
-	@scripts/setup --tests
-	@for suite in tidy drivers cluster tools oidc; do \
-	  .venv/bin/python -m pytest -q -rfEs -s --timeout 1800 -m slow tests/$$suite || exit 1; done
+test-slow: check-programs
+	@JOBS=$(JOBS) scripts/run-tests --tier slow
 
-# Adds the slower tests: large graphs, more random statements, more simulator seeds.
-test-full: test
-	cmake --build build -j $(JOBS) --target graft_sim_program benchmarks
-	$(MAKE) test-slow
-	GRAFT_BARRIER_STATEMENTS=20000 build/bin/cypher_test --gtest_brief=1 --gtest_filter='RandomWrites.*'
-	GRAFT_ACCESS_QUERIES=20000 build/bin/cypher_test --gtest_brief=1 --gtest_filter='RandomAccess.*'
-	GRAFT_EXECUTION_QUERIES=30000 build/bin/cypher_test --gtest_brief=1 --gtest_filter='RandomExecution.*'
-	GRAFT_OPTIMISATION_STATEMENTS=10000 build/bin/cypher_test --gtest_brief=1 --gtest_filter='RandomOptimisations.*'
-	GRAFT_PATH_GRAPHS=3000 build/bin/cypher_test --gtest_brief=1 --gtest_filter='RandomPathSearch.*'
-	GRAFT_SHAPE_SIZE=1000000 build/bin/cypher_test --gtest_brief=1 --gtest_filter='*/Shapes.*'
-	GRAFT_RESPELLINGS=8 build/bin/cypher_test --gtest_brief=1 --gtest_filter='Respelling.*'
-	@for w in bank append unique schema bulk databases history busy keys expiry copies crossing counters; do \
-	  build/bin/graft_sim --workload $$w --seed 1000 --seeds 200 --quiet || exit 1; done
-	$(MAKE) test-upgrade
-	$(MAKE) test-packaging
+# All of the above, then the upgrade, the packages, large graphs, more random statements and more simulator seeds.
+test-full: check-programs
+	@JOBS=$(JOBS) scripts/run-tests --tier full
 
 # From the last release to this build and back. Builds that release once, unless GRAFT_OLD_BIN names its programs.
 test-upgrade: programs
@@ -160,7 +153,7 @@ bench: programs bench-venv
 	build/bench-venv/bin/python bench/peers/short.py $(SHORT)
 	build/bench-venv/bin/python bench/peers/service.py $(SERVICE)
 	build/bench-venv/bin/python bench/peers/write_cost.py $(WRITE_COST)
-	@$(MAKE) --no-print-directory bench-standard
+	@$(MAKE) bench-standard
 
 bench-standard: programs bench-venv
 	@bench/standard/install-falkordb build/bench-venv/bin/pip build/falkordb || echo "FalkorDB could not be installed."
@@ -176,8 +169,7 @@ bench-loops: build
 	build/bin/bench_queries
 
 soak: build
-	@for w in bank append unique schema bulk databases history busy keys expiry copies crossing counters; do \
-	  build/bin/graft_sim --workload $$w --seed 1 --seeds 2000; done
+	build/bin/graft_sim --workload all --seed 1 --seeds 2000
 
 clean:
 	rm -rf build

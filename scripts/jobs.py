@@ -15,12 +15,14 @@ from dataclasses import dataclass, field
 from functools import partial
 from pathlib import Path
 
+from tally import Tally, count_tests
+
 POLL_S = 0.1
 GRACE_S = 20  # for an interrupted job to stop its servers and to say where it was
 PR_SET_CHILD_SUBREAPER = 36
 
-# The line in which ctest, pytest, vitest or the TCK's runner count their tests.
-COUNTS = re.compile(r"^.*\b\d+(?:% tests)? (?:passed|failed)\b.*$", re.MULTILINE)
+# ctest puts the number of its entry before each line of output.
+CTEST_PREFIX = re.compile(r"^\d+: ", re.MULTILINE)
 # The whole output of a GoogleTest test that has passed or was skipped. Such output would bury a failure.
 PASSED_TEST = re.compile(r"^\[ RUN +\] .*\n(?:(?!\[ RUN ).*\n)*?\[ +(?:OK|SKIPPED) \] .*\n", re.MULTILINE)
 # The name of a failed test, for GoogleTest, pytest and vitest. A GoogleTest test that crashed has only its first line.
@@ -42,6 +44,7 @@ class Job:
     env: dict[str, str] = field(default_factory=dict)
     quiet: bool = False  # its output is shown only if it fails
     limit_s: float = 3600
+    stage: int = 0  # the job starts only after all jobs of lower stages have ended
 
 
 @dataclass
@@ -49,15 +52,15 @@ class Outcome:
     verdict: str
     seconds: float = 0
     cpu_seconds: float = 0
-    counts: str = ""
+    tally: Tally = field(default_factory=Tally)
     failed_tests: list[str] = field(default_factory=list)
 
     @property
-    def passed(self) -> bool:
-        return self.verdict == "passed"
+    def ok(self) -> bool:
+        return self.verdict in ("passed", "skipped")
 
 
-NOT_RUN = Outcome("not run")
+NOT_RUN = Outcome("not run", tally=Tally(skipped=1))
 
 
 def lower_priority(niceness: int) -> None:
@@ -104,12 +107,17 @@ class RunningJob:
     def finish(self, status: int, cpu_seconds: float) -> Outcome:
         self.process.returncode = os.waitstatus_to_exitcode(status)
         verdict = self.stopped_because or ("FAILED" if status else "passed")
-        output = PASSED_TEST.sub("", self.log.read_text(errors="replace"))
-        counts = ["", *COUNTS.findall(output)][-1].strip("= ")
+        output = CTEST_PREFIX.sub("", self.log.read_text(errors="replace"))
+        tally = count_tests(output)
+        if verdict != "passed" and not tally.failed:  # a build, a linter or a crash must show in the last line too
+            tally += Tally(failed=1)
+        elif verdict == "passed" and tally.skipped and not tally.passed:
+            verdict = "skipped"
+        output = PASSED_TEST.sub("", output)
         failed_tests = FAILED_TEST.findall(output) if status else []
-        outcome = Outcome(verdict, time.monotonic() - self.started, cpu_seconds, counts, failed_tests)
+        outcome = Outcome(verdict, time.monotonic() - self.started, cpu_seconds, tally, failed_tests)
         print(f"== {self.job.name}: {verdict}, {outcome.seconds:.0f} s", flush=True)
-        if output.strip() and verdict != "interrupted" and not (self.job.quiet and outcome.passed):
+        if output.strip() and verdict != "interrupted" and not (self.job.quiet and outcome.ok):
             print(output.rstrip(), flush=True)
         return outcome
 
@@ -142,12 +150,14 @@ class Scheduler:
     def may_start(self, job: Job) -> bool:
         if job.needs and job.needs not in self.outcomes:
             return False
+        if any(other.stage < job.stage and other not in self.outcomes for other in self.jobs):
+            return False
         return sum(other.job.pool is job.pool for other in self.running.values()) < job.pool.size
 
     def start_jobs(self) -> None:
         for job in filter(self.may_start, list(self.waiting)):
             self.waiting.remove(job)
-            if job.needs and not self.outcomes[job.needs].passed:
+            if job.needs and not self.outcomes[job.needs].ok:
                 self.outcomes[job] = NOT_RUN
                 continue
             started = RunningJob(job, self.logs / (re.sub(r"\W+", "-", job.name) + ".log"))
@@ -175,23 +185,25 @@ class Scheduler:
             self.reap()
 
     def summarize(self, seconds: float) -> bool:
-        """Returns whether all jobs have passed."""
+        """Returns whether all jobs have passed or were skipped."""
         rows = [(job.name, self.outcomes.get(job, NOT_RUN)) for job in self.jobs]
-        failures = sum(not outcome.passed for _, outcome in rows)
+        failures = sum(not outcome.ok for _, outcome in rows)
         cpu_seconds = sum(outcome.cpu_seconds for _, outcome in rows)
         rows.append(("all", Outcome("FAILED" if failures else "passed", seconds, cpu_seconds)))
         width = max(len(name) for name, _ in rows)
         print(f"\n{'':{width}}  {'result':11} seconds  CPU s")
         for name, o in rows:
-            print(f"{name:{width}}  {o.verdict:11} {o.seconds:7.0f} {o.cpu_seconds:6.0f}  {o.counts}".rstrip())
+            counts = "" if o.tally == Tally() else o.tally
+            print(f"{name:{width}}  {o.verdict:11} {o.seconds:7.0f} {o.cpu_seconds:6.0f}  {counts}".rstrip())
         for name, o in rows:
             for test in o.failed_tests[:20]:
                 print(f"Failed in {name}: {test}")
+        print(sum((outcome.tally for _, outcome in rows), Tally()))
         return not failures
 
 
 def run(jobs: list[Job], logs: Path) -> int:
-    """Returns the exit code: 0 if all jobs have passed. A job is listed after the one that it needs."""
+    """Returns the exit code: 0 if no job has failed. A job is listed after the one that it needs."""
     logs.mkdir(parents=True, exist_ok=True)
     print(f"{len(jobs)} jobs; {logs} has their output while they run", flush=True)
     scheduler, started = Scheduler(jobs, logs), time.monotonic()

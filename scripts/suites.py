@@ -52,7 +52,7 @@ def build(name: str, folder: str, *targets: str) -> Job:
 
 
 def ctest(folder: str, test: str, timeout_s: int) -> list[str]:
-    options = ["--output-on-failure", "--no-tests=error", "--timeout", str(timeout_s)]
+    options = ["--verbose", "--no-tests=error", "--timeout", str(timeout_s)]  # only the verbose output lists each test
     return ["ctest", "--test-dir", folder, *options, "-R", f"^{re.escape(test)}$"]
 
 
@@ -67,7 +67,7 @@ def unit_tests(folder: str, layer: Layer, waiting: Pool, timeout_s: int, prefix:
     return [built, *shards]
 
 
-def pytest(name: str, pool: Pool, tests: list[str], markers: str = "", workers: int = 0) -> Job:
-    options = ["-q", "-rfEs", "--timeout=600", "-m", markers, "-n", str(workers)]  # -rs says why a test was skipped
+def pytest(name: str, pool: Pool, tests: list[str], markers: str = "", workers: int = 0, timeout_s: int = 600) -> Job:
+    options = ["-q", "-rfEs", f"--timeout={timeout_s}", "-m", markers, "-n", str(workers)]  # -rs explains skips
     same_order = {"PYTHONHASHSEED": "0"}  # all workers have to collect the same list, also from a set
     return Job(name, [PYTHON, "-m", "pytest", *options, *tests], pool, env=same_order)

@@ -22,11 +22,12 @@ jobs:
       - run: apt-get update -qq && apt-get install -y -qq --no-install-recommends git make python3
       - run: scripts/setup --unit && cmake --preset dev && cmake --build build/dev
 
-  programs:  # the other systems that docs/install.md names
+  newcomer:  # an ordinary user with sudo, on the systems that docs/install.md names
     strategy:
       fail-fast: false
       matrix:
         include:
+          - {machine: ubuntu-latest, image: "debian:12"}
           - {machine: ubuntu-latest, image: "debian:13"}
           - {machine: ubuntu-latest, image: "ubuntu:24.04"}
           - {machine: ubuntu-24.04-arm, image: "debian:13"}
@@ -34,9 +35,12 @@ jobs:
     container: ${{ matrix.image }}
     timeout-minutes: 60
     steps:
-      - run: apt-get update -qq && apt-get install -y -qq --no-install-recommends ca-certificates git make
+      - run: apt-get update -qq && apt-get install -y -qq --no-install-recommends ca-certificates git make sudo
       - uses: actions/checkout@v5
-      - run: make programs && build/bin/lgraph_server --version
+      - run: |
+          useradd --create-home newcomer && chown -R newcomer .
+          echo 'newcomer ALL=(ALL) NOPASSWD: ALL' >/etc/sudoers.d/newcomer
+      - run: sudo --set-home --user newcomer make test
 
   test:
     runs-on: ubuntu-latest

@@ -4,6 +4,8 @@
 #include <csignal>
 #include <cstdio>
 #include <cstdlib>
+#include <string>
+#include <vector>
 
 #include <CLI/CLI.hpp>
 
@@ -48,10 +50,12 @@ int main(int argc, char** argv) {
   bool quiet = false;
   bool counts = false;
   bool until_violation = false;
+  std::vector<std::string> choices = graft::sim::workload_names();
+  choices.emplace_back("all");
   app.add_option("--seed", options.seed, "the first seed")->required();
   app.add_option("--seeds", seeds, "how many seeds to run, one after another");
-  app.add_option("--workload", options.workload, "what the clients do")
-      ->check(CLI::IsMember(graft::sim::workload_names()));
+  app.add_option("--workload", options.workload, "what the clients do; 'all' runs each seed with every workload")
+      ->check(CLI::IsMember(choices));
   app.add_option("--servers", options.servers, "how many servers the cluster starts with")->check(CLI::Range(1, 7));
   app.add_flag("--verbose", options.verbose, "the servers' trace on standard error");
   app.add_flag("--lying-disks", options.lying_disks, "syncs do nothing: the run must find violations");
@@ -64,20 +68,26 @@ int main(int argc, char** argv) {
   options.faults = !no_faults;
   for (const int fatal : {SIGABRT, SIGSEGV, SIGBUS}) std::signal(fatal, on_abort);
 
+  const std::vector<std::string> workloads =
+      options.workload == "all" ? graft::sim::workload_names() : std::vector<std::string>{options.workload};
+  const uint64_t first_seed = options.seed;
+  uint64_t runs = seeds * workloads.size();
   uint64_t bad = 0;
   graft::sim::Report total;
-  for (uint64_t i = 0; i < seeds; i++, options.seed++) {
+  for (uint64_t i = 0; i < runs; i++) {
+    options.seed = first_seed + i / workloads.size();
+    options.workload = workloads[i % workloads.size()];
     std::snprintf(current_run, sizeof(current_run), "aborted in seed %llu workload %s\n",
                   static_cast<unsigned long long>(options.seed), options.workload.c_str());
     const graft::sim::RunResult result = graft::sim::run_simulation(options);
     if (!result.ok()) bad++;
-    if (!result.ok() || !quiet) print(options, result, seeds == 1);
+    if (!result.ok() || !quiet) print(options, result, runs == 1);
     for (const auto& [what, n] : result.report.counts()) total.count(what, n);
-    if (!result.ok() && until_violation) seeds = i + 1;
+    if (!result.ok() && until_violation) runs = i + 1;
   }
   if (counts) print_counts(total);
-  if (seeds > 1)
+  if (runs > 1)
     std::printf("%llu of %llu seeds with violations\n", static_cast<unsigned long long>(bad),
-                static_cast<unsigned long long>(seeds));
+                static_cast<unsigned long long>(runs));
   return bad == 0 ? 0 : 1;
 }

@@ -53,7 +53,7 @@ def run_kit(server, kit, pattern=""):
 
 def main(pattern=""):
     if not os.environ.get("GRAFT_TCK"):
-        print("skipped: GRAFT_TCK does not name the folder of the openCypher TCK; see tests/README.md")
+        print("1 skipped: GRAFT_TCK does not name the folder of the openCypher TCK; see tests/README.md")
         return 1 if os.environ.get("GRAFT_NO_SKIPS") else 0
     kit, counts = pathlib.Path(os.environ["GRAFT_TCK"]), collections.Counter()
     spill_rows = int(os.environ.get("GRAFT_SPILL_ROWS", "0"))

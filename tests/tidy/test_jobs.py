@@ -30,7 +30,7 @@ def start(folder, jobs):
 def finish(runner):
     """The exit code, the output, and the summary's results by job."""
     output = runner.communicate()[0]
-    rows = output.rpartition("CPU s\n")[2].splitlines()
+    rows = output.rpartition("CPU s\n")[2].splitlines()[:-1]
     return runner.returncode, output, {row.split()[0]: row.split(maxsplit=1)[1][:11].strip() for row in rows}
 
 
@@ -41,7 +41,7 @@ def test_jobs_run_side_by_side_within_their_pools(tmp_path):
         job("last", "test -e turn -a $WORD = yes", one, env={"WORD": "yes"})"""
     code, output, results = finish(start(tmp_path, jobs))
     assert code == 0 and set(results.values()) == {"passed"}, output
-    assert "7 passed in 1s" in output.rpartition("CPU s")[2]
+    assert output.endswith("\n7 passed, 0 failed, 0 skipped\n")
 
 
 def test_a_failure_stops_only_what_needs_it(tmp_path):
@@ -63,11 +63,35 @@ def test_the_summary_names_failed_tests_and_the_output_omits_passed_ones(tmp_pat
     jobs = 'job("unit", "cat unit; false"), job("servers", "echo FAILED tests/test_a.py::test_b; false")'
     code, output, _ = finish(start(tmp_path, jobs))
     assert code == 1 and "the reason" in output and "chatter" not in output
-    assert output.splitlines()[-3:] == [
+    assert output.splitlines()[-4:] == [
         "Failed in unit: A.Fails",
         "Failed in unit: A.Crashes",
         "Failed in servers: tests/test_a.py::test_b",
+        "1 passed, 3 failed, 1 skipped",
     ]
+
+
+def test_the_last_line_counts_the_tests_of_every_kind_of_suite(tmp_path):
+    outputs = {
+        "ctest": "4: [ RUN      ] A.B\n4: [       OK ] A.B (1 ms)\n100% tests passed, 0 tests failed out of 1",
+        "cargo": "9: test result: ok. 20 passed; 0 failed; 1 ignored\n9: test result: ok. 0 passed; 0 failed",
+        "pytest": "300 passed, 20 skipped, 5 deselected in 1.00s",
+        "vitest": " Test Files  2 passed (2)\n      Tests  4000 passed | 300 skipped (4300)",
+        "simulator": "0 of 50000 seeds with violations",
+        "kit": "4000 skipped: the kit is missing",
+        "linter": "",
+    }
+    for name, text in outputs.items():
+        (tmp_path / name).write_text(text + "\n")
+    code, output, results = finish(start(tmp_path, ", ".join(f'job("{name}", "cat {name}")' for name in outputs)))
+    assert code == 0 and output.endswith("\n54321 passed, 0 failed, 4321 skipped\n")
+    assert {name: result for name, result in results.items() if result != "passed"} == {"kit": "skipped"}
+
+
+def test_a_later_stage_waits_for_an_earlier_one_and_runs_after_its_failure(tmp_path):
+    jobs = 'job("late", "test -e early", stage=1), job("early", "sleep 0.3; touch early; false")'
+    code, _, results = finish(start(tmp_path, jobs))
+    assert code == 1 and results == {"late": "passed", "early": "FAILED", "all": "FAILED"}
 
 
 def test_a_hanging_job_is_ended(tmp_path):
