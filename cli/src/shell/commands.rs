@@ -10,10 +10,10 @@ use crate::print::output::Format;
 use crate::print::text;
 
 use super::session::Session;
-use super::{cluster, database};
+use super::{cluster, database, overview};
 
-pub const NAMES: [&str; 10] =
-    ["begin", "cluster", "commit", "exit", "format", "help", "param", "rollback", "source", "use"];
+pub const NAMES: [&str; 11] =
+    ["begin", "cluster", "commit", "exit", "format", "help", "param", "rollback", "schema", "source", "use"];
 
 const HELP: &str = "\
 Statements end with ; and may span several lines. Tab completes names.
@@ -27,6 +27,7 @@ Ctrl-C stops the running statement, Ctrl-D leaves the shell.
   :use DATABASE                 changes the database
   :use DATABASE@MOMENT          reads its past: sales@41, sales@-PT10M
   :format FORMAT                table, csv, spreadsheet, json or plain
+  :schema                       lists labels, types, properties, indexes and constraints
   :cluster                      shows the members: roles, log positions, lag
   :exit
 ";
@@ -44,6 +45,7 @@ pub fn run(session: &mut Session, line: &str) -> Result<(), Failure> {
         ("begin", "") => session.client.begin(),
         ("commit", "") => session.client.commit(),
         ("rollback", "") => session.client.rollback(),
+        ("schema", "") => overview::show(session),
         ("cluster", "") => cluster::show(session),
         ("param" | "params", rest) => parameters(session, rest),
         ("source", "") => usage(":source FILE"),

@@ -5,6 +5,7 @@ pub mod commands;
 pub mod database;
 pub mod editor;
 pub mod history;
+pub mod overview;
 pub mod schema;
 pub mod session;
 pub mod words;
