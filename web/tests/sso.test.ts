@@ -8,6 +8,7 @@ import path from 'node:path';
 import { fileURLToPath } from 'node:url';
 import type { Browser, Page } from 'playwright-core';
 import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, it } from 'vitest';
+import { renewalScope } from '../src/app/oidc';
 import { chromiumPath, faults, open, run, summary, type, visit } from './pages';
 import { program, Servers, until } from './servers';
 
@@ -23,6 +24,13 @@ const freePort = () =>
       listener.close(() => resolve(port));
     });
   });
+
+it('renews a token for the scopes that were granted', () => {
+  const requested = 'openid profile offline_access api://graft/login';
+  expect(renewalScope(requested)).toBe(requested);
+  expect(renewalScope(requested, 'api://graft/login')).toBe('openid api://graft/login');
+  expect(renewalScope('read write', 'read')).toBe('read');
+});
 
 describe.skipIf(!ready)('single sign-on', () => {
   let folder: string;
@@ -126,6 +134,7 @@ describe.skipIf(!ready)('single sign-on', () => {
     await signInAt('strict');
     const sent = new URL((await authorization).url()).searchParams;
     expect([sent.get('audience'), sent.get('client_secret')]).toEqual(['urn:graft', null]);
+    expect(new URLSearchParams((await renewal).request().postData()!).get('scope')).toBe('openid');
     expect((await renewal).status()).toBe(200);
   });
 

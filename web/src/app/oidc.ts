@@ -40,6 +40,13 @@ const explained = (provider: Provider, error: unknown) =>
       ? new Error(`The answer of ${provider.name} cannot be used: ${error.message}`)
       : error;
 
+// Entra ID renews a token for the application's own API only if the request repeats the scope. A renewal may not ask for
+// more than was granted (RFC 6749, section 6), but Entra ID does not list `openid` among the granted scopes.
+export const renewalScope = (requested: string, granted?: string): string => {
+  const openid = requested.split(' ').filter((name) => name === 'openid');
+  return [...new Set([...openid, ...(granted || requested).split(' ')])].join(' ');
+};
+
 class Expired extends Error {
   readonly code = 'Neo.ClientError.Security.TokenExpired';
   readonly message = 'Your sign-in has expired.';
@@ -48,6 +55,7 @@ class Expired extends Error {
 class Tokens implements TokenSource {
   private token = '';
   private refreshToken?: string;
+  private scope?: string;
   private renewAt = 0;
   private endsAt = 0;
   private renewal?: Promise<void>; // renewals never overlap, because a refresh token may be valid only once
@@ -68,6 +76,7 @@ class Tokens implements TokenSource {
     const seconds = claims ? claims.exp - claims.iat : (answer.expires_in ?? Infinity);
     const life = (seconds - 1) * 1000; // the token's timestamps are rounded down to seconds
     this.token = token;
+    this.scope ??= renewalScope(this.provider.params.scope, answer.scope);
     this.refreshToken = answer.refresh_token ?? this.refreshToken;
     this.endsAt = Date.now() + life;
     this.renewAt = this.endsAt - Math.min(mostLead, life / 2);
@@ -77,13 +86,10 @@ class Tokens implements TokenSource {
     const { provider, server } = this;
     const client = clientOf(provider);
     this.renewAt = Date.now() + pause;
-    const answer = await oauth.refreshTokenGrantRequest(
-      server,
-      client,
-      oauth.None(),
-      refreshToken,
-      optionsFor(provider),
-    );
+    const answer = await oauth.refreshTokenGrantRequest(server, client, oauth.None(), refreshToken, {
+      ...optionsFor(provider),
+      additionalParameters: { scope: this.scope!, ...provider.token_params },
+    });
     this.take(await oauth.processRefreshTokenResponse(server, client, answer));
   }
 
