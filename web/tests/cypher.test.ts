@@ -100,3 +100,8 @@ it('finds the USE clause with which a statement begins', () => {
     expect(useClause(`PROFILE CYPHER 5 /* why */ ${use}\nMATCH (n) RETURN n`)).toBe(use);
   expect(useClause("MATCH (use) RETURN 'USE sales'")).toBeUndefined();
 });
+
+it('keeps a Unicode escape in a name as text', () => {
+  expect(quoted('a\\u0060')).toBe('`a\\u005Cu0060`');
+  expect(quoted('CORP\\user')).toBe('`CORP\\user`');
+});

@@ -70,7 +70,9 @@ const kindOfName = (
 
 export const unquoted = (name: string) => name.replace(/^`|`$/g, '');
 // For places where a bare name could be read as a keyword, such as a user called IF.
-export const backticked = (name: string) => `\`${name.replaceAll('`', '``')}\``;
+// The server reads Unicode escapes inside backticks, so backslashes that could begin one are themselves escaped.
+export const backticked = (name: string) =>
+  `\`${name.replaceAll('`', '``').replace(/\\(?=\\*u[\da-fA-F]{4})/g, '\\u005C')}\``;
 export const quoted = (name: string) => (/^[\p{L}_][\p{L}\p{N}_]*$/u.test(name) ? name : backticked(name));
 
 // The names after $, in the order of their first use.
