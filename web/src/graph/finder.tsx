@@ -2,18 +2,19 @@
 import { useEffect, useState } from 'preact/hooks';
 import { go } from '../app/routes';
 import { readFailure } from '../bolt/errors';
-import type { Node } from '../bolt/values';
+import { toText, type Node } from '../bolt/values';
 import { database } from '../database/state';
 import { captionOf } from '../query/cell';
 import { phase, result, run, view } from '../query/run';
-import { Label } from '../schema/label';
 import { closeDialog, openDialog, toast } from '../ui/overlay';
-import { Picker } from '../ui/picker';
+import { Picker, type Option } from '../ui/picker';
 import { amend } from './explore';
-import { mostFound, search, type Findings } from './search';
+import { distinguishingKey, type Group, type Hit } from './matching';
+import { search, type Findings } from './search';
 import { found } from './selection';
 
 const pause = 200; // the search starts this many ms after the last keystroke
+const longest = 32; // characters of a caption or a value in a row
 
 const show = async (node: Node) => {
   const shown = result.value;
@@ -26,34 +27,47 @@ const show = async (node: Node) => {
   else await run(`MATCH (found) WHERE elementId(found) = '${node.elementId}' RETURN found`, { show: 'graph' });
 };
 
-const noteOn = ({ hits, done, problem }: Findings): string | undefined => {
+const noteOn = ({ groups, done, problem }: Findings): string | undefined => {
   if (!done) return 'Searching…';
-  if (hits.length === mostFound) return problem ?? `These are the first ${mostFound}. Type more to narrow them down.`;
-  return problem ?? (hits.length ? undefined : 'No node has such a value.');
+  if (groups.some((group) => group.truncated)) return problem ?? 'More nodes match. Add a word to narrow them down.';
+  return problem ?? (groups.length ? undefined : 'No node has such a value.');
+};
+
+const shortened = (text: string) => (text.length > longest ? `${text.slice(0, longest - 1)}…` : text);
+
+const rowOf = ({ node, key, value }: Hit) => {
+  const caption = captionOf(node.labels, node.properties);
+  return { node, caption: shortened(caption), match: value === caption ? key : `${key}: ${shortened(value)}` };
+};
+
+const optionsOf = ({ labels, hits, truncated }: Group): Option[] => {
+  const rows = hits.map(rowOf);
+  const nodes = hits.map((hit) => hit.node);
+  const ambiguous = new Set(rows.map((row) => `${row.caption}\n${row.match}`)).size < rows.length;
+  const key = distinguishingKey(nodes, longest);
+  const identify = (node: Node) => (key ? `${key}: ${toText(node.properties[key])}` : `node ${node.identity}`);
+  return rows.map(({ node, caption, match }) => ({
+    group: `${labels || 'No label'}${truncated ? ` (the first ${hits.length})` : ''}`,
+    text: caption,
+    aside: <small class="hit">{ambiguous ? `${match} · ${identify(node)}` : match}</small>,
+    run: () => void show(node).catch((error) => toast(readFailure(error).message)),
+  }));
 };
 
 const Finder = () => {
   const [typed, setTyped] = useState('');
-  const [findings, setFindings] = useState<Findings>({ hits: [] });
+  const [findings, setFindings] = useState<Findings>({ groups: [] });
   const text = typed.trim();
   useEffect(() => {
     const wanted = new AbortController();
-    setFindings({ hits: [] });
+    setFindings({ groups: [] });
     const timer = setTimeout(() => text && void search(database.value, text, wanted.signal, setFindings), pause);
     return () => {
       clearTimeout(timer);
       wanted.abort();
     };
   }, [text]);
-  const options = findings.hits.map(({ node, property }) => ({
-    text: captionOf(node.labels, node.properties).slice(0, 60),
-    aside: (
-      <small class="hit">
-        {property} <Label name={node.labels[0] ?? ''} />
-      </small>
-    ),
-    run: () => void show(node).catch((error) => toast(readFailure(error).message)),
-  }));
+  const options = findings.groups.flatMap(optionsOf);
   const note = text && noteOn(findings);
   return (
     <Picker

@@ -1,34 +1,26 @@
-// Finds nodes by a typed value. Indexes answer first; the scans of all nodes that follow have a time limit.
+// Finds nodes by a typed value. Indexes answer first. The scans that follow take one label at a time, so that a label
+// with many hits or many nodes cannot hide the hits of another label.
 import { connections } from '../app/session';
 import { readFailure } from '../bolt/errors';
-import { toText, type Node } from '../bolt/values';
+import type { Node } from '../bolt/values';
 import { quoted } from '../cypher/tokens';
+import { names } from '../schema/names';
+import { foldInCypher, groupByLabels, hitOf, mostFound, patternsOf, type Group, type Hit } from './matching';
 
-export const mostFound = 20;
 const mostNamedKeys = 100;
-const timeout = 3000; // ms for each statement
+const mostFloats = 32; // a longer list of floats is an embedding, whose digits would match every number
+const passTime = 3000; // ms of the server's time for each pass over the labels
+const returned = `RETURN n LIMIT ${mostFound + 1}`; // the extra node shows that there are more
+const lateScan = `Not all nodes could be searched within ${passTime / 1000} s. An index on the property finds them at once.`;
+const lateWordScan = 'All nodes were searched for the text as typed, but not all for lists and other spellings.';
 
-export interface Hit {
-  node: Node;
-  property: string; // the property that matches best, with its value
-  rank: number; // 0 for an exact match, 1 for a prefix match, 2 for a substring match
-}
 export interface Findings {
-  hits: Hit[];
+  groups: Group[];
   done?: boolean;
   problem?: string;
 }
 
-const hitOf = (node: Node, lower: string): Hit => {
-  const hits = Object.entries(node.properties).map(([key, value]) => {
-    const text = toText(value).toLowerCase();
-    const rank = [text === lower, text.startsWith(lower), text.includes(lower), true].indexOf(true);
-    return { node, property: `${key}: ${toText(value)}`.slice(0, 40), rank };
-  });
-  return hits.sort((a, b) => a.rank - b.rank)[0];
-};
-
-const statementsFor = async (database: string): Promise<string[]> => {
+const indexSeeks = async (database: string): Promise<string[]> => {
   const indexes = await connections()
     .ask(database, "SHOW INDEXES WHERE type IN ['RANGE', 'TEXT'] AND entityType = 'NODE' AND state = 'ONLINE'")
     .catch(() => []); // a user who may not list indexes has only the scans
@@ -36,17 +28,38 @@ const statementsFor = async (database: string): Promise<string[]> => {
     const [[label], [key, ...more]] = [labelsOrTypes, properties] as string[][];
     const tests = ['STARTS WITH $text', type === 'TEXT' ? 'CONTAINS $text' : '= $number'];
     return (more.length ? [] : tests).map(
-      (test) => `MATCH (n:${quoted(label)}) WHERE n.${quoted(key)} ${test} RETURN n LIMIT ${mostFound}`,
+      (test) => `MATCH (n:${quoted(label)}) WHERE n.${quoted(key)} ${test} ${returned}`,
     );
   });
-  // Named keys are read column by column, which is twenty times as fast unless there are very many.
-  const keys = (await connections().ask(database, 'CALL db.propertyKeys()')).map((row) => String(row.propertyKey));
-  const scan = (test: string) => {
-    const fits = (value: string) => `toLower(toStringOrNull(${value})) ${test} $lower`;
-    const named = keys.length <= mostNamedKeys && keys.map((key) => fits(`n.${quoted(key)}`)).join(' OR ');
-    return `MATCH (n) WHERE ${named || `any(key IN keys(n) WHERE ${fits('n[key]')})`} RETURN n LIMIT ${mostFound}`;
-  };
-  return [...(seeks.length ? [seeks.join(' UNION ALL ')] : []), scan('CONTAINS'), scan('=')];
+  return seeks.length ? [seeks.join(' UNION ALL ')] : [];
+};
+
+// A label expression for each label, the smallest first, and one for the nodes without a label.
+const labelsToScan = async (database: string): Promise<string[]> => {
+  const labels = (await connections().ask(database, 'CALL db.labels()')).map((row) => String(row.label));
+  const size = (label: string) => names.peek().labels.get(label) ?? 0;
+  return [...labels.sort((a, b) => size(a) - size(b)).map(quoted), '!%'];
+};
+
+// Named keys are read column by column, which is twenty times as fast unless there are very many.
+const literalScan = (label: string, keys: string[], test: string): string => {
+  const fits = (value: string) => `toLower(toStringOrNull(${value})) ${test} $lower`;
+  const named = keys.length <= mostNamedKeys && keys.map((key) => fits(`n.${quoted(key)}`)).join(' OR ');
+  return `MATCH (n:${label}) WHERE ${named || `any(key IN keys(n) WHERE ${fits('n[key]')})`} ${returned}`;
+};
+
+// This slower scan ignores accents and the order of the words, and looks inside lists.
+const wordScan = (label: string): string => `MATCH (n:${label})
+  WITH n, [items IN [key IN keys(n) | [] + n[key]] WHERE size(items) <= ${mostFloats} OR NOT items[0] IS :: FLOAT] AS lists
+  WITH n, reduce(text = '', items IN lists |
+    text + reduce(part = '', item IN items | part + ' ' + coalesce(toStringOrNull(item), ''))) AS text
+  WITH n, ${foldInCypher('text')} AS folded
+  WHERE all(pattern IN $patterns WHERE folded =~ pattern) ${returned}`;
+
+const parametersFor = (text: string) => {
+  const isInteger = /^-?\d+$/.test(text) && BigInt.asIntN(64, BigInt(text)) === BigInt(text);
+  const number = isInteger ? BigInt(text) : Number(text) || null;
+  return { text, number, lower: text.toLowerCase(), patterns: patternsOf(text) };
 };
 
 // Reports the findings whenever they change, until the signal aborts the search.
@@ -56,38 +69,46 @@ export const search = async (
   signal: AbortSignal,
   report: (findings: Findings) => void,
 ): Promise<void> => {
-  const lower = text.toLowerCase();
-  const isInteger = /^-?\d+$/.test(text) && BigInt.asIntN(64, BigInt(text)) === BigInt(text);
-  const parameters = { text, lower, number: isInteger ? BigInt(text) : Number(text) || null };
+  const parameters = parametersFor(text);
   const hits = new Map<string, Hit>();
   const tell = (state?: Partial<Findings>) =>
-    signal.aborted ||
-    report({ hits: [...hits.values()].sort((a, b) => a.rank - b.rank).slice(0, mostFound), ...state });
-  const row = ([node]: unknown[]) => {
-    hits.set((node as Node).elementId, hitOf(node as Node, lower));
-    tell();
+    signal.aborted || report({ groups: groupByLabels([...hits.values()]), ...state });
+  let problem: string | undefined;
+  // Returns the number of nodes that each statement has found. A timeout ends only this pass.
+  const pass = async (statements: string[], late = lateScan): Promise<number[]> => {
+    const counts = statements.map(() => 0);
+    let timeout = passTime;
+    for (const [i, statement] of statements.entries()) {
+      if (signal.aborted) break;
+      const row = ([node]: unknown[]) => {
+        hits.set((node as Node).elementId, hitOf(node as Node, text));
+        counts[i]++;
+      };
+      const { home } = connections();
+      const stream = connections().stream(database, home, 'READ', statement, parameters, { row }, { timeout });
+      signal.onabort = () => void stream.stop().catch(() => {});
+      try {
+        const { resultAvailableAfter, resultConsumedAfter } = await stream.done;
+        timeout = Math.max(1, timeout - Number(resultAvailableAfter ?? 0) - Number(resultConsumedAfter ?? 0));
+      } catch (error) {
+        if (!readFailure(error).code.includes('TimedOut')) throw error;
+        problem ??= late;
+        break;
+      }
+      if (counts[i]) tell();
+    }
+    return counts;
   };
   try {
-    const statements = await statementsFor(database);
-    for (const statement of statements) {
-      // The last scan is needed only if longer values may have crowded out the equal ones.
-      if (signal.aborted || (statement === statements.at(-1) && hits.size < mostFound)) break;
-      const stream = connections().stream(
-        database,
-        connections().home,
-        'READ',
-        statement,
-        parameters,
-        { row },
-        { timeout },
-      );
-      signal.onabort = () => void stream.stop().catch(() => {});
-      await stream.done;
-    }
-    tell({ done: true });
+    await pass(await indexSeeks(database));
+    const labels = await labelsToScan(database);
+    const keys = (await connections().ask(database, 'CALL db.propertyKeys()')).map((row) => String(row.propertyKey));
+    const counts = await pass(labels.map((label) => literalScan(label, keys, 'CONTAINS')));
+    // Where a scan has reached its limit, longer values may have crowded out the equal ones.
+    await pass(labels.filter((_, i) => counts[i] > mostFound).map((label) => literalScan(label, keys, '=')));
+    await pass(labels.filter((_, i) => counts[i] <= mostFound).map(wordScan), lateWordScan);
+    tell({ done: true, problem });
   } catch (error) {
-    const { code, message } = readFailure(error);
-    const late = `Not all nodes could be searched within ${timeout / 1000} s. An index on the property finds them at once.`;
-    tell({ done: true, problem: code.includes('TimedOut') ? late : message });
+    tell({ done: true, problem: readFailure(error).message });
   }
 };

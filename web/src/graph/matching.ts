@@ -1,0 +1,78 @@
+// How a typed text matches a node's values, and how the matching nodes are ranked and grouped.
+import { toText, type Node } from '../bolt/values';
+
+export const mostFound = 20; // of one label
+const fewestShown = 4; // of each label, however many labels have hits
+
+// Unicode does not decompose these letters into a base letter and an accent.
+const plainLetters = Object.entries({ ß: 'ss', æ: 'ae', œ: 'oe', ø: 'o', ł: 'l', đ: 'd', ı: 'i', ς: 'σ' });
+const accent = '[\u0300-\u036f]';
+
+// A text in lower case and without accents.
+const fold = (text: string): string =>
+  plainLetters.reduce(
+    (folded, [letter, plain]) => folded.replaceAll(letter, plain),
+    text.toLowerCase().normalize('NFD').replace(new RegExp(accent, 'g'), ''),
+  );
+// The same as a Cypher expression, except that the decomposed accents stay. The patterns below skip them.
+export const foldInCypher = (text: string): string =>
+  plainLetters.reduce(
+    (folded, [letter, plain]) => `replace(${folded}, '${letter}', '${plain}')`,
+    `normalize(toLower(${text}), NFD)`,
+  );
+
+const wordsOf = (text: string): string[] => fold(text).match(/[^\s,]+/g) ?? [text];
+
+// A regular expression for each word of the text.
+export const patternsOf = (text: string): string[] =>
+  wordsOf(text).map((word) => {
+    const letters = [...word].map((letter) => `\\x{${letter.codePointAt(0)!.toString(16)}}`);
+    return `(?s).*${letters.join(`${accent}*`)}.*`;
+  });
+
+export interface Hit {
+  node: Node;
+  key: string; // the property that matches best
+  value: string; // its value, or the matching element of a list
+  rank: number; // 0 for an equal value, and higher for looser matches
+}
+
+export const hitOf = (node: Node, text: string): Hit => {
+  const [wanted, words] = [fold(text), wordsOf(text)];
+  let best: Hit = { node, key: '', value: '', rank: Infinity };
+  for (const [key, values] of Object.entries(node.properties)) {
+    for (const value of [values].flat().map(toText)) {
+      const folded = fold(value);
+      const closeness = [folded === wanted, folded.startsWith(wanted), folded.includes(wanted), true].indexOf(true);
+      const rank = closeness + words.filter((word) => !folded.includes(word)).length;
+      if (rank < best.rank) best = { node, key, value, rank };
+    }
+  }
+  return best;
+};
+
+export interface Group {
+  labels: string;
+  hits: Hit[];
+  truncated: boolean;
+}
+
+// The best match comes first. Among equal matches the smaller group does, such as one customer before its many orders.
+export const groupByLabels = (hits: Hit[]): Group[] => {
+  const groups = new Map<string, Hit[]>();
+  for (const hit of [...hits].sort((a, b) => a.rank - b.rank)) {
+    const labels = hit.node.labels.join(', ');
+    groups.set(labels, [...(groups.get(labels) ?? []), hit]);
+  }
+  const shown = Math.max(fewestShown, Math.floor(mostFound / groups.size));
+  return [...groups]
+    .sort(([, a], [, b]) => a[0].rank - b[0].rank || a.length - b.length)
+    .map(([labels, all]) => ({ labels, hits: all.slice(0, shown), truncated: all.length > shown }));
+};
+
+// The key of a short value that differs among all of the nodes, if there is one.
+export const distinguishingKey = (nodes: Node[], longest: number): string | undefined =>
+  Object.keys(nodes[0].properties).find((key) => {
+    const values = nodes.map((node) => toText(node.properties[key]));
+    return new Set(values).size === nodes.length && values.every((value) => key.length + value.length <= longest);
+  });
