@@ -28,13 +28,15 @@ describe('the verdict', () => {
   const title = (state: ClusterState) => verdictOf(state).title;
   it('is a sentence', () => {
     expect(title(look(0, 1, member(1), member(2), member(3)))).toBe('All three members are well');
-    expect(title(look(0, 1, member(1), member(2), member(3, away)))).toBe('Node 3 has been away for 38 s');
+    expect(title(look(0, 1, member(1), member(2), member(3, away)))).toBe('Member 3 has been away for 38 s');
     expect(title(look(0, null, member(1), member(2, away), member(3, away)))).toBe(
       'Writes are waiting: two of three voters are away',
     );
     expect(title(look(0, null, member(1), member(2), member(3, away)))).toBe('A leader is being elected');
-    expect(title(look(0, 1, member(1), member(2), member(3, { health: 'failed' })))).toBe('Node 3 has stopped serving');
-    expect(title(look(0, 1, member(1), member(2, { health: 'lagging' })))).toBe('Node 2 has been lagging for 38 s');
+    expect(title(look(0, 1, member(1), member(2), member(3, { health: 'failed' })))).toBe(
+      'Member 3 has stopped serving',
+    );
+    expect(title(look(0, 1, member(1), member(2, { health: 'lagging' })))).toBe('Member 2 has been lagging for 38 s');
     expect(title(look(0, 1, member(1)))).toBe('This server works alone');
   });
   it('counts voters only', () => {

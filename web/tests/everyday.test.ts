@@ -138,7 +138,7 @@ describe.skipIf(!ready)('the query page', () => {
     await clickRelationship();
     await expect
       .poll(() => details().innerText(), patient)
-      .toMatch(/KNOWS\s+since\s+1843\s+From\s+Ada\s+To\s+Charles/i);
+      .toMatch(/KNOWS\s+since\s+1843\s+Add a property\s+From\s+Ada\s+To\s+Charles/i);
     expect(await faults(page)).toEqual([]);
     await details().getByRole('button', { name: 'Ada' }).click();
     await details().getByRole('button', { name: 'Show the relationship' }).click();

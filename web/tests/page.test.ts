@@ -130,10 +130,10 @@ describe.skipIf(!chromiumPath || !built)('the page', () => {
     await page.getByRole('heading', { name: 'All three members are well' }).waitFor();
     expect(await faults(page)).toEqual([]);
     sample.cluster = { ...well, members: well.members.map((m) => (m.id === 3 ? { ...m, away: true } : m)) };
-    await page.getByRole('heading', { name: 'Node 3 has been away for' }).waitFor();
+    await page.getByRole('heading', { name: 'Member 3 has been away for' }).waitFor();
     await page.getByText('Writes paused for 310 ms.').waitFor();
-    await page.getByRole('button', { name: 'What to do about node 3' }).click();
-    await page.getByRole('button', { name: 'Remove node 3…' }).click();
+    await page.getByRole('button', { name: 'What to do about member 3' }).click();
+    await page.getByRole('button', { name: 'Remove member 3…' }).click();
     await page.getByText('CALL db.bolt.removeRaftNode(3)').waitFor();
     expect(await page.evaluate('document.activeElement.textContent')).toBe('Cancel');
     expect(await faults(page)).toEqual([]);

@@ -68,7 +68,7 @@ it.skipIf(!ready)('says that statistics are off, and which member gave none', as
       await signIn(page);
       said.push(await page.locator('main .banner, main section:has([role=alert]) h2').innerText());
     }
-    expect(said).toEqual(['Node 2 gave no figures. What ran there is not counted.', 'Statistics are switched off']);
+    expect(said).toEqual(['Member 2 gave no figures. What ran there is not counted.', 'Statistics are switched off']);
   } finally {
     await browser.close();
     sites.forEach((site) => site.close());

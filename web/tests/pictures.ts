@@ -90,7 +90,7 @@ try {
   phones.push(await picture());
   await go('Cluster');
   phones.push(await picture());
-  await page.getByRole('button', { name: `Actions for node ${third}` }).click();
+  await page.getByRole('button', { name: `Actions for member ${third}` }).click();
   await page.getByRole('menuitem', { name: 'Remove' }).click();
   phones.push(await picture());
   await page.keyboard.press('Escape');

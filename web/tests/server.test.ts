@@ -12,7 +12,7 @@ const slow = 120_000; // the machine may have other work
 
 // A member's menu, then the button that confirms.
 const choose = async (page: Page, node: number, item: string, act: string) => {
-  await page.getByRole('button', { name: `Actions for node ${node}` }).click();
+  await page.getByRole('button', { name: `Actions for member ${node}` }).click();
   await page.getByRole('menuitem', { name: item }).click();
   await page.getByRole('button', { name: act }).click();
 };
@@ -214,43 +214,43 @@ describe.skipIf(!ready)('three members', () => {
       await page.getByRole('heading', { name: 'All three members are well' }).waitFor();
 
       // The member behind the page takes the lead, and is lost. The page goes on with another one, and writes too.
-      if (/Node 1 leads/.test(await page.locator('.verdict p').innerText())) {
-        await choose(page, 2, 'Make it the leader…', 'Make node 2 the leader');
-        await page.locator('.strip').getByText('Node 2 leads').waitFor();
+      if (/Member 1 leads/.test(await page.locator('.verdict p').innerText())) {
+        await choose(page, 2, 'Make it the leader…', 'Make member 2 the leader');
+        await page.locator('.strip').getByText('Member 2 leads').waitFor();
       }
-      await choose(page, 1, 'Make it the leader…', 'Make node 1 the leader');
-      await page.locator('.strip').getByText('Node 1 leads').waitFor();
+      await choose(page, 1, 'Make it the leader…', 'Make member 1 the leader');
+      await page.locator('.strip').getByText('Member 1 leads').waitFor();
       servers.kill(1);
-      await page.getByRole('heading', { name: 'Node 1 has been away for' }).waitFor();
+      await page.getByRole('heading', { name: 'Member 1 has been away for' }).waitFor();
       await page
-        .getByText(/was elected after node 1 stopped answering/)
+        .getByText(/was elected after member 1 stopped answering/)
         .first()
         .waitFor();
       await page
         .getByText(/Writes paused for/)
         .first()
         .waitFor();
-      await page.getByText('Node 1 is not included').waitFor();
+      await page.getByText('Member 1 is not included').waitFor();
       expect(await faults(page)).toEqual([]);
-      await page.getByText(/Connected to node [23]/).waitFor();
+      await page.getByText(/Connected to member [23]/).waitFor();
       await page.getByRole('link', { name: 'Query' }).click();
       await run(page, "CREATE (a:Apple {name: 'Gala'}) RETURN a.name AS apple");
       await summary(page, '1 row');
 
       servers.launch(1);
       await page.getByRole('link', { name: 'Cluster' }).click();
-      await page.getByText('Node 1 is back').first().waitFor();
+      await page.getByText('Member 1 is back').first().waitFor();
       await page.getByRole('heading', { name: 'All three members are well' }).waitFor();
 
       servers.launch(4);
       await page.getByRole('button', { name: 'Add a member' }).click();
       await page.getByLabel('Address').fill(servers.host(4));
       await page.getByRole('button', { name: 'Continue' }).click();
-      await page.getByRole('button', { name: 'Add node 4' }).click();
+      await page.getByRole('button', { name: 'Add member 4' }).click();
       await page.getByRole('heading', { name: 'All four members are well' }).waitFor();
-      await choose(page, 4, 'Give it a vote…', 'Give node 4 a vote');
-      await page.getByText('Node 4 has a vote').waitFor();
-      await choose(page, 4, 'Remove it from the cluster…', 'Remove node 4');
+      await choose(page, 4, 'Give it a vote…', 'Give member 4 a vote');
+      await page.getByText('Member 4 has a vote').waitFor();
+      await choose(page, 4, 'Remove it from the cluster…', 'Remove member 4');
       await page.getByRole('heading', { name: 'All three members are well' }).waitFor();
       expect(problems).toEqual([]);
     },

@@ -79,7 +79,7 @@ for (const size of ['laptop', 'phone', 'wide'] as const) {
   await shot('keys', size, theme, (page) => page.keyboard.press('?'));
   await shot('remove', size, theme, async (page) => {
     await cluster(page);
-    await page.getByRole('button', { name: 'Actions for node 3' }).click();
+    await page.getByRole('button', { name: 'Actions for member 3' }).click();
     await page.getByRole('menuitem', { name: 'Remove' }).click();
   });
   await shot('add', size, theme, async (page) => {

@@ -48,7 +48,7 @@ describe.skipIf(!ready)('exploring without Cypher', () => {
     await page.locator('.strip').getByText(/leads/).waitFor();
     await page.waitForLoadState('networkidle');
     servers.kill(1);
-    await page.getByText(/Connected to node [23]/).waitFor();
+    await page.getByText(/Connected to member [23]/).waitFor();
   });
   afterAll(async () => {
     await browser?.close();
@@ -112,7 +112,7 @@ describe.skipIf(!ready)('exploring without Cypher', () => {
     await page.getByText('No node has such a value').waitFor();
     await page.keyboard.press('Escape');
     await find('Oslo');
-    await expect.poll(() => page.locator('.details h3').allTextContents(), patient).toEqual(['← RAIL0 of 1']);
+    await expect.poll(() => page.locator('.bundles li').allTextContents(), patient).toEqual(['← RAIL0 of 1']);
     await edit('name', 'Christiania');
     await page.getByRole('alert').getByText('not allowed').waitFor();
   });

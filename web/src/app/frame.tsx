@@ -128,7 +128,7 @@ const Strip = () => {
       <span class="log">
         Log <b>{number(state.commit)}</b>
       </span>
-      <span class="end">Connected to node {state.here}</span>
+      <span class="end">Connected to member {state.here}</span>
     </footer>
   );
 };

@@ -33,7 +33,7 @@ const clusterCommands = (): Command[] => {
       .filter((member) => member.voter && alive(member) && member.id !== state.leader)
       .map((member) => ({
         group: 'Cluster',
-        text: `Make node ${member.id} the leader…`,
+        text: `Make member ${member.id} the leader…`,
         run: () => transfer(member),
       })),
     { group: 'Cluster', text: 'Add a member…', run: addMember },

@@ -7,6 +7,7 @@ import { readFailure } from '../bolt/errors';
 import { Cypher } from '../cypher/highlight';
 import { Button } from '../ui/controls';
 import { closeDialog, openDialog, toast } from '../ui/overlay';
+import { aboutMembers } from '../ui/text';
 import { alive, factsOf } from './facts';
 import { Sign } from './sign';
 import { cluster } from './state';
@@ -48,7 +49,7 @@ const Confirmation = ({ title, act, call, after, points, danger, done, children 
       closeDialog();
       toast(done);
     } catch (error) {
-      setProblem(readFailure(error).message);
+      setProblem(aboutMembers(readFailure(error).message));
       setBusy(false);
     }
   };
@@ -106,16 +107,16 @@ const voterText = (members: Member[]) => {
 export const transfer = (to: Member) => {
   const now = cluster.value!;
   open({
-    title: `Make node ${to.id} the leader?`,
-    act: `Make node ${to.id} the leader`,
+    title: `Make member ${to.id} the leader?`,
+    act: `Make member ${to.id} the leader`,
     call: `CALL db.bolt.transferRaftLeader(${to.id})`,
     after: { ...now, leader: to.id },
-    done: `Node ${to.id} takes the lead`,
+    done: `Member ${to.id} takes the lead`,
     points: [
       'Writes pause for some milliseconds. Reads do not notice.',
-      `Write transactions that are open on node ${now.leader} fail and can be retried; ` +
+      `Write transactions that are open on member ${now.leader} fail and can be retried; ` +
         'official drivers do it by themselves.',
-      `Node ${now.leader} stays a member and keeps its vote.`,
+      `Member ${now.leader} stays a member and keeps its vote.`,
     ],
   });
 };
@@ -127,10 +128,10 @@ export const promote = (member: Member) => {
   const members = withVote(now.members, member.id);
   const { voters, spare, majority, even } = voterText(members);
   open({
-    title: `Give node ${member.id} a vote?`,
-    act: `Give node ${member.id} a vote`,
+    title: `Give member ${member.id} a vote?`,
+    act: `Give member ${member.id} a vote`,
     after: { ...now, members },
-    done: `Node ${member.id} gets a vote when it has caught up`,
+    done: `Member ${member.id} gets a vote when it has caught up`,
     call: `CALL db.bolt.addRaftNode(${member.id}, '${member.ip}', ${member.boltPort}, ${member.raftPort})`,
     points: [
       `${voters} voters: a write waits for ${majority} of them.`,
@@ -149,12 +150,12 @@ export const remove = (member: Member) => {
   const leads = now.leader === member.id;
   const heir = members.find((m) => m.voter && alive(m));
   open({
-    title: `Remove node ${member.id} from the cluster?`,
-    act: `Remove node ${member.id}`,
+    title: `Remove member ${member.id} from the cluster?`,
+    act: `Remove member ${member.id}`,
     danger: true,
     call: `CALL db.bolt.removeRaftNode(${member.id})`,
     after: { ...now, members, leader: leads ? (heir?.id ?? null) : now.leader },
-    done: `Node ${member.id} was removed`,
+    done: `Member ${member.id} was removed`,
     points: [
       leads && 'Another voter takes over the lead first. Writes pause for some milliseconds.',
       member.voter &&
@@ -268,11 +269,11 @@ const add = ({ id, ip, bolt, raft, votes }: NewMember) => {
     health: 'filling',
   };
   open({
-    title: `Add node ${id} as a ${votes ? 'voter' : 'learner'}?`,
-    act: `Add node ${id}`,
+    title: `Add member ${id} as a ${votes ? 'voter' : 'learner'}?`,
+    act: `Add member ${id}`,
     after: { ...now, members: [...now.members, member] },
     call: `CALL db.bolt.${votes ? 'addRaftNode' : 'addRaftLearnerNode'}(${id}, '${ip}', ${bolt}, ${raft})`,
-    done: `Node ${id} joins`,
+    done: `Member ${id} joins`,
     points: [
       'It is filled while reads and writes go on.',
       votes && 'It gets its vote when it has caught up.',
@@ -292,12 +293,12 @@ const Step = ({ title, text, call }: { title: string; text: string; call?: strin
 export const help = (member: Member, admin: boolean) => {
   const { spare } = factsOf(cluster.value!.members);
   openDialog(
-    `Node ${member.id} is away`,
+    `Member ${member.id} is away`,
     <>
-      <h2>Bring node {member.id} back</h2>
+      <h2>Bring member {member.id} back</h2>
       {member.reason && (
         <p>
-          Node {cluster.value!.here} reports: {member.reason}.
+          Member {cluster.value!.here} reports: {member.reason}.
         </p>
       )}
       <ol class="steps">
@@ -322,7 +323,7 @@ export const help = (member: Member, admin: boolean) => {
       <footer>
         {admin && spare >= 0 && (
           <Button class="quiet" onClick={() => remove(member)}>
-            Remove node {member.id}…
+            Remove member {member.id}…
           </Button>
         )}
         <Button data-autofocus onClick={closeDialog}>

@@ -42,9 +42,9 @@ export interface Verdict {
 }
 
 const nodes = (members: Member[], last = 'and') =>
-  `node ${list(
+  `member ${list(
     members.map((member) => member.id),
-    last === 'or' ? 'or node' : 'and',
+    last === 'or' ? 'or member' : 'and',
   )}`;
 const some = ['none', 'one', 'two', 'three', 'four', 'five', 'six', 'seven'];
 const word = (count: number) => some[count] ?? number(count);
@@ -62,7 +62,7 @@ const withoutLeader = (state: ClusterState, facts: Facts): Verdict => {
     tone: 'bad',
     title: `Writes are waiting: ${word(awayVoters.length)} of ${word(facts.voters)} voters are away`,
     text:
-      `Reads go on from node ${state.here}. Writes continue as soon as ${nodes(awayVoters, 'or')} is back; ` +
+      `Reads go on from member ${state.here}. Writes continue as soon as ${nodes(awayVoters, 'or')} is back; ` +
       'nothing that was acknowledged is lost.',
   };
 };
@@ -82,13 +82,13 @@ export const verdictOf = (state: ClusterState): Verdict => {
   if (first) {
     if (first.health === 'failed') {
       const text = `${sentence(first.reason)} The others go on.`;
-      return { tone: 'warn', title: `Node ${first.id} has stopped serving`, text };
+      return { tone: 'warn', title: `Member ${first.id} has stopped serving`, text };
     }
     return {
       tone: 'warn',
       title: more.length
-        ? `Nodes ${list(facts.away.map((member) => member.id))} are away`
-        : `Node ${first.id} has been away for ${lasted(state, first)}`,
+        ? `Members ${list(facts.away.map((member) => member.id))} are away`
+        : `Member ${first.id} has been away for ${lasted(state, first)}`,
       text:
         facts.spare > 0
           ? 'Reads and writes go on.'
@@ -99,14 +99,14 @@ export const verdictOf = (state: ClusterState): Verdict => {
   if (slow) {
     return {
       tone: 'warn',
-      title: `Node ${slow.id} has been lagging for ${lasted(state, slow)}`,
+      title: `Member ${slow.id} has been lagging for ${lasted(state, slow)}`,
       text: `${sentence(slow.reason)} Reads there see older data. Look at its disk and its load.`,
     };
   }
   const busy = state.members.find((member) => member.health === 'filling' || member.health === 'healing');
   if (busy) {
     const what = busy.health === 'filling' ? 'is being filled' : 'is healing: the leader fills it anew';
-    return { tone: 'ok', title: `Node ${busy.id} ${what}`, text: 'Reads and writes go on. Nothing is to do.' };
+    return { tone: 'ok', title: `Member ${busy.id} ${what}`, text: 'Reads and writes go on. Nothing is to do.' };
   }
   if (state.members.length === 1) {
     return {
@@ -118,7 +118,7 @@ export const verdictOf = (state: ClusterState): Verdict => {
   return {
     tone: 'ok',
     title: `All ${word(state.members.length)} members are well`,
-    text: `Node ${state.leader} leads. ${spareText(facts)}`,
+    text: `Member ${state.leader} leads. ${spareText(facts)}`,
   };
 };
 
@@ -129,9 +129,9 @@ export const shortVerdict = (state: ClusterState): { tone: Verdict['tone']; text
   if (facts.away.length)
     return {
       tone: 'warn',
-      text: facts.away.length === 1 ? `Node ${facts.away[0].id} is away` : `${facts.away.length} nodes are away`,
+      text: facts.away.length === 1 ? `Member ${facts.away[0].id} is away` : `${facts.away.length} members are away`,
     };
   const slow = state.members.find((member) => member.health === 'lagging');
-  if (slow) return { tone: 'warn', text: `Node ${slow.id} lags` };
-  return { tone: 'ok', text: `Node ${state.leader} leads` };
+  if (slow) return { tone: 'warn', text: `Member ${slow.id} lags` };
+  return { tone: 'ok', text: `Member ${state.leader} leads` };
 };

@@ -71,7 +71,7 @@ const Row = ({ state, member }: { state: ClusterState; member: Member }) => {
     <li class={`member ${alive(member) ? '' : 'away'}`}>
       <Sign member={member} leads={leads} />
       <div class="who">
-        <b>Node {member.id}</b>
+        <b>Member {member.id}</b>
         {member.id === state.here && <span class="tag">this page</span>}
         <small>
           {member.ip}:{member.boltPort}
@@ -96,7 +96,7 @@ const Row = ({ state, member }: { state: ClusterState; member: Member }) => {
         <IconButton
           icon="more"
           class="quiet"
-          label={`Actions for node ${member.id}`}
+          label={`Actions for member ${member.id}`}
           aria-haspopup="menu"
           onClick={(event) => actions(event, state, member)}
         />

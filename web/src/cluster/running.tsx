@@ -8,7 +8,7 @@ import { Cypher } from '../cypher/highlight';
 import { oneLine } from '../cypher/tokens';
 import { Button } from '../ui/controls';
 import { toast } from '../ui/overlay';
-import { duration } from '../ui/text';
+import { aboutMembers, duration } from '../ui/text';
 
 interface Running {
   id: string;
@@ -29,7 +29,9 @@ const ownQuestion = /^CALL db\.bolt\.list\w+\(\)$/; // of this page, here or in 
 const refresh = async () => {
   try {
     const rows = await connections().ask(system, question);
-    gaps.value = rows.filter((row) => row.error).map((row) => `Node ${row.node_id} is not included: ${row.error}.`);
+    gaps.value = rows
+      .filter((row) => row.error)
+      .map((row) => `Member ${row.node_id} is not included: ${aboutMembers(row.error)}.`);
     running.value = rows
       .filter((row) => !row.error && !ownQuestion.test(String(row.statement)))
       .map((row) => ({
@@ -67,8 +69,9 @@ const Item = ({ statement }: { statement: Running }) => (
     <small>
       {duration(statement.ms)}
       {statement.blocker !== undefined && `, blocked by ${statement.blocker || 'the server'}`}
-      {statement.idle && ', waits for its client'} · {statement.user} · node {statement.node}
-      {running.value?.some((other) => other.blocker === statement.id && other.node === statement.node) && ` · ${statement.id} blocks others`}
+      {statement.idle && ', waits for its client'} · {statement.user} · member {statement.node}
+      {running.value?.some((other) => other.blocker === statement.id && other.node === statement.node) &&
+        ` · ${statement.id} blocks others`}
     </small>
     <Button class="quiet" aria-label={`End ${statement.id} of ${statement.user}`} onClick={() => end(statement)}>
       End

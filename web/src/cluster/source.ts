@@ -1,6 +1,7 @@
 // Where the cluster's state comes from: db.bolt.listRaftHealth() and listRaftEvents() of the member that this page
 // talks to. All times are the servers', in ms since 1970.
 import { system, type Connections, type Parameters } from '../bolt/connections';
+import { aboutMembers } from '../ui/text';
 
 // failed: it answers, but serves no more.
 export type Health = 'up' | 'lagging' | 'filling' | 'healing' | 'failed' | 'away';
@@ -52,7 +53,7 @@ const memberOf = (row: Parameters): Member => ({
   voter: row.role !== 'learner',
   health: row.health as Health,
   since: time(row.since),
-  reason: String(row.reason ?? ''),
+  reason: aboutMembers(row.reason),
   applied: optional(row.applied),
   lag: optional(row.lag),
   zone: typeof row.zone === 'string' ? row.zone : undefined,
@@ -65,13 +66,13 @@ const eventOf = (row: Parameters): ClusterEvent => ({
   kind: String(row.event),
   id: Number(row.node_id),
   ms: optional(row.duration_ms),
-  summary: String(row.summary),
-  detail: String(row.detail ?? ''),
+  summary: aboutMembers(row.summary),
+  detail: aboutMembers(row.detail),
 });
 
 const stateOf = (health: Parameters[], events: Parameters[]): ClusterState => {
   const self = health.find((row) => row.is_self);
-  if (!self) throw new Error('This node is no member of a cluster');
+  if (!self) throw new Error('This server is no member of a cluster');
   const members = health.map(memberOf);
   return {
     at: time(self.last_seen),

@@ -15,13 +15,13 @@ export const nameOfMember = (address: string): string => {
   const state = cluster.value;
   const atHome = address === session.value?.connections.home;
   const id = atHome ? state?.here : state?.members.find((member) => addressOf(member) === address)?.id;
-  return id === undefined ? address : `node ${id}`;
+  return id === undefined ? address : `member ${id}`;
 };
 
 const take = (now: ClusterState) => {
   const before = cluster.value;
   if (before && before.here !== now.here)
-    toast(`This page talks to node ${now.here} now, in place of node ${before.here}.`);
+    toast(`This page talks to member ${now.here} now, in place of member ${before.here}.`);
   cluster.value = now;
   lost.value = false;
 };

@@ -50,7 +50,7 @@ export const Timeline = ({ state }: { state: ClusterState }) => {
       <div class="lanes" aria-hidden="true">
         {state.members.map((member) => (
           <div class="lane" key={member.id}>
-            <span>Node {member.id}</span>
+            <span>Member {member.id}</span>
             <svg>
               <line class="life" x1="0" x2="100%" y1="50%" y2="50%" />
               {seen(absences(state), member.id).map((s) => (

@@ -39,6 +39,7 @@ export class GraphRenderer {
   private data: GraphData | null = null; // what is drawn
   private loops: string[] = [];
   private selected: string | null = null; // a node or a relationship
+  private hovered: string | null = null; // a node
   private leastScale = 0; // where the data dictates the places, two close nodes must not shrink all others
   private readonly container: HTMLElement;
   private captions: { x: number; y: number; half: number }[] = []; // drawn in this frame
@@ -53,7 +54,12 @@ export class GraphRenderer {
         arrow: createEdgeArrowProgram(arrow),
         curve: createEdgeCurveProgram({ arrowHead: { extremity: 'target', ...arrow } }),
       },
-      defaultDrawNodeLabel: (context, data) => this.claimRoom(data) && this.drawCaption(context, data, false),
+      // The hover layer draws the captions of the selected node and of the node under the pointer.
+      defaultDrawNodeLabel: (context, data) =>
+        data.key !== this.selected &&
+        this.claimRoom(data) &&
+        data.key !== this.hovered &&
+        this.drawCaption(context, data, false),
       defaultDrawNodeHover: (context, data) => this.drawCaption(context, data, true),
       nodeReducer: (id, data) => this.node(id, data),
       edgeReducer: (id, data) => this.edge(id, data),
@@ -74,11 +80,14 @@ export class GraphRenderer {
     });
     this.sigma.on('clickNode', ({ node }) => events.select(node));
     this.sigma.on('clickStage', ({ event }) => events.select(this.relationshipAt(event)));
-    let onNode = false;
-    this.sigma.on('enterNode', () => (onNode = true));
-    this.sigma.on('leaveNode', () => (onNode = false));
+    const hover = (node: string | null) => {
+      this.hovered = node;
+      this.sigma.scheduleRender();
+    };
+    this.sigma.on('enterNode', ({ node }) => hover(node));
+    this.sigma.on('leaveNode', () => hover(null));
     this.sigma.getMouseCaptor().on('mousemove', (event) => {
-      const hit = onNode || (this.graph.size <= mostHovered && this.relationshipAt(event));
+      const hit = this.hovered || (this.graph.size <= mostHovered && this.relationshipAt(event));
       container.style.cursor = hit ? 'pointer' : '';
     });
     // The wheel scrolls the page's parts everywhere else: here it zooms, as on a map.
@@ -162,9 +171,30 @@ export class GraphRenderer {
     });
   }
 
+  // The middle of a caption, which moves aside if the edge of the view would cut it off while its node is visible.
+  private captionX({ x, size }: { x: number; size: number }, half: number): number {
+    const { width } = this.sigma.getDimensions();
+    return x < -size || x > width + size ? x : Math.max(half + 2, Math.min(width - half - 2, x));
+  }
+
+  private roomOf(data: { x: number; y: number; size: number; label?: string | null }) {
+    const half = (this.text(data).length * letter.width) / 2;
+    return { x: this.captionX(data, half), y: data.y + data.size, half };
+  }
+
+  // The selected node always has its caption, so the other captions have to avoid that one.
+  private roomOfSelection() {
+    const { sigma, selected } = this;
+    const node = selected && this.graph.hasNode(selected) && sigma.getNodeDisplayData(selected);
+    return node
+      ? [this.roomOf({ ...node, ...sigma.framedGraphToViewport(node), size: sigma.scaleSize(node.size) })]
+      : [];
+  }
+
   // False: the caption would cover another one, or a node. It shows on hover, or after zooming in.
   private claimRoom(data: { x: number; y: number; size: number; label?: string | null }): boolean {
-    const own = { x: data.x, y: data.y + data.size, half: (this.text(data).length * letter.width) / 2 };
+    if (!this.captions.length) this.captions = this.roomOfSelection();
+    const own = this.roomOf(data);
     const middle = own.y + letter.height - 1;
     const free =
       this.captions.every(
@@ -196,10 +226,11 @@ export class GraphRenderer {
     context.lineJoin = 'round';
     context.lineWidth = 3.5;
     context.strokeStyle = palette.ground;
+    const x = this.captionX(data, context.measureText(this.text(data)).width / 2);
     const y = data.y + data.size + captionSize + 3;
-    context.strokeText(this.text(data), data.x, y);
+    context.strokeText(this.text(data), x, y);
     context.fillStyle = (data as { faded?: boolean }).faded ? fade(palette.ink, palette.ground, 0.45) : palette.ink;
-    context.fillText(this.text(data), data.x, y);
+    context.fillText(this.text(data), x, y);
     context.textAlign = 'start';
   }
 
@@ -278,6 +309,7 @@ export class GraphRenderer {
     const { graph } = this;
     this.data = data;
     this.loops = [];
+    this.hovered = null;
     graph.clear();
     const degrees = new Map<string, number>();
     const drawn = data.drawn();
@@ -346,7 +378,7 @@ export class GraphRenderer {
   select(id: string | null) {
     this.selected = id !== null && (this.graph.hasNode(id) || this.graph.hasEdge(id)) ? id : null;
     this.sigma.refresh({ skipIndexation: false });
-    if (this.selected && this.container.clientWidth < 640) this.centre(this.selected);
+    if (this.selected && matchMedia('(max-width: 640px)').matches) this.centre(this.selected);
   }
 
   // On a phone the details cover the lower part: the node is centred in the upper part, at 100% zoom.

@@ -99,7 +99,7 @@ const Missing = ({ rows }: { rows: { missing: number[] }[] }) => {
     <div class="banner" role="status">
       <Icon name="alert" />
       <p>
-        {ids.length === 1 ? 'Node' : 'Nodes'} {list(ids)} gave no figures. What ran there is not counted.
+        {ids.length === 1 ? 'Member' : 'Members'} {list(ids)} gave no figures. What ran there is not counted.
       </p>
     </div>
   );

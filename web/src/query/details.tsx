@@ -12,7 +12,7 @@ import { useLoaded } from '../ui/load';
 import { toast } from '../ui/overlay';
 import { number } from '../ui/text';
 import { captionOf } from './cell';
-import { Property } from './property';
+import { Properties } from './property';
 import type { Result } from './run';
 
 const mostNeighbours = 30; // listed for each type
@@ -55,22 +55,20 @@ interface PanelProps {
   entity: Node | Relationship;
   kind: ComponentChildren;
   title: string;
+  counts?: ComponentChildren;
   action?: ComponentChildren;
   children: ComponentChildren;
 }
 
-const Panel = ({ result, entity, kind, title, action, children }: PanelProps) => (
+const Panel = ({ result, entity, kind, title, counts, action, children }: PanelProps) => (
   <aside class="details" aria-label="Details">
     <header>
       <span class="labels">{kind}</span>
       <IconButton icon="close" label="Close details" onClick={select(null)} />
     </header>
     <h2>{title}</h2>
-    <dl>
-      {Object.keys(entity.properties).map((name) => (
-        <Property key={`${entity.elementId} ${name}`} result={result} entity={entity} name={name} />
-      ))}
-    </dl>
+    {counts}
+    <Properties key={entity.elementId} result={result} entity={entity} />
     {children}
     <footer>
       {action}
@@ -81,8 +79,31 @@ const Panel = ({ result, entity, kind, title, action, children }: PanelProps) =>
   </aside>
 );
 
+const Counts = ({ relationships }: { relationships: ReturnType<typeof relationshipsOf> }) => (
+  <ul class="bundles" aria-label="Relationships by type">
+    {relationships.map(([type, { bundle, all }]) => (
+      <li key={type}>
+        <code>{type}</code>
+        {bundle && bundle.count > all.length ? (
+          <Button
+            icon="plus"
+            class="quiet"
+            title={`Add ${Math.min(mostExpanded, bundle.count - all.length)} to the graph`}
+            onClick={() => expandSelected(bundle)}
+          >
+            {number(all.length)} of {number(bundle.count)}
+          </Button>
+        ) : (
+          <span>{number(all.length)}</span>
+        )}
+      </li>
+    ))}
+  </ul>
+);
+
 const NodeDetails = ({ result, node }: { result: Result; node: Node }) => {
   const counted = useLoaded(() => bundlesOf(result.source, node.elementId), [result.rows]);
+  const relationships = relationshipsOf(result, node.elementId, counted.value ?? []);
   const other = (r: Relationship) =>
     result.graph.nodes.get(r.startNodeElementId === node.elementId ? r.endNodeElementId : r.startNodeElementId)!;
   return (
@@ -93,6 +114,7 @@ const NodeDetails = ({ result, node }: { result: Result; node: Node }) => {
         <Label key={label} name={label} />
       ))}
       title={captionOf(node.labels, node.properties)}
+      counts={relationships.length > 0 && <Counts relationships={relationships} />}
       action={
         <>
           <PathButton result={result} node={node} />
@@ -112,33 +134,24 @@ const NodeDetails = ({ result, node }: { result: Result; node: Node }) => {
       }
     >
       {counted.failure && <p class="note">Its relationships cannot be counted: {counted.failure.message}</p>}
-      {relationshipsOf(result, node.elementId, counted.value ?? []).map(([type, { bundle, all }]) => (
-        <section key={type}>
-          <h3>
-            <code>{type}</code>
-            {bundle && bundle.count > all.length ? (
-              <Button
-                icon="plus"
-                class="quiet"
-                title={`Add ${Math.min(mostExpanded, bundle.count - all.length)} to the graph`}
-                onClick={() => expandSelected(bundle)}
-              >
-                {number(all.length)} of {number(bundle.count)}
-              </Button>
-            ) : (
-              <span>{number(all.length)}</span>
-            )}
-          </h3>
-          <ul>
-            {all.slice(0, mostNeighbours).map((r) => (
-              <li key={r.elementId}>
-                <NodeLink node={other(r)} />
-                <IconButton icon="more" class="quiet" label="Show the relationship" onClick={select(r.elementId)} />
-              </li>
-            ))}
-          </ul>
-        </section>
-      ))}
+      {relationships.map(
+        ([type, { all }]) =>
+          all.length > 0 && (
+            <section key={type}>
+              <h3>
+                <code>{type}</code>
+              </h3>
+              <ul>
+                {all.slice(0, mostNeighbours).map((r) => (
+                  <li key={r.elementId}>
+                    <NodeLink node={other(r)} />
+                    <IconButton icon="more" class="quiet" label="Show the relationship" onClick={select(r.elementId)} />
+                  </li>
+                ))}
+              </ul>
+            </section>
+          ),
+      )}
     </Panel>
   );
 };

@@ -17,6 +17,7 @@ import { typeOfInput } from '../bolt/values';
 import { changesOf } from './changes';
 import { finding, watchText } from './check';
 import { Details } from './details';
+import { DetailsSlot } from './details-slot';
 import { Earlier } from './earlier';
 import { Editor } from './editor';
 import { download, toCsv, toJsonParts } from './export';
@@ -268,9 +269,9 @@ const ResultView = ({ shown }: { shown: Result }) => {
       <div class="result-body" id="result-body" role="tabpanel" aria-label="Result">
         <Body shown={shown} />
         {view.value === 'graph' && selected.value && (
-          <div class="details-slot">
+          <DetailsSlot>
             <Details result={shown} />
-          </div>
+          </DetailsSlot>
         )}
       </div>
     </>

@@ -1,136 +1,135 @@
-// A property in the details panel, which can be edited in place. An edit keeps the value's type.
-import neo4j from 'neo4j-driver-lite';
-import { useLayoutEffect, useRef, useState } from 'preact/hooks';
-import { connections } from '../app/session';
-import { readFailure } from '../bolt/errors';
-import { fromInput, isNode, toJsonText, toText, type Node, type Relationship } from '../bolt/values';
-import { Cypher } from '../cypher/highlight';
+// The properties in the details panel, which can be edited, added and removed. An edit keeps the value's type.
+import { useState } from 'preact/hooks';
+import { toText } from '../bolt/values';
 import { quoted } from '../cypher/tokens';
 import { isPast } from '../database/name';
-import { amend } from '../graph/explore';
 import { Button, IconButton } from '../ui/controls';
-import type { Result } from './run';
+import { PropertyForm, type Target } from './property-form';
+import { typeToKeep, valueTypes, type ValueType } from './value-types';
 
-interface Props {
-  result: Result;
-  entity: Node | Relationship;
-  name: string;
-}
-interface ValueType {
-  title: string;
-  has: (value: unknown) => boolean;
-  read: (text: string) => unknown;
-  convert?: string; // the Cypher function that validates and converts the result of `read`
-}
+type FormProps = Target & { close: () => void };
 
-const temporals = {
-  date: neo4j.isDate,
-  time: neo4j.isTime,
-  localtime: neo4j.isLocalTime,
-  datetime: neo4j.isDateTime,
-  localdatetime: neo4j.isLocalDateTime,
-  duration: neo4j.isDuration,
-};
-const survivesJson = (item: unknown) => fromInput(toJsonText(item)) === item;
-const valueTypes: ValueType[] = [
-  { title: 'a text', has: (value) => typeof value === 'string', read: String },
-  {
-    title: 'an integer',
-    has: (value) => typeof value === 'bigint' && BigInt.asIntN(64, value) === value,
-    read: fromInput,
-  },
-  { title: 'a number, such as 1.5', has: Number.isFinite, read: (text) => text.trim() && Number(text) },
-  { title: 'true or false', has: (value) => typeof value === 'boolean', read: fromInput },
-  {
-    title: 'a list, such as ["a", "b"]',
-    has: (value) => Array.isArray(value) && value.every(survivesJson),
-    read: fromInput,
-  },
-  { title: 'a point', has: neo4j.isPoint, read: fromInput, convert: 'point' },
-  ...Object.entries(temporals).map(([convert, has]) => ({ title: convert, has, read: String, convert })),
-];
+const assignment = (name: string, { convert }: ValueType) =>
+  `SET e.${quoted(name)} = ${convert ? `${convert}($new)` : '$new'}`;
 
-const Editor = ({ result, entity, name, type, close }: Props & { type: ValueType; close: () => void }) => {
-  const old: unknown = entity.properties[name];
+const EditForm = ({ name, type, ...form }: FormProps & { name: string; type: ValueType }) => {
+  const old: unknown = form.entity.properties[name];
   const [text, setText] = useState(toText(old));
-  const [problem, setProblem] = useState('');
-  const [busy, setBusy] = useState(false);
-  const field = useRef<HTMLTextAreaElement>(null);
-  useLayoutEffect(() => field.current!.select(), []);
   const value = type.read(text);
-  const valid = !!type.convert || type.has(value);
-  // The statement compares the old value, so that another user's change is not overwritten unnoticed.
-  const statement =
-    `MATCH ${isNode(entity) ? '(e)' : '()-[e]->()'}\nWHERE elementId(e) = $id\n  AND e.${quoted(name)} = $old\n` +
-    `SET e.${quoted(name)} = ${type.convert ? `${type.convert}($new)` : '$new'}\nRETURN e`;
-  const save = async (event: Event) => {
-    event.preventDefault();
-    if (!valid || busy) return;
-    setBusy(true);
-    try {
-      const [row] = await connections().write(result.source, statement, { id: entity.elementId, old, new: value });
-      if (!row)
-        throw new Error('Nothing was saved, because the value was changed or deleted meanwhile. Run the query again.');
-      await amend(result, (graph) => graph.replacing(row.e as Node | Relationship));
-      close();
-    } catch (error) {
-      setProblem(readFailure(error).message);
-      setBusy(false);
-    }
-  };
-  const onKey = (event: KeyboardEvent) => {
-    if (event.key === 'Enter' && !event.shiftKey && !event.isComposing) void save(event);
-    if (event.key === 'Escape') close();
-  };
   return (
-    <form onSubmit={save}>
-      <textarea
-        ref={field}
-        aria-label={`New value of ${name}`}
-        value={text}
-        onInput={(event) => setText(event.currentTarget.value)}
-        onKeyDown={onKey}
-      />
-      <pre class="call">
-        <Cypher text={valid ? `${statement}\n// $new: ${toJsonText(value).slice(0, 200)}` : statement} />
-      </pre>
-      {(problem || !valid) && (
-        <p class="form-error" role="alert">
-          {valid ? problem : `The value must be ${type.title}.`}
-        </p>
-      )}
-      <Button onClick={close}>Cancel</Button>
-      <button type="submit" class="btn primary" disabled={!valid || busy}>
-        Save
-      </button>
-    </form>
+    <PropertyForm
+      {...form}
+      act="Save"
+      condition={`e.${quoted(name)} = $old`}
+      change={assignment(name, type)}
+      parameters={{ old, new: value }}
+      invalid={value === undefined && `The value must be ${type.expected}.`}
+    >
+      <textarea aria-label={`New value of ${name}`} value={text} onInput={(e) => setText(e.currentTarget.value)} />
+    </PropertyForm>
   );
 };
 
-export const Property = (props: Props) => {
-  const [editing, setEditing] = useState(false);
+const RemoveForm = ({ name, ...form }: FormProps & { name: string }) => {
+  const old: unknown = form.entity.properties[name];
+  const comparable = !!typeToKeep(old); // NaN equals nothing, and the driver cannot send every type back
+  return (
+    <PropertyForm
+      {...form}
+      act="Remove"
+      danger
+      condition={`e.${quoted(name)} ${comparable ? '= $old' : 'IS NOT NULL'}`}
+      change={`REMOVE e.${quoted(name)}`}
+      parameters={comparable ? { old } : {}}
+    />
+  );
+};
+
+const AddForm = (form: FormProps) => {
+  const [key, setKey] = useState('');
+  const [type, setType] = useState(valueTypes[0]);
+  const [text, setText] = useState('');
+  const [name, value] = [key.trim(), type.read(text)];
+  const taken = Object.hasOwn(form.entity.properties, name) && `The property ${name} exists already. Edit it instead.`;
+  return (
+    <PropertyForm
+      {...form}
+      act="Add"
+      condition={`e.${quoted(name)} IS NULL`}
+      change={assignment(name, type)}
+      parameters={{ new: value }}
+      incomplete={!name || value === undefined}
+      invalid={taken || (text !== '' && value === undefined && `The value must be ${type.expected}.`)}
+    >
+      <input
+        aria-label="Key of the new property"
+        placeholder="Key"
+        autocapitalize="none"
+        value={key}
+        onInput={(e) => setKey(e.currentTarget.value)}
+      />
+      <select
+        aria-label="Type of the new property"
+        onChange={(e) => setType(valueTypes[e.currentTarget.selectedIndex])}
+      >
+        {valueTypes.map((choice) => (
+          <option key={choice.name}>{choice.name}</option>
+        ))}
+      </select>
+      <textarea
+        aria-label="Value of the new property"
+        placeholder={type.example || 'Value'}
+        value={text}
+        onInput={(e) => setText(e.currentTarget.value)}
+      />
+    </PropertyForm>
+  );
+};
+
+const Property = (props: Target & { name: string }) => {
+  const [open, setOpen] = useState<'Edit' | 'Remove' | null>(null);
   const { result, entity, name } = props;
-  const type = !isPast(result.source) && valueTypes.find(({ has }) => has(entity.properties[name]));
+  const type = typeToKeep(entity.properties[name]);
+  const writable = !isPast(result.source);
+  const close = () => setOpen(null);
+  const toggle = (action: 'Edit' | 'Remove') => ({
+    label: `${action} ${name}`,
+    'aria-expanded': open === action,
+    onClick: () => setOpen(open === action ? null : action),
+  });
   return (
     <div>
-      <dt title={name}>{name}</dt>
+      <dt>{name}</dt>
       <dd>
-        {toText(entity.properties[name])}
-        {type && (
-          <IconButton
-            icon="edit"
-            class="quiet"
-            label={`Edit ${name}`}
-            aria-expanded={editing}
-            onClick={() => setEditing(!editing)}
-          />
-        )}
+        <span>{toText(entity.properties[name])}</span>
+        {writable && type && <IconButton icon="edit" class="quiet" {...toggle('Edit')} />}
+        {writable && <IconButton icon="close" class="quiet" {...toggle('Remove')} />}
       </dd>
-      {type && editing && (
+      {open && (
         <dd class="edit">
-          <Editor {...props} type={type} close={() => setEditing(false)} />
+          {open === 'Edit' && type && <EditForm {...props} type={type} close={close} />}
+          {open === 'Remove' && <RemoveForm {...props} close={close} />}
         </dd>
       )}
+    </div>
+  );
+};
+
+export const Properties = (target: Target) => {
+  const [adding, setAdding] = useState(false);
+  return (
+    <div>
+      <dl>
+        {Object.keys(target.entity.properties).map((name) => (
+          <Property key={name} {...target} name={name} />
+        ))}
+      </dl>
+      {!isPast(target.result.source) && (
+        <Button icon="plus" class="quiet" aria-expanded={adding} onClick={() => setAdding(!adding)}>
+          Add a property
+        </Button>
+      )}
+      {adding && <AddForm {...target} close={() => setAdding(false)} />}
     </div>
   );
 };

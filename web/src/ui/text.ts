@@ -30,4 +30,10 @@ export const list = (words: (string | number)[], last = 'and') =>
 export const capital = (phrase: string) => phrase.charAt(0).toUpperCase() + phrase.slice(1);
 export const sentence = (phrase = '') => phrase && `${capital(phrase)}.`;
 
+// The server's reports on the cluster call a member a node. On the page, a node is always a part of the graph.
+export const aboutMembers = (report: unknown) =>
+  String(report ?? '').replace(/(?<=^|[\s(])([Nn])ode(?=s? \d)|(?<=\b[Tt]his )node\b/g, (_, initial) =>
+    initial === 'N' ? 'Member' : 'member',
+  );
+
 export const day = (at: number) => new Date(at).toLocaleDateString('en-GB', { day: 'numeric', month: 'short' });
