@@ -8,7 +8,7 @@ from concurrent.futures import ThreadPoolExecutor
 import pytest
 from test_tree import ROOT, SRC, is_test, sources
 
-FLAGS = [f"-I{SRC}", "-isystem/usr/include/libxml2"]  # the others are in .clang-tidy
+FLAGS = [f"-I{SRC}"]  # the others are in .clang-tidy
 MOST_AT_ONCE = 40  # files, which share the time that the headers take
 
 

@@ -61,10 +61,14 @@ void Export::end_row() {
 }
 
 void Export::warn(std::string_view problem, std::string_view example) {
-  if (!warned_.insert(problem).second) return;
-  if (const ExportState* state = context.options().procedures->state<ExportState>())
-    state->services.warn(context.options(),
-                         fmt::format("{} The first case is '{}'.", problem, abbreviated(example, 100)));
+  const ExecutionOptions& options = context.options();
+  if (options.server == nullptr || !warned_.insert(problem).second) return;
+  options.server->warn(options.transaction_number,
+                       {.code = "Neo.ClientNotification.Procedure.ProcedureWarning",
+                        .title = "The query used a procedure that generated a warning.",
+                        .description = fmt::format("{} The first case is '{}'.", problem, abbreviated(example, 100)),
+                        .severity = "WARNING",
+                        .category = "GENERIC"});
 }
 
 void Export::begin_file(std::string_view part) {

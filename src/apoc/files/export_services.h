@@ -17,7 +17,6 @@ struct ExportServices {
   // Whether so many more bytes in the folder leave the space that commits need.
   std::function<bool(const std::string& folder, uint64_t bytes)> has_room;
   std::function<void(const ExecutionOptions& statement, const std::string& file, const Status& outcome)> audit;
-  std::function<void(const ExecutionOptions& statement, std::string text)> warn;  // notifies the client
 };
 
 }  // namespace graft::cypher

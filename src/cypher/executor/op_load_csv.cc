@@ -13,6 +13,18 @@ using graph::Value;
 
 namespace {
 
+Notification field_terminator_warning(char delimiter) {
+  const std::string shown = delimiter == '\t' ? std::string("\\t") : std::string(1, delimiter);
+  return {
+      .code = "Neo.ClientNotification.Statement.FieldTerminatorWarning",
+      .title = "LOAD CSV found only one column.",
+      .description =
+          "The first row of the file was read as one field. If the file has several columns, write FIELDTERMINATOR '" +
+          shown + "'.",
+      .severity = "WARNING",
+      .category = "GENERIC"};
+}
+
 class LoadCsv final : public Operator {
  public:
   LoadCsv(Executor& executor, const PlanNode& plan)
@@ -37,6 +49,9 @@ class LoadCsv final : public Operator {
       const uint32_t capacity = growth_.next();
       uint32_t n = 0;
       while (n < capacity && read_row(n)) ++n;
+      if (const ExecutionOptions& options = context().options();
+          options.server != nullptr && reader_->unused_delimiter() != 0)
+        options.server->warn(options.transaction_number, field_terminator_warning(reader_->unused_delimiter()));
       if (n < capacity) reader_.reset();
       if (n == 0) continue;
       out_.append_repeated(*in_, in_->rows()[position_ - 1], n, keep_);

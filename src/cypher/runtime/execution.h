@@ -103,6 +103,8 @@ class ServerInformation {
   virtual std::vector<graph::Map> transactions(const ProcedureContext& caller) = 0;
   virtual std::vector<graph::Map> terminate(const std::vector<std::string>& names, const ProcedureContext& caller) = 0;
   virtual std::vector<graph::Map> settings(const ProcedureContext& caller) = 0;
+  // Adds a warning to the summary of the running statement of that transaction.
+  virtual void warn(uint64_t transaction_number, Notification warning) = 0;
   // What a database uses of this member now, for SHOW DATABASES.
   struct Usage {
     uint64_t memory_bytes = 0, transactions = 0;

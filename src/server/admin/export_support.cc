@@ -90,10 +90,7 @@ cypher::ExportServices export_services(const ExportSupport& support) {
           .directory = support.config.export_directory,
           .unclaimed = unclaimed_exports(support),
           .has_room = std::bind_front(export_leaves_room, support),
-          .audit = std::bind_front(audit_export, support),
-          .warn = [all = support.transactions](const cypher::ExecutionOptions& statement, std::string text) {
-            if (const auto transaction = all->find(statement.transaction_number)) transaction->warn(std::move(text));
-          }};
+          .audit = std::bind_front(audit_export, support)};
 }
 
 }  // namespace graft::server

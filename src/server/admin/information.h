@@ -27,6 +27,9 @@ class Information final : public cypher::ServerInformation {
         vector_indexes_(vector_indexes),
         statistics_(std::move(statistics)) {}
 
+  void warn(uint64_t transaction_number, cypher::Notification warning) override {
+    if (const auto transaction = transactions_->find(transaction_number)) transaction->warn(std::move(warning));
+  }
   // Other users' transactions require the SHOW or TERMINATE TRANSACTION privilege on those users.
   std::vector<graph::Map> transactions(const cypher::ProcedureContext& caller) override;
   std::vector<graph::Map> terminate(const std::vector<std::string>& names,

@@ -38,13 +38,7 @@ graph::Map summary(const StatementResult& result, std::string_view database, env
   const bool profiled = prepared.mode() == cypher::QueryMode::kProfile;
   if (result.plan()) metadata.emplace_back(profiled ? "profile" : "plan", plan_value(*result.plan(), profiled));
   std::vector<cypher::Notification> all = prepared.notifications();
-  for (std::string& text : entry.take_warnings()) {
-    all.push_back({.code = "Neo.ClientNotification.Procedure.ProcedureWarning",
-                   .title = "The query used a procedure that generated a warning.",
-                   .description = std::move(text),
-                   .severity = "WARNING",
-                   .category = "GENERIC"});
-  }
+  for (cypher::Notification& warning : entry.take_warnings()) all.push_back(std::move(warning));
   add_notifications(notifications.filter(all), version, !prepared.columns().empty(), result.had_rows(), &metadata);
   return metadata;
 }

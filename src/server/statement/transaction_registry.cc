@@ -95,13 +95,15 @@ void RunningTransaction::query_ended() {
   canceller_ = nullptr;
 }
 
-void RunningTransaction::warn(std::string text) {
+void RunningTransaction::warn(cypher::Notification warning) {
   constexpr size_t kMaxWarnings = 20;
   MutexLock lock(mutex_);
-  if (warnings_.size() < kMaxWarnings && std::ranges::count(warnings_, text) == 0) warnings_.push_back(std::move(text));
+  if (warnings_.size() < kMaxWarnings &&
+      std::ranges::count(warnings_, warning.description, &cypher::Notification::description) == 0)
+    warnings_.push_back(std::move(warning));
 }
 
-std::vector<std::string> RunningTransaction::take_warnings() {
+std::vector<cypher::Notification> RunningTransaction::take_warnings() {
   MutexLock lock(mutex_);
   return std::exchange(warnings_, {});
 }

@@ -14,6 +14,7 @@
 #include <vector>
 
 #include "base/mutex.h"
+#include "cypher/query.h"
 #include "env/clock.h"
 #include "graph/access/database_records.h"
 #include "graph/history/commit_header.h"
@@ -65,10 +66,10 @@ class RunningTransaction {
                     std::shared_ptr<Canceller> canceller);
   void query_ended();
 
-  // Keeps a procedure's warning for the summary of the next result that ends. Repeated and surplus warnings are
+  // Keeps a warning for the summary of the next result that ends. Repeated and surplus warnings are
   // dropped.
-  void warn(std::string text);
-  std::vector<std::string> take_warnings();
+  void warn(cypher::Notification warning);
+  std::vector<cypher::Notification> take_warnings();
 
   // Records the memory held between statements: the transaction's changes.
   void note_memory(uint64_t bytes) { held_bytes_.store(bytes, std::memory_order_relaxed); }
@@ -98,7 +99,7 @@ class RunningTransaction {
   std::optional<graph::DatabaseNo> used_graph_ ABSL_GUARDED_BY(mutex_);
   Query query_ ABSL_GUARDED_BY(mutex_);
   std::shared_ptr<Canceller> canceller_ ABSL_GUARDED_BY(mutex_);
-  std::vector<std::string> warnings_ ABSL_GUARDED_BY(mutex_);
+  std::vector<cypher::Notification> warnings_ ABSL_GUARDED_BY(mutex_);
   bool terminated_ ABSL_GUARDED_BY(mutex_) = false;
   std::atomic<uint64_t> held_bytes_{0};
   std::atomic<Tenant*> tenant_{nullptr};

@@ -77,7 +77,7 @@ Result<ScriptStatement> next_statement(TextStream& in) {
 
 std::string without_backticks(std::string_view name) {
   if (name.size() < 2 || !name.starts_with('`')) return std::string(name);
-  return absl::StrReplaceAll({name.data() + 1, name.size() - 2}, {{"``", "`"}});
+  return absl::StrReplaceAll({name.data() + 1, name.size() - 2}, {{"``", "`"}, {"\\u005C", "\\"}});
 }
 
 std::vector<std::string> split_at_commas(std::string_view text) {

@@ -90,7 +90,7 @@ export interface Privilege {
 const name = '(?:`[^`]*`)+';
 const target = `HOME \\w+|DBMS|ALL DATA|(?:GRAPH|DATABASE) (\\*|${name})`;
 const form = new RegExp(`^(GRANT|DENY) ((?:\`[^\`]*\`|[^\`])+?) ON (${target})(.*) TO (${name})$`, 's');
-const bare = (quoted: string) => quoted.slice(1, -1).replaceAll('``', '`');
+const bare = (quoted: string) => quoted.slice(1, -1).replaceAll('``', '`').replaceAll('\\u005C', '\\');
 const tidy = (text: string) =>
   text.replace(new RegExp(name, 'g'), (quoted) => (/^`\w+`$/.test(quoted) ? bare(quoted) : quoted));
 const otherWords: Record<string, string> = {
