@@ -75,6 +75,9 @@ const spareText = (facts: Facts): string => {
 
 const lasted = (state: ClusterState, member: Member) => duration(Math.max(1000, state.at - (member.since ?? state.at)));
 
+// A member that is up gives a reason only to warn, such as of a quarantined statement.
+const warningOf = (state: ClusterState) => state.members.find((m) => m.health === 'up' && m.reason)?.reason;
+
 export const verdictOf = (state: ClusterState): Verdict => {
   const facts = factsOf(state.members);
   if (state.leader === null || facts.spare < 0) return withoutLeader(state, facts);
@@ -103,6 +106,8 @@ export const verdictOf = (state: ClusterState): Verdict => {
       text: `${sentence(slow.reason)} Reads there see older data. Look at its disk and its load.`,
     };
   }
+  const warning = warningOf(state);
+  if (warning) return { tone: 'warn', title: 'The cluster needs attention', text: sentence(warning) };
   const busy = state.members.find((member) => member.health === 'filling' || member.health === 'healing');
   if (busy) {
     const what = busy.health === 'filling' ? 'is being filled' : 'is healing: the leader fills it anew';
@@ -133,5 +138,6 @@ export const shortVerdict = (state: ClusterState): { tone: Verdict['tone']; text
     };
   const slow = state.members.find((member) => member.health === 'lagging');
   if (slow) return { tone: 'warn', text: `Member ${slow.id} lags` };
+  if (warningOf(state)) return { tone: 'warn', text: 'The cluster needs attention' };
   return { tone: 'ok', text: `Member ${state.leader} leads` };
 };

@@ -8,7 +8,13 @@ import type { ClusterState } from './source';
 const shortest = 60_000; // ms that the lanes show
 const longest = 86_400_000;
 const firstEvents = 6;
-const kinds: Record<string, string> = { election: 'Election', no_leader: 'Outage', snapshot: 'Snapshot', away: 'Away' };
+const kinds: Record<string, string> = {
+  election: 'Election',
+  no_leader: 'Outage',
+  snapshot: 'Snapshot',
+  away: 'Away',
+  quarantine: 'Crash',
+};
 
 const Events = ({ state }: { state: ClusterState }) => {
   const [all, setAll] = useState(false);
