@@ -79,7 +79,7 @@ test:
 
 check-programs: setup
 	@$(MAKE) programs
-	cmake --build build -j $(JOBS) --target next_lgraph_server
+	cmake --build build -j $(JOBS) --target next_lgraph_server faulty_lgraph_server
 
 # The linters, the type checkers, and the tests that `make test` leaves out, except the slow ones.
 check: check-programs

@@ -42,7 +42,7 @@ function(graft_batch_tests target)
 endfunction()
 
 # Tests with models and generators, and without real timeouts. They can run at low priority.
-set(compute_only_layers storage graph algorithms cypher cypher_scripts sim)
+set(compute_only_layers storage graph algorithms cypher cypher_scripts generator sim)
 set(sharded_layers cypher sim)
 
 # Tells ctest of a layer's test program. scripts/suites.py reads the labels.
@@ -138,9 +138,16 @@ function(graft_program name main)
   if(TARGET ${name})   # graft_sim is a layer's library too
     set(target ${name}_program)
   endif()
-  add_executable(${target} ${main})
+  # A main file is cold code, so it has to be linked last, as a library. CMake still demands a source of the program.
+  file(CONFIGURE OUTPUT ${CMAKE_BINARY_DIR}/empty.cc CONTENT "")
+  add_executable(${target} ${CMAKE_BINARY_DIR}/empty.cc)
+  add_library(${target}_main STATIC ${main})
+  target_link_libraries(${target}_main PRIVATE ${A_DEPS} ${A_LIBS})
+  if(optimised_build)
+    target_compile_options(${target}_main PRIVATE ${options_of_cold})
+  endif()
   set_target_properties(${target} PROPERTIES OUTPUT_NAME ${name})
-  graft_link_fastest_first(${target} ${A_DEPS} ${A_LIBS})
+  graft_link_fastest_first(${target} ${target}_main ${A_DEPS})
   if(name MATCHES "^lgraph_")
     add_dependencies(programs ${target})
     install(TARGETS ${target} COMPONENT programs)

@@ -15,7 +15,8 @@ graft_layer(env DEPS base
   LIBS boost_context spdlog::spdlog OpenSSL::SSL OpenSSL::Crypto curl minizip z zstd absl::symbolize absl::civil_time
   UNITS "cold posix/aws_* posix/curl_*"
         "cold checked_text crash_record downloader host key_pair stack_trace zip_entry posix/certificate posix/crash_*
-              posix/machine posix/process posix/service posix/supervisor posix/temporary posix/terminal posix/trace")
+              posix/machine posix/process posix/service posix/supervisor posix/temporary posix/terminal posix/trace
+              posix/sql/*")
 if(NOT CMAKE_BUILD_TYPE STREQUAL "Release")
   set_source_files_properties(env/posix/aws_client.cc env/posix/aws_signature.cc env/posix/curl_downloader.cc
     PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON)
@@ -31,6 +32,9 @@ graft_layer(raft DEPS env base LIBS graft_raft_core)
 graft_layer(replication DEPS graph raft storage env base LIBS prometheus-cpp-core
   UNITS "cold health/* recovery/* snapshot/* members/bootstrap* members/identity members/known_starts"
         "warm members/* disk/* *")
+# The tests of whole replicas use the simulator's doors, but not its servers.
+target_sources(replication_test PRIVATE
+  sim/disk.cc sim/file_system.cc sim/link.cc sim/network.cc sim/process.cc sim/scheduler.cc)
 graft_layer(backup DEPS replication graph raft storage env base LIBS zstd expat argon2 OpenSSL::Crypto absl::strings absl::time
   UNITS "cold **")
 graft_layer(algorithms DEPS env base UNITS "loops embeddings" "core **")
@@ -55,7 +59,7 @@ graft_layer(tables DEPS cypher replication graph env base LIBS re2 absl::strings
 include(${CMAKE_SOURCE_DIR}/cmake/Page.cmake)
 graft_layer(server DEPS tables backup libraries cypher replication graph raft storage env base
   LIBS graft_page OpenSSL::Crypto nlohmann_json::nlohmann_json absl::strings CLI11::CLI11
-  UNITS "cold admin/* config/* auth/token* auth/key* crash_announcer posix_server program server"
+  UNITS "cold admin/* config/* auth/token* auth/sign* crash_announcer posix_server program server"
         "warm http/* auth/* audit/* cluster/* *")
 add_custom_target(check_includes ALL Python3::Interpreter ${CMAKE_SOURCE_DIR}/tests/tidy/test_tree.py
   COMMENT "Checking that includes go one way")
@@ -67,7 +71,10 @@ configure_file(server/http/openapi.cc.in ${CMAKE_CURRENT_BINARY_DIR}/openapi.cc 
 target_sources(graft_server PRIVATE ${CMAKE_CURRENT_BINARY_DIR}/openapi.cc)
 include(${CMAKE_SOURCE_DIR}/cmake/Parquet.cmake)
 graft_layer(tools DEPS server tables cypher replication graph raft storage env base LIBS graft_parquet z zstd re2 expat
-  UNITS "cold backup/*" "core **")
+  UNITS "cold backup/* client/target client/tugraph_usage formats/export_manifest formats/json_object import/*plan
+              import/*_schema import/folder_tables import/related_sources import/table_import relational/*_schema
+              relational/key_names relational/mapping* relational/sql_tables"
+        "core **")
 graft_layer(sim DEPS tools server backup libraries cypher replication graph raft storage env base
   UNITS "cold client/* workloads/*" "warm **")
 if(TARGET sim_test)
@@ -76,8 +83,8 @@ endif()
 
 # For the upgrade tests: the same server, but it reads and writes one more format. Its format.cc replaces the layer's.
 set_source_files_properties(replication/members/format.cc PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON)
-graft_program(next_lgraph_server replication/members/format.cc DEPS server)
-target_sources(next_lgraph_server PRIVATE $<TARGET_OBJECTS:lgraph_server>)
+graft_program(next_lgraph_server server/server_main.cc DEPS server)
+target_sources(next_lgraph_server PRIVATE replication/members/format.cc)
 target_compile_definitions(next_lgraph_server PRIVATE GRAFT_FORMATS_AHEAD=1)
 
 graft_program(faulty_lgraph_server ${CMAKE_SOURCE_DIR}/tests/cluster/faulty_server.cc DEPS server)
@@ -89,12 +96,5 @@ graft_program(lgraph_export tools/export/lgraph_export_main.cc DEPS tools)
 graft_program(graft_sim sim/graft_sim_main.cc DEPS sim LIBS CLI11::CLI11)
 
 # A program of its own, so that a long run under a sanitizer need not build all of cypher_test.
-add_executable(generator_test ${CMAKE_SOURCE_DIR}/tests/generator/generator_test.cc)
-target_compile_definitions(generator_test PRIVATE GRAFT_SOURCE_DIR="${CMAKE_SOURCE_DIR}")
-target_link_libraries(generator_test PRIVATE graft_libraries graft_testing gtest gtest_main)
-target_compile_options(generator_test PRIVATE -O1 -Wno-error)  # below -O2, GCC warns wrongly
-if(NOT GRAFT_SANITIZER)  # memory limits use jemalloc's counters
-  target_link_libraries(generator_test PRIVATE jemalloc)
-endif()
-add_test(NAME generator COMMAND generator_test)
-set_tests_properties(generator PROPERTIES LABELS "layer=generator;compute_only")
+graft_test_program(generator SOURCES ${CMAKE_SOURCE_DIR}/tests/generator/generator_test.cc DEPS libraries)
+target_compile_options(generator_test PRIVATE -O1)

@@ -550,12 +550,12 @@ files of the other two nodes differ in `host` and in the top-level `bolt_raft_no
   "log_dir": "/var/log/lgraph_log",
   "host": "192.168.0.1",
   "bolt_port": 7687,
-  "bolt_raft_port": 9093,
+  "bolt_raft_port": 7688,
   "bolt_raft_node_id": 1,
   "bolt_raft_init_peers": [
-    {"bolt_raft_node_id": 1, "ip": "192.168.0.1", "bolt_raft_port": 9093, "bolt_port": 7687},
-    {"bolt_raft_node_id": 2, "ip": "192.168.0.2", "bolt_raft_port": 9093, "bolt_port": 7687},
-    {"bolt_raft_node_id": 3, "ip": "192.168.0.3", "bolt_raft_port": 9093, "bolt_port": 7687}
+    {"bolt_raft_node_id": 1, "ip": "192.168.0.1", "bolt_raft_port": 7688, "bolt_port": 7687},
+    {"bolt_raft_node_id": 2, "ip": "192.168.0.2", "bolt_raft_port": 7688, "bolt_port": 7687},
+    {"bolt_raft_node_id": 3, "ip": "192.168.0.3", "bolt_raft_port": 7688, "bolt_port": 7687}
   ]
 }
 ```
@@ -563,7 +563,7 @@ files of the other two nodes differ in `host` and in the top-level `bolt_raft_no
 You can also give each key as a flag, which overrides the file. `--check` validates the configuration without starting
 the server:
 
-    lgraph_server -c lgraph.json --bolt_port 7688 --check
+    lgraph_server -c lgraph.json --verbose 2 --check
 
 The server refuses an unknown key, and suggests the most similar known key.
 [TuGraph's other keys](from-tugraph.md#configuration) are ignored with a warning. The server also refuses to start with
