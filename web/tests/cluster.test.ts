@@ -39,6 +39,10 @@ describe('the verdict', () => {
     expect(title(look(0, 1, member(1), member(2, { health: 'lagging' })))).toBe('Member 2 has been lagging for 38 s');
     expect(title(look(0, 1, member(1)))).toBe('This server works alone');
   });
+  it('passes on the warning of a member that is up', () => {
+    const state = look(0, 1, member(1, { reason: '1 statement is refused after a crash' }), member(2), member(3));
+    expect(verdictOf(state)).toMatchObject({ tone: 'warn', text: '1 statement is refused after a crash.' });
+  });
   it('counts voters only', () => {
     expect(factsOf([member(1), member(2), member(3), member(4, { voter: false, ...away })])).toMatchObject({
       voters: 3,
