@@ -6,7 +6,7 @@ x-node: &node
   network_mode: host
   environment: [GRAFT_PASSWORD]  # of admin, at the first start
   restart: unless-stopped
-  stop_grace_period: 30s
+  stop_grace_period: 120s
 
 services:
   node1:

@@ -274,7 +274,7 @@ def test_the_charts_pod_does_not_stop_while_the_majority_needs_it(cluster, tmp_p
     script = (ROOT / "packaging/helm/graft/files/member.sh").read_text()
     script = script.replace("/var/run/secrets/kubernetes.io/serviceaccount", str(tmp_path))
     variables = {"PATH": f"{stubs}:{os.environ['PATH']}", "POD_NAME": "db-1", "MEMBERS_DOMAIN": "members"}
-    variables["GRACE_PERIOD_SECONDS"] = "120"
+    variables["GRACE_PERIOD_SECONDS"] = "210"  # 90 s for the wait, and 120 s for the stop
     with subprocess.Popen(
         ["bash", "-c", script, "member.sh", "leave"], env=variables, stderr=subprocess.PIPE, text=True
     ) as leave:

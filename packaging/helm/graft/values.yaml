@@ -31,7 +31,7 @@ resources:
   limits: {memory: 2Gi}
 
 # How long a stopping pod may wait for another member to return or catch up, if its stop would cost the majority.
-# The last 30 s are for the stop itself.
+# The last 120 s are for the stop itself.
 terminationGracePeriodSeconds: 600
 
 service:

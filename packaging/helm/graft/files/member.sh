@@ -135,7 +135,7 @@ run() {
 # the grace period, and when all pods are to go.
 keep_majority() {
   local told=""
-  while ((SECONDS < GRACE_PERIOD_SECONDS - 30)) && [[ $(server status) == *"would cost the majority"* ]] && replicas >/dev/null; do
+  while ((SECONDS < GRACE_PERIOD_SECONDS - 120)) && [[ $(server status) == *"would cost the majority"* ]] && replicas >/dev/null; do
     [ -n "$told" ] || say "waiting for other members to be ready: stopping now would cost the majority"
     told=yes
     sleep 1
