@@ -51,7 +51,7 @@ graft_layer(cypher DEPS algorithms graph storage env base
         "core **"
   EXCEPT_TESTS script_test.cc)
 graft_layer(apoc DEPS cypher LIBS expat UNITS "warm functions/* procedures/path*" "cold **" TESTS_WITH cypher)
-graft_layer(gds DEPS cypher algorithms UNITS "warm **" TESTS_WITH cypher)
+graft_layer(gds DEPS cypher algorithms UNITS "core **" TESTS_WITH cypher)
 graft_layer(tugraph DEPS gds cypher UNITS "cold **" TESTS_WITH cypher)
 graft_layer(libraries DEPS apoc gds tugraph cypher UNITS "cold **" TESTS_WITH cypher)
 graft_test_program(cypher_scripts SOURCES ${CMAKE_CURRENT_SOURCE_DIR}/cypher/script_test.cc DEPS libraries)

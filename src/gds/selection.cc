@@ -92,15 +92,18 @@ Graph Selection::derived(std::string_view kind, const std::function<Adjacency()>
 bool Selection::check_weights(const Graph& graph) const {
   const double lowest = choice_.weights != Weights::kNotNegative ? -std::numeric_limits<double>::max() : 0;
   constexpr double kHighest = 1e100;  // so that sums and products stay finite
+  // The message is built out of line, so that the compiler inlines the test of each relationship.
+  const auto refuse_weight = [&](Node v, Node w, double weight) __attribute__((noinline, cold)) {
+    refuse(fmt::format("The weight `{}` of a relationship from node {} to node {} is {}.", choice_.weight, ids()[v],
+                       ids()[w],
+                       std::isnan(weight) ? "missing or NaN: set it, or project it with a `defaultValue`"
+                                          : fmt::format("{}, but must be from 0 to {}", weight, kHighest)));
+  };
   bool negative = false;
   for (Node v = 0; v < graph.nodes() && weighted(); ++v) {
     graph.for_edges(v, [&](Node w, double weight) {
       negative |= weight < 0;
-      if (weight >= lowest && weight <= kHighest) return;
-      refuse(fmt::format("The weight `{}` of a relationship from node {} to node {} is {}.", choice_.weight, ids()[v],
-                         ids()[w],
-                         std::isnan(weight) ? "missing or NaN: set it, or project it with a `defaultValue`"
-                                            : fmt::format("{}, but must be from 0 to {}", weight, kHighest)));
+      if (!(weight >= lowest && weight <= kHighest)) refuse_weight(v, w, weight);
     });
   }
   return negative;

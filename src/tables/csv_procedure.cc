@@ -28,7 +28,7 @@ Status check_csv_options(const Value& options) {
     const std::string_view text = text_of(value);
     if (!known || text.size() > kLongestCsvOption || (value.type() == kInteger && value.as_integer() < 0) ||
         (key == "kind" && !text.empty() && text != "nodes" && text != "relationships"))
-      return bad_input("the option '{}' is unknown or has a wrong value: see docs/browser.md", excerpt(key));
+      return bad_input("the option '{}' is unknown or has a wrong value: see docs/internals.md", excerpt(key));
   }
   return {};
 }
