@@ -1,5 +1,6 @@
 """kill -9 of the leader under load, of all nodes, and bookmarks. bench/pauses.py measures what clients wait."""
 
+import errno
 import signal
 import threading
 import time
@@ -17,6 +18,7 @@ class Writer(threading.Thread):
         super().__init__(name=name, daemon=True)
         self.cluster, self.database, self.driver_keys = cluster, database, driver_keys
         self.acknowledged, self.unknown, self.errors = [], [], []
+        self.broken_handshakes = []
         self.stop_asked = threading.Event()
 
     def run(self):
@@ -33,7 +35,9 @@ class Writer(threading.Thread):
                 except neo4j.exceptions.IncompleteCommit:
                     self.unknown.append(number)
                 except Exception as error:  # any exception that reaches the application is a failure
-                    self.errors.append(repr(error))
+                    # The driver raises a bare OSError if a server dies in mid-handshake. No statement was sent then.
+                    in_handshake = isinstance(error, OSError) and error.errno == errno.ENOTCONN
+                    (self.broken_handshakes if in_handshake else self.errors).append(repr(error))
 
     def finish(self):
         self.stop_asked.set()
@@ -93,6 +97,7 @@ def test_the_leader_is_killed_repeatedly(cluster, rounds):
         for writer in writers:
             writer.finish()
     check_writes(cluster, writers)
+    assert not any(writer.broken_handshakes for writer in writers)
     assert len(set(map(str, state_sums(cluster).values()))) == 1
 
 

@@ -74,10 +74,12 @@ class Session final : public env::ConnectionHandler, public RequestFlow {
   void sweep(env::Duration now);
   bool is_silent_for(env::Duration time) const;  // the client has sent no request, and awaits no work of the server
   void close() { end(false); }
-  // A request or a transaction is under way.
+  // A request or a transaction is under way, or the client is choosing a version. Neo4j's Python driver does not retry
+  // if that choice meets a closed socket.
   bool is_busy() const {
     return waits_for() != Wait::kNothing || state_ == State::kStreaming || state_ == State::kTransaction ||
-           state_ == State::kOnLeader || !deferred_begin_.empty();
+           state_ == State::kOnLeader || !deferred_begin_.empty() ||
+           (state_ == State::kHandshake && channel_.used_manifest());
   }
   // How long the client may keep coming after this member has left the routing tables.
   env::Duration route_lifetime() const;

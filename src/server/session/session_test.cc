@@ -21,6 +21,15 @@ TEST_F(SessionTest, ReadsArePulledInPieces) {
   EXPECT_EQ(session_->state(), Session::State::kReady);
 }
 
+TEST_F(SessionTest, AStopWaitsForAClientThatIsChoosingAVersion) {
+  constexpr size_t kProposalBytes = 20;
+  EXPECT_FALSE(session_->is_busy());
+  session_->on_data(manifest_handshake().substr(0, kProposalBytes));
+  EXPECT_TRUE(session_->is_busy());
+  session_->on_data(manifest_handshake().substr(kProposalBytes));
+  EXPECT_FALSE(session_->is_busy());
+}
+
 TEST_F(SessionTest, AReadThatHasBeenShortNeedsNoWorker) {
   log_in();
   for (bool first : {true, false, false}) {
