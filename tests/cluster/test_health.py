@@ -89,7 +89,7 @@ def test_a_history_that_cannot_be_read_or_written_stops_nothing(standalone):
     (standalone.directory / "data" / "history").write_text("damaged")
     (standalone.directory / "data" / "history.tmp").mkdir()
     standalone.start().wait_serving()
-    wait_trace(standalone, "the history is not stored")
+    wait_trace(standalone, "data/history is not stored")
     standalone.write("CREATE ()")
     wait_event(standalone, "node 1 leads")
 
@@ -116,7 +116,7 @@ def test_transactions_of_all_members_under_the_callers_own_rights(cluster):
             transaction.run("RETURN 1").consume()
     with pytest.raises(neo4j.exceptions.ClientError, match="no such member"):
         here.query(ending, {**row, "node_id": 9})
-    with pytest.raises(neo4j.exceptions.ClientError, match="leave out AS and WHERE"):
+    with pytest.raises(neo4j.exceptions.ClientError, match="leave out WHERE"):
         here.query(listing + " YIELD user WHERE user = 'ada'")
     there.signal(signal.SIGSTOP)
     assert there.node_id in [row["node_id"] for row in here.query(listing) if row["error"]]

@@ -43,7 +43,8 @@ TOO_DEEP = {
         "RETURN " + nested(15, "COUNT { WITH ", "1", " AS x " + clauses(2500) + "RETURN x }"),
         "too long",
     ),
-    "JSON": ("CALL db.createVertexLabelByJson('" + nested(500_000, "[", "", "]") + "')", "must be an object"),
+    "JSON": ("CALL db.createVertexLabelByJson('" + nested(130_000, "[", "", "]") + "')", "must be an object"),
+    "long JSON": ("CALL db.createVertexLabelByJson('" + nested(500_000, "[", "", "]") + "')", "longer than 256 KiB"),
     "a number that JSON cannot hold": ("CALL db.createVertexLabelByJson('[1e999]')", "it is not JSON"),
     "full-text query": (
         "CALL db.index.fulltext.queryNodes('texts', '" + nested(500_000, "(", "a", ")") + "')",
