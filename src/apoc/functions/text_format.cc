@@ -78,7 +78,7 @@ class JavaFormatter {
     rest_.remove_prefix(1);
     if (!has('<')) used_ = index > 0 ? index : ++next_;
     if (used_ == 0 || used_ > values_.size()) fail("there are too few values");
-    room_for_many(context_, width_ + static_cast<size_t>(precision_ + 1) * (letter == 's' ? 0 : 1), 4);
+    room_for_many(context_, width_ + static_cast<size_t>(int64_t{precision_} + 1) * (letter == 's' ? 0 : 1), 4);
     std::string text = converted(absl::ascii_tolower(letter), values_[used_ - 1]);
     if (absl::ascii_isupper(letter)) text = to_upper(text);
     return text.insert(has('-') ? text.size() : 0, width_ - std::min(width_, code_points(text)), ' ');

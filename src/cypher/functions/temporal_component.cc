@@ -4,6 +4,7 @@
 #include "cypher/functions/field_name.h"
 #include "cypher/functions/temporal.h"
 #include "cypher/functions/temporal_fields.h"
+#include "cypher/runtime/query_context.h"
 #include "graph/value/calendar.h"
 
 namespace graft::cypher {
@@ -55,8 +56,12 @@ struct DurationComponent {
   int64_t (*get)(const Duration&);
 };
 
-int64_t nanos_in(const Duration& d, int64_t per_second) {
-  return d.seconds * per_second + d.nanos / (kNanosPerSecond / per_second);
+// The whole units in a duration, or in an instant's distance from the epoch.
+int64_t units_in(const auto& time, int64_t per_second) {
+  const __int128 units = __int128{time.seconds} * per_second + time.nanos / (kNanosPerSecond / per_second);
+  if (units < INT64_MIN || units > INT64_MAX)
+    throw_error(ErrorCode::kArithmetic, "The time does not fit into an integer in this unit: ask for seconds instead.");
+  return static_cast<int64_t>(units);
 }
 
 constexpr DurationComponent kDurationComponents[] = {
@@ -68,9 +73,9 @@ constexpr DurationComponent kDurationComponents[] = {
     {"hours", [](const Duration& d) { return d.seconds / 3600; }},
     {"minutes", [](const Duration& d) { return d.seconds / 60; }},
     {"seconds", [](const Duration& d) { return d.seconds; }},
-    {"milliseconds", [](const Duration& d) { return nanos_in(d, 1'000); }},
-    {"microseconds", [](const Duration& d) { return nanos_in(d, 1'000'000); }},
-    {"nanoseconds", [](const Duration& d) { return nanos_in(d, kNanosPerSecond); }},
+    {"milliseconds", [](const Duration& d) { return units_in(d, 1'000); }},
+    {"microseconds", [](const Duration& d) { return units_in(d, 1'000'000); }},
+    {"nanoseconds", [](const Duration& d) { return units_in(d, kNanosPerSecond); }},
     {"quartersOfYear", [](const Duration& d) { return d.months / 3 % 4; }},
     {"monthsOfQuarter", [](const Duration& d) { return d.months % 3; }},
     {"monthsOfYear", [](const Duration& d) { return d.months % 12; }},
@@ -108,7 +113,7 @@ bool temporal_component(const Value& value, std::string_view key, Value* out) {
   if (value.type() != ValueType::kDateTime) return false;
   const DateTime& t = value.as_date_time();
   if (names_field(key, "epochSeconds")) return *out = Value::integer(t.seconds), true;
-  if (names_field(key, "epochMillis")) return *out = Value::integer(t.seconds * 1'000 + t.nanos / 1'000'000), true;
+  if (names_field(key, "epochMillis")) return *out = Value::integer(units_in(t, 1'000)), true;
   return zone_component(t.offset_seconds, t.zone, key, out);
 }
 
