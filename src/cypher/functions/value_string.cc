@@ -72,8 +72,10 @@ class ValueStringWriter {
   }
 
   void write_relationship(graph::RelationshipId id) {
+    const graph::Value type = relationship_type_name(context_, id);
+    if (type.is_null()) return append("[]");  // a virtual relationship of db.schema.visualization
     append("[:");
-    write_name(relationship_type_name(context_, id).as_string());
+    write_name(type.as_string());
     append("]");
   }
 
