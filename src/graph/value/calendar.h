@@ -25,7 +25,12 @@ struct WeekDate {
 };  // ISO week 1-53, day 1 (Monday) - 7
 
 constexpr int64_t floor_div(int64_t a, int64_t b) { return a / b - ((a % b != 0) && ((a < 0) != (b < 0))); }
-constexpr int64_t floor_mod(int64_t a, int64_t b) { return a - floor_div(a, b) * b; }
+// The product is unsigned, because it can lie just below the smallest integer.
+constexpr int64_t floor_mod(int64_t a, int64_t b) {
+  const uint64_t multiple = static_cast<uint64_t>(floor_div(a, b)) * static_cast<uint64_t>(b);
+  return static_cast<int64_t>(static_cast<uint64_t>(a) - multiple);
+}
+static_assert(floor_mod(INT64_MIN, 1000) == 192 && floor_mod(-1, 7) == 6 && floor_mod(8, 7) == 1);
 
 bool is_leap_year(int64_t year);
 int days_in_month(int64_t year, int month);
