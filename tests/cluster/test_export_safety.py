@@ -1,7 +1,5 @@
 """Who may write which file with apoc.export.*, and the files that no statement reaches."""
 
-import json
-
 import neo4j.exceptions
 import pytest
 from harness import AUTH, Server, wait_for
@@ -70,8 +68,7 @@ def test_exports_and_refusals_are_audited(server):
     export(server, "bob", "blog", "audited.csv")
 
     def entries():
-        lines = (server.directory / "data/audit/audit.log").read_text().split("\n")[:-1]
-        return [entry for entry in map(json.loads, lines) if entry.get("file") == "audited.csv"]
+        return [entry for entry in server.audit_entries() if entry.get("file") == "audited.csv"]
 
     wait_for(lambda: len(entries()) == 2, "two lines in the audit log")
     assert [(e["event"], e["user"], e["database"], e["result"]) for e in entries()] == [
