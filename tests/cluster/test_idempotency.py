@@ -298,6 +298,38 @@ def test_http(shared, leader, client):
     assert client.orders() == 3
 
 
+def test_keys_follow_a_renamed_user(shared, leader, client):
+    def create_payer():
+        administer(shared, f"CREATE USER payer SET PASSWORD '{WORD}' CHANGE NOT REQUIRED", "GRANT ROLE admin TO payer")
+
+    def pay(user, key="k", database=client.database):
+        with Client(leader, database, (user, WORD)) as connection:
+            answer = connection.once(key)
+            assert connection.once(key, explicit=True) == answer
+            return answer
+
+    wait_for(lambda: leader.raft_status()["format"] >= 6, "format 6")
+    create_payer()
+    first = pay("payer")
+    client.once("moment")
+    later = pay("payer", "later")
+    administer(shared, "RENAME USER payer TO renamed")
+    assert pay("renamed") == first
+    create_payer()
+    second = pay("payer")
+    assert second != first and pay("renamed") == first
+
+    administer(shared, f"CREATE DATABASE earlier AS COPY OF `{client.database}@{client.bookmark}`")
+    assert pay("renamed", database="earlier") == first
+    assert pay("renamed", "later", "earlier") != later
+    assert pay("payer", database="earlier") not in (first, second)
+
+    administer(shared, "DROP DATABASE earlier", "DROP USER payer")
+    create_payer()
+    assert pay("payer") not in (first, second)
+    assert client.orders() == 5
+
+
 def test_keys_are_per_user(shared, leader, client):
     name = client.database
     administer(

@@ -166,6 +166,10 @@ void AccessEditor::create_user(const std::string& name, const UserSettings& sett
   }
   UserRecord user{.password_change_required = true};
   apply(settings, &user);
+  if (graph::may_write_format(view(), graph::kFormatWithUserIdentities)) {
+    const uint64_t high = context_.random(), low = context_.random();
+    user.identity = fmt::format("{:016x}{:016x}", high, low);
+  }
   put_user(name, user);
 }
 
@@ -200,13 +204,16 @@ void AccessEditor::change_own_password(std::string_view present, std::string_vie
 void AccessEditor::rename_user(const std::string& name, const std::string& to, bool if_exists) {
   require(PrivilegeAction::kRenameUser, "RENAME USER");
   check_user_name(to);
-  const std::string record = view().system_record(graph::user_key(name));
-  if (record.empty() && if_exists) return;
-  if (record.empty())
-    reject("Failed to rename the specified user '{}' to '{}': The user '{}' does not exist.", name, to, name);
+  std::optional<UserRecord> user = graph::find_user(view(), name);
+  if (!user && if_exists) return;
+  if (!user) reject("Failed to rename the specified user '{}' to '{}': The user '{}' does not exist.", name, to, name);
   if (!view().system_record(graph::user_key(to)).empty())
     reject("Failed to rename the specified user '{}' to '{}': User '{}' already exists.", name, to, to);
-  context_.writer().set_system_record(graph::user_key(to), record);
+  if (graph::may_write_format(view(), graph::kFormatWithUserIdentities)) {
+    user->identity = graph::user_identity(name, *user);
+    if (std::ranges::count(user->former_names, name) == 0) user->former_names.push_back(name);
+  }
+  put_user(to, *user);
   context_.writer().set_system_record(graph::user_key(name), "");
 }
 

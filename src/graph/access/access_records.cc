@@ -12,6 +12,7 @@ using enum PrivilegeAction;
 constexpr std::string_view kUserPrefix = "user/", kRolePrefix = "role/";
 constexpr uint8_t kAdminOrNot = 1;  // the first form of a user: administrator or not, and the password
 constexpr uint8_t kWithRoles = 2;
+constexpr uint8_t kWithIdentity = 3;
 constexpr uint8_t kRoleForm = 1;
 constexpr uint8_t kChangeRequired = 1, kSuspended = 2;
 constexpr uint8_t kDropped = 1, kDisabled = 2;
@@ -86,7 +87,7 @@ std::string encode_user(const UserRecord& user) {
     writer.bytes(user.password_hash);
     return out;
   }
-  writer.u8(kWithRoles);
+  writer.u8(user.identity.empty() ? kWithRoles : kWithIdentity);
   writer.u8(
       static_cast<uint8_t>((user.password_change_required ? kChangeRequired : 0) | (user.suspended ? kSuspended : 0)));
   writer.bytes(user.password_hash);
@@ -94,6 +95,10 @@ std::string encode_user(const UserRecord& user) {
   writer.bytes(user.description);
   writer.varint(user.roles.size());
   for (const std::string& role : user.roles) writer.bytes(role);
+  if (user.identity.empty()) return out;
+  writer.bytes(user.identity);
+  writer.varint(user.former_names.size());
+  for (const std::string& name : user.former_names) writer.bytes(name);
   return out;
 }
 
@@ -111,7 +116,12 @@ std::optional<UserRecord> decode_user(std::string_view record) {
     user.description = reader.bytes();
     for (uint64_t left = reader.varint(); left > 0 && reader.ok(); --left) user.roles.emplace_back(reader.bytes());
   }
-  if (!reader.ok() || !reader.done() || form > kWithRoles) return std::nullopt;
+  if (form == kWithIdentity) {
+    user.identity = reader.bytes();
+    for (uint64_t left = reader.varint(); left > 0 && reader.ok(); --left)
+      user.former_names.emplace_back(reader.bytes());
+  }
+  if (!reader.ok() || !reader.done() || form > kWithIdentity) return std::nullopt;
   return user;
 }
 
@@ -126,6 +136,13 @@ std::map<std::string, UserRecord> all_users(const GraphView& view) {
       out.emplace(key.substr(kUserPrefix.size()), std::move(*user));
   }
   return out;
+}
+
+std::optional<std::string> user_with_identity(const GraphView& view, std::string_view identity) {
+  for (const auto& [name, user] : all_users(view)) {
+    if (user_identity(name, user) == identity) return name;
+  }
+  return std::nullopt;
 }
 
 // ---- roles

@@ -23,11 +23,24 @@ struct UserRecord {
   std::string password_hash;  // argon2id, in its own text form with salt and costs
   bool password_change_required = false;
   bool suspended = false;
-  std::string home_database;       // empty: the default one
-  std::string description;         // TuGraph's
-  std::vector<std::string> roles;  // sorted; without PUBLIC
+  std::string home_database;              // empty: the default one
+  std::string description;                // TuGraph's
+  std::vector<std::string> roles;         // sorted; without PUBLIC
+  std::string identity;                   // see user_identity(); empty if the name serves as the identity
+  std::vector<std::string> former_names;  // distinct; the history knows the author of a commit only by name
   bool operator==(const UserRecord&) const = default;
 };
+
+inline constexpr uint8_t kFormatWithUserIdentities = 6;
+
+// Identifies the owner of stored things. From kFormatWithUserIdentities on, the identity survives RENAME USER, and no
+// later user gets the same identity. A user who is older than that format is identified by the name of that time, and
+// so is a user from an identity provider.
+inline std::string user_identity(const std::string& name, const UserRecord& user) {
+  return user.identity.empty() ? name : user.identity;
+}
+// Returns the present name, or nullopt if no user record has this identity. Reads all users.
+std::optional<std::string> user_with_identity(const GraphView& view, std::string_view identity);
 
 std::string user_key(std::string_view name);  // of the system record
 // In the oldest form that can hold it. Older programs refuse the logins of users whose records they cannot read.

@@ -100,6 +100,7 @@ AccessRights::AccessRights(const GraphView& view, std::string user, std::string_
     given_home_ = record->home_database;
   home_ = own_database_name(view, given_home_);
   if (record) {
+    identity_ = user_identity(user_, *record);
     password_change_required_ = record->password_change_required;
     active_ = !record->suspended;
     if (active_) read_roles(view, *record);

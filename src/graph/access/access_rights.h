@@ -33,6 +33,7 @@ class AccessRights {
   bool hold_in(const GraphView& view) const;
 
   const std::string& user() const { return user_; }
+  const std::string& identity() const { return identity_; }         // see user_identity(); empty for a missing user
   const std::vector<std::string>& roles() const { return roles_; }  // sorted
   const std::string& database() const { return database_; }
   const std::string& home_database() const { return home_; }  // its own name, if it exists
@@ -85,7 +86,7 @@ class AccessRights {
 
   const std::string user_, database_;
   std::string given_home_ = std::string(kDefaultDatabase);  // may be an alias
-  std::string home_;
+  std::string home_, identity_;
   const Sum128 version_;
   mutable std::atomic<uint64_t> home_version_;  // the last database_version in which given_home_ stood for home_
   std::vector<std::string> roles_;

@@ -2,6 +2,7 @@
 
 #include <openssl/evp.h>
 #include <openssl/sha.h>
+#include <map>
 #include <set>
 
 #include "base/check.h"
@@ -25,10 +26,10 @@ constexpr uint64_t WriteCounters::* kReceiptCounters[] = {
 constexpr size_t kLeastAnswerBytes = 17;  // digest, counters, end and no rows
 
 // Uses a cryptographic hash, so that a user cannot craft a key that collides with another user's key.
-graph::ReceiptId receipt_id(std::string_view user, std::string_view key) {
+graph::ReceiptId receipt_id(std::string_view identity, std::string_view key) {
   std::string text;
   ByteWriter out(&text);
-  out.bytes(user);
+  out.bytes(identity);
   out.bytes(key);
   unsigned char sum[SHA256_DIGEST_LENGTH];
   // Fetched once, since the look-up is slower than the hash.
@@ -98,6 +99,35 @@ Status check_receipt_format(const graph::GraphView& view) {
                "it is held"};
 }
 
+// Finds the receipts of commits in the history, which records the author's name and not the author's identity.
+class CommitReceipts {
+ public:
+  explicit CommitReceipts(const graph::GraphView& view) : receipts_(view.reader(), view.meta()) {
+    for (const auto& [name, user] : graph::all_users(view)) {
+      if (user.identity.empty()) continue;
+      identities_.emplace(name, user.identity);
+      for (const std::string& former : user.former_names) identities_.emplace(former, user.identity);
+    }
+  }
+
+  // If several users have had the name and used the key, the receipt whose time is nearest belongs to the commit.
+  graph::ReceiptId id_of(const std::string& user, std::string_view key, uint64_t time_ms) const {
+    const auto distance = [&](const graph::ReceiptId& id) -> uint64_t {
+      const std::optional<graph::Receipt> receipt = receipts_.find(id);
+      return receipt ? std::max(receipt->time_ms, time_ms) - std::min(receipt->time_ms, time_ms) : UINT64_MAX;
+    };
+    graph::ReceiptId nearest = receipt_id(user, key);
+    for (auto [at, end] = identities_.equal_range(user); at != end; ++at) {
+      if (const graph::ReceiptId id = receipt_id(at->second, key); distance(id) <= distance(nearest)) nearest = id;
+    }
+    return nearest;
+  }
+
+ private:
+  const graph::ReceiptReader receipts_;
+  std::multimap<std::string, std::string> identities_;  // by present and former names
+};
+
 }  // namespace
 
 Status admit_with_key(const cypher::PreparedQuery& query, bool alone) {
@@ -125,7 +155,7 @@ Error retryable_with_key(const Error& unknown_outcome) {
 
 KeyedTransaction::KeyedTransaction(const StatementSetting& setting, std::string_view key)
     : services_(*setting.services),
-      id_(receipt_id(setting.user, key)),
+      id_(receipt_id(setting.rights == nullptr ? setting.user : setting.rights->identity(), key)),
       value_format_(format_bits(setting.format)),
       read_rules_(setting.read_access() == nullptr ? 0 : setting.read_access()->id()),
       may_write_(may_write_anything(setting.rights.get())) {}
@@ -217,6 +247,7 @@ Result<std::optional<graph::Receipt>> KeyedTransaction::receipt() const {
 // metadata.
 Result<graph::ReceiptFilter> receipts_up_to(const graph::GraphView& present, graph::TxId tx) {
   constexpr uint64_t kClocksDifferMs = 1000;
+  const CommitReceipts receipts(present);
   std::set<graph::ReceiptId> later;
   uint64_t until_ms = UINT64_MAX;
   graph::HistoryCursor cursor(present.reader());
@@ -230,7 +261,7 @@ Result<graph::ReceiptFilter> receipts_up_to(const graph::GraphView& present, gra
     if (std::string_view bytes = author.metadata; !graph::decode_value(&bytes, &metadata)) continue;
     const graph::Value* key = metadata.type() == graph::ValueType::kMap ? metadata.find(kIdempotencyKey) : nullptr;
     if (key != nullptr && key->type() == graph::ValueType::kString)
-      later.insert(receipt_id(author.user, key->as_string()));
+      later.insert(receipts.id_of(author.user, key->as_string(), cursor.fragment().time_us / 1000));
   }
   return graph::ReceiptFilter([later = std::move(later), until_ms](graph::Receipt* receipt) {
     return receipt->time_ms <= until_ms && !later.contains(receipt->id);
