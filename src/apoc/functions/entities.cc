@@ -2,7 +2,6 @@
 #include "cypher/functions/entities.h"
 #include "apoc/functions/helpers.h"
 #include "cypher/functions/made_entities.h"
-#include "graph/value/virtual_entity.h"
 
 namespace graft::cypher::apoc {
 namespace {
@@ -18,9 +17,8 @@ Value any_chosen_properties(QueryContext& context, Arguments args) {
 }
 
 Value any_property(QueryContext& context, Arguments args) {
-  const bool node = args[0].type() == ValueType::kNode, relationship = args[0].type() == ValueType::kRelationship;
-  if (graph::is_virtual(node ? args[0].as_node() : relationship ? args[0].as_relationship() : 0))
-    return option_of(any_properties(context, args[0]), args[1].as_string());
+  if (const graph::MadeEntity* made = find_made(context, args[0]))
+    return option_of(made->properties, args[1].as_string());
   return property_of(context, args[0], args[1].as_string());
 }
 
@@ -28,7 +26,7 @@ Value any_is_deleted(QueryContext& context, Arguments args) {
   if (args[0].is_null()) return Value::boolean(true);
   const bool node = args[0].type() == ValueType::kNode;
   const uint64_t id = node ? args[0].as_node() : args[0].as_relationship();
-  return Value::boolean(!graph::is_virtual(id) &&
+  return Value::boolean(find_made(context, id) == nullptr &&
                         !(node ? context.view().node_exists(id) : context.view().relationship_exists(id)));
 }
 

@@ -3,7 +3,6 @@
 #include "cypher/functions/entities.h"
 #include "cypher/functions/made_entities.h"
 #include "cypher/functions/unicode.h"
-#include "graph/read/virtual_counts.h"
 #include "graph/value/calendar.h"
 
 namespace graft::cypher::apoc {
@@ -40,10 +39,7 @@ Value any_properties(QueryContext& context, const Value& thing) {
   if (!node && thing.type() != ValueType::kRelationship) return thing.type() == ValueType::kMap ? thing : Value();
   const uint64_t id = node ? thing.as_node() : thing.as_relationship();
   if (const graph::MadeEntity* made = find_made(context, id)) return made->properties;
-  if (!graph::is_virtual(id) || graph::virtual_kind(id) != graph::VirtualKind::kCounts)
-    return properties_of(context, thing);
-  return Value::map(node ? graph::virtual_node_counts(context.view(), id)
-                         : graph::virtual_relationship_counts(context.view(), id));
+  return properties_of(context, thing);
 }
 
 Value map_of(QueryContext& context, const Value& value) {

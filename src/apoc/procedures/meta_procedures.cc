@@ -3,11 +3,11 @@
 
 #include "apoc/functions/types.h"
 #include "apoc/procedures/subgraph.h"
+#include "cypher/functions/made_entities.h"
 #include "cypher/procedures/builtin.h"
 #include "cypher/procedures/entity_changes.h"
 #include "cypher/procedures/graph_summary.h"
 #include "cypher/runtime/query_context.h"
-#include "graph/value/virtual_entity.h"
 
 namespace graft::cypher {
 namespace {
@@ -225,16 +225,31 @@ std::unique_ptr<ProcedureRows> meta_schema(const ProcedureCall& call) {
 
 std::unique_ptr<ProcedureRows> meta_graph(const ProcedureCall& call) {
   const GraphSummary summary = summarize_graph(call, SummaryConfig(call.arguments[0]));
-  const graph::Catalog& catalog = call.caller.view->catalog();
-  constexpr graph::VirtualKind kCounts = graph::VirtualKind::kCounts;
+  const graph::GraphView& view = *call.caller.view;
+  const auto id_of = [&](const std::string& label) { return view.catalog().label(label).value_or(graph::kNoToken); };
+  std::map<std::string, Value> by_label;
+  const auto node_of = [&](const std::string& label) {
+    Value& node = by_label[label];
+    if (node.is_null()) {
+      const Value name = Value::string(label), count = apoc_count(view.node_count(id_of(label)));
+      node = make_virtual_node(call.query, Value::list({name}), Value::map({{"name", name}, {"count", count}}));
+    }
+    return node;
+  };
   List nodes, relationships;
-  for (const auto& [name, label] : summary.labels) nodes.push_back(Value::node(graph::virtual_node(label.id, kCounts)));
+  for (const auto& [name, label] : summary.labels) nodes.push_back(node_of(name));
   for (const auto& [name, type] : summary.types)
     for (const auto& [start, ends] : type.ends)
       for (const std::string& end : ends) {
-        call.query.tick();
-        const graph::VirtualRelationship r{type.id, *catalog.label(start), *catalog.label(end)};
-        relationships.push_back(Value::relationship(graph::virtual_relationship(r, kCounts)));
+        const uint64_t out = view.relationship_count(id_of(start), type.id, graph::Direction::kOutgoing);
+        const uint64_t in = view.relationship_count(id_of(end), type.id, graph::Direction::kIncoming);
+        // The count is exact if all relationships of the type begin, or end, at one label.
+        const Value counts = Value::map({{"type", Value::string(name)},
+                                         {"count", apoc_count(std::min(out, in))},
+                                         {"out", apoc_count(out)},
+                                         {"in", apoc_count(in)}});
+        relationships.push_back(
+            make_virtual_relationship(call.query, node_of(start), Value::string(name), counts, node_of(end)));
       }
   return make_rows({{Value::list(std::move(nodes)), Value::list(std::move(relationships))}});
 }

@@ -73,7 +73,8 @@ class ValueStringWriter {
 
   void write_relationship(graph::RelationshipId id) {
     const graph::Value type = relationship_type_name(context_, id);
-    if (type.is_null()) return append("[]");  // a virtual relationship of db.schema.visualization
+    if (type.is_null())
+      throw_error(ErrorCode::kEntityNotFound, "Relationship with id " + std::to_string(id) + " has been deleted");
     append("[:");
     write_name(type.as_string());
     append("]");

@@ -3,12 +3,12 @@
 #include <map>
 #include <set>
 
+#include "cypher/functions/made_entities.h"
 #include "cypher/functions/value_string.h"
 #include "cypher/procedures/builtin.h"
 #include "cypher/procedures/graph_summary.h"
 #include "cypher/runtime/query_context.h"
 #include "graph/value/cypher_text.h"
-#include "graph/value/virtual_entity.h"
 
 namespace graft::cypher {
 namespace {
@@ -113,27 +113,57 @@ std::unique_ptr<ProcedureRows> relationship_type_properties(const ProcedureCall&
   return make_rows(std::move(rows));
 }
 
+// A virtual node with the label's name, the keys of its indexes and the names of its constraints.
+Value schema_node(QueryContext& context, const graph::Catalog& catalog, graph::LabelId label) {
+  WorkMeter::steps(catalog.constraints().size() + catalog.indexes().size());
+  graph::List indexes, constraints;
+  std::set<graph::IndexId> owned;
+  for (const auto& constraint : catalog.constraints()) {
+    if (constraint.entity != EntityKind::kNode || constraint.label_or_type != label) continue;
+    constraints.push_back(Value::string(constraint.name));
+    owned.insert(constraint.backing_index);
+  }
+  for (const auto& index : catalog.indexes()) {
+    if (owned.contains(index.id) || index.entity != EntityKind::kNode ||
+        std::ranges::count(index.labels_or_types, label) == 0)
+      continue;
+    std::string keys;
+    for (const graph::PropertyKeyId key : index.keys)
+      keys += (keys.empty() ? "" : ",") + catalog.property_key_name(key);
+    indexes.push_back(Value::string(keys));
+  }
+  const Value name = Value::string(catalog.label_name(label));
+  return make_virtual_node(
+      context, Value::list({name}),
+      Value::map({{"name", name}, {"indexes", Value::list(indexes)}, {"constraints", Value::list(constraints)}}));
+}
+
 // Virtual nodes and relationships, as in Neo4j.
 std::unique_ptr<ProcedureRows> visualization(const ProcedureCall& call) {
   const graph::GraphView& view = *call.caller.view;
   const graph::Catalog& catalog = view.catalog();
   view.record_label_read(graph::kNoToken);
   view.record_type_read(graph::kNoToken);
+  std::map<graph::LabelId, Value> by_label;
+  const auto node_of = [&](graph::LabelId label) {
+    Value& node = by_label[label];
+    if (node.is_null()) node = schema_node(call.query, catalog, label);
+    return node;
+  };
   graph::List nodes, relationships;
   const std::vector<std::string> labels = catalog.labels();
   for (const std::string& name : labels) {
     graph::LabelId label = *catalog.label(name);
-    if (view.node_count(label) > 0)
-      nodes.push_back(Value::node(graph::virtual_node(label, graph::VirtualKind::kSchema)));
+    if (view.node_count(label) > 0) nodes.push_back(node_of(label));
   }
   for (const std::string& type_name : catalog.types()) {
     graph::TypeId type = *catalog.type(type_name);
     const EndCounts counts = count_ends(call, type, labels);
+    const Value name = Value::string(type_name), properties = Value::map({{"name", name}});
     for (const auto& [start, leaving] : counts.starts) {
       for (const auto& [end, arriving] : counts.ends) {
         call.query.tick();
-        relationships.push_back(
-            Value::relationship(graph::virtual_relationship({type, start, end}, graph::VirtualKind::kSchema)));
+        relationships.push_back(make_virtual_relationship(call.query, node_of(start), name, properties, node_of(end)));
       }
     }
   }

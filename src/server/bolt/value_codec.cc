@@ -12,11 +12,9 @@
 #include "cypher/query.h"
 #include "env/printable.h"
 #include "graph/read/entity_reader.h"
-#include "graph/read/virtual_counts.h"
 #include "graph/value/calendar.h"
 #include "graph/value/element_id.h"
 #include "graph/value/vector.h"
-#include "graph/value/virtual_entity.h"
 
 namespace graft::server {
 namespace {
@@ -92,82 +90,9 @@ class Encoder {
     }
   }
 
-  void texts(std::string_view key, const std::vector<std::string>& items) {
-    out_.string(key);
-    out_.list_header(items.size());
-    for (const std::string& item : items) out_.string(item);
-  }
-
-  // "" when the query itself has dropped it since.
-  const std::string& token_name(bool of_type, uint32_t token) {
-    const graph::Catalog& catalog = view_->catalog();
-    if (names_ == nullptr) names_ = std::make_unique<TokenNames>();
-    std::unordered_map<uint32_t, std::string>& names = of_type ? names_->types : names_->labels;
-    if (names.empty()) {
-      for (const std::string& name : of_type ? catalog.types() : catalog.labels())
-        names.emplace(of_type ? *catalog.type(name) : *catalog.label(name), name);
-    }
-    return names[token];
-  }
-
-  // A label: its name, and its count or the keys of its indexes and the names of its constraints.
-  void virtual_node(graph::NodeId id) {
-    const std::string& name = token_name(false, graph::virtual_label(id));
-    out_.structure_header(format_.element_ids ? 4 : 3, 'N');
-    out_.integer(static_cast<int64_t>(id));
-    out_.list_header(1);
-    out_.string(name);
-    if (graph::virtual_kind(id) == graph::VirtualKind::kSchema) label_rules(graph::virtual_label(id), name);
-    else write(Value::map(name.empty() ? graph::Map{} : graph::virtual_node_counts(*view_, id)));
-    if (format_.element_ids) out_.string(std::to_string(static_cast<int64_t>(id)));
-  }
-
-  void label_rules(graph::LabelId label, const std::string& name) {
-    const graph::Catalog& catalog = view_->catalog();
-    std::vector<std::string> indexes, constraints;
-    for (const auto& c : catalog.constraints()) {
-      if (c.entity == graph::EntityKind::kNode && c.label_or_type == label) constraints.push_back(c.name);
-    }
-    for (const auto& i : catalog.indexes()) {
-      const bool owned = std::any_of(catalog.constraints().begin(), catalog.constraints().end(),
-                                     [&](const auto& c) { return c.backing_index == i.id; });
-      if (owned || i.entity != graph::EntityKind::kNode ||
-          std::find(i.labels_or_types.begin(), i.labels_or_types.end(), label) == i.labels_or_types.end())
-        continue;
-      std::string keys;
-      for (graph::PropertyKeyId key : i.keys) keys += (keys.empty() ? "" : ",") + catalog.property_key_name(key);
-      indexes.push_back(keys);
-    }
-    out_.map_header(3);
-    out_.entry("name", name);
-    texts("indexes", indexes);
-    texts("constraints", constraints);
-  }
-
   void relationship_header(bool with_ends) { out_.structure_header(with_ends ? 10 : format_.element_ids ? 8 : 5, 'R'); }
   void end_nodes(graph::NodeId start, graph::NodeId end) {
     for (const graph::NodeId id : {start, end}) node(id);
-  }
-
-  void virtual_relationship(graph::RelationshipId id) {
-    const graph::VirtualRelationship r = graph::virtual_relationship_of(id);
-    const std::string& type = token_name(true, r.type);
-    relationship_header(format_.whole_entities);
-    const graph::VirtualKind kind = graph::virtual_kind(id);
-    const int64_t ids[] = {static_cast<int64_t>(id), static_cast<int64_t>(graph::virtual_node(r.start, kind)),
-                           static_cast<int64_t>(graph::virtual_node(r.end, kind))};
-    for (int64_t part : ids) out_.integer(part);
-    out_.string(type);
-    if (kind == graph::VirtualKind::kSchema) {
-      out_.map_header(1);
-      out_.entry("name", type);
-    } else {
-      write(Value::map(type.empty() ? graph::Map{} : graph::virtual_relationship_counts(*view_, id)));
-    }
-    for (int64_t part : ids) {
-      if (format_.element_ids) out_.string(std::to_string(part));
-    }
-    if (format_.whole_entities) end_nodes(graph::virtual_node(r.start, kind), graph::virtual_node(r.end, kind));
   }
 
   const graph::MadeEntity* find_made(uint64_t id) const { return made_ == nullptr ? nullptr : made_->find(id); }
@@ -196,14 +121,13 @@ class Encoder {
     if (!format_.element_ids) return;
     out_.string(r.element_id());
     for (const graph::NodeId end : {r.start, r.end})
-      out_.string(graph::is_virtual(end) ? std::to_string(static_cast<int64_t>(end))
-                                         : graph::node_element_id(database(), end));
+      out_.string(find_made(end) != nullptr ? std::to_string(static_cast<int64_t>(end))
+                                            : graph::node_element_id(database(), end));
     if (format_.whole_entities) end_nodes(r.start, r.end);
   }
 
   void node(graph::NodeId id) {
     if (const graph::MadeEntity* made = find_made(id)) return made_node(*made);
-    if (view_ != nullptr && graph::is_virtual(id)) return virtual_node(id);
     const bool exists = view_ != nullptr && view_->node_exists(id), marked = format_.whole_entities && !exists;
     out_.structure_header(marked ? 5 : format_.element_ids ? 4 : 3, 'N');
     out_.integer(static_cast<int64_t>(id));
@@ -236,7 +160,6 @@ class Encoder {
 
   void relationship(graph::RelationshipId id) {
     if (const graph::MadeEntity* made = find_made(id)) return made_relationship(*made);
-    if (view_ != nullptr && graph::is_virtual(id)) return virtual_relationship(id);
     const graph::RelationshipRecord r = record(id);
     const bool with_ends = format_.whole_entities && r.type != graph::kNoToken;
     relationship_header(with_ends);
@@ -357,10 +280,6 @@ class Encoder {
   const graph::GraphView* view_;
   const graph::MadeEntities* made_;
   PackWriter& out_;
-  struct TokenNames {
-    std::unordered_map<uint32_t, std::string> labels, types;
-  };
-  std::unique_ptr<TokenNames> names_;  // made when a virtual entity is written
 };
 
 // ---- reading ----
