@@ -311,7 +311,7 @@ def test_keys_follow_a_renamed_user(shared, leader, client):
     wait_for(lambda: leader.raft_status()["format"] >= 6, "format 6")
     create_payer()
     first = pay("payer")
-    client.once("moment")
+    [[moment]] = client.plain(f"SHOW DATABASE {client.database} YIELD lastCommittedTxn")
     later = pay("payer", "later")
     administer(shared, "RENAME USER payer TO renamed")
     assert pay("renamed") == first
@@ -319,7 +319,7 @@ def test_keys_follow_a_renamed_user(shared, leader, client):
     second = pay("payer")
     assert second != first and pay("renamed") == first
 
-    administer(shared, f"CREATE DATABASE earlier AS COPY OF `{client.database}@{client.bookmark}`")
+    administer(shared, f"CREATE DATABASE earlier AS COPY OF {client.database} AT {moment}")
     assert pay("renamed", database="earlier") == first
     assert pay("renamed", "later", "earlier") != later
     assert pay("payer", database="earlier") not in (first, second)
@@ -327,7 +327,7 @@ def test_keys_follow_a_renamed_user(shared, leader, client):
     administer(shared, "DROP DATABASE earlier", "DROP USER payer")
     create_payer()
     assert pay("payer") not in (first, second)
-    assert client.orders() == 5
+    assert client.orders() == 4
 
 
 def test_keys_are_per_user(shared, leader, client):
