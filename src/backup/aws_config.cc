@@ -122,7 +122,8 @@ Result<env::AwsCredentials> AwsConfig::credentials() const {
   return Error{ErrorCode::kInvalidArgument,
                fmt::format("S3 needs credentials: set AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY, or put "
                            "aws_access_key_id and aws_secret_access_key under [{}] in ~/.aws/credentials or in "
-                           "AWS_SHARED_CREDENTIALS_FILE. For a role, set AWS_ROLE_ARN and AWS_WEB_IDENTITY_TOKEN_FILE. "
+                           "AWS_SHARED_CREDENTIALS_FILE. For a role, set AWS_ROLE_ARN and AWS_WEB_IDENTITY_TOKEN_FILE, "
+                           "or use EKS Pod Identity. "
                            "Instance roles, SSO and credential_process are not supported",
                            profile_name_)};
 }

@@ -22,6 +22,7 @@ class AwsConfig {
 
   // The variable, or else the profile's key; empty if neither is set. A nested key is written "s3.addressing_style".
   std::string setting(const char* variable, const std::string& key) const;
+  std::string variable(const char* name) const { return environment_(name); }  // for settings that no profile has
   bool is_on(const char* variable, const std::string& key) const;
   std::string region() const;
   // `service` is "s3" or "sts". An empty result means Amazon's own endpoint.

@@ -7,6 +7,7 @@
 
 #include <fmt/format.h>
 
+#include "backup/container_identity.h"
 #include "backup/lease.h"
 #include "backup/s3_listing.h"
 #include "backup/web_identity.h"
@@ -33,6 +34,7 @@ constexpr Patience kBeforeAnAnswer{std::chrono::seconds(20), kFirstStallTimeout}
 constexpr env::Duration kFirstBackoff = std::chrono::milliseconds(200), kMaxBackoff = std::chrono::seconds(20);
 constexpr env::Duration kDelayWorthReporting = std::chrono::seconds(5);
 constexpr env::Duration kRenewalRetryInterval = std::chrono::seconds(30);
+constexpr uint64_t kInvalidTokenAttempts = 5;
 static_assert(kAfterAnAnswer.retry_for < Lease::kLifetime / 2 - Lease::kLifetime / 10, "the lease must outlast it");
 
 std::string process_variable(const char* name) {
@@ -44,7 +46,8 @@ struct S3Failure {
   Error error;
   bool is_transient = false;
   env::Duration retry_after{0};
-  bool may_be_stale = false;  // new credentials may help
+  bool may_be_stale = false;           // new credentials may help
+  uint64_t max_attempts = UINT64_MAX;  // of a transient failure that is more likely to be permanent
 };
 
 // The codes that Amazon's clients retry whatever the status, and those of an upload that was damaged on its way.
@@ -60,6 +63,11 @@ bool is_transient_refusal(long status, std::string_view code) {
 std::string_view sts_remedy(long status, std::string_view code) {
   if (is_transient_refusal(status, code)) return {};
   return "check AWS_ROLE_ARN, the role's trust policy, and the token in AWS_WEB_IDENTITY_TOKEN_FILE";
+}
+
+std::string_view agent_remedy(long status, std::string_view code) {
+  if (is_transient_refusal(status, code)) return {};
+  return "check the pod identity association of the service account, and the role's trust policy";
 }
 
 std::string_view s3_remedy(long status, std::string_view code) {
@@ -89,6 +97,9 @@ S3Failure s3_failure(const Result<env::AwsClient::Response>& response, decltype(
   }
   if (const std::string_view remedy = remedy_for(response->status, code); !remedy.empty())
     text += fmt::format(" ({})", remedy);
+  // STS also gives this answer while it briefly cannot fetch the keys of the token's issuer.
+  if (code == "InvalidIdentityToken")
+    return {.error = {ErrorCode::kIo, text}, .is_transient = true, .max_attempts = kInvalidTokenAttempts};
   return {{response->status == 404 ? ErrorCode::kNotFound : ErrorCode::kIo, text},
           is_transient_refusal(response->status, code),
           response->retry_after,
@@ -102,8 +113,9 @@ class S3Store final : public ObjectStore {
     std::string bucket_url;
     env::AwsClient::Options client;
     env::AwsCredentials credentials;
-    std::optional<WebIdentity> identity;  // if set, the credentials come from STS
-    uint64_t max_attempts = 0;            // of a request; 0: only time limits them
+    std::optional<WebIdentity> identity;         // if set, the credentials come from STS
+    std::optional<ContainerIdentity> container;  // if set, they come from the container's agent
+    uint64_t max_attempts = 0;                   // of a request; 0: only time limits them
     RetryHooks hooks;
   };
 
@@ -153,7 +165,18 @@ class S3Store final : public ObjectStore {
     if (!form.ok()) return S3Failure{form.error()};
     const auto response = client_.post_form({"POST", identity.url, *form, kFirstStallTimeout});
     if (!response.ok() || response->status != 200) return s3_failure(response, sts_remedy);
-    const Result<RoleCredentials> role = parse_role_credentials(response->body);
+    return use_role(parse_role_credentials(response->body));
+  }
+
+  std::optional<S3Failure> assume_role(const ContainerIdentity& identity) {
+    const Result<std::string> token = identity.authorization(fs_);
+    if (!token.ok()) return S3Failure{token.error()};
+    const auto response = client_.get_from_agent({"GET", identity.url, {}, kFirstStallTimeout}, *token);
+    if (!response.ok() || response->status != 200) return s3_failure(response, agent_remedy);
+    return use_role(parse_container_credentials(response->body));
+  }
+
+  std::optional<S3Failure> use_role(const Result<RoleCredentials>& role) {
     if (!role.ok()) return S3Failure{role.error()};
     options_.credentials = role->keys;
     role_expiry_ = role->expiry;
@@ -161,25 +184,30 @@ class S3Store final : public ObjectStore {
     return std::nullopt;
   }
 
-  // A role's credentials are renewed after half their lifetime, so that the other half can bridge an outage of STS.
   std::optional<S3Failure> refresh_credentials() {
-    if (!options_.identity) reload_credentials();
-    if (!options_.identity || clock_.wall() < std::min(renew_at_, role_expiry_)) return std::nullopt;
-    std::optional<S3Failure> failure = assume_role(*options_.identity);
+    if (const auto& web = options_.identity) return refresh_role(*web, "the role " + web->role_arn);
+    if (options_.container) return refresh_role(*options_.container, "the container");
+    reload_credentials();
+    return std::nullopt;
+  }
+
+  // A role's credentials are renewed after half their lifetime, so that the other half can bridge an outage.
+  std::optional<S3Failure> refresh_role(const auto& identity, const std::string& holder) {
+    if (clock_.wall() < std::min(renew_at_, role_expiry_)) return std::nullopt;
+    std::optional<S3Failure> failure = assume_role(identity);
     if (!failure) return std::nullopt;
     renew_at_ = clock_.wall() + kRenewalRetryInterval;
     if (clock_.wall() < role_expiry_) return std::nullopt;
-    return S3Failure{
-        {ErrorCode::kIo, fmt::format("no credentials for the role {} from {}: {}", options_.identity->role_arn,
-                                     options_.identity->url, failure->error.message)},
-        failure->is_transient,
-        failure->retry_after};
+    failure->error = {ErrorCode::kIo,
+                      fmt::format("no credentials for {} from {}: {}", holder, identity.url, failure->error.message)};
+    failure->may_be_stale = false;
+    return failure;
   }
 
   // Returns whether another attempt would have other credentials. A role's session can be revoked before its expiry, so
-  // each request may ask STS for a new one once.
+  // each request may ask for a new one once.
   bool replace_credentials(const S3Failure& failure, bool* has_replaced) {
-    if (!options_.identity) return reload_credentials();
+    if (!options_.identity && !options_.container) return reload_credentials();
     if (!failure.may_be_stale || std::exchange(*has_replaced, true)) return false;
     role_expiry_ = {};
     return true;
@@ -209,7 +237,8 @@ class S3Store final : public ObjectStore {
       reason = fmt::format("{}/{}: {}: {}", location(), name, request.method, reason);
       if (!failure.is_transient && !replace_credentials(failure, &has_replaced)) return failure.error;
       const env::Duration spent = clock_.monotonic() - begun, left = patience_.retry_for - spent;
-      if (has_given_up_ || left <= env::Duration(0) || attempts == options_.max_attempts || client_.is_cancelled()) {
+      if (has_given_up_ || left <= env::Duration(0) || attempts == options_.max_attempts ||
+          attempts >= failure.max_attempts || client_.is_cancelled()) {
         has_given_up_ = true;
         if (attempts > 1) reason += fmt::format(" ({} attempts in {})", attempts, env::duration_text(spent));
         return failure.error;
@@ -244,7 +273,10 @@ Result<std::unique_ptr<ObjectStore>> open_s3_store(const std::string& location, 
     options.credentials = *keys;
   } else {
     GRAFT_TRY_ASSIGN(options.identity, WebIdentity::configured(config, fs));
-    if (!options.identity) return keys.error();
+    if (!options.identity) {
+      GRAFT_TRY_ASSIGN(options.container, ContainerIdentity::configured(config, fs));
+      if (!options.container) return keys.error();
+    }
   }
   GRAFT_TRY_ASSIGN(options.bucket_url, s3_bucket_url(options.location.bucket, config));
   const std::string attempts = config.setting("AWS_MAX_ATTEMPTS", "max_attempts");

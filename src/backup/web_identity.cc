@@ -35,21 +35,28 @@ Result<std::string> WebIdentity::request_form(env::FileSystem& fs) const {
       percent_encoded(role_arn), percent_encoded(session_name), percent_encoded(token));
 }
 
-Result<RoleCredentials> parse_role_credentials(std::string_view xml) {
-  const XmlAnswer answer(xml);
+std::optional<RoleCredentials> role_credentials_from(const std::function<std::string(const std::string&)>& text_of,
+                                                     const std::string& token_field) {
   bool complete = true;
   const auto field = [&](const std::string& name) {
-    std::string text =
-        answer.text("AssumeRoleWithWebIdentityResponse/AssumeRoleWithWebIdentityResult/Credentials/" + name);
+    std::string text = text_of(name);
     absl::StripAsciiWhitespace(&text);
     complete &= !text.empty() && std::ranges::all_of(text, absl::ascii_isgraph);  // the text goes into an HTTP header
     return text;
   };
-  env::AwsCredentials keys{field("AccessKeyId"), field("SecretAccessKey"), field("SessionToken")};
+  env::AwsCredentials keys{field("AccessKeyId"), field("SecretAccessKey"), field(token_field)};
   absl::Time expiry;
-  if (!absl::ParseTime(absl::RFC3339_full, field("Expiration"), &expiry, nullptr) || !complete)
-    return Error{ErrorCode::kIo, "the endpoint does not answer like STS: check AWS_ENDPOINT_URL_STS"};
+  if (!absl::ParseTime(absl::RFC3339_full, field("Expiration"), &expiry, nullptr) || !complete) return std::nullopt;
   return RoleCredentials{std::move(keys), env::Duration(std::max<int64_t>(absl::ToUnixNanos(expiry), 0))};
+}
+
+Result<RoleCredentials> parse_role_credentials(std::string_view xml) {
+  const XmlAnswer answer(xml);
+  const auto text_of = [&](const std::string& name) {
+    return answer.text("AssumeRoleWithWebIdentityResponse/AssumeRoleWithWebIdentityResult/Credentials/" + name);
+  };
+  if (std::optional<RoleCredentials> role = role_credentials_from(text_of, "SessionToken")) return *std::move(role);
+  return Error{ErrorCode::kIo, "the endpoint does not answer like STS: check AWS_ENDPOINT_URL_STS"};
 }
 
 }  // namespace graft::backup

@@ -3,6 +3,7 @@
 // Temporary credentials for a role, which Amazon's Security Token Service (STS) gives in exchange for an OpenID Connect
 // token, such as the token of a Kubernetes service account (AssumeRoleWithWebIdentity). The caller sends the request.
 
+#include <functional>
 #include <optional>
 #include <string>
 #include <string_view>
@@ -24,6 +25,9 @@ struct RoleCredentials {
   env::AwsCredentials keys;
   env::Duration expiry{0};  // since 1970
 };
+// Reads the fields of an answer by their names. Returns nullopt if a field is missing or malformed.
+std::optional<RoleCredentials> role_credentials_from(const std::function<std::string(const std::string&)>& text_of,
+                                                     const std::string& token_field);
 Result<RoleCredentials> parse_role_credentials(std::string_view xml);  // kIo: the text is not an answer of STS
 
 }  // namespace graft::backup

@@ -1,7 +1,8 @@
-"""Amazon's Security Token Service on loopback, which issues credentials for a MockS3."""
+"""Amazon's Security Token Service and the agent of EKS Pod Identity on loopback. Both issue credentials for a MockS3."""
 
 import datetime
 import http.server
+import json
 import threading
 import urllib.parse
 
@@ -22,7 +23,13 @@ class Handler(http.server.BaseHTTPRequestHandler):
         assert self.headers["authorization"] is None
         assert self.headers.get_content_type() == "application/x-www-form-urlencoded"
         form = self.rfile.read(int(self.headers["content-length"])).decode()
-        status, body = self.server.answer(dict(urllib.parse.parse_qsl(form)))
+        self.reply(*self.server.answer(dict(urllib.parse.parse_qsl(form))))
+
+    def do_GET(self):
+        assert self.path == "/v1/credentials"
+        self.reply(*self.server.answer(self.headers["authorization"], as_agent=True))
+
+    def reply(self, status, body):
         self.send_response(status)
         self.end_headers()
         self.wfile.write(body.encode())
@@ -40,8 +47,8 @@ class MockSts(http.server.HTTPServer):
         self.shutdown()
         self.server_close()
 
-    def answer(self, form):
-        self.requests.append(form)
+    def answer(self, request, as_agent=False):
+        self.requests.append(request)
         if self.failures:
             status, code = self.failures.pop(0)
             return status, element("ErrorResponse/Error/Code", code)
@@ -51,8 +58,10 @@ class MockSts(http.server.HTTPServer):
         fields = {
             "AccessKeyId": key,
             "SecretAccessKey": secret,
-            "SessionToken": token,
+            "Token" if as_agent else "SessionToken": token,
             "Expiration": expiry.isoformat(),
         }
+        if as_agent:
+            return 200, json.dumps(fields)
         path = "AssumeRoleWithWebIdentityResponse/AssumeRoleWithWebIdentityResult/Credentials"
         return 200, element(path, "".join(element(*field) for field in fields.items()))

@@ -296,3 +296,51 @@ def test_failures_of_a_web_identity_name_their_cause(sts, tmp_path):
     sts.failures = [(400, "IDPCommunicationError"), (403, "AccessDenied"), (200, "")]
     assert "AccessDenied (check AWS_ROLE_ARN, the role's trust policy" in refusal()
     assert "does not answer like STS" in refusal()
+
+
+def test_an_invalid_identity_token_is_tried_a_few_times(sts, source):
+    sts.failures = [(400, "InvalidIdentityToken")] * 2
+    create(source, REPOSITORY)
+    sts.failures = [(400, "InvalidIdentityToken")] * 9
+    assert "InvalidIdentityToken (check AWS_ROLE_ARN" in tool("list", REPOSITORY, fails=True).stderr
+    assert len(sts.failures) >= 4
+
+
+@pytest.fixture
+def agent(sts, monkeypatch, tmp_path):
+    """The environment of a pod with EKS Pod Identity, but with the agent on loopback."""
+    monkeypatch.delenv("AWS_ROLE_ARN")
+    monkeypatch.delenv("AWS_WEB_IDENTITY_TOKEN_FILE")
+    monkeypatch.setenv("AWS_CONTAINER_CREDENTIALS_FULL_URI", f"http://127.0.0.1:{sts.server_port}/v1/credentials")
+    monkeypatch.setenv("AWS_CONTAINER_AUTHORIZATION_TOKEN_FILE", str(tmp_path / "token"))
+    return sts
+
+
+def test_a_pod_identity_is_fetched_as_by_amazons_library_and_renewed(s3, agent, source, tmp_path):
+    def revoke(method, key):
+        (tmp_path / "token").write_text("second\n")
+        s3.keys.pop("ASIA3", None)
+
+    assert boto3.Session().get_credentials().access_key == "ASIA1"
+    agent.failures = [(500, "")]
+    s3.before = revoke
+    create(source, REPOSITORY)
+    assert agent.requests == ["first.web+token"] * 3 + ["second"]
+    assert restored(REPOSITORY) == content(source)
+
+
+def test_failures_of_a_pod_identity_name_their_cause(agent, tmp_path):
+    def refusal(**variables):
+        text = tool("list", REPOSITORY, environment=variables, fails=True).stderr
+        assert "first.web" not in text
+        return text
+
+    agent.failures = [(404, ""), (200, "")]
+    assert "HTTP 404 (check the pod identity association" in refusal()
+    assert "holds no credentials" in refusal()
+    disguised = f"http://localhost:1@127.0.0.1:{agent.server_port}/v1/credentials"
+    assert "must use https" in refusal(AWS_CONTAINER_CREDENTIALS_FULL_URI=disguised)
+    assert "No such file" in refusal(AWS_CONTAINER_AUTHORIZATION_TOKEN_FILE=str(tmp_path / "missing"))
+    (tmp_path / "token").write_text("first.web\r\nHeader: 1")
+    assert "one line" in refusal()
+    assert len(agent.requests) == 2

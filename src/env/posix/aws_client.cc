@@ -126,6 +126,16 @@ Result<AwsClient::Response> AwsClient::post_form(const Request& request) {
   return perform();
 }
 
+Result<AwsClient::Response> AwsClient::get_from_agent(const Request& request, const std::string& authorization) {
+  reset(request);
+  // libcurl leaves out a header that has no value.
+  const std::unique_ptr<curl_slist, void (*)(curl_slist*)> headers(
+      curl_slist_append(nullptr, ("Authorization: " + authorization).c_str()), curl_slist_free_all);
+  curl_easy_setopt(curl_, CURLOPT_HTTPHEADER, headers.get());
+  curl_easy_setopt(curl_, CURLOPT_PROXY, "");
+  return perform();
+}
+
 void AwsClient::pause(Duration duration) const {
   constexpr Duration kStep = std::chrono::milliseconds(100);
   for (; duration > Duration(0) && !is_cancelled(); duration -= kStep)

@@ -46,6 +46,9 @@ class AwsClient {
   Result<Response> send(const Request& request, const AwsCredentials& credentials);
   // Like send(), but posts the body as a form and does not sign it. STS is asked for credentials in this way.
   Result<Response> post_form(const Request& request);
+  // Like send(), but unsigned and past any proxy: the agent of a container is asked for credentials in this way.
+  // `authorization` is the value of that header, or empty.
+  Result<Response> get_from_agent(const Request& request, const std::string& authorization);
   // Sleeps between two attempts.
   void pause(Duration duration) const;
   bool is_cancelled() const { return options_.cancelled != nullptr && *options_.cancelled; }
