@@ -52,6 +52,17 @@ def test_the_objects_fit_together(helm):
     assert ("Secret", "db-graft") not in render(helm, "auth.existingSecret=mine")
 
 
+def test_extra_volumes_join_those_of_the_chart(helm):
+    volume = "extraVolumes[0].name=keys,extraVolumes[0].configMap.name=jwks"
+    mount = "extraVolumeMounts[0].name=keys,extraVolumeMounts[0].mountPath=/etc/graft/keys"
+    plain, extended = (
+        render(helm, *values)["StatefulSet", "db-graft"]["spec"]["template"]["spec"] for values in ([], [volume, mount])
+    )
+    assert extended["volumes"].pop() == {"name": "keys", "configMap": {"name": "jwks"}}
+    assert extended["containers"][0]["volumeMounts"].pop() == {"name": "keys", "mountPath": "/etc/graft/keys"}
+    assert extended == plain
+
+
 def test_a_password_of_digits_is_never_changed_into_a_float(helm, tmp_path):
     values = tmp_path / "values.yaml"
     values.write_text("auth: {password: 12345678}")

@@ -21,6 +21,11 @@ config: {}
 # Further variables, such as the keys for backups to S3: [{secretRef: {name: s3}}]
 envFrom: []
 
+# Further volumes of each pod and their mounts, in Kubernetes' own form: for a jwks_file, a projected token, or the
+# folders of imports and exports. The chart's volumes are named data, tmp, chart, secrets and tls.
+extraVolumes: []
+extraVolumeMounts: []
+
 storage:
   size: 10Gi  # cannot be changed by an upgrade: see docs/install.md
   className: ""

@@ -112,6 +112,7 @@ spec:
             {{- if .Values.tls.secretName }}
             - {name: tls, mountPath: /etc/graft/tls}
             {{- end }}
+            {{- with .Values.extraVolumeMounts }}{{ toYaml . | nindent 12 }}{{ end }}
       volumes:
         - name: tmp
           emptyDir: {}
@@ -123,6 +124,7 @@ spec:
         - name: tls
           secret: {secretName: {{ . }}}
         {{- end }}
+        {{- with .Values.extraVolumes }}{{ toYaml . | nindent 8 }}{{ end }}
   volumeClaimTemplates:
     - metadata: {name: data}
       spec:
