@@ -33,9 +33,9 @@ class Subquery final : public Evaluator {
   // A subquery that reads nothing of the row has the same answer throughout a version.
   Value eval(const Frame& frame) override {
     if (!once_ || frame.context.transaction() != nullptr) return run(frame);
-    if (answered_for_ != &frame.context.view()) {
+    if (answered_for_ != frame.context.graph_generation()) {
       answer_ = run(frame);
-      answered_for_ = &frame.context.view();
+      answered_for_ = frame.context.graph_generation();
     }
     return answer_;
   }
@@ -113,7 +113,7 @@ class Subquery final : public Evaluator {
   Executor& executor_;
   const Expr& expression_;
   bool has_locals_ = false, may_skip_rows_ = false, once_ = false;
-  const graph::GraphView* answered_for_ = nullptr;
+  uint64_t answered_for_ = 0;  // the graph's generation
   Value answer_;
   uint64_t enough_ = UINT64_MAX;
   std::vector<bool> locals_;

@@ -26,7 +26,7 @@ uint64_t ListReader::loops(NodeId node) const {
 }
 
 uint64_t ListReader::visible_degree(NodeId from, uint64_t enough) const {
-  if (std::exchange(counted_in_, context.state_read()) != context.state_read()) counted_.start({});
+  if (std::exchange(counted_in_, context.graph_generation()) != context.graph_generation()) counted_.start({});
   const uint64_t earlier = counted_.find(from);
   if (earlier != NodeCounts::kUnknown && (earlier % 2 == 1 || earlier / 2 >= enough)) return earlier / 2;
   const uint64_t twice = loops(from);

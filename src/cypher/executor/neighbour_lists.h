@@ -90,7 +90,7 @@ struct ListReader {
   // Degrees in a restricted view are counted, and many rows may ask for that of one hub. Twice the count, plus 1 if it
   // is complete.
   mutable NodeCounts counted_;
-  mutable std::pair<const graph::GraphView*, size_t> counted_in_;
+  mutable uint64_t counted_in_ = 0;  // the graph's generation
 };
 
 std::vector<ListReader> read_lists(QueryContext& context, const std::vector<MultiwayEdge>& edges);

@@ -91,13 +91,12 @@ class HashJoin final : public Operator {
     probing_ = false;
     matched_ = nullptr;
     spilled_ = nullptr;
-    if (!join_.keeps_table || built_from_ != graph_state() || (built_ != nullptr && built_->spilled)) built_ = nullptr;
+    if (!join_.keeps_table || built_from_ != context().graph_generation() || (built_ != nullptr && built_->spilled))
+      built_ = nullptr;
   }
 
   // Changes whenever the graph may have changed. Commits count too: a batch may read a new version at the address of an
   // old one.
-  using GraphState = std::pair<std::pair<const graph::GraphView*, size_t>, uint64_t>;
-  GraphState graph_state() const { return {context().state_read(), executor_.batches().commits()}; }
 
   // Reads an open input on the executor's thread. Returns false if reading stopped early because the gauge is full.
   bool read_parts(Executor& executor, Operator& input, bool of_left, const Sink& sink,
@@ -210,7 +209,7 @@ class HashJoin final : public Operator {
   void begin_probing() {
     probing_ = true;
     if (built_ == nullptr) {
-      built_from_ = graph_state();
+      built_from_ = context().graph_generation();
       const Morsel* morsel = argument().morsel;
       built_ = morsel == nullptr ? build() : morsel->shared->get<BuiltSide>(&join_, [this] { return build(); });
     }
@@ -367,7 +366,7 @@ class HashJoin final : public Operator {
   std::unique_ptr<MatchedSide> matched_;
   SpillGauge gauge_;
   std::unique_ptr<SpilledJoin> spilled_;  // null: both sides fit
-  GraphState built_from_;
+  uint64_t built_from_ = 0;               // the graph's generation
   bool probing_ = false;
   Batch* in_ = nullptr;
   std::vector<uint32_t> matching_, groups_;  // the rows of in_ that have a match, and their groups

@@ -50,8 +50,7 @@ class Call final : public Evaluator {
   Value eval(const Frame& frame) override {
     if (!invariant_) return call(frame);
     const bool follows_graph = function_.effects.reads > GraphReach::kIdentity;
-    const GraphState now =
-        follows_graph ? GraphState{frame.context.state_read(), frame.context.ground_changes()} : GraphState{};
+    const uint64_t now = follows_graph ? frame.context.graph_generation() : 0;
     if (known_in_ != now) {
       value_ = call(frame);
       known_in_ = now;
@@ -90,7 +89,6 @@ class Call final : public Evaluator {
   }
 
  private:
-  using GraphState = std::pair<std::pair<const graph::GraphView*, size_t>, uint64_t>;
   using Values = absl::InlinedVector<Value, 4>;
 
   Value call(const Frame& frame) {
@@ -192,7 +190,7 @@ class Call final : public Evaluator {
   Position position_;
   absl::InlinedVector<ValueType, 4> checked_;  // for each argument, the last type that was accepted
   bool invariant_ = false;  // the same for every row: called when the first row needs it, and again after a write
-  std::optional<GraphState> known_in_;  // what value_ was read from
+  std::optional<uint64_t> known_in_;  // the generation of the graph that value_ was read from
   bool remembers_ = false;
   Value value_;
   Values last_values_;  // the arguments of last_result_; empty: there is none

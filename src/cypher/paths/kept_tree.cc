@@ -7,9 +7,9 @@ namespace graft::cypher {
 uint32_t KeptTree::find(graph::NodeId root, graph::NodeId end) {
   SearchContext& search = tree_.automaton().search();
   QueryContext& context = search.frame.context;
-  if (root != root_ || context.state_read() != graph_state_) {
+  if (root != root_ || context.graph_generation() != graph_generation_) {
     root_ = root;
-    graph_state_ = context.state_read();
+    graph_generation_ = context.graph_generation();
     started_ = false;
     credit_ = 0;
   }

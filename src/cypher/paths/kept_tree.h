@@ -27,7 +27,7 @@ class KeptTree {
   BreadthFirst tree_;
   const PathAutomaton& mirrored_;
   graph::NodeId root_ = graph::kNoId;
-  std::pair<const graph::GraphView*, size_t> graph_state_;
+  uint64_t graph_generation_ = 0;
   bool started_ = false;
   uint64_t credit_ = 0;
 };

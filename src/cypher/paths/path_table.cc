@@ -9,7 +9,7 @@ namespace graft::cypher {
 
 void PathTable::start(graph::NodeId from, graph::NodeId to, const PathSelection& selection) {
   shared_ = to != graph::kNoId && !automaton_.pattern().reads_row && !automaton_.context().options().row_by_row;
-  Contents wanted{from, shared_ ? graph::kNoId : to, selection, automaton_.context().state_read()};
+  Contents wanted{from, shared_ ? graph::kNoId : to, selection, automaton_.context().graph_generation()};
   if (shared_ && !automaton_.search().excluded.empty()) wanted.selection.count = kUnbounded;
   if (shared_ && wanted == contents_) return;
   contents_ = wanted;

@@ -43,7 +43,7 @@ class PathTable {
   struct Contents {
     graph::NodeId from = graph::kNoId, to = graph::kNoId;
     PathSelection selection;
-    std::pair<const graph::GraphView*, size_t> graph_state;
+    uint64_t graph_generation = 0;
     bool operator==(const Contents&) const = default;
   };
   struct End {

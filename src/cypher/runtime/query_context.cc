@@ -78,6 +78,7 @@ QueryContext::~QueryContext() = default;
 
 void QueryContext::set_ground(const Ground& ground) {
   ++ground_changes_;
+  ++graph_generation_;
   view_ = ground.view;
   transaction_ = ground.transaction;
   options_.procedure_context.view = ground.view;

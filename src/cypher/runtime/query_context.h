@@ -54,9 +54,14 @@ class QueryContext {
   void set_ground(const Ground& ground);
   void set_rights(const graph::AccessRights* rights) { options_.procedure_context.rights = rights; }
   uint64_t ground_changes() const { return ground_changes_; }  // calls of set_ground()
-  // Identifies the present state of the graph: an equal pair means the same graph.
-  std::pair<const graph::GraphView*, size_t> state_read() const {
-    return {view_, transaction_ == nullptr ? 0 : transaction_->change_bytes()};
+  // A positive counter that grows whenever the graph may have changed. Cached graph data is valid while it stays equal.
+  // The change set shrinks only in a rollback, after which set_ground() must be called.
+  uint64_t graph_generation() const {
+    if (transaction_ != nullptr) {
+      const size_t bytes = transaction_->change_bytes();
+      if (std::exchange(seen_change_bytes_, bytes) != bytes) ++graph_generation_;
+    }
+    return graph_generation_;
   }
   // Whether the statement reads one version from beginning to end, so that it may keep pointers into the pages.
   bool reads_one_version() const { return view_ != nullptr && view_->is_version() && options_.batches == nullptr; }
@@ -174,6 +179,8 @@ class QueryContext {
   std::shared_ptr<CompiledSearches> compiled_searches_;
   std::shared_ptr<graph::MadeEntities> made_entities_;
   uint64_t ground_changes_ = 0;
+  mutable uint64_t graph_generation_ = 1;
+  mutable size_t seen_change_bytes_ = 0;
   PropertyCache property_cache_{*this};
   const std::shared_ptr<Stoppable> stoppable_;
 };

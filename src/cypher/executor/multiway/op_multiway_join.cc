@@ -38,7 +38,6 @@ class MultiwayJoin final : public Operator {
 
  private:
   static constexpr uint32_t kRowsPerPrefetch = 8;
-  using GraphState = std::tuple<std::pair<const graph::GraphView*, size_t>, uint64_t, const SharedStates*>;
   struct Shown {
     Slot slot;
     bool node;
@@ -95,7 +94,7 @@ class MultiwayJoin final : public Operator {
   // Forgets everything remembered about the graph if the statement has written since, or even created new names.
   void look_again() {
     SharedStates* const shared = argument().morsel == nullptr ? nullptr : argument().morsel->shared;
-    const GraphState state = {context().state_read(), context().ground_changes(), shared};
+    const std::pair state(context().graph_generation(), shared);
     if (std::exchange(remembered_for_, state) == state) return;
     for (auto& level : levels_) level->start();
     for (auto& list : branches_) {
@@ -317,7 +316,7 @@ class MultiwayJoin final : public Operator {
   std::vector<uint32_t> sources_;
   std::vector<uint64_t> totals_;
   Column* row_weights_ = nullptr;
-  GraphState remembered_for_;
+  std::pair<uint64_t, SharedStates*> remembered_for_;  // begins with the graph's generation
 };
 
 }  // namespace
