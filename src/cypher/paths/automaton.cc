@@ -70,22 +70,54 @@ uint32_t PathAutomaton::mirrored_step(const Place& p) const {
   return p.step == s.first ? first : first + s.count - (p.step - s.first);
 }
 
-void PathAutomaton::expand(const ProductState& state, std::vector<uint64_t>* nodes,
-                           std::vector<uint64_t>* relationships) {
-  constexpr uint32_t kAtOnce = 4096;
+uint64_t PathAutomaton::degree(const ProductState& state) const {
+  const Step& step = steps_[state.place.step];
+  context().tick();
+  if (!step.has_types || !may_go_on(state.place)) return 0;
+  return context().view().degree(state.node, step.pattern->direction, step.types.ids());
+}
+
+uint64_t PathAutomaton::expand(const ProductState& state, std::vector<uint64_t>* nodes,
+                               std::vector<uint64_t>* relationships, uint64_t max_degree) {
+  constexpr uint32_t kHubDegree = 256, kAtOnce = 4096;
   const Step& step = steps_[state.place.step];
   ++search_.work;
   context().tick();
-  if (!step.has_types || !may_go_on(state.place) || !may_pass_through(state)) return;
+  if (!step.has_types || !may_go_on(state.place) || !may_pass_through(state)) return 0;
   const Direction direction = step.pattern->direction;
   Neighbours& neighbours = direction == Direction::kOutgoing   ? outgoing_
                            : direction == Direction::kIncoming ? incoming_
                                                                : both_;
   neighbours.open(state.node, step.types);
+  // The degree is looked up only after a full first piece, so that ordinary nodes do not pay for the lookup.
+  const uint32_t first = neighbours.next(kHubDegree, nodes, relationships);
+  if (const uint64_t all = first == kHubDegree && max_degree != kUnbounded ? degree(state) : 0; all > max_degree) {
+    nodes->resize(nodes->size() - first);
+    if (relationships != nullptr) relationships->resize(relationships->size() - first);
+    return all;
+  }
+  search_.work += first;
+  if (first < kHubDegree) return 0;
   for (uint32_t found = kAtOnce; found == kAtOnce;) {
     found = neighbours.next(kAtOnce, nodes, relationships);
     search_.work += found;
     if (found == kAtOnce) context().check();
+  }
+  return 0;
+}
+
+void PathAutomaton::expand_into(const ProductState& state, std::span<const graph::NodeId> targets,
+                                std::vector<uint64_t>* nodes, std::vector<uint64_t>* relationships) {
+  const Step& step = steps_[state.place.step];
+  std::vector<graph::RelationshipId> found;
+  for (const graph::NodeId target : targets) {
+    // With both directions, a self-loop would be found twice.
+    const Direction direction = target == state.node ? Direction::kOutgoing : step.pattern->direction;
+    context().view().relationships_between(state.node, target, direction, step.types.ids(), &found);
+    nodes->insert(nodes->end(), found.size(), target);
+    relationships->insert(relationships->end(), found.begin(), found.end());
+    search_.work += 1 + found.size();
+    WorkMeter::steps(1 + found.size());
   }
 }
 

@@ -4,6 +4,7 @@
 // automaton and the graph, whose states are pairs of a Place and a node.
 
 #include <cstdint>
+#include <span>
 #include <vector>
 
 #include "cypher/expression/evaluator.h"
@@ -71,8 +72,14 @@ class PathAutomaton {
 
   // ---- Local conditions
   // Appends the relationships by which a path may go on (unless null), and the nodes behind them. may_take() is left to
-  // the caller.
-  void expand(const ProductState& state, std::vector<uint64_t>* nodes, std::vector<uint64_t>* relationships);
+  // the caller. Normally returns 0. If the node is a hub with more than max_degree such relationships, appends nothing
+  // and returns their number.
+  uint64_t expand(const ProductState& state, std::vector<uint64_t>* nodes, std::vector<uint64_t>* relationships,
+                  uint64_t max_degree = kUnbounded);
+  // For a hub that expand() has refused: appends only the relationships that lead to the distinct nodes `targets`.
+  void expand_into(const ProductState& state, std::span<const graph::NodeId> targets, std::vector<uint64_t>* nodes,
+                   std::vector<uint64_t>* relationships);
+  uint64_t degree(const ProductState& state) const;  // about the number of relationships that expand() appends
   bool may_take(const Step& step, graph::NodeId from, graph::RelationshipId relationship, graph::NodeId to) const {
     return takes_all(step) || test_step(step, from, relationship, to);
   }

@@ -4,12 +4,16 @@
 #include <array>
 #include <bit>
 
+#include "base/dcheck.h"
+
 namespace graft::cypher {
 
 namespace {
 
 // The table stays at most a quarter full, so that looking up an absent node usually probes one slot.
 constexpr size_t kSlotsPerVisit = 4, kFirstSlots = 512;
+// Looking up a degree, or the relationships between two nodes, costs about as much as visiting this many neighbours.
+constexpr uint64_t kNeighboursPerLookup = 8;
 
 }  // namespace
 
@@ -17,6 +21,7 @@ void BreadthFirst::start(const ProductState& origin, const Blocked* blocked) {
   blocked_ = blocked;
   visits_.clear();
   expanded_ = prefetched_ = 0;
+  next_degree_ = 0;
   resize(kFirstSlots);
   add({origin.node, graph::kNoId, kNone, 0, origin.place.rounds, origin.place.step & 0x7FFFFFFFu, 1});
 }
@@ -51,14 +56,48 @@ void BreadthFirst::expand_level() {
   while (!exhausted() && next().depth == depth) expand_next();
 }
 
-void BreadthFirst::expand_next() {
+uint64_t BreadthFirst::level_cost(uint64_t enough) const {
+  uint64_t cost = 0;
+  for (uint32_t i = expanded_; i < size() && visits_[i].depth == next().depth && cost < enough; ++i)
+    cost += 1 + (i == expanded_ && next_degree_ != 0 ? next_degree_ : automaton_.degree(visits_[i].state()));
+  return cost;
+}
+
+uint64_t BreadthFirst::expand_next(uint64_t max_degree) {
+  if (next_degree_ > max_degree) return next_degree_;
   if (expanded_ >= prefetched_) prefetch();
-  const uint32_t parent = expanded_++;
-  const Visit from = visits_[parent];
-  const ProductState state = from.state();
   nodes_.clear();
   relationships_.clear();
-  automaton_.expand(state, &nodes_, &relationships_);
+  next_degree_ = automaton_.expand(next().state(), &nodes_, &relationships_, max_degree);
+  if (next_degree_ == 0) add_neighbours_of_next();
+  return next_degree_;
+}
+
+bool BreadthFirst::expand_next_towards(const BreadthFirst& other) {
+  if (expanded_ >= prefetched_) prefetch();
+  nodes_.clear();
+  relationships_.clear();
+  const bool is_partial = other.expand_into_visited(&automaton_, next().state(), &nodes_, &relationships_);
+  add_neighbours_of_next();
+  return is_partial;
+}
+
+bool BreadthFirst::expand_into_visited(PathAutomaton* automaton, const ProductState& state,
+                                       std::vector<uint64_t>* nodes, std::vector<uint64_t>* relationships) const {
+  if (automaton->expand(state, nodes, relationships, kNeighboursPerLookup * size()) == 0) return false;
+  std::vector<graph::NodeId> visited(size());
+  std::ranges::transform(visits_, visited.begin(), &Visit::node);
+  std::ranges::sort(visited);
+  visited.erase(std::unique(visited.begin(), visited.end()), visited.end());
+  automaton->expand_into(state, visited, nodes, relationships);
+  return true;
+}
+
+void BreadthFirst::add_neighbours_of_next() {
+  const uint32_t parent = expanded_;
+  skip_next();
+  const Visit from = visits_[parent];
+  const ProductState state = from.state();
   const PathAutomaton::Step& step = automaton_.step(from.step);
   const Place after = automaton_.after_step(state.place);
   Visit visit{graph::kNoId, graph::kNoId, parent, from.depth + 1, after.rounds, after.step & 0x7FFFFFFFu, from.exact};
@@ -206,40 +245,55 @@ void BreadthFirst::trace(uint32_t index, Route* route) const {
 
 // ---- From both ends -----------------------------------------------------------------------------------------------
 
-namespace {
-
-// Finds the first visit of `grown`, from `begin` on, that meets `other`. Meeting::forward refers to `grown`.
-std::optional<Meeting> find_meeting(const BreadthFirst& grown, uint32_t begin, const BreadthFirst& other) {
-  for (uint32_t i = begin; i < grown.size(); ++i) {
-    if (!other.has_visited(grown[i].node)) continue;
-    const ProductState state = grown[i].state();
-    const uint32_t match = other.nearest_match(grown.automaton(), state);
-    if (match == BreadthFirst::kNone) continue;
-    const bool inner = other.automaton().has_moved_in_segment(other[match].state().place);
-    if (!inner || grown.automaton().may_pass_through(state))
-      return Meeting{i, match, uint64_t{grown[i].depth} + other[match].depth};
-  }
-  return std::nullopt;
+uint64_t BidirectionalSearch::unknown_length() const {
+  if (forward_->exhausted() || backward_->exhausted()) return kUnbounded;
+  return uint64_t{forward_->next().depth} + backward_->next().depth + 1;
 }
 
-}  // namespace
-
-// Until the searches meet, every walk is longer than the sum of their depths. So the first meeting is a shortest walk.
-std::optional<Meeting> meet(BreadthFirst* forward, BreadthFirst* backward, uint64_t max_length) {
-  std::optional<Meeting> meeting = find_meeting(*forward, 0, *backward);
-  while (!meeting && !forward->exhausted() && !backward->exhausted() &&
-         uint64_t{forward->next().depth} + backward->next().depth < max_length) {
-    const bool forwards = forward->frontier() <= backward->frontier();
-    BreadthFirst& grown = forwards ? *forward : *backward;
-    const uint32_t depth = grown.next().depth;
-    while (!meeting && !grown.exhausted() && grown.next().depth == depth) {
-      const uint32_t known = grown.size();
-      grown.expand_next();
-      meeting = find_meeting(grown, known, forwards ? *backward : *forward);
-    }
-    if (meeting && !forwards) std::swap(meeting->forward, meeting->backward);
+const BreadthFirst& BidirectionalSearch::expand_next() {
+  GRAFT_DCHECK(unknown_length() != kUnbounded);
+  if (side_ == nullptr || side_->next().depth != depth_)
+    turn_to(waiting_ != nullptr ? waiting_ : forward_->frontier() <= backward_->frontier() ? forward_ : backward_);
+  BreadthFirst* const other = side_ == forward_ ? backward_ : forward_;
+  if (waiting_ == nullptr) {
+    credit_ = side_->expand_next(kNeighboursPerLookup * other->frontier());
+    if (credit_ == 0) return *side_;
+    waiting_ = side_;
   }
-  return meeting;
+  if (waiting_ == side_) {
+    credit_ -= std::min(credit_, other->level_cost(credit_));
+    if (credit_ > 0) turn_to(other);
+    else waiting_ = nullptr;
+  }
+  side_->expand_next();
+  return *side_;
+}
+
+// A side that waits at a hub has finished only a part of its level, so the first meeting need not be the shortest.
+std::optional<Meeting> meet(BreadthFirst* forward, BreadthFirst* backward, uint64_t max_length) {
+  Meeting best{0, 0, kUnbounded};
+  const auto try_visits = [&](const BreadthFirst& grown, uint32_t begin, uint64_t least_length) {
+    const BreadthFirst& other = &grown == forward ? *backward : *forward;
+    for (uint32_t i = begin; i < grown.size() && best.length > least_length; ++i) {
+      if (!other.has_visited(grown[i].node)) continue;
+      const ProductState state = grown[i].state();
+      const uint32_t match = other.nearest_match(grown.automaton(), state);
+      if (match == BreadthFirst::kNone) continue;
+      const uint64_t length = uint64_t{grown[i].depth} + other[match].depth;
+      const bool inner = other.automaton().has_moved_in_segment(other[match].state().place);
+      if (length < best.length && (!inner || grown.automaton().may_pass_through(state)))
+        best = &grown == forward ? Meeting{i, match, length} : Meeting{match, i, length};
+    }
+  };
+  try_visits(*forward, 0, 0);
+  BidirectionalSearch search(forward, backward);
+  for (uint64_t least = search.unknown_length(); least < best.length && least <= max_length;
+       least = search.unknown_length()) {
+    const uint32_t known_forward = forward->size(), known_backward = backward->size();
+    const BreadthFirst& grown = search.expand_next();
+    try_visits(grown, &grown == forward ? known_forward : known_backward, least);
+  }
+  return best.length != kUnbounded && best.length <= max_length ? std::optional(best) : std::nullopt;
 }
 
 }  // namespace graft::cypher

@@ -45,9 +45,20 @@ class BreadthFirst {
   uint32_t frontier() const { return size() - expanded_; }
   // Unless exhausted: the next visit to expand. All states up to its depth are known.
   const Visit& next() const { return visits_[expanded_]; }
-  void expand_next();
-  void skip_next() { ++expanded_; }
+  // Normally returns 0. If the next visit is a hub of more than max_degree, leaves it unexpanded and returns its
+  // degree.
+  uint64_t expand_next(uint64_t max_degree = kUnbounded);
+  // Like expand_next(), but may leave out the neighbours that `other` has not visited. Returns true if it has done so.
+  bool expand_next_towards(const BreadthFirst& other);
+  void skip_next() {
+    ++expanded_;
+    next_degree_ = 0;
+  }
   void expand_level();
+  uint64_t level_cost(uint64_t enough) const;  // the work of expand_level(); the count ends at `enough`
+  // Calls automaton->expand(). At a hub, appends only the nodes that this search has visited, and returns true.
+  bool expand_into_visited(PathAutomaton* automaton, const ProductState& state, std::vector<uint64_t>* nodes,
+                           std::vector<uint64_t>* relationships) const;
 
   // Whether this is the first visit that has read the whole pattern at its node. Does not test the last junction.
   bool is_first_end(uint32_t index) const;
@@ -69,6 +80,7 @@ class BreadthFirst {
   size_t home(graph::NodeId node) const { return (node * 0x9E3779B97F4A7C15u) >> shift_; }
   template <class F>
   void each_visit(graph::NodeId node, F&& each) const;
+  void add_neighbours_of_next();
   void add(Visit visit);
   bool insert(Visit* visit);
   bool reaches_as_much(const Visit& known, const Visit& visit) const;
@@ -83,17 +95,40 @@ class BreadthFirst {
   const Blocked* blocked_ = nullptr;
   std::vector<Visit> visits_;
   uint32_t expanded_ = 0, prefetched_ = 0;
+  uint64_t next_degree_ = 0;     // of next(), if that is known to be a hub
   std::vector<uint32_t> table_;  // indexes of visits by node, with linear probing
   int shift_ = 0;
   std::vector<uint64_t> nodes_, relationships_;
 };
 
-// Two searches that run towards each other, with automata that mirror each other.
+// Two searches that run towards each other, with automata that mirror each other. The side with the smaller frontier
+// grows by a level. A hub in that level waits for as long as the other side's levels together cost less than the hub.
+class BidirectionalSearch {
+ public:
+  BidirectionalSearch(BreadthFirst* forward, BreadthFirst* backward) : forward_(forward), backward_(backward) {}
+  // The searches have met on every walk that is shorter than this. kUnbounded if a side is exhausted.
+  uint64_t unknown_length() const;
+  // Expands one visit, and returns its side. No side may be exhausted.
+  const BreadthFirst& expand_next();
+
+ private:
+  void turn_to(BreadthFirst* side) {
+    side_ = side;
+    depth_ = side->next().depth;
+  }
+
+  BreadthFirst *const forward_, *const backward_;
+  BreadthFirst* side_ = nullptr;  // grows until it has finished the level depth_
+  uint32_t depth_ = 0;
+  BreadthFirst* waiting_ = nullptr;  // stands at a hub
+  uint64_t credit_ = 0;              // the work that the other side may still do instead
+};
+
 struct Meeting {
   uint32_t forward, backward;  // visits
   uint64_t length;
 };
-// Expands both searches, the smaller frontier first, until they meet on a shortest walk of at most `max_length`.
+// Expands both searches until they meet on a shortest walk of at most `max_length`.
 std::optional<Meeting> meet(BreadthFirst* forward, BreadthFirst* backward, uint64_t max_length);
 
 }  // namespace graft::cypher

@@ -59,6 +59,14 @@ uint64_t Distances::estimate(const ProductState& state, uint64_t depth, uint64_t
   return corridor_is_cut_ ? std::min(length, add_lengths(horizon_.value_or(0), 1)) : length;
 }
 
+void Distances::expand_back(const ProductState& state, uint64_t bound, uint64_t max_length,
+                            std::vector<uint64_t>* nodes, std::vector<uint64_t>* relationships) {
+  if (between_ && !horizon_) widen_corridor(bound);
+  if (between_ && (!corridor_is_cut_ || max_length <= horizon_))
+    corridor_.expand_into_visited(&backward_.automaton(), state, nodes, relationships);
+  else backward_.automaton().expand(state, nodes, relationships);
+}
+
 uint64_t Distances::estimate_by_tree(const ProductState& state, uint64_t depth, uint64_t bound) {
   while (true) {
     const uint32_t match = forward_.nearest_match(backward_.automaton(), state);
@@ -73,9 +81,8 @@ void Distances::widen_corridor(uint64_t bound) {
   // The lead over the shortest walk doubles, so that a long detour does not cost a corridor for each of its steps.
   const uint64_t horizon = add_lengths(bound, horizon_.value_or(shortest_) - shortest_);
   horizon_ = horizon;
-  while (!forward_.exhausted() && !backward_.exhausted() &&
-         uint64_t{forward_.next().depth} + backward_.next().depth < horizon)
-    (forward_.frontier() <= backward_.frontier() ? forward_ : backward_).expand_level();
+  BidirectionalSearch search(&forward_, &backward_);
+  while (search.unknown_length() < add_lengths(horizon, 1)) search.expand_next();
   if (forward_.exhausted()) {
     between_ = false;
     return;
@@ -86,7 +93,10 @@ void Distances::widen_corridor(uint64_t bound) {
     const uint32_t match = backward_.nearest_match(forward_.automaton(), visit.state());
     const uint64_t rest = match == BreadthFirst::kNone ? backward_.unknown_distance() : backward_[match].depth;
     if (rest != kUnbounded && visit.depth + rest <= horizon) {
-      corridor_.expand_next();
+      // Near the end, a walk within the horizon can only go on to a node that the backward search has visited.
+      const uint64_t by_other_node = add_lengths(uint64_t{visit.depth} + 1, backward_.unknown_distance());
+      if (by_other_node <= horizon && !backward_.exhausted()) corridor_.expand_next();
+      else corridor_is_cut_ |= corridor_.expand_next_towards(backward_) && !backward_.exhausted();
       continue;
     }
     corridor_is_cut_ |= rest != kUnbounded;

@@ -21,8 +21,9 @@ uint32_t KeptTree::find(graph::NodeId root, graph::NodeId end) {
   const uint64_t before = search.work;
   uint32_t visit = BreadthFirst::kNone;
   while ((visit = tree_.nearest_match(mirrored_, {end, {}})) == BreadthFirst::kNone && !tree_.exhausted() &&
-         search.work - before < credit_ && tree_.size() < most_visits)
-    tree_.expand_next();
+         search.work - before < credit_ && tree_.size() < most_visits) {
+    if (tree_.expand_next(credit_) != 0) break;  // a hub waits until enough credit has been saved
+  }
   credit_ -= std::min(credit_, search.work - before);
   search.excluded = std::move(excluded);
   return visit;

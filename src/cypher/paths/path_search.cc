@@ -124,12 +124,14 @@ void PathSearch::start_between(graph::NodeId to) {
     found_length_ = meeting->length;
     phase_ = Phase::kOnePath;
   } else {
-    start_selecting(to, meeting->length);
+    // If the shortest walk is a match, no longer path is needed, and the search need not list the neighbours of hubs.
+    const bool length_is_known = selection_.count == 1 && local_ && distances_.trace(*meeting, &route_);
+    start_selecting(to, meeting->length, length_is_known ? meeting->length : kUnbounded);
   }
 }
 
-void PathSearch::start_selecting(graph::NodeId to, uint64_t shortest_walk) {
-  back_.start({to, from_, &distances_, std::max(shortest_walk, min_length_), max_length_to(to)});
+void PathSearch::start_selecting(graph::NodeId to, uint64_t shortest_walk, uint64_t longest) {
+  back_.start({to, from_, &distances_, std::max(shortest_walk, min_length_), std::min(longest, max_length_to(to))});
   source_ = &back_;
   given_is_complete_ = true;
   phase_ = Phase::kSelecting;

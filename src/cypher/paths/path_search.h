@@ -38,7 +38,7 @@ class PathSearch {
   bool is_match(const BreadthFirst& tree, uint32_t visit) const;
   bool answer_from(KeptTree* kept, graph::NodeId root, graph::NodeId end);
   void start_between(graph::NodeId to);
-  void start_selecting(graph::NodeId to, uint64_t shortest_walk);
+  void start_selecting(graph::NodeId to, uint64_t shortest_walk, uint64_t longest = kUnbounded);
   uint64_t max_length_to(graph::NodeId to) const;
   std::optional<SearchProgress> next_end();
   std::optional<SearchProgress> next_reached();
