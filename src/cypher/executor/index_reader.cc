@@ -170,7 +170,13 @@ void IndexReader::open_runs() {
 void IndexReader::advance_run(Run run) {
   if (run.cursor->next({&run.id, 1}) == 0) return;
   run.sort_key.clear();
-  for (size_t key = 0; key < seek_.properties.size(); ++key) {
+  for (size_t key = 0;; ++key) {
+    for (const EqualSortKey& equal : seek_.equal_sort_keys) {
+      if (equal.before != key || choices_[equal.key].size() == 1) continue;
+      const bool is_bytes = stored_value_of(equal.key, run.id).type() == ValueType::kBytes;
+      run.sort_key.push_back(is_bytes == (equal.descending == seek_.descending) ? '1' : '0');
+    }
+    if (key == seek_.properties.size()) break;
     const bool sorts = key >= choices_.size() || (seek_.keys[key].kind == SeekKind::kIn && !seek_.merges_list);
     if (sorts) encode_index_key(stored_value_of(key, run.id), &run.sort_key);
   }

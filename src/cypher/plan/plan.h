@@ -173,6 +173,13 @@ struct SeekFallback {
   uint64_t budget = 0;     // entries
   Unindexed unindexed = Unindexed::kNone;
 };
+// A sort key that the seek fixes by an equality. The key still has an order, since a list sorts before the byte array
+// that it equals.
+struct EqualSortKey {
+  size_t key = 0;     // the position in the index
+  size_t before = 0;  // the first key of the index that has less weight in the order
+  bool descending = false;
+};
 // Leading keys of an index: equalities (kEqual, kIn), then at most one range, prefix or existence. A null value matches
 // nothing; a range matches only values that are comparable with its bound.
 struct PlanIndexSeek : PlanNode {  // kNodeIndexSeek, kNodeIndexScan (no keys), kRelationshipIndexSeek
@@ -188,6 +195,7 @@ struct PlanIndexSeek : PlanNode {  // kNodeIndexSeek, kNodeIndexScan (no keys), 
   bool descending = false;  // with `ordered`: the direction
   bool ordered = false;
   bool merges_list = false;  // with `ordered`: the order is that of the keys behind the only kIn, across all its values
+  std::vector<EqualSortKey> equal_sort_keys;  // with `ordered`
   SeekFallback fallback;
   Slot from = kNoSlot, to = kNoSlot;
   bool directed = true;

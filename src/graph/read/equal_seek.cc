@@ -12,10 +12,11 @@ namespace {
 
 class BothFormsCursor final : public NodeCursor {
  public:
-  BothFormsCursor(const GraphView& view, IndexId index, const std::vector<Value>& values) {
+  BothFormsCursor(const GraphView& view, IndexId index, const std::vector<Value>& values, EmptyForms empty) {
     std::vector<List> keys{values};
     for (size_t at = 0; at < values.size(); ++at) {
       const Value other = other_stored_form(values[at]);
+      if (empty == EmptyForms::kDifferent && compare_equal(other, Value::list({})) == 1) continue;
       for (size_t i = 0, known = keys.size(); i < known && !other.is_null(); ++i) {
         WorkMeter::steps(values.size());
         List key = keys[i];
@@ -40,16 +41,15 @@ class BothFormsCursor final : public NodeCursor {
 
 }  // namespace
 
-// An empty byte array and the empty list stay different keys, as in Neo4j's indexes and in earlier releases.
 Value other_stored_form(const Value& value) {
-  if (value.type() == ValueType::kBytes && !value.as_bytes().empty()) {
+  if (value.type() == ValueType::kBytes) {
     WorkMeter::room_for(value.as_bytes().size() * sizeof(Value));
     List numbers;
     numbers.reserve(value.as_bytes().size());
     for (const char byte : value.as_bytes()) numbers.push_back(Value::integer(static_cast<signed char>(byte)));
     return Value::list(std::move(numbers));
   }
-  if (value.type() != ValueType::kList || value.list_size() == 0) return {};
+  if (value.type() != ValueType::kList) return {};
   std::string bytes;
   for (const Value& item : value.items()) {
     if (!item.is_number()) return {};
@@ -60,10 +60,11 @@ Value other_stored_form(const Value& value) {
   return Value::bytes(bytes);
 }
 
-std::unique_ptr<NodeCursor> seek_equal(const GraphView& view, IndexId index, const std::vector<Value>& values) {
+std::unique_ptr<NodeCursor> seek_equal(const GraphView& view, IndexId index, const std::vector<Value>& values,
+                                       EmptyForms empty) {
   if (std::ranges::all_of(values, [](const Value& value) { return other_stored_form(value).is_null(); }))
     return view.index_seek(index, values);
-  return std::make_unique<BothFormsCursor>(view, index, values);
+  return std::make_unique<BothFormsCursor>(view, index, values, empty);
 }
 
 }  // namespace graft::graph

@@ -60,7 +60,7 @@ uint64_t GraphMutations::State::other_with_equal_key(const IndexDefinition& inde
   std::vector<Value> values;
   values.reserve(index.keys.size());
   for (const PropertyKeyId k : index.keys) values.push_back(k == key ? value : writer.property(index.entity, id, k));
-  const std::unique_ptr<NodeCursor> equal = seek_equal(all, index.id, values);
+  const std::unique_ptr<NodeCursor> equal = seek_equal(all, index.id, values, EmptyForms::kDifferent);
   for (uint64_t other = kNoId; equal->next({&other, 1}) > 0;)
     if (other != id) return other;
   return kNoId;

@@ -76,6 +76,8 @@ ServedOrder order_of_seek(const PlanIndexSeek& seek, std::span<const OrderKey> k
       ++out.index_keys;
       pass_constants();
     }
+    if (at < seek.keys.size() && seek.keys[at].kind == SeekKind::kEqual)
+      out.equal_keys.push_back({at, out.index_keys, key.descending});
     ++out.keys;
   }
   return out;

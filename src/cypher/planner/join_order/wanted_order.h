@@ -36,6 +36,7 @@ struct ServedOrder {
   size_t index_keys = 0;  // the number of index keys that are equal in rows which tie on the served keys
   bool descending = false;
   bool merges_list = false;  // as in PlanIndexSeek
+  std::vector<EqualSortKey> equal_keys = {};
 };
 ServedOrder order_of_seek(const PlanIndexSeek& seek, std::span<const OrderKey> keys);
 ServedOrder order_of_node_scan(Slot node, std::span<const OrderKey> keys);

@@ -67,7 +67,10 @@ bool impose_order(const OrderSource& source) {
   };
   if (!is_node_scan(*source.leaf)) {
     auto* seek = static_cast<PlanIndexSeek*>(source.leaf);
-    if (!seek->ordered) seek->merges_list = source.served.merges_list;
+    if (!seek->ordered) {
+      seek->merges_list = source.served.merges_list;
+      seek->equal_sort_keys = source.served.equal_keys;
+    }
     return direct(seek) && seek->merges_list == source.served.merges_list;
   }
   auto* scan = static_cast<PlanNodeScan*>(source.leaf);
