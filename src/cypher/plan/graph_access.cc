@@ -97,8 +97,10 @@ static const GraphAccess& any_access() {
 const GraphAccess& GraphAccess::with_procedures() const { return calls_procedure ? any_access() : *this; }
 
 bool is_row_procedure(const PlanNode& op) {
-  if (op.op != PlanOp::kProcedureCall) return false;
-  const ProcedureInfo& procedure = *static_cast<const PlanProcedureCall&>(op).procedure;
+  return op.op == PlanOp::kProcedureCall && is_row_procedure(*static_cast<const PlanProcedureCall&>(op).procedure);
+}
+
+bool is_row_procedure(const ProcedureInfo& procedure) {
   return procedure.mode == ProcedureMode::kWrite && !procedure.eager && !procedure.runs_batches;
 }
 

@@ -61,6 +61,7 @@ struct GraphAccess {
 
 // Whether the operator calls a writing procedure that runs row by row with neighbouring updates.
 bool is_row_procedure(const PlanNode& op);
+bool is_row_procedure(const ProcedureInfo& procedure);
 
 // Whether the seek looks for one combination of values. Then an entity whose values change leaves its range, and none
 // appears twice.

@@ -104,6 +104,8 @@ struct PlanNode {
 
   // Positions in Plan::index_candidates, or -1: its rows count as scanned for the first, and as kept for the second
   int scans_for = -1, keeps_for = -1;
+  // The operator has to see the changes that a writing procedure above has made for earlier rows.
+  bool before_procedure = false;
   explicit PlanNode(PlanOp o) : op(o) {}
   virtual ~PlanNode() = default;
 };

@@ -142,11 +142,12 @@ bool is_update(const PlanNode& op) {
 // Whether the operator can finish with the graph for one input row before it returns the first result of that row.
 bool fits_in_sequence(const PlanNode& op) {
   return is_row_procedure(op) || op.op == PlanOp::kApply || op.op == PlanOp::kUnwind ||
+         (op.before_procedure && (op.op == PlanOp::kSemiApply || op.op == PlanOp::kAntiSemiApply)) ||
          (has_trait(op, OperatorTraits::kPerRow) &&
           has_trait(op, OperatorTraits::kSideEffects | OperatorTraits::kRowsOnly));
 }
 
-// Maps the first update of each sequence to its last update. `chain` lists the operators from the top down.
+// Maps the first operator of each sequence to its last update. `chain` lists the operators from the top down.
 absl::flat_hash_map<const PlanNode*, const PlanNode*> find_sequences(const std::vector<PlanNode*>& chain) {
   absl::flat_hash_map<const PlanNode*, const PlanNode*> sequences;
   const PlanNode *first = nullptr, *last = nullptr;
@@ -159,6 +160,8 @@ absl::flat_hash_map<const PlanNode*, const PlanNode*> find_sequences(const std::
       first = op;
       if (last == nullptr) last = op;
       has_procedure = has_procedure || calls_row_procedure(*op);
+    } else if (has_procedure && op->before_procedure && op->op != PlanOp::kUnwind) {
+      first = op;
     }
   }
   return sequences;

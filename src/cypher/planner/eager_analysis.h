@@ -4,8 +4,9 @@
 // on in batches, so the operators of several clauses run at the same time. Where one of them could see another's
 // changes too early or too late, an Eager between them lets the lower one finish first.
 // Updates that only overwrite each other get no barrier. As in Neo4j they run row by row, so the last row wins.
-// The same holds for a "sequence": neighbouring updates of which at least one is a procedure that is not eager. Such a
-// procedure may touch anything, so barriers separate the whole sequence from the reads before and after it.
+// The same holds for a "sequence": neighbouring updates of which at least one is a procedure that is not eager, and the
+// reads before them that are marked with PlanNode::before_procedure. Such a procedure may touch anything, so barriers
+// separate the whole sequence from all other reads.
 //
 // This is the last pass over a plan, after every rewrite: it considers the operators that will run, not the clauses
 // they came from, so no rewrite can lose a barrier. See docs/adr/0012-barriers.md.

@@ -2,6 +2,7 @@
 
 // Turns the clauses of an analysed statement into operators, in the order in which they are written.
 
+#include <functional>
 #include <span>
 #include <string>
 #include <utility>
@@ -44,6 +45,14 @@ class PlanBuilder {
   void show(ShowCommand* c, PlanStream* s, const SlotSet& fixed);
   PlanNode* command(Command& c, PlanStream* s, std::vector<std::pair<std::string, Slot>>* columns);
   void note_writes(QueryType type);
+
+  // ---- Clauses before a procedure that writes row by row (plan_procedure_input.cc)
+  // For each clause, whether its rows arrive at such a procedure one at a time.
+  std::vector<bool> find_procedure_inputs(std::span<Clause* const> clauses) const;
+  // Plans the first clause, which is such an input. Returns the number of clauses that it has planned.
+  size_t procedure_input(std::span<Clause* const> clauses, PlanStream* s, const SlotSet& fixed);
+  void matches_before_procedure(std::span<Clause* const> clauses, size_t matches, PlanStream* s, const SlotSet& fixed);
+  void read_for_each_row(PlanStream* s, const std::function<void(PlanStream*)>& plan_read);
 
   // ---- Projections (plan_projection.cc)
   void projection(const ProjectionClause& c, PlanStream* s, const SlotSet& fixed);

@@ -115,11 +115,16 @@ PlanStream PlanBuilder::single_query(const SingleQuery& part, PlanStream s, cons
   const bool outer_between_updates = between_updates_;
   auto updates_left = std::ranges::count_if(part.clauses, may_overwrite);
   const auto all_updates = updates_left;
+  const std::vector<bool> procedure_inputs = find_procedure_inputs(part.clauses);
   for (size_t i = 0; i < part.clauses.size(); ++i) {
     between_updates_ = updates_left > 0 && updates_left < all_updates && s.top != nullptr && has_side_effects(*s.top) &&
                        part.clauses[i]->kind == ClauseKind::kMatch;
     updates_left -= may_overwrite(part.clauses[i]) ? 1 : 0;
     few_rows_wanted_ = before || (i + 1 < part.clauses.size() && limits(*part.clauses[i + 1]));
+    if (procedure_inputs[i]) {
+      i += procedure_input(std::span(part.clauses).subspan(i), &s, fixed) - 1;
+      continue;
+    }
     if (estimates_.fixed_graph() && draft_.uses(Optimisation::kJoinOrder))
       merge_matches(std::span(part.clauses).subspan(i), &draft_);
     if (draft_.uses(Optimisation::kPredicatePushdown))

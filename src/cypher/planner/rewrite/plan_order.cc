@@ -129,7 +129,7 @@ void limit_sort_below(const PlanLimit& limit) {
 
 // Turns an OPTIONAL MATCH of one relationship into an optional expansion, so that no plan runs per row.
 void PlanRewriter::optional_expand(PlanLink* link) {
-  if ((*link)->op != PlanOp::kApply || (*link)->right->op != PlanOp::kOptional) return;
+  if ((*link)->op != PlanOp::kApply || (*link)->right->op != PlanOp::kOptional || (*link)->before_procedure) return;
   const auto& optional = static_cast<const PlanOptional&>(*(*link)->right);
   const PlanNode* inner = optional.left;
   std::vector<Expr*> predicates;

@@ -85,7 +85,7 @@ void PlanRewriter::drop_repeated_labels(PlanNode* apply) {
 // CALL (p) { MATCH (p)-->(q) RETURN q }: the chain continues from the outer rows.
 bool PlanRewriter::unnest(PlanLink* link) {
   PlanNode* apply = *link;
-  if (apply->op != PlanOp::kApply) return false;
+  if (apply->op != PlanOp::kApply || apply->before_procedure) return false;
   PlanLink* bottom = &apply->right;
   while (takes_rows_singly(**bottom)) bottom = &(*bottom)->left;
   if ((*bottom)->op != PlanOp::kArgument) return false;
@@ -124,6 +124,7 @@ void PlanRewriter::choose_semi_join(PlanApply* apply) {
 void PlanRewriter::run_once(PlanLink* link) {
   constexpr double kFewRows = 100'000;  // the most rows that are held instead of being found again
   PlanNode* apply = *link;
+  if (apply->before_procedure) return;
   const bool semi = apply->op == PlanOp::kSemiApply || apply->op == PlanOp::kAntiSemiApply;
   if (!semi &&
       (apply->op != PlanOp::kApply || apply->right->estimated_rows > kFewRows || apply->left->estimated_rows < 2))
