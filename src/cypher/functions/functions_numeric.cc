@@ -126,7 +126,7 @@ void add_numeric_functions(FunctionTable& t) {
       .kernel = round_kernel;
   t.scalar("sign(input :: NUMBER) :: INTEGER", "Numeric", sign, "-1, 0 or 1.").kernel = sign_kernel;
   t.scalar("isNaN(input :: NUMBER) :: BOOLEAN", "Numeric", is_nan, "True for NaN.");
-  t.scalar("rand() :: FLOAT", "Numeric", random, "A random number, 0 <= x < 1.", kVolatile);
+  t.scalar("rand() :: FLOAT", "Numeric", random, "A random number, 0 <= x < 1.", kDrawsRandom);
   t.scalar("e() :: FLOAT", "Logarithmic", e, "The base of natural logarithms.");
   add_real<std::exp>(t, "exp(input :: NUMBER) :: FLOAT", "Logarithmic", "e to the power of the input.");
   add_real<std::log>(t, "log(input :: NUMBER) :: FLOAT", "Logarithmic", "The natural logarithm.");

@@ -233,9 +233,9 @@ void add_scalar_functions(FunctionTable& t) {
   t.scalar("length(input :: PATH) :: INTEGER", "Scalar", length, "How many relationships a path has.");
   t.scalar("timestamp() :: INTEGER", "Scalar", timestamp, "Milliseconds since 1970, the same throughout a statement.",
            kUsesClock);
-  t.scalar("randomUUID() :: STRING", "Scalar", random_uuid, "A random UUID (version 4).", kVolatile);
+  t.scalar("randomUUID() :: STRING", "Scalar", random_uuid, "A random UUID (version 4).", kDrawsRandom);
   t.scalar("uuid(input = random :: STRING | INTEGER, leastSigBits = none :: INTEGER) :: UUID", "Scalar", to_uuid,
-           "A UUID from a text or from its two halves, or a random one.", kVolatile);
+           "A UUID from a text or from its two halves, or a random one.", kDrawsRandom);
   t.scalar("valueType(input :: ANY) :: STRING", "Scalar", value_type, "The most precise Cypher type of a value.", kPure,
            true);
 }

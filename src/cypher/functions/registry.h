@@ -77,10 +77,12 @@ struct FunctionEffects {
   GraphReach reads = GraphReach::kAnything;
   Stability stability = Stability::kNever;
   bool finds_entities = true;  // its result may hold entities that were not in its arguments
+  bool random = false;         // as in Neo4j, an aggregate may not contain such a function
 };
 inline constexpr FunctionEffects kPure{GraphReach::kNothing, Stability::kForever, false},
     kUsesClock{GraphReach::kNothing, Stability::kStatement, false},
     kVolatile{GraphReach::kNothing, Stability::kNever, false},
+    kDrawsRandom{GraphReach::kNothing, Stability::kNever, false, true},
     kReadsIdentity{GraphReach::kIdentity, Stability::kStatement, false},
     kFindsEnd{GraphReach::kIdentity, Stability::kStatement, true},
     kReadsLabels{GraphReach::kLabels, Stability::kStatement, false},

@@ -9,25 +9,30 @@
 namespace graft::cypher {
 namespace {
 
-bool has_deterministic_names(const LabelExpr* labels, Functions among) {
+bool has_deterministic_names(const LabelExpr* labels) {
   if (labels == nullptr) return true;
-  return (labels->dynamic == nullptr || is_deterministic(*labels->dynamic, among)) &&
-         std::ranges::all_of(labels->children,
-                             [&](const LabelExpr* child) { return has_deterministic_names(child, among); });
+  return (labels->dynamic == nullptr || is_deterministic(*labels->dynamic)) &&
+         std::ranges::all_of(labels->children, [&](const LabelExpr* child) { return has_deterministic_names(child); });
 }
 
 }  // namespace
 
-bool is_deterministic(const Expr& e, Functions among) {
+bool is_deterministic(const Expr& e) {
   const FunctionInfo* function = e.kind == ExprKind::kFunction ? e.function : nullptr;
-  const bool counts = function != nullptr && (among == Functions::kAll || function->built_in);
-  if (counts && function->effects.stability == Stability::kNever) return false;
+  if (function != nullptr && function->effects.stability == Stability::kNever) return false;
   if (e.kind == ExprKind::kRecheck) return true;  // only deterministic predicates defer their errors
   if (e.plan != nullptr) return is_deterministic(*e.plan);
-  if (among == Functions::kAll && (e.pattern != nullptr || e.query != nullptr)) return !has_volatile_call(&e);
-  return has_deterministic_names(e.labels, among) && std::ranges::all_of(e.children, [&](const Expr* child) {
-           return child == nullptr || is_deterministic(*child, among);
+  if (e.pattern != nullptr || e.query != nullptr) return !has_volatile_call(&e);
+  return has_deterministic_names(e.labels) && std::ranges::all_of(e.children, [&](const Expr* child) {
+           return child == nullptr || is_deterministic(*child);
          });
+}
+
+bool draws_random_value(const Expr& e) {
+  if (e.pattern != nullptr || e.query != nullptr) return false;
+  if (e.kind == ExprKind::kFunction && e.function != nullptr && e.function->effects.random) return true;
+  return std::ranges::any_of(e.children,
+                             [](const Expr* child) { return child != nullptr && draws_random_value(*child); });
 }
 
 bool has_deterministic_expressions(const PlanNode& node) {

@@ -1,4 +1,5 @@
-// Procedures that list labels, relationship types and property keys.
+// Procedures that list or create the names of labels, relationship types and property keys.
+#include "cypher/functions/entities.h"
 #include "cypher/procedures/builtin.h"
 
 namespace graft::cypher {
@@ -21,6 +22,21 @@ std::vector<Row> names_in_use(const ProcedureCall& call, EntityKind entity) {
 }
 
 void add_token_procedures(ProcedureRegistry& registry) {
+  const auto add_creating = [&](const char* name, const char* input, LateToken::Kind kind, const char* description) {
+    registry.add({.name = name,
+                  .inputs = {{input, "STRING", {}}},
+                  .mode = ProcedureMode::kWrite,
+                  .description = description,
+                  .call = [kind](const ProcedureCall& call) {
+                    if (call.arguments[0].is_null()) throw_type("String", call.arguments[0]);
+                    LateToken(kind, std::string(call.arguments[0].as_string())).make(call.query);
+                    return make_rows({});
+                  }});
+  };
+  add_creating("db.createRelationshipType", "newRelationshipType", LateToken::kType,
+               "Creates a relationship type, for users who may not create names.");
+  add_creating("db.createProperty", "newProperty", LateToken::kPropertyKey,
+               "Creates a property key, for users who may not create names.");
   registry.add_reading("db.labels", {}, {{"label", "STRING"}}, "The labels in use.",
                        [](const ProcedureCall& call) { return make_rows(names_in_use(call, EntityKind::kNode)); });
   registry.add_reading(

@@ -385,7 +385,7 @@ Type Analyzer::aggregation(Expr* e, const Scope& scope, const Context& context) 
   TypeMask elements = kAnyMask;
   for (size_t i = 0; i < e->children.size(); ++i) {
     const Type type = expression(e->children[i], scope, inner);
-    if (!is_deterministic(*e->children[i], Functions::kBuiltIn))  // Neo4j applies the rule to its own functions only
+    if (draws_random_value(*e->children[i]))
       fail("Can't use non-deterministic (random) functions inside of aggregate functions", e->children[i]->position);
     if (i < e->function->argument_types.size()) require(type, e->function->argument_types[i], e->children[i]);
     if (i == 0) elements = type.mask;
