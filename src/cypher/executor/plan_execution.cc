@@ -18,7 +18,7 @@ using graph::Value;
 
 namespace {
 
-// The plans inside expressions are not shown, so their work counts for the operator that evaluates them.
+// The work of a plan that is not shown counts for the operator that runs the plan.
 class SubqueryWork {
  public:
   explicit SubqueryWork(Executor& executor) : executor_(executor) { mark_shown(executor.plan().root); }
@@ -30,8 +30,8 @@ class SubqueryWork {
 
  private:
   void mark_shown(const PlanNode* top) {
-    for (const PlanNode* n = top; n != nullptr; n = n->left) {
-      counted_.insert(n);
+    for (const PlanNode* n = top; n != nullptr && counted_.insert(n).second; n = n->left) {
+      for (const PlanNode* subquery : shown_subqueries(*n)) mark_shown(subquery);
       mark_shown(n->right);
     }
   }

@@ -1,12 +1,14 @@
 #include "cypher/plan/describe.h"
 
 #include <cmath>
+#include <set>
 
 #include "base/utf8.h"
 #include "cypher/plan/key_lookup.h"
 #include "cypher/plan/multiway_join.h"
 #include "cypher/plan/operator_traits.h"
 #include "cypher/plan/path_search.h"
+#include "cypher/plan/plan_slots.h"
 
 namespace graft::cypher {
 namespace {
@@ -33,13 +35,30 @@ class Describer {
       if (!slot.anonymous) d.identifiers.push_back(spend(slot.name));
     }
     if (add_runtime_) add_runtime_(node, &d);
-    for (const PlanNode* child : {node.left, node.right}) {
-      if (child != nullptr) d.children.push_back(describe(*child));
-    }
+    shown_.insert(&node);
+    if (node.left != nullptr) d.children.push_back(describe(*node.left));
+    std::vector<const PlanNode*> others = shown_subqueries(node);
+    std::erase_if(others, [&](const PlanNode* plan) { return !shown_.insert(plan).second; });
+    if (node.right != nullptr) others.insert(others.begin(), node.right);
+    if (!others.empty()) d.children.push_back(describe_all(others));
     return d;
   }
 
  private:
+  // Neo4j's tools draw at most two children of an operator, so several plans are shown as a binary tree.
+  PlanDescription describe_all(std::span<const PlanNode* const> plans) {
+    if (plans.size() == 1) return describe(*plans[0]);
+    PlanDescription d;
+    d.operator_name = "Subqueries";
+    if (add_runtime_) add_runtime_(*plan_.root, &d);  // for the names of the counters
+    for (auto& counter : d.arguments) counter.second = Value::integer(0);
+    d.arguments.emplace_back("Id", Value::integer(plan_.node_count + groups_++));
+    if (with_estimates_) d.arguments.emplace_back("EstimatedRows", Value::floating(0));
+    d.children.push_back(describe_all(plans.first(plans.size() / 2)));
+    d.children.push_back(describe_all(plans.subspan(plans.size() / 2)));
+    return d;
+  }
+
   // The io role sends a description in one go, and each of a thousand operators may have a thousand identifiers.
   static constexpr size_t kMaxBytes = 4 << 20, kBytesPerText = 32;
 
@@ -84,6 +103,8 @@ class Describer {
   }
 
   const Plan& plan_;
+  std::set<const PlanNode*> shown_;  // expressions may share a plan
+  int groups_ = 0;
   const bool with_estimates_;
   const std::function<void(const PlanNode&, PlanDescription*)>& add_runtime_;
   size_t bytes_left_ = kMaxBytes;  // for details and identifiers
@@ -379,6 +400,21 @@ std::string Describer::details(const PlanNode& node) const {
 }
 
 }  // namespace
+
+std::vector<const PlanNode*> shown_subqueries(const PlanNode& node) {
+  std::vector<const PlanNode*> plans;
+  std::set<const Expr*> seen;
+  const std::function<void(const Expr*)> visit = [&](const Expr* e) {
+    if (e == nullptr || e->kind == ExprKind::kRecheck) return;
+    if (e->plan != nullptr) {
+      if (plain_degree(*e) == nullptr) plans.push_back(e->plan);
+    } else if (!e->children.empty() && seen.insert(e).second) {
+      for (const Expr* child : e->children) visit(child);
+    }
+  };
+  each_expression(node, visit);
+  return plans;
+}
 
 PlanDescription describe_plan(const Plan& plan, bool with_estimates,
                               const std::function<void(const PlanNode&, PlanDescription*)>& add_runtime) {

@@ -19,4 +19,8 @@ PlanDescription describe_plan(const Plan& plan, bool with_estimates,
 // their name from `slots`.
 std::string to_text(const Expr& expression, std::span<const SlotInfo> slots = {});
 
+// The plans within the operator's expressions that a description shows. A count that is read from a degree runs no
+// plan.
+std::vector<const PlanNode*> shown_subqueries(const PlanNode& node);
+
 }  // namespace graft::cypher
