@@ -257,6 +257,25 @@ Ranks page_rank(Workers& workers, const Graph& graph, const Graph& incoming, con
                                                              : rank_by_increments(workers, incoming, degree, options);
 }
 
+HitsScores hits(Workers& workers, const Graph& graph, const Graph& incoming, int64_t iterations) {
+  const auto update = [&](const Graph& links, const std::vector<double>& from, std::vector<double>& to) {
+    workers.for_chunks(links.nodes(), kChunkNodes, [&](const Chunk& chunk) {
+      pull_shares(links, chunk, from, [&](Node v, double sum) { to[v] = sum; });
+    });
+    WorkMeter::steps(1 + to.size());
+    const double length = std::sqrt(std::inner_product(to.begin(), to.end(), to.begin(), 0.0));
+    if (length == 0) return;
+    for (double& score : to) score /= length;
+  };
+  HitsScores scores{filled<double>(graph.nodes(), 1), filled<double>(graph.nodes(), 1)};
+  for (int64_t done = 0; done < iterations; ++done) {
+    update(incoming, scores.hubs, scores.authorities);
+    update(graph, scores.authorities, scores.hubs);
+    workers.progress(static_cast<double>(done + 1) / static_cast<double>(iterations));
+  }
+  return scores;
+}
+
 std::vector<double> betweenness(Workers& workers, const Graph& graph, std::span<const Node> sources) {
   constexpr Node kSources = 8;
   std::vector<double> scores = filled<double>(graph.nodes());

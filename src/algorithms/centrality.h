@@ -40,6 +40,12 @@ Ranks page_rank(Workers& workers, const Graph& graph, const Graph& incoming, con
 // by the total weight of its source node. Uses only the options `iterations`, `tolerance` and `sources`.
 Ranks eigenvector(Workers& workers, const Graph& graph, const Graph& incoming, const PageRankOptions& options);
 
+// Hubs and authorities (Kleinberg 1999). Each vector of scores has length 1, or is 0 if there are no relationships.
+struct HitsScores {
+  std::vector<double> authorities, hubs;
+};
+HitsScores hits(Workers& workers, const Graph& graph, const Graph& incoming, int64_t iterations);
+
 // Brandes 2001, over the shortest paths that start at `sources`. Parallel relationships are different paths. In an
 // undirected graph each path counts from both its ends.
 std::vector<double> betweenness(Workers& workers, const Graph& graph, std::span<const Node> sources);

@@ -32,7 +32,8 @@ struct Outcome {
   std::function<graph::Map()> summary;  // null if the algorithm has no summary
   // The results of an algorithm of the kind kNodeValues.
   std::shared_ptr<Column> values;
-  std::vector<bool> omitted;  // marks the nodes without a result; may be empty
+  std::vector<std::shared_ptr<Column>> further_values;  // for all of Computation::properties but the first
+  std::vector<bool> omitted;                            // marks the nodes without a result; may be empty
   std::string seed_property;  // a write to this property skips the nodes whose value is unchanged
 };
 
@@ -49,6 +50,8 @@ struct Input {
 struct Computation {
   std::function<Outcome(const Input&)> run;
   uint64_t bytes_per_node = 16, bytes_per_relationship = 0;  // estimates of the working memory with one thread
+  // The names of the node values, if there are several. mutateProperty or writeProperty is then an optional suffix.
+  Names properties = {};
 };
 
 struct Algorithm {

@@ -38,6 +38,34 @@ Computation configure_rank(Config& config, Rank kind) {
   return {run, 40, 4};
 }
 
+Computation configure_hits(Config& config) {
+  constexpr int64_t kStepsPerIteration = 4;  // GDS reports the supersteps of its Pregel program as ranIterations
+  const int64_t iterations = config.integer("hitsIterations", 20, 1);
+  config.choice("partitioning", {"AUTO", "RANGE", "DEGREE"});  // only a hint
+  Names names{"auth", "hub"};
+  for (std::string& name : names) {
+    const std::string key = name + "Property";
+    if (std::string given = config.text(key); !given.empty()) name = std::move(given);
+    config.note(key, Value::string(name));
+  }
+  if (names[0] == names[1]) refuse("authProperty and hubProperty must be different.");
+  const auto run = [iterations, names](const Input& in) {
+    algorithms::HitsScores scores = algorithms::hits(in.workers, in.outgoing(), in.incoming(), iterations);
+    Outcome outcome = node_values(Column::of(std::move(scores.authorities)), [iterations] {
+      return graph::Map{{"ranIterations", Value::integer(kStepsPerIteration * iterations)},
+                        {"didConverge", Value::boolean(false)}};
+    });
+    const auto hubs = std::make_shared<Column>(Column::of(std::move(scores.hubs)));
+    outcome.further_values = {hubs};
+    outcome.rows = rows_for(algorithms::all_nodes(in.selection.nodes()), [&selection = in.selection, names,
+                                                                          authorities = outcome.values, hubs](Node v) {
+      return Row{selection.id(v), Value::map({{names[0], value_at(*authorities, v)}, {names[1], value_at(*hubs, v)}})};
+    });
+    return outcome;
+  };
+  return {run, 28, 4, names};
+}
+
 Computation configure_degree(Config& config) {
   const auto orientation = static_cast<Orientation>(config.choice("orientation", orientation_names()));
   return {[orientation](const Input& in) {
@@ -101,6 +129,12 @@ std::vector<Algorithm> centrality_algorithms() {
       scores(
           "eigenvector", "Each node's entry in the leading eigenvector of the graph.", Weights::kNegativeAsZero,
           [](Config& config) { return configure_rank(config, Rank::kEigenvector); }, true),
+      {.name = "hits",
+       .description = "Each node's scores as an authority and as a hub.",
+       .stream = "nodeId, values :: MAP",
+       .summary = "ranIterations, didConverge :: BOOLEAN",
+       .without = {"postProcessingMillis"},
+       .configure = configure_hits},
       scores("degree", "The number or weight of each node's relationships.", Weights::kNegativeAsZero,
              configure_degree),
       scores("betweenness", "How many shortest paths pass through each node.", Weights::kNotNegative,

@@ -41,8 +41,12 @@ struct Request {
   void read_target(Results results, Mode mode, bool mandatory) {
     const std::string prefix(kModeNames[static_cast<size_t>(mode)]);
     if (results != Results::kNodeValues) type = config.text(prefix + "RelationshipType", mandatory);
-    if (results == Results::kNodeValues || results == Results::kSimilarities || results == Results::kTree)
+    if (!computation.properties.empty()) {
+      const std::string suffix = config.text(prefix + "Property");
+      for (const std::string& name : computation.properties) keys.push_back(name + suffix);
+    } else if (results == Results::kNodeValues || results == Results::kSimilarities || results == Results::kTree) {
       keys.push_back(config.text(prefix + "Property", mandatory));
+    }
     if (results == Results::kPaths) keys.emplace_back("totalCost");
     if (mode != Mode::kWrite) return;
     config.integer("writeConcurrency", 4, 1);
@@ -83,12 +87,15 @@ std::shared_ptr<Selection> select_input(const Call& call, const Request& request
 }
 
 RowSource node_rows(const Selection& selection, const Outcome& outcome) {
-  return [&selection, values = outcome.values, omitted = outcome.omitted, v = Node{0}](Row* row) mutable {
+  return [&selection, values = outcome.values, further = outcome.further_values, omitted = outcome.omitted,
+          v = Node{0}](Row* row) mutable {
     while (v < omitted.size() && omitted[v]) ++v;
     if (v == selection.nodes()) return false;
     row->resize(2);
     (*row)[0] = selection.id(v);
-    (*row)[1] = value_at(*values, v++);
+    (*row)[1] = value_at(*values, v);
+    for (const auto& column : further) row->push_back(value_at(*column, v));
+    ++v;
     return true;
   };
 }
@@ -126,16 +133,21 @@ uint64_t mutate(const Call& call, const Algorithm& algorithm, const Request& req
                 Outcome* outcome) {
   const Projection& base = selection.projection();
   if (algorithm.results == Results::kNodeValues) {
-    const NodeProperty property{
-        request.keys[0],
-        std::make_shared<const Column>(selection.for_projection(std::move(*outcome->values), outcome->omitted)),
-        selection.labels()};
+    GRAFT_CHECK(request.keys.size() == 1 + outcome->further_values.size());
+    std::vector<NodeProperty> properties;
+    for (size_t k = 0; k < request.keys.size(); ++k) {
+      Column& values = k == 0 ? *outcome->values : *outcome->further_values[k - 1];
+      properties.push_back(
+          {request.keys[k],
+           std::make_shared<const Column>(selection.for_projection(std::move(values), outcome->omitted)),
+           selection.labels()});
+    }
     Projections(call.query).update(call.graph_name(), base, [&](Projection* projection) {
-      projection->require_new_property(property.name);
-      projection->properties.push_back(property);
+      for (const NodeProperty& property : properties) projection->require_new_property(property.name);
+      projection->properties.insert(projection->properties.end(), properties.begin(), properties.end());
     });
-    return selection.nodes() -
-           static_cast<uint64_t>(std::count(outcome->omitted.begin(), outcome->omitted.end(), true));
+    const auto omitted = static_cast<uint64_t>(std::count(outcome->omitted.begin(), outcome->omitted.end(), true));
+    return properties.size() * (selection.nodes() - omitted);
   }
   algorithms::EdgeList edges;
   edges.columns.resize(request.keys.size());

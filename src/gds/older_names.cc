@@ -21,6 +21,7 @@ constexpr OlderName kOlderNames[] = {
     {"alpha.conductance", "conductance"},
     {"alpha.graph.nodeLabel", "graph.nodeLabel"},
     {"alpha.graph.sample.rwr", "graph.sample.rwr"},
+    {"alpha.hits", "hits"},
     {"alpha.knn.filtered", "knn.filtered"},
     {"alpha.modularity", "modularity"},
     {"alpha.nodeSimilarity.filtered", "nodeSimilarity.filtered"},
