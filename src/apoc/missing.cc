@@ -30,7 +30,7 @@ constexpr std::pair<std::string_view, std::string_view> kInsteadOfApoc[] = {
     {"export.", "the program lgraph_export"},
     {"import.", "LOAD CSV, or the program lgraph_import"},
     {"load.arrow", "a Parquet file and the program lgraph_import"},
-    {"load.csv", "LOAD CSV WITH HEADERS FROM url AS row"},
+    {"load.csvParams", "apoc.load.csv(url, config), which sends no headers and no payload"},
     {"math.round", "round(number, precision, mode)"},
     {"meta.isType", "value IS :: TYPE"},
     {"meta.type", "valueType(value), or apoc.meta.cypher.type(value)"},

@@ -18,6 +18,10 @@ bool is_gzip(std::string_view method) {
   return method == "GZIP";
 }
 
+std::string source_url(std::string_view name) {
+  return (name.find(':') == std::string_view::npos ? "file:///" : "") + std::string(name);
+}
+
 std::string decompressed(QueryContext& context, std::string_view bytes, std::string_view method) {
   context.room_for(bytes.size());
   if (method == "NONE") return std::string(bytes);
@@ -96,8 +100,8 @@ std::string read_source(QueryContext& context, const std::string& reader, const 
   const std::string method = config.text("compression", "NONE");
   if (source.type() == ValueType::kBytes) return decompressed(context, source.as_bytes(), method);
   if (source.type() != ValueType::kString) throw_type("String or ByteArray", source);
-  std::string url(source.as_string()), text;
-  if (url.find(':') == std::string::npos) url = "file:///" + url;
+  const std::string url = source_url(source.as_string());
+  std::string text;
   const auto checked = [&](auto result) {
     if (result.ok()) return std::move(result).value();
     throw_error(ErrorCode::kExternalResource,
@@ -111,6 +115,14 @@ std::string read_source(QueryContext& context, const std::string& reader, const 
   }
   if (method == "NONE" || is_gzip(method)) return text;  // InputFile recognises gzip by itself
   return decompressed(context, text, method);
+}
+
+std::unique_ptr<env::File> open_source(QueryContext& context, const std::string& reader, const Value& source,
+                                       const ApocConfig& config) {
+  const std::string method = config.text("compression", "NONE");
+  if (source.type() == ValueType::kString && (method == "NONE" || is_gzip(method)))
+    return open_import(context, reader, source_url(source.as_string())).file;
+  return file_in_memory(read_source(context, reader, source, config));
 }
 
 bool is_ignored(const QueryError& error, const ApocConfig& config) {

@@ -3,6 +3,7 @@
 // Reads, compresses and decompresses the contents of files, within the statement's limits. Throws QueryError.
 
 #include "apoc/procedures/definition.h"
+#include "env/file.h"
 
 namespace graft::cypher::apoc {
 
@@ -16,6 +17,9 @@ inline constexpr const char* kProgressColumns =
 // `reader` is the procedure's name, for error messages.
 std::string read_source(QueryContext& context, const std::string& reader, const Value& source,
                         const ApocConfig& config);
+// Like read_source(), but returns a file for env::InputFile, and reads nothing ahead where that is possible.
+std::unique_ptr<env::File> open_source(QueryContext& context, const std::string& reader, const Value& source,
+                                       const ApocConfig& config);
 // Whether the option failOnError: false hides this error.
 bool is_ignored(const QueryError& error, const ApocConfig& config);
 

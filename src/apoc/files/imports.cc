@@ -5,6 +5,7 @@
 #include <map>
 
 #include "apoc/files/contents.h"
+#include "apoc/files/field_types.h"
 #include "apoc/files/xpath.h"
 #include "apoc/functions/json_value.h"
 #include "base/user_text.h"
@@ -14,58 +15,6 @@
 
 namespace graft::cypher::apoc {
 namespace {
-
-// Converts a value, or each item of a list, to the type that the file names. An unknown type name leaves the value
-// unchanged. `system` is the default coordinate system or time zone.
-Value converted(QueryContext& context, const Value& value, const std::string& type, const std::string& system = "") {
-  static const std::map<std::string, std::string_view> kFunctions = {{"int", "toInteger"},
-                                                                     {"integer", "toInteger"},
-                                                                     {"long", "toInteger"},
-                                                                     {"short", "toInteger"},
-                                                                     {"byte", "toInteger"},
-                                                                     {"float", "toFloat"},
-                                                                     {"double", "toFloat"},
-                                                                     {"boolean", "toBoolean"},
-                                                                     {"date", "date"},
-                                                                     {"localdate", "date"},
-                                                                     {"time", "time"},
-                                                                     {"offsettime", "time"},
-                                                                     {"localtime", "localtime"},
-                                                                     {"datetime", "datetime"},
-                                                                     {"zoneddatetime", "datetime"},
-                                                                     {"localdatetime", "localdatetime"},
-                                                                     {"duration", "duration"},
-                                                                     {"point", "point"}};
-  const auto function = kFunctions.find(to_lower(type));
-  if (function == kFunctions.end() || value.is_null()) return value;
-  if (value.type() == ValueType::kList) {
-    List items;
-    for (const Value& item : value.items()) push(context, converted(context, item, type, system), &items);
-    return any_null(items) ? Value() : Value::list(items);
-  }
-  if (function->second == "point") {
-    const Value given = map_of(context, parsed_if_text(context, value));
-    Map fields = given.as_map();
-    if (!fields.empty() && !system.empty() && given.find("crs") == nullptr)
-      fields.emplace_back("crs", Value::string(system));
-    std::erase_if(fields, [](const auto& field) { return field.second.is_null(); });
-    return fields.empty() ? Value() : call_function(context, "point", {Value::map(fields)});
-  }
-  const Value text = Value::string(trim(java_text(context, value), TrimSide::kBoth));
-  if (text.as_string().empty()) return {};
-  if (function->second == "toBoolean") return Value::boolean(ApocConfig(Value::map({{"", text}})).flag("", false));
-  static const RE2 zoned(R"(:.*[-+Z\[])");
-  if (const std::string name(function->second); !system.empty() && (name == "time" || name == "datetime") &&
-                                                !RE2::PartialMatch(std::string(text.as_string()), zoned))
-    return call_function(
-        context, name,
-        {Value::map({{name, converted(context, text, "local" + name)}, {"timezone", Value::string(system)}})});
-  Value result = call_function(context, function->second, {text});
-  if (result.is_null())
-    throw_error(ErrorCode::kArgument,
-                fmt::format("'{}' is not of the type {}", abbreviated(text.as_string(), 100), type));
-  return result;
-}
 
 // Creates and counts the entities of an import, and remembers the nodes by the ids that the files give them.
 class GraphImport {

@@ -2,6 +2,7 @@
 #include <algorithm>
 
 #include "apoc/files/contents.h"
+#include "apoc/files/load_csv.h"
 #include "apoc/functions/json_value.h"
 
 namespace graft::cypher {
@@ -69,6 +70,7 @@ std::unique_ptr<ProcedureRows> load_json_params(const ProcedureCall& call) {
 }  // namespace
 
 void add_apoc_load_procedures(ProcedureRegistry& r) {
+  apoc::add_load_csv_procedure(r);
   const ProcedureInput path{"path", "STRING?", Value::string("")}, config{"config", "MAP", Value::map({})};
   r.add({.name = "apoc.load.json",
          .inputs = {{"urlOrKeyOrBinary", "ANY", {}}, path, config},

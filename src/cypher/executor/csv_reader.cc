@@ -13,29 +13,32 @@ constexpr size_t kChunkBytes = size_t{256} << 10;
 constexpr size_t kMaxFields = 1'000'000;
 
 template <class T>
-T csv_result(Result<T> result) {
-  if (!result.ok()) throw_error(ErrorCode::kExternalResource, "LOAD CSV: " + result.error().message);
+T csv_result(const CsvDialect& dialect, Result<T> result) {
+  if (!result.ok())
+    throw_error(ErrorCode::kExternalResource, std::string(dialect.reader) + ": " + result.error().message);
   return std::move(result).value();
 }
 
 }  // namespace
 
-CsvReader::CsvReader(std::unique_ptr<env::File> file, std::string name, std::string delimiter)
-    : file_(csv_result(env::InputFile::open(std::move(file), std::move(name)))), delimiter_(std::move(delimiter)) {
-  more_ = csv_result(file_->read_start_of_text(kChunkBytes, &buffer_));
+CsvReader::CsvReader(std::unique_ptr<env::File> file, std::string name, std::string delimiter, CsvDialect dialect)
+    : file_(csv_result(dialect, env::InputFile::open(std::move(file), std::move(name)))),
+      delimiter_(std::move(delimiter)),
+      dialect_(dialect) {
+  more_ = csv_result(dialect_, file_->read_start_of_text(kChunkBytes, &buffer_));
   WorkMeter::steps(buffer_.size());
 }
 
 void CsvReader::fail(const std::string& what, uint64_t line) const {
   throw_error(ErrorCode::kExternalResource,
-              "LOAD CSV: " + file_->name() + ", line " + std::to_string(line) + ": " + what);
+              std::string(dialect_.reader) + ": " + file_->name() + ", line " + std::to_string(line) + ": " + what);
 }
 
 void CsvReader::fill() {
   WorkMeter::steps(kChunkBytes);
   buffer_.erase(0, position_);
   position_ = 0;
-  more_ = csv_result(file_->read(kChunkBytes, &buffer_));
+  more_ = csv_result(dialect_, file_->read(kChunkBytes, &buffer_));
 }
 
 int CsvReader::peek() {
@@ -77,7 +80,7 @@ void CsvReader::add(std::string* text, int c) const {
 bool CsvReader::next_row(std::vector<graph::Value>* fields) {
   fields->clear();
   if (!skip_blank_lines()) return false;
-  const bool is_unquoted_first_row = row_line_ == 0 && peek() != '"';
+  const bool is_unquoted_first_row = row_line_ == 0 && peek() != dialect_.quote;
   row_line_ = line_;
   bool more = true;
   while (more) {
@@ -119,7 +122,7 @@ bool CsvReader::next_record(graph::Value* record) {
 bool CsvReader::read_field(graph::Value* field) {
   const uint64_t begun = line_;
   std::string text;
-  const bool quoted = peek() == '"';
+  const bool quoted = peek() == dialect_.quote;
   if (quoted) {
     take();
     read_quoted(&text);
@@ -135,12 +138,19 @@ bool CsvReader::read_field(graph::Value* field) {
           "inside it",
           line_);
     }
-    add(&text, c);
+    add(&text, dialect_.escapes_anywhere && is_escape(c) ? take() : c);
   }
   if (valid_utf8_bytes(text) != text.size())
     fail("'" + escape_controls(abbreviated(text, 80)) + "' is not UTF-8: save the file as UTF-8", begun);
   if (quoted || !text.empty()) *field = graph::Value::string(text);
   return more;
+}
+
+// Whether `c`, which has just been taken, makes the next character an ordinary one.
+bool CsvReader::is_escape(int c) {
+  if (c != dialect_.escape) return false;
+  const int next = peek();
+  return dialect_.escapes_anywhere ? next != kEnd && next != '\n' && next != '\r' : next == dialect_.quote || next == c;
 }
 
 void CsvReader::read_quoted(std::string* text) {
@@ -150,10 +160,10 @@ void CsvReader::read_quoted(std::string* text) {
     int c = take();
     if (c == kEnd) fail("the quote that opens a field here is never closed", begun);
     if (windows && c == '\n') add(text, '\r');
-    if (c == '"') {
-      if (peek() != '"') return;
+    if (c == dialect_.quote) {
+      if (peek() != dialect_.quote) return;
       take();
-    } else if (c == '\\' && (peek() == '"' || peek() == '\\')) {
+    } else if (is_escape(c)) {
       c = take();
     }
     add(text, c);

@@ -14,12 +14,20 @@
 
 namespace graft::cypher {
 
+// The defaults are those of LOAD CSV.
+struct CsvDialect {
+  static constexpr int kNoCharacter = 256;
+  std::string_view reader = "LOAD CSV";  // a literal, for messages
+  int quote = '"', escape = '\\';
+  bool escapes_anywhere = false;  // the escape character also works outside quotes, and before any character
+};
+
 class CsvReader {
  public:
   static constexpr size_t kMaxFieldBytes = size_t{16} << 20;
 
   // name: for messages. delimiter: one character.
-  CsvReader(std::unique_ptr<env::File> file, std::string name, std::string delimiter);
+  CsvReader(std::unique_ptr<env::File> file, std::string name, std::string delimiter, CsvDialect dialect = {});
 
   // False at the end. Strings and nulls.
   bool next_row(std::vector<graph::Value>* fields);
@@ -41,12 +49,14 @@ class CsvReader {
   bool skip_blank_lines();
   // True: the row has another field.
   bool read_field(graph::Value* field);
+  bool is_escape(int c);
   void read_quoted(std::string* text);
   void add(std::string* text, int c) const;
   [[noreturn]] void fail(const std::string& what, uint64_t line) const;
 
   std::unique_ptr<env::InputFile> file_;
   const std::string delimiter_;
+  const CsvDialect dialect_;
   bool more_ = true;  // of the file, after buffer_
   char unused_delimiter_ = 0;
   std::string buffer_;

@@ -154,6 +154,10 @@ ImportFile download(QueryContext& context, const std::string& url) {
 
 }  // namespace
 
+std::unique_ptr<env::File> file_in_memory(std::string bytes) {
+  return std::make_unique<DownloadedFile>(std::make_shared<const std::string>(std::move(bytes)));
+}
+
 ImportFile open_import(QueryContext& context, const std::string& reader, const std::string& url) {
   const graph::AccessRights* rights = context.options().procedure_context.rights;
   if (rights != nullptr && !rights->allows(graph::PrivilegeAction::kLoad))

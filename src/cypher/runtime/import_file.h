@@ -22,4 +22,6 @@ struct ImportFile {
 // directory (through .. or a symbolic link), the file is missing, or the download fails.
 ImportFile open_import(QueryContext& context, const std::string& reader, const std::string& url);
 
+std::unique_ptr<env::File> file_in_memory(std::string bytes);  // can only be read
+
 }  // namespace graft::cypher
