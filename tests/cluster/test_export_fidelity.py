@@ -89,6 +89,11 @@ def test_an_export_tells_of_data_that_would_be_misread(run):
     assert "formula" not in warnings("CALL apoc.export.csv.query('RETURN -1.5 AS x', null)")
     with pytest.raises(neo4j.exceptions.ClientError, match="set arrayDelim"):
         run("CALL apoc.export.csv.all('lists.csv', {bulkImport: true})").consume()
+    assert "another type" in warnings("CALL apoc.export.graphml.all(null)")
+    for value, is_lost in (("[1.5]", False), ("date()", True), ("[point({x: 1, y: 2})]", True)):
+        run(f"MATCH (n:A) SET n.v = {value}")
+        for kind in ("json", "graphml"):
+            assert ("another type" in warnings(f"CALL apoc.export.{kind}.all(null, {{useTypes: true}})")) == is_lost
 
 
 def test_arrow_keeps_times_and_labels(run):
@@ -110,3 +115,15 @@ def test_a_file_may_be_larger_than_the_statements_memory(driver):
         for kind in ("csv", "json", "graphml", "cypher", "arrow"):
             done = session.run(f"CALL apoc.export.{kind}.all('large', {{compression: 'DEFLATE'}})").single()
             assert (done["nodes"], done["relationships"]) == (40_000, 20_000)
+
+
+def test_a_result_may_be_larger_than_the_statements_memory(driver, folder):
+    rows = "UNWIND range(1, 30000) AS i RETURN CASE i WHEN 30000 THEN 'last' ELSE i END AS i, $s + i AS s"
+    driver.execute_query("CREATE DATABASE small OPTIONS {queryMemory: '8MB'}")
+    with driver.session(database="small") as session:
+        for kind in ("csv", "json", "arrow"):
+            export = f"CALL apoc.export.{kind}.query({'$file, $rows' if kind == 'arrow' else '$rows, $file'}, $options)"
+            session.run(export, file=f"rows.{kind}", rows=rows, options={"params": {"s": "x" * 400}}).consume()
+        assert session.run("CALL apoc.load.csv('rows.csv') YIELD map RETURN count(map.s)").single()[0] == 30_000
+    column = pyarrow.ipc.open_file(folder / "rows.arrow").read_all()["i"]
+    assert column.to_pylist() == [*map(str, range(1, 30_000)), "last"]

@@ -5,6 +5,7 @@
 #include "apoc/files/contents.h"
 #include "apoc/files/export.h"
 #include "apoc/functions/json_value.h"
+#include "cypher/executor/row_spool.h"
 #include "cypher/functions/entities.h"
 
 namespace graft::cypher::apoc {
@@ -108,7 +109,11 @@ class ArrowExport {
   using Batch = std::vector<Map>;
 
   void each_row(const std::function<void(Map)>& visit) const {
-    for (const Value& row : rows_) visit(cells_of(row));
+    cypher::Batch stored(1);
+    for (size_t i = 0; i < rows_.batches(); ++i) {
+      rows_.read(i, &stored);
+      for (const uint32_t row : stored.rows()) visit(cells_of(stored.column(0).get(row)));
+    }
     for (const EntitySequence* entities : {&graph_.nodes(), &graph_.relationships()})
       for (const Value& entity : *entities) visit(cells_of(entity));
   }
@@ -125,10 +130,15 @@ class ArrowExport {
   void read_statement(std::string_view text) {
     const auto statement = start_nested(context_, text, config_.map("params"), QueryType::kRead);
     for (const std::string& name : statement->columns()) column_of(name);
-    for (Value row; statement->next_map(&row); push(context_, row, &rows_)) {
+    cypher::Batch one_row(1);
+    one_row.size = 1;
+    for (Value row; statement->next_map(&row);) {
+      one_row.column(0).set(0, row);
+      rows_.add(one_row);
       for (const auto& [name, v] : row.as_map())
         ++(v.type() == ValueType::kNode ? nodes_ : is_entity(v) ? relationships_ : other_values_);
     }
+    rows_.finish();
     source_ = fmt::format("statement: cols({})", fields_.size());
   }
 
@@ -221,7 +231,8 @@ class ArrowExport {
   const int64_t batch_size_ = config_.integer("batchSize", 2000);
   const env::Duration begun_ = context_.monotonic();
   ExportedGraph graph_{context_};
-  List rows_;  // a map for each row of a statement
+  // A map for each row of a statement. The schema depends on all rows, so a large result waits on disk.
+  RowSpool rows_{context_, 1, {0}};
   std::vector<ArrowField> fields_;
   std::map<std::string, size_t> columns_;  // positions in fields_
   std::string source_;

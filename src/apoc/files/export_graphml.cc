@@ -32,7 +32,11 @@ class GraphmlExport {
   }
 
  private:
-  using KeyIds = std::map<std::string, std::string>;  // by the property's name
+  struct Key {
+    std::string id;
+    std::string imported_type;  // in the form of exported_type()
+  };
+  using KeyIds = std::map<std::string, Key>;  // by the property's name
 
   std::string xml_escaped(const std::string& text) {
     std::string kept = absl::StrReplaceAll(text, {{"\ufffe", ""}, {"\uffff", ""}});
@@ -63,7 +67,7 @@ class GraphmlExport {
       std::string id = name;
       while (keys.contains(id) || !taken_ids_.insert(xml_escaped(id)).second) append(context_, "_", &id);
       keys[id] = {name, type};
-      ids[name] = id;
+      ids[name] = {id, typed_ ? graphml_type(type) + (type.ends_with("[]") ? "[]" : "") : "string"};
     }
     for (const auto& [id, key] : keys) {
       const auto& [name, type] = key;
@@ -132,8 +136,15 @@ class GraphmlExport {
   }
 
   void end(const Value& entity, const char* tag) {
-    for (const Value all = any_properties(context_, entity); const auto& [key, value] : all.as_map())
-      data((entity.type() == ValueType::kNode ? node_ids_ : edge_ids_).at(key), field_text(context_, value));
+    for (const Value all = any_properties(context_, entity); const auto& [key, value] : all.as_map()) {
+      const auto& [id, type] = (entity.type() == ValueType::kNode ? node_ids_ : edge_ids_).at(key);
+      data(id, field_text(context_, value));
+      if (is_empty_list(value) ? type.ends_with("[]") : exported_type(value) == type) continue;
+      out_.warn(
+          "An import reads some values with another type. With useTypes, GraphML keeps numbers, booleans and lists if "
+          "a property has one type. lgraph_export keeps all types.",
+          key);
+    }
     out_.write(tag);
     out_.count(entity);
     out_.end_row();

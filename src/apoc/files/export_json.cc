@@ -1,6 +1,8 @@
 // The formats of apoc.export.json.
 #include <fmt/format.h>
 
+#include <cmath>
+
 #include "apoc/files/export.h"
 #include "apoc/functions/json_value.h"
 #include "cypher/functions/entities.h"
@@ -8,6 +10,14 @@
 
 namespace graft::cypher::apoc {
 namespace {
+
+bool is_native_to_json(const Value& value) {
+  QueryContext::tick();
+  if (value.type() == ValueType::kList) return std::ranges::all_of(value.items(), is_native_to_json);
+  if (value.type() == ValueType::kFloat) return std::isfinite(value.as_float());
+  return value.type() == ValueType::kInteger || value.type() == ValueType::kBoolean ||
+         value.type() == ValueType::kString;
+}
 
 class JsonExport {
  public:
@@ -70,8 +80,16 @@ class JsonExport {
     const Value properties = any_properties(out_.context, entity);
     fields.emplace_back("id", Value::string(std::to_string(signed_id(entity))));
     if (!names.empty()) fields.emplace_back(node ? "labels" : "label", node ? Value::list(names) : names[0]);
-    if (!properties.as_map().empty() && (node ? of_nodes : out_.config.flag("writeRelationshipProperties", of_nodes)))
+    if (!properties.as_map().empty() && (node ? of_nodes : out_.config.flag("writeRelationshipProperties", of_nodes))) {
       fields.emplace_back("properties", properties);
+      for (const auto& [key, value] : properties.as_map()) {
+        if (is_native_to_json(value)) continue;
+        out_.warn(
+            "An import reads some values with another type, because JSON has no dates, points or byte arrays. Name "
+            "their types in the import's property mappings, or use lgraph_export.",
+            key);
+      }
+    }
     if (!node) {
       const graph::RelationshipRecord r = relationship_record(out_.context, entity.as_relationship());
       fields.emplace_back("start", described(Value::node(r.start), {}));
