@@ -6,7 +6,7 @@ namespace graft::cypher {
 namespace {
 
 bool fits(const PlanBasis& basis, const PlanBasis& now) {
-  return basis.catalog == now.catalog && basis.procedures == now.procedures;
+  return basis.catalog == now.catalog && basis.procedures == now.procedures && basis.language == now.language;
 }
 
 }  // namespace

@@ -22,13 +22,16 @@ namespace graft::cypher {
 
 // A plan's dependencies other than its text.
 struct PlanBasis {
-  uint64_t catalog = 0;     // Catalog::version()
-  uint64_t procedures = 0;  // ProcedureRegistry::version()
-  uint64_t access = 0;      // ReadAccess::id(); 0: no restriction
-  uint64_t owner = 0;       // the database
+  uint64_t catalog = 0;                                  // Catalog::version()
+  uint64_t procedures = 0;                               // ProcedureRegistry::version()
+  uint64_t access = 0;                                   // ReadAccess::id(); 0: no restriction
+  uint64_t owner = 0;                                    // the database
+  LanguageVersion language = LanguageVersion::kCypher5;  // the default of the database
 
-  // Databases with equal catalogs share a statement's first plan, for as long as it suits their counts.
-  PlanBasis shared() const { return {catalog, procedures, access, catalog | uint64_t{1} << 63}; }
+  // Databases with equal catalogs and languages share a statement's first plan, for as long as it suits their counts.
+  PlanBasis shared() const {
+    return {catalog, procedures, access, (catalog + static_cast<uint64_t>(language)) | uint64_t{1} << 63, language};
+  }
 };
 
 class PlanCache {

@@ -1,5 +1,6 @@
 #include "cypher/query.h"
 
+#include "cypher/default_language.h"
 #include "cypher/executor/morsels.h"
 #include "cypher/executor/nested_execution.h"
 #include "cypher/executor/plan_execution.h"
@@ -329,7 +330,8 @@ class Engine final : public QueryEngine, public NestedStatements {
  private:
   PlanBasis basis_of(const graph::GraphView& view) const {
     const auto access = view.access();
-    return {view.catalog().version(), procedures_->version(), access == nullptr ? 0 : access->id(), view.database()};
+    return {view.catalog().version(), procedures_->version(), access == nullptr ? 0 : access->id(), view.database(),
+            default_language(view)};
   }
 
   std::shared_ptr<const PreparedQuery> choose_or_make(std::string_view text, const graph::GraphView& view,
@@ -360,7 +362,7 @@ class Engine final : public QueryEngine, public NestedStatements {
   PlannedStatement plan_again(std::string_view text, const graph::GraphView& view,
                               const DataKnowledge& knowledge) const {
     auto arena = std::make_shared<Arena>();
-    Statement statement = parse(text, arena.get());
+    Statement statement = parse(text, arena.get(), nullptr, default_language(view));
     Analysis analysis = analyze(&statement, arena.get(), *procedures_);
     return plan_statement(statement, std::move(analysis), arena, *procedures_, view, options_, knowledge);
   }
@@ -370,7 +372,7 @@ class Engine final : public QueryEngine, public NestedStatements {
     const int64_t heap_before = env::thread_heap_bytes();
     auto arena = std::make_shared<Arena>();
     std::string shape;
-    Statement statement = parse(text, arena.get(), &shape);
+    Statement statement = parse(text, arena.get(), &shape, default_language(view));
     Analysis analysis = analyze(&statement, arena.get(), *procedures_);
     std::vector<Notification> notifications =
         notifications_of(statement, analysis.slots, view.planning_catalog(), text);

@@ -579,6 +579,7 @@ enum class ShowKind : uint8_t {
   kTerminateTransactions,  // TERMINATE TRANSACTIONS: the outcome for each
   kAliases,
   kDroppedDatabases,
+  kServers,
 };
 struct ShowCommand : Command {  // SHOW or TERMINATE ... [YIELD ... [WHERE]], or SHOW ... WHERE
   ShowCommand() : Command(CommandKind::kShow) {}

@@ -322,6 +322,10 @@ void Parser::show_kind(ShowCommand* out) {
       noun(ShowKind::kTransactions);
       return;
     }
+    if (is_word("SERVER") || is_word("SERVERS")) {
+      noun(ShowKind::kServers);
+      return;
+    }
     if (is_word("SETTING") || is_word("SETTINGS")) {
       noun(ShowKind::kSettings);
       return;
@@ -341,7 +345,7 @@ void Parser::show_kind(ShowCommand* out) {
       break;
     }
     if (!found) {
-      for (const char* w : {"INDEXES", "CONSTRAINTS", "PROCEDURES", "FUNCTIONS", "DATABASES", "TRANSACTIONS",
+      for (const char* w : {"INDEXES", "CONSTRAINTS", "PROCEDURES", "FUNCTIONS", "DATABASES", "TRANSACTIONS", "SERVERS",
                             "SETTINGS", "USERS", "CURRENT USER", "ROLES", "PRIVILEGES"})
         expected(w);
       unexpected();

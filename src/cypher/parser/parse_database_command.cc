@@ -72,6 +72,8 @@ void Parser::database_clauses(DatabaseCommand* out) {
       source.name = source.is_parameter ? tokens_[next_++].value : dotted_database_name();
       at_moment(&source);
     }
+    if (is_word("DEFAULT", 1)) word("SET");
+    default_language_clause(out);
     refuse_topology();
     out->options = options();
   } else if (out->verb == DatabaseVerb::kAlter) {
@@ -98,6 +100,18 @@ void Parser::database_clauses(DatabaseCommand* out) {
   if (limited && !word("SECONDS") && !word("SECOND")) word("SEC");
 }
 
+// DEFAULT LANGUAGE sets the option defaultLanguage. Returns false if the clause does not start here.
+bool Parser::default_language_clause(DatabaseCommand* out) {
+  if (!word("DEFAULT")) return false;
+  expect_word("LANGUAGE");
+  expect_word("CYPHER");
+  const Position position = here();
+  const uint64_t version = expect_unsigned("5 or 25");
+  if (version != 5 && version != 25) fail("The default language must be CYPHER 5 or CYPHER 25", position);
+  out->changed_options.emplace_back("defaultLanguage", text_literal("CYPHER " + std::to_string(version)));
+  return true;
+}
+
 // Parses one SET or REMOVE. Returns false if neither starts here.
 bool Parser::database_setting(DatabaseCommand* out) {
   if (word("REMOVE")) {
@@ -107,6 +121,7 @@ bool Parser::database_setting(DatabaseCommand* out) {
   }
   if (!word("SET")) return false;
   refuse_topology();
+  if (default_language_clause(out)) return true;
   if (word("OPTION")) {
     std::string key = expect_name("an option");
     out->changed_options.emplace_back(std::move(key), expression());

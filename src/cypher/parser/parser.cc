@@ -164,11 +164,11 @@ Parser::Depth::Depth(Parser* p) : parser(p) {
   }
 }
 
-Statement parse(std::string_view text, Arena* arena, std::string* shape) {
+Statement parse(std::string_view text, Arena* arena, std::string* shape, LanguageVersion language) {
   constexpr size_t kMaxBytes = size_t{64} << 20;
   if (text.size() > kMaxBytes)
     throw QueryError{ErrorCode::kSyntax, "The query text is too long: more than 64 MiB", std::nullopt};
-  Parser parser(text, arena);
+  Parser parser(text, arena, language);
   Statement statement = parser.run();
   if (shape != nullptr) *shape = shape_of(text, parser.all_tokens(), [](const LexToken&) { return false; });
   return statement;

@@ -23,7 +23,8 @@ namespace graft::cypher {
 
 class Parser {
  public:
-  Parser(std::string_view text, Arena* arena) : text_(text), arena_(arena), tokens_(tokenize(text)) {}
+  Parser(std::string_view text, Arena* arena, LanguageVersion language = LanguageVersion::kCypher5)
+      : text_(text), arena_(arena), tokens_(tokenize(text)), language_(language) {}
   Statement run();
   const std::vector<LexToken>& all_tokens() const { return tokens_; }
 
@@ -246,6 +247,7 @@ class Parser {
   Expr* database_name();
   void at_moment(UsedDatabase* out);
   void database_clauses(DatabaseCommand* out);
+  bool default_language_clause(DatabaseCommand* out);
   bool database_setting(DatabaseCommand* out);
   void refuse_topology();
   void alias_clauses(DatabaseCommand* out);
@@ -268,7 +270,7 @@ class Parser {
   uint32_t tallest_ = 0;   // the greatest height of an expression within the operand that is being parsed
   bool no_bar_ = false;    // inside [x IN xs WHERE x:A | ...]: the bar ends a label expression
   std::set<size_t> no_comprehension_;  // tokens '[' that are known to begin a plain list
-  LanguageVersion language_ = LanguageVersion::kCypher5;
+  LanguageVersion language_;
   bool only_cypher5_ = false;
   size_t first_clause_token_ = 0;
   std::vector<UsedDatabase> used_databases_;

@@ -133,12 +133,13 @@ std::optional<uint64_t> option_window_ms(std::string_view key, const Value& valu
   return ms;
 }
 
-bool option_is_paused(std::string_view key, const Value& value) {
+// For an option with two values: whether the value is `other`, and not the default `usual`.
+bool option_is_other(std::string_view key, const Value& value, std::string_view usual, std::string_view other) {
   if (value.is_null()) return false;
   const std::string name =
       value.type() == ValueType::kString ? absl::AsciiStrToUpper(std::string(value.as_string())) : std::string();
-  if (name != "ON" && name != "PAUSED") refuse_option_value(key, "'ON' or 'PAUSED'");
-  return name == "PAUSED";
+  if (name != usual && name != other) refuse_option_value(key, fmt::format("'{}' or '{}'", usual, other));
+  return name == other;
 }
 
 }  // namespace
@@ -187,7 +188,9 @@ void set_database_option(std::string_view key, const Value& value, graph::Databa
   } else if (lower == "idempotencywindow") {
     options->expiry.idempotency_window_ms = option_window_ms(key, value);
   } else if (lower == "expiry") {
-    options->expiry.paused = option_is_paused(key, value);
+    options->expiry.paused = option_is_other(key, value, "ON", "PAUSED");
+  } else if (lower == "defaultlanguage") {
+    options->cypher25 = option_is_other(key, value, "CYPHER 5", "CYPHER 25");
   } else if (lower == "description") {
     const bool fits = value.type() == ValueType::kString && value.as_string().size() <= kLongestDatabaseDescription;
     if (!fits && !value.is_null())
@@ -199,7 +202,7 @@ void set_database_option(std::string_view key, const Value& value, graph::Databa
     options->history = option_history(value);
   } else {
     throw_error(ErrorCode::kArgument,
-                fmt::format("There is no option '{}': use description, expiry, history, "
+                fmt::format("There is no option '{}': use defaultLanguage, description, expiry, history, "
                             "idempotencyWindow, "
                             "maxConcurrentTransactions, maxSize, maxSnapshots, queryMemory, queryThreads, "
                             "totalQueryMemory, transactionTimeout or txLogEnrichment.",
@@ -225,6 +228,7 @@ Value shown_database_options(const graph::DatabaseOptions& options) {
   if (limits.timeout_ms) shown.emplace_back("transactionTimeout", duration_of_ms(*limits.timeout_ms));
   if (const auto window = options.expiry.idempotency_window_ms)
     shown.emplace_back("idempotencyWindow", duration_of_ms(*window));
+  if (options.cypher25) shown.emplace_back("defaultLanguage", Value::string("CYPHER 25"));
   if (options.expiry.paused) shown.emplace_back("expiry", Value::string("PAUSED"));
   if (options.enrichment)
     shown.emplace_back("txLogEnrichment", Value::string(kEnrichmentNames[static_cast<size_t>(*options.enrichment)]));

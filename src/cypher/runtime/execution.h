@@ -102,6 +102,7 @@ class ServerInformation {
   virtual ~ServerInformation() = default;
   virtual std::vector<graph::Map> transactions(const ProcedureContext& caller) = 0;
   virtual std::vector<graph::Map> terminate(const std::vector<std::string>& names, const ProcedureContext& caller) = 0;
+  virtual std::vector<graph::Map> servers(const ProcedureContext& caller) = 0;
   virtual std::vector<graph::Map> settings(const ProcedureContext& caller) = 0;
   // Adds a warning to the summary of the running statement of that transaction.
   virtual void warn(uint64_t transaction_number, Notification warning) = 0;

@@ -87,7 +87,8 @@ const std::vector<ShowColumn>& show_columns(ShowKind kind) {
                                                      {"currentSize", false},
                                                      {"sizeOnDisk", false},
                                                      {"usedMemory", false},
-                                                     {"currentTransactions", false}};
+                                                     {"currentTransactions", false},
+                                                     {"defaultLanguage", false}};
   static const std::vector<ShowColumn> kTransactions = {{"database", true},
                                                         {"transactionId", true},
                                                         {"currentQueryId", true},
@@ -149,7 +150,22 @@ const std::vector<ShowColumn>& show_columns(ShowKind kind) {
   static const std::vector<ShowColumn> kDropped = {{"name", true},          {"id", true},        {"droppedAt", true},
                                                    {"droppedBy", true},     {"expiresAt", true}, {"nodes", true},
                                                    {"relationships", true}, {"bytes", true}};
+  static const std::vector<ShowColumn> kServers = {{"serverId", false},
+                                                   {"name", true},
+                                                   {"address", true},
+                                                   {"httpAddress", false},
+                                                   {"httpsAddress", false},
+                                                   {"state", true},
+                                                   {"health", true},
+                                                   {"hosting", true},
+                                                   {"requestedHosting", false},
+                                                   {"tags", false},
+                                                   {"allowedDatabases", false},
+                                                   {"deniedDatabases", false},
+                                                   {"modeConstraint", false},
+                                                   {"version", false}};
   switch (kind) {
+    case ShowKind::kServers: return kServers;
     case ShowKind::kDroppedDatabases: return kDropped;
     case ShowKind::kAliases: return kAliases;
     case ShowKind::kRoles: return kRoles;

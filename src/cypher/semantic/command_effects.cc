@@ -14,6 +14,7 @@ Effects effects_of_show(ShowKind kind) {
     case ShowKind::kFunctions:
     case ShowKind::kTransactions:
     case ShowKind::kTerminateTransactions:
+    case ShowKind::kServers:
     case ShowKind::kSettings: return {Effect::kAsksMember};
     case ShowKind::kDatabases:
     case ShowKind::kAliases:

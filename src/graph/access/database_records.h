@@ -55,6 +55,8 @@ struct ExpiryOptions {
   bool operator==(const ExpiryOptions&) const = default;
 };
 
+inline constexpr uint8_t kFormatWithDefaultLanguage = 6;
+
 // The options of CREATE and ALTER DATABASE; nullopt means not set. The comments give the options' names in Cypher.
 struct DatabaseOptions {
   std::optional<uint64_t> max_bytes;           // maxSize
@@ -65,6 +67,7 @@ struct DatabaseOptions {
   TenantLimits limits;
   ExpiryOptions expiry;
   std::optional<uint64_t> max_snapshots;  // maxSnapshots; from kFormatWithKeptGraphs on
+  bool cypher25 = false;                  // defaultLanguage; from kFormatWithDefaultLanguage on
   bool operator==(const DatabaseOptions&) const = default;
 };
 

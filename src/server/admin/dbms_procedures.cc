@@ -70,6 +70,18 @@ DbmsRows dbms_info(const ProcedureCall& call) {
   return cypher::make_rows({{Value::string(id), Value::string("system"), Value()}});
 }
 
+DbmsRows current_user_row(const ProcedureCall& call) {
+  graph::List roles, flags;
+  if (const graph::AccessRights* rights = call.caller.rights) {
+    for (const std::string& role : rights->roles()) {
+      if (role != graph::kPublicRole) roles.push_back(Value::string(role));
+    }
+    roles.push_back(Value::string(graph::kPublicRole));
+    if (rights->password_change_required()) flags.push_back(Value::string("password_change_required"));
+  }
+  return cypher::make_rows({{Value::string(call.caller.user), Value::list(roles), Value::list(flags)}});
+}
+
 }  // namespace
 
 void add_dbms_procedures(cypher::ProcedureRegistry& registry, const Config& config,
@@ -97,6 +109,12 @@ void add_dbms_procedures(cypher::ProcedureRegistry& registry, const Config& conf
                 .effects = kAsksMember,
                 .description = "The cluster's id.",
                 .call = dbms_info});
+  registry.add({.name = "dbms.showCurrentUser",
+                .outputs = {{"username", "STRING"}, {"roles", "LIST<STRING>"}, {"flags", "LIST<STRING>"}},
+                .mode = kDbms,
+                .effects = {cypher::Effect::kReadsRecords},
+                .description = "The user who calls it, with that user's roles.",
+                .call = current_user_row});
   registry.add({.name = "dbms.listCapabilities",
                 .outputs = {{"name", "STRING"}, {"description", "STRING"}, {"value", "ANY"}},
                 .mode = kDbms,

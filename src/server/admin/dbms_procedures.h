@@ -9,7 +9,8 @@
 
 namespace graft::server {
 
-// Neo4j's tx.setMetaData, tx.getMetaData, dbms.info, dbms.listCapabilities, dbms.listConfig and dbms.listConnections.
+// Neo4j's tx.setMetaData, tx.getMetaData, dbms.info, dbms.showCurrentUser, dbms.listCapabilities, dbms.listConfig and
+// dbms.listConnections.
 void add_dbms_procedures(cypher::ProcedureRegistry& registry, const Config& config,
                          const std::shared_ptr<TransactionRegistry>& transactions,
                          const std::shared_ptr<ConnectionRegistry>& connections);

@@ -5,6 +5,7 @@
 
 #include <fmt/format.h>
 
+#include "base/version.h"
 #include "env/printable.h"
 #include "env/trace_limited.h"
 #include "graph/access/access_rights.h"
@@ -142,6 +143,39 @@ std::vector<Map> Information::terminate(const std::vector<std::string>& names, c
                     {"username", shown_text(transaction->origin().user)},
                     {"message", shown_text(stopped ? "Transaction terminated."
                                                    : "Unable to terminate transaction: it was terminated before.")}});
+  }
+  return rows;
+}
+
+// No privilege is needed, since routing tables tell every user of the members too.
+std::vector<Map> Information::servers(const cypher::ProcedureContext& caller) {
+  graph::List databases;
+  for (const graph::DatabaseRecord& database : graph::all_databases(*caller.view)) {
+    if (caller.rights == nullptr || caller.rights->may_know_of(database.name))
+      databases.push_back(shown_text(database.name));
+  }
+  databases.push_back(shown_text(graph::kSystemDatabase));
+  const Value hosting = Value::list(std::move(databases)), none = Value::list({});
+  const replication::ReplicaStatus status = replica_.status();
+  std::vector<Map> rows;
+  for (const replication::Member& member : status.members) {
+    const Value id = shown_text(std::to_string(member.id));
+    const bool available =
+        status.absence(member.id) == nullptr && !std::ranges::binary_search(status.not_serving, member.id);
+    const replication::MemberSpeed* known = status.speed(member.id);
+    const bool has_zone = known != nullptr && !known->profile.zone.empty();
+    rows.push_back({{"serverId", id},
+                    {"name", id},
+                    {"address", shown_text(advertised_address(member, status.advertised))},
+                    {"state", shown_text("Enabled")},
+                    {"health", shown_text(available ? "Available" : "Unavailable")},
+                    {"hosting", available ? hosting : none},
+                    {"requestedHosting", hosting},
+                    {"tags", has_zone ? Value::list({shown_text(known->profile.zone)}) : none},
+                    {"allowedDatabases", none},
+                    {"deniedDatabases", none},
+                    {"modeConstraint", shown_text(member.learner ? "SECONDARY" : "NONE")},
+                    {"version", available ? shown_text(kNeo4jVersion) : Value()}});
   }
   return rows;
 }

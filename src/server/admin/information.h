@@ -1,6 +1,7 @@
 #pragma once
 
-// SHOW TRANSACTIONS | SETTINGS and TERMINATE TRANSACTIONS, with Neo4j's columns, and the usage in SHOW DATABASES.
+// SHOW TRANSACTIONS | SERVERS | SETTINGS and TERMINATE TRANSACTIONS, with Neo4j's columns, and the usage in SHOW
+// DATABASES.
 
 #include <memory>
 
@@ -34,6 +35,7 @@ class Information final : public cypher::ServerInformation {
   std::vector<graph::Map> transactions(const cypher::ProcedureContext& caller) override;
   std::vector<graph::Map> terminate(const std::vector<std::string>& names,
                                     const cypher::ProcedureContext& caller) override;
+  std::vector<graph::Map> servers(const cypher::ProcedureContext& caller) override;
   std::vector<graph::Map> settings(const cypher::ProcedureContext& caller) override;
   Usage usage(graph::DatabaseNo database) override;
   env::Duration retention_start() override { return server::retention_start(clock_, replica_); }

@@ -40,6 +40,7 @@ class DatabaseCommandOperator final : public Operator {
   }
 
   graph::DatabaseOptions new_options(graph::DatabaseOptions options = {}) {
+    for (const auto& [key, value] : command_.changed_options) set_database_option(key, value_of(value), &options);
     if (command_.options == nullptr) return options;
     const graph::Value map = value_of(command_.options);
     if (map.type() != graph::ValueType::kMap) throw_type("Map", map);
@@ -50,9 +51,7 @@ class DatabaseCommandOperator final : public Operator {
   void alter(DatabaseEditor& editor, const std::string& name) {
     std::function<void(graph::DatabaseOptions*)> change;
     if (!command_.changed_options.empty()) {
-      change = [this](graph::DatabaseOptions* options) {
-        for (const auto& [key, value] : command_.changed_options) set_database_option(key, value_of(value), options);
-      };
+      change = [this](graph::DatabaseOptions* options) { *options = new_options(*options); };
     }
     editor.alter(name, command_.tolerant, command_.read_only, change);
   }

@@ -76,6 +76,7 @@ class Show final : public Operator {
       case ShowKind::kAliases: rows_ = show_aliases(context(), wanted_names()); return;
       case ShowKind::kTransactions:
       case ShowKind::kTerminateTransactions:
+      case ShowKind::kServers:
       case ShowKind::kSettings: load_from_server(command); break;
       default: rows_ = show_access(context(), command, wanted_names()); return;
     }
@@ -101,6 +102,10 @@ class Show final : public Operator {
     const char* key = "transactionId";
     switch (command.show) {
       case ShowKind::kTerminateTransactions: rows_ = server->terminate(names, caller); return;
+      case ShowKind::kServers:
+        context().refuse_briefly();  // there may be many databases
+        rows_ = server->servers(caller);
+        return;
       case ShowKind::kTransactions: rows_ = server->transactions(caller); break;
       default: rows_ = server->settings(caller); key = "name";
     }

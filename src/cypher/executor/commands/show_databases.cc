@@ -47,6 +47,7 @@ Map database_row(const graph::GraphView& view, const DatabaseRecord& database, L
       {"lastStartTime", database_time(database.started_ms)},
       {"lastStopTime", database_time(database.stopped_ms)},
       {"constituents", Value::list({})},
+      {"defaultLanguage", Value::string(database.options.cypher25 ? "CYPHER 25" : "CYPHER 5")},
       {"options", shown_database_options(database.options)},
   };
 }
