@@ -81,10 +81,7 @@ Session::Session(std::shared_ptr<SessionServices> services, std::shared_ptr<env:
       number_(number),
       forwarded_(forwarded),
       channel_(std::move(connection), services_.io, services_.clock, services_.limits.request_pool),
-      stranger_since_(services_.clock.monotonic()),
-      may_forward_(!forwarded && services_.server_side_routing) {
-  setting_.services = services_owner_;
-}
+      stranger_since_(services_.clock.monotonic()) {}
 
 // ---- messages ----
 
@@ -96,7 +93,7 @@ void Session::on_data(std::string_view bytes) {
     const BoltChannel::Input input = channel_.feed(bytes);
     if (state_ == State::kHandshake && channel_.has_version()) {
       const BoltVersion version = channel_.version();
-      setting_.format = {version.has_element_ids(), version.major >= 5, version.has_vectors(), version.has_uuids()};
+      format_ = {version.has_element_ids(), version.major >= 5, version.has_vectors(), version.has_uuids()};
       state_ = State::kConnected;
     }
     if (channel_.resets_waiting() > resets) interrupt();
@@ -118,7 +115,7 @@ void Session::process() {
       break;
     }
     if (state_ == State::kConnected && wait_for_start()) break;
-    deferred_begin_.empty() ? handle(channel_.next_message()) : resume_deferred_begin();
+    routing_.has_deferred_begin() ? routing_.resume_deferred_begin() : handle(channel_.next_message());
   }
   processing_ = false;
   if (state_ != State::kClosed) channel_.settle();
@@ -144,15 +141,16 @@ void Session::handle(std::string message) {
   if (logged_in && !is_reset(message) && !is_goodbye(message) &&
       (state_ == State::kFailed || channel_.resets_waiting() > 0))
     return channel_.ignore();
-  if (state_ == State::kOnLeader && !is_reset(message) && !is_goodbye(message)) return ask_leader(std::move(message));
+  if (state_ == State::kOnLeader && !is_reset(message) && !is_goodbye(message))
+    return routing_.ask_leader(std::move(message));
   if (!logged_in) {
     if (const Status allowed = check_before_login(message, channel_.version()); !allowed.ok()) {
       wipe(&message);
       return fail_and_close(allowed.error());
     }
-    note_login(message);
+    login_.keep_message(message);
   }
-  if (logged_in && may_forward_) keep_for_leader(message);
+  if (logged_in) routing_.keep_for_leader(message);
   if (!logged_in || message.size() <= kUnchargedMessageBytes)
     return handle_decoded(decode_and_wipe(&message, channel_.version()), logged_in);
   auto memory = std::make_shared<cypher::MemoryShare>(services_.limits.request_pool);
@@ -176,9 +174,9 @@ void Session::handle_decoded(Result<Request> request, bool logged_in) {
     return fail_and_close({ErrorCode::kRequestInvalid,
                            fmt::format("{} is not expected in the connection's state.", request_name(*request))});
   }
-  if (login_expired_ && !is_one_of<ResetRequest, RollbackRequest, LogoffRequest, GoodbyeRequest>(*request))
-    return renew_login(std::move(*request));
-  if (has_expired_token() && is_one_of<RunRequest, BeginRequest, RouteRequest>(*request))
+  if (login_.has_expired() && !is_one_of<ResetRequest, RollbackRequest, LogoffRequest, GoodbyeRequest>(*request))
+    return login_.renew(std::move(*request));
+  if (login_.has_expired_token() && is_one_of<RunRequest, BeginRequest, RouteRequest>(*request))
     return fail(token_expired_error());
   dispatch(*request);
 }
@@ -187,7 +185,7 @@ void Session::dispatch(Request& request) {
   struct Visitor {
     Session& s;
     void operator()(HelloRequest& r) { s.handle_hello(r); }
-    void operator()(LogonRequest& r) { s.handle_logon(r.auth); }
+    void operator()(LogonRequest& r) { s.login_.log_on(r.auth); }
     void operator()(LogoffRequest&) { s.handle_logoff(); }
     void operator()(GoodbyeRequest&) { s.close(); }
     void operator()(ResetRequest&) { s.handle_reset(); }
@@ -205,7 +203,7 @@ void Session::dispatch(Request& request) {
 // The client has read all that it was sent.
 void Session::on_sent() {
   GRAFT_CHECK(services_.io.is_current());
-  if (leader_ != nullptr) leader_->pause_reading(false);
+  if (routing_.leader() != nullptr) routing_.leader()->pause_reading(false);
   if (waits_for() != Wait::kClient) return;
   give_up_wait();
   go_on([this] {
@@ -228,7 +226,7 @@ void Session::interrupt() {
       });
       return cancel_running();
     case Wait::kCommit: return cancel_running();  // once proposed, its outcome comes soon and must be reported
-    case Wait::kLeader: return leader_->reset();
+    case Wait::kLeader: return routing_.leader()->reset();
     case Wait::kVersion: give_up_wait(); return fail(cancelled());
     case Wait::kClient:
       give_up_wait();
@@ -248,10 +246,8 @@ void Session::handle_reset() {
 void Session::drop_work() {
   meter_.close_all(entry_.get());
   fetch_.reset();
-  forget_kept_request();
-  deferred_begin_.clear();
+  routing_.drop_work();
   begins_transaction_ = false;
-  if (leader_ != nullptr) leader_->reset();
   entry_ = nullptr;
   if (timer_ != 0) services_.io.cancel(std::exchange(timer_, 0));
   if (statement_ != nullptr)
@@ -262,14 +258,14 @@ void Session::drop_work() {
 }
 
 Error Session::client_error(const Error& symptom) const {
-  if (login_expired_ && symptom.code == ErrorCode::kAuthorizationExpired) return login_expired_error();
+  if (login_.has_expired() && symptom.code == ErrorCode::kAuthorizationExpired) return login_expired_error();
   // Under an older format the leader may be a program that ignores keys.
   if (keyed_ && symptom.code == ErrorCode::kUnknownOutcome &&
       services_.replica.status().format >= graph::kFormatWithReceipts)
     return retryable_with_key(symptom);
   const Error cause = failure_cause(symptom, services_.replica, entry_.get());
   // Much data is checked in the background, without anybody's rights.
-  return setting_.read_access() != nullptr ? graph::without_stored_values(cause) : cause;
+  return login_.setting().read_access() != nullptr ? graph::without_stored_values(cause) : cause;
 }
 
 void Session::fail(const Error& symptom) {
@@ -288,8 +284,8 @@ void Session::fail(const Error& symptom) {
 
 // Rejects a statement that did not run. Also closes the connection if the user has been dropped, replaced or suspended.
 void Session::refuse(const Error& error) {
-  const bool gone =
-      error.code == ErrorCode::kAuthorizationExpired || (setting_.rights != nullptr && !setting_.rights->is_active());
+  const bool gone = error.code == ErrorCode::kAuthorizationExpired ||
+                    (login_.setting().rights != nullptr && !login_.setting().rights->is_active());
   gone ? fail_and_close(error) : fail(error);
 }
 
@@ -306,14 +302,12 @@ void Session::fail_and_close(const Error& symptom) {
 void Session::end(bool at_once) {
   if (state_ == State::kClosed) return;
   state_ = State::kClosed;
-  presence_ = nullptr;
   if (waits_for() != Wait::kNothing) meter_.failed(ErrorCode::kCancelled, entry_.get(), last_request_);
   cancel_running();
   give_up_wait();
   drop_work();
-  if (leader_ != nullptr) std::exchange(leader_, nullptr)->release();
-  if (members_ != nullptr) std::exchange(members_, nullptr)->hang_up();
-  listed_.reset();
+  routing_.close();
+  login_.close();
   channel_.close(at_once);
 }
 
@@ -321,6 +315,11 @@ void Session::on_closed(const Error&) {
   GRAFT_CHECK(services_.io.is_current());
   close();
   if (services_.on_closed) services_.on_closed(number_);
+}
+
+bool Session::is_silent_for(env::Duration time) const {
+  return (waits_for() == Wait::kNothing || waits_for() == Wait::kClient) &&
+         services_.clock.monotonic() - std::max(last_request_, last_at_work_) > time;
 }
 
 void Session::sweep(env::Duration now) {
@@ -343,8 +342,9 @@ void Session::sweep(env::Duration now) {
               "full. Make room on that disk, and try again."});
   }
   if (is_idle(now, env::Duration(0))) release_lost_pin();
-  if (leader_ != nullptr) go_on([&] { leader_->sweep(now); });
-  if (waits_for() == Wait::kVersion) go_on([&] { redirect_late_read(now); });
+  if (routing_.leader() != nullptr) go_on([&] { routing_.leader()->sweep(now); });
+  if (waits_for() == Wait::kVersion && (begins_transaction_ || (statement_ != nullptr && statement_->awaits_version())))
+    go_on([&] { routing_.redirect_late_read(now - last_request_); });
   // A client that has sent all of a long message waits, though the message may still be on its way.
   const bool client_waits = waits_for() == Wait::kNothing ? channel_.in_message() : waits_for() != Wait::kClient;
   // A member that forwards a client needs them whatever that client's version, and does not pass them on.

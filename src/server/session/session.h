@@ -6,7 +6,7 @@
 //                                                                  \-BEGIN-> kTransaction (results open or not)
 //   any -error-> kFailed -RESET-> kReady;  kClosed is the end. Before Bolt 5.1 HELLO does LOGON's work too.
 //
-// kOnLeader: requests are forwarded to the leader until the statement or transaction ends (leader_client.h).
+// kOnLeader: requests are forwarded to the leader until the statement or transaction ends (session_routing.h).
 //
 // Messages are handled one at a time, in order, and may have to wait (RequestFlow). A RESET takes effect when it
 // arrives: it cancels running work, and messages queued ahead of it are ignored.
@@ -25,9 +25,9 @@
 #include "server/bolt/channel.h"
 #include "server/bolt/driver_traits.h"
 #include "server/bolt/messages.h"
-#include "server/cluster/leader_client.h"
-#include "server/cluster/member_clients.h"
 #include "server/cluster/route_lifetime.h"
+#include "server/session/session_login.h"
+#include "server/session/session_routing.h"
 #include "server/statement/request_flow.h"
 #include "server/statement/statement_meter.h"
 #include "server/transaction/autocommit_statement.h"
@@ -78,13 +78,12 @@ class Session final : public env::ConnectionHandler, public RequestFlow {
   // if that choice meets a closed socket.
   bool is_busy() const {
     return waits_for() != Wait::kNothing || state_ == State::kStreaming || state_ == State::kTransaction ||
-           state_ == State::kOnLeader || !deferred_begin_.empty() ||
+           state_ == State::kOnLeader || routing_.has_deferred_begin() ||
            (state_ == State::kHandshake && channel_.used_manifest());
   }
-  // How long the client may keep coming after this member has left the routing tables.
-  env::Duration route_lifetime() const;
+  env::Duration route_lifetime() const { return routing_.route_lifetime(); }
   // Ends the login if its user's password has changed since, except by this session. The connection stays open until
-  // its next request: see renew_login(). stamp_of: the stamp of a user's current password.
+  // its next request: see SessionLogin::renew(). stamp_of: the stamp of a user's current password.
   void check_login(const std::function<uint64_t(const std::string& user)>& stamp_of);
   // Ends a statement or transaction whose database has been stopped or dropped, or whose time there is up.
   void check_database(const graph::GraphView& newest);
@@ -110,11 +109,15 @@ class Session final : public env::ConnectionHandler, public RequestFlow {
   State state() const { return state_; }
 
  private:
+  friend class SessionLogin;
+  friend class SessionRouting;
+
   std::shared_ptr<Session> self() { return std::static_pointer_cast<Session>(shared_from_this()); }
 
   // session.cc: message handling and interruption
   void process() override;
   void out_of_memory() override;
+  bool wait_for_start();
   void handle(std::string message);
   void handle_decoded(Result<Request> request, bool logged_in);
   void dispatch(Request& request);
@@ -127,22 +130,11 @@ class Session final : public env::ConnectionHandler, public RequestFlow {
   void fail_and_close(const Error& error);
   void end(bool at_once);
 
-  // session_login.cc
+  // session_hello.cc
   void handle_hello(HelloRequest& request);
   graph::Map hello_metadata() const;
-  void handle_logon(const AuthToken& token);
-  void confirm_refusal(const AuthToken& token, Error refusal, std::function<bool()> is_outdated);
-  void check_password(const AuthToken& token, std::function<void(Result<User>)> then);
-  void renew_login(Request request);
-  std::function<void(Result<User>)> await_login(std::function<void(Result<User>)> then);
-  bool has_expired_token() const;
+  void logged_in();
   void handle_logoff();
-  void logged_in(User user);
-  void gave_password();
-  Status impersonate(const std::string& user);
-  void renew_member_clients();
-  StatementSetting setting_for_work() const;
-  void note_rights(const std::shared_ptr<const graph::AccessRights>& rights);
 
   // session_work.cc: statements and transactions
   void handle_run(RunRequest& request);
@@ -163,22 +155,6 @@ class Session final : public env::ConnectionHandler, public RequestFlow {
   bool runs_write() const { return statement_ != nullptr && waits_for() == Wait::kCommit; }
   void release_lost_pin();
 
-  // session_routing.cc: forwarding to the leader
-  bool wait_for_start();
-  void note_login(std::string_view message);
-  void keep_for_leader(std::string_view message);
-  void forget_kept_request();
-  bool knows_leader_elsewhere() const;
-  bool may_forward_write() const;
-  bool should_forward_after(const Error& error) const;
-  bool defer_begin(const TransactionExtra& extra);
-  void resume_deferred_begin();
-  void redirect_late_read(env::Duration now);
-  void begin_on_leader();
-  void ask_leader(std::string request);
-  LeaderClient::Answered when_leader_answers();
-  void take_leaders_answer(Result<LeaderClient::Answer> answer);
-
   // session_fetch.cc: PULL and DISCARD
   void handle_fetch(const FetchRequest& request);
   void fetch_more();
@@ -194,11 +170,11 @@ class Session final : public env::ConnectionHandler, public RequestFlow {
   env::Duration stranger_since_;
   env::Duration last_request_{0};
 
-  // The authenticator, on its own role, skips the password of a client that has left: it sees this object expire.
-  std::shared_ptr<void> presence_ = std::make_shared<bool>();
+  SessionLogin login_{*this};
+  SessionRouting routing_{*this};
 
-  // Set by HELLO and LOGON.
-  StatementSetting setting_;
+  // Set by the handshake and HELLO.
+  ValueFormat format_;
   std::string routing_address_;
   RouteLifetime route_lifetime_;
   env::Duration last_at_work_{0};  // of the last sweep that found a request under way
@@ -207,21 +183,11 @@ class Session final : public env::ConnectionHandler, public RequestFlow {
     bool exists = false;
   } other_home_;
   std::string user_agent_;
-  std::optional<ConnectionRegistry::Entry> listed_;  // while the client is logged in
   DriverTraits driver_;
-  uint64_t password_stamp_ = 0;  // 0: there was no login
-  bool login_expired_ = false;
-  env::Duration new_password_until_{0};  // it has given the leader one, so the stamp may change until then
-  const bool may_forward_;               // writes, to the leader
-  bool routes_itself_ = false;           // the client asks for routing tables
-  ClientLogin login_;
-  std::shared_ptr<MemberClients> members_;
   NotificationFilter connection_notifications_;
 
   // The statement or transaction under way.
   NotificationFilter notifications_;
-  std::string impersonated_;       // empty: nobody
-  std::string home_database_;      // of the user for whom it runs
   std::string database_;           // in which the last statement ran
   bool in_home_database_ = false;  // its request named no database
   bool gives_password_ = false;    // it may change the session user's password
@@ -231,13 +197,8 @@ class Session final : public env::ConnectionHandler, public RequestFlow {
   std::shared_ptr<RunningTransaction> entry_;       // its entry in the transaction registry
   std::shared_ptr<AutocommitStatement> statement_;  // from RUN to the end of kStreaming
   std::shared_ptr<ClientTransaction> transaction_;  // in kTransaction
-  std::string for_leader_;                          // the raw request, in case it must be forwarded to the leader
-  std::string deferred_begin_;       // a BEGIN that was answered here, and goes to the leader with the next request
-  bool arrived_at_leader_ = false;   // this member led when the request arrived
-  bool reads_only_ = false;          // its access mode is READ
-  bool begins_transaction_ = false;  // a BEGIN waits for its version
-  std::shared_ptr<LeaderClient> leader_;  // null: not needed yet
-  env::TimerId timer_ = 0;                // ends transaction_
+  bool begins_transaction_ = false;                 // a BEGIN waits for its version
+  env::TimerId timer_ = 0;                          // ends transaction_
 
   struct Fetch {
     FetchRequest request;

@@ -1,8 +1,7 @@
-// HELLO, LOGON, LOGOFF.
+#include "server/session/session_login.h"
 
 #include <fmt/format.h>
 
-#include "base/version.h"
 #include "env/host.h"
 #include "env/trace.h"
 #include "env/trace_limited.h"
@@ -17,10 +16,11 @@
 namespace graft::server {
 namespace {
 
-constexpr size_t kMessageLimit = size_t{256} << 20;
 constexpr size_t kLongestImpersonatedName = 256;  // it reaches errors and the audit log
-// Drivers identify the server by this string; some require Neo4j's name and a known version.
-const std::string kServerAgent = fmt::format("Neo4j/{}-graft.{}", kNeo4jVersion, kVersion);
+// A member that applies a client's new password later than this closes its connection.
+constexpr env::Duration kTimeToApplyPassword = std::chrono::seconds(5);
+
+bool is_hello(std::string_view message) { return message.size() > 1 && message[1] == '\x01'; }
 
 // peer: "ip:port" or "[ip]:port".
 Status check_client_host(const replication::Replica& replica, std::string_view peer) {
@@ -42,47 +42,19 @@ std::string applied_user_record(const replication::Replica& replica, std::string
 
 }  // namespace
 
-graph::Map Session::hello_metadata() const {
-  using graph::Value;
-  const BoltVersion version = channel_.version();
-  graph::Map hints, metadata;
-  // Drivers drop a connection that is silent for this long, so they survive a machine that fails without closing it.
-  // sweep() sends a keep-alive well before that.
-  const uint32_t timeout_s =
-      driver_.needs_long_timeout ? services_.javascript_receive_timeout_s : services_.receive_timeout_s;
-  if (version.has_keep_alives()) hints.emplace_back("connection.recv_timeout_seconds", Value::integer(timeout_s));
-  // With this hint, a session that names no database routes by the previous session's home database, and learns its own
-  // from the first answer. That saves a round trip; all databases have one routing table, so the guess does no harm.
-  if (version.has_home_database()) hints.emplace_back("ssr.enabled", Value::boolean(true));
-  if (version.has_telemetry()) hints.emplace_back("telemetry.enabled", Value::boolean(false));
-  metadata.emplace_back("server", Value::string(kServerAgent));
-  metadata.emplace_back("connection_id", Value::string(fmt::format("bolt-{}", number_)));
-  metadata.emplace_back("hints", Value::map(std::move(hints)));
-  if (channel_.used_manifest())
-    metadata.emplace_back("protocol_version", Value::string(fmt::format("{}.{}", version.major, version.minor)));
-  if (!version.has_element_ids() && setting_.format.utc_date_times)
-    metadata.emplace_back("patch_bolt", Value::list({Value::string("utc")}));
-  return metadata;
+SessionLogin::SessionLogin(Session& session)
+    : session_(session), services_(session.services_), channel_(session.channel_) {
+  setting_.services = session.services_owner_;
 }
 
-void Session::handle_hello(HelloRequest& request) {
-  routing_address_ = request.routing_address;
-  user_agent_ = request.user_agent;
-  driver_ = driver_traits(request);
-  if (request.routes && driver_.follows_routing_table) routes_itself_ = true;
-  connection_notifications_ = request.notifications;
-  if (!channel_.version().has_element_ids()) setting_.format.utc_date_times = request.utc_patch;
-  if (request.vector_patch) setting_.format.vectors = true;
-  setting_.format.java_zones = driver_.reads_java_zones;
-  setting_.format.whole_entities = driver_.reads_whole_entities && setting_.format.element_ids;
-  if (request.auth) return handle_logon(*request.auth);
-  state_ = State::kAuthentication;
-  channel_.succeed(hello_metadata());
+void SessionLogin::keep_message(std::string_view message) {
+  messages_.version = channel_.version();
+  (is_hello(message) ? messages_.hello : messages_.logon) = env::KeptSecret(message);
 }
 
-void Session::handle_logon(const AuthToken& token) {
+void SessionLogin::log_on(const AuthToken& token) {
   // The member that forwards a client has checked its address.
-  if (services_.check_hosts && !forwarded_) {
+  if (services_.check_hosts && !session_.forwarded_) {
     const Status allowed = check_client_host(services_.replica, channel_.peer());
     if (!allowed.ok()) {
       env::trace_limited(env::TraceLevel::kWarning, "bolt", "{}: not among the allowed hosts", channel_.peer());
@@ -96,11 +68,13 @@ void Session::handle_logon(const AuthToken& token) {
       services_.audit->write(audit_entry(AuditEvent::kLogin, user.name, channel_.peer(), "", {}));
     return logged_in(user);
   }
-  const auto checked = [this](Result<User> user) { user.ok() ? logged_in(*user) : fail_and_close(user.error()); };
+  const auto checked = [this](Result<User> user) {
+    user.ok() ? logged_in(*user) : session_.fail_and_close(user.error());
+  };
   if (token.scheme == "bearer" && services_.tokens != nullptr)
     return services_.tokens->verify(token.credentials, channel_.peer(), await_login(checked));
   if (token.scheme != "basic") {
-    return fail_and_close(
+    return session_.fail_and_close(
         {ErrorCode::kUnauthorized,
          fmt::format("The authentication scheme '{}' is not supported: use 'basic', a user and a password{}.",
                      token.scheme,
@@ -120,46 +94,47 @@ void Session::handle_logon(const AuthToken& token) {
 // Drivers do not retry a refused login, and a member that lags or replays its log may lack the user, the password or
 // the allowed host. The member therefore catches up first, and checks the login again if `is_outdated` then holds.
 // Without a leader there is no newer state to wait for, so the refusal stands.
-void Session::confirm_refusal(const AuthToken& token, Error refusal, std::function<bool()> is_outdated) {
-  if (refusal.code != ErrorCode::kUnauthorized) return fail_and_close(refusal);
+void SessionLogin::confirm_refusal(const AuthToken& token, Error refusal, std::function<bool()> is_outdated) {
+  if (refusal.code != ErrorCode::kUnauthorized) return session_.fail_and_close(refusal);
   auto then = [this, token, refusal = std::move(refusal),
                is_outdated = std::move(is_outdated)](const Result<replication::ReadVersion>& current) {
-    if (is_outdated()) return handle_logon(token);
-    if (current.ok() || services_.replica.status().leader == 0) return fail_and_close(refusal);
-    fail_and_close({ErrorCode::kUnavailable,
-                    "This member could not verify the login, and may lack the latest changes to users. Check the user "
-                    "name and the password, then try again or connect to another member."});
+    if (is_outdated()) return log_on(token);
+    if (current.ok() || services_.replica.status().leader == 0) return session_.fail_and_close(refusal);
+    session_.fail_and_close(
+        {ErrorCode::kUnavailable,
+         "This member could not verify the login, and may lack the latest changes to users. Check the user "
+         "name and the password, then try again or connect to another member."});
   };
   services_.replica.read({.linearizable = true, .timeout = 2 * kLeaderWait},
-                         callback<replication::ReadVersion>(Wait::kLogin, std::move(then)));
+                         session_.callback<replication::ReadVersion>(RequestFlow::Wait::kLogin, std::move(then)));
 }
 
 // The user's password has been set since the login. If it is the same again, the request goes on.
-void Session::renew_login(Request request) {
-  if (state_ != State::kReady) return fail_and_close(login_expired_error());
+void SessionLogin::renew(Request request) {
+  if (session_.state_ != Session::State::kReady) return session_.fail_and_close(login_expired_error());
   const Result<Request> login =
-      decode_request((login_.version.has_logon() ? login_.logon : login_.hello).view(), login_.version);
+      decode_request((messages_.version.has_logon() ? messages_.logon : messages_.hello).view(), messages_.version);
   GRAFT_CHECK(login.ok());
   const auto* hello = std::get_if<HelloRequest>(&*login);
   const AuthToken& token = hello != nullptr && hello->auth ? *hello->auth : std::get<LogonRequest>(*login).auth;
   check_password(token, [this, waiting = std::make_shared<Request>(std::move(request))](const Result<User>& user) {
-    if (!user.ok()) return fail_and_close(login_expired_error());
-    login_expired_ = false;
+    if (!user.ok()) return session_.fail_and_close(login_expired_error());
+    expired_ = false;
     setting_.password_expired = user->has_default_password && services_.require_password_change;
-    handle_decoded(std::move(*waiting), true);
+    session_.handle_decoded(std::move(*waiting), true);
   });
 }
 
 // Notes the stamp of the password that it compares with. Closes the connection if there are no users to ask.
-void Session::check_password(const AuthToken& token, std::function<void(Result<User>)> then) {
+void SessionLogin::check_password(const AuthToken& token, std::function<void(Result<User>)> then) {
   const replication::ReadVersion version = services_.replica.applied();
-  if (!version.version) return fail_and_close(unavailable_error(services_.replica));
+  if (!version.version) return session_.fail_and_close(unavailable_error(services_.replica));
   const graph::GraphView view(version.version);
   std::string record = view.system_record(graph::user_key(token.principal));
   // Before the cluster's first entry is applied there are no users yet: when the cluster is founded, and when a founder
   // without a later checkpoint restarts and replays its log. Do not report that as a wrong password.
   if (record.empty() && replication::cluster_record(view).id.empty())
-    return fail_and_close(unavailable_error(services_.replica));
+    return session_.fail_and_close(unavailable_error(services_.replica));
   password_stamp_ = password_stamp(record);
   auto wanted = [presence = std::weak_ptr(presence_)] { return !presence.expired(); };
   services_.authenticator.check({token.principal, token.credentials, std::move(record), channel_.peer(),
@@ -167,9 +142,9 @@ void Session::check_password(const AuthToken& token, std::function<void(Result<U
 }
 
 // The callback is for any role, and does not keep a session whose client is gone.
-std::function<void(Result<User>)> Session::await_login(std::function<void(Result<User>)> then) {
-  return [weak = std::weak_ptr(self()), number = begin_wait(Wait::kLogin), &io = services_.io,
-          then = std::move(then)](Result<User> user) {
+std::function<void(Result<User>)> SessionLogin::await_login(std::function<void(Result<User>)> then) {
+  return [weak = std::weak_ptr(session_.self()), number = session_.begin_wait(RequestFlow::Wait::kLogin),
+          &io = services_.io, then = std::move(then)](Result<User> user) {
     io.post([weak, number, then, user = std::move(user)] {
       const std::shared_ptr<Session> session = weak.lock();
       if (session == nullptr || !session->end_wait(number)) return;
@@ -179,38 +154,33 @@ std::function<void(Result<User>)> Session::await_login(std::function<void(Result
 }
 
 // A transaction that has begun goes on.
-bool Session::has_expired_token() const {
-  return setting_.external != nullptr && state_ == State::kReady && setting_.external->expiry <= services_.clock.wall();
+bool SessionLogin::has_expired_token() const {
+  return setting_.external != nullptr && session_.state_ == Session::State::kReady &&
+         setting_.external->expiry <= services_.clock.wall();
 }
 
-void Session::logged_in(User user) {
+void SessionLogin::logged_in(User user) {
   setting_.user = std::move(user.name);
   setting_.external = std::move(user.external);
+  setting_.format = session_.format_;
   setting_.client = channel_.peer();
   setting_.password_expired = user.has_default_password && services_.require_password_change;
   if (!services_.disable_auth) {
     const replication::ReadVersion applied = services_.replica.applied();
-    if (!applied.version) return fail_and_close(unavailable_error(services_.replica));
+    if (!applied.version) return session_.fail_and_close(unavailable_error(services_.replica));
     const graph::GraphView newest(applied.version);
     if (password_stamp(newest.system_record(graph::user_key(setting_.user))) != password_stamp_)
-      return fail_and_close(login_expired_error());  // while its password was checked
+      return session_.fail_and_close(login_expired_error());  // while its password was checked
     setting_.rights = setting_.rights_in(graph::kDefaultDatabase, newest);
   }
   renew_member_clients();
-  listed_.emplace(services_.connections,
-                  OpenConnection{number_, services_.clock.wall(), setting_.user, user_agent_, setting_.client});
-  const bool by_hello = state_ == State::kConnected;
-  state_ = State::kReady;
-  if (services_.on_logged_in) services_.on_logged_in(number_);
-  channel_.set_message_limit(kMessageLimit);
-  graph::Map metadata = by_hello ? hello_metadata() : graph::Map{};
-  if (setting_.must_change_password()) metadata.emplace_back("credentials_expired", graph::Value::boolean(true));
-  if (setting_.external != nullptr) metadata.emplace_back(kLoggedInUser, graph::Value::string(setting_.user));
-  channel_.succeed(metadata);
+  listed_.emplace(services_.connections, OpenConnection{session_.number_, services_.clock.wall(), setting_.user,
+                                                        session_.user_agent_, setting_.client});
+  session_.logged_in();
 }
 
 // A statement that sets a password has taken effect.
-void Session::gave_password() {
+void SessionLogin::gave_password() {
   const replication::ReadVersion applied = services_.replica.applied();
   if (!applied.version || password_stamp_ == 0) return;
   const uint64_t now = password_stamp(graph::GraphView(applied.version).system_record(graph::user_key(setting_.user)));
@@ -218,15 +188,19 @@ void Session::gave_password() {
   password_stamp_ = now;
 }
 
-void Session::renew_member_clients() {
+void SessionLogin::gave_password_to_leader() {
+  new_password_until_ = services_.clock.monotonic() + kTimeToApplyPassword;
+}
+
+void SessionLogin::renew_member_clients() {
   if (members_ != nullptr) members_->hang_up();
-  members_ = std::make_shared<MemberClients>(services_owner_, channel_.peer(), login_, impersonated_);
+  members_ = std::make_shared<MemberClients>(session_.services_owner_, channel_.peer(), messages_, impersonated_);
   setting_.members = members_;
   if (services_.workers_can_wait) setting_.other_members = members_;
 }
 
 // Only notes the wish. The privilege is checked wherever a statement takes its rights.
-Status Session::impersonate(const std::string& user) {
+Status SessionLogin::impersonate(const std::string& user) {
   const std::string_view other = user == setting_.user ? std::string_view() : user;
   if (other == impersonated_) return {};
   if (services_.disable_auth)
@@ -239,7 +213,7 @@ Status Session::impersonate(const std::string& user) {
 }
 
 // The setting of the next statement or transaction.
-StatementSetting Session::setting_for_work() const {
+StatementSetting SessionLogin::setting_for_work() const {
   StatementSetting setting = setting_;
   const bool may_change = new_password_until_ > env::Duration(0) && new_password_until_ > services_.clock.monotonic();
   setting.password_stamp = may_change ? 0 : password_stamp_;
@@ -248,41 +222,40 @@ StatementSetting Session::setting_for_work() const {
 }
 
 // Those with which a statement has run. The session keeps only its own user's.
-void Session::note_rights(const std::shared_ptr<const graph::AccessRights>& rights) {
+void SessionLogin::note_rights(const std::shared_ptr<const graph::AccessRights>& rights) {
   if (impersonated_.empty()) setting_.rights = rights;
   home_database_ = rights == nullptr ? graph::kDefaultDatabase : std::string_view(rights->home_database());
 }
 
-void Session::check_login(const std::function<uint64_t(const std::string& user)>& stamp_of) {
-  GRAFT_CHECK(services_.io.is_current());
-  if (state_ < State::kReady || state_ == State::kClosed || password_stamp_ == 0 || login_expired_) return;
-  // The awaited work may be what changes the password. The leader checks a forwarded client itself.
-  if (waits_for() == Wait::kCommit || waits_for() == Wait::kLeader) return;
+bool SessionLogin::expire_if_outdated(const std::function<uint64_t(const std::string& user)>& stamp_of) {
+  if (password_stamp_ == 0 || expired_) return false;
   const uint64_t now = stamp_of(setting_.user);
-  if (now == password_stamp_) return;
+  if (now == password_stamp_) return false;
   if (std::exchange(new_password_until_, {}) > services_.clock.monotonic()) {
     password_stamp_ = now;
-    return;
+    return false;
   }
   env::trace(env::TraceLevel::kInfo, "bolt", "{}: the login ends: the password of {} has been changed", channel_.peer(),
              setting_.user);
-  login_expired_ = true;
-  end_work(login_expired_error());
+  expired_ = true;
+  return true;
 }
 
-void Session::handle_logoff() {
-  login_expired_ = false;
+void SessionLogin::log_off() {
+  expired_ = false;
   impersonated_.clear();
   password_stamp_ = 0;
-  leader_ = nullptr;  // these are logged in as the previous user
   if (members_ != nullptr) std::exchange(members_, nullptr)->hang_up();
   listed_.reset();
   setting_.user.clear();
   setting_.external = nullptr;
   setting_.rights = nullptr;
-  stranger_since_ = services_.clock.monotonic();
-  state_ = State::kAuthentication;
-  channel_.succeed();
+}
+
+void SessionLogin::close() {
+  presence_ = nullptr;
+  if (members_ != nullptr) std::exchange(members_, nullptr)->hang_up();
+  listed_.reset();
 }
 
 }  // namespace graft::server

@@ -1,5 +1,4 @@
-// Server-side routing: forwards leader-only work for clients that do no routing themselves or whose routing table is
-// outdated, and reads that this member is too far behind to serve.
+#include "server/session/session_routing.h"
 
 #include "base/secret.h"
 #include "replication/commit/bookmark.h"
@@ -16,23 +15,31 @@ constexpr size_t kKeptOnLeaderBytes = 16 << 20;
 constexpr env::Duration kLateReadAfter = std::chrono::milliseconds(500);  // beyond the measured time of a request
 // Until all members have heard that this one is leaving, and requests under their last tables have arrived.
 constexpr env::Duration kTimeToSpreadNews = std::chrono::milliseconds(500);
-// A member that applies a client's new password later than this closes its connection.
-constexpr env::Duration kTimeToApplyPassword = std::chrono::seconds(5);
 
-bool is_hello(std::string_view message) { return message.size() > 1 && message[1] == '\x01'; }
 bool begins_something(std::string_view message) {  // RUN, BEGIN
   return message.size() > 1 && (message[1] == '\x10' || message[1] == '\x11');
 }
 
 }  // namespace
 
-void Session::note_login(std::string_view message) {
-  login_.version = channel_.version();
-  (is_hello(message) ? login_.hello : login_.logon) = env::KeptSecret(message);
+SessionRouting::SessionRouting(Session& session)
+    : session_(session),
+      services_(session.services_),
+      channel_(session.channel_),
+      may_forward_(!session.forwarded_ && services_.server_side_routing) {}
+
+void SessionRouting::drop_work() {
+  forget_kept_request();
+  deferred_begin_.clear();
+  if (leader_ != nullptr) leader_->reset();
 }
 
-void Session::keep_for_leader(std::string_view message) {
-  if (state_ != State::kReady || !begins_something(message)) return;
+void SessionRouting::close() {
+  if (leader_ != nullptr) std::exchange(leader_, nullptr)->release();
+}
+
+void SessionRouting::keep_for_leader(std::string_view message) {
+  if (!may_forward_ || session_.state_ != Session::State::kReady || !begins_something(message)) return;
   arrived_at_leader_ = services_.replica.leader_hint() == services_.replica.self();
   if (arrived_at_leader_ && message.size() > kSentAtOnce &&
       (message.size() > kKeptOnLeaderBytes || services_.replica.status().members.size() == 1))
@@ -41,7 +48,7 @@ void Session::keep_for_leader(std::string_view message) {
 }
 
 // Frees the buffer too, or an idle session would hold, and wipe again, the size of its largest request.
-void Session::forget_kept_request() {
+void SessionRouting::forget_kept_request() {
   wipe(&for_leader_);
   for_leader_.shrink_to_fit();
 }
@@ -49,131 +56,130 @@ void Session::forget_kept_request() {
 // A client that routes is normally told to ask for a new table instead. But that error would fail an auto-commit
 // statement after a handover. And a member that is away may have sent the client here, not knowing who leads, and would
 // do so again (replication/members/routes.h).
-bool Session::may_forward_write() const {
+bool SessionRouting::may_forward_write() const {
   return !for_leader_.empty() && (!routes_itself_ || services_.replica.routes_may_be_stale());
 }
 
-bool Session::knows_leader_elsewhere() const {
+bool SessionRouting::knows_leader_elsewhere() const {
   const raft::MemberId leader = services_.replica.leader_hint();
   return leader != 0 && leader != services_.replica.self() && may_forward_write();
 }
 
 // Both errors promise that the request has had no effect.
-bool Session::should_forward_after(const Error& error) const {
+bool SessionRouting::should_forward_after(const Error& error) const {
   const bool moved =
       error.code == ErrorCode::kLeadershipLost && services_.replica.leader_hint() != services_.replica.self();
   return (moved || error.code == ErrorCode::kNotLeader) && channel_.resets_waiting() == 0 && may_forward_write();
 }
 
-bool Session::is_silent_for(env::Duration time) const {
-  return (waits_for() == Wait::kNothing || waits_for() == Wait::kClient) &&
-         services_.clock.monotonic() - std::max(last_request_, last_at_work_) > time;
-}
-
-env::Duration Session::route_lifetime() const {
-  if (!routes_itself_ || forwarded_ || state_ == State::kClosed) return env::Duration(0);
-  const std::chrono::seconds table_lifetime(std::max<int64_t>(driver_.routing_table_seconds, 1));
+env::Duration SessionRouting::route_lifetime() const {
+  if (!routes_itself_ || session_.forwarded_ || session_.state_ == Session::State::kClosed) return env::Duration(0);
+  const std::chrono::seconds table_lifetime(std::max<int64_t>(session_.driver_.routing_table_seconds, 1));
   return table_lifetime + kTimeToSpreadNews + services_.replica.latency().retransmission();
 }
 
 // Saves a round trip: the client gets its SUCCESS now, and the BEGIN travels with the first statement. Only if this
 // member would accept the BEGIN, so that errors keep their place. False: it has to be forwarded at once.
-bool Session::defer_begin(const TransactionExtra& extra) {
+bool SessionRouting::defer_begin(const TransactionExtra& extra) {
+  if (routes_itself_) return false;
   const replication::ReadVersion applied = services_.replica.applied();
   if (channel_.has_message() || !applied.version || applied.doubtful) return false;
   const Result<raft::LogIndex> bookmark = replication::newest_bookmark(extra.bookmarks, applied.position);
   // The answer names the home database, which may have changed in the commits that this member lacks.
   if (!bookmark.ok() || (extra.database.empty() && *bookmark > applied.position.index)) return false;
-  StatementSetting setting = setting_for_work();
+  StatementSetting setting = session_.login_.setting_for_work();
   if (!choose_database(graph::GraphView(applied.version), extra.database, &setting).ok()) return false;
-  note_rights(setting.rights);
-  in_home_database_ = extra.database.empty();
+  session_.login_.note_rights(setting.rights);
+  session_.in_home_database_ = extra.database.empty();
   graph::Map metadata;
-  add_home_database(&metadata);
+  session_.add_home_database(&metadata);
   channel_.succeed(metadata);
   deferred_begin_ = std::exchange(for_leader_, {});
   return true;
 }
 
 // The next request has arrived, and stays queued behind the BEGIN.
-void Session::resume_deferred_begin() {
+void SessionRouting::resume_deferred_begin() {
   channel_.note_answered_ahead();
-  handle(std::exchange(deferred_begin_, {}));
+  session_.handle(std::exchange(deferred_begin_, {}));
 }
 
 // A member whose disk hangs, or that is cut off, would keep a read waiting for as long as the fault lasts.
-void Session::redirect_late_read(env::Duration now) {
-  if (!begins_transaction_ && (statement_ == nullptr || !statement_->awaits_version())) return;
-  if (now - last_request_ < kLateReadAfter + services_.replica.latency().request()) return;
+void SessionRouting::redirect_late_read(env::Duration waited) {
+  if (waited < kLateReadAfter + services_.replica.latency().request()) return;
   const replication::ReplicaStatus status = services_.replica.status();
   if (status.leader == status.self) return;
   const replication::MemberSpeed* own = status.speed(status.self);
   // If the commits are merely late on the link, the forwarded request would be several times later still.
-  const bool leader_is_sooner = status.raft.commit > status.raft.applied || own == nullptr || !own->fit ||
-                                now - last_request_ > 5 * kLateReadAfter;
+  const bool leader_is_sooner =
+      status.raft.commit > status.raft.applied || own == nullptr || !own->fit || waited > 5 * kLateReadAfter;
   if (status.leader != 0 && !for_leader_.empty()) {
     if (!leader_is_sooner) return;
-    give_up_wait();
+    session_.give_up_wait();
     begin_on_leader();
   } else if (status.is_cut_off() || (own != nullptr && own->slow)) {
-    give_up_wait();
-    fail({ErrorCode::kUnavailable,
-          "This member lacks commits that the request has to see: it has no contact with a leader, or its disk is too "
-          "slow. Try again, on another member if possible."});
+    session_.give_up_wait();
+    session_.fail(
+        {ErrorCode::kUnavailable,
+         "This member lacks commits that the request has to see: it has no contact with a leader, or its disk is too "
+         "slow. Try again, on another member if possible."});
   }
 }
 
-void Session::begin_on_leader() {
+void SessionRouting::make_leader_client() {
+  const auto on_record = [weak = std::weak_ptr(session_.self())](std::string_view record) {
+    const std::shared_ptr<Session> session = weak.lock();
+    if (session == nullptr || session->state_ != Session::State::kOnLeader) return;
+    append_message(record, session->channel_.records());
+    if (session->channel_.records()->size() > kSentAtOnce) session->channel_.flush();
+    if (session->channel_.is_clogged()) session->routing_.leader_->pause_reading(true);
+  };
+  // A request that was sent along stays queued until it is the one whose reply is awaited.
+  const auto on_reply = [weak = std::weak_ptr(session_.self())](std::string_view reply) {
+    const std::shared_ptr<Session> session = weak.lock();
+    if (session == nullptr || session->state_ != Session::State::kOnLeader) return;
+    session->channel_.relay(reply);
+    session->channel_.flush();
+    std::string awaited = session->channel_.next_message();
+    wipe(&awaited);
+  };
+  leader_ = std::make_shared<LeaderClient>(session_.services_owner_, channel_.peer(), session_.login_.messages(),
+                                           on_record, on_reply);
+  if (session_.driver_.session_per_request) leader_->use_pool(services_.leader_pool, session_.login_.stamp());
+}
+
+void SessionRouting::begin_on_leader() {
   services_.metrics->forwarded();
   std::string request = std::exchange(for_leader_, {});
-  drop_work();
-  state_ = State::kOnLeader;
-  if (leader_ == nullptr) {
-    const auto on_record = [weak = std::weak_ptr(self())](std::string_view record) {
-      const std::shared_ptr<Session> session = weak.lock();
-      if (session == nullptr || session->state_ != State::kOnLeader) return;
-      append_message(record, session->channel_.records());
-      if (session->channel_.records()->size() > kSentAtOnce) session->channel_.flush();
-      if (session->channel_.is_clogged()) session->leader_->pause_reading(true);
-    };
-    // A request that was sent along stays queued until it is the one whose reply is awaited.
-    const auto on_reply = [weak = std::weak_ptr(self())](std::string_view reply) {
-      const std::shared_ptr<Session> session = weak.lock();
-      if (session == nullptr || session->state_ != State::kOnLeader) return;
-      session->channel_.relay(reply);
-      session->channel_.flush();
-      std::string awaited = session->channel_.next_message();
-      wipe(&awaited);
-    };
-    leader_ = std::make_shared<LeaderClient>(services_owner_, channel_.peer(), login_, on_record, on_reply);
-    if (driver_.session_per_request) leader_->use_pool(services_.leader_pool, password_stamp_);
-  }
+  session_.drop_work();
+  session_.state_ = Session::State::kOnLeader;
+  if (leader_ == nullptr) make_leader_client();
   // A deposed leader may be cut off, and a client that routes has other members to try.
   const env::Duration patience = arrived_at_leader_ || routes_itself_ ? kLeaderWait : LeaderClient::kPatience;
   leader_->begin(std::move(request), channel_.queued(), {patience, reads_only_}, when_leader_answers());
 }
 
-void Session::ask_leader(std::string request) {
+void SessionRouting::ask_leader(std::string request) {
   leader_->ask(std::move(request), channel_.queued(), when_leader_answers());
 }
 
-LeaderClient::Answered Session::when_leader_answers() {
-  return callback<LeaderClient::Answer>(
-      Wait::kLeader, [this](Result<LeaderClient::Answer> answer) { take_leaders_answer(std::move(answer)); });
+LeaderClient::Answered SessionRouting::when_leader_answers() {
+  return session_.callback<LeaderClient::Answer>(
+      RequestFlow::Wait::kLeader,
+      [this](Result<LeaderClient::Answer> answer) { take_leaders_answer(std::move(answer)); });
 }
 
-void Session::take_leaders_answer(Result<LeaderClient::Answer> answer) {
+void SessionRouting::take_leaders_answer(Result<LeaderClient::Answer> answer) {
   using Then = LeaderClient::Answer::Then;
-  if (!answer.ok()) return fail(answer.error());
+  if (!answer.ok()) return session_.fail(answer.error());
   if (answer->then == Then::kLeadsHere) {
-    state_ = State::kReady;
-    return handle(std::move(answer->message));
+    session_.state_ = Session::State::kReady;
+    return session_.handle(std::move(answer->message));
   }
-  if (gives_password_ && answer->then != Then::kFailed)
-    new_password_until_ = services_.clock.monotonic() + kTimeToApplyPassword;
+  if (session_.gives_password_ && answer->then != Then::kFailed) session_.login_.gave_password_to_leader();
   channel_.relay(answer->message);
-  if (answer->then == Then::kOver) state_ = State::kReady;
-  if (answer->then == Then::kFailed) state_ = State::kFailed;
+  if (answer->then == Then::kOver) session_.state_ = Session::State::kReady;
+  if (answer->then == Then::kFailed) session_.state_ = Session::State::kFailed;
 }
 
 }  // namespace graft::server

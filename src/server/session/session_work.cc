@@ -33,10 +33,10 @@ bool expects_leader(const replication::ReplicaStatus& status) {
 }  // namespace
 
 Status Session::take_extra(const TransactionExtra& extra) {
-  GRAFT_TRY(impersonate(extra.impersonated_user));
+  GRAFT_TRY(login_.impersonate(extra.impersonated_user));
   notifications_ = extra.notifications.over(connection_notifications_);
   keyed_ = !extra.idempotency_key.empty();
-  reads_only_ = extra.mode == AccessMode::kRead;
+  routing_.note_mode(extra.mode);
   return {};
 }
 
@@ -60,22 +60,22 @@ void Session::run_autocommit(RunRequest& request) {
   statement.timeout_code = limit.code;
   entry_ = enter_registry(request.extra);
   // Until it is planned, which may take long.
-  const bool home = request.extra.database.empty() && setting_.rights != nullptr;
+  const bool home = request.extra.database.empty() && login_.setting().rights != nullptr;
   if (home || (may_be_new(request.extra.database) && request.extra.database.size() <= kLongestDatabaseName))
-    entry_->note_database({.name = home ? setting_.rights->home_database() : request.extra.database}, false);
+    entry_->note_database({.name = home ? login_.setting().rights->home_database() : request.extra.database}, false);
   statement.transaction_number = entry_->number();
   statement.entry = entry_;
   statement.run = meter_.begin();
   entry_->query_begins(statement.text, services_.clock.wall(), statement_started_, statement.canceller);
   in_home_database_ = request.extra.database.empty();
-  statement_ =
-      std::make_shared<AutocommitStatement>(*this, setting_for_work(), std::move(statement), std::move(request.extra));
+  statement_ = std::make_shared<AutocommitStatement>(*this, login_.setting_for_work(), std::move(statement),
+                                                     std::move(request.extra));
   statement_->run([this](const Status& status) {
-    note_rights(statement_->rights());
-    if (!status.ok() && should_forward_after(status.error())) return begin_on_leader();
-    forget_kept_request();
+    login_.note_rights(statement_->rights());
+    if (!status.ok() && routing_.should_forward_after(status.error())) return routing_.begin_on_leader();
+    routing_.forget_kept_request();
     if (!status.ok()) return refuse(status.error());
-    if (gives_password_) gave_password();
+    if (gives_password_) login_.gave_password();
     state_ = State::kStreaming;
     answer_run(*statement_->result(), statement_->database(), std::nullopt);
   });
@@ -94,7 +94,7 @@ void Session::run_in_transaction(RunRequest& request) {
   entry_->query_begins(statement->text, services_.clock.wall(), statement_started_, statement->canceller);
   transaction_->run(std::move(statement), [this](const Result<int64_t>& qid) {
     entry_->note_memory(transaction_->memory_bytes());
-    note_rights(transaction_->rights());
+    login_.note_rights(transaction_->rights());
     if (!qid.ok()) return refuse(qid.error());
     answer_run(*transaction_->result(*qid), transaction_->database(), *qid);
   });
@@ -122,7 +122,7 @@ void Session::answer_run(const StatementResult& result, const DatabaseChoice& da
 // that names its database has nothing to learn.
 void Session::add_home_database(graph::Map* metadata) const {
   if (in_home_database_ && channel_.version().has_home_database())
-    metadata->emplace_back("db", graph::Value::string(home_database_));
+    metadata->emplace_back("db", graph::Value::string(login_.home_database()));
 }
 
 // ---- BEGIN and COMMIT ----
@@ -130,23 +130,25 @@ void Session::add_home_database(graph::Map* metadata) const {
 void Session::handle_begin(BeginRequest& request) {
   if (Status status = take_extra(request.extra); !status.ok()) return fail(status.error());
   const bool writes = request.extra.mode == AccessMode::kWrite;
-  if (writes && knows_leader_elsewhere()) {
-    if (routes_itself_ || !defer_begin(request.extra)) begin_on_leader();
+  if (writes && routing_.knows_leader_elsewhere()) {
+    if (!routing_.defer_begin(request.extra)) routing_.begin_on_leader();
     return;
   }
   begins_transaction_ = true;
   auto begun = [this, writes](Result<std::shared_ptr<ClientTransaction>> transaction) {
     begins_transaction_ = false;
     if (!transaction.ok())
-      return should_forward_after(transaction.error()) ? begin_on_leader() : refuse(transaction.error());
+      return routing_.should_forward_after(transaction.error()) ? routing_.begin_on_leader()
+                                                                : refuse(transaction.error());
     // The forwarding member looks for the new leader if the BEGIN fails, but not if a later statement does.
     if (writes && forwarded_ && !(*transaction)->may_write()) return fail(not_leader_error(services_.replica));
-    if (writes && knows_leader_elsewhere()) return begin_on_leader();  // it has been elected meanwhile
-    forget_kept_request();
+    if (writes && routing_.knows_leader_elsewhere())
+      return routing_.begin_on_leader();  // it has been elected meanwhile
+    routing_.forget_kept_request();
     transaction_ = std::move(transaction).value();
     entry_ = enter_registry(transaction_->extra());
     entry_->note_database(transaction_->database().record, false);
-    note_rights(transaction_->rights());
+    login_.note_rights(transaction_->rights());
     in_home_database_ = transaction_->extra().database.empty();
     if (const TimeLimit& limit = transaction_->time_limit(); limit.time > env::Duration(0)) {
       timer_ = services_.io.post_after(limit.time, [weak = std::weak_ptr(self()), mine = std::weak_ptr(transaction_)] {
@@ -162,7 +164,8 @@ void Session::handle_begin(BeginRequest& request) {
     add_home_database(&metadata);
     channel_.succeed(metadata);
   };
-  std::make_shared<ClientTransaction>(*this, setting_for_work(), std::move(request.extra))->begin(std::move(begun));
+  std::make_shared<ClientTransaction>(*this, login_.setting_for_work(), std::move(request.extra))
+      ->begin(std::move(begun));
 }
 
 // From here on nobody else can end the transaction: its outcome must be reported.
@@ -175,7 +178,7 @@ void Session::handle_commit() {
     meter_.committed(position.ok() ? std::nullopt : std::optional(position.error().code), *entry, last_request_);
     entry->leave_tenant();  // before the client can begin the next one
     if (!position.ok()) return refuse(failure_cause(position.error(), services_.replica, entry.get()));
-    if (gives_password_) gave_password();
+    if (gives_password_) login_.gave_password();
     state_ = State::kReady;
     channel_.succeed({{"bookmark", graph::Value::string(position->bookmark())}});
   };
@@ -187,30 +190,30 @@ void Session::handle_commit() {
 // All databases have the same table. Its name for the home database is the one that the driver then sends.
 void Session::handle_route(const RouteRequest& request, bool caught_up) {
   const replication::ReadVersion applied = services_.replica.applied();
-  if (const Status status = impersonate(request.impersonated_user); !status.ok()) return fail(status.error());
+  if (const Status status = login_.impersonate(request.impersonated_user); !status.ok()) return fail(status.error());
   const auto answer_for = [&](std::string_view database) {
     RouteRequest named = request;
     named.database = database;
     answer_route(named);
   };
   if (!applied.version && request.database.empty()) {
-    return impersonated_.empty() ? answer_for(home_database_name(setting_))
-                                 : fail(unavailable_error(services_.replica));
+    return login_.impersonated().empty() ? answer_for(home_database_name(login_.setting()))
+                                         : fail(unavailable_error(services_.replica));
   }
   if (!applied.version || (!request.database.empty() && !may_be_new(request.database))) return answer_route(request);
-  StatementSetting setting = setting_for_work();
+  StatementSetting setting = login_.setting_for_work();
   const Status chosen = choose_database(graph::GraphView(applied.version), request.database, &setting);
   if (!chosen.ok() && chosen.error().code == ErrorCode::kAuthorizationExpired) return refuse(chosen.error());
-  if (request.database.empty() && (impersonated_.empty() || setting.rights->user() == impersonated_)) {
+  if (request.database.empty() && (login_.impersonated().empty() || setting.rights->user() == login_.impersonated())) {
     // With the empty name the driver goes on naming no database, and each transaction finds its own user's.
     const bool ambiguous = driver_.routes_home_as_login && channel_.version().has_home_database() &&
-                           impersonated_.empty() && may_act_in_other_home(setting.rights, applied.version);
+                           login_.impersonated().empty() && may_act_in_other_home(setting.rights, applied.version);
     return answer_for(ambiguous ? "" : home_database_name(setting));
   }
   if (chosen.ok()) return answer_route(request);
   // Drivers renew the table of an impersonated user's database under their own login. That gets one for any name, and
   // so does not learn which exist.
-  if (chosen.error().code == ErrorCode::kForbidden && impersonated_.empty() && setting.rights != nullptr &&
+  if (chosen.error().code == ErrorCode::kForbidden && login_.impersonated().empty() && setting.rights != nullptr &&
       setting.rights->is_granted_for_some(graph::PrivilegeAction::kImpersonate))
     return answer_route(request);
   if (caught_up) return fail(chosen.error());
@@ -265,8 +268,8 @@ void Session::answer_route(const RouteRequest& request) {
 
 std::shared_ptr<RunningTransaction> Session::enter_registry(const TransactionExtra& extra) {
   TransactionOrigin origin;
-  origin.user = setting_.user;
-  if (!impersonated_.empty()) origin.impersonator = std::exchange(origin.user, impersonated_);
+  origin.user = login_.setting().user;
+  if (!login_.impersonated().empty()) origin.impersonator = std::exchange(origin.user, login_.impersonated());
   origin.client_address = channel_.peer();
   origin.connection = "bolt-" + std::to_string(number_);
   origin.request_address = routing_address_.empty() ? services_.bolt_address : routing_address_;
