@@ -4,7 +4,6 @@
 #include "cypher/executor/morsels.h"
 #include "cypher/executor/nested_execution.h"
 #include "cypher/executor/plan_execution.h"
-#include "cypher/expression/constant.h"
 #include "cypher/parser/database_command.h"
 #include "cypher/parser/parser.h"
 #include "cypher/plan/describe.h"
@@ -38,14 +37,6 @@ std::optional<UsedDatabase> copy_source_of(const Statement& statement) {
   return static_cast<const DatabaseCommand&>(*statement.command).source;
 }
 
-// The operator of a statement that is one CALL.
-const PlanProcedureCall* standalone_call_of(const Plan& plan) {
-  const PlanNode* node = plan.root;
-  while (node != nullptr && node->op != PlanOp::kProcedureCall) node = node->left;
-  GRAFT_CHECK(node != nullptr);
-  return static_cast<const PlanProcedureCall*>(node);
-}
-
 class Prepared final : public PreparedQuery {
  public:
   // unproved: the plan for versions in which a proof of `planned` fails; null if it has none.
@@ -58,7 +49,8 @@ class Prepared final : public PreparedQuery {
         notifications_(std::move(notifications)),
         mode_(statement.mode),
         language_(statement.language),
-        server_side_(analysis.server_call ? standalone_call_of(*planned_.plan) : nullptr),
+        calls_server_(analysis.calls_server),
+        standalone_call_(analysis.standalone_call),
         bytes_(bytes),
         restricted_(restricted),
         begins_with_batches_(begins_with_batches(*planned_.plan->root)),
@@ -80,7 +72,8 @@ class Prepared final : public PreparedQuery {
   const std::vector<std::string>& columns() const override { return columns_; }
   QueryMode mode() const override { return mode_; }
   QueryType type() const override { return planned_.type; }
-  bool is_server_call() const override { return server_side_ != nullptr; }
+  bool calls_server() const override { return calls_server_; }
+  bool is_server_call() const override { return calls_server_ && standalone_call_; }
   bool expects_large_write() const override { return planned_.expects_large_write; }
   const std::vector<Notification>& notifications() const override { return notifications_; }
   PlanDescription plan() const override { return describe_plan(*planned_.plan, !restricted_); }
@@ -115,7 +108,6 @@ class Prepared final : public PreparedQuery {
   const std::vector<UsedDatabase>& used_databases() const { return used_databases_; }
   std::string_view text() const { return text_; }
   LanguageVersion language() const { return language_; }
-  const PlanProcedureCall* server_side() const { return server_side_; }
 
   // The version may be another than the one that the statement was prepared on.
   const Plan* plan_for(const graph::GraphView& view) const {
@@ -148,7 +140,7 @@ class Prepared final : public PreparedQuery {
   std::vector<Notification> notifications_;
   QueryMode mode_;
   LanguageVersion language_;
-  const PlanProcedureCall* server_side_;  // in planned_.plan; null: an ordinary statement
+  bool calls_server_, standalone_call_;
   uint64_t bytes_;
   bool restricted_, begins_with_batches_, depends_on_call_;
   mutable std::atomic<uint32_t> uses_{0};  // since all samples were last checked
@@ -167,7 +159,7 @@ void check_may_be_nested(const PreparedQuery& query, QueryType allowed, const Pr
                 "A query with 'CALL { ... } IN TRANSACTIONS' can only be executed in an implicit transaction, not by a "
                 "procedure or function.");
   }
-  if (query.effects().changes_records() || query.is_server_call()) {
+  if (query.effects().changes_records() || query.calls_server()) {
     throw_error(ErrorCode::kForbidden,
                 "A statement that changes users, roles, databases or the cluster, or one that waits for the cluster, "
                 "cannot be run by a procedure or function: run it on its own.");
@@ -262,6 +254,7 @@ class Engine final : public QueryEngine, public NestedStatements {
             check_used_databases(prepared.used_databases(), options.parameters, view, database, options.moment, false);
         !used.ok())
       return refused_execution(std::move(used).error());
+    if (options.server_calls != nullptr) options.server_calls->begin_run();
     options.procedures = procedures_.get();
     options.nested = this;
     options.language = prepared.language();
@@ -308,23 +301,6 @@ class Engine final : public QueryEngine, public NestedStatements {
 
   size_t clear_plans() override {
     return cache_.clear() + (for_entities_ == nullptr ? 0 : for_entities_->clear_plans());
-  }
-
-  std::variant<ServerCall, QueryError> server_call(const PreparedQuery& query, const graph::GraphView& view,
-                                                   const ExecutionOptions& options) override {
-    const PlanProcedureCall& call = *static_cast<const Prepared&>(query).server_side();
-    try {
-      require_executable(*call.procedure, options.procedure_context);
-      std::vector<graph::Value> arguments;
-      for (const Expr* argument : call.arguments)
-        arguments.push_back(evaluate_constant(*argument, options.parameters, &view, &options));
-      ServerCall out{call.procedure->name, check_arguments(*call.procedure, std::move(arguments)), nullptr,
-                     call.procedure->server_handler};
-      if (call.procedure->bulk_change) out.bulk_change = call.procedure->bulk_change(view.catalog(), out.arguments);
-      return out;
-    } catch (QueryError& error) {
-      return std::move(error);
-    }
   }
 
  private:

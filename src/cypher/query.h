@@ -20,6 +20,7 @@
 #include "cypher/plan/planner_options.h"
 #include "cypher/planning.h"
 #include "cypher/procedures/registry.h"
+#include "cypher/procedures/server_calls.h"
 #include "cypher/runtime/effects.h"
 #include "cypher/runtime/execution.h"
 #include "cypher/runtime/import_hosts.h"
@@ -70,13 +71,14 @@ class PreparedQuery {
   virtual ~PreparedQuery() = default;
   virtual const std::vector<std::string>& columns() const = 0;
   virtual QueryMode mode() const = 0;
-  virtual QueryType type() const = 0;            // kRead: never writes
-  virtual bool is_server_call() const = 0;       // a standalone CALL of a server_side procedure: see server_call
-  virtual bool expects_large_write() const = 0;  // the planner's guess: run it beside the lane
+  virtual QueryType type() const = 0;                        // kRead: never writes
+  virtual bool calls_server() const { return false; }        // it has a server_side procedure: see ServerCalls
+  virtual bool is_server_call() const = 0;                   // it is a standalone CALL of such a procedure
+  virtual bool expects_large_write() const = 0;              // the planner's guess: run it beside the lane
   virtual bool commits_in_batches() const { return false; }  // in an auto-commit transaction: see BatchTransactions
   virtual Effects effects() const { return {Effect::kReadsGraph}; }
   // It is answered from this member's own state, also during an outage: see ServerInformation.
-  bool asks_member_only() const { return effects().only({Effect::kAsksMember}) && !is_server_call(); }
+  bool asks_member_only() const { return effects().only({Effect::kAsksMember}) && !calls_server(); }
   // The full-text indexes that it searches, as far as literals and parameters name them.
   virtual std::vector<std::string> searched_indexes(const graph::Map& /*parameters*/) const { return {}; }
   // The database that a leading USE names; empty: there is none. Errors: its parameter is missing, or no string.
@@ -134,9 +136,6 @@ class QueryEngine {
   // view: the graph to read; transaction: null for a read, else the one whose view() it is.
   virtual std::unique_ptr<Execution> start(std::shared_ptr<const PreparedQuery> query, const graph::GraphView& view,
                                            graph::GraphMutations* transaction, ExecutionOptions options) = 0;
-  // The call with its arguments evaluated. Only for a query whose is_server_call() is true.
-  virtual std::variant<ServerCall, QueryError> server_call(const PreparedQuery& query, const graph::GraphView& view,
-                                                           const ExecutionOptions& options) = 0;
 };
 
 }  // namespace graft::cypher

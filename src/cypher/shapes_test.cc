@@ -238,9 +238,7 @@ TEST(ShapeStatements, OptionalCallsArePlannedOrRefused) {
     const Result<QueryAnswer> answer = database.run("EXPLAIN OPTIONAL CALL " + name);
     EXPECT_TRUE(answer.ok() || answer.error().code != ErrorCode::kInternal) << name << answer.error().message;
   }
-  const Result<QueryAnswer> refused = database.run("OPTIONAL CALL db.awaitIndexes()");
-  ASSERT_FALSE(refused.ok());
-  EXPECT_TRUE(absl::StrContains(refused.error().message, "cannot be used with OPTIONAL CALL"));
+  EXPECT_TRUE(database.run("OPTIONAL CALL db.awaitIndexes()").ok());
 }
 
 TEST(ShapeStatements, CallEveryProcedureAndPathFunction) {

@@ -134,6 +134,11 @@ class ReplicaHandle final : public Replica {
     if (!running) return done(running.error());
     running->clients().read(std::move(request), std::move(done));
   }
+  std::optional<WorkTicket> issue_ticket(WorkLength length) override {
+    const Running running(*life_);
+    if (!running) return WorkTicket();
+    return running->transfer().work().issue(length);
+  }
   void autocommit(std::shared_ptr<ClientWrite> write, CommitCallback done) override {
     const Running running(*life_);
     if (!running) return done(running.error());
@@ -222,6 +227,7 @@ class ReplicaHandle final : public Replica {
     if (!running) return done();
     running->transfer().leave(std::move(done));
   }
+  bool is_leaving() const override { return life_->core()->board().is_leaving(); }
   void stop(std::function<void()> done) override { life_->stop(std::move(done)); }
 
  private:

@@ -19,6 +19,7 @@
 #include "raft/raft_node.h"
 #include "replication/commit/envelope.h"
 #include "replication/commit/requests.h"
+#include "replication/consensus/running_work.h"
 #include "replication/health/history.h"
 #include "replication/health/member_health.h"
 #include "replication/health/quarantine.h"
@@ -120,6 +121,10 @@ class Replica {
 
   virtual void read(ReadRequest request, std::function<void(Result<ReadVersion>)> done) = 0;
 
+  // A planned handover waits until the ticket is destroyed. Returns nullopt while a handover pauses new work: ask again
+  // soon. Any thread.
+  virtual std::optional<WorkTicket> issue_ticket(WorkLength length) = 0;
+
   // Leader only: kNotLeader names the leader's Bolt address.
   virtual void autocommit(std::shared_ptr<ClientWrite> write, CommitCallback done) = 0;
   // Waits for no other member, so the transaction may be on a deposed leader. Its commit or confirm() finds that out.
@@ -160,7 +165,7 @@ class Replica {
   virtual void change_address(Member member, std::function<void(Status)> done) = 0;
   // Blocks or unblocks upgrades of the cluster's format (members/format.h).
   virtual void hold_format(bool held, std::function<void(Status)> done) = 0;
-  // to: 0 for the best successor. Refused when `to` does not answer.
+  // to: 0 for the best successor. Refused when `to` does not answer, or when running work does not end in time.
   virtual void transfer_leadership(raft::MemberId to, std::function<void(Status)> done) = 0;
   // Reports that this leader is impaired. It hands over to a responsive member, at most once a minute. Does nothing on
   // a non-leader. Any thread; never blocks.
@@ -168,6 +173,7 @@ class Replica {
 
   // The first step of a planned stop: leaves the routing tables and hands over leadership, but goes on serving.
   virtual void leave(std::function<void()> done) = 0;
+  virtual bool is_leaving() const = 0;
   // Stops cleanly: hands over leadership, makes a last checkpoint if that is quick, and writes the clean-stop marker.
   // Then destroy the replica.
   virtual void stop(std::function<void()> done) = 0;

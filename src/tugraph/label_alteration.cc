@@ -371,6 +371,7 @@ void add_bulk_change(ProcedureRegistry& r, std::string name, std::vector<Procedu
   p.outputs = {{std::move(output), "INTEGER"}};
   p.mode = ProcedureMode::kSchema;
   p.server_side = true;
+  p.takes_long = true;
   p.description = std::move(description);
   p.bulk_change = [](const graph::Catalog& catalog, const std::vector<Value>& arguments) {
     return std::make_unique<Change>(catalog, arguments);

@@ -369,6 +369,17 @@ class Cluster:
 
         return wait_for(find, "a leader", seconds, interval)
 
+    def depose_leader(self):
+        """Pauses the leader until the others have elected a new one, which cuts off its work. Returns the new one."""
+        leader, followers = self.leader(), self.followers()
+        leader.signal(signal.SIGSTOP)
+        try:
+            wait_for(lambda: any(s.raft_status()["raftState"] == "StateLeader" for s in followers), "an election", 60)
+        finally:
+            leader.signal(signal.SIGCONT)
+        wait_for(lambda: leader.raft_status()["lead"] not in (0, leader.node_id), "the former leader follows")
+        return self.leader().wait_serving()
+
     def followers(self):
         leader = self.leader()
         return [s for s in self.alive() if s is not leader]

@@ -4,23 +4,29 @@ import concurrent.futures
 
 import neo4j
 import pytest
-from harness import wait_for
+from harness import Cluster, wait_for
 
 
-def test_a_forwarded_statement_is_not_run_again_after_a_batch(cluster):
+@pytest.fixture
+def cluster(tmp_path):
+    with Cluster(tmp_path, receive_timeout_s=120) as patient:
+        yield patient
+
+
+def test_a_statement_is_not_forwarded_after_a_batch(cluster):
     cluster.wait_serving()
-    leader, (forwarder, successor) = cluster.leader(), cluster.followers()
+    leader = cluster.leader()
     rows = "MATCH (r:Row) RETURN count(r) AS all, count(DISTINCT r.i) AS distinct"
 
     def create_rows():
-        with forwarder.driver() as driver, driver.session() as session:
-            text = "UNWIND range(1, 100000) AS i CALL (i) { CREATE (:Row {i: i}) } IN TRANSACTIONS OF 1 ROW"
+        with leader.driver() as driver, driver.session() as session:
+            text = "UNWIND range(1, 100000000) AS i CALL (i) { CREATE (:Row {i: i}) } IN TRANSACTIONS OF 1 ROW"
             session.run(text).consume()
 
     with concurrent.futures.ThreadPoolExecutor() as pool:
         statement = pool.submit(create_rows)
         wait_for(lambda: leader.query(rows)[0]["all"] > 1, "some batches")
-        leader.write("CALL db.bolt.transferRaftLeader($id)", {"id": successor.node_id})
+        successor = cluster.depose_leader()
         with pytest.raises(neo4j.exceptions.DatabaseError, match="TransactionCommitFailed.*Transactions committed"):
             statement.result()
     [counts] = successor.write(rows)

@@ -312,8 +312,3 @@ def test_a_read_that_sets_metadata_is_planned_as_a_read(standalone, prefix):
         "CALL (p) { MATCH (p)-[:OWNS]->(c) RETURN count(c) AS cars } RETURN sum(cars) AS cars"
     )
     assert rows == ([] if prefix else [{"cars": 1000}])
-
-
-def test_a_filter_on_a_server_call_is_not_dropped(standalone):
-    with pytest.raises(neo4j.exceptions.ClientError, match="cannot be filtered"):
-        standalone.write("CALL db.erasure.run(0) YIELD place WHERE place = 'x'")

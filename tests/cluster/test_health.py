@@ -116,8 +116,7 @@ def test_transactions_of_all_members_under_the_callers_own_rights(cluster):
             transaction.run("RETURN 1").consume()
     with pytest.raises(neo4j.exceptions.ClientError, match="no such member"):
         here.query(ending, {**row, "node_id": 9})
-    with pytest.raises(neo4j.exceptions.ClientError, match="leave out WHERE"):
-        here.query(listing + " YIELD user WHERE user = 'ada'")
+    assert here.query(listing + " YIELD user WHERE user = 'nobody'") == []
     there.signal(signal.SIGSTOP)
     assert there.node_id in [row["node_id"] for row in here.query(listing) if row["error"]]
 

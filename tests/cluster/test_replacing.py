@@ -21,7 +21,7 @@ COUNT = "MATCH (n) RETURN count(n) AS n"
 
 @pytest.fixture(scope="module")
 def shared(tmp_path_factory):
-    with Cluster(tmp_path_factory.mktemp("replacing")) as c:
+    with Cluster(tmp_path_factory.mktemp("replacing"), receive_timeout_s=120) as c:
         wait_for_format(c)
         for text in (
             f"CREATE USER ann SET PASSWORD '{ANN[1]}' CHANGE NOT REQUIRED",
@@ -79,12 +79,6 @@ def under_way(driver, text, user=None):
         yield copy
 
 
-def move_leadership(shared):
-    successor = shared.followers()[0]
-    shared.leader().write("CALL db.bolt.transferRaftLeader($id)", {"id": successor.node_id})
-    return successor.wait_serving()
-
-
 @pytest.mark.parametrize("prefix", ["", "live_"])
 def test_a_replacement_keeps_privileges_and_aliases(shared, driver, sales, prefix):
     run(
@@ -137,9 +131,16 @@ def test_the_copy_of_a_killed_client_is_dropped(shared, driver, sales):
     assert_untouched(shared, driver, sales)
 
 
+def test_a_planned_handover_lets_a_copy_finish(shared, driver, sales):
+    with under_way(driver, f"CREATE OR REPLACE DATABASE {sales} AS COPY OF {SLOW}") as copy:
+        shared.leader().write("CALL db.bolt.transferRaftLeader($id)", {"id": shared.followers()[0].node_id})
+        copy.result()
+    assert run(driver, sales, COUNT) == [{"n": LARGE}]
+
+
 def test_a_change_of_leader_changes_nothing(shared, driver, sales):
     with under_way(driver, f"CREATE OR REPLACE DATABASE {sales} AS COPY OF {SLOW}") as copy:
-        move_leadership(shared)
+        shared.depose_leader()
         assert "copy again" in copy.exception().message
     assert_untouched(shared, driver, sales)
 
@@ -149,7 +150,7 @@ def test_an_interrupted_copy_does_not_keep_its_name(shared, driver, words):
     name = f"fresh{next(NUMBERS)}"
     with under_way(driver, f"CREATE DATABASE {name} AS COPY OF {SLOW}") as copy:
         assert refusal(driver, "system", f"CREATE DATABASE {name} IF NOT EXISTS").code.endswith("DatabaseUnavailable")
-        leader = move_leadership(shared)
+        leader = shared.depose_leader()
         assert copy.exception()
     leader.write(f"CREATE DATABASE {name} {words} AS COPY OF small WAIT")
     assert run(driver, name, COUNT) == [{"n": 1}]

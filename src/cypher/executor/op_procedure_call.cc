@@ -3,6 +3,7 @@
 #include "cypher/executor/procedure_batches.h"
 #include "cypher/functions/entities.h"
 #include "cypher/procedures/registry.h"
+#include "cypher/procedures/server_calls.h"
 
 namespace graft::cypher {
 
@@ -86,8 +87,6 @@ class ProcedureCallOperator final : public Operator {
     const ProcedureInfo& procedure = *call_.procedure;
     caller_.rights = context().options().procedure_context.rights;  // each batch has those of its time
     require_executable(procedure, caller_);
-    if (!procedure.call)
-      throw_error(ErrorCode::kProcedureCallFailed, "Procedure " + procedure.name + " can only be called on its own");
     std::vector<Value> values;
     for (const EvaluatorPtr& e : arguments_) values.push_back(e->eval(frame(batch, row)));
     // One call can take as long as thousands of ticks.
@@ -102,10 +101,22 @@ class ProcedureCallOperator final : public Operator {
     // Batches have transactions of their own, and their statements are checked one by one.
     const graph::GraphMutations* watched = commits_ ? nullptr : caller_.transaction;
     const graph::WriteCounters before = watched == nullptr ? graph::WriteCounters() : watched->counters();
-    auto rows = procedure.call(ProcedureCall{caller_, context(), std::move(values), batches.get(), &yielded_});
+    auto rows = rows_of(ProcedureCall{caller_, context(), std::move(values), batches.get(), &yielded_});
     if (watched != nullptr) require_declared(watched->counters() - before);
     if (commits_) executor_.batches().go_on_outside();
     return rows;
+  }
+
+  std::unique_ptr<ProcedureRows> rows_of(const ProcedureCall& call) {
+    const ProcedureInfo& procedure = *call_.procedure;
+    if (ServerCalls* server = context().options().server_calls.get()) {
+      if (auto rows = server->rows_of(procedure, call)) return rows;
+    }
+    if (procedure.call) return procedure.call(call);
+    throw_error(ErrorCode::kProcedureCallFailed,
+                procedure.name +
+                    " waits for the cluster, which only a client's statement can do, and only before it commits a "
+                    "batch. Call the procedure in a statement of its own.");
   }
 
   // The statement was admitted and is audited by its declared effects, so nothing else may commit.

@@ -18,7 +18,7 @@ const IndexDefinition& index_named(const graph::Catalog& catalog, std::string_vi
   throw_error(ErrorCode::kIndexNotFound, "No such index '" + std::string(name) + "'");
 }
 
-// Without a server there is nothing to wait for.
+// For a statement that cannot wait.
 void require_online(const IndexDefinition& index) {
   if (index.state == IndexState::kFailed)
     throw_error(ErrorCode::kProcedureCallFailed, "Index '" + index.name + "' is in failed state: " + index.failure);

@@ -87,8 +87,7 @@ struct ProcedureInfo {
   // deterministic: each row has its own call.
   Effects effects = {Effect::kReadsGraph};
   bool admin = false;  // needs EXECUTE ADMIN PROCEDURES
-  // Has to wait for the cluster. Allowed only as a standalone CALL, which the server runs itself
-  // (QueryEngine::server_call).
+  // Has to wait for the cluster, so the server runs it where possible (server_calls.h). Elsewhere `call` runs.
   bool server_side = false;
   bool takes_long = false;  // for the lane: it runs beside it
   bool runs_batches = false;
@@ -162,14 +161,6 @@ class ProcedureRegistry {
 // Without libraries. vector_indexes: speeds up vector search; null: every vector is compared.
 std::shared_ptr<ProcedureRegistry> make_builtin_registry(std::shared_ptr<VectorIndexes> vector_indexes = nullptr,
                                                          Dialect dialect = Dialect::kCypher);
-
-// A standalone CALL of a procedure that has to wait for the cluster: the server runs it itself.
-struct ServerCall {
-  std::string procedure;                          // as registered
-  std::vector<graph::Value> arguments;            // checked, defaults filled in
-  std::shared_ptr<const BulkChange> bulk_change;  // null: not a bulk change
-  std::any handler;                               // ProcedureInfo::server_handler
-};
 
 // Adds graft.test.registerProcedure(signature, columns, rows), with which the openCypher TCK defines its own
 // procedures. For the TCK only, never in a real server.

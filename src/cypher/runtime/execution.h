@@ -41,6 +41,7 @@ class NestedStatements;
 class OtherMembers;
 class ProcedureRegistry;
 class ScanTallies;
+class ServerCalls;
 class SpillSpace;
 struct ImportHosts;
 
@@ -180,11 +181,12 @@ struct ExecutionServices {
 
 // What outlasts one run of a statement that the server runs again, or completes.
 struct StateBetweenRuns {
-  std::shared_ptr<LibraryEffects> effects;  // null: the statement is not run again
-  mutable size_t effects_passed = 0;        // by this run
-  std::shared_ptr<ChangeWait> change_wait;  // null where the statement cannot be restarted
-  std::shared_ptr<DatabaseCopy> copy;       // null where no server would fill the copy
-  std::shared_ptr<RunReport> report;        // null: it is not measured
+  std::shared_ptr<LibraryEffects> effects;    // null: the statement is not run again
+  mutable size_t effects_passed = 0;          // by this run
+  std::shared_ptr<ChangeWait> change_wait;    // null where the statement cannot be restarted
+  std::shared_ptr<ServerCalls> server_calls;  // the same
+  std::shared_ptr<DatabaseCopy> copy;         // null where no server would fill the copy
+  std::shared_ptr<RunReport> report;          // null: it is not measured
 };
 
 struct ExecutionOptions : ExecutionLimits, ExecutionServices, StateBetweenRuns {

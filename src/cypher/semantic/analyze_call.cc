@@ -58,7 +58,7 @@ void Analyzer::call_arguments(CallProcedureClause* c, const ProcedureInfo& info,
 
 void Analyzer::note_effects(const ProcedureInfo& info, const CallProcedureClause& c) {
   out_.effects.add(info.effects);
-  out_.server_call |= info.server_side;
+  out_.calls_server |= info.server_side;
   if (!info.effects.has(Effect::kSearchesText)) return;
   GRAFT_CHECK(!c.arguments.empty());
   const Expr& index = *c.arguments[0];
@@ -77,12 +77,6 @@ void Analyzer::call_procedure(CallProcedureClause* c, Scope* scope, bool standal
                          (near.empty() || !advice.empty() ? advice : ": did you mean `" + near + "`?"),
                      c->position};
   }
-  if (info->server_side && !standalone)
-    fail("Procedure `" + info->name + "` can only be called on its own, not inside a query", c->position);
-  if (info->server_side && c->optional)
-    fail("Procedure `" + info->name + "` cannot be used with OPTIONAL CALL: use CALL", c->position);
-  if (info->server_side && c->where != nullptr)
-    fail("The rows of procedure `" + info->name + "` cannot be filtered: leave out WHERE", c->where->position);
   if (info->takes_type_names)
     quote_field_types(c->arguments, [&](const std::string& name) { return scope->contains(name); });
   call_arguments(c, *info, *scope, standalone);

@@ -23,7 +23,7 @@ struct GivenName {
 struct Analysis {
   std::vector<SlotInfo> slots;   // the planner adds its own
   bool standalone_call = false;  // the statement is one CALL procedure
-  bool server_call = false;      // that procedure is server_side
+  bool calls_server = false;     // the statement calls a server_side procedure
   Effects effects;
   std::vector<GivenName> searched_indexes;  // see Effect::kSearchesText; without names that are computed
 };

@@ -59,7 +59,6 @@ struct Leadership {
   OpenForks forks;
   RecentWrites recent_writes;
   std::atomic<bool> alive{true};
-  std::atomic<bool> ending{false};  // a handover is under way, so new transactions wait
 };
 
 using FateCallback = std::function<void(const Result<raft::LogIndex>&)>;

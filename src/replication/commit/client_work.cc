@@ -12,7 +12,6 @@ namespace graft::replication {
 namespace {
 
 constexpr env::Duration kLookWhoLeads = std::chrono::milliseconds(250);
-constexpr env::Duration kHandoverPollInterval = std::chrono::milliseconds(5);
 
 // The version on which a client's transaction is to begin. Waiting for it ends when another member leads: the disk of
 // the old leader may hang, and then no version ever comes.
@@ -95,11 +94,6 @@ void ClientWork::read(ReadRequest request, std::function<void(Result<ReadVersion
   Status serving = board_.check_serving();
   if (!serving.ok()) return done(serving.error());
   if (board_.doubtful()) return done(Error{ErrorCode::kUnavailable, board_.status().reason});
-  if (const auto leadership = request.begins_write ? chain_.leadership() : nullptr; leadership && leadership->ending) {
-    worker_.post_after(kHandoverPollInterval,
-                       [this, request = std::move(request), done = std::move(done)] { read(request, done); });
-    return;
-  }
   Result<raft::LogIndex> bookmark = newest_bookmark(request.bookmarks, position_at(0));
   if (!bookmark.ok()) return done(bookmark.error());
   env::Duration deadline = clock_.monotonic() + request.timeout;
@@ -141,10 +135,7 @@ void ClientWork::await_leaders_version(std::vector<std::string> bookmarks,
                                        std::function<void(Result<ReadVersion>)> done) {
   const bool just_elected = chain_.leadership() == nullptr;  // it does not know the commit index of earlier terms yet
   auto version = std::make_shared<LeadersVersion>(std::move(done));
-  read({.bookmarks = std::move(bookmarks),
-        .linearizable = just_elected,
-        .min_index = consensus_.commit_index(),
-        .begins_write = true},
+  read({.bookmarks = std::move(bookmarks), .linearizable = just_elected, .min_index = consensus_.commit_index()},
        [version](Result<ReadVersion> read) { version->end(std::move(read)); });
   LeadersVersion::watch(version, worker_, [this] { return chain_.leadership() != nullptr || board_.leads(); });
 }

@@ -12,11 +12,7 @@ namespace graft::replication {
 class ClientWork::Pipeline final : public CommitPipeline {
  public:
   Pipeline(ClientWork& work, std::weak_ptr<void> owner, std::shared_ptr<Leadership> leadership)
-      : work_(work),
-        owner_(std::move(owner)),
-        leadership_(std::move(leadership)),
-        ticket_(leadership_->forks.issue_ticket()) {}
-  ~Pipeline() override { leadership_->forks.return_ticket(ticket_); }
+      : work_(work), owner_(std::move(owner)), leadership_(std::move(leadership)) {}
 
   Result<std::unique_ptr<ExplicitTransaction>> begin() override {
     const std::shared_ptr<void> alive = owner_.lock();
@@ -85,7 +81,6 @@ class ClientWork::Pipeline final : public CommitPipeline {
   ClientWork& work_;
   const std::weak_ptr<void> owner_;  // owns work_, which a member replaces when it heals
   const std::shared_ptr<Leadership> leadership_;
-  const uint64_t ticket_;
   uint64_t commits_ = 0;
   const std::shared_ptr<Durable> durable_ = std::make_shared<Durable>();
   std::shared_ptr<Reservation> for_next_;

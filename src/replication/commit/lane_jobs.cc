@@ -26,13 +26,9 @@ ForkTransaction::ForkTransaction(std::shared_ptr<storage::Store> store, std::sha
       transaction_(std::make_unique<graph::GraphTransaction>(store_->fork(base_.version),
                                                              leadership_->ids.of(base_.version), read_set_)) {
   leadership_->forks.add(this->base());
-  ticket_ = leadership_->forks.issue_ticket();
 }
 
-ForkTransaction::~ForkTransaction() {
-  leadership_->forks.remove(base());
-  leadership_->forks.return_ticket(ticket_);
-}
+ForkTransaction::~ForkTransaction() { leadership_->forks.remove(base()); }
 
 void ForkTransaction::use(graph::DatabaseNo database) {
   if (database == this->database()) return;

@@ -68,7 +68,6 @@ class ForkTransaction final : public ExplicitTransaction {
   graph::WriteSet later_writes_;          // of the commits since the base, up to the next version; for extend_claim()
   storage::VersionNo later_writes_end_ = 0;
   uint64_t claims_ = 0;
-  uint64_t ticket_ = 0;            // see OpenForks
   uint64_t max_change_bytes_ = 0;  // 0: it cannot become huge
   bool withdrawn_ = false;
   std::shared_ptr<storage::Store> store_;  // destroyed after everything that lives in it

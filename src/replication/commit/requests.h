@@ -20,15 +20,15 @@ namespace graft::replication {
 // Who makes a commit, for the log entry and the history. Null: the cluster itself.
 using Author = std::shared_ptr<const graph::CommitAuthor>;
 
-// How long a member that is stopping waits for the requests that it is working on.
+// How long a stop or a planned handover waits for running requests, and for a transaction whose client is silent.
 inline constexpr env::Duration kLongestRequestAtStop = std::chrono::seconds(60);
+inline constexpr env::Duration kLongestSilenceAtStop = std::chrono::seconds(5);
 
 struct ReadRequest {
   std::vector<std::string> bookmarks;
   bool linearizable = false;  // access mode WRITE: ReadIndex, on the leader or a follower
   env::Duration timeout = std::chrono::seconds(30);
   raft::LogIndex min_index = 0;  // a committed entry that the version has to hold, like a bookmark
-  bool begins_write = false;     // waits for the end of a handover, which would roll the write back
 };
 struct ReadVersion {
   storage::VersionRef version;

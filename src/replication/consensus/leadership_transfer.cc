@@ -16,11 +16,14 @@ constexpr env::Duration kLastTransactions = std::chrono::milliseconds(300);
 constexpr env::Duration kLastLongTransactions = std::chrono::seconds(10);
 constexpr env::Duration kLeavePollInterval = std::chrono::milliseconds(10);
 constexpr env::Duration kPlacementInterval = std::chrono::milliseconds(100);
+constexpr env::Duration kPlacementAfterWork = std::chrono::seconds(15);  // after kGaveUpWaiting
 constexpr env::Duration kDrainTimeout = std::chrono::seconds(1);
 constexpr env::Duration kDrainToHandOver = std::chrono::milliseconds(100);  // a hung lane never drains
 constexpr env::Duration kTransferTimeout = std::chrono::seconds(2);
 constexpr env::Duration kLagToGiveWay = std::chrono::seconds(10);
 constexpr env::Duration kGiveWayAgain = std::chrono::minutes(1);
+// The error of a transfer that ends before the lane has drained.
+constexpr ErrorCode kGaveUpWaiting = ErrorCode::kProcedureCallFailed;
 
 }  // namespace
 
@@ -47,7 +50,7 @@ void LeadershipTransfer::request(raft::MemberId to, std::string reason, std::fun
   role_.post([this, to, reason = std::move(reason), done = std::move(done)]() mutable {
     if (!driver_.leads()) return done(board_.not_leader_error());
     if (to == options_.self) return done(Status());
-    if (to == 0) return begin(best_successor(), reason, std::move(done));
+    if (to == 0) return start_or_fail({0, has_left_ ? Urgency::kFault : Urgency::kRequested, reason, std::move(done)});
     const std::vector<Member> members = directory_.members();
     const Member* member = find_member(members, to);
     if (!member)
@@ -58,7 +61,7 @@ void LeadershipTransfer::request(raft::MemberId to, std::string reason, std::fun
     reports_.listen_for(
         {to}, keeps_up(), 2 * board_.speed(to).round_trip.value_or(env::Duration(0)) + board_.latency().request(),
         [this, to, reason, done = std::move(done)](const PeerReports::Unavailable& unavailable) {
-          if (unavailable.empty()) return begin(to, reason, done);
+          if (unavailable.empty()) return start_or_fail({to, Urgency::kRequested, reason, done});
           done(Error{ErrorCode::kInvalidArgument, fmt::format("node {} does not answer or cannot keep its log up to "
                                                               "date, so it cannot lead; this member remains the leader",
                                                               to)});
@@ -67,24 +70,17 @@ void LeadershipTransfer::request(raft::MemberId to, std::string reason, std::fun
 }
 
 void LeadershipTransfer::leave(std::function<void()> done) {
-  role_.post([this, done = std::move(done)]() mutable {
-    const std::shared_ptr<Leadership> leadership = chain_.leadership();
-    leave_after(leadership != nullptr ? leadership->forks.newest_ticket() : 0, clock_.monotonic(), std::move(done));
+  role_.post([this, done = std::move(done)] {
+    if (transfer_ && !gives_way_to(Urgency::kStop)) {
+      role_.post_after(kLeavePollInterval, [this, done] { leave(done); });
+      return;
+    }
+    const auto left = [this, done](const Status&) {
+      has_left_ = true;
+      done();
+    };
+    start_or_fail({0, Urgency::kStop, "this member is stopping", left});
   });
-}
-
-void LeadershipTransfer::leave_after(uint64_t ticket, env::Duration begun, std::function<void()> done) {
-  const raft::MemberId successor = best_successor();
-  if (successor == 0) return done();
-  const std::shared_ptr<Leadership> leadership = chain_.leadership();
-  const bool waits = transfer_ || (leadership != nullptr && leadership->forks.has_open_up_to(ticket));
-  if (const env::Duration waited = clock_.monotonic() - begun; !waits || waited >= kLongestRequestAtStop) {
-    // Transactions that began during the wait are likely to take as long as the awaited ones.
-    time_for_long_transactions_ = waits ? env::Duration(0) : std::min(2 * waited, kLastLongTransactions);
-    return begin(successor, "this member is stopping", [done = std::move(done)](const Status&) { done(); });
-  }
-  role_.post_after(kLeavePollInterval,
-                   [this, ticket, begun, done = std::move(done)] { leave_after(ticket, begun, done); });
 }
 
 void LeadershipTransfer::hand_over_because(std::string reason) {
@@ -97,7 +93,7 @@ void LeadershipTransfer::hand_over_because(std::string reason) {
 // this member's state is the wrong one, it heals then.
 void LeadershipTransfer::give_way(env::Duration lag) {
   const env::Duration now = clock_.monotonic();
-  if (lag < kLagToGiveWay || transfer_ || (gave_way_at_ && now - *gave_way_at_ < kGiveWayAgain)) return;
+  if (lag < kLagToGiveWay || under_way() || (gave_way_at_ && now - *gave_way_at_ < kGiveWayAgain)) return;
   gave_way_at_ = now;
   env::trace(env::TraceLevel::kWarning, "replica",
              "node {} gives leadership away: most members have not applied its entries for 10 s", options_.self);
@@ -116,7 +112,7 @@ void LeadershipTransfer::on_tick(const raft::RaftStatus& status) {
 void LeadershipTransfer::place_leader() {
   using Kind = LeaderPlacement::Advice::Kind;
   const env::Duration now = clock_.monotonic();
-  if (transfer_ || now < next_placement_) return;
+  if (under_way() || now < next_placement_) return;
   next_placement_ = now + kPlacementInterval;
   const raft::MemberId successor = best_successor();
   successors_fsync_ = board_.speed(successor).profile.recent_fsync();
@@ -128,14 +124,21 @@ void LeadershipTransfer::place_leader() {
     env::trace(env::TraceLevel::kWarning, "replica", "{}; node {} steps down", advice->reason, options_.self);
     return driver_.step_down();
   }
-  if (advice->kind != Kind::kPriority) {
-    if (now < next_move_for_speed_) return;
-    next_move_for_speed_ = now + Handover::kInterval;
-  }
+  const Urgency urgency = advice->kind == Kind::kImpaired ? Urgency::kFault : Urgency::kOptional;
+  if (urgency == Urgency::kOptional && (transfer_ || now < next_optional_move_)) return;
+  const bool for_speed = advice->kind != Kind::kPriority;
+  if (for_speed && now < next_move_for_speed_) return;
   // Writes pause during a transfer, so a transfer that fails is not repeated soon.
-  begin(successor, advice->reason, [this](const Status& moved) {
-    if (!moved.ok()) next_placement_ = clock_.monotonic() + Handover::kInterval;
-  });
+  const auto ended = [this, for_speed](const Status& moved) {
+    const env::Duration end = clock_.monotonic();
+    if (!moved.ok() && moved.error().code == kGaveUpWaiting) {
+      next_optional_move_ = end + kPlacementAfterWork;
+      return;
+    }
+    if (for_speed) next_move_for_speed_ = end + Handover::kInterval;
+    if (!moved.ok()) next_placement_ = end + Handover::kInterval;
+  };
+  start_or_fail({successor, urgency, advice->reason, ended});
 }
 
 // ---- choosing a successor
@@ -177,39 +180,101 @@ PeerReports::Ready LeadershipTransfer::keeps_up() const {
 // ---- the transfer
 
 void LeadershipTransfer::begin(raft::MemberId to, std::string_view reason, std::function<void(Status)> done) {
-  Status begun = start(to, false, done);
-  if (!begun.ok()) return done(std::move(begun));
-  env::trace(env::TraceLevel::kInfo, "replica", "{}; leadership is given to node {}", reason, to);
+  start_or_fail({to, Urgency::kFault, std::string(reason), std::move(done)});
+}
+
+void LeadershipTransfer::start_or_fail(const Transfer& transfer) {
+  if (Status begun = start(transfer); !begun.ok()) transfer.done(std::move(begun));
 }
 
 Result<raft::MemberId> LeadershipTransfer::hand_over_now() {
   const raft::MemberId to = best_successor();
-  GRAFT_TRY(start(to, true, [this](const Status& moved) {
+  const auto ended = [this](const Status& moved) {
     if (!moved.ok() && driver_.leads()) handover_.note_failure();
-  }));
+  };
+  GRAFT_TRY(start({to, Urgency::kHung, "", ended}));
   board_.decline_leadership(Handover::kInterval);
   return to;
 }
 
-Status LeadershipTransfer::start(raft::MemberId to, bool urgent, std::function<void(Status)> done) {
-  GRAFT_CHECK(role_.is_current() && to != options_.self);
+bool LeadershipTransfer::gives_way_to(Urgency urgency) const {
+  return transfer_ && transfer_->phase < Phase::kLaneDrains && transfer_->urgency < urgency;
+}
+
+Status LeadershipTransfer::start(Transfer transfer) {
+  GRAFT_CHECK(role_.is_current() && transfer.to != options_.self);
   if (!driver_.leads()) return board_.not_leader_error();
-  if (transfer_) return Error{ErrorCode::kUnavailable, "leadership is being handed over already"};
-  if (to == 0) return Error{ErrorCode::kUnavailable, "there is no other voter that leadership could go to"};
-  transfer_ = Transfer{.to = to, .done = std::move(done)};
-  if (urgent) enter(Phase::kLaneDrains, kDrainToHandOver);
-  else
-    enter(Phase::kTransactionsEnd,
-          kLastTransactions + std::exchange(time_for_long_transactions_, {}) + board_.latency().request());
+  if (transfer_ && !gives_way_to(transfer.urgency))
+    return Error{ErrorCode::kUnavailable, "leadership is being handed over already"};
+  if (transfer.to == 0 && best_successor() == 0)
+    return Error{ErrorCode::kUnavailable, "there is no other voter that leadership could go to"};
+  if (transfer_) {
+    transfer.done = [first = std::move(transfer_->done), second = std::move(transfer.done)](const Status& status) {
+      first(status);
+      second(status);
+    };
+  }
+  Transfer& started = transfer_.emplace(std::move(transfer));
+  started.begun = clock_.monotonic();
+  if (started.urgency >= Urgency::kFault) {
+    work_->pause_now();
+    enter(Phase::kNewWorkIsPaused,
+          started.urgency == Urgency::kHung ? env::Duration(0) : kLastTransactions + board_.latency().request());
+  } else {
+    await_present_work(started);
+    if (!work_->is_idle())
+      env::trace(env::TraceLevel::kInfo, "replica", "{}; the handover waits for running work", started.reason);
+  }
   advance();
   return {};
 }
 
 void LeadershipTransfer::enter(Phase phase, env::Duration timeout) {
+  GRAFT_CHECK(transfer_.has_value());
   transfer_->phase = phase;
   transfer_->deadline = clock_.monotonic() + timeout;
-  if (const std::shared_ptr<Leadership> leadership = chain_.leadership()) leadership->ending = true;
-  chain_.set_draining(phase != Phase::kTransactionsEnd);
+  chain_.set_draining(phase >= Phase::kLaneDrains);
+}
+
+void LeadershipTransfer::await_present_work(Transfer& transfer) {
+  work_->pause_after_present_work();
+  enter(Phase::kPresentWorkEnds, transfer.begun + kLongestRequestAtStop - clock_.monotonic());
+}
+
+void LeadershipTransfer::advance_wait(Transfer& transfer) {
+  const env::Duration waited = clock_.monotonic() - transfer.begun;
+  const bool optional = transfer.urgency == Urgency::kOptional;
+  if (transfer.urgency == Urgency::kRequested && waited >= kLongestSilenceAtStop) work_->set_overdue();
+  if (transfer.phase == Phase::kPresentWorkEnds && work_->is_paused()) {
+    // Work that began during the wait is likely to take as long as the awaited work.
+    const env::Duration extra = optional ? env::Duration(0) : std::min(2 * waited, kLastLongTransactions);
+    enter(Phase::kNewWorkIsPaused, kLastTransactions + extra + board_.latency().request());
+  }
+  if (transfer.phase == Phase::kNewWorkIsPaused && work_->is_idle()) return drain(transfer);
+  if (clock_.monotonic() < transfer.deadline) return;
+  if (transfer.urgency >= Urgency::kFault) return drain(transfer);
+  if (!optional && waited < kLongestRequestAtStop) return await_present_work(transfer);
+  if (transfer.urgency == Urgency::kStop) {
+    transfer.urgency = Urgency::kFault;  // short transactions still get their moment
+    work_->pause_now();
+    return enter(Phase::kNewWorkIsPaused, kLastTransactions + board_.latency().request());
+  }
+  end(Error{kGaveUpWaiting,
+            "this member remains the leader, because running writes have not ended in time. SHOW TRANSACTIONS lists "
+            "them: wait for them or terminate them, and try again"});
+}
+
+void LeadershipTransfer::drain(Transfer& transfer) {
+  if (transfer.to == 0) transfer.to = best_successor();
+  const bool is_lost =
+      transfer.urgency == Urgency::kOptional ? !board_.speed(transfer.to).fit : !transport_.connected(transfer.to);
+  if (transfer.to == 0 || is_lost)
+    return end(Error{kGaveUpWaiting, "the successor no longer answers; this member remains the leader"});
+  if (!transfer.reason.empty())
+    env::trace(env::TraceLevel::kInfo, "replica", "{}; leadership is given to node {}", transfer.reason, transfer.to);
+  enter(Phase::kLaneDrains,
+        transfer.urgency == Urgency::kHung ? kDrainToHandOver : kDrainTimeout + board_.latency().request());
+  advance();
 }
 
 void LeadershipTransfer::advance() {
@@ -219,12 +284,10 @@ void LeadershipTransfer::advance() {
   const RaftState state = driver_.state();
   if (state.role != raft::Role::kLeader) {
     if (state.leader != 0) return end(Status());
-    if (late) end(Error{ErrorCode::kUnavailable, "this member stepped down, but no leader has been elected yet"});
-  } else if (transfer_->phase == Phase::kTransactionsEnd) {
-    const std::shared_ptr<Leadership> leadership = chain_.leadership();
-    if (!late && leadership != nullptr && leadership->forks.has_open_up_to(UINT64_MAX)) return;
-    enter(Phase::kLaneDrains, kDrainTimeout + board_.latency().request());
-    advance();
+    if (late || transfer_->phase < Phase::kLaneDrains)
+      end(Error{ErrorCode::kUnavailable, "this member stepped down, but no leader has been elected yet"});
+  } else if (transfer_->phase < Phase::kLaneDrains) {
+    advance_wait(*transfer_);
   } else if (transfer_->phase == Phase::kLaneDrains && (late || chain_.drained())) {
     Status asked = driver_.transfer_leader(transfer_->to);
     if (!asked.ok()) return end(std::move(asked));
@@ -241,7 +304,7 @@ void LeadershipTransfer::end(Status status) {
   if (!transfer_) return;
   std::function<void(Status)> done = std::move(transfer_->done);
   transfer_.reset();
-  if (const std::shared_ptr<Leadership> leadership = chain_.leadership()) leadership->ending = false;
+  work_->resume();
   chain_.set_draining(false);
   lane_.kick();
   done(std::move(status));

@@ -8,6 +8,7 @@
 #include "replication/consensus/handover.h"
 #include "replication/consensus/leader_placement.h"
 #include "replication/consensus/raft_driver.h"
+#include "replication/consensus/running_work.h"
 #include "replication/disk/write_admission.h"
 #include "replication/peers/peer_directory.h"
 #include "replication/peers/peer_reports.h"
@@ -15,8 +16,12 @@
 namespace graft::replication {
 
 // Transfers leadership to another member: on request, because this leader is impaired, or to a better leader
-// (leader_placement.h). Open transactions get a moment to end while new ones wait. Then the lane drains, Raft hands
-// over, and the transfer ends when another member leads. Raft role unless noted.
+// (leader_placement.h). Raft role unless noted.
+//
+// Every planned transfer waits for running work by the same rule. First the present work ends, while new work is
+// admitted as usual. Then new work is paused for a short time, so that the work that began meanwhile can end too. If
+// that time is too short, the pause ends and the wait starts again. Once no work is left, the lane drains, Raft hands
+// over, and the transfer ends when another member leads.
 class LeadershipTransfer {
  public:
   struct Options {
@@ -30,10 +35,11 @@ class LeadershipTransfer {
   // See Replica; any role.
   void request(raft::MemberId to, std::string reason, std::function<void(Status)> done);
   void hand_over_because(std::string reason);
-  // Before a stop: lets the transactions that are open now finish, and then hands over. Any role.
+  // Before a stop: lets running work finish, and then hands over. Any role.
   void leave(std::function<void()> done);
+  RunningWork& work() { return *work_; }  // any role
 
-  // If the transfer cannot begin, done gets the error immediately.
+  // Hands over because of a fault. If the transfer cannot begin, done gets the error immediately.
   void begin(raft::MemberId to, std::string_view reason, std::function<void(Status)> done);
   // Most members have not applied this leader's entries for `lag`.
   void give_way(env::Duration lag);
@@ -42,24 +48,39 @@ class LeadershipTransfer {
   void abandon(const Error& error) { end(error); }
   // Tests whether a member has disk space and has stored everything that is committed at this call.
   PeerReports::Ready keeps_up() const;
-  bool under_way() const { return transfer_.has_value(); }
+  // Whether a transfer has begun that a fault would not speed up.
+  bool under_way() const { return transfer_ && !gives_way_to(Urgency::kFault); }
 
  private:
-  enum class Phase : uint8_t { kTransactionsEnd, kLaneDrains, kRaftTransfers };
+  // In ascending order. A transfer that still waits for work gives way to a more urgent transfer.
+  enum class Urgency : uint8_t {
+    kOptional,   // to a better leader: gives up after one brief pause
+    kRequested,  // by an operator: gives up after kLongestRequestAtStop
+    kStop,       // cuts off the work that is left after that time
+    kFault,      // cuts off the work that is left after one brief pause
+    kHung,       // waits for no work
+  };
+  enum class Phase : uint8_t { kPresentWorkEnds, kNewWorkIsPaused, kLaneDrains, kRaftTransfers };
   struct Transfer {
-    raft::MemberId to = 0;
-    Phase phase = Phase::kTransactionsEnd;
-    env::Duration deadline{0};
+    raft::MemberId to = 0;  // 0: the best successor, which is chosen after the wait
+    Urgency urgency = Urgency::kOptional;
+    std::string reason;  // empty: the caller writes the trace
     std::function<void(Status)> done;
+    Phase phase = Phase::kPresentWorkEnds;
+    env::Duration begun{0}, deadline{0};  // of the transfer, and of the phase
   };
   raft::MemberId best_successor() const;
-  // On error, no transfer has begun and done is not called. urgent: waits for no transaction.
-  Status start(raft::MemberId to, bool urgent, std::function<void(Status)> done);
+  bool gives_way_to(Urgency urgency) const;
+  // On error, no transfer has begun and done is not called.
+  Status start(Transfer transfer);
+  void start_or_fail(const Transfer& transfer);
+  void await_present_work(Transfer& transfer);
+  void advance_wait(Transfer& transfer);
+  void drain(Transfer& transfer);
   Result<raft::MemberId> hand_over_now();
   void advance();
   void enter(Phase phase, env::Duration timeout);
   void place_leader();
-  void leave_after(uint64_t ticket, env::Duration begun, std::function<void()> done);
   void end(Status status);
 
   const Options options_;
@@ -73,13 +94,14 @@ class LeadershipTransfer {
   PeerReports& reports_;
   const env::Clock& clock_;
   env::RoleHandle role_;
+  const std::shared_ptr<RunningWork> work_ = std::make_shared<RunningWork>();
   std::optional<Transfer> transfer_;
   Handover handover_;
   LogStall log_stall_;
   LeaderPlacement placement_;
-  env::Duration next_placement_{0}, next_move_for_speed_{0};
+  env::Duration next_placement_{0}, next_move_for_speed_{0}, next_optional_move_{0};
   env::Duration successors_fsync_{0};
-  env::Duration time_for_long_transactions_{0};  // in the next transfer
+  bool has_left_ = false;  // a stop has had its wait
   std::optional<env::Duration> gave_way_at_;
 };
 

@@ -29,18 +29,17 @@ Result<graph::Value> end_backup(backup::Sessions& sessions, const std::vector<gr
 
 // may_confirm: the first argument says whether this member has to catch up with the leader before the step.
 ServerCallHandler backup_handler(BackupStep step, bool may_confirm) {
-  return {[step, may_confirm](const StatementSetting& setting, const cypher::ServerCall& call,
-                              const cypher::PreparedQuery& query, const ServerCallHandler::Done& done) {
+  auto run = [step, may_confirm](const StatementSetting& setting, const cypher::ServerCall& call, const Statement&,
+                                 const ServerCallHandler::Done& done) {
     // EXECUTE ADMIN PROCEDURES is not enough: pages contain password hashes, and data that privileges hide.
     if (setting.rights != nullptr && !setting.rights->may_read_everything())
       return done(Error{ErrorCode::kForbidden,
                         "A backup needs a user with the role admin from whom no DENY hides data, users or roles."});
-    const auto work = [step, sessions = setting.services->backups, arguments = call.arguments,
-                       columns = query.columns().size()]() -> Result<cypher::RowBatch> {
+    const auto work = [step, sessions = setting.services->backups,
+                       arguments = call.arguments]() -> Result<ServerCallHandler::Rows> {
       GRAFT_TRY_ASSIGN(const graph::Value answer, step(*sessions, arguments));
-      cypher::RowBatch rows;
-      rows.columns = columns;
-      if (!answer.is_null()) rows.values.assign(columns, answer);
+      ServerCallHandler::Rows rows;
+      if (!answer.is_null()) rows.emplace_back(1, answer);
       return rows;
     };
     const auto start = [&worker = setting.services->worker, work, done] {
@@ -50,7 +49,8 @@ ServerCallHandler backup_handler(BackupStep step, bool may_confirm) {
     setting.services->replica.read(
         {.linearizable = true, .timeout = kBackupConfirmTime},
         [start, done](const Result<replication::ReadVersion>& read) { read.ok() ? start() : done(read.error()); });
-  }};
+  };
+  return {std::move(run), CallEffect::kOnMember};
 }
 
 }  // namespace

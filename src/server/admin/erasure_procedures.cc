@@ -60,7 +60,6 @@ ErasureRows erasure_report(const graph::GraphView& view, const replication::Repl
 // Keeps the client waiting until all members that are present have finished, or until the deadline.
 struct ErasureWait {
   StatementSetting setting;
-  std::vector<size_t> columns;
   ServerCallHandler::Done done;
 
   void poll(env::Duration deadline) const {
@@ -76,10 +75,7 @@ struct ErasureWait {
       services.worker.post_after(std::chrono::milliseconds(100), [*this, deadline] { poll(deadline); });
       return;
     }
-    cypher::RowBatch batch{.columns = columns.size()};
-    for (const std::vector<Value>& row : erasure_report(view, status))
-      for (const size_t column : columns) batch.values.push_back(row[column]);
-    done(std::move(batch));
+    done(erasure_report(view, status));
   }
 };
 
@@ -89,17 +85,11 @@ const std::vector<cypher::ProcedureOutput>& erasure_outputs() {
   return kOutputs;
 }
 
-void run_erasure(const StatementSetting& setting, const cypher::ServerCall& call, const cypher::PreparedQuery& query,
+void run_erasure(const StatementSetting& setting, const cypher::ServerCall& call, const Statement&,
                  ServerCallHandler::Done done) {
   if (const Status writable = graph::check_writable(setting.database->record); !writable.ok())
     return done(writable.error());
-  ErasureWait wait{setting, {}, std::move(done)};
-  for (const std::string& column : query.columns()) {
-    const auto output = std::ranges::find(erasure_outputs(), column, &cypher::ProcedureOutput::name);
-    if (output == erasure_outputs().end())
-      return wait.done(Error{ErrorCode::kArgument, "The columns of db.erasure.run cannot be renamed: leave out AS."});
-    wait.columns.push_back(output - erasure_outputs().begin());
-  }
+  const ErasureWait wait{setting, std::move(done)};
   const std::chrono::seconds patience(std::clamp<int64_t>(call.arguments[0].as_integer(), 0, 86'400));
   setting.services->replica.begin(
       {}, [wait, patience](Result<std::unique_ptr<replication::ExplicitTransaction>> begun) {
@@ -132,7 +122,7 @@ void add_erasure_procedures(cypher::ProcedureRegistry& registry, const replicati
       .admin = true,
       .description = "Removes deleted and overwritten values, and the history, from the files of all members."};
   run.server_side = true;
-  run.server_handler = ServerCallHandler{run_erasure, RequestFlow::Wait::kCommit};
+  run.server_handler = ServerCallHandler{run_erasure, CallEffect::kCommits};
   registry.add(std::move(run));
   registry.add({.name = "db.erasure.status",
                 .outputs = erasure_outputs(),

@@ -48,7 +48,7 @@ class RestoreStep final : public replication::ClientWrite {
   const replication::Author author_;
 };
 
-void continue_restore(const StatementSetting& setting, const cypher::ServerCall& call, const cypher::PreparedQuery&,
+void continue_restore(const StatementSetting& setting, const cypher::ServerCall& call, const Statement&,
                       const ServerCallHandler::Done& done) {
   if (setting.rights != nullptr && !setting.rights->may_read_everything())
     return done(Error{ErrorCode::kForbidden, cypher::kRestoreForbidden});
@@ -56,7 +56,7 @@ void continue_restore(const StatementSetting& setting, const cypher::ServerCall&
     return done(Error{ErrorCode::kArgument, "changes must be a byte array."});
   setting.services->replica.autocommit(std::make_shared<RestoreStep>(call.arguments, author_of(setting, Statement())),
                                        [done](const Result<replication::CommitOutcome>& outcome) {
-                                         outcome.ok() ? done(cypher::RowBatch()) : done(outcome.error());
+                                         outcome.ok() ? done(ServerCallHandler::Rows()) : done(outcome.error());
                                        });
 }
 
@@ -77,7 +77,7 @@ void add_restore_procedures(cypher::ProcedureRegistry& registry) {
                 .admin = true,
                 .server_side = true,
                 .description = "For lgraph_backup: adds the next part of a database that is being restored.",
-                .server_handler = ServerCallHandler{continue_restore, RequestFlow::Wait::kCommit}});
+                .server_handler = ServerCallHandler{continue_restore, CallEffect::kCommits}});
 }
 
 }  // namespace graft::server

@@ -37,36 +37,21 @@ std::vector<cypher::ProcedureOutput> transaction_outputs(std::string_view proced
           {"elapsed_ms", "INTEGER"}, {"memory_bytes", "INTEGER"},  {"error", "STRING"}};
 }
 
-bool plan_filters(const cypher::PlanDescription& plan) {
-  return plan.operator_name.starts_with("Filter") || std::ranges::any_of(plan.children, plan_filters);
-}
-
-// No plan runs on the rows of a procedure that the server calls itself.
-Status check_plain_yield(std::string_view procedure, const cypher::PreparedQuery& query) {
-  const std::vector<cypher::ProcedureOutput> outputs = transaction_outputs(procedure);
-  const auto is_output = [&](const std::string& column) {
-    return std::ranges::find(outputs, column, &cypher::ProcedureOutput::name) != outputs.end();
-  };
-  if (std::ranges::all_of(query.columns(), is_output) && !plan_filters(query.plan())) return {};
-  return Error{ErrorCode::kSemantic,
-               fmt::format("YIELD can only choose among the columns of {}: leave out AS and WHERE.", procedure)};
-}
-
 using RowsByMember = std::map<raft::MemberId, MemberClients::Rows>;
 
-cypher::RowBatch transaction_rows(const RowsByMember& answers, const std::vector<std::string>& columns) {
-  cypher::RowBatch batch;
-  batch.columns = columns.size();
+ServerCallHandler::Rows transaction_rows(const RowsByMember& answers, const cypher::ProcedureInfo& procedure) {
+  ServerCallHandler::Rows all;
   for (const auto& [member, rows] : answers) {
     const Value id = Value::integer(static_cast<int64_t>(member));
     for (const Value& row : rows) {
-      for (const std::string& column : columns) {
+      std::vector<Value>& values = all.emplace_back();
+      for (const auto& [column, type] : procedure.outputs) {
         const Value* value = column == "node_id" ? &id : row.find(column);
-        batch.values.push_back(value == nullptr ? Value() : *value);
+        values.push_back(value == nullptr ? Value() : *value);
       }
     }
   }
-  return batch;
+  return all;
 }
 
 // A member that cannot be queried gets a row that says why.
@@ -98,16 +83,17 @@ void terminate_transaction(MemberClients& clients, int64_t node_id, const Value&
   });
 }
 
-void run_transaction_procedure(const StatementSetting& setting, const cypher::ServerCall& call,
-                               const cypher::PreparedQuery& query, std::function<void(Result<cypher::RowBatch>)> done) {
+void run_transaction_procedure(const StatementSetting& setting, const cypher::ServerCall& call, const Statement&,
+                               ServerCallHandler::Done done) {
   GRAFT_CHECK(setting.services->io.is_current());
-  if (const Status plain = check_plain_yield(call.procedure, query); !plain.ok()) return done(plain.error());
   const std::shared_ptr<MemberClients> clients = setting.members.lock();
-  GRAFT_CHECK(clients != nullptr);
-  const auto answered = [done = std::move(done), columns = query.columns()](const Result<RowsByMember>& answers) {
-    answers.ok() ? done(transaction_rows(*answers, columns)) : done(answers.error());
+  if (clients == nullptr)
+    return done(
+        Error{ErrorCode::kProcedureCallFailed, call.procedure->name + " needs the login of a connected client."});
+  const auto answered = [done = std::move(done), procedure = call.procedure](const Result<RowsByMember>& answers) {
+    answers.ok() ? done(transaction_rows(*answers, *procedure)) : done(answers.error());
   };
-  if (call.procedure == kListTransactions)
+  if (call.procedure->name == kListTransactions)
     return list_transactions(*clients, setting.services->replica.health(), answered);
   terminate_transaction(*clients, call.arguments[0].as_integer(), call.arguments[1], answered);
 }
@@ -115,7 +101,8 @@ void run_transaction_procedure(const StatementSetting& setting, const cypher::Se
 }  // namespace
 
 void add_transaction_procedures(cypher::ProcedureRegistry& registry) {
-  const auto add = [&](std::string_view name, std::vector<cypher::ProcedureInput> inputs, const char* description) {
+  const auto add = [&](std::string_view name, std::vector<cypher::ProcedureInput> inputs, CallEffect effect,
+                       const char* description) {
     cypher::ProcedureInfo info;
     info.name = name;
     info.inputs = std::move(inputs);
@@ -123,12 +110,13 @@ void add_transaction_procedures(cypher::ProcedureRegistry& registry) {
     info.mode = cypher::ProcedureMode::kDbms;
     info.effects = {cypher::Effect::kAsksMember};
     info.server_side = true;
-    info.server_handler = ServerCallHandler{run_transaction_procedure};
+    info.server_handler = ServerCallHandler{run_transaction_procedure, effect};
     info.description = description;
     registry.add(std::move(info));
   };
-  add(kListTransactions, {}, "The transactions that run on all members, as far as the user may see them.");
-  add(kTerminateTransaction, {{"node_id", "INTEGER", {}}, {"transaction_id", "STRING", {}}},
+  add(kListTransactions, {}, CallEffect::kNone,
+      "The transactions that run on all members, as far as the user may see them.");
+  add(kTerminateTransaction, {{"node_id", "INTEGER", {}}, {"transaction_id", "STRING", {}}}, CallEffect::kOnMember,
       "Ends a transaction on any member.");
 }
 

@@ -43,19 +43,23 @@ Result<replication::Member> new_member(const std::vector<Value>& arguments, bool
 }
 
 // `change` either starts the change, or returns an error without calling its callback.
-ServerCallHandler member_change(std::function<Status(Replica&, const std::vector<Value>&, MemberChangeDone)> change) {
+ServerCallHandler member_change(CallEffect effect,
+                                std::function<Status(Replica&, const std::vector<Value>&, MemberChangeDone)> change) {
   auto run = [change = std::move(change)](const StatementSetting& setting, const cypher::ServerCall& call,
-                                          const cypher::PreparedQuery&, const ServerCallHandler::Done& done) {
-    const auto ended = [done](const Status& status) { status.ok() ? done(cypher::RowBatch()) : done(status.error()); };
+                                          const Statement&, const ServerCallHandler::Done& done) {
+    const auto ended = [done](const Status& status) {
+      status.ok() ? done(ServerCallHandler::Rows()) : done(status.error());
+    };
     if (const Status begun = change(setting.services->replica, call.arguments, ended); !begun.ok()) ended(begun);
   };
-  return {std::move(run), RequestFlow::Wait::kCommit};
+  return {std::move(run), effect};
 }
 
 }  // namespace
 
 ServerCallHandler add_member_handler(bool learner) {
   return member_change(
+      CallEffect::kCommits,
       [learner](Replica& replica, const std::vector<Value>& arguments, MemberChangeDone done) -> Status {
         GRAFT_TRY_ASSIGN(replication::Member member, new_member(arguments, learner));
         replica.add_member(std::move(member), std::move(done));
@@ -64,34 +68,38 @@ ServerCallHandler add_member_handler(bool learner) {
 }
 
 ServerCallHandler change_address_handler() {
-  return member_change([](Replica& replica, const std::vector<Value>& arguments, MemberChangeDone done) -> Status {
-    GRAFT_TRY_ASSIGN(replication::Member member, new_member(arguments, false));
-    replica.change_address(std::move(member), std::move(done));
-    return {};
-  });
+  return member_change(CallEffect::kCommits,
+                       [](Replica& replica, const std::vector<Value>& arguments, MemberChangeDone done) -> Status {
+                         GRAFT_TRY_ASSIGN(replication::Member member, new_member(arguments, false));
+                         replica.change_address(std::move(member), std::move(done));
+                         return {};
+                       });
 }
 
 ServerCallHandler remove_member_handler() {
-  return member_change([](Replica& replica, const std::vector<Value>& arguments, MemberChangeDone done) -> Status {
-    GRAFT_TRY_ASSIGN(const uint64_t id, member_id(arguments[0]));
-    replica.remove_member(id, arguments[1].as_boolean(), std::move(done));
-    return {};
-  });
+  return member_change(CallEffect::kHandsOver,
+                       [](Replica& replica, const std::vector<Value>& arguments, MemberChangeDone done) -> Status {
+                         GRAFT_TRY_ASSIGN(const uint64_t id, member_id(arguments[0]));
+                         replica.remove_member(id, arguments[1].as_boolean(), std::move(done));
+                         return {};
+                       });
 }
 
 ServerCallHandler transfer_leadership_handler() {
-  return member_change([](Replica& replica, const std::vector<Value>& arguments, MemberChangeDone done) -> Status {
-    GRAFT_TRY_ASSIGN(const uint64_t id, member_id(arguments[0]));
-    replica.transfer_leadership(id, std::move(done));
-    return {};
-  });
+  return member_change(CallEffect::kHandsOver,
+                       [](Replica& replica, const std::vector<Value>& arguments, MemberChangeDone done) -> Status {
+                         GRAFT_TRY_ASSIGN(const uint64_t id, member_id(arguments[0]));
+                         replica.transfer_leadership(id, std::move(done));
+                         return {};
+                       });
 }
 
 ServerCallHandler hold_format_handler(bool held) {
-  return member_change([held](Replica& replica, const std::vector<Value>&, MemberChangeDone done) -> Status {
-    replica.hold_format(held, std::move(done));
-    return {};
-  });
+  return member_change(CallEffect::kCommits,
+                       [held](Replica& replica, const std::vector<Value>&, MemberChangeDone done) -> Status {
+                         replica.hold_format(held, std::move(done));
+                         return {};
+                       });
 }
 
 }  // namespace graft::server

@@ -336,6 +336,12 @@ void Session::sweep(env::Duration now) {
                      std::chrono::duration_cast<std::chrono::seconds>(limit).count())});
   }
   if (waits_for() != Wait::kNothing && waits_for() != Wait::kClient) last_at_work_ = now;
+  if (((statement_ != nullptr && statement_->holds_up_handover()) ||
+       (transaction_ != nullptr && transaction_->holds_up_handover())) &&
+      is_silent_for(replication::kLongestSilenceAtStop)) {
+    end_work({ErrorCode::kLeadershipLost,
+              "The transaction was rolled back, because it was idle while the leader was handing over. Try again."});
+  }
   if (entry_ != nullptr && services_.spill != nullptr && services_.spill->must_give_way(entry_->number())) {
     end_work({ErrorCode::kOutOfMemory,
               "The transaction was ended, because the disk that holds its temporary files (temp_directory) is nearly "

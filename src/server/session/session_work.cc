@@ -72,7 +72,8 @@ void Session::run_autocommit(RunRequest& request) {
                                                      std::move(request.extra));
   statement_->run([this](const Status& status) {
     login_.note_rights(statement_->rights());
-    if (!status.ok() && routing_.should_forward_after(status.error())) return routing_.begin_on_leader();
+    if (!status.ok() && !statement_->has_had_effect() && routing_.should_forward_after(status.error()))
+      return routing_.begin_on_leader();
     routing_.forget_kept_request();
     if (!status.ok()) return refuse(status.error());
     if (gives_password_) login_.gave_password();

@@ -89,11 +89,6 @@ class FakeEngine final : public cypher::QueryEngine {
                                            cypher::ExecutionOptions) override {
     return std::make_unique<FakeExecution>(static_cast<const FakePrepared&>(*query));
   }
-  std::variant<cypher::ServerCall, cypher::QueryError> server_call(const cypher::PreparedQuery&,
-                                                                   const graph::GraphView&,
-                                                                   const cypher::ExecutionOptions&) override {
-    return cypher::QueryError{ErrorCode::kInternal, "", {}};
-  }
 
  private:
   std::map<std::string, Prepared, std::less<>> known_;
@@ -166,6 +161,10 @@ class FakeReplica final : public replication::Replica {
   void transfer_leadership(raft::MemberId, std::function<void(Status)>) override {}
   void hand_over_because(std::string) override {}
   void leave(std::function<void()>) override {}
+  bool is_leaving() const override { return false; }
+  std::optional<replication::WorkTicket> issue_ticket(replication::WorkLength length) override {
+    return running_work->issue(length);
+  }
   void stop(std::function<void()>) override {}
 
   struct WayToLeader {
@@ -175,6 +174,7 @@ class FakeReplica final : public replication::Replica {
   };
 
   raft::MemberId self_id = 1, leader = 1;
+  std::shared_ptr<replication::RunningWork> running_work = std::make_shared<replication::RunningWork>();
   bool starting = false;
   bool behind = false;  // just elected: it has yet to apply what earlier leaders have committed
   std::vector<std::function<void()>> catch_ups;

@@ -11,6 +11,8 @@ namespace {
 // leader after this long without a commit, and at the deadline.
 constexpr env::Duration kSilenceToConfirm = std::chrono::seconds(1);
 constexpr env::Duration kTimeToConfirm = std::chrono::seconds(2);  // longer than an election
+// A member that is stopping ends all waits. A new wait still takes a moment, so that its consumer does not spin.
+constexpr env::Duration kChangeWaitAtStop = std::chrono::milliseconds(250);
 
 class CommitWait : public std::enable_shared_from_this<CommitWait> {
  public:
@@ -22,6 +24,9 @@ class CommitWait : public std::enable_shared_from_this<CommitWait> {
   void look(bool confirmed) {
     const StatementServices& services = *setting_.services;
     const replication::ReadVersion applied = services.replica.applied();
+    if (wait_->deadline && services.replica.is_leaving())
+      wait_->deadline =
+          std::min(*wait_->deadline, services.clock.monotonic() + (confirmed ? env::Duration(0) : kChangeWaitAtStop));
     const env::Duration left = wait_->deadline.value_or(env::Duration(0)) - services.clock.monotonic();
     if (!applied.version || has_news(applied.version)) return done_({});
     if (left <= env::Duration(0)) return confirmed ? done_({}) : confirm();

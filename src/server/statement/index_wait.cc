@@ -34,7 +34,7 @@ AwaitedTasks tasks_of_all_indexes(const cypher::ServerCall&, const graph::GraphV
 
 // On the applied version, also in a transaction: the state of the indexes that it creates is unknown until it commits.
 template <AwaitedTasks (*tasks_of)(const cypher::ServerCall&, const graph::GraphView&)>
-void run_index_wait(const StatementSetting& setting, const cypher::ServerCall& call, const cypher::PreparedQuery&,
+void run_index_wait(const StatementSetting& setting, const cypher::ServerCall& call, const Statement&,
                     const ServerCallHandler::Done& done) {
   replication::Replica& replica = setting.services->replica;
   const replication::ReadVersion applied = replica.applied();
@@ -42,8 +42,9 @@ void run_index_wait(const StatementSetting& setting, const cypher::ServerCall& c
   AwaitedTasks tasks = tasks_of(call, graph::GraphView(setting.bound(applied.version)));
   if (!tasks.ok()) return done(tasks.error());
   const std::chrono::seconds timeout(std::clamp<int64_t>(call.arguments.back().as_integer(), 0, kMaxSeconds));
-  replica.await_schema(std::move(tasks).value(), timeout,
-                       [done](const Status& status) { status.ok() ? done(cypher::RowBatch()) : done(status.error()); });
+  replica.await_schema(std::move(tasks).value(), timeout, [done](const Status& status) {
+    status.ok() ? done(ServerCallHandler::Rows()) : done(status.error());
+  });
 }
 
 }  // namespace
@@ -53,7 +54,7 @@ void add_index_wait_handlers(cypher::ProcedureRegistry& registry) {
     const cypher::ProcedureInfo* built_in = registry.find(name);
     GRAFT_CHECK(built_in != nullptr);
     cypher::ProcedureInfo info = *built_in;
-    info.server_handler = ServerCallHandler{.run = run, .in_transactions = true};
+    info.server_handler = ServerCallHandler{.run = run};
     registry.add(std::move(info));
   };
   add("db.awaitIndex", run_index_wait<task_of_named_index>);

@@ -13,6 +13,7 @@ constexpr size_t kRowsPerBatch = 1024;
 constexpr size_t kFirstRows = 128;
 constexpr size_t kFirstBytes = 64 * 1024;
 constexpr size_t kBytesOnControl = size_t{16} << 20;
+constexpr uint64_t kBytesForBackup = uint64_t{1} << 30;
 constexpr env::Duration kTimeOnIo = std::chrono::microseconds(500);
 constexpr env::Duration kTooLong = std::chrono::seconds(1);
 
@@ -56,9 +57,20 @@ Result<bool> StatementResult::read_first(const Statement& statement, std::shared
   const env::Duration time = on_io ? kTimeOnIo : role == RunOn::kControl ? kTimeOnControl : env::Duration(0);
   cypher::ExecutionOptions options = execution_options(setting_, statement, *view, nullptr, time);
   options.brief = on_io;
+  // A backup reads whole pages and log entries, and has to work however little memory queries may use.
+  const bool for_backup = prepared_->is_server_call() && prepared_->effects().has(cypher::Effect::kTransfersPages);
+  if (for_backup) {
+    options.memory_budget_bytes = std::max(options.memory_budget_bytes, kBytesForBackup);
+    options.memory_pool = nullptr;
+    rows_ = RecordBuffer();
+  }
   const IoStatement::Running running(on_io ? services.io_statement : nullptr, canceller_);
   execute(std::move(view), nullptr, std::move(options));
-  const Status status = role == RunOn::kControl ? produce(SIZE_MAX, kBytesOnControl) : produce(kFirstRows, kFirstBytes);
+  // A server call starts the statement again, so no row may leave before the last call.
+  const Status status = role == RunOn::kControl     ? produce(SIZE_MAX, kBytesOnControl)
+                        : for_backup                ? produce(SIZE_MAX, SIZE_MAX)
+                        : prepared_->calls_server() ? produce_all()
+                                                    : produce(kFirstRows, kFirstBytes);
   const bool whole = status.ok() && done();
   const env::Duration ended = services.clock.monotonic();
   prepared_->running_time().note(whole ? ended - begun : kTooLong);
@@ -79,6 +91,7 @@ void StatementResult::start(const Statement& statement, std::shared_ptr<const gr
 
 void StatementResult::start_batches(const Statement& statement, std::shared_ptr<const graph::GraphView> view,
                                     std::unique_ptr<cypher::BatchTransactions> batches) {
+  use_sources(statement);
   batches_ = std::move(batches);
   cypher::ExecutionOptions options = execution_options(setting_, statement, *view, nullptr);
   options.batches = batches_.get();

@@ -84,6 +84,7 @@ class StatementResult {
   void batch_committed(cypher::BatchOutcome outcome, const graph::WriteCounters& written,
                        const replication::Position& position);
   void batch_reserved(const Status& status);  // instead, if the batch asks for a reservation
+  void set_counters(const graph::WriteCounters& counters) { counters_ = counters; }
   void set_committed(const replication::Position& position) { committed_ = position; }
   // The position of the last batch; nullopt if nothing was committed.
   const std::optional<replication::Position>& committed() const { return committed_; }

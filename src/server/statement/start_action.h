@@ -55,6 +55,7 @@ enum class StartAction : uint8_t {
   kAwaitLeadership,
   kAwaitIndexes,
   kAwaitCommit,  // only after a run, in which db.cdc.wait has found nothing
+  kCallServer,   // only after a run, which has reached a procedure that the server runs
 };
 
 StartAction next_action(const StartFacts& facts);

@@ -124,7 +124,7 @@ cypher::ExecutionOptions execution_options(const StatementSetting& setting, cons
   options.spill = services.spill;
   options.transaction_number = statement.transaction_number;
   options.other_members = setting.other_members.get();
-  if (!view.is_version() && statement.effects == nullptr)
+  if ((!view.is_version() || statement.server_calls != nullptr) && statement.effects == nullptr)
     statement.effects = std::make_shared<cypher::LibraryEffects>();
   options.effects = statement.effects;
   options.clock = &services.clock;
@@ -137,6 +137,7 @@ cypher::ExecutionOptions execution_options(const StatementSetting& setting, cons
   options.client = setting.client;
   options.moment = setting.database->moment_text;
   options.change_wait = statement.change_wait;
+  options.server_calls = statement.server_calls;
   options.copy = statement.copy;
   if (statement.run != nullptr) options.report = {statement.run, &statement.run->report};
   if (services.statistics != nullptr) options.scans = &services.statistics->scans();

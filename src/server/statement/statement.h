@@ -160,7 +160,8 @@ struct Statement {
   uint64_t transaction_number = 0;                          // in the TransactionRegistry
   std::weak_ptr<RunningTransaction> entry;                  // there
   mutable std::shared_ptr<cypher::LibraryEffects> effects;  // made by the first run in a transaction
-  std::shared_ptr<cypher::ChangeWait> change_wait;          // see ExecutionOptions for these two
+  std::shared_ptr<cypher::ChangeWait> change_wait;          // see ExecutionOptions for these three
+  std::shared_ptr<cypher::ServerCalls> server_calls;
   std::shared_ptr<cypher::DatabaseCopy> copy;
   std::shared_ptr<StatementRun> run;       // null: it is not measured
   mutable std::optional<uint64_t> digest;  // of text and parameters, once a KeyedTransaction has needed it

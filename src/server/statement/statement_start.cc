@@ -1,10 +1,13 @@
 #include "server/statement/statement_start.h"
 
+#include <algorithm>
+
 #include "server/statement/admission.h"
 #include "server/statement/change_wait.h"
 #include "server/statement/containment.h"
 #include "server/statement/index_wait.h"
 #include "server/statement/keyed_transaction.h"
+#include "server/statement/server_call.h"
 
 namespace graft::server {
 
@@ -22,8 +25,8 @@ void StatementStart::start() {
 
 Result<StartAction> StatementStart::attempt(RunOn role) {
   result_ = nullptr;
-  call_.reset();
   GRAFT_TRY_ASSIGN(const Footing now, footing());
+  in_transaction_ = now.writes_in_place;
   StartFacts facts{.role = role,
                    .freshness = now.freshness,
                    .may_restart = now.may_restart,
@@ -47,6 +50,7 @@ Result<StartAction> StatementStart::attempt(RunOn role) {
 
   const Result<bool> begun =
       run_contained(setting_, started_.text, *prepared_, [&] { return run(std::move(view), facts); });
+  if (pending_call() != nullptr) return StartAction::kCallServer;
   if (wants_commit(started_)) return StartAction::kAwaitCommit;
   if (!begun.ok()) return begun.error();
   if (!*begun) {
@@ -54,7 +58,9 @@ Result<StartAction> StatementStart::attempt(RunOn role) {
     return next_action(facts);
   }
   if (started_.change_wait != nullptr) started_.change_wait->may_wait = false;  // its client is about to get rows
-  GRAFT_TRY(run_in_transaction());
+  const Status ran = run_in_transaction();
+  if (pending_call() != nullptr) return StartAction::kCallServer;
+  if (!ran.ok()) return ran.error();
   return StartAction::kRun;
 }
 
@@ -117,7 +123,9 @@ void StatementStart::describe(const Footing& footing, const graph::GraphView& vi
   const bool explains = query.mode() == cypher::QueryMode::kExplain;
   const bool writes = !explains && query.type() != cypher::QueryType::kRead;
   const bool in_past = setting_.database->is_past() && effects.needs_graph();
-  const bool plain = !explains && !query.is_server_call() && !query.asks_member_only();
+  // A handler waits for the version that it needs.
+  const bool plain =
+      !explains && !query.is_server_call() && !effects.only({Effect::kAsksMember, Effect::kChangesMembers});
   if (in_past || (plain && !writes)) {
     // Reads of the past must be linearizable, so that all members resolve a moment alike. So must polls of a change
     // stream: a lagging member would move the client's cursor back, or reject the cursor as being in the future.
@@ -129,7 +137,8 @@ void StatementStart::describe(const Footing& footing, const graph::GraphView& vi
     awaited_indexes_ = unfinished_searched_indexes(query, started_, view);
     facts->awaits_indexes = !awaited_indexes_.empty();
   }
-  facts->fits_io = plain && !in_past && !(writes && footing.writes_in_place) && !footing.has_written &&
+  facts->fits_io = plain && !query.calls_server() && !in_past && !(writes && footing.writes_in_place) &&
+                   !footing.has_written &&
                    (writes || request_.idempotency_key.empty() || started_.memory == nullptr);  // slow to hash if large
   facts->fits_control =
       !explains && !writes && !in_past &&
@@ -157,13 +166,54 @@ Result<bool> StatementStart::run(PastVersions::View view, const StartFacts& fact
   }
   GRAFT_TRY(repeat_answer());
   if (result_ != nullptr) return true;
-  if (prepared_->is_server_call()) {
-    auto made = services_.engine.server_call(*prepared_, *view, execution_options(setting_, started_, *view, nullptr));
-    if (auto* error = std::get_if<cypher::QueryError>(&made)) return to_error(*error);
-    call_ = std::get<cypher::ServerCall>(std::move(made));
-    return true;
-  }
-  return prepared_->type() == cypher::QueryType::kRead ? read(std::move(view), facts) : true;
+  if (prepared_->calls_server()) prepare_server_calls();
+  // The plan of a standalone call only passes on the server's answer, even if the server writes.
+  const bool reads = prepared_->type() == cypher::QueryType::kRead || (prepared_->is_server_call() && !in_transaction_);
+  return reads ? read(std::move(view), facts) : true;
+}
+
+// All runs get the same times and random numbers, so that they compute the same arguments.
+void StatementStart::prepare_server_calls() {
+  if (started_.sources == nullptr)
+    started_.sources = std::make_shared<StatementSources>(services_.clock, services_.random);
+  if (started_.server_calls == nullptr)
+    started_.server_calls = std::make_shared<cypher::ServerCalls>(prepared_->is_server_call() && !in_transaction_);
+  started_.server_calls->begin_run();
+  run_began_ = services_.clock.monotonic();
+}
+
+Status StatementStart::check_may_call(const cypher::ServerCall& call) const {
+  const std::string& name = call.procedure->name;
+  if (std::ranges::any_of(call.arguments, &graph::Value::is_null))
+    return Error{ErrorCode::kArgument, "An argument of " + name + " is null."};
+  if (call.bulk_change != nullptr || !handler_of(call).changes_cluster()) return {};
+  if (!in_transaction_ && prepared_->type() == cypher::QueryType::kRead) return {};
+  return Error{ErrorCode::kProcedureCallFailed, name +
+                                                    " cannot be rolled back, so it cannot be called inside an explicit "
+                                                    "transaction or in a statement that writes: call it on its own."};
+}
+
+void StatementStart::run_handler(Done done) {
+  const cypher::ServerCall& call = *pending_call();
+  const ServerCallHandler& handler = handler_of(call);
+  auto then = [this, &handler, done = std::move(done)](Result<ServerCallHandler::Rows> rows) {
+    if (!rows.ok()) return done(rows.error());
+    started_.server_calls->answer(std::move(rows).value(), handler.effect != CallEffect::kNone);
+    // The work of a standalone call is complete, however long it has taken.
+    if (started_.timeout == env::Duration(0) || prepared_->is_server_call()) return done({});
+    started_.timeout -= services_.clock.monotonic() - run_began_;
+    if (started_.timeout > env::Duration(0)) return done({});
+    done(Error{started_.timeout_code, "The query has reached its time limit while a procedure waited for the cluster"});
+  };
+  // The client gets the outcome of a change even after a RESET.
+  const RequestFlow::Wait wait = handler.changes_cluster() ? RequestFlow::Wait::kCommit : RequestFlow::Wait::kVersion;
+  const ServerCallHandler::Done answered =
+      flow_.callback<ServerCallHandler::Rows>(wait, std::move(then), started_.canceller);
+  const Status begun = run_contained(setting_, started_.text, *prepared_, [&] {
+    handler.run(setting_, call, started_, answered);
+    return Status();
+  });
+  if (!begun.ok()) answered(begun.error());  // RequestFlow ignores a second answer
 }
 
 Result<bool> StatementStart::read(PastVersions::View view, const StartFacts& facts) {
@@ -185,13 +235,15 @@ void StatementStart::proceed(const Result<StartAction>& action) {
 
   started_.canceller->detach();  // a run that has failed or not ended still holds its version
   result_ = nullptr;
-  release_version();
+  release_version(*action);
   const std::shared_ptr<StatementStart> self = keep_alive();
   const Done again = [self](const Status& status) { status.ok() ? self->start() : self->started(status); };
-  const Done renew = [self, again](const Status& status) {
-    status.ok() ? self->renew_version(Freshness::kUnknown, again) : self->started(status);
-  };
+  const Done renew = [self](const Status& status) { self->restart(status); };
   switch (*action) {
+    case StartAction::kCallServer: {
+      const Status allowed = check_may_call(*pending_call());
+      return allowed.ok() ? call_server() : started(allowed);
+    }
     case StartAction::kAwaitBookmarks: return renew_version(Freshness::kBookmarks, again);
     case StartAction::kAwaitLinearizable: return renew_version(Freshness::kLinearizable, again);
     case StartAction::kAwaitLeadership: return await_leadership(renew);
@@ -201,6 +253,12 @@ void StatementStart::proceed(const Result<StartAction>& action) {
       waited_for_indexes_ = true;
       return await_indexes(flow_, services_, std::move(awaited_indexes_), &started_, renew);
   }
+}
+
+void StatementStart::restart(const Status& waited) {
+  if (!waited.ok()) return started(waited);
+  renew_version(Freshness::kUnknown,
+                [self = keep_alive()](const Status& status) { status.ok() ? self->start() : self->started(status); });
 }
 
 void StatementStart::move_to(RunOn role) {

@@ -2,7 +2,7 @@
 
 // Starts every statement, in both auto-commit and explicit transactions: chooses the database, plans and admits the
 // statement, and waits or changes roles as start_action.h decides. This class creates the result of a read or EXPLAIN.
-// Each kind of transaction has a subclass, which runs writes and server calls.
+// Each kind of transaction has a subclass, which runs writes.
 //
 // Runs on the io role, except for attempt() and its callees. Pending tasks and waits keep the object alive.
 
@@ -40,6 +40,14 @@ class StatementStart {
   Result<StartAction> attempt(RunOn role);
   // Carries out the result of attempt().
   void proceed(const Result<StartAction>& action);
+  // The procedure call that has interrupted the last run, or null. Pass StartAction::kCallServer to proceed() then.
+  const cypher::ServerCall* pending_call() const {
+    return started_.server_calls == nullptr ? nullptr : started_.server_calls->pending();
+  }
+  // Makes that call and records its answer. `done` must keep this object alive.
+  void run_handler(Done done);
+  // Starts the statement again after a wait.
+  void restart(const Status& waited);
 
   // ---- hooks that attempt() calls
 
@@ -67,16 +75,18 @@ class StatementStart {
   virtual PastVersions::View view_for_read(PastVersions::View planned) { return planned; }
   // Sets result_ if the statement has run before under its idempotency key.
   virtual Status repeat_answer() { return {}; }
-  // Called last. result_ is set for a read, call_ for a server call, and neither for a write.
+  // Called last. result_ is set for a read, and not for a write.
   virtual Status run_in_transaction() { return {}; }
 
   // ---- hooks that proceed() calls
 
   virtual std::shared_ptr<StatementStart> keep_alive() = 0;
-  virtual void release_version() {}  // before a wait
+  virtual void release_version(StartAction /*wait*/) {}  // before a wait
   // Acquires a new version that is at least as fresh as both `needed` and the previous version.
   virtual void renew_version(Freshness needed, Done done) = 0;
   virtual void await_leadership(Done done);
+  // Answers pending_call(), and starts the statement again.
+  virtual void call_server() = 0;
   virtual void started(Status status) = 0;
 
   RequestFlow& flow_;
@@ -85,7 +95,6 @@ class StatementStart {
   Prepared prepared_;                       // null: not planned yet
   uint64_t catalog_version_ = 0;            // the catalog version for which prepared_ was planned
   Freshness needed_ = Freshness::kUnknown;  // the freshness that the statement requires; kUnknown: any
-  std::optional<cypher::ServerCall> call_;
   std::shared_ptr<StatementResult> result_;
 
  private:
@@ -95,14 +104,18 @@ class StatementStart {
   void describe(const Footing& footing, const graph::GraphView& view, StartFacts* facts);
   Result<bool> run(PastVersions::View view, const StartFacts& facts);
   Result<bool> read(PastVersions::View view, const StartFacts& facts);
+  void prepare_server_calls();
+  Status check_may_call(const cypher::ServerCall& call) const;
   void move_to(RunOn role);
 
   Statement& started_;
   const TransactionExtra& request_;
   graph::DatabaseNo planned_in_ = 0;
   std::vector<graph::SchemaTask> awaited_indexes_;
+  env::Duration run_began_{0};  // only for a statement that calls the server
   bool waited_for_indexes_ = false;
-  bool admitted_ = false;  // in the last attempt
+  bool in_transaction_ = false;  // Footing::writes_in_place
+  bool admitted_ = false;        // in the last attempt
 };
 
 }  // namespace graft::server

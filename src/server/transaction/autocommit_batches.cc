@@ -1,9 +1,7 @@
-// CALL { } IN TRANSACTIONS: the statement runs on a worker until a batch has ended. The replica proposes the batch, and
-// the statement resumes without waiting for the commit (replication::CommitPipeline).
+#include "server/transaction/autocommit_batches.h"
 
 #include "server/statement/admission.h"
 #include "server/statement/requester.h"
-#include "server/transaction/autocommit_statement.h"
 
 namespace graft::server {
 namespace {
@@ -81,71 +79,100 @@ class RepeatedBatch final : public replication::ClientWrite {
 
 }  // namespace
 
-void AutocommitStatement::run_batches() {
-  auto then = [self = shared_from_this()](Result<replication::ReadVersion> version) {
-    version.ok() ? self->start_batches(std::move(version).value()) : self->finish(version.error());
+void AutocommitStatement::Batches::run() {
+  auto then = [this, owner = owner_.shared_from_this()](Result<replication::ReadVersion> version) {
+    version.ok() ? start(std::move(version).value()) : owner_.finish(version.error());
   };
-  replication::ReadRequest request = read_request(extra_, true);
-  request.begins_write = true;
-  services_.replica.read(std::move(request),
-                         flow_.callback<replication::ReadVersion>(RequestFlow::Wait::kVersion, std::move(then)));
+  owner_.services_.replica.read(read_request(owner_.extra_, true), owner_.flow_.callback<replication::ReadVersion>(
+                                                                       RequestFlow::Wait::kVersion, std::move(then)));
 }
 
-void AutocommitStatement::start_batches(replication::ReadVersion version) {
-  position_ = version.position;
-  auto work = [self = shared_from_this(), version = std::move(version)]() -> Status {
-    GRAFT_TRY_ASSIGN(self->pipeline_, self->services_.replica.begin_pipeline());
-    auto batches = std::make_unique<ReplicaBatches>(self->setting_, self->statement_, self->prepared_, self->pipeline_);
+void AutocommitStatement::Batches::start(replication::ReadVersion version) {
+  owner_.position_ = version.position;
+  auto work = [this, owner = owner_.shared_from_this(), version = std::move(version)]() -> Status {
+    GRAFT_TRY_ASSIGN(pipeline_, owner_.services_.replica.begin_pipeline());
+    auto batches = std::make_unique<ReplicaBatches>(owner_.setting_, owner_.statement_, owner_.prepared_, pipeline_);
     if (auto begun = batches->begin(); !begun.ok()) return begun.error();  // fail before running
     auto view = std::make_shared<graph::GraphView>(
-        graph::GraphView(self->setting_.bound(version.version)).restricted(self->setting_.read_access()));
-    if (view->catalog().version() != self->catalog_version_) {
-      GRAFT_TRY_ASSIGN(self->prepared_, prepare(self->setting_, self->statement_, *view));
+        graph::GraphView(owner_.setting_.bound(version.version)).restricted(owner_.setting_.read_access()));
+    if (view->catalog().version() != owner_.catalog_version_) {
+      GRAFT_TRY_ASSIGN(owner_.prepared_, prepare(owner_.setting_, owner_.statement_, *view));
     }
-    self->result_ = std::make_shared<StatementResult>(self->setting_, self->prepared_, self->statement_.canceller);
-    self->result_->start_batches(self->statement_, std::move(view), std::move(batches));
+    owner_.result_ = std::make_shared<StatementResult>(owner_.setting_, owner_.prepared_, owner_.statement_.canceller);
+    owner_.result_->start_batches(owner_.statement_, std::move(view), std::move(batches));
     return {};
   };
-  flow_.on_worker(nullptr, std::move(work), [self = shared_from_this()](const Status& status) {
-    if (!status.ok()) return self->finish(status);
-    self->produce(kFirstBatchRows, kFirstBatchBytes, [self](Status made) { self->finish(std::move(made)); });
+  owner_.flow_.on_worker(nullptr, std::move(work), [this, owner = owner_.shared_from_this()](const Status& status) {
+    if (!status.ok()) return owner_.finish(status);
+    produce(kFirstBatchRows, kFirstBatchBytes, [this](Status made) {
+      owner_.pending_call() != nullptr ? owner_.proceed(StartAction::kCallServer) : owner_.finish(std::move(made));
+    });
   });
 }
 
-void AutocommitStatement::commit_batch(std::unique_ptr<cypher::BatchTransaction> batch, std::function<void()> then) {
+void AutocommitStatement::Batches::commit(std::unique_ptr<cypher::BatchTransaction> batch, std::function<void()> then) {
   auto& own = static_cast<ReplicaBatch&>(*batch);
   std::unique_ptr<replication::ExplicitTransaction> transaction = own.take();
-  transaction->author = author_of(setting_, statement_);
-  transaction->requester = requester_of(setting_, statement_);
+  transaction->author = author_of(owner_.setting_, owner_.statement_);
+  transaction->requester = requester_of(owner_.setting_, owner_.statement_);
   transaction->requester.statement = 0;  // a batch begins without waiting, so nothing is remembered for it
   if (batch->asks_for_reservation) {
-    auto reserved = [self = shared_from_this(), then = std::move(then)](const Status& status) {
-      self->result_->batch_reserved(status);
+    auto reserved = [this, owner = owner_.shared_from_this(), then = std::move(then)](const Status& status) {
+      owner_.result_->batch_reserved(status);
       then();
     };
     return pipeline_->reserve_database(
-        *transaction, flow_.callback<void>(RequestFlow::Wait::kCommit, std::move(reserved), statement_.canceller));
+        *transaction,
+        owner_.flow_.callback<void>(RequestFlow::Wait::kCommit, std::move(reserved), owner_.statement_.canceller));
   }
+  if (owner_.statement_.server_calls != nullptr) owner_.statement_.server_calls->forbid_interruptions();
   std::shared_ptr<RepeatedBatch> again;
-  if (batch->repeatable && !result_->done()) {
-    again = std::make_shared<RepeatedBatch>(own.setting(), StatementResult::share_execution(result_));
+  if (batch->repeatable && !owner_.result_->done()) {
+    again = std::make_shared<RepeatedBatch>(own.setting(), StatementResult::share_execution(owner_.result_));
   }
-  auto committed = [self = shared_from_this(),
+  auto committed = [this, owner = owner_.shared_from_this(),
                     then = std::move(then)](const Result<replication::CommitOutcome>& outcome) {
-    if (outcome.ok()) self->result_->set_committed(outcome->position);
+    if (outcome.ok()) owner_.result_->set_committed(outcome->position);
     const Result<storage::VersionRef> newest =
-        outcome.ok() ? self->pipeline_->after_commit() : Result<storage::VersionRef>(outcome.error());
+        outcome.ok() ? pipeline_->after_commit() : Result<storage::VersionRef>(outcome.error());
     if (newest.ok()) {
-      self->result_->batch_committed(std::make_shared<const graph::GraphView>(self->setting_.bound(*newest)),
-                                     outcome->counters, outcome->position);
+      owner_.result_->batch_committed(std::make_shared<const graph::GraphView>(owner_.setting_.bound(*newest)),
+                                      outcome->counters, outcome->position);
     } else {
       // A batch of unknown outcome counts as committed, so that nobody is told to run the statement again.
-      if (newest.error().code == ErrorCode::kUnknownOutcome) self->result_->set_committed(self->position_);
-      self->result_->batch_committed(newest.error(), {}, {});
+      if (newest.error().code == ErrorCode::kUnknownOutcome) owner_.result_->set_committed(owner_.position_);
+      owner_.result_->batch_committed(newest.error(), {}, {});
     }
+    owner_.has_had_effect_ |= owner_.result_->committed().has_value();
     then();
   };
-  services_.replica.commit(std::move(transaction), std::move(again), on_commit(std::move(committed)));
+  owner_.services_.replica.commit(std::move(transaction), std::move(again), owner_.on_commit(std::move(committed)));
+}
+
+void AutocommitStatement::Batches::produce(size_t rows, size_t bytes, Done done) {
+  pipeline_->set_idle(false);
+  auto then = [this, owner = owner_.shared_from_this(), rows, bytes, done = std::move(done)](Status status) mutable {
+    std::unique_ptr<cypher::BatchTransaction> batch = owner_.result_->take_batch();
+    if (!status.ok() || batch == nullptr) return flush(std::move(status), std::move(done));
+    commit(std::move(batch), [this, rows, bytes, done = std::move(done)] { produce(rows, bytes, done); });
+  };
+  owner_.flow_.on_runner(
+      owner_.setting_.tenant(), owner_.statement_.canceller,
+      [result = owner_.result_, rows, bytes] { return result->produce(rows, bytes); }, std::move(then));
+}
+
+// Batches run ahead of their commits. Neither rows nor an error leave before those commits are durable.
+void AutocommitStatement::Batches::flush(Status status, Done done) {
+  pipeline_->set_idle(true);
+  auto then = [this, owner = owner_.shared_from_this(), status = std::move(status),
+               done = std::move(done)](const Result<replication::Position>& position) {
+    if (position.ok() && owner_.result_->committed()) owner_.result_->set_committed(*position);
+    if (position.ok()) owner_.position_ = *position;
+    if (owner_.result_->done()) owner_.leader_work_.end();
+    done(position.ok() ? status : Status(position.error()));
+  };
+  pipeline_->flush(owner_.flow_.callback<replication::Position>(RequestFlow::Wait::kCommit, std::move(then),
+                                                                owner_.statement_.canceller));
 }
 
 }  // namespace graft::server

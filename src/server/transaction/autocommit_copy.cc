@@ -8,9 +8,8 @@
 #include "graph/read/stored_format.h"
 #include "graph/write/database_changes.h"
 #include "graph/write/graph_copy.h"
-#include "server/statement/admission.h"
 #include "server/statement/keyed_transaction.h"
-#include "server/transaction/autocommit_statement.h"
+#include "server/transaction/stepped_write.h"
 
 namespace graft::server {
 namespace {
@@ -122,60 +121,92 @@ Error failed_copy(Error why, bool cleaned) {
 
 }  // namespace
 
+class AutocommitStatement::Copy final : public SteppedWrite {
+ public:
+  using SteppedWrite::SteppedWrite;
+
+  void read_source(std::string source) {
+    auto then = [this, self = shared_from_this(), source = std::move(source)](Result<replication::ReadVersion> read) {
+      if (!read.ok()) return owner_->finish(read.error());
+      owner_->flow_.on_worker(
+          owner_->statement_.canceller,
+          [owner = owner_, source, version = read->version] {
+            return begin_copy(owner->setting_, owner->statement_, source, version);
+          },
+          [this, self](Result<std::shared_ptr<RunningCopy>> copy) {
+            copy.ok() ? create_target(std::move(copy).value()) : owner_->finish(copy.error());
+          });
+    };
+    owner_->services_.replica.read(
+        read_request(owner_->extra_, true),
+        owner_->flow_.callback<replication::ReadVersion>(RequestFlow::Wait::kVersion, std::move(then)));
+  }
+
+ private:
+  using Outcome = Result<replication::CommitOutcome>;
+
+  void create_target(std::shared_ptr<RunningCopy> copy) {
+    copy_ = std::move(copy);
+    owner_->statement_.copy = std::make_shared<cypher::DatabaseCopy>(cypher::DatabaseCopy{.root = copy_->root});
+    // An earlier attempt may still occupy the name.
+    drop_abandoned_copies([this, self = shared_from_this()](const Outcome& cleaned) {
+      if (cleaned.ok()) return owner_->write([this, self](const Outcome& created) { return fill_target(created); });
+      release_source();
+      owner_->finish(cleaned.error());
+    });
+  }
+
+  // Returns false if the statement has not created an unfinished database.
+  bool fill_target(const Outcome& created) {
+    const std::optional<graph::DatabaseNo> target = owner_->statement_.copy->target;
+    if (!created.ok() || !target) {
+      release_source();
+      return false;
+    }
+    copy_->target = *target;
+    counters_ = created->counters;
+    run_step();
+    return true;
+  }
+
+  Result<Step> next_step() override {
+    step_ = std::make_shared<CopyStep>(copy_, step_ == nullptr ? graph::CopyPosition() : step_->reached(),
+                                       owner_->setting_, author_of(owner_->setting_, owner_->statement_));
+    return Step{.write = step_, .is_visible = step_->is_last()};
+  }
+
+  void step_committed(const replication::CommitOutcome& outcome) override {
+    if (!step_->is_last()) return run_step();
+    release_source();
+    owner_->written({outcome.position, counters_});
+  }
+
+  void give_up(const Error& why) override {
+    copy_->given_up = true;
+    release_source();
+    drop_abandoned_copies(
+        [owner = owner_, why](const Outcome& cleaned) { owner->finish(failed_copy(why, cleaned.ok())); });
+  }
+
+  void drop_abandoned_copies(replication::CommitCallback then) {
+    owner_->services_.replica.autocommit(
+        owner_->services_.copies->cleanup(),
+        owner_->flow_.callback<replication::CommitOutcome>(RequestFlow::Wait::kCommit, std::move(then),
+                                                           owner_->statement_.canceller));
+  }
+
+  // Freeing a past version may take long.
+  void release_source() {
+    owner_->services_.worker.post([copy = std::exchange(copy_, nullptr), step = std::exchange(step_, nullptr)] {});
+  }
+
+  std::shared_ptr<RunningCopy> copy_;
+  std::shared_ptr<CopyStep> step_;
+  graph::WriteCounters counters_;  // of the commit that created the database
+};
+
 void AutocommitStatement::run_copy(std::string source) {
-  auto cleaned = [self = shared_from_this()](const Result<replication::CommitOutcome>& outcome) {
-    outcome.ok() ? self->write() : self->finish(outcome.error());
-  };
-  auto begun = [self = shared_from_this(), cleaned](Result<std::shared_ptr<RunningCopy>> copy) {
-    if (!copy.ok()) return self->finish(copy.error());
-    self->copied_ = std::move(copy).value();
-    self->statement_.copy = std::make_shared<cypher::DatabaseCopy>(cypher::DatabaseCopy{.root = self->copied_->root});
-    // First drop abandoned copies, since an earlier attempt may still occupy the name.
-    self->services_.replica.autocommit(self->services_.copies->cleanup(),
-                                       self->flow_.callback<replication::CommitOutcome>(
-                                           RequestFlow::Wait::kCommit, cleaned, self->statement_.canceller));
-  };
-  auto then = [self = shared_from_this(), source = std::move(source),
-               begun = std::move(begun)](Result<replication::ReadVersion> read) {
-    if (!read.ok()) return self->finish(read.error());
-    self->flow_.on_worker(
-        self->statement_.canceller,
-        [self, source, version = read->version] {
-          return begin_copy(self->setting_, self->statement_, source, version);
-        },
-        begun);
-  };
-  services_.replica.read(read_request(extra_, true),
-                         flow_.callback<replication::ReadVersion>(RequestFlow::Wait::kVersion, std::move(then)));
-}
-
-void AutocommitStatement::fill_copy(graph::DatabaseNo target, const graph::CopyPosition& from,
-                                    const graph::WriteCounters& counters) {
-  copied_->target = target;
-  if (const auto cancelled = statement_.canceller->error()) return give_up_copy(*cancelled);
-  if (const Status admitted = admit_again(&setting_, statement_, *prepared_); !admitted.ok())
-    return give_up_copy(admitted.error());
-  const auto step = std::make_shared<CopyStep>(copied_, from, setting_, author_of(setting_, statement_));
-  auto then = [self = shared_from_this(), step, target, counters](const Result<replication::CommitOutcome>& outcome) {
-    if (!outcome.ok()) return self->give_up_copy(outcome.error());
-    if (step->is_last()) return self->written({outcome->position, counters});
-    self->fill_copy(target, step->reached(), counters);
-  };
-  // For the audit log only the last commit counts: a client that leaves before it has changed nothing.
-  if (audited_) audited_->note(Error{step->is_last() ? ErrorCode::kUnknownOutcome : ErrorCode::kCancelled, ""});
-  services_.replica.autocommit(step, step->is_last()
-                                         ? on_commit(std::move(then))
-                                         : flow_.callback<replication::CommitOutcome>(
-                                               RequestFlow::Wait::kCommit, std::move(then), statement_.canceller));
-}
-
-void AutocommitStatement::give_up_copy(const Error& why) {
-  copied_->given_up = true;
-  auto then = [self = shared_from_this(), why](const Result<replication::CommitOutcome>& cleaned) {
-    self->finish(failed_copy(why, cleaned.ok()));
-  };
-  services_.replica.autocommit(services_.copies->cleanup(),
-                               flow_.callback<replication::CommitOutcome>(RequestFlow::Wait::kCommit, std::move(then)));
+  std::make_shared<Copy>(shared_from_this())->read_source(std::move(source));
 }
 
 }  // namespace graft::server

@@ -5,34 +5,21 @@
 #include "server/cluster/member_wait.h"
 #include "server/statement/admission.h"
 #include "server/statement/refusals.h"
+#include "server/statement/server_call.h"
+#include "server/transaction/autocommit_batches.h"
 #include "server/transaction/lane_statement.h"
 
 namespace graft::server {
-namespace {
 
-// Once batches are committed, no error may claim a rollback or invite a retry: a forwarding member or the application
-// would run the batches twice.
-Error error_after_batches(Error error, uint64_t durable) {
-  const std::string remains =
-      "The batches that the statement has committed remain, so read before running it again. (Transactions committed: "
-      "at least " +
-      std::to_string(durable) + ")";
-  if (neo4j_status(error.code) == neo4j_status(ErrorCode::kNotLeader))
-    return {ErrorCode::kUnknownOutcome, "The leader has changed while the statement ran. " + remains};
-  if (error.code == ErrorCode::kConflict)
-    return {ErrorCode::kUnknownOutcome, "The statement has lost a conflict with another writer. " + remains};
-  absl::StrReplaceAll({{"rolled back", "interrupted"}}, &error.message);
-  if (!absl::StrContains(error.message, "Transactions committed")) error.message += " " + remains;
-  return error;
-}
-
-}  // namespace
+using replication::WorkLength;
 
 AutocommitStatement::AutocommitStatement(RequestFlow& flow, StatementSetting setting, Statement statement,
                                          TransactionExtra extra)
     : StatementStart(flow, std::move(setting), statement_, extra_),
       statement_(std::move(statement)),
       extra_(std::move(extra)) {}
+
+AutocommitStatement::~AutocommitStatement() = default;
 
 void AutocommitStatement::run(Done done) {
   done_ = std::move(done);
@@ -66,7 +53,8 @@ PastVersions::View AutocommitStatement::present() const {
   return std::make_shared<const graph::GraphView>(setting_.bound(version_.version));
 }
 
-void AutocommitStatement::release_version() {
+void AutocommitStatement::release_version(StartAction) {
+  if (!has_had_effect_) leader_work_.end();
   version_ = {};
   newest_ = nullptr;
 }
@@ -91,24 +79,80 @@ void AutocommitStatement::renew_version(Freshness needed, Done done) {
 
 void AutocommitStatement::started(Status status) {
   position_ = std::move(version_.position);
-  release_version();
-  if (!status.ok() || result_ != nullptr) return finish(std::move(status));
-  if (const std::optional<AuditEvent> event = audited_as(services_.audit, prepared_.get());
-      event && is_change(*event)) {
-    audited_.emplace(services_.audit).add(audit_entry(*event, setting_, statement_, {}));
-    audited_->committing();
+  version_ = {};
+  newest_ = nullptr;
+  if (status.ok() && bulk_outcome_) {
+    result_->set_counters(bulk_outcome_->counters);
+    position_ = bulk_outcome_->position;
   }
-  if (call_) return run_server_call();
+  if (!status.ok() || result_ != nullptr) return finish(std::move(status));
   Result<std::string> source = prepared_->copied_database(statement_.parameters);
   if (!source.ok()) return finish(source.error());
+  const bool is_long = !source->empty() || prepared_->commits_in_batches() || prepared_->expects_large_write() ||
+                       prepared_->type() == cypher::QueryType::kSchema || prepared_->running_time().writes_too_long();
+  if (!begin_leader_work(is_long ? WorkLength::kLong : WorkLength::kShort)) return;
+  begin_audit();
   if (!source->empty()) return run_copy(std::move(source).value());
-  prepared_->commits_in_batches() ? run_batches() : write();
+  if (!prepared_->commits_in_batches()) return write();
+  if (batches_ == nullptr) batches_ = std::make_unique<Batches>(*this);
+  batches_->run();
+}
+
+bool AutocommitStatement::begin_leader_work(WorkLength length) {
+  if (leader_work_.try_begin(length)) return true;
+  leader_work_.begin_later(length, [self = shared_from_this()] { self->restart({}); });
+  return false;
+}
+
+void AutocommitStatement::begin_audit() {
+  const std::optional<AuditEvent> event = audited_as(services_.audit, prepared_.get());
+  if (audited_ || !event || !is_change(*event)) return;
+  audited_.emplace(services_.audit).add(audit_entry(*event, setting_, statement_, {}));
+  audited_->committing();
+}
+
+void AutocommitStatement::call_server() {
+  const cypher::ServerCall& call = *pending_call();
+  const CallEffect effect = call.bulk_change != nullptr ? CallEffect::kCommits : handler_of(call).effect;
+  if (effect == CallEffect::kHandsOver) leader_work_.end();
+  if (effect == CallEffect::kCommits && !begin_leader_work(WorkLength::kLong)) return;
+  begin_audit();
+  if (call.bulk_change != nullptr) return run_bulk_change();
+  run_handler([self = shared_from_this(), effect](const Status& status) {
+    self->has_had_effect_ |= effect != CallEffect::kNone && self->pending_call() == nullptr;
+    // Such a plan has nothing left to do, and a member that has just removed itself could not run it.
+    if (status.ok() && self->prepared_->is_server_call() && self->prepared_->columns().empty())
+      return self->committed(replication::CommitOutcome{.position = self->services_.replica.applied().position});
+    self->restart(status);
+  });
+}
+
+// After an effect, no error may claim a rollback or invite a retry: a forwarding member or the application would run
+// the statement twice.
+Error AutocommitStatement::reported_error(Error error) const {
+  if (!has_had_effect_) return error;
+  const std::string remains =
+      batches_ == nullptr
+          ? "The changes that the statement has made so far remain, so check them before running it again."
+          : "The batches that the statement has committed remain, so read before running it again. "
+            "(Transactions committed: at least " +
+                std::to_string(batches_->durable_commits()) + ")";
+  if (neo4j_status(error.code) == neo4j_status(ErrorCode::kNotLeader))
+    return {ErrorCode::kUnknownOutcome, "The leader has changed while the statement ran. " + remains};
+  if (error.code == ErrorCode::kConflict)
+    return {ErrorCode::kUnknownOutcome, "The statement has lost a conflict with another writer. " + remains};
+  absl::StrReplaceAll({{"rolled back", "interrupted"}}, &error.message);
+  if (!absl::StrContains(error.message, "Transactions committed"))
+    error.message += (error.message.ends_with('.') ? " " : ". ") + remains;
+  return error;
 }
 
 // Replies to the client once any required audit entry is recorded.
 void AutocommitStatement::finish(Status status) {
   Done done = std::exchange(done_, nullptr);
-  if (copied_ != nullptr) services_.worker.post([source = std::exchange(copied_, nullptr)] {});
+  if (!status.ok()) status = reported_error(status.error());
+  if (!status.ok() || batches_ == nullptr) leader_work_.end();
+  if (statement_.server_calls != nullptr) statement_.server_calls->forbid_interruptions();
   if (result_ != nullptr) result_->keep_charge(std::move(statement_.memory));
   if (audited_) audited_->discard();
   const std::optional<AuditEvent> event = audited_as(services_.audit, prepared_.get());
@@ -139,18 +183,18 @@ replication::CommitCallback AutocommitStatement::on_commit(replication::CommitCa
   };
 }
 
-void AutocommitStatement::write() {
+void AutocommitStatement::write(std::function<bool(const Result<replication::CommitOutcome>&)> instead) {
   // The lane shares the setting and the statement: neither changes before the commit.
   const std::shared_ptr<AutocommitStatement> self = shared_from_this();
   auto work = std::make_shared<LaneStatement>(std::shared_ptr<const StatementSetting>(self, &setting_),
                                               std::shared_ptr<const Statement>(self, &statement_), prepared_,
                                               catalog_version_, extra_.idempotency_key);
-  auto then = [self, work](const Result<replication::CommitOutcome>& outcome) {
+  auto then = [self, work, instead = std::move(instead)](const Result<replication::CommitOutcome>& outcome) {
     self->prepared_ = work->prepared();
     if (const std::optional<FirstAnswer>& first = work->first_answer(); outcome.ok() && first)
       return self->repeat(*first, *outcome);
-    const cypher::DatabaseCopy* copy = self->statement_.copy.get();
-    if (outcome.ok() && copy != nullptr && copy->target) return self->fill_copy(*copy->target, {}, outcome->counters);
+    if (!outcome.ok() && self->pending_call() != nullptr) return self->proceed(StartAction::kCallServer);
+    if (instead != nullptr && instead(outcome)) return;
     if (outcome.ok() && self->prepared_->waits_for_members()) return self->written(*outcome);
     self->committed(outcome, work->take_rows(), work->take_profile());
   };
@@ -166,13 +210,18 @@ void AutocommitStatement::repeat(const FirstAnswer& first, const replication::Co
 
 // Ends a command that has no rows of its own.
 void AutocommitStatement::written(const replication::CommitOutcome& outcome) {
+  has_had_effect_ = true;
   const std::optional<env::Duration> wait = prepared_->waits_for_members();
   wait ? await_members(outcome, *wait) : committed(outcome);
 }
 
 void AutocommitStatement::await_members(const replication::CommitOutcome& outcome, env::Duration time) {
   auto then = [self = shared_from_this(), outcome](const Result<cypher::RowBatch>& rows) {
-    self->answer_call(*rows, outcome);
+    const replication::ReadVersion applied = self->services_.replica.applied();
+    if (!applied.version) return self->finish(unavailable_error(self->services_.replica));
+    RecordBuffer records;
+    records.append(*rows, self->setting_.format, graph::GraphView(self->setting_.bound(applied.version)));
+    self->committed(outcome, std::move(records));
   };
   wait_for_members(setting_, outcome.position.bookmark(), time,
                    flow_.callback<cypher::RowBatch>(RequestFlow::Wait::kCommit, std::move(then)));
@@ -191,33 +240,14 @@ void AutocommitStatement::committed(const Result<replication::CommitOutcome>& ou
 // ---- fetching ----
 
 void AutocommitStatement::produce(size_t rows, size_t bytes, Done done) {
-  if (pipeline_ != nullptr) pipeline_->set_idle(false);
-  auto then = [self = shared_from_this(), rows, bytes, done = std::move(done)](Status status) mutable {
-    std::unique_ptr<cypher::BatchTransaction> batch = self->result_->take_batch();
-    if (!status.ok() || batch == nullptr) return self->flush_batches(std::move(status), std::move(done));
-    self->commit_batch(std::move(batch),
-                       [self, rows, bytes, done = std::move(done)] { self->produce(rows, bytes, done); });
-  };
+  if (batches_ != nullptr) {
+    return batches_->produce(rows, bytes, [self = shared_from_this(), done = std::move(done)](const Status& status) {
+      done(status.ok() ? status : Status(self->reported_error(status.error())));
+    });
+  }
   flow_.on_runner(
       setting_.tenant(), statement_.canceller, [result = result_, rows, bytes] { return result->produce(rows, bytes); },
-      std::move(then));
-}
-
-// Batches run ahead of their commits. Neither rows nor an error leave before those commits are durable.
-void AutocommitStatement::flush_batches(Status status, Done done) {
-  if (pipeline_ == nullptr) return done(std::move(status));
-  pipeline_->set_idle(true);
-  auto then = [self = shared_from_this(), status = std::move(status),
-               done = std::move(done)](const Result<replication::Position>& position) {
-    if (position.ok() && self->has_committed()) self->result_->set_committed(*position);
-    if (position.ok()) self->position_ = *position;
-    const Status outcome = position.ok() ? status : Status(position.error());
-    done(!outcome.ok() && self->has_committed()
-             ? Status(error_after_batches(outcome.error(), self->pipeline_->durable_commits()))
-             : outcome);
-  };
-  pipeline_->flush(
-      flow_.callback<replication::Position>(RequestFlow::Wait::kCommit, std::move(then), statement_.canceller));
+      [self = shared_from_this(), done = std::move(done)](Status status) { done(std::move(status)); });
 }
 
 // A read that had to wait for the bookmarks names its true version, so that a broken wait would show.
@@ -227,9 +257,7 @@ std::string AutocommitStatement::bookmark() const {
 }
 
 Error AutocommitStatement::abort_error(Error why) const {
-  if (pipeline_ != nullptr && pipeline_->durable_commits() != 0)
-    return error_after_batches(std::move(why), pipeline_->durable_commits());
-  if (!is_committed_) return why;
+  if (!is_committed_) return reported_error(std::move(why));
   return {ErrorCode::kUnknownOutcome,
           "The statement has been committed: do not run it again. The rest of its result was discarded before it was "
           "read, because of " +
@@ -240,6 +268,7 @@ void AutocommitStatement::end(Error why) {
   GRAFT_CHECK(services_.io.is_current());
   if (over_) return;
   over_ = abort_error(std::move(why));
+  leader_work_.end();
   // Freeing them may take long.
   services_.worker.post([result = std::exchange(result_, nullptr), parameters = std::move(statement_.parameters)] {});
 }

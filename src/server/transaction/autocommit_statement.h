@@ -1,12 +1,13 @@
 #pragma once
 
-// An autocommit statement, from its text to its last row. There are five kinds:
+// An autocommit statement, from its text to its last row. This class has what all kinds of statement share: the start,
+// the ticket for which a handover waits, the audit entry and the answer. Each kind has a class of its own:
 //
-//   a read        begins as statement_start.h says
-//   a write       runs on the lane; its rows are available once it commits
-//   IN TRANSACTIONS   runs beside the lane and commits batch by batch, while its rows are fetched
-//   a server call     runs outside Cypher: membership, passwords, waiting for indexes, label-wide bulk changes
-//   a copy        of a database: a write, and then many short commits
+//   StatementResult  a read
+//   LaneStatement    a write of one commit; its rows are available once it commits
+//   Batches          IN TRANSACTIONS, which commits batch by batch while its rows are fetched
+//   Copy             a copy of a database: a write, and then many short commits
+//   BulkChange       a change of a whole label, in many short commits
 //
 // Io role, unless a method says otherwise. Worker tasks keep the statement alive.
 
@@ -16,20 +17,20 @@
 #include <string>
 
 #include "cypher/query.h"
-#include "graph/write/graph_copy.h"
 #include "server/audit/transaction_entries.h"
 #include "server/bolt/messages.h"
+#include "server/statement/leader_work.h"
 #include "server/statement/statement_start.h"
 
 namespace graft::server {
 
 class LaneStatement;
-struct ServerCallHandler;
 
 class AutocommitStatement final : public StatementStart, public std::enable_shared_from_this<AutocommitStatement> {
  public:
   // flow: the waiting client's; must outlive every wait.
   AutocommitStatement(RequestFlow& flow, StatementSetting setting, Statement statement, TransactionExtra extra);
+  ~AutocommitStatement() override;
 
   // Calls back when rows can be fetched: the first ones of a read, or all of a write.
   void run(Done done);
@@ -42,7 +43,9 @@ class AutocommitStatement final : public StatementStart, public std::enable_shar
   const DatabaseChoice& database() const { return *setting_.database; }
   // The bookmark of the version read or committed; never older than the client's own.
   std::string bookmark() const;
-  bool has_committed() const { return result_ != nullptr && result_->committed(); }  // or proposed: a batch
+  // Whether a part of the statement may have taken effect. The statement must then be neither run again nor forwarded.
+  bool has_had_effect() const { return has_had_effect_; }
+  bool holds_up_handover() const { return leader_work_.is_overdue(); }
   uint64_t memory_bytes() const { return result_ == nullptr ? 0 : result_->memory_bytes(); }
 
   // Aborts the statement between fetches and frees its resources. over() then returns the reason.
@@ -54,42 +57,37 @@ class AutocommitStatement final : public StatementStart, public std::enable_shar
   Error abort_error(Error why) const;
 
  private:
+  class Batches;
+  class SteppedWrite;
+  class Copy;
+  class BulkChange;
+
   Result<Footing> footing() override;
   Status enter_database() override;
   Status follow_use(const std::string& used, cypher::Effects effects) override;
   PastVersions::View present() const override;
   std::shared_ptr<StatementStart> keep_alive() override { return shared_from_this(); }
-  void release_version() override;
+  void release_version(StartAction wait) override;
+  void call_server() override;
   void renew_version(Freshness needed, Done done) override;
   void started(Status status) override;
 
+  // Returns false if a handover pauses new work. The statement then starts again after the pause.
+  bool begin_leader_work(replication::WorkLength length);
+  void begin_audit();
+  Error reported_error(Error error) const;
   void finish(Status status);
   // For each commit of the statement. `then` follows on the io role, unless the client has left.
   replication::CommitCallback on_commit(replication::CommitCallback then);
-  void write();
+  // Commits the statement as one write. Then either `instead` returns true, or the statement is answered.
+  void write(std::function<bool(const Result<replication::CommitOutcome>&)> instead = nullptr);
   void repeat(const FirstAnswer& first, const replication::CommitOutcome& outcome);
   void written(const replication::CommitOutcome& outcome);
   void await_members(const replication::CommitOutcome& outcome, env::Duration time);
   void committed(const Result<replication::CommitOutcome>& outcome, RecordBuffer rows = RecordBuffer(),
                  std::optional<cypher::PlanDescription> profile = std::nullopt);
-
-  // autocommit_batches.cc
-  void run_batches();
-  void start_batches(replication::ReadVersion version);
-  void flush_batches(Status status, Done done);
-  void commit_batch(std::unique_ptr<cypher::BatchTransaction> batch, std::function<void()> then);
-
-  // autocommit_copy.cc
-  void run_copy(std::string source);
-  void fill_copy(graph::DatabaseNo target, const graph::CopyPosition& from, const graph::WriteCounters& counters);
-  void give_up_copy(const Error& why);
-
-  // autocommit_call.cc
-  void run_server_call();
-  void run_handler(const ServerCallHandler& handler);
-  void answer_call(const cypher::RowBatch& rows, const replication::CommitOutcome& outcome);
-  void run_bulk_change(const cypher::BulkPosition& from);
-  Status admit_next_step();
+  void run_copy(std::string source);  // autocommit_copy.cc
+  void run_bulk_change();             // autocommit_bulk_change.cc
 
   Statement statement_;
   const TransactionExtra extra_;
@@ -101,11 +99,13 @@ class AutocommitStatement final : public StatementStart, public std::enable_shar
   Freshness awaited_ = Freshness::kUnknown;  // what the version is known to contain from a wait
 
   std::optional<TransactionEntries> audited_;  // of a change that has been admitted
-  std::shared_ptr<RunningCopy> copied_;
+  LeaderWork leader_work_{flow_, services_};
+  bool has_had_effect_ = false;
   replication::Position position_;  // of the version that was read, or of the commit
   bool is_committed_ = false;
   bool awaits_version_ = false;
-  std::shared_ptr<replication::CommitPipeline> pipeline_;  // of the batches
+  std::unique_ptr<Batches> batches_;  // null for the other kinds
+  std::optional<replication::CommitOutcome> bulk_outcome_;
   std::optional<Error> over_;
 };
 

@@ -51,6 +51,14 @@ TEST_F(StatementTest, WritesWithoutABoltSession) {
   EXPECT_EQ(statement->bookmark(), "graft:c:1:9");
 }
 
+TEST_F(StatementTest, AWriteCountsAsRunningUntilItsAnswer) {
+  const auto statement = run("WRITE", AccessMode::kWrite);
+  EXPECT_FALSE(replica_->running_work->is_idle());
+  replica_->commits.at(0).second(replication::CommitOutcome{{"c", 1, 9}, {}});
+  settle();
+  EXPECT_TRUE(replica_->running_work->is_idle());
+}
+
 TEST_F(StatementTest, ANewLeaderPlansAWriteAgainOnceItHasCaughtUp) {
   replica_->behind = true;
   const auto statement = run("WRITE", AccessMode::kWrite);

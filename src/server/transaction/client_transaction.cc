@@ -46,8 +46,11 @@ void ClientTransaction::begin(Begun done) {
 }
 
 void ClientTransaction::begin_write(Begun done) {
+  if (constexpr auto kLength = replication::WorkLength::kLong; !leader_work_.try_begin(kLength))
+    return leader_work_.begin_later(kLength, [self = shared_from_this(), done] { self->begin_write(done); });
   using Writer = std::unique_ptr<replication::ExplicitTransaction>;
   auto then = [self = shared_from_this(), done = std::move(done)](Result<Writer> writer) {
+    if (!writer.ok()) self->leader_work_.end();
     if (!writer.ok() && writer.error().code == ErrorCode::kNotLeader) return self->begin_read(true, done);
     if (!writer.ok()) return done(writer.error());
     auto graph = std::make_shared<Graph>();
@@ -137,10 +140,11 @@ Status ClientTransaction::choose_known_database(const graph::GraphView& newest, 
   return !chosen.ok() && leaderless_ && may_be_new(name) ? Status(*leaderless_) : chosen;
 }
 
-// Until it has read something, a transaction can move to a new version. Its time limit goes on.
+// Until it has read something, a transaction can move to a new version, even after a change of leader. Its time limit
+// goes on.
 void ClientTransaction::begin_again(StatementStart::Done done) {
   GRAFT_CHECK(next_result_ == 0);
-  if (auto why = over()) return done(*why);
+  if (over_) return done(*over_);
   history_ = nullptr;
   begin([done = std::move(done), deadline = deadline_](const Result<std::shared_ptr<ClientTransaction>>& begun) {
     if (!begun.ok()) return done(begun.error());
@@ -164,6 +168,7 @@ void ClientTransaction::set_idle(bool idle) {
 }
 
 void ClientTransaction::drop() {
+  leader_work_.end();
   // A worker may still be charging the changes.
   if (!flow_.has_worker() && graph_ != nullptr && may_write()) graph_->writer->graph().release_charge();
   if (std::exchange(awaits_renewal_, false) && graph_ != nullptr) graph_->writer->withdraw();
@@ -190,11 +195,12 @@ void ClientTransaction::produce(std::shared_ptr<StatementResult> result, size_t 
 
 // ---- the end ----
 
-// Calls `done` once the audited changes are recorded.
+// Ends the transaction's work on the leader, and calls `done` once the audited changes are recorded.
 std::function<void(Result<replication::Position>)> ClientTransaction::recorded(
     std::function<void(Result<replication::Position>)> done) {
-  if (entries_.empty()) return done;
   return [self = shared_from_this(), done = std::move(done)](Result<replication::Position> position) {
+    self->leader_work_.end();
+    if (self->entries_.empty()) return done(std::move(position));
     const Status status = position.ok() ? Status() : Status(position.error());
     auto then = [done, position](const Status&) { done(position); };
     self->entries_.committed(
@@ -251,6 +257,7 @@ void ClientTransaction::end(Error why) {
   GRAFT_CHECK(services_.io.is_current());
   if (over_) return;
   over_ = std::move(why);
+  leader_work_.end();
   if (flow_.waits_for() == RequestFlow::Wait::kWorker) return;
   if (may_write()) graph_->writer->graph().release_charge();
   if (graph_->writer != nullptr) graph_->writer->withdraw();

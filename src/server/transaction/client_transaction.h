@@ -14,6 +14,7 @@
 #include "server/audit/transaction_entries.h"
 #include "server/bolt/messages.h"
 #include "server/statement/keyed_transaction.h"
+#include "server/statement/leader_work.h"
 #include "server/statement/statement_start.h"
 #include "server/transaction/transaction_history.h"
 #include "server/transaction/unrecorded_reads.h"
@@ -59,6 +60,7 @@ class ClientTransaction : public std::enable_shared_from_this<ClientTransaction>
   void drop();
   // The reason the transaction is no longer usable, if any.
   std::optional<Error> over() const;
+  bool holds_up_handover() const { return leader_work_.is_overdue(); }
   uint64_t memory_bytes() const { return over_ || !setting_.account ? 0 : setting_.account->used(); }
   // Not while a worker has it. Null: it has ended.
   const graph::GraphView* view() const { return over_ ? nullptr : &graph_->present(); }
@@ -97,6 +99,7 @@ class ClientTransaction : public std::enable_shared_from_this<ClientTransaction>
   const TransactionExtra extra_;
   const TimeLimit limit_;
   env::Duration deadline_{0};
+  LeaderWork leader_work_{flow_, services_};  // while the transaction may write
 
   std::shared_ptr<Graph> graph_ = std::make_shared<Graph>();
   replication::Position position_;

@@ -93,7 +93,8 @@ Result<replication::ClientWrite::Outcome> LaneStatement::run_now(graph::GraphTra
     return Outcome::kOverBudget;
   const graph::ReplayCost cost_before = transaction.replay_cost();
   const ClockWithoutWrites credited(setting_->services->clock, transaction);
-  const bool gets_credit = !is_short() && prepared_->mode() != cypher::QueryMode::kProfile;
+  const bool gets_credit =
+      !is_short() && statement_->sources == nullptr && prepared_->mode() != cypher::QueryMode::kProfile;
   const env::Clock& clock = gets_credit ? static_cast<const env::Clock&>(credited) : setting_->services->clock;
   if (on_lane && gets_credit) limits.clock = &clock;
   const env::Duration begun = clock.monotonic();
@@ -106,6 +107,7 @@ Result<replication::ClientWrite::Outcome> LaneStatement::run_now(graph::GraphTra
 
 Result<replication::ClientWrite::Outcome> LaneStatement::execute(graph::GraphTransaction& transaction,
                                                                  const Limits& limits) {
+  if (statement_->sources != nullptr) statement_->sources->rewind();
   cypher::ExecutionOptions options =
       execution_options(*setting_, *statement_, transaction.view(), &transaction, limits.time);
   if (limits.clock != nullptr) options.clock = limits.clock;

@@ -25,7 +25,12 @@ void TransactionHistory::add(std::shared_ptr<const Statement> statement, const S
   bytes_ += kept_bytes(*statement);
   took_ += took;
   changes_records_ |= result.prepared()->effects().changes_records();
-  complete_ = statement->sources->complete() && bytes_ <= kMaxBytes && took_ <= kLongest && share_.resize(bytes_);
+  // The recorded answers of other members, or of a backup, may be large.
+  const bool holds_answers =
+      statement->server_calls != nullptr &&
+      result.prepared()->effects().has_any({cypher::Effect::kAsksMember, cypher::Effect::kTransfersPages});
+  complete_ = !holds_answers && statement->sources->complete() && bytes_ <= kMaxBytes && took_ <= kLongest &&
+              share_.resize(bytes_);
   if (complete_) {
     entries_.push_back({std::move(statement), result.told(), result.counters(),
                         result.prepared()->type() != cypher::QueryType::kRead});

@@ -8,7 +8,6 @@
 #include "server/statement/admission.h"
 #include "server/statement/refusals.h"
 #include "server/statement/requester.h"
-#include "server/statement/server_call.h"
 
 namespace graft::server {
 namespace {
@@ -34,7 +33,7 @@ ClientTransaction::Step::Step(std::shared_ptr<ClientTransaction> transaction, st
 
 void ClientTransaction::Step::take_time_and_sources() {
   const ClientTransaction& tx = *transaction_;
-  if (tx.history_ != nullptr)
+  if (tx.history_ != nullptr && statement_->server_calls == nullptr)
     statement_->sources = std::make_shared<StatementSources>(services_.clock, services_.random);
   if (tx.limit_.time == env::Duration(0)) return;
   statement_->timeout =
@@ -114,6 +113,11 @@ Result<PastVersions::View> ClientTransaction::Step::past() {
   return kept;
 }
 
+// A consumer of changes has nothing to lose in a handover: its transaction begins again after the wait.
+void ClientTransaction::Step::release_version(StartAction wait) {
+  if (wait == StartAction::kAwaitCommit) transaction_->leader_work_.end();
+}
+
 void ClientTransaction::Step::renew_version(Freshness needed, Done done) {
   transaction_->linearizable_ |= needed == Freshness::kLinearizable;
   transaction_->begin_again([self = shared_from_this(), done = std::move(done)](const Status& status) {
@@ -147,21 +151,14 @@ Status ClientTransaction::Step::repeat_answer() {
 Status ClientTransaction::Step::run_in_transaction() {
   ClientTransaction& tx = *transaction_;
   if (repeated_ || prepared_->mode() == cypher::QueryMode::kExplain) return {};
-  if ((!call_ || call_->bulk_change != nullptr) && reserve_as_remembered()) {
+  if (only_calls_server()) return {};
+  if (reserve_as_remembered()) {
     result_ = nullptr;
-    call_.reset();
     claim_ = Claim::kStale;
     return {};
   }
   if (result_ == nullptr) {
     result_ = std::make_shared<StatementResult>(setting_, prepared_, statement_->canceller);
-    if (call_ && call_->bulk_change == nullptr) {
-      const ServerCallHandler* handler = handler_of(*call_);
-      if (handler != nullptr && handler->in_transactions) return check_no_null_argument(*call_);
-      return Error{ErrorCode::kProcedureCallFailed,
-                   "This procedure cannot be called inside an explicit transaction: call it on its own."};
-    }
-    call_.reset();  // a bulk change runs as an ordinary write
     GRAFT_TRY(run_write());
   }
   took_ = services_.clock.monotonic() - attempted_at_;
@@ -176,7 +173,12 @@ Status ClientTransaction::Step::run_write() {
   // Open results must not see this write.
   for (auto& [number, open] : tx.results_) GRAFT_TRY(open->produce_all(statement_->canceller.get()));
   GRAFT_TRY(tx.graph_->unrecorded.record(tx.graph_->writer->graph(), *statement_));
-  return result_->run_write(*statement_, tx.graph_->writer->graph());
+  graph::GraphTransaction& graph = tx.graph_->writer->graph();
+  if (!prepared_->calls_server()) return result_->run_write(*statement_, graph);
+  const graph::GraphMutations::Savepoint before = graph.savepoint();
+  Status written = result_->run_write(*statement_, graph);
+  if (pending_call() != nullptr) graph.rollback_to(before);
+  return written;
 }
 
 // The rows of a write take effect only with the commit, which proves leadership. For any other answer, leadership must
@@ -184,7 +186,7 @@ Status ClientTransaction::Step::run_write() {
 void ClientTransaction::Step::started(Status status) {
   ClientTransaction& tx = *transaction_;
   if (auto why = tx.over()) return answer(*std::move(why));
-  if (status.ok() && !call_) {
+  if (status.ok() && !only_calls_server()) {
     if (claim_ == Claim::kBlocked || (claim_ == Claim::kStale && can_run_again())) return renew();
     if (claim_ == Claim::kStale) tx.graph_->writer->withdraw();  // the commit decides
     if (prepared_->type() != cypher::QueryType::kRead && tx.may_write() && tx.graph_->writer->graph().has_changes())
@@ -194,7 +196,7 @@ void ClientTransaction::Step::started(Status status) {
 }
 
 void ClientTransaction::Step::answer(Status status) {
-  if (status.ok()) return call_ ? run_handler() : opened();
+  if (status.ok()) return opened();
   record(status);
   ClientTransaction& tx = *transaction_;
   // Destroy the result together with the graph that it reads.
@@ -202,25 +204,24 @@ void ClientTransaction::Step::answer(Status status) {
   done_(status.error());
 }
 
-void ClientTransaction::Step::run_handler() {
-  auto then = [self = shared_from_this()](const Result<cypher::RowBatch>& rows) {
-    std::optional<Error> why = self->transaction_->over();
-    if (!why && !rows.ok()) why = rows.error();
-    if (!why) return self->opened();
-    self->record(*why);
-    self->done_(*why);
-  };
+void ClientTransaction::Step::call_server() {
+  if (auto why = transaction_->over()) return answer(*std::move(why));
   transaction_->set_idle(true);  // the handler may wait for an index whose build waits for this transaction
-  const ServerCallHandler& handler = *handler_of(*call_);
-  handler.start(setting_, *call_, *prepared_, flow_.callback<cypher::RowBatch>(handler.wait, std::move(then)));
+  run_handler([self = shared_from_this()](const Status& status) {
+    if (!status.ok() || self->transaction_->over()) return self->started(status);
+    self->transaction_->set_idle(false);
+    // A transaction that has not read anything moves on to the version that the procedure has waited for.
+    self->is_first() && self->prepared_->effects().needs_graph() ? self->restart({}) : self->start();
+  });
 }
 
 void ClientTransaction::Step::opened() {
   ClientTransaction& tx = *transaction_;
   const int64_t number = tx.next_result_++;
+  if (statement_->server_calls != nullptr) statement_->server_calls->forbid_interruptions();
   result_->keep_charge(std::move(statement_->memory));
   record({});
-  if (tx.history_ != nullptr && prepared_->mode() != cypher::QueryMode::kExplain && !call_ && !repeated_)
+  if (tx.history_ != nullptr && prepared_->mode() != cypher::QueryMode::kExplain && !only_calls_server() && !repeated_)
     tx.history_->add(statement_, *result_, took_);
   if (is_keyed()) {
     if (tx.keyed_->wants_rows()) result_->keep_told_rows(KeyedTransaction::kKeptBytes);

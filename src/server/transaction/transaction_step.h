@@ -26,14 +26,18 @@ class ClientTransaction::Step final : public StatementStart, public std::enable_
   Status repeat_answer() override;
   Status run_in_transaction() override;
   std::shared_ptr<StatementStart> keep_alive() override { return shared_from_this(); }
+  void release_version(StartAction wait) override;
+  void call_server() override;
   void renew_version(Freshness needed, Done done) override;
   void started(Status status) override;
 
   bool is_first() const { return transaction_->next_result_ == 0; }
   bool is_keyed() const { return transaction_->keyed_ && KeyedTransaction::covers(*prepared_); }
+  bool only_calls_server() const {
+    return prepared_->is_server_call() && prepared_->type() == cypher::QueryType::kRead;
+  }
   void take_time_and_sources();
   Status run_write();
-  void run_handler();
   void answer(Status status);
   void opened();
   void record(const Status& status);

@@ -1,0 +1,27 @@
+#pragma once
+
+// CALL { } IN TRANSACTIONS: the statement runs on a worker until a batch has ended. The replica proposes the batch, and
+// the statement resumes without waiting for the commit (replication::CommitPipeline). Io role.
+
+#include "server/transaction/autocommit_statement.h"
+
+namespace graft::server {
+
+class AutocommitStatement::Batches {
+ public:
+  explicit Batches(AutocommitStatement& owner) : owner_(owner) {}
+
+  void run();  // up to the first rows
+  void produce(size_t rows, size_t bytes, Done done);
+  uint64_t durable_commits() const { return pipeline_ == nullptr ? 0 : pipeline_->durable_commits(); }
+
+ private:
+  void start(replication::ReadVersion version);
+  void commit(std::unique_ptr<cypher::BatchTransaction> batch, std::function<void()> then);
+  void flush(Status status, Done done);
+
+  AutocommitStatement& owner_;  // each callback keeps the owner alive, and thereby this object
+  std::shared_ptr<replication::CommitPipeline> pipeline_;
+};
+
+}  // namespace graft::server
