@@ -5,6 +5,7 @@
 
 #include <fmt/format.h>
 
+#include "env/duration_text.h"
 #include "env/trace.h"
 #include "graph/access/access_records.h"
 #include "graph/access/password.h"
@@ -30,7 +31,7 @@ namespace {
 
 // Timeout for stopping the replica. Its files are consistent in any case.
 constexpr env::Duration kReplicaStopTime = std::chrono::seconds(20);
-constexpr env::Duration kDrainTime = std::chrono::seconds(5);               // for open transactions
+constexpr env::Duration kDrainTime = replication::kLongestSilenceAtStop;    // for open transactions
 constexpr env::Duration kLastAnswersTime = std::chrono::milliseconds(500);  // for the errors of unfinished requests
 
 constexpr uint64_t kLogKeptForArchive = 256 << 20;
@@ -262,14 +263,31 @@ void Server::stop(std::function<void()> done) {
   const auto stop_replica = [=, this] { replica_->stop(within(kReplicaStopTime, close_connections)); };
   const env::Duration deadline = doors_.clock.monotonic() + replication::kLongestRequestAtStop;
   bolt_->end_idle_work_after(kDrainTime);
-  replica_->leave(within(replication::kLongestRequestAtStop + kReplicaStopTime, [this, deadline, stop_replica] {
-    const replication::ReplicaStatus status = replica_->status();
-    // Where no other member takes over, waiting for a long request would prolong an outage.
-    if (status.leader == 0 || status.leader == status.self) return bolt_->drain(kDrainTime, kDrainTime, stop_replica);
-    bolt_->await_expired_routes([=, this] {
-      bolt_->drain(kDrainTime, std::max(kDrainTime, deadline - doors_.clock.monotonic()), stop_replica);
-    });
-  }));
+  replica_->leave(within(replication::kLongestRequestAtStop + kReplicaStopTime,
+                         [this, deadline, stop_replica] { drain_clients(deadline, stop_replica); }));
+}
+
+// Goes on serving until drivers and load balancers have turned to other members, and then lets the last requests end.
+void Server::drain_clients(env::Duration deadline, const std::function<void()>& done) {
+  const replication::ReplicaStatus status = replica_->status();
+  // Where no other member takes over, waiting for a long request would prolong an outage.
+  const bool is_replaced = status.leader != 0 && status.leader != status.self;
+  const auto time_until = [this](env::Duration end) {
+    return std::max(end - doors_.clock.monotonic(), env::Duration(0));
+  };
+  const auto drain = [this, is_replaced, time_until, deadline, done] {
+    bolt_->drain(kDrainTime, is_replaced ? std::max(kDrainTime, time_until(deadline)) : kDrainTime, done);
+  };
+  const env::Duration now = doors_.clock.monotonic();
+  const env::Duration notice =
+      std::min(health_polls_.time_to_notice(now), time_until(deadline + HealthPolls::kLongestNotice));
+  if (notice > env::Duration(0))
+    env::trace(env::TraceLevel::kInfo, "server", "serving for {} more, until health checks have noticed the stop",
+               env::duration_text(notice));
+  const auto await_balancers = [this, time_until, noticed = now + notice, drain] {
+    roles_.io.post_after(time_until(noticed), drain);
+  };
+  is_replaced ? bolt_->await_expired_routes(await_balancers) : await_balancers();
 }
 
 std::string Server::status() const {
@@ -334,7 +352,10 @@ HttpServices Server::http_services(const Site& site) {
       config_.ssl_auth != "false");
   return {roles_.io, doors_.clock, &memory_->requests,
           [&site](const env::HttpReader& request) { return site.answer(request); },
-          [&query_api](const env::HttpReader& request, HttpReply& reply) { return query_api.respond(request, reply); }};
+          [this, &query_api](const env::HttpReader& request, HttpReply& reply) {
+            health_polls_.note_request(reply.peer(), request.path(), doors_.clock.monotonic());
+            return query_api.respond(request, reply);
+          }};
 }
 
 void Server::watch_for_stalls() {

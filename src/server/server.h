@@ -25,6 +25,7 @@
 #include "server/audit/audit_log.h"
 #include "server/bolt_server.h"
 #include "server/config/config.h"
+#include "server/http/health_polls.h"
 #include "server/http/query_api.h"
 #include "server/http/site.h"
 #include "server/memory_watch.h"
@@ -116,6 +117,7 @@ class Server {
   SessionOptions session_options(Authenticator& authenticator);
   std::vector<SessionServices> session_services(const SharedServices& shared, const SessionOptions& options);
   HttpServices http_services(const Site& site);
+  void drain_clients(env::Duration deadline, const std::function<void()>& done);
   void watch_for_stalls();
   void watch_memory(std::shared_ptr<PastVersions> past);
   void warn_of_default_password();
@@ -160,6 +162,7 @@ class Server {
   std::optional<env::FileLoader> loader_;  // load role only
   std::unique_ptr<BoltServer> bolt_;
   std::atomic<BoltServer*> clients_{nullptr};  // bolt_ once it is serving, for forwarded clients
+  HealthPolls health_polls_;
   std::optional<Site> site_;
   std::optional<QueryApi> query_api_;
   std::unique_ptr<HttpServer> http_;
