@@ -62,6 +62,8 @@ class Run {
   }
 
  private:
+  bool has_faults() const { return options_.faults && workload_->allows_faults(); }
+
   void listen_to_trace() {
     env::trace_sink(
         [this](env::TraceLevel, std::string_view component, std::string_view text) {
@@ -131,15 +133,15 @@ class Run {
   }
 
   void work() {
-    if (options_.faults) geography_.apply();
+    if (has_faults()) geography_.apply();
     workload_->start();
     if (workload_->depends_on_clocks()) faults_.add_clock_jumps();
-    if (options_.faults) faults_.start();
+    if (has_faults()) faults_.start();
     run_until(milliseconds(random_.between(5000, 12000)) + 10 * (geography_.round_trip() + geography_.fsync()), [this] {
       deposed_leaders_.sample();
       return false;
     });
-    if (options_.faults) faults_.stop();
+    if (has_faults()) faults_.stop();
     geography_.lift();
   }
 
@@ -182,7 +184,7 @@ class Run {
   }
 
   void check_liveness() {
-    if (!options_.faults || !result_.report.ok()) return;
+    if (!has_faults() || !result_.report.ok()) return;
     geography_.apply();
     run_until(10 * geography_.round_trip(), [] { return false; });  // the members measure their links
     run_until(kHealTime, [this] { return estimates_have_settled(); });

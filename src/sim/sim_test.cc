@@ -13,6 +13,7 @@
 #include "sim/workloads/busy.h"
 #include "sim/workloads/crossing.h"
 #include "sim/workloads/expiry.h"
+#include "sim/workloads/handovers.h"
 #include "sim/workloads/keys.h"
 
 namespace graft::sim {
@@ -54,7 +55,7 @@ TEST(AllWorkloads, HoldUnderFaultsAndTakeEveryRouteOfAWrite) {
     EXPECT_GT(total.counted(route_count_key(route)), 0u) << route;
   }
   for (const char* what : {KeysWorkload::kDropped, ExpiryWorkload::kExpired, ExpiryWorkload::kHubExpired,
-                           CrossingWorkload::kFailuresCompared})
+                           CrossingWorkload::kFailuresCompared, HandoversWorkload::kHandovers})
     EXPECT_GT(total.counted(what), 0u) << what;
 }
 

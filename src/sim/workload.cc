@@ -10,6 +10,7 @@
 #include "sim/workloads/crossing.h"
 #include "sim/workloads/databases.h"
 #include "sim/workloads/expiry.h"
+#include "sim/workloads/handovers.h"
 #include "sim/workloads/history.h"
 #include "sim/workloads/keys.h"
 #include "sim/workloads/schema.h"
@@ -84,9 +85,9 @@ std::optional<graph::GraphView> Workload::leaders_view(raft::LogIndex at_least) 
 }
 
 const std::vector<std::string>& workload_names() {
-  static const std::vector<std::string> kNames = {"bank",      "append",   "unique",  "schema", "bulk",
-                                                  "databases", "history",  "busy",    "keys",   "expiry",
-                                                  "copies",    "crossing", "counters"};
+  static const std::vector<std::string> kNames = {"bank",      "append",   "unique",   "schema",   "bulk",
+                                                  "databases", "history",  "busy",     "keys",     "expiry",
+                                                  "copies",    "crossing", "counters", "handovers"};
   return kNames;
 }
 
@@ -104,6 +105,7 @@ std::unique_ptr<Workload> make_workload(const std::string& name, SimCluster& clu
   if (name == "copies") return std::make_unique<CopiesWorkload>(cluster, seed);
   if (name == "crossing") return std::make_unique<CrossingWorkload>(cluster, seed);
   if (name == "counters") return std::make_unique<CountersWorkload>(cluster, seed);
+  if (name == "handovers") return std::make_unique<HandoversWorkload>(cluster, seed);
   return nullptr;
 }
 

@@ -26,6 +26,8 @@ class Workload {
   virtual bool has_large_set_up() const { return false; }
   // True: clocks jump in every seed, and often.
   virtual bool depends_on_clocks() const { return false; }
+  // False: the run has no faults, and no slow links or disks.
+  virtual bool allows_faults() const { return true; }
   // Must hold in every version of every replica.
   virtual void inspect(const graph::GraphView& view, const std::string& where) = 0;
   // Statements that read the result, once the members agree. They count as open operations.
@@ -41,12 +43,14 @@ class Workload {
  protected:
   using Done = std::function<void(const Completion&)>;
 
-  // Calls read() or write(), once.
+  // Calls read(), write() or execute(), once.
   virtual void operate(int client) = 0;
   // `what` names the operation in the counts. The client's next operation comes some time after `done`. A few writes
   // are rolled back, or get a time limit that they may miss.
   void write(int client, const std::string& what, Transaction transaction, Done done);
   void read(int client, const std::string& what, Transaction transaction, Done done);
+  // Like those two, but runs the transaction unchanged.
+  void execute(int client, const std::string& what, Transaction transaction, Done done);
 
   // For the audit, which uses the clients' drivers itself.
   Driver& driver(int client) { return *drivers_[static_cast<size_t>(client)]; }
@@ -60,7 +64,6 @@ class Workload {
   Report& report() { return cluster_.report(); }
 
  private:
-  void execute(int client, const std::string& what, Transaction transaction, Done done);
   void operate_later(int client);
 
   SimCluster& cluster_;

@@ -268,6 +268,7 @@ void Driver::attempt_failed(bool retriable) {
 
 void Driver::finish(Outcome outcome) {
   completion_.outcome = outcome;
+  completion_.attempts = attempts_;
   completion_.leader_changed = first_term_ == 0 || first_term_ != cluster_.leader_term();
   connection_ = nullptr;
   cluster_.scheduler().after(Duration::zero(), [this] {

@@ -49,6 +49,7 @@ struct Completion {
   // Whether the leader changed during the transaction. A write's bookmark may then name a later entry than its commit:
   // a former leader that learns the outcome from its successor, or from a snapshot, does not learn the index.
   bool leader_changed = false;
+  int attempts = 0;
   std::string server;               // host of the last attempt
   std::string status;               // the status code of the last attempt's FAILURE, if any
   std::string message;              // the message of that FAILURE
