@@ -31,7 +31,7 @@ graft_layer(graph DEPS storage env base
 graft_layer(raft DEPS env base LIBS graft_raft_core)
 graft_layer(replication DEPS graph raft storage env base LIBS prometheus-cpp-core
   UNITS "cold health/* recovery/* snapshot/* members/bootstrap* members/identity members/known_starts"
-        "warm members/* disk/* *")
+        "warm members/* disk/* maintenance/* *")
 # The tests of whole replicas use the simulator's doors, but not its servers.
 target_sources(replication_test PRIVATE
   sim/disk.cc sim/file_system.cc sim/link.cc sim/network.cc sim/process.cc sim/scheduler.cc)

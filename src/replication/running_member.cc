@@ -8,6 +8,11 @@
 #include "base/newer_format.h"
 #include "env/printable.h"
 #include "env/trace.h"
+#include "replication/maintenance/analysis_job.h"
+#include "replication/maintenance/expiry_job.h"
+#include "replication/maintenance/format_upgrade_job.h"
+#include "replication/maintenance/history_trim_job.h"
+#include "replication/maintenance/purge_job.h"
 
 namespace graft::replication {
 namespace {
@@ -58,8 +63,6 @@ RunningMember::RunningMember(const MemberContext& context, const AppliedPoint& p
                                            context.options.metrics->registry),
             context.lane, context.clock, context.options.max_transaction_bytes, context.options.max_record_bytes),
       schema_builder_(chain_, lane_, context.background, context.clock, context.options.max_in_index_slice),
-      expiry_watch_(chain_, lane_, context.board, context.clock, context.background, context.options.metrics->registry),
-      purge_watch_(chain_, lane_, context.board, context.room, context.clock, context.background),
       checkpointer_(
           {context.options.checkpoint_log_bytes, context.options.checkpoint_dirty_bytes,
            context.options.checkpoint_interval, context.options.metrics, memory_},
@@ -75,9 +78,6 @@ RunningMember::RunningMember(const MemberContext& context, const AppliedPoint& p
       membership_({self_, context.options.tick_interval, context.options.heartbeat_ticks}, driver_, chain_, lane_,
                   context.board, transfer_, context.directory, context.reports, context.clock, context.raft,
                   context.apply),
-      format_upgrade_(self_, context.options.newest_format, lane_, context.board, context.transport, context.raft),
-      analysis_watch_(self_, chain_, lane_, context.board, context.transport, context.raft),
-      history_watch_(chain_, lane_, context.clock, context.raft),
       cluster_watch_(cluster_options(context), chain_, lane_, context.board, membership_, context.random,
                      context.apply),
       room_watch_({self_, context.options.directory}, context.room, admission_, driver_, chain_, lane_, context.board,
@@ -92,7 +92,14 @@ RunningMember::RunningMember(const MemberContext& context, const AppliedPoint& p
       clients_({context.options.max_transaction_bytes, context.options.max_record_bytes, context.options.large_bytes,
                 std::min(context.options.huge_bytes, context.options.max_transaction_bytes - 1)},
                context.board, context.room, chain_, lane_, waiters_, schema_builder_, driver_, flow_,
-               context.files.log(), context.clock, context.worker, context.options.metrics->registry) {}
+               context.files.log(), context.clock, context.worker, context.options.metrics->registry) {
+  maintenance_.add(std::make_shared<FormatUpgradeJob>(self_, context.options.newest_format, context.board));
+  maintenance_.add(std::make_shared<AnalysisJob>(self_));
+  maintenance_.add(std::make_shared<HistoryTrimJob>(lane_));
+  maintenance_.add(std::make_shared<PurgeJob>(context.board, context.room, context.clock));
+  maintenance_.add(std::make_shared<ExpiryJob>(chain_, lane_, context.board, context.clock, context.background,
+                                               context.options.metrics->registry));
+}
 
 std::function<void(Error)> RunningMember::failure_callback() {
   return [this](Error error) {
@@ -101,8 +108,6 @@ std::function<void(Error)> RunningMember::failure_callback() {
 }
 
 void RunningMember::start() {
-  expiry_watch_.start();
-  purge_watch_.start();
   context_.board.begin_catching_up();
   const AppliedPoint point = chain_.applied();
   publish_applied(point);
@@ -134,7 +139,9 @@ void RunningMember::catch_up() {
 
 // The first client of a new cluster must not be told that its statement needs a newer format.
 void RunningMember::become_ready(env::Duration deadline) {
-  if (!format_upgrade_.is_due() || context_.clock.monotonic() >= deadline) return context_.board.set_caught_up();
+  const bool upgrading =
+      is_format_upgrade_due(context_.board.cluster(), maintenance_.peer_programs(), context_.options.newest_format);
+  if (!upgrading || context_.clock.monotonic() >= deadline) return context_.board.set_caught_up();
   context_.raft.post_after(context_.options.tick_interval, [this, deadline] { become_ready(deadline); });
 }
 
@@ -264,9 +271,7 @@ void RunningMember::on_tick(const raft::RaftStatus& status) {
   transfer_.on_tick(status);
   doubts_.on_tick();
   membership_.on_tick(status);
-  format_upgrade_.on_tick(status);
-  analysis_watch_.on_tick(status);
-  history_watch_.on_tick(status);
+  maintenance_.on_tick();
   if (status.role == raft::Role::kLeader) lead();
   else flow_.clear();
   room_watch_.on_tick(status);
@@ -427,6 +432,7 @@ void RunningMember::halt(const std::string& reason) {
   const Error stopped{ErrorCode::kUnavailable, "this member has stopped serving: " + reason};
   driver_.stop();
   scrubber_.stop();
+  maintenance_.stop();
   chain_.abandon(Error{
       ErrorCode::kUnknownOutcome,
       "the member stopped while the commit was being replicated; it may or may not have taken effect: " + reason});

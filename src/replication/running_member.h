@@ -11,16 +11,12 @@
 #include <vector>
 
 #include "replication/commit/client_work.h"
-#include "replication/commit/expiry_watch.h"
-#include "replication/commit/purge_watch.h"
-#include "replication/consensus/analysis_watch.h"
 #include "replication/consensus/cluster_watch.h"
-#include "replication/consensus/format_upgrade.h"
-#include "replication/consensus/history_watch.h"
 #include "replication/consensus/membership_changes.h"
 #include "replication/consensus/outcome_inquiry.h"
 #include "replication/consensus/room_watch.h"
 #include "replication/health/cluster_monitor.h"
+#include "replication/maintenance/scheduler.h"
 #include "replication/recovery/checkpointer.h"
 #include "replication/recovery/doubts.h"
 #include "replication/recovery/file_eraser.h"
@@ -144,8 +140,6 @@ class RunningMember final : public ApplierHost, public RaftDriverHost, public Sn
   RaftDriver driver_;
   Lane lane_;
   SchemaBuilder schema_builder_;
-  ExpiryWatch expiry_watch_;
-  PurgeWatch purge_watch_;
   Checkpointer checkpointer_;
   FileEraser eraser_{{chain_, context_.files.log(), checkpointer_, context_.board, context_.files.file_system(),
                       context_.clock, context_.background, context_.log},
@@ -155,9 +149,8 @@ class RunningMember final : public ApplierHost, public RaftDriverHost, public Sn
   WriteAdmission admission_;
   LeadershipTransfer transfer_;
   MembershipChanges membership_;
-  FormatUpgrade format_upgrade_;
-  AnalysisWatch analysis_watch_;
-  HistoryWatch history_watch_;
+  MaintenanceScheduler maintenance_{
+      {self_, chain_, lane_, context_.board, context_.transport, context_.clock, context_.raft, context_.background}};
   ClusterWatch cluster_watch_;
   RoomWatch room_watch_;
   OutcomeInquiry outcomes_;

@@ -56,7 +56,18 @@ ALLOWED = {
 # The rooms (subfolders) of a layer, lowest first: each may include those before it. "." is the layer's own folder.
 ROOMS = {
     "graph": ["value", "pages", "catalog", "read", "access", "search", "history", "write"],
-    "replication": ["members", "disk", "peers", "health", "commit", "consensus", "snapshot", "recovery", "."],
+    "replication": [
+        "members",
+        "disk",
+        "peers",
+        "health",
+        "commit",
+        "maintenance",
+        "consensus",
+        "snapshot",
+        "recovery",
+        ".",
+    ],
     "cypher": [
         "parser",
         "runtime",

@@ -1,13 +1,11 @@
-#include "replication/commit/purge_watch.h"
+#include "replication/maintenance/purge_job.h"
 
 #include <algorithm>
 #include <map>
 #include <utility>
 
 #include "env/trace.h"
-#include "graph/read/stored_format.h"
 #include "graph/write/kept_changes.h"
-#include "replication/commit/lane_jobs.h"
 
 namespace graft::replication {
 namespace {
@@ -35,14 +33,7 @@ void purge_due(graph::GraphTransaction& transaction, uint64_t now_ms, const std:
 
 }  // namespace
 
-void PurgeWatch::start() {
-  role_.post_after(kPurgeInterval, [this] {
-    look();
-    start();
-  });
-}
-
-void PurgeWatch::read_records(const graph::GraphView& view) {
+void PurgeJob::read_records(const graph::GraphView& view) {
   if (std::exchange(records_, view.system_sum()) == view.system_sum()) return;
   // An operator may just have freed space.
   if (rescue_at_) rescue_at_ = std::max(*rescue_at_, clock_.monotonic() + 3 * kRefusalBeforeRescue);
@@ -58,7 +49,7 @@ void PurgeWatch::read_records(const graph::GraphView& view) {
 
 // Chooses dropped databases to purge early. The database name whose dropped graphs use the most space goes first, so
 // that one tenant's drops do not cost another tenant the chance to undrop.
-std::vector<graph::DatabaseNo> PurgeWatch::choose_for_room() {
+std::vector<graph::DatabaseNo> PurgeJob::choose_for_room(const storage::VersionRef& version) {
   const env::Duration now = clock_.monotonic();
   const std::optional<DiskRoom::Level> level = room_.level();
   if (!has_dropped_ || !level || board_.check_room().ok()) {
@@ -67,7 +58,6 @@ std::vector<graph::DatabaseNo> PurgeWatch::choose_for_room() {
   }
   if (!rescue_at_) rescue_at_ = now + kRefusalBeforeRescue;
   if (now < *rescue_at_) return {};
-  const storage::VersionRef version = chain_.applied().version;
   std::vector<KeptGraph> dropped = graph::all_kept(graph::GraphView(version), KeptGraph::Kind::kDropped);
   std::map<graph::DatabaseNo, uint64_t> bytes;
   std::map<std::string, uint64_t> bytes_of_name;
@@ -88,22 +78,15 @@ std::vector<graph::DatabaseNo> PurgeWatch::choose_for_room() {
   return chosen;
 }
 
-void PurgeWatch::look() {
-  GRAFT_CHECK(role_.is_current());
-  if (in_flight_ || chain_.leadership() == nullptr || board_.format() < graph::kFormatWithKeptGraphs) return;
-  read_records(graph::GraphView(chain_.applied().version));
-  const auto now_ms =
-      static_cast<uint64_t>(board_.cluster_time().value_or(env::Duration(0)) / std::chrono::milliseconds(1));
-  const std::vector<graph::DatabaseNo> for_room = choose_for_room();
-  if (now_ms < next_due_ms_ && for_room.empty()) return;
-
-  auto work = [now_ms, for_room](graph::GraphTransaction& transaction) {
+env::Duration PurgeJob::poll(const MaintenanceRound& round) {
+  read_records(graph::GraphView(round.version));
+  const std::vector<graph::DatabaseNo> for_room = choose_for_room(round.version);
+  if (round.now_ms() < next_due_ms_ && for_room.empty()) return kPurgeInterval;
+  round.commit(0, [now_ms = round.now_ms(), for_room](graph::GraphTransaction& transaction) {
     purge_due(transaction, now_ms, for_room);
     return Status();
-  };
-  auto done = [this, role = role_](const Result<raft::LogIndex>&) { role.post([this] { in_flight_ = false; }); };
-  in_flight_ = true;
-  lane_.submit(std::make_shared<SystemJob>(std::move(work), std::nullopt, std::move(done)));
+  });
+  return kPurgeInterval;
 }
 
 }  // namespace graft::replication

@@ -1,4 +1,4 @@
-#include "replication/commit/expiry_watch.h"
+#include "replication/maintenance/expiry_job.h"
 
 #include <prometheus/counter.h>
 #include <prometheus/registry.h>
@@ -7,7 +7,6 @@
 #include "env/trace_limited.h"
 #include "graph/access/database_records.h"
 #include "graph/catalog/catalog_data.h"
-#include "graph/read/stored_format.h"
 #include "replication/commit/write_limits.h"
 
 namespace graft::replication {
@@ -29,29 +28,29 @@ Author expiry_author() {
 }  // namespace
 
 // The job looks for expired entities on the head, so an entity whose timestamp was just refreshed is not deleted.
-class ExpiryWatch::SliceJob final : public LaneJob {
+class ExpiryJob::SliceJob final : public LaneJob {
  public:
-  SliceJob(ExpiryWatch& watch, graph::DatabaseNo of, const Watched& watched)
-      : watch_(watch), role_(watch.role_), rules_(watched.rules), slice_{watched.slice_entities} {
+  SliceJob(ExpiryJob& owner, graph::DatabaseNo of, const Watched& watched)
+      : owner_(owner), role_(owner.role_), rules_(watched.rules), slice_{watched.slice_entities} {
     static const Author kAuthor = expiry_author();
     author = kAuthor;
     database = of;
     origin = Origin::kClient;
     yields = true;
-    on_first_wait = [&watch, role = role_, of] {
-      role.post([&watch, of] {
-        watch.running_.erase(of);
-        watch.submit_due();
+    on_first_wait = [&owner, role = role_, of] {
+      role.post([&owner, of] {
+        owner.running_.erase(of);
+        owner.submit_due();
       });
     };
   }
 
   Result<Next> run(graph::GraphTransaction& transaction, const Chain::Batch&, const RecentWrites&) override {
     more_ = false;
-    const std::optional<env::Duration> now = watch_.board_.cluster_time();
+    const std::optional<env::Duration> now = owner_.board_.cluster_time();
     if (!now) return Next::kFinish;
-    const env::Duration end = watch_.clock_.monotonic() + kLaneTime;
-    const auto go_on = [&] { return watch_.clock_.monotonic() < end && transaction.change_bytes() < kMaxBatchBytes; };
+    const env::Duration end = owner_.clock_.monotonic() + kLaneTime;
+    const auto go_on = [&] { return owner_.clock_.monotonic() < end && transaction.change_bytes() < kMaxBatchBytes; };
     GRAFT_TRY_ASSIGN(more_,
                      graph::delete_expired(transaction, rules_, *now / std::chrono::milliseconds(1), go_on, &slice_));
     return Next::kFinish;
@@ -59,20 +58,20 @@ class ExpiryWatch::SliceJob final : public LaneJob {
 
   void finish(const Result<raft::LogIndex>& result) override {
     const graph::IndexId index = rules_.empty() ? graph::kNoToken : rules_[slice_.last_rule].index;
-    role_.post([&watch = watch_, of = database, more = result.ok() ? Result<bool>(more_) : result.error(), index,
-                entity = slice_.last_entity] { watch.sliced(of, more, index, entity); });
+    role_.post([&owner = owner_, of = database, more = result.ok() ? Result<bool>(more_) : result.error(), index,
+                entity = slice_.last_entity] { owner.sliced(of, more, index, entity); });
   }
 
  private:
-  ExpiryWatch& watch_;
+  ExpiryJob& owner_;
   const env::RoleHandle role_;
   const std::vector<graph::ExpiryRule> rules_;
   graph::ExpirySlice slice_;
   bool more_ = false;
 };
 
-ExpiryWatch::ExpiryWatch(const Chain& chain, Lane& lane, const StatusBoard& board, const env::Clock& clock,
-                         env::RoleHandle background, prometheus::Registry& metrics)
+ExpiryJob::ExpiryJob(const Chain& chain, Lane& lane, const StatusBoard& board, const env::Clock& clock,
+                     env::RoleHandle background, prometheus::Registry& metrics)
     : chain_(chain),
       lane_(lane),
       board_(board),
@@ -84,14 +83,7 @@ ExpiryWatch::ExpiryWatch(const Chain& chain, Lane& lane, const StatusBoard& boar
                     .Register(metrics)
                     .Add({})) {}
 
-void ExpiryWatch::start() {
-  role_.post_after(kExpiryInterval, [this] {
-    look();
-    start();
-  });
-}
-
-void ExpiryWatch::follow(const storage::VersionRef& version) {
+void ExpiryJob::follow(const storage::VersionRef& version) {
   std::vector<graph::DatabaseNo> changed = version.changed_roots(&seen_roots_);
   changed.push_back(0);
   for (const graph::DatabaseNo database : changed) {
@@ -106,18 +98,14 @@ void ExpiryWatch::follow(const storage::VersionRef& version) {
   }
 }
 
-void ExpiryWatch::look() {
-  GRAFT_CHECK(role_.is_current());
-  if (chain_.leadership() == nullptr || board_.format() < graph::kFormatWithExpiry) {
-    seen_roots_ = {};
-    expiring_.clear();
-    std::erase_if(databases_, [](const auto& database) { return !database.second.due; });
-    return;
-  }
-  const storage::VersionRef version = chain_.applied().version;
-  follow(version);
-  const std::optional<env::Duration> now = board_.cluster_time();
-  if (!now) return;
+void ExpiryJob::on_leadership_lost() {
+  seen_roots_ = {};
+  expiring_.clear();
+  std::erase_if(databases_, [](const auto& database) { return !database.second.due; });
+}
+
+env::Duration ExpiryJob::poll(const MaintenanceRound& round) {
+  follow(round.version);
   if (clock_.monotonic() >= retry_skipped_at_) {
     retry_skipped_at_ = clock_.monotonic() + kRetrySkippedAfter;
     for (auto& [database, watched] : databases_)
@@ -127,15 +115,16 @@ void ExpiryWatch::look() {
   for (size_t looks = 0; at != expiring_.end() && looks < kExpiryLooksAtOnce; ++at, ++looks) {
     Watched& watched = databases_[*at];
     if (watched.due) continue;
-    watched.due =
-        graph::has_expired(graph::GraphView(version.in(*at)), watched.rules, *now / std::chrono::milliseconds(1));
+    watched.due = graph::has_expired(graph::GraphView(round.version.in(*at)), watched.rules,
+                                     static_cast<int64_t>(round.now_ms()));
     if (watched.due) due_.push_back(*at);
   }
   next_ = at == expiring_.end() ? 0 : *at;
   submit_due();
+  return kExpiryInterval;
 }
 
-void ExpiryWatch::submit_due() {
+void ExpiryJob::submit_due() {
   while (running_.size() < kExpiryJobsAtOnce && !due_.empty()) {
     const graph::DatabaseNo database = due_.front();
     due_.pop_front();
@@ -148,7 +137,7 @@ void ExpiryWatch::submit_due() {
 }
 
 // A slice that fails is tried again with fewer entities, until a single entity is to blame.
-void ExpiryWatch::sliced(graph::DatabaseNo database, const Result<bool>& more, graph::IndexId index, uint64_t entity) {
+void ExpiryJob::sliced(graph::DatabaseNo database, const Result<bool>& more, graph::IndexId index, uint64_t entity) {
   GRAFT_CHECK(role_.is_current());
   running_.erase(database);
   Watched& watched = databases_[database];
@@ -167,7 +156,7 @@ void ExpiryWatch::sliced(graph::DatabaseNo database, const Result<bool>& more, g
   submit_due();
 }
 
-bool ExpiryWatch::skip(graph::DatabaseNo database, graph::IndexId index, uint64_t entity, const Error& why) {
+bool ExpiryJob::skip(graph::DatabaseNo database, graph::IndexId index, uint64_t entity, const Error& why) {
   const graph::GraphView view(chain_.applied().version.in(database));
   const graph::IndexDefinition* definition = view.catalog_data().index(index);
   std::vector<graph::ExpiryRule>& rules = databases_[database].rules;

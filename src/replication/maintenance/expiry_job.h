@@ -1,7 +1,7 @@
 #pragma once
 
-// On the leader, deletes expired entities and receipts (graph/write/expiry.h) in short, ordinary commits. Expiry
-// follows the cluster's time, not the leader's own clock. No progress is stored: a new leader starts from scratch.
+// Deletes expired entities and receipts (graph/write/expiry.h) in short, ordinary commits. No progress is stored: a new
+// leader starts from scratch.
 
 #include <deque>
 #include <map>
@@ -10,18 +10,21 @@
 #include <vector>
 
 #include "env/role_handle.h"
+#include "graph/read/stored_format.h"
 #include "graph/write/expiry.h"
 #include "replication/commit/lane.h"
+#include "replication/maintenance/maintenance_job.h"
 
 namespace graft::replication {
 
-// Runs on the background role.
-class ExpiryWatch {
+class ExpiryJob final : public MaintenanceJob {
  public:
-  ExpiryWatch(const Chain& chain, Lane& lane, const StatusBoard& board, const env::Clock& clock,
-              env::RoleHandle background, prometheus::Registry& metrics);
+  ExpiryJob(const Chain& chain, Lane& lane, const StatusBoard& board, const env::Clock& clock,
+            env::RoleHandle background, prometheus::Registry& metrics);
 
-  void start();  // once, on any role
+  Needs needs() const override { return {.format = graph::kFormatWithExpiry}; }
+  env::Duration poll(const MaintenanceRound& round) override;
+  void on_leadership_lost() override;
 
  private:
   class SliceJob;
@@ -32,7 +35,6 @@ class ExpiryWatch {
     size_t slice_entities = graph::ExpirySlice::kUsualEntities;  // reduced after a slice fails
   };
 
-  void look();
   void follow(const storage::VersionRef& version);
   void submit_due();
   void sliced(graph::DatabaseNo database, const Result<bool>& more, graph::IndexId index, uint64_t entity);
