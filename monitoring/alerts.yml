@@ -54,6 +54,14 @@ groups:
           summary: A statement has crashed a member, and all members refuse that statement.
           description: CALL dbms.quarantine.list() names the user and the client. See docs/crashes.md.
 
+      - alert: GraftStoredStatementFailing
+        expr: max by (job) (graft_stored_statements_failing) > 0
+        for: 1m
+        labels: {severity: warning}
+        annotations:
+          summary: A trigger or a scheduled job fails, or a trigger is far behind.
+          description: The leader's log names the database. CALL apoc.trigger.list() and apoc.periodic.list() show the error.
+
       - alert: GraftInternalErrors
         expr: increase(graft_internal_errors_total[15m]) > 0
         labels: {severity: warning}

@@ -60,6 +60,7 @@ include(${CMAKE_SOURCE_DIR}/cmake/Page.cmake)
 graft_layer(server DEPS tables backup libraries cypher replication graph raft storage env base
   LIBS graft_page OpenSSL::Crypto nlohmann_json::nlohmann_json absl::strings CLI11::CLI11
   UNITS "cold admin/* config/* auth/token* auth/sign* crash_announcer posix_server program server"
+        "warm stored/*"
         "warm http/* auth/* audit/* cluster/* *")
 add_custom_target(check_includes ALL Python3::Interpreter ${CMAKE_SOURCE_DIR}/tests/tidy/test_tree.py
   COMMENT "Checking that includes go one way")

@@ -3,6 +3,7 @@
 #include "apoc/functions/helpers.h"
 #include "apoc/missing.h"
 #include "apoc/procedures/definition.h"
+#include "apoc/stored/definitions.h"
 
 namespace graft::cypher {
 
@@ -19,6 +20,7 @@ void add_apoc_library(ProcedureRegistry& registry) {
         apoc::add_export_procedures,        apoc::add_import_procedures,  apoc::add_xml_procedures,
         apoc::add_arrow_procedures,         apoc::add_log_procedure,      apoc::add_warmup_procedure})
     add(own);
+  for (const auto add : {apoc::add_trigger_procedures, apoc::add_job_procedures, apoc::add_custom_procedures}) add(own);
   for (const ProcedureInfo* each : own.all()) {
     ProcedureInfo procedure = *each;
     procedure.null_is_empty = true;
@@ -28,7 +30,8 @@ void add_apoc_library(ProcedureRegistry& registry) {
                         .explain_unknown = missing_apoc_text,
                         .nested_write_advice = "use apoc.cypher.doIt, apoc.do.when or apoc.do.case, or write in the "
                                                "second statement of apoc.periodic.iterate",
-                        .nested_schema_advice = "use apoc.cypher.runSchema"});
+                        .nested_schema_advice = "use apoc.cypher.runSchema",
+                        .stored_namespace = apoc::kCustomNamespace});
 }
 
 }  // namespace graft::cypher

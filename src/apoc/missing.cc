@@ -23,6 +23,7 @@ constexpr std::pair<std::string_view, std::string_view> kInsteadOfApoc[] = {
     {"convert.toStringList", "toStringList(list)"},
     {"convert.toString", "toString(value)"},
     {"create.v", "apoc.create.vNode() and apoc.create.vRelationship()"},
+    {"custom.as", "apoc.custom.declareProcedure, or apoc.custom.declareFunction"},
     {"cypher.", "CALL (x) { ... }"},
     {"date.expire", "a property with the time, and a statement that deletes what has expired"},
     {"date.parseAsZonedDateTime", "apoc.temporal.toZonedTemporal(text, format)"},
@@ -35,9 +36,8 @@ constexpr std::pair<std::string_view, std::string_view> kInsteadOfApoc[] = {
     {"meta.isType", "value IS :: TYPE"},
     {"meta.type", "valueType(value), or apoc.meta.cypher.type(value)"},
     {"path.", "MATCH p = (a)-[:T]->{1,5}(b)"},
-    {"periodic.", "a scheduler such as cron that sends the statement, since the server runs no background jobs"},
+    {"periodic.", "apoc.periodic.repeat, or apoc.periodic.iterate"},
     {"schema.", "SHOW INDEXES or SHOW CONSTRAINTS"},
-    {"trigger.", "a client that follows the changes with db.cdc.query"},
     {"uuid.", "SET n.uuid = randomUUID()"},
 };
 

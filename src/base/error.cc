@@ -15,6 +15,7 @@ constexpr Row kRows[] = {
     {ErrorCode::kInternal, "Neo.DatabaseError.General.UnknownError", false},
     {ErrorCode::kIo, "Neo.DatabaseError.General.UnknownError", false},
     {ErrorCode::kQuarantined, "Neo.DatabaseError.Statement.ExecutionFailed", false},
+    {ErrorCode::kTriggerFailed, "Neo.ClientError.Transaction.TransactionHookFailed", false},
     {ErrorCode::kCorruption, "Neo.DatabaseError.General.StorageDamageDetected", false},
     {ErrorCode::kInvalidArgument, "Neo.ClientError.Statement.ArgumentError", false},
     {ErrorCode::kNotFound, "Neo.ClientError.Statement.EntityNotFound", false},

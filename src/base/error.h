@@ -74,6 +74,7 @@ enum class ErrorCode : uint8_t {
   kTokenExpired,             // the login's bearer token; drivers with a token manager get a new one
   kAlreadyCommitted,         // under this idempotency key, and the first answer cannot be given
   kQuarantined,              // the statement has recently crashed a member
+  kTriggerFailed,            // a trigger has refused the commit
 };
 
 // The Neo4j status string ("Neo.ClientError.Statement.SyntaxError") that a client sees for a code.

@@ -13,6 +13,7 @@
 #include "cypher/planner/informed_plan.h"
 #include "cypher/planner/planner.h"
 #include "cypher/procedures/registry.h"
+#include "cypher/procedures/stored_routines.h"
 #include "cypher/semantic/analyzer.h"
 #include "cypher/semantic/notifications.h"
 #include "cypher/server_command.h"
@@ -130,6 +131,9 @@ class Prepared final : public PreparedQuery {
     return true;
   }
 
+  std::shared_ptr<const ProcedureRegistry> registry;  // owns the stored procedures and functions that the plan calls
+  std::optional<Error> deferred_error;                // see Engine::make_placeholder
+
  private:
   static constexpr size_t kMaxTextBytes = 2048;     // more than a crash report shows
   static constexpr uint32_t kUsesPerSampling = 32;  // values may change while all counts stay
@@ -237,6 +241,8 @@ class Engine final : public QueryEngine, public NestedStatements {
     return cached;
   }
 
+  QueryEngine& for_entity_parameters() override { return for_entities_ != nullptr ? *for_entities_ : *this; }
+
   bool begins_with_server_command(std::string_view text) const override {
     return cypher::begins_with_server_command(text, *procedures_);
   }
@@ -248,6 +254,7 @@ class Engine final : public QueryEngine, public NestedStatements {
   std::unique_ptr<Execution> start(std::shared_ptr<const PreparedQuery> query, const graph::GraphView& view,
                                    graph::GraphMutations* transaction, ExecutionOptions options) override {
     const auto& prepared = static_cast<const Prepared&>(*query);
+    if (prepared.deferred_error) return refused_execution(*prepared.deferred_error);
     const bool needs_graph = prepared.effects().needs_graph();
     const graph::DatabaseNo database = needs_graph ? view.database() : options.procedure_context.database;
     if (Status used =
@@ -291,6 +298,7 @@ class Engine final : public QueryEngine, public NestedStatements {
     }
     check_may_be_nested(*query, allowed, *procedures_);
     const auto& prepared = static_cast<const Prepared&>(*query);
+    if (prepared.deferred_error) throw_error(*prepared.deferred_error);
     if (const Status used = check_used_databases(prepared.used_databases(), parameters, context.view(),
                                                  context.view().database(), context.options().moment, true);
         !used.ok())
@@ -335,31 +343,61 @@ class Engine final : public QueryEngine, public NestedStatements {
   }
 
   // The planner changes the syntax tree, so each planning begins with the text.
-  PlannedStatement plan_again(std::string_view text, const graph::GraphView& view,
+  PlannedStatement plan_again(std::string_view text, const graph::GraphView& view, const ProcedureRegistry& registry,
                               const DataKnowledge& knowledge) const {
     auto arena = std::make_shared<Arena>();
     Statement statement = parse(text, arena.get(), nullptr, default_language(view));
-    Analysis analysis = analyze(&statement, arena.get(), *procedures_);
-    return plan_statement(statement, std::move(analysis), arena, *procedures_, view, options_, knowledge);
+    Analysis analysis = analyze(&statement, arena.get(), registry);
+    return plan_statement(statement, std::move(analysis), arena, registry, view, options_, knowledge);
   }
 
+  // The catalog's version is part of a cached plan's basis, so a new definition replaces the plans that call it.
   std::shared_ptr<const PreparedQuery> make(std::string_view text, const graph::GraphView& view,
                                             FilterSampler* sampler) const {
+    if (!may_call_stored_routine(*procedures_, text)) return plan_with(*procedures_, text, view, sampler);
     const int64_t heap_before = env::thread_heap_bytes();
+    const auto registry = with_stored_routines(*procedures_, view.catalog_data(), text);
+    try {
+      const std::shared_ptr<Prepared> prepared = plan_with(*registry, text, view, sampler, heap_before);
+      prepared->registry = registry;
+      return prepared;
+    } catch (QueryError& error) {
+      if (error.code != ErrorCode::kSyntax && error.code != ErrorCode::kProcedureNotFound) throw;
+      return make_placeholder(text, view, with_picture(std::move(error), text));
+    }
+  }
+
+  // A stored routine may be missing only from this view, because a server plans before it follows USE or waits for the
+  // client's bookmarks. The placeholder is a read that takes the server through those steps, and fails if it is run.
+  std::shared_ptr<const PreparedQuery> make_placeholder(std::string_view text, const graph::GraphView& view,
+                                                        const QueryError& error) const {
+    Arena arena;
+    Statement statement;
+    std::string shape;
+    statement.used_databases = parse(text, &arena, &shape, default_language(view)).used_databases;
+    auto placeholder = std::make_shared<Prepared>(text, plan_again("RETURN 0", view, *procedures_, {}), nullptr,
+                                                  std::vector<Notification>(), statement, Analysis(), false, 0, shape);
+    placeholder->deferred_error = Error{error.code, error.message};
+    return placeholder;
+  }
+
+  std::shared_ptr<Prepared> plan_with(const ProcedureRegistry& registry, std::string_view text,
+                                      const graph::GraphView& view, FilterSampler* sampler,
+                                      int64_t heap_before = env::thread_heap_bytes()) const {
     auto arena = std::make_shared<Arena>();
     std::string shape;
     Statement statement = parse(text, arena.get(), &shape, default_language(view));
-    Analysis analysis = analyze(&statement, arena.get(), *procedures_);
+    Analysis analysis = analyze(&statement, arena.get(), registry);
     std::vector<Notification> notifications =
         notifications_of(statement, analysis.slots, view.planning_catalog(), text);
     PlannedStatement planned =
-        plan_statement(statement, analysis, arena, *procedures_, view, options_, {.hub_probe = sampler});
+        plan_statement(statement, analysis, arena, registry, view, options_, {.hub_probe = sampler});
     notifications.insert(notifications.end(), planned.notifications.begin(), planned.notifications.end());
     std::shared_ptr<const Plan> unproved;
     if (is_worth_sampling(planned, options_)) {
       const DataKnowledge knowledge{.sampler = sampler, .fixed_graph = !analysis.effects.writes()};
       unproved = planned.plan;
-      planned = plan_with_samples([&] { return plan_again(text, view, knowledge); }, sampler);
+      planned = plan_with_samples([&] { return plan_again(text, view, registry, knowledge); }, sampler);
       if (planned.proofs_used.empty()) unproved = nullptr;
     }
     const auto bytes = static_cast<uint64_t>(std::max<int64_t>(env::thread_heap_bytes() - heap_before, 0));

@@ -121,6 +121,9 @@ class QueryEngine {
   virtual std::variant<std::shared_ptr<const PreparedQuery>, QueryError> prepare(std::string_view text,
                                                                                  const graph::GraphView& view,
                                                                                  Planning* limits = nullptr) = 0;
+  // The engine for statements whose parameters hold nodes or relationships. Their plans may need more barriers.
+  virtual QueryEngine& for_entity_parameters() { return *this; }
+
   // The cached plan; takes next to no time. Null: there is none, or prepare() has to look at the data to choose one.
   virtual std::shared_ptr<const PreparedQuery> find_prepared(std::string_view text, const graph::GraphView& view) = 0;
   // Whether the first words are those of a command that inspects the server or restrains its users, or the CALL of a

@@ -23,6 +23,7 @@
 #include "replication/health/history.h"
 #include "replication/health/member_health.h"
 #include "replication/health/quarantine.h"
+#include "replication/maintenance/maintenance_job.h"
 #include "replication/members/member_metrics.h"
 #include "replication/members/memory_budget.h"
 #include "replication/members/status_board.h"
@@ -64,6 +65,9 @@ struct ReplicaOptions {
   std::shared_ptr<MemberMetrics> metrics = std::make_shared<MemberMetrics>();
   std::shared_ptr<MemoryBudget> memory = std::make_shared<MemoryBudget>();
   std::shared_ptr<Quarantine> quarantine = std::make_shared<Quarantine>();
+  // The server runs stored statements through these two. Both may be null.
+  std::shared_ptr<CommitHook> commit_hook;
+  std::shared_ptr<MaintenanceJob> server_job;
 };
 
 // An applied version, with what a backup needs to continue from it with the log.

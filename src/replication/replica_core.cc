@@ -71,6 +71,7 @@ void ReplicaCore::make_monitor() {
   options.quarantine = options_.quarantine;
   options.cluster_id = files_->identity().cluster_id;
   options.filling = [this] { return snapshots_->receiving(); };
+  options.warning = [job = options_.server_job] { return job == nullptr ? std::string() : job->warning(); };
   monitor_ = std::make_unique<ClusterMonitor>(std::move(options), board_, *directory_, fs_, clock_, role(roles_.raft),
                                               role(roles_.background));
 }

@@ -99,6 +99,8 @@ RunningMember::RunningMember(const MemberContext& context, const AppliedPoint& p
   maintenance_.add(std::make_shared<PurgeJob>(context.board, context.room, context.clock));
   maintenance_.add(std::make_shared<ExpiryJob>(chain_, lane_, context.board, context.clock, context.background,
                                                context.options.metrics->registry));
+  if (context.options.server_job != nullptr) maintenance_.add(context.options.server_job);
+  clients_.set_commit_hook(context.options.commit_hook);
 }
 
 std::function<void(Error)> RunningMember::failure_callback() {

@@ -89,10 +89,10 @@ def system(server):
     assert_no_files(server)
 
 
-def prepared(server, system, route, directory):
+def prepared(server, system, route, directory, *set_up):
     """A database that had data and one order, and now has no data and two orders."""
     db = new_database(system, "OPTIONS {maxSnapshots: 7}")
-    db.plain("CREATE INDEX FOR (s:Session) ON s.seen OPTIONS {expireAfter: '1h'}")
+    db.each("CREATE INDEX FOR (s:Session) ON s.seen OPTIONS {expireAfter: '1h'}", *set_up)
     db.plain(GROW, n=40, t=TEXT)
     db.once("first")
     earlier = Earlier(server, db.last_commit(), directory / "backups")
@@ -143,6 +143,27 @@ def test_a_route_follows_all_rules(server, system, route, tmp_path):
     assert (db.orders(), db.dropped()) == ((1, [2]) if route.replaces else (2, []))
     db.once("first"), db.once("second")  # a receipt exists exactly where its effect does
     assert db.orders() == 2
+
+
+@pytest.mark.parametrize("route", ROUTES.values(), ids=ROUTES)
+def test_a_route_fires_triggers_unless_it_replaces_the_graph(server, system, route, tmp_path):
+    count = "UNWIND $assignedLabels.Data AS n WITH count(*) AS k MERGE (c:$($trigger)) SET c.n = coalesce(c.n, 0) + k"
+    guard = "CALL apoc.util.validate($assignedLabels.Data IS NOT NULL, 'no data', [])"
+    triggers = [f"CALL apoc.trigger.add('{phase}', '{count}', {{phase: '{phase}'}})" for phase in ("before", "after")]
+    db, earlier = prepared(server, system, route, tmp_path, *triggers if route.replaces else [])
+    if route.replaces:
+        route.run(db, earlier)
+        assert db.plain("CALL apoc.trigger.list() YIELD name, state") == [["after", "paused"], ["before", "active"]]
+        assert db.value("MATCH (c:before) RETURN c.n") == db.value(DATA) == 40
+        return
+    db.each(*triggers, f'CALL apoc.trigger.add("guard", "{guard}", {{}})')
+    assert "no data" in refusal(route, db, earlier)
+    db.plain("CALL apoc.trigger.remove('guard')")
+    before = taken(server)
+    route.run(db, earlier)
+    assert route.taken is None or taken(server)[route.taken] != before[route.taken]
+    assert db.value("MATCH (c:before) RETURN c.n") == db.value(DATA) >= 40
+    wait_for(lambda: db.column("MATCH (c:after) RETURN c.n") == [db.value(DATA)], "the `after` trigger has counted all")
 
 
 def test_a_full_disk_refuses_all_growth_but_not_its_remedies(server, system, tmp_path):

@@ -81,29 +81,13 @@ void add_type_functions(FunctionTable& t) {
 const FunctionTable& apoc::function_table() {
   static const FunctionTable* const table = [] {
     auto* t = new FunctionTable();
-    for (const auto add : {add_coll_functions,
-                           add_coll_set_functions,
-                           add_coll_order_functions,
-                           add_map_functions,
-                           add_map_tree_functions,
-                           add_text_functions,
-                           add_text_case_functions,
-                           add_text_distance_functions,
-                           add_text_format_functions,
-                           add_text_regex_functions,
-                           add_encoding_functions,
-                           add_convert_functions,
-                           add_date_functions,
-                           add_entity_functions,
-                           add_math_functions,
-                           add_aggregations,
-                           add_type_functions,
-                           add_number_functions,
-                           add_exact_number_functions,
-                           add_metaphone_function,
-                           add_fingerprint_functions,
-                           add_compression_functions,
-                           add_xml_function})
+    for (const auto add :
+         {add_coll_functions,        add_coll_set_functions,    add_coll_order_functions,   add_map_functions,
+          add_map_tree_functions,    add_text_functions,        add_text_case_functions,    add_text_distance_functions,
+          add_text_format_functions, add_text_regex_functions,  add_encoding_functions,     add_convert_functions,
+          add_date_functions,        add_entity_functions,      add_math_functions,         add_aggregations,
+          add_type_functions,        add_number_functions,      add_exact_number_functions, add_metaphone_function,
+          add_fingerprint_functions, add_compression_functions, add_trigger_functions,      add_xml_function})
       t->family(add, kPure);
     t->family(add_graph_functions, {GraphReach::kRelationships, Stability::kStatement, false});
     t->family(add_nested_cypher_functions, kAnyEffects);

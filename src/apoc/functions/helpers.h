@@ -67,6 +67,7 @@ void add_metaphone_function(FunctionTable& table);
 void add_fingerprint_functions(FunctionTable& table);
 void add_compression_functions(FunctionTable& table);
 void add_xml_function(FunctionTable& table);
+void add_trigger_functions(FunctionTable& table);
 
 // These read optional arguments. An integer or boolean argument may be omitted, but must not be null.
 inline Value value_at(Arguments args, size_t i) { return i < args.size() ? args[i] : Value(); }

@@ -19,6 +19,7 @@ enum ProcedureTrait : uint8_t {
   kRunsBatches = 4 | kWrites | kTakesLong,
   kChangesSchema = 8 | kWrites,
   kWritesEagerly = 16 | kWrites,
+  kAdministers = 32 | kWrites,  // is audited, and cannot be hidden in a text that another procedure runs
 };
 
 struct Procedure {
@@ -27,6 +28,7 @@ struct Procedure {
   ProcedureFunction call;
   std::string description;
   int traits = 0;
+  std::optional<size_t> database_input = std::nullopt;  // see ProcedureInfo
 };
 void add_procedures(ProcedureRegistry& registry, std::initializer_list<Procedure> procedures);
 // Wraps `body` so that errors caused by arguments or data get the status ProcedureCallFailed, as in APOC.

@@ -21,9 +21,11 @@ bool is_deleted_by_statement(const QueryContext& context, const Value& entity) {
 }
 
 // The rows of CALL { } IN TRANSACTIONS come from the version at the start of the statement. An earlier batch, or
-// another client, may since have deleted their entities; there is nothing left to change then.
-bool is_deleted_between_batches(const QueryContext& context, const Value& entity) {
-  if (context.options().batches == nullptr || is_deleted_by_statement(context, entity)) return false;
+// another client, may since have deleted their entities; there is nothing left to change then. The same goes
+// for the parameters of a trigger.
+bool is_deleted_meanwhile(const QueryContext& context, const Value& entity) {
+  const bool has_old_rows = context.options().batches != nullptr || context.options().deleted_entities != nullptr;
+  if (!has_old_rows || is_deleted_by_statement(context, entity)) return false;
   const graph::GraphView& all = context.view().everything();
   return entity.type() == ValueType::kNode ? !all.node_exists(entity.as_node())
                                            : all.relationship(entity.as_relationship()).type == graph::kNoToken;
@@ -171,7 +173,7 @@ void SetWriter::apply(const Batch& batch, uint32_t row) {
       throw_type("Node or Relationship", entity);
     if (item.item->kind == SetItemKind::kLabels && entity.type() == ValueType::kNode)
       require_node(context_, entity.as_node());
-    if (is_deleted_between_batches(context_, entity)) continue;
+    if (is_deleted_meanwhile(context_, entity)) continue;
     switch (item.item->kind) {
       case SetItemKind::kProperty:
       case SetItemKind::kDynamicProperty: i = set_together(frame, entity, i); break;

@@ -129,7 +129,7 @@ class TransactionApply final : public Operator {
     output_.clear();
     if (transaction != nullptr) context().set_ground({&transaction->view(), transaction});
     for (uint32_t row = 0; row < input_.size(); ++row) run_row(row);
-    if (transaction != nullptr) unwrap(transaction->check_constraints());
+    if (transaction != nullptr) unwrap(transaction->check_before_triggers());
   }
 
   void take_input() {

@@ -38,7 +38,7 @@ class CommittedBatches final : public ProcedureBatches {
       };
       context_.set_ground({&transaction.view(), &transaction});
       work();
-      unwrap(transaction.check_constraints());
+      unwrap(transaction.check_before_triggers());
     };
     std::unique_ptr<BatchTransaction> batch = runner_.begin();
     Status status = outcome_of_batch([&] { in(batch->graph()); });

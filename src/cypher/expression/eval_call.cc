@@ -130,7 +130,8 @@ class Call final : public Evaluator {
       check(values[i], i);
       checked_[i] = values[i].type();
     }
-    Value result = function_.call(frame.context, values);
+    Value result = function_.call != nullptr ? function_.call(frame.context, values)
+                                             : function_.stored_call(frame.context, values);
     remember(values, result);
     const bool large = (result.type() == ValueType::kList && result.list_size() > kLarge) ||
                        (result.type() == ValueType::kString && result.as_string().size() > kLarge);
@@ -236,7 +237,7 @@ class Coalesce final : public Evaluator {
 EvaluatorPtr make_call(Compiler& compiler, const Expr& e) {
   const FunctionInfo* function = e.function != nullptr ? e.function : builtin_function(e.name);
   if (function == nullptr) throw QueryError{ErrorCode::kSyntax, "Unknown function '" + e.name + "'", e.position};
-  if (function->call == nullptr) {
+  if (!function->is_scalar()) {
     throw QueryError{ErrorCode::kSyntax, "The aggregation " + function->name + "() cannot be used here", e.position};
   }
   if (function->takes_first_not_null) return std::make_unique<Coalesce>(compiler.compile_all(e.children));

@@ -76,14 +76,14 @@ int LabelTest::node_holds(const Frame& frame, Node& test, graph::NodeId id) {
   switch (test.kind) {
     case LabelExprKind::kName: {
       graph::LabelId label = test.label.find(frame.context);
-      return label != graph::kNoToken && view.has_label(id, label) ? 1 : 0;
+      return label != graph::kNoToken && node_has_label(frame.context, id, label) ? 1 : 0;
     }
-    case LabelExprKind::kWildcard: return view.labels(id).empty() ? 0 : 1;
+    case LabelExprKind::kWildcard: return node_labels(frame.context, id).empty() ? 0 : 1;
     case LabelExprKind::kDynamicAll:
     case LabelExprKind::kDynamicAny:
       return dynamic_holds(test.kind, test.dynamic->eval(frame), [&](const std::string& name) {
         auto label = view.catalog().label(name);
-        return label.has_value() && view.has_label(id, *label);
+        return label.has_value() && node_has_label(frame.context, id, *label);
       });
     default:
       return combine(test.kind, test.children.size(),
@@ -112,7 +112,7 @@ int LabelTest::holds(const Frame& frame, const Value& entity) const {
     case ValueType::kNull: return -1;
     case ValueType::kNode: return node_holds(frame, *root_, entity.as_node());
     case ValueType::kRelationship:
-      return type_holds(frame, *root_, frame.context.view().relationship(entity.as_relationship()).type);
+      return type_holds(frame, *root_, stored_relationship(frame.context, entity.as_relationship()).type);
     default: throw_type("Node or Relationship", entity);
   }
 }

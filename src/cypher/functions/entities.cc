@@ -6,6 +6,7 @@
 #include "cypher/functions/spatial.h"
 #include "cypher/functions/temporal.h"
 #include "graph/catalog/catalog_data.h"
+#include "graph/history/deleted_entities.h"
 
 namespace graft::cypher {
 
@@ -35,7 +36,17 @@ Value list_element(const Value& list, const Value& index) {
   return i < 0 || i >= size ? Value() : list.list_item(static_cast<size_t>(i));
 }
 
+Value read_property(QueryContext& context, graph::EntityKind entity, uint64_t id, graph::PropertyKeyId key) {
+  if (key == graph::kNoToken) return {};
+  const graph::DeletedEntity* deleted = context.last_state_of(entity, id);
+  if (deleted == nullptr) return context.property_cache().read(entity, id, key);
+  const Value* value = graph::find_property(deleted->properties, key);
+  return value == nullptr ? Value() : *value;
+}
+
 Value property_map(QueryContext& context, graph::EntityKind entity, uint64_t id) {
+  if (const graph::DeletedEntity* deleted = context.last_state_of(entity, id))
+    return to_map(context, deleted->properties);
   Value map = context.property_cache().find_map(entity, id);
   if (!map.is_null()) return map;
   const graph::GraphView& view = context.view();
@@ -83,12 +94,12 @@ void require_relationship(const QueryContext& context, graph::RelationshipId id)
 
 Value node_property(QueryContext& context, graph::NodeId id, graph::PropertyKeyId key) {
   require_node(context, id);
-  return key == graph::kNoToken ? Value() : context.property_cache().read(graph::EntityKind::kNode, id, key);
+  return read_property(context, graph::EntityKind::kNode, id, key);
 }
 
 Value relationship_property(QueryContext& context, graph::RelationshipId id, graph::PropertyKeyId key) {
   require_relationship(context, id);
-  return key == graph::kNoToken ? Value() : context.property_cache().read(graph::EntityKind::kRelationship, id, key);
+  return read_property(context, graph::EntityKind::kRelationship, id, key);
 }
 
 Value node_properties(QueryContext& context, graph::NodeId id) {
@@ -101,11 +112,26 @@ Value relationship_properties(QueryContext& context, graph::RelationshipId id) {
   return property_map(context, graph::EntityKind::kRelationship, id);
 }
 
+std::vector<graph::LabelId> node_labels(const QueryContext& context, graph::NodeId id) {
+  const graph::DeletedEntity* deleted = context.last_state_of(graph::EntityKind::kNode, id);
+  return deleted != nullptr ? deleted->labels : context.view().labels(id);
+}
+
+bool node_has_label(const QueryContext& context, graph::NodeId id, graph::LabelId label) {
+  const graph::DeletedEntity* deleted = context.last_state_of(graph::EntityKind::kNode, id);
+  return deleted != nullptr ? std::ranges::count(deleted->labels, label) != 0 : context.view().has_label(id, label);
+}
+
+graph::RelationshipRecord stored_relationship(const QueryContext& context, graph::RelationshipId id) {
+  const graph::DeletedEntity* deleted = context.last_state_of(graph::EntityKind::kRelationship, id);
+  return deleted != nullptr ? deleted->relationship : context.view().relationship(id);
+}
+
 Value label_names(QueryContext& context, graph::NodeId id) {
   if (const graph::MadeEntity* made = find_made(context, id)) return made->labels;
   require_node(context, id);
   graph::List names;
-  for (graph::LabelId label : context.view().labels(id)) {
+  for (graph::LabelId label : node_labels(context, id)) {
     names.push_back(Value::string(context.view().catalog().label_name(label)));
   }
   return Value::list(std::move(names));
@@ -114,7 +140,7 @@ Value label_names(QueryContext& context, graph::NodeId id) {
 Value relationship_type_name(QueryContext& context, graph::RelationshipId id) {
   if (const graph::MadeEntity* made = find_made(context, id)) return made->type;
   graph::TypeId type = context.deleted_relationship_type(id);
-  if (type == graph::kNoToken) type = context.view().relationship(id).type;
+  if (type == graph::kNoToken) type = stored_relationship(context, id).type;
   const std::string& name = context.view().catalog().type_name(type);
   return name.empty() ? Value() : Value::string(name);
 }
@@ -122,7 +148,7 @@ Value relationship_type_name(QueryContext& context, graph::RelationshipId id) {
 graph::RelationshipRecord relationship_record(QueryContext& context, graph::RelationshipId id) {
   if (const graph::MadeEntity* made = find_made(context, id)) return {graph::kNoToken, made->start, made->end};
   require_relationship(context, id);
-  return context.view().relationship(id);
+  return stored_relationship(context, id);
 }
 
 Value path_elements(const graph::Path& path) {

@@ -42,6 +42,11 @@ graph::Value path_elements(const graph::Path& path);  // a list of its nodes and
 void require_node(const QueryContext& context, graph::NodeId id);
 void require_relationship(const QueryContext& context, graph::RelationshipId id);
 
+// These read the view, or the last state of a deleted entity that a trigger has got as a parameter.
+std::vector<graph::LabelId> node_labels(const QueryContext& context, graph::NodeId id);
+bool node_has_label(const QueryContext& context, graph::NodeId id, graph::LabelId label);
+graph::RelationshipRecord stored_relationship(const QueryContext& context, graph::RelationshipId id);
+
 // subject.key for an entity, map, temporal value or point; null for null. Throws kType for other types.
 graph::Value property_of(QueryContext& context, const graph::Value& subject, std::string_view key);
 // subject[key] of a list, map or entity.

@@ -129,6 +129,10 @@ FunctionInfo& FunctionTable::add(std::string_view signature) {
   function->result_type = parse_types(signature.substr(signature.find("::", close) + 2));
   function->built_in = built_in_;
   function->effects = usual_;
+  return insert(std::move(function));
+}
+
+FunctionInfo& FunctionTable::insert(std::unique_ptr<FunctionInfo> function) {
   by_name_.emplace(to_lower(function->name), function.get());
   functions_.push_back(std::move(function));
   return *functions_.back();

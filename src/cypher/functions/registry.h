@@ -4,6 +4,7 @@
 // arguments are read from the signature that SHOW FUNCTIONS prints.
 
 #include <cstdint>
+#include <functional>
 #include <memory>
 #include <optional>
 #include <span>
@@ -117,8 +118,10 @@ struct FunctionInfo {
   std::string description;
   std::vector<TypeMask> argument_types;  // the last one repeats when max_args is -1
   TypeMask result_type = kAnyMask;
-  bool sees_null = false;                           // false: the result for a null argument is null, without a call
-  ScalarFunction call = nullptr;                    // not aggregating
+  bool sees_null = false;         // false: the result for a null argument is null, without a call
+  ScalarFunction call = nullptr;  // not aggregating
+  // Takes the place of `call` for a function that a database stores.
+  std::function<graph::Value(QueryContext&, std::span<const graph::Value>)> stored_call;
   std::unique_ptr<Aggregator> (*make)() = nullptr;  // aggregating, unless its states are arrays
   AggregateKind aggregate = AggregateKind::kObject;
   std::unique_ptr<FunctionInfo> cypher25;  // takes its place in Cypher 25; null: the same in both
@@ -128,6 +131,7 @@ struct FunctionInfo {
   bool takes_first_not_null = false;       // that argument is the result, and later ones are not evaluated
   bool returns_view = false;               // its list costs nothing to make, however long it is
 
+  bool is_scalar() const { return call != nullptr || stored_call != nullptr; }
   // Whether it can read a graph, its schema, history or projections other than through the entities in its arguments.
   bool reaches_graph() const { return effects.reads == GraphReach::kAnything; }
 };
@@ -151,6 +155,7 @@ class FunctionTable {
                        bool sees_null = false);
   // What the scalar function of this name, added before, takes and does in Cypher 25.
   FunctionInfo& in_cypher25(std::string_view signature, ScalarFunction call, FunctionEffects effects);
+  FunctionInfo& insert(std::unique_ptr<FunctionInfo> function);
   // Another name for a function that was added before.
   void alias(std::string_view name, std::string_view twin);
   void aggregation(std::string_view signature, std::unique_ptr<Aggregator> (*make)(), std::string_view description,

@@ -12,6 +12,7 @@
 #include "graph/catalog/catalog_data.h"
 #include "graph/history/event_values.h"
 #include "graph/history/time_limit.h"
+#include "graph/write/stored_progress.h"
 #include "graph/write/undo.h"
 
 namespace graft::cypher {
@@ -88,6 +89,7 @@ std::unique_ptr<ProcedureRows> history_window(const ProcedureCall& call) {
 }
 
 std::unique_ptr<ProcedureRows> purge_history(const ProcedureCall& call) {
+  unwrap(graph::check_triggers_caught_up(call.query.view()));
   writer_of(call).trim_history(true);
   return make_rows({});
 }

@@ -49,6 +49,8 @@ struct Library {
   // Applied to each parameter that a client gives.
   graph::Value (*convert_parameter)(const graph::Value& value) = nullptr;
   std::shared_ptr<LibraryState> state;
+  // The first part of the names under which the library stores procedures and functions in a database, in lower case.
+  std::string_view stored_namespace;
 };
 
 }  // namespace graft::cypher

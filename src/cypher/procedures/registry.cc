@@ -30,22 +30,6 @@ class ListedRows final : public ProcedureRows {
   size_t at_ = 0;
 };
 
-std::string signature_of(const ProcedureInfo& p) {
-  auto append = [](std::string* text, std::string_view name, std::string_view type) {
-    if (text->back() != '(') *text += ", ";
-    text->append(name).append(" :: ").append(type);
-  };
-  std::string text = p.name + "(";
-  for (const ProcedureInput& in : p.inputs) {
-    append(&text, in.default_value ? in.name + " = " + graph::to_text(*in.default_value) : in.name, in.type);
-  }
-  if (p.variadic) text += "...";
-  if (p.outputs.empty()) return text + ")";
-  text += ") :: (";
-  for (const ProcedureOutput& out : p.outputs) append(&text, out.name, out.type);
-  return text + ")";
-}
-
 // Includes what check_argument converts.
 TypeMask mask_of(std::string_view type) {
   if (type.starts_with("LIST<FLOAT>")) return kListMask | kVectorMask;
@@ -70,6 +54,22 @@ Value check_argument(const ProcedureInfo& p, const ProcedureInput& input, Value 
 }
 
 }  // namespace
+
+std::string signature_of(const ProcedureInfo& p) {
+  auto append = [](std::string* text, std::string_view name, std::string_view type) {
+    if (text->back() != '(') *text += ", ";
+    text->append(name).append(" :: ").append(type);
+  };
+  std::string text = p.name + "(";
+  for (const ProcedureInput& in : p.inputs) {
+    append(&text, in.default_value ? in.name + " = " + graph::to_text(*in.default_value) : in.name, in.type);
+  }
+  if (p.variadic) text += "...";
+  if (p.outputs.empty()) return text + ")";
+  text += ") :: (";
+  for (const ProcedureOutput& out : p.outputs) append(&text, out.name, out.type);
+  return text + ")";
+}
 
 TypeMask declared_mask(std::string_view type) {
   if (type.ends_with("?")) type.remove_suffix(1);
@@ -99,6 +99,13 @@ std::string_view mode_name(ProcedureMode mode) {
 std::unique_ptr<ProcedureRows> make_rows(std::vector<std::vector<Value>> rows) {
   return std::make_unique<ListedRows>(std::move(rows));
 }
+
+ProcedureRegistry::ProcedureRegistry(const ProcedureRegistry* base)
+    : base_(base),
+      libraries_(base->libraries_),
+      dialect_(base->dialect_),
+      vector_indexes_(base->vector_indexes_),
+      sorted_(base->all()) {}
 
 void ProcedureRegistry::add_reading(std::string name, std::vector<ProcedureInput> inputs,
                                     std::vector<ProcedureOutput> outputs, std::string description,
@@ -154,6 +161,7 @@ void ProcedureRegistry::amend(std::string_view name, const std::function<void(Pr
 }
 
 const ProcedureInfo* ProcedureRegistry::find(std::string_view name) const {
+  if (const ProcedureInfo* inherited = base_ == nullptr ? nullptr : base_->find(name)) return inherited;
   MutexLock lock(mutex_);
   const ProcedureInfo* alike = nullptr;
   std::string lower = to_lower(name);

@@ -86,6 +86,9 @@ struct ProcedureInfo {
   // for, unless kChangesDatabases explains kWrite. The default needs all checks of the database. No procedure counts as
   // deterministic: each row has its own call.
   Effects effects = {Effect::kReadsGraph};
+  // The input that names the database in which the procedure works. That argument acts like a leading USE, unless the
+  // statement uses its database in another way too.
+  std::optional<size_t> database_input;
   bool admin = false;  // needs EXECUTE ADMIN PROCEDURES
   // Has to wait for the cluster, so the server runs it where possible (server_calls.h). Elsewhere `call` runs.
   bool server_side = false;
@@ -111,6 +114,9 @@ class ProcedureRegistry {
   explicit ProcedureRegistry(Dialect dialect = Dialect::kCypher,
                              std::shared_ptr<VectorIndexes> vector_indexes = nullptr)
       : dialect_(dialect), vector_indexes_(std::move(vector_indexes)) {}
+  // Begins with the content of `base`, which has to outlive this registry.
+  explicit ProcedureRegistry(const ProcedureRegistry* base);
+
   // Of the procedures, and of all statements that an engine with this registry runs.
   Dialect dialect() const { return dialect_; }
   const VectorIndexes* vector_indexes() const { return vector_indexes_.get(); }  // null: there are no derived indexes
@@ -148,6 +154,7 @@ class ProcedureRegistry {
   std::string explain_unknown(const UnknownName& unknown) const;  // see Library
 
  private:
+  const ProcedureRegistry* const base_ = nullptr;
   std::vector<Library> libraries_;
   const Dialect dialect_;
   const std::shared_ptr<VectorIndexes> vector_indexes_;
@@ -157,6 +164,8 @@ class ProcedureRegistry {
   std::map<std::string, ProcedureInfo> aliases_ ABSL_GUARDED_BY(mutex_);  // by name in lower case
   uint64_t version_ ABSL_GUARDED_BY(mutex_) = 0;
 };
+
+std::string signature_of(const ProcedureInfo& procedure);
 
 // Without libraries. vector_indexes: speeds up vector search; null: every vector is compared.
 std::shared_ptr<ProcedureRegistry> make_builtin_registry(std::shared_ptr<VectorIndexes> vector_indexes = nullptr,

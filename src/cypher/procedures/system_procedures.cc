@@ -2,6 +2,7 @@
 #include "base/version.h"
 #include "cypher/functions/registry.h"
 #include "cypher/procedures/builtin.h"
+#include "cypher/procedures/stored_routines.h"
 #include "cypher/runtime/query_context.h"
 
 namespace graft::cypher {
@@ -59,21 +60,20 @@ void add_system_procedures(const std::shared_ptr<ProcedureRegistry>& registry) {
     p.call = std::move(call);
     registry->add(std::move(p));
   };
-  const ProcedureRegistry* self = registry.get();  // a plain pointer: the registry owns the procedure that uses it
   add("dbms.procedures",
       {{"name", "STRING"},
        {"signature", "STRING"},
        {"read_only", "BOOLEAN"},
        {"description", "STRING"},
        {"mode", "STRING"}},
-      "All procedures.", [self](const ProcedureCall&) { return list_procedures(*self); });
+      "All procedures.", [](const ProcedureCall& call) { return list_procedures(*callable_routines(call.query)); });
   add("dbms.functions",
       {{"name", "STRING"},
        {"signature", "STRING"},
        {"category", "STRING"},
        {"description", "STRING"},
        {"aggregating", "BOOLEAN"}},
-      "All functions.", [self](const ProcedureCall&) { return list_functions(*self); });
+      "All functions.", [](const ProcedureCall& call) { return list_functions(*callable_routines(call.query)); });
   add("dbms.components", {{"name", "STRING"}, {"versions", "LIST<STRING>"}, {"edition", "STRING"}},
       "The server's components and their versions.", components);
   add("db.info", {{"id", "STRING"}, {"name", "STRING"}, {"creationDate", "STRING"}}, "Information about the database.",

@@ -42,6 +42,7 @@ class Effects {
   }
 
   constexpr void add(Effects more) { bits_ |= more.bits_; }
+  constexpr bool empty() const { return bits_ == 0; }
   constexpr bool has(Effect effect) const { return (bits_ & bit(effect)) != 0; }
   constexpr bool has_any(Effects these) const { return (bits_ & these.bits_) != 0; }
   // Whether this set is a non-empty subset of `these`.

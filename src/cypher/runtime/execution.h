@@ -29,6 +29,8 @@
 
 namespace graft::graph {
 class AccessRights;
+struct DeletedEntities;
+struct DeletedEntity;
 class MadeEntities;
 }  // namespace graft::graph
 
@@ -191,6 +193,7 @@ struct StateBetweenRuns {
 
 struct ExecutionOptions : ExecutionLimits, ExecutionServices, StateBetweenRuns {
   std::vector<std::pair<std::string, graph::Value>> parameters;
+  const graph::DeletedEntities* deleted_entities = nullptr;  // among the parameters of a trigger; null: none
   std::string database = "neo4j";
   std::string moment;  // of the database's past that the view shows (moment_text.h); empty: the present
   ProcedureContext procedure_context;

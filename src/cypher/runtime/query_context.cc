@@ -7,6 +7,7 @@
 
 #include "base/mutex.h"
 #include "env/memory_shortage.h"
+#include "graph/history/deleted_entities.h"
 #include "graph/read/lost_pin.h"
 #include "graph/value/id_set.h"
 
@@ -198,6 +199,11 @@ void QueryContext::mark_deleted_relationship(graph::RelationshipId id, graph::Ty
   if (deleted_ == nullptr) deleted_ = std::make_unique<Deleted>();
   deleted_->relationships.insert(id);
   deleted_->types[id >> graph::kSlotBits] = type;
+}
+
+const graph::DeletedEntity* QueryContext::find_last_state(graph::EntityKind kind, uint64_t id) const {
+  const auto found = options_.deleted_entities->by_id.find({kind, id});
+  return found == options_.deleted_entities->by_id.end() ? nullptr : &found->second;
 }
 
 bool QueryContext::is_deleted_node(graph::NodeId id) const {

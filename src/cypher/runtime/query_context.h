@@ -148,7 +148,11 @@ class QueryContext {
   void mark_deleted_node(graph::NodeId id);
   void mark_deleted_relationship(graph::RelationshipId id, graph::TypeId type);
   void forget_deleted();  // their transaction has ended
-  bool has_deleted() const { return deleted_ != nullptr; }
+  bool has_deleted() const { return deleted_ != nullptr || options_.deleted_entities != nullptr; }
+  // A deleted entity that a trigger may still read; null for any other entity.
+  const graph::DeletedEntity* last_state_of(graph::EntityKind kind, uint64_t id) const {
+    return options_.deleted_entities == nullptr ? nullptr : find_last_state(kind, id);
+  }
   bool is_deleted_node(graph::NodeId id) const;
   bool is_deleted_relationship(graph::RelationshipId id) const;
   graph::TypeId deleted_relationship_type(graph::RelationshipId id) const;  // kNoToken: it was not deleted
@@ -158,6 +162,7 @@ class QueryContext {
   static constexpr size_t kLongValue = 4096;
   struct Deleted;
   struct Stoppable;
+  const graph::DeletedEntity* find_last_state(graph::EntityKind kind, uint64_t id) const;
   void read_long(size_t bytes);
   [[noreturn]] void throw_timeout() const;
   [[noreturn]] static const graph::GraphView& no_view();

@@ -18,6 +18,19 @@ TypeMask mask_of_type(std::string_view type) {
   return mask == kMapMask ? kMapMask | kNodeMask | kRelationshipMask : mask;
 }
 
+// Returns nullopt if the name is computed.
+std::optional<UsedDatabase> database_argument(const ProcedureInfo& info, size_t input,
+                                              const CallProcedureClause& call) {
+  const Expr* argument = input < call.arguments.size() ? call.arguments[input] : nullptr;
+  if (argument != nullptr && argument->kind == ExprKind::kParameter)
+    return UsedDatabase{.name = argument->name, .is_parameter = true, .leading = true};
+  if (argument != nullptr && argument->kind != ExprKind::kLiteral) return std::nullopt;
+  const graph::Value name =
+      argument != nullptr ? argument->literal : info.inputs[input].default_value.value_or(graph::Value());
+  if (name.type() != graph::ValueType::kString) return std::nullopt;
+  return UsedDatabase{.name = std::string(name.as_string()), .leading = true};
+}
+
 }  // namespace
 
 void Analyzer::call_arguments(CallProcedureClause* c, const ProcedureInfo& info, const Scope& scope, bool standalone) {
@@ -57,7 +70,9 @@ void Analyzer::call_arguments(CallProcedureClause* c, const ProcedureInfo& info,
 }
 
 void Analyzer::note_effects(const ProcedureInfo& info, const CallProcedureClause& c) {
-  out_.effects.add(info.effects);
+  (info.database_input ? out_.addressed_effects : out_.effects).add(info.effects);
+  if (info.database_input && !out_.addressed_database)
+    out_.addressed_database = database_argument(info, *info.database_input, c);
   out_.calls_server |= info.server_side;
   if (!info.effects.has(Effect::kSearchesText)) return;
   GRAFT_CHECK(!c.arguments.empty());

@@ -429,7 +429,7 @@ Type Analyzer::function(Expr* e, const Scope& scope, const Context& context) {
   e->function = procedures_.overload(e->function, e->children.size());
   const FunctionInfo& f = *e->function;
   if (f.reaches_graph()) out_.effects.add({Effect::kReadsGraph});
-  if (f.call == nullptr && !f.aggregating) fail("Invalid call of '" + f.name + "'. " + f.description, e->position);
+  if (!f.is_scalar() && !f.aggregating) fail("Invalid call of '" + f.name + "'. " + f.description, e->position);
   const int count = static_cast<int>(e->children.size());
   if (count < f.min_args || (f.max_args >= 0 && count > f.max_args)) {
     fail(std::string(count < f.min_args ? "Insufficient" : "Too many") + " parameters for function '" + f.name +

@@ -22,6 +22,8 @@ Analysis Analyzer::run(Statement* statement) {
         parts.size() == 1 && parts[0]->clauses.size() == 1 && parts[0]->clauses[0]->kind == ClauseKind::kCallProcedure;
     query(statement->query, Scope{}, QueryRole::kStatement);
   }
+  if (out_.addressed_database && out_.effects.empty()) statement->used_databases = {*out_.addressed_database};
+  out_.effects.add(out_.addressed_effects);
   return std::move(out_);
 }
 

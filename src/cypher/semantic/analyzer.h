@@ -26,6 +26,9 @@ struct Analysis {
   bool calls_server = false;     // the statement calls a server_side procedure
   Effects effects;
   std::vector<GivenName> searched_indexes;  // see Effect::kSearchesText; without names that are computed
+  // The calls of procedures with a database_input: their effects, and the database that the first call names.
+  Effects addressed_effects;
+  std::optional<UsedDatabase> addressed_database;
 };
 
 // Throws QueryError: kSyntax with the position, or kProcedureNotFound.

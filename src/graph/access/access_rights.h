@@ -46,6 +46,9 @@ class AccessRights {
   bool unlimited() const { return unlimited_; }
   // Is granted what the role admin is, whatever is denied.
   bool is_administrator() const;
+  bool administers_database() const {
+    return unlimited_ || is_administrator() || allows(PrivilegeAction::kAllOnDatabase);
+  }
   // An administrator from whom no denial hides data, users or roles, in any database.
   bool may_read_everything() const;
   bool is_denied_writes_in(std::string_view database) const;  // any change of nodes or relationships

@@ -1,6 +1,7 @@
 #include "graph/catalog/catalog_codec.h"
 
 #include "graph/catalog/catalog_data.h"
+#include "graph/catalog/stored_statement.h"
 #include "graph/pages/layout.h"
 
 namespace graft::graph {
@@ -153,6 +154,7 @@ std::string CatalogData::encode() const {
   for (const ConstraintDefinition& c : constraints_) encode_constraint(c, &w);
   w.varint(schemas_.size());
   for (const LabelSchema& s : schemas_) encode_schema(s, &w);
+  for (const StoredStatementPtr& statement : stored_) encode_stored_statement(*statement, &w);
   return out;
 }
 
@@ -166,7 +168,8 @@ Result<std::shared_ptr<CatalogData>> CatalogData::decode(std::string_view bytes)
   for (uint64_t n = in.varint(); n > 0 && in.ok(); --n) catalog->indexes_.push_back(decode_index(&in));
   for (uint64_t n = in.varint(); n > 0 && in.ok(); --n) catalog->constraints_.push_back(decode_constraint(&in));
   for (uint64_t n = in.varint(); n > 0 && in.ok(); --n) catalog->schemas_.push_back(decode_schema(&in));
-  if (!in.ok() || !in.done()) return Error{ErrorCode::kCorruption, "catalog: malformed"};
+  while (in.ok() && !in.done()) catalog->stored_.push_back(decode_stored_statement(&in));
+  if (!in.ok()) return Error{ErrorCode::kCorruption, "catalog: malformed"};
   return catalog;
 }
 

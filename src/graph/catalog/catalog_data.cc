@@ -65,6 +65,7 @@ CatalogData::CatalogData(const CatalogData& o)
       indexes_(o.indexes_),
       constraints_(o.constraints_),
       schemas_(o.schemas_),
+      stored_(o.stored_),
       revision_(o.revision_) {}
 
 CatalogData::~CatalogData() { delete lookup_.load(); }
@@ -121,7 +122,7 @@ std::vector<const IndexDefinition*> CatalogData::indexes_on(EntityKind entity,
 
 bool CatalogData::empty() const {
   return labels_.by_name().empty() && types_.by_name().empty() && keys_.by_name().empty() && indexes_.empty() &&
-         constraints_.empty() && schemas_.empty();
+         constraints_.empty() && schemas_.empty() && stored_.empty();
 }
 
 Sum128 CatalogData::hash() const {

@@ -17,6 +17,7 @@
 namespace graft::graph {
 
 class SchemaLookup;
+struct StoredStatement;
 
 // Names of one kind with their numbers. Numbers may have gaps (they are assigned outside the versions).
 class TokenTable {
@@ -69,6 +70,8 @@ class CatalogData final : public Catalog {
   const TokenTable& type_tokens() const { return types_; }
   const TokenTable& key_tokens() const { return keys_; }
   const std::vector<LabelSchema>& schemas() const { return schemas_; }
+  using StoredStatements = std::vector<std::shared_ptr<const StoredStatement>>;
+  const StoredStatements& stored_statements() const { return stored_; }  // sorted by kind and name
   const IndexDefinition* index(IndexId id) const;
   const ConstraintDefinition* constraint(std::string_view name) const;
   // Valid until an index, constraint or schema is edited. Any thread.
@@ -88,6 +91,10 @@ class CatalogData final : public Catalog {
   TokenTable& edit_keys() {
     touch();
     return keys_;
+  }
+  StoredStatements& edit_stored_statements() {
+    touch();
+    return stored_;
   }
   // Finish the change before the next look-up.
   std::vector<IndexDefinition>& edit_indexes() {
@@ -121,6 +128,7 @@ class CatalogData final : public Catalog {
   std::vector<IndexDefinition> indexes_;
   std::vector<ConstraintDefinition> constraints_;
   std::vector<LabelSchema> schemas_;
+  StoredStatements stored_;
   mutable std::atomic<const SchemaLookup*> lookup_{nullptr};  // owned; made at the first use
   uint64_t revision_ = next_revision();
   mutable Mutex hash_mutex_;

@@ -25,6 +25,9 @@ using ReceiptId = std::array<char, 16>;  // a digest of the user and the key
 inline constexpr size_t kMaxReceiptBytes = 32 << 10;
 
 struct Receipt {
+  // The time of a receipt that never expires, and that holds the progress of a stored statement instead of answers.
+  static constexpr uint64_t kPermanent = UINT64_MAX;
+
   ReceiptId id{};
   uint64_t time_ms = 0;  // since 1970
   std::string content;   // defined by the server; never empty, and at most kMaxReceiptBytes

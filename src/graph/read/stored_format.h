@@ -39,6 +39,7 @@ inline constexpr uint8_t kFormatWithSearchTerms = 5;
 inline constexpr uint8_t kFormatWithDateTimeWords = 5;
 inline constexpr uint8_t kFormatWithBytesAsLists = 5;
 inline constexpr uint8_t kFormatWithLuceneTerms = 5;
+inline constexpr uint8_t kFormatWithStoredStatements = 6;
 
 // A graph that has never belonged to a cluster, such as one being imported, has no older programs to wait for.
 inline uint8_t writable_format(const GraphView& view) {

@@ -89,6 +89,8 @@ Change ChangeReader::read(ChangeKind kind) {
       return receipt;
     }
     case ChangeKind::kDropReceipt: return change::DropReceipt{receipt_id()};
+    case ChangeKind::kPutStoredStatement: return change::PutStoredStatement{decode_stored_statement(&in_)};
+    case ChangeKind::kDropStoredStatement: return change::DropStoredStatement{decode_stored_statement(&in_)};
     case ChangeKind::kStagePart:
     case ChangeKind::kApplyStaged:
     case ChangeKind::kDropStaged: return read_staged_change(kind);

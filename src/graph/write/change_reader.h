@@ -12,6 +12,7 @@
 
 #include "base/codec.h"
 #include "graph/catalog/catalog.h"
+#include "graph/catalog/stored_statement.h"
 #include "graph/history/event.h"
 #include "graph/history/history_writer.h"
 #include "graph/pages/receipt_table.h"
@@ -51,6 +52,8 @@ enum class ChangeKind : uint8_t {
   kTrimHistory,
   kAddReceipt,  // this and the next: from format 4 on
   kDropReceipt,
+  kPutStoredStatement,  // this and the next: from format 6 on
+  kDropStoredStatement,
   kStagePart = 32,
   kApplyStaged,
   kDropStaged,  // see staged_changes.h
@@ -90,6 +93,8 @@ struct SystemRecord { std::string_view key, value; };
 struct TrimHistory { bool purge; };
 struct AddReceipt { ReceiptId id; uint64_t time_ms; std::string_view content; };
 struct DropReceipt { ReceiptId id; };
+struct PutStoredStatement { StoredStatementPtr statement; };
+struct DropStoredStatement { StoredStatementPtr statement; };
 struct StagePart { StagedId id; uint64_t part; std::string_view bytes; };
 struct ApplyStaged { StagedChanges staged; };
 struct DropStaged { StagedId from, to; };
@@ -107,7 +112,8 @@ using Change =
                  change::RebuildIndex, change::CreateConstraint, change::DropConstraint, change::PutSchema,
                  change::DropSchema, change::RuleChecked, change::DropAll, change::SystemRecord, change::TrimHistory,
                  change::AddReceipt, change::DropReceipt, change::StagePart, change::ApplyStaged, change::DropStaged,
-                 change::CopyGraph, change::ExchangeGraph, change::KeepGraph, change::InShadow, RecordPart>;
+                 change::CopyGraph, change::ExchangeGraph, change::KeepGraph, change::InShadow, RecordPart,
+                 change::PutStoredStatement, change::DropStoredStatement>;
 
 template <class... Kinds>
 bool is_one_of(const Change& change) {

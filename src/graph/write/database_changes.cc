@@ -80,6 +80,7 @@ void erase_alias(GraphMutations& transaction, std::string_view alias) {
 bool holds_anything(const GraphView& graph) {
   const CatalogData& catalog = graph.catalog_data();
   return graph.meta().node_count != 0 || !catalog.constraints().empty() || !catalog.schemas().empty() ||
+         !catalog.stored_statements().empty() ||
          std::ranges::any_of(catalog.indexes(), [](const auto& index) { return index.kind != IndexKind::kLookup; });
 }
 

@@ -82,7 +82,10 @@ Result<uint64_t> copy_phase(const GraphView& source, CopyPosition* at, GraphTran
     case kLabels: return copy_names(catalog.label_tokens(), NameKind::kLabel, at->next, target);
     case kTypes: return copy_names(catalog.type_tokens(), NameKind::kType, at->next, target);
     case kKeys: return copy_names(catalog.key_tokens(), NameKind::kPropertyKey, at->next, target);
-    case kIndexes: GRAFT_TRY(copy_indexes(catalog, target)); return kNoId;
+    case kIndexes:
+      for (const auto& statement : catalog.stored_statements()) target.restore_stored_statement(statement);
+      GRAFT_TRY(copy_indexes(catalog, target));
+      return kNoId;
     case kNodes: return copy_entities(source, EntityKind::kNode, at->next, target);
     case kRelationships: return copy_entities(source, EntityKind::kRelationship, at->next, target);
     case kReceipts: return copy_receipts(source, &at->last_receipt, target, filter);

@@ -19,7 +19,7 @@ struct CopyPosition {
     kLabels,
     kTypes,
     kKeys,
-    kIndexes,  // indexes and constraints
+    kIndexes,  // indexes, constraints and stored statements
     kNodes,
     kRelationships,
     kReceipts,

@@ -10,6 +10,7 @@
 #include "graph/write/database_changes.h"
 #include "graph/write/expiry.h"
 #include "graph/write/mutations.h"
+#include "graph/write/stored_progress.h"
 
 namespace graft::graph {
 
@@ -93,6 +94,7 @@ Status restore_snapshot(GraphMutations& transaction, const KeptGraph& snapshot, 
   GRAFT_TRY_ASSIGN(const DatabaseNo replaced, changes.new_number());
   GRAFT_TRY(transaction.copy_graph(snapshot.number, replaced));
   GRAFT_TRY(transaction.exchange_graph(replaced, GraphExchange::kRestore));
+  GRAFT_TRY(pause_background_statements(transaction));
   if (expires_ms) {
     changes.put_dropped(replaced, *database, dropping, *expires_ms);
   } else {

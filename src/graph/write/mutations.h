@@ -11,6 +11,7 @@
 #include "env/memory_pool.h"
 #include "env/scratch_memory.h"
 #include "graph/catalog/catalog.h"
+#include "graph/pages/receipt_table.h"
 #include "graph/read/view.h"
 #include "graph/write/graph_exchange.h"
 
@@ -19,6 +20,7 @@ namespace graft::graph {
 class ReadAccess;
 class WriteSet;
 struct Dropping;
+struct StoredStatement;
 enum class NameKind : uint8_t;
 
 struct WriteCounters {  // the update statistics that Bolt's SUCCESS message reports
@@ -30,7 +32,9 @@ struct WriteCounters {  // the update statistics that Bolt's SUCCESS message rep
   // For admission, not for clients: the removals among properties_set, the size of new names and rules, new receipts,
   // and replacements of the whole graph.
   uint64_t properties_removed = 0, catalog_bytes = 0, receipts_added = 0, graphs_replaced = 0;
-  // Sums and differences of the statistics; the five fields above are left out.
+  // Set if triggers have run. As in Neo4j, the client is told only of its own changes.
+  std::shared_ptr<const WriteCounters> before_triggers;
+  // Sums and differences of the statistics; the six fields above are left out.
   WriteCounters& operator+=(const WriteCounters& more);
   friend WriteCounters operator-(const WriteCounters& now, const WriteCounters& before);
   bool contains_updates() const;
@@ -110,12 +114,26 @@ class GraphMutations {
   bool has_changed_graph() const;                              // changes to system records and other roots do not count
   void read_whole_graph();  // makes every concurrent write to the database a conflict
 
+  // Receipts (pages/receipt_table.h). They go with the graph in drop_all and drop_entities.
+  std::optional<Receipt> receipt(const ReceiptId& id) const;
+  Status add_receipt(Receipt receipt);  // needs kFormatWithReceipts. Error: receipt_conflict()
+  void drop_receipt(const ReceiptId& id);
+
+  // Stored statements (catalog/stored_statement.h). The caller checks privileges. A statement replaces the one of the
+  // same kind and name. Errors: the format is too old, or the database has too many statements.
+  Status put_stored_statement(const StoredStatement& statement);
+  void restore_stored_statement(const std::shared_ptr<const StoredStatement>& statement);  // for a copy
+  void drop_stored_statement(const std::shared_ptr<const StoredStatement>& statement);     // with its progress
+  bool awaits_triggers() const;  // whether triggers have to run before these changes may commit
+
   void set_system_record(std::string_view key, std::string_view value);  // empty value removes
   // Makes the commit trim the history to its retention limits, even without other changes. `purge` drops all records.
   void trim_history(bool purge);
 
   // End of a statement / transaction: deferred checks (dangling relationships, existence constraints).
   Status check_constraints();
+  // The same at the end of a client's work. Leaves the checks to the commit if a trigger may still complete the data.
+  Status check_before_triggers();
 
   // rollback_to() undoes all changes since a savepoint, including the change set and counters. Savepoints nest.
   using Savepoint = size_t;

@@ -51,6 +51,7 @@ bool WriteCounters::contains_updates() const {
   none.catalog_bytes = catalog_bytes;
   none.receipts_added = receipts_added;
   none.graphs_replaced = graphs_replaced;
+  none.before_triggers = before_triggers;
   return !(*this == none);
 }
 

@@ -21,6 +21,7 @@ namespace graft::graph {
 class AccessRights;
 class ChangeTargets;
 class ReadSet;
+struct Event;
 struct GivenIds;
 
 // The encoded, versioned bytes that Raft replicates; the log adds the checksum.
@@ -37,6 +38,7 @@ class GraphTransaction final : public GraphMutations {
   // that may not be created yields kNoToken, and the next operation fails. Null: the cluster, or an unrestricted user.
   // The user stays set after the statement, because the errors of the commit must not reveal hidden data either.
   void act_for(std::shared_ptr<const AccessRights> rights);
+  const std::shared_ptr<const AccessRights>& rights() const;
 
   // Background builds. Processes the next max_entities entities; the last slice makes the index kOnline. If the index
   // cannot be built it becomes kFailed, or is removed with its constraint: *failure says why. The same on every
@@ -53,10 +55,10 @@ class GraphTransaction final : public GraphMutations {
   Status finish_check(const SchemaTask& task);  // ends validation
   Status drop_checked(const SchemaTask& task);  // removes the constraint or schema, and its index
 
-  // Receipts (pages/receipt_table.h). They go with the graph in drop_all and drop_entities.
-  std::optional<Receipt> receipt(const ReceiptId& id) const;
-  Status add_receipt(Receipt receipt);  // needs kFormatWithReceipts. Error: receipt_conflict()
-  void drop_receipt(const ReceiptId& id);
+  // For triggers. Visits the net changes so far, with Enrichment::kDiff, until `visit` returns false. Fails with
+  // too_large_for_triggers() if the encoded events need more than max_bytes of memory.
+  Status for_each_event(uint64_t max_bytes, absl::FunctionRef<bool(const Event&)> visit);
+  void begin_triggers();  // sets WriteCounters::before_triggers
 
   ChangeSetBytes change_set() const;  // so far, without a header; empty if nothing changed
   // Of everything since construction, including what was rolled back.
@@ -113,6 +115,7 @@ class GraphTransaction final : public GraphMutations {
   std::unique_ptr<storage::Fork> release_fork();
 };
 
+Error too_large_for_triggers();
 Error receipt_conflict();  // kConflict: its id is taken
 
 // 128-bit sums that each version carries; independent of page layout.

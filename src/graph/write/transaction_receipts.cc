@@ -16,7 +16,7 @@ Status GraphMutations::State::add_receipt(Receipt receipt) {
     w.varint(receipt.time_ms);
     w.bytes(receipt.content);
   });
-  ++counters.receipts_added;
+  if (receipt.time_ms != Receipt::kPermanent) ++counters.receipts_added;
   if (recording) remember(UndoRecord::Kind::kAddedReceipt, std::make_shared<Receipt>(std::move(receipt)));
   return {};
 }
@@ -29,17 +29,17 @@ void GraphMutations::State::drop_receipt(const ReceiptId& id) {
   if (recording) remember(UndoRecord::Kind::kDroppedReceipt, std::make_shared<Receipt>(*std::move(receipt)));
 }
 
-std::optional<Receipt> GraphTransaction::receipt(const ReceiptId& id) const {
+std::optional<Receipt> GraphMutations::receipt(const ReceiptId& id) const {
   if (state_->reads() != nullptr) state_->reads()->read_receipt({id.data(), id.size()});
   return ReceiptReader(state_->writer.reader(), state_->writer.meta()).find(id);
 }
 
-Status GraphTransaction::add_receipt(Receipt receipt) {
+Status GraphMutations::add_receipt(Receipt receipt) {
   GRAFT_CHECK(state_->writer.may_write(kFormatWithReceipts));
   return state_->add_receipt(std::move(receipt));
 }
 
-void GraphTransaction::drop_receipt(const ReceiptId& id) { state_->drop_receipt(id); }
+void GraphMutations::drop_receipt(const ReceiptId& id) { state_->drop_receipt(id); }
 
 Error receipt_conflict() {
   return {ErrorCode::kConflict,

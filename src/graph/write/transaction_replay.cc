@@ -89,6 +89,11 @@ struct GraphMutations::State::Replayer {
     s.drop_receipt(c.id);
     return {};
   }
+  Status operator()(const change::PutStoredStatement& c) const { return s.put_stored_statement(c.statement); }
+  Status operator()(const change::DropStoredStatement& c) const {
+    s.change_stored_statement(c.statement, true);
+    return {};
+  }
   Status operator()(const change::CopyGraph& c) const { return s.copy_graph(c); }
   Status operator()(const change::ExchangeGraph& c) const { return s.exchange_graph(c); }
   Status operator()(const change::KeepGraph& c) const { return s.keep_graph(c); }

@@ -448,12 +448,14 @@ Status GraphMutations::alter_label_schema(LabelSchema schema) {
 
 Status GraphMutations::drop_all(const Dropping* dropping) {
   if (state_->rights != nullptr) GRAFT_TRY(state_->may_delete_all(true));
+  GRAFT_TRY(state_->check_drop_bypasses_no_trigger());
   GRAFT_TRY(state_->keep_before_drop(dropping));
   return state_->drop_graph(true);
 }
 
 Status GraphMutations::drop_entities(const Dropping* dropping) {
   if (state_->rights != nullptr) GRAFT_TRY(state_->may_delete_all(false));
+  GRAFT_TRY(state_->check_drop_bypasses_no_trigger());
   GRAFT_TRY(state_->keep_before_drop(dropping));
   return state_->drop_graph(false);
 }

@@ -221,6 +221,11 @@ struct GraphMutations::State {  // many methods: each kind of change is checked,
   void spill_changes();
   void truncate_changes(size_t bytes);
 
+  // transaction_stored.cc
+  Status put_stored_statement(const std::shared_ptr<const StoredStatement>& statement);
+  void change_stored_statement(const std::shared_ptr<const StoredStatement>& statement, bool drops);
+  Status check_drop_bypasses_no_trigger() const;
+
   // transaction_receipts.cc
   Status add_receipt(Receipt receipt);
   void drop_receipt(const ReceiptId& id);

@@ -35,6 +35,8 @@ class ClientWork {
              AppliedWaiters& waiters, SchemaBuilder& schema_builder, Consensus& consensus, FlowControl& flow,
              const raft::LogFile& log, const env::Clock& clock, env::RoleHandle worker, prometheus::Registry& metrics);
 
+  void set_commit_hook(std::shared_ptr<CommitHook> hook) { hook_ = std::move(hook); }  // before the first write
+
   ReadVersion applied() const;
   void read(ReadRequest request, std::function<void(Result<ReadVersion>)> done);
   void autocommit(std::shared_ptr<ClientWrite> write, CommitCallback done);
@@ -77,6 +79,7 @@ class ClientWork {
   const raft::LogFile& log_;
   const env::Clock& clock_;
   env::RoleHandle worker_;
+  std::shared_ptr<CommitHook> hook_;
   RouteCounters routes_;
   const std::shared_ptr<Reservations> reservations_;
   std::atomic<uint64_t> large_commits_{0};

@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "graph/write/erasures.h"
+#include "graph/write/stored_progress.h"
 #include "replication/commit/write_limits.h"
 
 namespace graft::replication {
@@ -19,7 +20,8 @@ Error rewrite_overtaken(const std::string& by) {
 // Erases a receipt's stored results. The key still prevents a second commit, and readers treat content of an unknown
 // format as results that were not kept.
 bool without_answer(graph::Receipt* receipt) {
-  receipt->content.assign(1, '\0');
+  if (receipt->time_ms == graph::Receipt::kPermanent) graph::erase_progress_error(receipt);
+  else receipt->content.assign(1, '\0');
   return true;
 }
 
@@ -42,6 +44,8 @@ Result<std::string> changes_for_shadow(std::string_view change_set) {
       case kSetRelationshipProperty:
       case kAddLabel:
       case kRemoveLabel:
+      case kPutStoredStatement:
+      case kDropStoredStatement:
       case kAddReceipt:
       case kDropReceipt: changes += reader.encoded(); break;
       case kSystemRecord:

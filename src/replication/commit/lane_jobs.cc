@@ -98,7 +98,7 @@ void ForkTransaction::set_idle(bool idle) {
 Status ForkTransaction::run(ClientWrite& write) {
   GRAFT_TRY(write.run(*transaction_, ClientWrite::Budget::kWorker));
   author = write.author();
-  return transaction_->check_constraints();
+  return transaction_->check_before_triggers();
 }
 
 Status ForkTransaction::replay_on(graph::GraphTransaction& head, std::string_view change_set) {
@@ -107,8 +107,11 @@ Status ForkTransaction::replay_on(graph::GraphTransaction& head, std::string_vie
 }
 
 Result<LaneJob::Next> RunJob::run(graph::GraphTransaction& transaction, const Chain::Batch&, const RecentWrites&) {
-  GRAFT_TRY_ASSIGN(const ClientWrite::Outcome outcome, write_->run(transaction, ClientWrite::Budget::kLane));
+  GRAFT_TRY_ASSIGN(ClientWrite::Outcome outcome, write_->run(transaction, ClientWrite::Budget::kLane));
   author = write_->author();
+  if (outcome == ClientWrite::Outcome::kDone && hook != nullptr && transaction.awaits_triggers()) {
+    GRAFT_TRY_ASSIGN(outcome, hook->before_commit(transaction, ClientWrite::Budget::kLane, author, {}));
+  }
   if (outcome == ClientWrite::Outcome::kDone && transaction.change_bytes() <= max_bytes_) return Next::kFinish;
   hand_on_();
   return Next::kHandedOn;

@@ -96,6 +96,8 @@ class RunJob final : public LaneJob {
   Requester requester() const override { return write_->requester(); }
   void finish(const Result<raft::LogIndex>& result) override { done_(result, counters); }
 
+  CommitHook* hook = nullptr;  // null: no triggers run
+
  private:
   const std::shared_ptr<ClientWrite> write_;
   const size_t max_bytes_;

@@ -86,6 +86,17 @@ class ClientWrite {
   virtual void post_run(env::TaskRunner& workers, env::Task run) { workers.post(std::move(run)); }
 };
 
+// Runs the triggers of a client's write, on every route and in every rerun, before the constraints are checked.
+class CommitHook {
+ public:
+  virtual ~CommitHook() = default;
+  // Called if the transaction awaits_triggers(). The result is treated like that of ClientWrite::run.
+  virtual Result<ClientWrite::Outcome> before_commit(graph::GraphTransaction& transaction, ClientWrite::Budget budget,
+                                                     const Author& author, const Requester& requester) = 0;
+  // Runs the task on a worker, in the database's turn.
+  virtual void post(graph::DatabaseNo database, env::Task task) = 0;
+};
+
 struct CommitOutcome {
   Position position;  // of the commit, or of the version read when nothing was written
   graph::WriteCounters counters;

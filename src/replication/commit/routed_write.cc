@@ -85,6 +85,7 @@ class ClientWork::RoutedWrite : public std::enable_shared_from_this<RoutedWrite>
         write_, work_.limits_.large_bytes, [self = shared_from_this()] { self->run(WriteRoute::kWorker); }, on_end());
     job->reservation = reservation_;
     job->undrops = undrops_;
+    job->hook = work_.hook_.get();
     work_.lane_.submit(std::move(job));
   }
 
@@ -92,6 +93,30 @@ class ClientWork::RoutedWrite : public std::enable_shared_from_this<RoutedWrite>
     reservation_ = fork->reservation();
     reservation_->set_idle(false);
     if (fork->pipeline) pipeline_ = fork->pipeline;
+    if (work_.hook_ == nullptr || !fork->graph().awaits_triggers()) return choose_commit_route(std::move(fork));
+    work_.hook_->post(database_, work_.worker_.guarded([self = shared_from_this(), fork = std::move(fork)]() mutable {
+      self->run_triggers(std::move(fork));
+    }));
+  }
+
+ private:
+  void run_triggers(std::unique_ptr<ForkTransaction> fork) {
+    const auto ran =
+        work_.hook_->before_commit(fork->graph(), ClientWrite::Budget::kWorker, fork->author, fork->requester);
+    const Status checked = ran.ok() ? fork->graph().check_constraints() : Status(ran.error());
+    checked.ok() ? choose_commit_route(std::move(fork)) : finish_without_commit(*fork, checked);
+  }
+
+  // The outcome depends on the data that the fork has read, and a deposed leader's data may be stale.
+  void finish_without_commit(ForkTransaction& fork, const Status& outcome) {
+    fork.withdraw();
+    work_.confirm(fork, [self = shared_from_this(), outcome](const Result<Position>& position) {
+      if (!position.ok()) return self->finish(leadership_lost_in_statement());
+      outcome.ok() ? self->finish(CommitOutcome{*position, {}}) : self->finish(outcome.error());
+    });
+  }
+
+  void choose_commit_route(std::unique_ptr<ForkTransaction> fork) {
     Result<std::string> change_set = change_set_of(*fork);
     if (!change_set.ok()) return finish(change_set.error());
     progress_.route = WriteRoute::kWorker;
@@ -105,7 +130,6 @@ class ClientWork::RoutedWrite : public std::enable_shared_from_this<RoutedWrite>
     claim();
   }
 
- private:
   std::optional<WriteRoute> next() const {
     return next_route(progress_, work_.limits_.large_bytes, work_.board_.format() >= kFormatWithParts);
   }
@@ -205,11 +229,7 @@ class ClientWork::RoutedWrite : public std::enable_shared_from_this<RoutedWrite>
     fork.requester = write_->requester();
     const Status ran = fork.run(*write_);
     if (ran.ok() && fork.graph().has_changes()) return commit(std::move(forked).value());
-    fork.withdraw();
-    work_.confirm(fork, [self = shared_from_this(), ran](const Result<Position>& position) {
-      if (!position.ok()) return self->finish(leadership_lost_in_statement());
-      ran.ok() ? self->finish(CommitOutcome{*position, {}}) : self->finish(ran.error());
-    });
+    finish_without_commit(fork, ran);
   }
 
   // Saves sending a large transaction that the lane would refuse in the end. A huge one is judged by its size too,
@@ -255,7 +275,8 @@ class ClientWork::RoutedWrite : public std::enable_shared_from_this<RoutedWrite>
 
   JobCallback on_end() {
     return [self = shared_from_this()](const Result<raft::LogIndex>& index, const graph::WriteCounters& counters) {
-      index.ok() ? self->committed(*index, counters) : self->failed(index.error());
+      if (!index.ok()) return self->failed(index.error());
+      self->committed(*index, counters.before_triggers != nullptr ? *counters.before_triggers : counters);
     };
   }
 

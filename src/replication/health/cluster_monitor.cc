@@ -134,6 +134,7 @@ void ClusterMonitor::report_self(const ReplicaStatus& status) {
     health = Health::kFilling;
     reason = "it receives a snapshot";
   }
+  if (health == Health::kUp && reason.empty()) reason = options_.warning();
   if (health != self_report_.health && (status.state == ReplicaState::kFailed || health == Health::kHealing))
     record(event(event_kind::kFailed, options_.self, "stopped serving", reason));
   self_report_ = {health,       status.raft.term,   self_report_.history_checksum, std::move(reason), status.leader,

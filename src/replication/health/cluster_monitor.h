@@ -27,8 +27,9 @@ class ClusterMonitor {
     env::Duration election_timeout{0};
     std::string directory;
     std::shared_ptr<Quarantine> quarantine;
-    std::string cluster_id;         // empty: not known yet
-    std::function<bool()> filling;  // whether a snapshot is being received
+    std::string cluster_id;                // empty: not known yet
+    std::function<bool()> filling;         // whether a snapshot is being received
+    std::function<std::string()> warning;  // of a member that is up; may return an empty text
   };
   // Reads the files of the history and the quarantine. Any thread.
   ClusterMonitor(Options options, StatusBoard& board, const PeerDirectory& directory, env::FileSystem& fs,

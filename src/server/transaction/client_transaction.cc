@@ -227,7 +227,7 @@ void ClientTransaction::commit(std::function<void(Result<replication::Position>)
   auto check = [self = shared_from_this()]() -> Status {
     self->results_.clear();
     if (self->keyed_) GRAFT_TRY(self->add_receipt());
-    return self->graph_->writer->graph().check_constraints();
+    return self->graph_->writer->graph().check_before_triggers();
   };
   flow_.on_worker(nullptr, std::move(check), [self = shared_from_this(), done = std::move(done)](const Status& status) {
     if (!status.ok() || !self->graph_->writer->graph().has_changes()) {

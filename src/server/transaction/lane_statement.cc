@@ -143,7 +143,7 @@ Result<replication::ClientWrite::Outcome> LaneStatement::drain(cypher::Execution
       }));
   }
   if (prepared_->mode() == cypher::QueryMode::kProfile) profile_ = execution.profile();
-  GRAFT_TRY(transaction.check_constraints());
+  GRAFT_TRY(transaction.check_before_triggers());
   return Outcome::kDone;
 }
 

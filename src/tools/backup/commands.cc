@@ -15,6 +15,7 @@
 #include "env/duration_text.h"
 #include "env/posix/temporary.h"
 #include "graph/write/expiry.h"
+#include "graph/write/stored_progress.h"
 #include "replication/disk/disk_room.h"
 #include "tables/progress.h"
 #include "tools/backup/database_restore.h"
@@ -131,6 +132,12 @@ std::string cluster_choices(backup::Repository& repository, const std::vector<ba
       lines += "; only the database " + only;
   }
   return lines;
+}
+
+void print_paused_statements(const std::string& database) {
+  fmt::print(
+      "Jobs and `after` triggers are paused in {}. Resume each with apoc.periodic.resume or apoc.trigger.start.\n",
+      database);
 }
 
 void print_paused_expiry(const std::string& database) {
@@ -393,6 +400,7 @@ Status BackupCommands::restore_directory(const RestoreOptions& options) {
   if (!options.target.database.empty())
     GRAFT_TRY(database_in_backup(restored.base, builder.seed().store().applied(), options.target.database));
   GRAFT_TRY_ASSIGN(const std::vector<std::string> paused, builder.pause_expiry());
+  GRAFT_TRY_ASSIGN(const std::vector<std::string> with_statements, builder.pause_background_statements());
   GRAFT_TRY(builder.finish(false));
   fmt::print("Restored {}\n{}, {} in {}\n", restored_moment(restored.content), counted(restored.content.nodes, "node"),
              counted(restored.content.relationships, "relationship"), options.directory);
@@ -401,6 +409,7 @@ Status BackupCommands::restore_directory(const RestoreOptions& options) {
                restored.base.databases.front().name);
   }
   for (const std::string& name : paused) print_paused_expiry(name);
+  for (const std::string& name : with_statements) print_paused_statements(name);
   fmt::print("Start a server on this directory. For a cluster, first give each founder a copy of it.\n");
   return {};
 }
@@ -428,6 +437,8 @@ Status BackupCommands::restore_database(const RestoreOptions& options, const std
              counted(counts.node_count, "node"), counted(counts.relationship_count, "relationship"), name);
   if (!graph::expiry_rules(graph::GraphView(store.applied().in(source.number)).catalog_data()).empty())
     print_paused_expiry(name);
+  if (graph::has_background_statements(graph::GraphView(store.applied().in(source.number)).catalog_data()))
+    print_paused_statements(name);
   if (restore.replaced().empty() && (source.read_only || source.stopped))
     fmt::print("As in the backup, it is {}.\n", !source.stopped    ? "read-only"
                                                 : source.read_only ? "stopped and read-only"

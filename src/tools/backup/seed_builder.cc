@@ -10,6 +10,7 @@
 #include "graph/write/database_changes.h"
 #include "graph/write/expiry.h"
 #include "graph/write/kept_changes.h"
+#include "graph/write/stored_progress.h"
 #include "replication/members/member_records.h"
 
 namespace graft::tools {
@@ -83,6 +84,19 @@ Result<SeedContent> SeedBuilder::settle() {
   GRAFT_TRY(commit());
   const graph::EntityCounts counts = graph::count_all_databases(seed_->store().applied());
   return SeedContent{moment_, counts.nodes, counts.relationships, has_time_};
+}
+
+Result<std::vector<std::string>> SeedBuilder::pause_background_statements() {
+  GRAFT_TRY(commit());
+  std::vector<std::string> paused;
+  const storage::VersionRef version = seed_->store().applied();
+  for (const graph::DatabaseRecord& database : graph::all_databases(graph::GraphView(version))) {
+    if (!graph::has_background_statements(graph::GraphView(version.in(database.number)).catalog_data())) continue;
+    if (!changes_) changes_ = std::make_unique<replication::ForkWriter>(seed_->fork());
+    GRAFT_TRY(graph::pause_background_statements(changes_->in(database.number)));
+    paused.push_back(database.name);
+  }
+  return paused;
 }
 
 Result<std::vector<std::string>> SeedBuilder::pause_expiry() {

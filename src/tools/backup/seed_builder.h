@@ -32,6 +32,7 @@ class SeedBuilder {
   replication::SeedWriter& seed() { return *seed_; }
   // See graph::pause_expiry. Returns the names of those databases.
   Result<std::vector<std::string>> pause_expiry();
+  Result<std::vector<std::string>> pause_background_statements();  // likewise
   Result<SeedContent> finish(bool alone);
 
  private:

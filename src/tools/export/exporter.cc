@@ -1,6 +1,7 @@
 #include "tools/export/exporter.h"
 
 #include "tables/bad_input.h"
+#include "tools/export/stored_statements.h"
 
 namespace graft::tools {
 namespace {
@@ -26,6 +27,7 @@ Result<ExportCounts> export_database(env::FileSystem& files, const Target& targe
     return bad_input("--to: {}", problem);
   GRAFT_TRY_ASSIGN(Client client, Client::connect(target, Client::Mode::kRead));
   GRAFT_TRY_ASSIGN(const bool with_schema, may_export_schema(client));
+  warn_of_stored_statements(client);
   GRAFT_TRY(files.create_directories(options.directory));
   GRAFT_TRY_ASSIGN(auto present, files.list(options.directory));
   std::erase(present, "lost+found");

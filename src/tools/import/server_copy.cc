@@ -11,6 +11,7 @@
 #include "tables/answer_parts.h"
 #include "tables/bad_input.h"
 #include "tools/backup/database_restore.h"
+#include "tools/export/stored_statements.h"
 #include "tools/import/graph_copier.h"
 
 namespace graft::tools {
@@ -34,6 +35,7 @@ Result<Importer::Counts> copy_through(env::FileSystem& files, Client& source, co
                                       const std::function<Status(DirectorySink&)>& keep) {
   env::ThreadRunner pool("worker", env::processor_count() + 1);  // one may be waiting for the disk
   GRAFT_TRY_ASSIGN(const auto sink, make_offline_sink(files, directory, {}, pool, alias));
+  warn_of_stored_statements(source);
   GraphCopier copier(source, *sink, pool, copy.continue_on_error);
   Result<Importer::Counts> counts = copier.run();
   if (const Status kept = counts.ok() ? keep(*sink) : counts.error(); !kept.ok()) {

@@ -30,7 +30,7 @@ bool passes_filter(const ShowCommand& command, const Map& row) {
       if (f.find("TYPE") != std::string::npos) return has("TYPE");
       return true;
     }
-    case ShowKind::kFunctions: return command.filter != "USER DEFINED";
+    case ShowKind::kFunctions: return map.find("isBuiltIn")->as_boolean() != (command.filter == "USER DEFINED");
     default: return true;
   }
 }

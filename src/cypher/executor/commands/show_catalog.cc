@@ -5,6 +5,7 @@
 #include "cypher/executor/commands/show_rows.h"
 #include "cypher/functions/registry.h"
 #include "cypher/procedures/registry.h"
+#include "cypher/procedures/stored_routines.h"
 
 namespace graft::cypher {
 
@@ -33,7 +34,8 @@ Value argument(const std::string& name, const std::string& type, const std::opti
 std::vector<Map> show_procedures(QueryContext& context) {
   std::vector<Map> rows;
   if (context.options().procedures == nullptr) return rows;
-  for (const ProcedureInfo* p : context.options().procedures->all()) {
+  const auto registry = callable_routines(context);
+  for (const ProcedureInfo* p : registry->all()) {
     List inputs, outputs;
     for (const ProcedureInput& input : p->inputs)
       inputs.push_back(argument(input.name, input.type, input.default_value, true));
@@ -100,7 +102,7 @@ Map function_row(const FunctionInfo& f, std::string_view signature) {
       {"category", as_text(f.category)},
       {"description", as_text(f.description)},
       {"signature", as_text(signature)},
-      {"isBuiltIn", Value::boolean(true)},
+      {"isBuiltIn", Value::boolean(f.stored_call == nullptr)},
       {"argumentDescription", Value::list(std::move(arguments))},
       {"returnDescription", as_text(result)},
       {"aggregating", Value::boolean(f.aggregating)},
@@ -120,7 +122,8 @@ constexpr std::string_view kWithCypher5Form[] = {"date",      "datetime", "durat
 std::vector<Map> show_functions(QueryContext& context) {
   std::vector<Map> rows;
   if (context.options().procedures == nullptr) return rows;
-  for (const FunctionInfo* function : context.options().procedures->functions()) {
+  const auto registry = callable_routines(context);
+  for (const FunctionInfo* function : registry->functions()) {
     const FunctionInfo& f = *function;
     if (std::ranges::count(kWithCypher5Form, f.name) > 0) {
       const std::string& whole = f.signature;

@@ -1,0 +1,163 @@
+// apoc.trigger.*: these procedures only keep the definitions. The server runs them (server/stored).
+
+#include "apoc/stored/definitions.h"
+#include "graph/history/change_stream.h"
+#include "graph/write/database_changes.h"
+
+namespace graft::cypher::apoc {
+namespace {
+
+constexpr StoredStatement::Kind kTriggerKind = StoredStatement::Kind::kTrigger;
+
+Row trigger_row(const StoredStatement& trigger, bool installed, bool paused = false) {
+  return {Value::string(trigger.name),    Value::string(trigger.text), trigger.selector,
+          Value::map(trigger.parameters), Value::boolean(installed),   Value::boolean(paused)};
+}
+
+StoredStatement::Occasion trigger_occasion(const Value& selector) {
+  const std::string phase = selector.is_null() ? "before" : ApocConfig(selector).text("phase", "before");
+  if (phase == "before") return StoredStatement::Occasion::kBeforeCommit;
+  if (phase == "after" || phase == "afterAsync") return StoredStatement::Occasion::kAfterCommit;
+  throw_error(ErrorCode::kArgument, "The phase '" + phase + "' is not supported: use before, after or afterAsync.");
+}
+
+// An `after` trigger is a consumer of the database's change stream.
+void enable_change_stream(const ProcedureCall& call) {
+  const graph::GraphView& view = call.query.view();
+  std::optional<graph::DatabaseRecord> database = graph::database_by_number(view, view.database());
+  if (!database) throw_error(graph::dropped_database());
+  const graph::HistoryOptions history = graph::history_options(database->options);
+  if (!history.keeps_records()) {
+    throw_error(ErrorCode::kArgument,
+                "An `after` trigger reads the database's history, which is switched off: set the option `history`.");
+  }
+  if (history.capture != graph::Enrichment::kOff) return;
+  database->options.enrichment = graph::Enrichment::kDiff;
+  graph::put_database(writer_of(call), *database);
+}
+
+// A trigger that is mended or started goes on where its predecessor was. As in APOC, a stopped trigger skips commits.
+void activate_trigger(const ProcedureCall& call, StoredStatement* trigger, const StoredStatementPtr& predecessor) {
+  if (trigger->occasion == StoredStatement::Occasion::kBeforeCommit) return activate(call, trigger, {});
+  enable_change_stream(call);
+  writer_of(call).read_whole_graph();  // no commit may come between the cursor and this transaction
+  const graph::GraphView& view = call.query.view();
+  graph::StoredProgress progress = graph::read_progress(writer_of(call), *trigger);
+  const auto now_us = static_cast<uint64_t>(call.query.now() / std::chrono::microseconds(1));
+  if (predecessor == nullptr || predecessor->state == StoredStatement::State::kStopped ||
+      !graph::parse_cursor(progress.cursor, view, now_us).ok())
+    progress.cursor = graph::current_cursor(view).text();
+  activate(call, trigger, std::move(progress));
+}
+
+Row install_trigger(const ProcedureCall& call) {
+  if (call.query.view().access() != nullptr) {
+    throw_error(ErrorCode::kForbidden,
+                "A trigger sees the changes of all users, so its owner must be allowed to read the whole graph.");
+  }
+  StoredStatement trigger =
+      new_definition(call, kTriggerKind, call.arguments[0].as_string(), call.arguments[1].as_string());
+  trigger.selector = call.arguments[2];
+  trigger.occasion = trigger_occasion(trigger.selector);
+  trigger.parameters = ApocConfig(call.arguments[3]).map("params");
+  check_stored_text(call, trigger.text, QueryType::kWrite);
+  activate_trigger(call, &trigger, named_definition(call, kTriggerKind));
+  return trigger_row(trigger, true);
+}
+
+std::vector<Row> install_trigger_rows(const ProcedureCall& call) { return {install_trigger(call)}; }
+
+std::vector<Row> add_trigger_rows(const ProcedureCall& call) {
+  const StoredStatementPtr replaced = named_definition(call, kTriggerKind);
+  if (replaced == nullptr) return {install_trigger(call)};
+  return {trigger_row(*replaced, false), install_trigger(call)};
+}
+
+std::vector<Row> drop_trigger_rows(const ProcedureCall& call) {
+  const StoredStatementPtr trigger = named_definition(call, kTriggerKind);
+  if (trigger == nullptr) return {};
+  writer_of(call).drop_stored_statement(trigger);
+  return {trigger_row(*trigger, false)};
+}
+
+std::vector<Row> remove_trigger_rows(const ProcedureCall& call) {
+  if (named_definition(call, kTriggerKind) != nullptr) return drop_trigger_rows(call);
+  return {{call.arguments[0], Value(), Value(), Value(), Value::boolean(false), Value::boolean(false)}};
+}
+
+std::vector<Row> drop_all_trigger_rows(const ProcedureCall& call) {
+  std::vector<Row> rows;
+  for (const StoredStatementPtr& trigger : definitions_of(call, kTriggerKind)) {
+    call.query.check();
+    writer_of(call).drop_stored_statement(trigger);
+    rows.push_back(trigger_row(*trigger, false));
+  }
+  return rows;
+}
+
+std::vector<Row> stop_trigger_rows(const ProcedureCall& call) {
+  const StoredStatementPtr old = named_definition(call, kTriggerKind);
+  if (old == nullptr) return {};
+  StoredStatement trigger = *old;
+  trigger.state = StoredStatement::State::kStopped;
+  unwrap(writer_of(call).put_stored_statement(trigger));
+  return {trigger_row(trigger, true, true)};
+}
+
+std::vector<Row> start_trigger_rows(const ProcedureCall& call) {
+  const StoredStatementPtr old = named_definition(call, kTriggerKind);
+  if (old == nullptr) return {};
+  StoredStatement trigger = *old;
+  activate_trigger(call, &trigger, old);
+  return {trigger_row(trigger, true)};
+}
+
+std::vector<Row> list_trigger_rows(const ProcedureCall& call) {
+  const graph::GraphView& view = call.query.view();
+  std::vector<Row> rows;
+  for (const StoredStatementPtr& trigger : definitions_of(call, kTriggerKind)) {
+    const bool runs = trigger->runs_in_background()
+                          ? graph::is_scheduled(view, *trigger, graph::read_progress(view, *trigger))
+                          : trigger->state == StoredStatement::State::kActive;
+    rows.push_back(with_status(call, *trigger, trigger_row(*trigger, true, !runs)));
+  }
+  return rows;
+}
+
+ProcedureFunction for_database_administrators(std::vector<Row> (*rows)(const ProcedureCall&)) {
+  return [rows](const ProcedureCall& call) {
+    require_database_administrator(call);
+    return make_rows(rows(call));
+  };
+}
+
+}  // namespace
+
+void add_trigger_procedures(ProcedureRegistry& registry) {
+  struct Form {
+    std::string name;
+    std::vector<Row> (*rows)(const ProcedureCall&);
+  };
+  // APOC has each procedure twice: for a named database, and under an older name for the session's database.
+  const auto add = [&](const Form& named, const Form& own, const std::string& inputs, const std::string& description,
+                       int traits = kAdministers) {
+    const std::string rest =
+        inputs + ") :: (name :: STRING, query :: STRING, selector :: MAP, params :: MAP, installed :: BOOLEAN, " +
+        "paused :: BOOLEAN" + (traits == 0 ? std::string(", ") + kStatusColumns : "") + ")";
+    add_procedures(registry, {{"trigger." + named.name + "(databaseName :: STRING, " + rest,
+                               in_named_database(0, for_database_administrators(named.rows)),
+                               description + " the named database.", traits, 0},
+                              {"trigger." + own.name + "(" + rest, for_database_administrators(own.rows),
+                               description + " this database.", traits}});
+  };
+  add({"install", install_trigger_rows}, {"add", add_trigger_rows},
+      "name :: STRING, statement :: STRING, selector :: MAP?, config = {} :: MAP",
+      "Runs the statement before or after each commit in");
+  add({"drop", drop_trigger_rows}, {"remove", remove_trigger_rows}, "name :: STRING", "Removes a trigger from");
+  add({"dropAll", drop_all_trigger_rows}, {"removeAll", drop_all_trigger_rows}, "", "Removes all triggers from");
+  add({"stop", stop_trigger_rows}, {"pause", stop_trigger_rows}, "name :: STRING", "Stops a trigger of");
+  add({"start", start_trigger_rows}, {"resume", start_trigger_rows}, "name :: STRING", "Starts a trigger of");
+  add({"show", list_trigger_rows}, {"list", list_trigger_rows}, "", "Lists the triggers of", 0);
+}
+
+}  // namespace graft::cypher::apoc

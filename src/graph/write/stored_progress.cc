@@ -1,0 +1,107 @@
+#include "graph/write/stored_progress.h"
+
+#include <algorithm>
+#include <bit>
+
+#include <fmt/format.h>
+
+#include "base/utf8.h"
+#include "graph/access/database_records.h"
+#include "graph/history/change_stream.h"
+
+namespace graft::graph {
+namespace {
+
+constexpr size_t kMaxProgressErrorBytes = 2000;
+
+std::string encode_progress(const StoredProgress& progress) {
+  size_t error_bytes = std::min(progress.error.size(), kMaxProgressErrorBytes);
+  while (error_bytes > 0 && is_utf8_continuation(progress.error[error_bytes])) --error_bytes;
+  std::string bytes;
+  ByteWriter out(&bytes);
+  out.u64(progress.incarnation);
+  out.varint(progress.due_ms);
+  out.u8(progress.done ? 1 : 0);
+  out.bytes(progress.cursor);
+  out.bytes(std::string_view(progress.error).substr(0, error_bytes));
+  return bytes;
+}
+
+StoredProgress decode_progress(const std::optional<Receipt>& receipt) {
+  if (!receipt) return {};
+  ByteReader in(receipt->content);
+  const StoredProgress progress{in.u64(), in.varint(), in.u8() != 0, std::string(in.bytes()), std::string(in.bytes())};
+  return in.ok() ? progress : StoredProgress();
+}
+
+}  // namespace
+
+uint64_t database_incarnation(const GraphView& view) {
+  const DatabaseRecord database = database_of(view).value_or(DatabaseRecord());
+  return checksum64(fmt::format("{} {} {}", view.database(), database.created_ms, database.undrops)) | 1U;
+}
+
+ReceiptId progress_id(const StoredStatement& statement) {
+  return std::bit_cast<ReceiptId>(hash128(statement.name, static_cast<uint64_t>(statement.kind)));
+}
+
+StoredProgress read_progress(const GraphView& view, const StoredStatement& statement) {
+  return decode_progress(ReceiptReader(view.reader(), view.meta()).find(progress_id(statement)));
+}
+
+StoredProgress read_progress(const GraphMutations& transaction, const StoredStatement& statement) {
+  return decode_progress(transaction.receipt(progress_id(statement)));
+}
+
+Status write_progress(GraphMutations& transaction, const StoredStatement& statement, const StoredProgress& progress) {
+  Receipt receipt{progress_id(statement), Receipt::kPermanent, encode_progress(progress)};
+  if (const auto old = transaction.receipt(receipt.id); old && old->content == receipt.content) return {};
+  transaction.drop_receipt(receipt.id);
+  return transaction.add_receipt(std::move(receipt));
+}
+
+bool is_scheduled(const GraphView& view, const StoredStatement& statement, const StoredProgress& progress) {
+  return statement.runs_in_background() && statement.state == StoredStatement::State::kActive && !progress.done &&
+         progress.incarnation == database_incarnation(view);
+}
+
+uint64_t time_until_due_ms(const StoredStatement& job, const StoredProgress& progress, uint64_t now_ms) {
+  const uint64_t left_ms = progress.due_ms - std::min(progress.due_ms, now_ms);
+  return left_ms > 2000 * job.interval_seconds ? 0 : left_ms;
+}
+
+Status pause_background_statements(GraphMutations& transaction) {
+  for (const StoredStatementPtr& statement : transaction.view().catalog_data().stored_statements()) {
+    if (!statement->runs_in_background()) continue;
+    StoredProgress progress = read_progress(transaction, *statement);
+    progress.incarnation = 0;
+    GRAFT_TRY(write_progress(transaction, *statement, progress));
+  }
+  return {};
+}
+
+bool has_background_statements(const CatalogData& catalog) {
+  return std::ranges::any_of(catalog.stored_statements(), &StoredStatement::runs_in_background);
+}
+
+Status check_triggers_caught_up(const GraphView& view) {
+  for (const StoredStatementPtr& trigger : view.catalog_data().stored_statements()) {
+    if (trigger->occasion != StoredStatement::Occasion::kAfterCommit) continue;
+    const StoredProgress progress = read_progress(view, *trigger);
+    if (!is_scheduled(view, *trigger, progress) || progress.cursor == current_cursor(view).text()) continue;
+    return Error{ErrorCode::kConflict,
+                 "The history was kept, because the " + trigger->title() +
+                     " has not processed its last commits yet. Try again. If apoc.trigger.list() shows that the "
+                     "trigger fails, mend or stop the trigger first."};
+  }
+  return {};
+}
+
+void erase_progress_error(Receipt* receipt) {
+  GRAFT_CHECK(receipt->time_ms == Receipt::kPermanent);
+  StoredProgress progress = decode_progress(*receipt);
+  if (!progress.error.empty()) progress.error = "The last run failed. An erasure has removed the message.";
+  receipt->content = encode_progress(progress);
+}
+
+}  // namespace graft::graph

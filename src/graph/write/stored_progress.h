@@ -1,0 +1,47 @@
+#pragma once
+
+// The progress of a trigger or job. Progress changes with each run, so it is kept outside the catalog, whose changes
+// invalidate all plans. It is a permanent receipt, and so commits together with the run's effects (ADR 0033).
+
+#include <string>
+
+#include "graph/catalog/stored_statement.h"
+#include "graph/pages/receipt_table.h"
+#include "graph/write/mutations.h"
+
+namespace graft::graph {
+
+struct StoredProgress {
+  uint64_t incarnation = 0;  // see database_incarnation(). The statement is paused in any other incarnation
+  uint64_t due_ms = 0;       // of a job's next run, since 1970
+  bool done = false;         // the job runs no more
+  std::string cursor;        // StreamCursor::text() of the last event that the trigger has processed
+  std::string error;         // of the last run; empty if that run succeeded
+};
+
+// Differs between a database and its copies, and changes when the database is undropped. Never 0.
+uint64_t database_incarnation(const GraphView& view);
+
+ReceiptId progress_id(const StoredStatement& statement);
+// Missing progress reads as StoredProgress{}, which is paused. Only the second form records the read.
+StoredProgress read_progress(const GraphView& view, const StoredStatement& statement);
+StoredProgress read_progress(const GraphMutations& transaction, const StoredStatement& statement);
+Status write_progress(GraphMutations& transaction, const StoredStatement& statement, const StoredProgress& progress);
+
+// Whether the statement has background work to do, now or later.
+bool is_scheduled(const GraphView& view, const StoredStatement& statement, const StoredProgress& progress);
+
+// Returns 0 if the job is due. After the clocks have been set back, a job waits at most twice its interval.
+uint64_t time_until_due_ms(const StoredStatement& job, const StoredProgress& progress, uint64_t now_ms);
+
+// For a restore, so that no job changes old data before a user could inspect that data.
+Status pause_background_statements(GraphMutations& transaction);
+bool has_background_statements(const CatalogData& catalog);
+
+// Fails with kConflict if emptying the history would take unprocessed commits from a trigger.
+Status check_triggers_caught_up(const GraphView& view);
+
+// For an erasure. Replaces the error message in a permanent receipt, because the message may quote a deleted value.
+void erase_progress_error(Receipt* receipt);
+
+}  // namespace graft::graph

@@ -1,0 +1,158 @@
+// Changes of stored statements, and the transaction's support for triggers.
+
+#include <algorithm>
+#include <tuple>
+
+#include <fmt/format.h>
+
+#include "graph/access/access_rights.h"
+#include "graph/write/stored_progress.h"
+#include "graph/write/transaction_state.h"
+
+namespace graft::graph {
+namespace {
+
+// The lane encodes the whole catalog whenever a commit adds a name.
+constexpr size_t kMaxStoredStatements = 1000, kMaxStoredStatementBytes = 1 << 20;
+
+std::string encoded_definition(const StoredStatement& statement) {
+  std::string bytes;
+  ByteWriter out(&bytes);
+  encode_stored_statement(statement, &out);
+  return bytes;
+}
+
+Status check_room_for_definition(const CatalogData& catalog, const StoredStatement& added, size_t bytes) {
+  size_t count = 1;
+  for (const StoredStatementPtr& other : catalog.stored_statements()) {
+    if (other->kind == added.kind && other->name == added.name) continue;
+    if (progress_id(*other) == progress_id(added))  // the hash is not cryptographic
+      return Error{ErrorCode::kArgument, "The name of the " + added.title() + " cannot be used: choose another one."};
+    ++count;
+    bytes += encoded_definition(*other).size();
+  }
+  if (count <= kMaxStoredStatements && bytes <= kMaxStoredStatementBytes) return {};
+  return Error{ErrorCode::kArgument,
+               fmt::format("A database can store {} triggers, jobs, procedures and functions, with {} MiB of texts and "
+                           "parameters in all. Drop some of them, or keep large parameters in the graph.",
+                           kMaxStoredStatements, kMaxStoredStatementBytes >> 20)};
+}
+
+// A write needs no read of the value that it replaces, but the trigger that gets the old value depends on that value.
+void record_reads_of_old_state(const UndoLog& undo, const GraphView& recorded) {
+  UndoRecord change;
+  for (UndoLog::Position at = 0; undo.next(&at, &change);) {
+    const std::optional<EntityRef> entity = change.changed_entity();
+    if (!entity) continue;
+    using enum UndoRecord::Kind;
+    if (change.kind == kProperty) property_of(recorded, *entity, change.token);
+    if (change.kind == kLabels || change.kind == kDeletedNode) recorded.labels(entity->id());
+    if (change.kind == kDeletedNode || change.kind == kDeletedRelationship) properties_of(recorded, *entity);
+  }
+}
+
+}  // namespace
+
+void GraphMutations::State::change_stored_statement(const StoredStatementPtr& statement, bool drops) {
+  remember_catalog();
+  const auto key = [](const StoredStatementPtr& each) { return std::tie(each->kind, each->name); };
+  CatalogData::StoredStatements& all = writer.edit_catalog().edit_stored_statements();
+  const bool existed = std::erase_if(all, [&](const auto& other) { return key(other) == key(statement); }) != 0;
+  if (!drops) all.insert(std::ranges::lower_bound(all, key(statement), {}, key), statement);
+  if (!recording) return;
+  const std::string bytes = encoded_definition(*statement);
+  record(drops ? ChangeKind::kDropStoredStatement : ChangeKind::kPutStoredStatement,
+         [&](ByteWriter& w) { w.raw(bytes); });
+  if (!existed) counters.catalog_bytes += bytes.size();  // so a trigger can be stopped in a database that is full
+  const ReceiptId id = progress_id(*statement);
+  if (reads() != nullptr) reads()->read_receipt({id.data(), id.size()});
+  terms.write_receipt({id.data(), id.size()});
+  // An open transaction fires the triggers of its own version, so it has to run again.
+  if (statement->kind == StoredStatement::Kind::kTrigger) terms.write_everything();
+}
+
+Status GraphMutations::State::put_stored_statement(const StoredStatementPtr& statement) {
+  if (recording) {
+    GRAFT_TRY(check_format(kFormatWithStoredStatements, "The " + statement->title()));
+    GRAFT_TRY(check_room_for_definition(writer.catalog(), *statement, encoded_definition(*statement).size()));
+  }
+  change_stored_statement(statement, false);
+  return {};
+}
+
+// Stores the decoded form, so that the leader holds no definition that its followers cannot read.
+Status GraphMutations::put_stored_statement(const StoredStatement& statement) {
+  const std::string bytes = encoded_definition(statement);
+  ByteReader in(bytes);
+  const StoredStatementPtr decoded = decode_stored_statement(&in);
+  if (!in.ok() || encoded_definition(*decoded) != bytes)
+    return Error{ErrorCode::kArgument, "The parameters of the " + statement.title() + " cannot be stored."};
+  return state_->put_stored_statement(decoded);
+}
+
+void GraphMutations::restore_stored_statement(const StoredStatementPtr& statement) {
+  state_->change_stored_statement(statement, false);
+}
+
+void GraphMutations::drop_stored_statement(const StoredStatementPtr& statement) {
+  state_->change_stored_statement(statement, true);
+  drop_receipt(progress_id(*statement));
+}
+
+// Dropping a whole graph produces no events, and discards the definitions' progress.
+Status GraphMutations::State::check_drop_bypasses_no_trigger() const {
+  for (const StoredStatementPtr& statement : writer.catalog().stored_statements()) {
+    if (statement->kind == StoredStatement::Kind::kTrigger && statement->state != StoredStatement::State::kStopped) {
+      return Error{ErrorCode::kTriggerFailed, "Dropping all data at once would bypass the " + statement->title() +
+                                                  ". Stop the trigger first, or use DETACH DELETE."};
+    }
+  }
+  if (writer.catalog().stored_statements().empty() || rights == nullptr || rights->administers_database()) return {};
+  return Error{ErrorCode::kForbidden,
+               "The database has stored statements, so dropping all its data at once needs ALL DATABASE PRIVILEGES. "
+               "Use DETACH DELETE."};
+}
+
+bool GraphMutations::awaits_triggers() const {
+  for (const StoredStatementPtr& statement : state_->writer.catalog().stored_statements()) {
+    if (statement->kind != StoredStatement::Kind::kTrigger) break;
+    if (statement->guards_commits()) return has_changes();
+  }
+  return false;
+}
+
+Status GraphMutations::check_before_triggers() {
+  return awaits_triggers() ? state_->check_names() : check_constraints();
+}
+
+const std::shared_ptr<const AccessRights>& GraphTransaction::rights() const { return state_->rights; }
+
+Status GraphTransaction::for_each_event(uint64_t max_bytes, absl::FunctionRef<bool(const Event&)> visit) {
+  State& s = *state_;
+  if (s.reads() != nullptr) record_reads_of_old_state(s.undo, s.view);
+  if (!s.draft_events(Enrichment::kDiff, is_huge() ? UINT64_MAX : max_bytes)) {
+    GRAFT_TRY(memory_status());
+    return too_large_for_triggers();
+  }
+  Event event;
+  bool wants_more = true;
+  s.events.for_each_event([&](std::string_view bytes) {
+    ByteReader in(bytes);
+    EncodedEvent encoded;
+    wants_more =
+        wants_more && read_event(&in, &encoded) && decode_event(encoded, Enrichment::kDiff, &event) && visit(event);
+  });
+  return memory_status();
+}
+
+Error too_large_for_triggers() {
+  return {ErrorCode::kQueryMemory,
+          "The transaction was rolled back, because its changes do not fit into the memory of the database's triggers. "
+          "Change fewer nodes and relationships at once, with CALL { ... } IN TRANSACTIONS."};
+}
+
+void GraphTransaction::begin_triggers() {
+  state_->counters.before_triggers = std::make_shared<const WriteCounters>(state_->counters);
+}
+
+}  // namespace graft::graph

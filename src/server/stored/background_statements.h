@@ -1,0 +1,59 @@
+#pragma once
+
+#include <map>
+
+#include <prometheus/gauge.h>
+#include <prometheus/registry.h>
+
+#include "graph/read/stored_format.h"
+#include "server/stored/background_writes.h"
+#include "server/stored/before_triggers.h"
+
+namespace graft::server {
+
+// The maintenance job that starts the runs of jobs and `after` triggers, and reports failing statements of all kinds.
+// Everything that has to survive a failover is in the databases, so a new leader begins with no state here.
+class BackgroundStatements final : public replication::MaintenanceJob,
+                                   public std::enable_shared_from_this<BackgroundStatements> {
+ public:
+  BackgroundStatements(std::shared_ptr<OwnerRunner> runner, std::shared_ptr<BeforeTriggers> before_triggers,
+                       env::TaskRunner& background, prometheus::Registry& metrics);
+
+  Needs needs() const override { return {.format = graph::kFormatWithStoredStatements}; }
+  env::Duration poll(const replication::MaintenanceRound& round) override;
+  void on_leadership_lost() override;
+  std::string warning() const override;
+
+ private:
+  // One revision of a trigger or job. Times are monotonic.
+  struct Tracked {
+    graph::DatabaseNo database = 0;
+    graph::StoredStatementPtr stored;
+    std::shared_ptr<Canceller> running;  // null unless a write is under way
+    env::Duration next_check{0}, retry_at{0};
+    uint32_t failed_attempts = 0;
+    bool failing = false;
+    std::optional<Status> unrecorded_outcome;  // of a `before` trigger
+  };
+  struct Database {
+    Sum128 catalog;
+    std::map<uint64_t, std::shared_ptr<Tracked>> by_revision;
+  };
+
+  void follow(const graph::GraphView& view);
+  void check(const std::shared_ptr<Tracked>& tracked, const replication::MaintenanceRound& round);
+  size_t running_jobs(graph::DatabaseNo database) const;
+  BackgroundTask begin_task(Tracked& tracked) const;
+  void submit(const std::shared_ptr<Tracked>& tracked, std::shared_ptr<replication::ClientWrite> write, bool is_run);
+  void end_run(const std::shared_ptr<Tracked>& tracked, const Status& outcome);
+  env::Duration now() const { return runner_->services().clock.monotonic(); }
+
+  const std::shared_ptr<OwnerRunner> runner_;
+  const std::shared_ptr<BeforeTriggers> before_triggers_;
+  env::TaskRunner& background_;
+  prometheus::Gauge& failing_;
+  storage::RootMap seen_roots_;
+  std::map<graph::DatabaseNo, Database> databases_;  // those that have triggers or jobs
+};
+
+}  // namespace graft::server
