@@ -113,7 +113,7 @@ def writer_beside(cluster, name):
                     "MERGE (:Ack {name: $name, i: $i})", name=name, i=len(acknowledged), database_="shop"
                 )
                 acknowledged.append(len(acknowledged))
-            except (neo4j.exceptions.DriverError, neo4j.exceptions.Neo4jError) as error:
+            except (neo4j.exceptions.DriverError, neo4j.exceptions.Neo4jError, OSError) as error:
                 errors.append(error)  # the outcome of a commit at the moment of the crash is unknown
                 last = len(errors) > 5
 

@@ -27,6 +27,7 @@ from kept import (
     user_with,
 )
 from test_idempotency import both_ways, wait_format
+from test_routes import taken
 
 CREATE, DROP, RESTORE = (f"CALL db.snapshot.{verb}('one')" for verb in ("create", "drop", "restore"))
 READ_ALL, MAY_CREATE = "GRANT MATCH {*} ON GRAPH DB", "GRANT CREATE DATABASE ON DBMS"
@@ -120,13 +121,14 @@ def test_copies_of_a_snapshot_a_moment_a_copy_and_an_empty_database(db):
         assert len(got) == len(expected) if "RETURN id(" in question else got == expected
 
 
-def test_a_copy_is_one_commit(db):
+def test_a_copy_is_one_commit(leader, db):
     db.plain(BULK, n=3000)
     db.plain(CREATE)
     for source in ("", "AT 'one'"):
-        before = db.status()["commit"]
+        before = float(taken(leader)["lane"])
         copy = copy_of(db, source)
-        assert db.status()["commit"] - before <= 2  # members compare their states through the log too
+        # One write looks for abandoned copies, and one makes the copy. Each further step would begin on the lane too.
+        assert float(taken(leader)["lane"]) - before == 2
         assert copy.plain(BULK_SUM) == db.plain(BULK_SUM)
 
 
