@@ -2,11 +2,11 @@
 
 #include <fmt/format.h>
 
+#include "env/printable.h"
 #include "env/role_handle.h"
 #include "env/trace_limited.h"
 #include "graph/history/change_stream.h"
 #include "graph/write/stored_progress.h"
-#include "env/printable.h"
 
 namespace graft::server {
 namespace {
@@ -155,6 +155,11 @@ void BackgroundStatements::check(const std::shared_ptr<Tracked>& tracked, const 
     tracked->next_check = now() + kFirstStoredRetry;
     return;
   }
+  std::optional<replication::WorkTicket> ticket = runner_->services().replica.issue_ticket(
+      stored.kind == graph::StoredStatement::Kind::kJob ? replication::WorkLength::kLong
+                                                        : replication::WorkLength::kShort);
+  if (!ticket) return;  // a planned handover has begun, and the next leader will start this run
+  tracked->ticket = std::move(*ticket);
   submit(tracked, make_background_run(begin_task(*tracked)), true);
 }
 
@@ -169,6 +174,7 @@ void BackgroundStatements::submit(const std::shared_ptr<Tracked>& tracked,
   runner_->services().replica.autocommit(std::move(write), [=, this](const Result<replication::CommitOutcome>& result) {
     role.post([this, tracked, is_run, outcome = result.ok() ? Status() : Status(result.error())] {
       tracked->running = nullptr;
+      tracked->ticket = {};
       tracked->next_check = {};
       if (is_run) end_run(tracked, outcome);
     });

@@ -30,6 +30,7 @@ class BackgroundStatements final : public replication::MaintenanceJob,
     graph::DatabaseNo database = 0;
     graph::StoredStatementPtr stored;
     std::shared_ptr<Canceller> running;  // null unless a write is under way
+    replication::WorkTicket ticket;      // held during a run
     env::Duration next_check{0}, retry_at{0};
     uint32_t failed_attempts = 0;
     bool failing = false;
