@@ -141,7 +141,8 @@ class OtherQueries {
         "CALL dbms.meta.countDetail() YIELD label, count WITH * WHERE count > 0 RETURN *",
         "CALL db.schema.nodeTypeProperties()",
         "CALL db.schema.relTypeProperties()",
-        "CALL db.schema.visualization()",
+        "CALL db.schema.visualization() YIELD nodes, relationships RETURN [n IN nodes | labels(n)] AS names, "
+        "[r IN relationships | labels(startNode(r)) + type(r) + labels(endNode(r))] AS links",
         "CALL db.index.fulltext.queryNodes('text', '%w') YIELD node, score RETURN node, score",
         "CALL db.index.fulltext.queryNodes('text', 's:%w~ t:%w') YIELD node, score RETURN node, score",
         "CALL db.index.fulltext.queryNodes('text', '%w* OR \"ab bc\"') YIELD node, score RETURN node, score",

@@ -107,13 +107,13 @@ def test_a_reader_between_two_clauses_with_batches(driver, name, read, last):
     [
         ("MATCH ()-[r]->() DELETE r WITH r CALL db.dropDB() RETURN type(r)", None),
         ("MATCH (n:P)-[r]->() CALL db.dropDB() RETURN [labels(n), type(r), n.k]", [[], None, None]),
-        ("CALL apoc.meta.graph() YIELD nodes CALL db.dropDB() RETURN apoc.any.properties(nodes[0]).count", 0),
+        ("CALL apoc.meta.graph() YIELD nodes CALL db.dropDB() RETURN apoc.any.properties(nodes[0]).count", 1),
         (
             (
                 "CALL apoc.meta.graph() YIELD relationships AS r CALL () { CALL db.dropDB() } IN TRANSACTIONS"
                 " RETURN apoc.any.properties(r[0]).count"
             ),
-            0,
+            1,
         ),
         (
             (

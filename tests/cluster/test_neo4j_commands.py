@@ -28,7 +28,7 @@ def run(members):
 def test_each_database_has_its_default_language(members, run, tmp_path):
     run("CREATE DATABASE older")
     run("CREATE DATABASE newer IF NOT EXISTS DEFAULT LANGUAGE CYPHER 25 OPTIONS {maxSnapshots: 2}")
-    members.leader().write("CREATE DATABASE copied AS COPY OF newer")
+    members.leader().write("CREATE DATABASE copied AS COPY OF older SET DEFAULT LANGUAGE CYPHER 25")
     members.leader().query("CALL db.snapshot.create('kept')", access=neo4j.WRITE_ACCESS, database="newer")
     create(members.leader(), tmp_path / "backup")
     tool("restore", tmp_path / "backup", "--database", "newer", "--as", "restored", "--uri", members.leader().bolt_uri)
