@@ -309,6 +309,84 @@ TEST_F(HealTest, StatesThatDifferOnMost) {
   EXPECT_TRUE(all_equal()) << describe_all();
 }
 
+// Two followers have the same altered state, and doubt the leader's sums. After 10 s the leader gives way to one of
+// them, whose sums end both doubts. The former leader is then outvoted, and is the only member that has to heal.
+class OutvotedLeaderTest : public HealTest {
+ protected:
+  void SetUp() override {
+    start_three();
+    outvoted_ = &leader();
+    pass(std::chrono::milliseconds(300));  // the last sums are applied everywhere
+    const std::vector<TestNode*> altered = others_than(*outvoted_);
+    for (TestNode* n : altered) n->stop();
+    outvoted_->kill();
+    for (TestNode* n : altered) {
+      alter_state(*n);
+      n->election_ticks = 200;
+    }
+    start_all();
+    for (TestNode* n : altered) ASSERT_TRUE(says(*n, "differs from the leader's")) << describe_all();
+    const auto leads = [](TestNode* n) { return n->replica().applied().leading; };
+    ASSERT_TRUE(eventually([&] { return std::ranges::any_of(altered, leads); }, kTestTimeout)) << describe_all();
+    successor_ = altered[leads(altered[0]) ? 0 : 1];
+    follower_ = altered[leads(altered[0]) ? 1 : 0];
+  }
+  void pass(env::Duration time) {
+    for (const env::Duration end = environment_->now() + time; environment_->now() < end;) environment_->advance();
+  }
+  static ReleaseFlag new_flag() { return std::make_shared<std::atomic<bool>>(false); }
+  void expect_only_the_outvoted_heals() {
+    EXPECT_TRUE(eventually([&] { return exists(path(*outvoted_, "damaged-1")); }, std::chrono::seconds(3)))
+        << describe_all();
+    EXPECT_TRUE(all_equal()) << describe_all();
+    for (TestNode* n : {successor_, follower_}) EXPECT_FALSE(exists(path(*n, "damaged-1"))) << "node " << n->id();
+  }
+  // The others report that they are past the first sums before `slow` has compared the second sums.
+  void apply_late(TestNode& slow) {
+    const ReleaseFlag applies = new_flag();
+    slow.hang_apply(applies);
+    pass(std::chrono::seconds(1));
+    EXPECT_TRUE(slow.replica().applied().doubtful);
+    EXPECT_TRUE(outvoted_->replica().applied().doubtful);
+    *applies = true;
+  }
+
+  TestNode *outvoted_ = nullptr, *successor_ = nullptr, *follower_ = nullptr;
+};
+
+TEST_F(OutvotedLeaderTest, TheNewLeaderDoesNotHealOnAnOutdatedDoubt) {
+  apply_late(*successor_);
+  expect_only_the_outvoted_heals();
+}
+
+TEST_F(OutvotedLeaderTest, AFollowerDoesNotHealOnAnOutdatedDoubt) {
+  apply_late(*follower_);
+  expect_only_the_outvoted_heals();
+}
+
+// The follower's raft role learns the last applied index while the doubt still caps the report, and no entry follows.
+TEST_F(OutvotedLeaderTest, AnIdleClusterHealsWhenADoubtEndsAfterTheLastReport) {
+  constexpr auto kSeveralTicks = std::chrono::milliseconds(100);
+  const ReleaseFlag applies = new_flag(), ticks = new_flag(), reports = new_flag();
+  follower_->hang_apply(applies);
+  pass(3 * kSeveralTicks);
+  follower_->hang_raft(ticks);
+  pass(kSeveralTicks);
+  // The waiting timer posts the tick, and the tick posts the report. The inner task runs between those two.
+  follower_->post_to_raft([&] {
+    follower_->post_to_raft([&] {
+      follower_->hang_raft(reports);
+      *applies = true;
+    });
+  });
+  *ticks = true;
+  pass(2 * kSeveralTicks);
+  EXPECT_TRUE(follower_->replica().applied().doubtful);
+  EXPECT_EQ(follower_->replica().applied().position.index, successor_->replica().status().log_last);
+  *reports = true;
+  expect_only_the_outvoted_heals();
+}
+
 TEST_F(HealTest, WaitsForALeaderAndSaysSo) {
   start_three();
   TestNode& n = stopped_follower();

@@ -135,6 +135,11 @@ class TestNode {
     SimulatedEnvironment::hang(*process_, process_->roles().apply, released);
   }
 
+  void hang_raft(const ReleaseFlag& released) {
+    SimulatedEnvironment::hang(*process_, process_->roles().raft, released);
+  }
+  void post_to_raft(env::Task task) { process_->roles().raft.post(std::move(task)); }
+
   Replica& replica() { return *replica_; }
   bool running() const { return replica_ != nullptr; }
   raft::MemberId id() const { return id_; }

@@ -38,7 +38,10 @@ void Doubts::on_sums_compared(raft::LogIndex index, Status equal) {
   // Equal sums are posted too: they must end a doubt whose beginning is still queued.
   role_.post([this, index, equal = std::move(equal)]() mutable {
     if (!equal.ok()) return begin(Doubt{index, std::move(equal).error(), false});
-    if (doubt_ && !doubt_->stopped) end();
+    if (!doubt_ || doubt_->stopped) return;
+    // A report below these sums would vouch for the earlier sums, with which this member disagreed.
+    applied_ = std::max(applied_, index);
+    end();
   });
 }
 
@@ -65,17 +68,28 @@ void Doubts::end() {
   board_.end_doubt();
 }
 
+// The outcomes of the comparisons up to applied_ may still be queued on this role, so the judgement follows them.
 void Doubts::on_tick() {
   GRAFT_CHECK(role_.is_current());
-  if (!doubt_) return;
+  if (doubt_) role_.post([this, compared = applied_] { judge(compared); });
+}
+
+void Doubts::judge(raft::LogIndex compared) {
+  if (!doubt_ || !driver_.running()) return;
   const std::vector<raft::MemberId> voters = driver_.configuration().voters;
   std::vector<raft::MemberId> sure;
+  raft::LogIndex furthest = 0;
   for (raft::MemberId id : voters) {
-    if (id != self_ && reports_.applied(id) >= doubt_->index && transport_.connected(id)) sure.push_back(id);
+    if (id == self_ || reports_.applied(id) < doubt_->index || !transport_.connected(id)) continue;
+    sure.push_back(id);
+    furthest = std::max(furthest, reports_.applied(id));
   }
+  if (sure.size() * 2 <= voters.size()) doubt_->majority_at = 0;
+  else if (doubt_->majority_at == 0) doubt_->majority_at = furthest;
+  // Another member may have got past the doubt by agreeing with later sums, which may end this member's doubt too.
+  const bool is_outvoted = doubt_->majority_at != 0 && (doubt_->stopped || compared >= doubt_->majority_at);
   // A program that is too old could not read the snapshot either.
-  const bool may_heal = doubt_->reason.code == ErrorCode::kCorruption && sure.size() * 2 > voters.size();
-  if (may_heal && heal_(Error(doubt_->reason))) return;
+  if (is_outvoted && doubt_->reason.code == ErrorCode::kCorruption && heal_(Error(doubt_->reason))) return;
   // Writes wait for a leader that can apply them.
   if (doubt_->stopped && !sure.empty() && !transfer_.under_way() && driver_.leads())
     transfer_.begin(sure.front(), "this member cannot apply the log", [](const Status&) {});
@@ -83,8 +97,8 @@ void Doubts::on_tick() {
 
 void Doubts::report_applied(raft::LogIndex index) {
   GRAFT_CHECK(role_.is_current());
-  applied_ = index;
-  transport_.set_applied(doubt_ ? std::min(index, doubt_->index - 1) : index);
+  applied_ = std::max(applied_, index);
+  transport_.set_applied(doubt_ ? std::min(applied_, doubt_->index - 1) : applied_);
 }
 
 }  // namespace graft::replication

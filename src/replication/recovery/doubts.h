@@ -33,7 +33,10 @@ class Doubts {
     raft::LogIndex index = 0;  // the first entry that this member cannot vouch for
     Error reason;
     bool stopped = false;  // neither it nor what follows is applied; else the state differs from the leader's
+    // How far the others had got when a majority was first seen beyond `index`; 0: there is no such majority.
+    raft::LogIndex majority_at = 0;
   };
+  void judge(raft::LogIndex compared);
   void begin(Doubt doubt);
   void end();
 
