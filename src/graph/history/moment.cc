@@ -6,6 +6,7 @@
 
 #include "graph/history/event_values.h"
 #include "graph/history/time_limit.h"
+#include "graph/read/dense_ids.h"
 #include "graph/value/calendar.h"
 
 namespace graft::graph {
@@ -60,7 +61,7 @@ Result<TxId> commit_at(const GraphView& view, const Value& moment, uint64_t now_
     return Error{ErrorCode::kArgument, fmt::format("The moment {} lies in the future.{}", to_text(moment),
                                                    relative ? " A duration must be negative, such as -PT10M." : "")};
   }
-  const bool never_written = state.last_tx == 0 && view.id_limit(EntityKind::kNode) == 0;
+  const bool never_written = state.last_tx == 0 && DenseIds(view, EntityKind::kNode).size() == 0;
   const auto wanted = static_cast<uint64_t>(std::max<int64_t>(time, 0));
   if (wanted < state.since_us && !never_written) return before_the_window(moment, state);
   return history.seek_time(wanted) ? std::max(history.fragment().tx, state.base_tx) : state.base_tx;

@@ -12,6 +12,7 @@
 #include "graph/catalog/catalog_data.h"
 #include "graph/pages/btree.h"
 #include "graph/pages/key_order.h"
+#include "graph/read/dense_ids.h"
 #include "graph/read/open_graph.h"
 #include "graph/read/read_set.h"
 #include "graph/read/restricted_reads.h"
@@ -304,10 +305,9 @@ uint64_t GraphView::index_progress(IndexId index) const {
 
 double GraphView::index_populated_percent(const IndexDefinition& index) const {
   if (index.state == IndexState::kOnline) return 100.0;
-  uint64_t blocks = index.entity == EntityKind::kNode ? meta_->next_node_block : meta_->next_relationship_block;
-  uint64_t end = blocks << kSlotBits;
-  if (index.state == IndexState::kFailed || end == 0) return 0.0;
-  return std::min(100.0, 100.0 * static_cast<double>(index_progress(index.id)) / static_cast<double>(end));
+  const DenseIds ids(*this, index.entity);
+  if (index.state == IndexState::kFailed || ids.size() == 0) return 0.0;
+  return 100.0 * static_cast<double>(ids.positions_below(index_progress(index.id))) / static_cast<double>(ids.size());
 }
 
 uint64_t GraphView::index_entries(IndexId index) const {

@@ -4,6 +4,7 @@
 #include <bit>
 
 #include "graph/read/block_sequence.h"
+#include "graph/read/dense_ids.h"
 #include "graph/read/view.h"
 
 namespace graft::graph {
@@ -33,7 +34,8 @@ class RankedBlocks {
  public:
   RankedBlocks(const GraphView& view, bool nodes, uint32_t token) : all_(token == kNoToken) {
     if (all_) {
-      size_ = nodes ? view.meta().next_node_block : view.meta().next_relationship_block;
+      ids_ = DenseIds(view, nodes ? EntityKind::kNode : EntityKind::kRelationship);
+      size_ = block_of(ids_.size());
       return;
     }
     const uint64_t first = block_bitmap_page(token, 0), limit = block_bitmap_page(token + 1, 0);
@@ -52,7 +54,7 @@ class RankedBlocks {
 
   uint64_t size() const { return size_; }
   uint64_t operator[](uint64_t rank) const {
-    if (all_) return rank;
+    if (all_) return block_of(ids_.id_at(rank << kSlotBits));
     const Word& word = *std::prev(std::ranges::upper_bound(words_, rank, {}, &Word::rank));
     uint64_t bits = word.bits;
     for (uint64_t i = word.rank; i < rank; ++i) bits &= bits - 1;
@@ -64,6 +66,7 @@ class RankedBlocks {
     uint64_t rank, block, bits;  // the rank of its lowest set bit, the block of its bit 0
   };
   bool all_;
+  DenseIds ids_;
   uint64_t size_ = 0;
   std::vector<Word> words_;
 };
