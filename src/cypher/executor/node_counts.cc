@@ -11,6 +11,7 @@ namespace {
 // Clearing this many bytes of an array costs about as much as one insertion into a hash table.
 constexpr uint64_t kArrayBytesPerNode = 256;
 constexpr size_t kMaxHashedCounts = size_t{1} << 20;
+constexpr uint64_t kMostMarkedGaps = 1024;
 
 }  // namespace
 
@@ -22,22 +23,45 @@ uint32_t NodeMarks::Reader::counted(NodeId node, uint32_t otherwise) const {
 void NodeMarks::clear() {
   for (const NodeId node : nodes_) {
     if (node / 64 < bits_.size()) bits_[node / 64] = 0;
+    else if (uint64_t* word = word_of(node)) *word = 0;
   }
   if (!counts_.empty()) counts_.clear();
   nodes_.clear();
 }
 
+uint64_t* NodeMarks::word_of(NodeId node) {
+  const uint64_t gaps = node / graph::kIdGap, at = node % graph::kIdGap / 64;
+  if (gaps > after_gaps_.size()) return nullptr;
+  std::vector<uint64_t>& bits = gaps == 0 ? bits_ : after_gaps_[gaps - 1];
+  return at < bits.size() ? &bits[at] : nullptr;
+}
+
+uint32_t NodeMarks::count_rare(NodeId node) const {
+  const uint64_t* word = const_cast<NodeMarks*>(this)->word_of(node);
+  if (word != nullptr && (*word >> node % 64 & 1) == 0) return 0;
+  const uint32_t marked = word != nullptr ? 1 : 0;
+  return counts_.empty() ? marked : reader().counted(node, marked);
+}
+
 void NodeMarks::add_rare(NodeId node) {
-  if (node / 64 < bits_.size()) return static_cast<void>(++counts_.try_emplace(node, 1).first->second);
+  if (uint64_t* word = word_of(node)) {
+    if ((*word >> node % 64 & 1) != 0) return static_cast<void>(++counts_.try_emplace(node, 1).first->second);
+    *word |= uint64_t{1} << node % 64;
+    return nodes_.push_back(node);
+  }
   if (++counts_[node] == 1) nodes_.push_back(node);
-  if (++beyond_ * kArrayBytesPerNode > node / 4) grow(node);
+  if (++beyond_ * kArrayBytesPerNode > node % graph::kIdGap / 4 && node / graph::kIdGap <= kMostMarkedGaps) grow(node);
 }
 
 void NodeMarks::grow(NodeId node) {
-  bits_.resize(std::max(node / 64 + 1, 2 * bits_.size()));
+  const uint64_t gaps = node / graph::kIdGap;
+  if (gaps > after_gaps_.size()) after_gaps_.resize(gaps);
+  std::vector<uint64_t>& bits = gaps == 0 ? bits_ : after_gaps_[gaps - 1];
+  bits.resize(std::clamp(2 * bits.size(), node % graph::kIdGap / 64 + 1, graph::kIdGap / 64));
   absl::erase_if(counts_, [&](const auto& entry) {
-    if (entry.first / 64 >= bits_.size()) return false;
-    bits_[entry.first / 64] |= uint64_t{1} << entry.first % 64;
+    uint64_t* word = word_of(entry.first);
+    if (word == nullptr) return false;
+    *word |= uint64_t{1} << entry.first % 64;
     return entry.second == 1;
   });
 }
@@ -51,8 +75,11 @@ void NodeCounts::start(const Options& options) {
 
 uint64_t NodeCounts::find_large(NodeId node) const {
   if (node == graph::kNoId) return 0;
-  const uint32_t cell = node < size_ ? array_->large[node].load(std::memory_order_relaxed) : kElsewhere;
-  if (cell != kElsewhere) return uint64_t{cell} - 1;
+  if (const uint64_t at = cell_of(node); at != graph::kNoId) {
+    if (const uint8_t cell = small_[at].load(std::memory_order_relaxed); cell != kLarge) return uint64_t{cell} - 1;
+    if (const uint32_t cell = array_->large[at].load(std::memory_order_relaxed); cell != kElsewhere)
+      return uint64_t{cell} - 1;
+  }
   const auto found = elsewhere_.find(node);
   return found == elsewhere_.end() ? kUnknown : found->second;
 }
@@ -60,19 +87,23 @@ uint64_t NodeCounts::find_large(NodeId node) const {
 void NodeCounts::expect(size_t nodes) {
   asked_ += nodes;
   if (elsewhere_.size() >= kMaxHashedCounts) elsewhere_.clear();
-  if (size_ == options_.id_limit || asked_ * kArrayBytesPerNode < options_.id_limit * kBytesPerId) return;
-  const auto make = [this] { return std::make_shared<Cells>(options_.id_limit); };
+  const uint64_t cells = options_.ids.size();
+  if (array_ != nullptr || cells == 0 || asked_ * kArrayBytesPerNode < cells * kBytesPerId) return;
+  const auto make = [this] { return std::make_shared<Cells>(options_.ids); };
   array_ = options_.shared == nullptr ? make() : options_.shared->get<Cells>(options_.owner, make);
   small_ = array_->small.data();
-  size_ = array_->small.size();
+  size_ = array_->ids.prefix();
   for (const auto& [node, count] : std::exchange(elsewhere_, {})) put(node, count);
 }
 
 void NodeCounts::put_large(NodeId node, uint64_t count) {
-  const bool fits = node < size_ && count < kElsewhere - 1;
-  if (node < size_)
-    array_->large[node].store(fits ? static_cast<uint32_t>(count) + 1 : kElsewhere, std::memory_order_relaxed);
-  if (node < size_) small_[node].store(kLarge, std::memory_order_relaxed);
+  const uint64_t at = cell_of(node);
+  const bool fits = at != graph::kNoId && count < kElsewhere - 1;
+  if (fits && count < kLarge - 1) return small_[at].store(static_cast<uint8_t>(count + 1), std::memory_order_relaxed);
+  if (at != graph::kNoId) {
+    array_->large[at].store(fits ? static_cast<uint32_t>(count) + 1 : kElsewhere, std::memory_order_relaxed);
+    small_[at].store(kLarge, std::memory_order_relaxed);
+  }
   if (!fits) elsewhere_[node] = count;
 }
 

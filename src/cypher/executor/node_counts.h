@@ -11,7 +11,7 @@
 #include <vector>
 
 #include "cypher/executor/morsels.h"
-#include "graph/value/ids.h"
+#include "graph/read/dense_ids.h"
 
 namespace graft::cypher {
 
@@ -32,7 +32,7 @@ class NodeMarks {
    public:
     [[gnu::always_inline]] uint32_t count(graph::NodeId node) const {
       if (node / 64 >= words_) [[unlikely]]
-        return counts_->empty() ? 0 : counted(node, 0);
+        return counts_->empty() && marks_->after_gaps_.empty() ? 0 : marks_->count_rare(node);
       if ((bits_[node / 64] >> node % 64 & 1) == 0) return 0;
       return counts_->empty() ? 1 : counted(node, 1);
     }
@@ -40,12 +40,14 @@ class NodeMarks {
    private:
     friend class NodeMarks;
     uint32_t counted(graph::NodeId node, uint32_t otherwise) const;
+    const NodeMarks* marks_ = nullptr;
     const uint64_t* bits_ = nullptr;
     size_t words_ = 0;
     const absl::flat_hash_map<graph::NodeId, uint32_t>* counts_ = nullptr;
   };
   Reader reader() const {
     Reader out;
+    out.marks_ = this;
     out.bits_ = bits_.data();
     out.words_ = bits_.size();
     out.counts_ = &counts_;
@@ -54,10 +56,14 @@ class NodeMarks {
 
  private:
   void add_rare(graph::NodeId node);
+  uint32_t count_rare(graph::NodeId node) const;
+  uint64_t* word_of(graph::NodeId node);  // null: no bitmap reaches the node
   void grow(graph::NodeId node);
 
   size_t beyond_ = 0;  // nodes of all lists that the bitmap did not reach
   std::vector<uint64_t> bits_;
+  // Bitmap i begins at the id (i + 1) * kIdGap, so the ids that a recovery has skipped take no memory.
+  std::vector<std::vector<uint64_t>> after_gaps_;
   absl::flat_hash_map<graph::NodeId, uint32_t> counts_;  // only for nodes that repeat or lie beyond the bitmap
   std::vector<graph::NodeId> nodes_;
 };
@@ -69,7 +75,7 @@ class NodeCounts {
   static constexpr uint64_t kBytesPerId = 5;
 
   struct Options {
-    uint64_t id_limit = 0;  // the size of the array; 0: use no array
+    graph::DenseIds ids = graph::DenseIds();  // the nodes that the array covers; none: use no array
     // The threads of a pipeline fill one array together. Racing threads write the same number.
     SharedStates* shared = nullptr;
     const void* owner = nullptr;
@@ -88,7 +94,7 @@ class NodeCounts {
     small_[node].store(static_cast<uint8_t>(count + 1), std::memory_order_relaxed);
   }
   // Whether lookups are so frequent that counting for all nodes, in id order, is cheaper.
-  bool is_crowded() const { return size_ > 0 && asked_ * 8 >= size_; }
+  bool is_crowded() const { return array_ != nullptr && asked_ * 8 >= array_->ids.size(); }
 
   // Sets out[i] to the count of nodes[i]. `count` receives the distinct uncached nodes, and must put() their counts.
   template <class Count>
@@ -102,13 +108,17 @@ class NodeCounts {
   // A cell holds a count plus 1, or 0 if it is unknown, or its greatest value if the count does not fit. Most counts
   // are small, and an array of bytes stays in the processor's cache.
   struct Cells {
-    explicit Cells(size_t size) : small(size), large(size) {}
+    explicit Cells(graph::DenseIds covered) : ids(std::move(covered)), small(ids.size()), large(ids.size()) {}
+    graph::DenseIds ids;
     std::vector<std::atomic<uint8_t>> small;
     std::vector<std::atomic<uint32_t>> large;
   };
   static constexpr uint8_t kLarge = 0xff;
   static constexpr uint32_t kElsewhere = ~uint32_t{0};
 
+  uint64_t cell_of(graph::NodeId node) const {
+    return array_ == nullptr ? graph::kNoId : array_->ids.position_of(node);
+  }
   uint64_t find_large(graph::NodeId node) const;
   void put_large(graph::NodeId node, uint64_t count);
   bool find_known(std::span<const graph::NodeId> nodes, uint64_t* out);  // true: some are unknown
@@ -117,7 +127,7 @@ class NodeCounts {
   uint64_t asked_ = 0;
   std::shared_ptr<Cells> array_;
   std::atomic<uint8_t>* small_ = nullptr;
-  uint64_t size_ = 0;
+  uint64_t size_ = 0;                                       // the ids below this one are the numbers of their cells
   absl::flat_hash_map<graph::NodeId, uint64_t> elsewhere_;  // counts for nodes beyond the array, and large counts
   NodeMarks unknown_;
   std::vector<uint32_t> places_;

@@ -14,7 +14,7 @@ TEST(NodeCountsTest, RemembersWhereverTheIdsAre) {
   for (const uint64_t ids : {uint64_t{100}, uint64_t{50'000}, uint64_t{1} << 40}) {
     NodeCounts counts;
     for (int round = 0; round < 2; ++round) {
-      counts.start({.id_limit = ids / 2});
+      counts.start({.ids = graph::DenseIds(ids / 2)});
       std::map<graph::NodeId, uint64_t> model;
       for (int i = 0; i < 20'000; ++i) {
         const graph::NodeId node = random() % ids, asked = random() % ids;
@@ -35,7 +35,7 @@ TEST(NodeMarksTest, CountsWhileTheBitmapGrows) {
     marks.clear();
     std::map<graph::NodeId, uint32_t> model;
     for (int i = 0; i < 500; ++i) {
-      const graph::NodeId node = i % 7 == 6 ? marks.nodes()[0] : random() % ids;
+      const graph::NodeId node = i % 7 == 6 ? marks.nodes()[0] : random() % ids + random() % 3 * graph::kIdGap;
       marks.add(node);
       ++model[node];
     }

@@ -9,6 +9,7 @@
 #include "cypher/executor/morsels.h"
 #include "cypher/executor/operators.h"
 #include "cypher/functions/entities.h"
+#include "graph/read/dense_ids.h"
 
 namespace graft::cypher {
 
@@ -24,7 +25,8 @@ class BackwardScan final : public graph::NodeCursor {
   BackwardScan(QueryContext& context, graph::LabelId label, uint64_t end)
       : context_(context),
         label_(label),
-        end_(std::min(end, context.view().meta().next_node_block << graph::kSlotBits)) {
+        ids_(context.view(), graph::EntityKind::kNode),
+        end_(ids_.positions_below(end)) {
     context.view().record_label_read(label);  // even if there is no block
   }
 
@@ -32,7 +34,7 @@ class BackwardScan final : public graph::NodeCursor {
     while (left_ == 0 && end_ > 0) {
       context_.tick();
       const uint64_t begin = (end_ - 1) >> graph::kSlotBits << graph::kSlotBits;
-      const auto cursor = scan_of_ids(context_.view(), label_, {begin, end_});
+      const auto cursor = scan_of_ids(context_.view(), label_, {ids_.id_at(begin), ids_.id_at(end_ - 1) + 1});
       while (const size_t more = cursor->next(std::span(block_).subspan(left_))) left_ += more;
       end_ = begin;
     }
@@ -44,7 +46,8 @@ class BackwardScan final : public graph::NodeCursor {
  private:
   QueryContext& context_;
   const graph::LabelId label_;
-  uint64_t end_;
+  const graph::DenseIds ids_;
+  uint64_t end_;                                                                    // a position in ids_
   std::vector<uint64_t> block_ = std::vector<uint64_t>(graph::kSlotsPerBlock + 1);  // room to find the cursor's end
   size_t left_ = 0;
 };

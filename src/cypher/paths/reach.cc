@@ -16,7 +16,10 @@ constexpr uint64_t kAlwaysListed = 4096;      // nodes of a level
 }  // namespace
 
 void Reach::start(NodeId origin) {
-  words_ = automaton_.context().view().id_limit(graph::EntityKind::kNode) / 64;
+  const graph::GraphView& view = automaton_.context().view();
+  if (const uint64_t limit = view.id_limit(graph::EntityKind::kNode); std::exchange(id_limit_, limit) != limit)
+    ids_ = graph::DenseIds(view, graph::EntityKind::kNode);
+  words_ = ids_.size() / 64;
   memory_.reset();
   visited_bits_.clear();
   visited_.clear();
@@ -34,7 +37,7 @@ void Reach::start(NodeId origin) {
 }
 
 SearchProgress Reach::next(End* end) {
-  if (next_.read(&given_, next_is_complete_, &end->node)) {
+  if (next_.read(&given_, next_is_complete_, ids_, &end->node)) {
     end->depth = depth_;
     return SearchProgress::kFound;
   }
@@ -47,17 +50,18 @@ SearchProgress Reach::next(End* end) {
   return SearchProgress::kPaused;
 }
 
-bool Reach::Level::read(uint64_t* position, bool with_bits, NodeId* node) const {
+bool Reach::Level::read(uint64_t* position, bool with_bits, const graph::DenseIds& ids, NodeId* node) const {
   if (*position < listed.size()) {
     *node = listed[(*position)++];
     return true;
   }
   if (!with_bits) return false;
-  for (NodeId id = *position - listed.size(); id / 64 < bits.size(); id = id / 64 * 64 + 64) {
-    const uint64_t rest = bits[id / 64] >> id % 64;
+  for (uint64_t at = *position - listed.size(); at / 64 < bits.size(); at = at / 64 * 64 + 64) {
+    const uint64_t rest = bits[at / 64] >> at % 64;
     if (rest == 0) continue;
-    *node = id + static_cast<uint64_t>(std::countr_zero(rest));
-    *position = listed.size() + *node + 1;
+    at += static_cast<uint64_t>(std::countr_zero(rest));
+    *node = ids.id_at(at);
+    *position = listed.size() + at + 1;
     return true;
   }
   *position = listed.size() + 64 * bits.size();
@@ -75,16 +79,17 @@ void Reach::begin_level() {
 
 bool Reach::look_ahead() {
   ahead_at_ = ahead_size_ = 0;
-  while (ahead_size_ < ahead_.size() && frontier_.read(&read_, true, &ahead_[ahead_size_])) ++ahead_size_;
+  while (ahead_size_ < ahead_.size() && frontier_.read(&read_, true, ids_, &ahead_[ahead_size_])) ++ahead_size_;
   if (ahead_size_ > 1)
     automaton_.context().view().prefetch_adjacency({ahead_.data(), ahead_size_}, automaton_.step(0).pattern->direction);
   return ahead_size_ > 0;
 }
 
 bool Reach::visit(NodeId node) {
-  if (node / 64 >= visited_bits_.size()) return visit_hashed(node);
-  uint64_t& word = visited_bits_[node / 64];
-  const uint64_t bit = uint64_t{1} << node % 64;
+  const uint64_t at = ids_.position_of(node);
+  if (at / 64 >= visited_bits_.size()) return visit_hashed(node);
+  uint64_t& word = visited_bits_[at / 64];
+  const uint64_t bit = uint64_t{1} << at % 64;
   return (std::exchange(word, word | bit) & bit) == 0;
 }
 
@@ -103,9 +108,10 @@ void Reach::allocate(std::vector<uint64_t>* bits) {
 }
 
 inline void Reach::add_to_next(NodeId node) {
-  if (next_.listed.size() < std::max(kAlwaysListed, words_) || node / 64 >= words_) return next_.listed.push_back(node);
+  const uint64_t at = ids_.position_of(node);
+  if (next_.listed.size() < std::max(kAlwaysListed, words_) || at / 64 >= words_) return next_.listed.push_back(node);
   if (next_.bits.empty()) allocate(&next_.bits);
-  next_.bits[node / 64] |= uint64_t{1} << node % 64;
+  next_.bits[at / 64] |= uint64_t{1} << at % 64;
 }
 
 void Reach::expand(NodeId from) {

@@ -10,6 +10,7 @@
 #include <vector>
 
 #include "cypher/paths/depth_first.h"
+#include "graph/read/dense_ids.h"
 
 namespace graft::cypher {
 
@@ -37,7 +38,7 @@ class Reach {
     std::vector<graph::NodeId> listed;
     std::vector<uint64_t> bits;
     // *position begins as 0. The bits may be read only once nothing more is added.
-    bool read(uint64_t* position, bool with_bits, graph::NodeId* node) const;
+    bool read(uint64_t* position, bool with_bits, const graph::DenseIds& ids, graph::NodeId* node) const;
   };
 
   bool visit(graph::NodeId node);  // returns false if the node was visited before
@@ -50,7 +51,9 @@ class Reach {
 
   PathAutomaton& automaton_;
   MemoryAccount memory_;
-  uint64_t words_ = 0;  // the size of each bitmap; nodes that the transaction created may lie beyond
+  graph::DenseIds ids_;    // the nodes' positions in the bitmaps
+  uint64_t id_limit_ = 0;  // of the view from which ids_ was made
+  uint64_t words_ = 0;     // the size of each bitmap; nodes that the transaction created may lie beyond
   std::vector<uint64_t> visited_bits_;
   absl::flat_hash_set<graph::NodeId> visited_;  // visited nodes that visited_bits_ does not cover
   Level frontier_, next_;

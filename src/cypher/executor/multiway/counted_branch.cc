@@ -19,9 +19,9 @@ namespace {
 
 NodeCounts::Options counts_of(const QueryContext& context, SharedStates* shared, const void* owner) {
   constexpr uint64_t kShareOfMemory = 16;
-  const uint64_t ids = context.view().id_limit(graph::EntityKind::kNode);
-  const bool fits = ids * NodeCounts::kBytesPerId <= context.memory().budget() / kShareOfMemory;
-  return {fits ? ids : 0, shared, owner};
+  graph::DenseIds ids(context.view(), graph::EntityKind::kNode);
+  const bool fits = ids.size() * NodeCounts::kBytesPerId <= context.memory().budget() / kShareOfMemory;
+  return {fits ? std::move(ids) : graph::DenseIds(), shared, owner};
 }
 
 }  // namespace
