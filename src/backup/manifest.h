@@ -56,7 +56,8 @@ struct Manifest {
   // a cluster that is derived from the real one and the database's name, so that the backups form a series of their
   // own.
   uint64_t one_database = 0;
-  std::string database_record;  // with one_database: the record of that `default`, if it is not as new
+  std::string database_record;       // with one_database: the record of that `default`, if it is not as new
+  std::vector<std::string> lineage;  // with one_database: see graph::Lineage; empty if an older program made the backup
   std::vector<Slice> slices;
 
   const ListedDatabase* find_database(std::string_view name) const;  // null: it is not listed

@@ -56,6 +56,7 @@ Status Schedule::start(env::FileSystem& fs) {
   GRAFT_TRY_ASSIGN(auto files, open_object_store(options_.location, fs, random_, {&cancelled_, on_delay}));
   GRAFT_TRY_ASSIGN(store_, with_encryption(std::move(files), fs, options_.key_file, random_));
   repository_ = std::make_unique<Repository>(*store_);
+  if (options_.archive) replica_.set_archived(0);
   role_.post([this] { tick(); });
   return {};
 }
@@ -108,6 +109,8 @@ void Schedule::tick() {
 
 void Schedule::end_tick(const Status& done) {
   if (cancelled_) return;
+  // A failing archive must not keep erased values on the disks.
+  if (options_.archive) replica_.set_archived(done.ok() ? known_.archived : replication::kNoArchive);
   const env::Duration pause = done.ok() ? kScheduleTick : std::min(kRetryInterval, options_.interval);
   if (done.ok()) {
     MutexLock lock(mutex_);
@@ -186,11 +189,13 @@ Status Schedule::archive(const Source& source) {
   GRAFT_TRY(check_base(pinned.cluster));
   GRAFT_TRY_ASSIGN(const std::optional<LogRange> gap, archive_log(source, *repository_, known_.archived));
   known_.archived = pinned.index;
+  replica_.set_archived(known_.archived);
   if (!gap) return {};
   known_ = {};
   failures_.Increment();
   env::trace(env::TraceLevel::kError, "backup",
-             "{}, as this member no longer has them. A new backup follows. If this recurs, raise backup_log_keep_mb",
+             "{}, as this member no longer has them. A new backup follows. Unless an erasure has cut the log while the "
+             "archive was failing, raise backup_log_keep_mb",
              describe_gap(*gap));
   return {};
 }

@@ -7,6 +7,7 @@
 #include "backup/log_entry.h"
 #include "backup/repository.h"
 #include "graph/access/database_records.h"
+#include "graph/access/origins.h"
 #include "graph/read/stored_format.h"
 #include "replication/members/member_records.h"
 
@@ -73,6 +74,8 @@ class PinnedVersion::Selection {
     const graph::DatabaseRecord record{
         .stopped = only_->stopped, .read_only = only_->read_only, .options = only_->options};
     if (record != graph::DatabaseRecord()) header->database_record = graph::encode_database(record);
+    const graph::Lineage lineage = graph::origin_of(graph::GraphView(version_), only_->number).lineage;
+    header->lineage.assign(lineage.names().begin(), lineage.names().end());
   }
 
  private:

@@ -129,6 +129,7 @@ class ReplicaHandle final : public Replica {
     if (!running) return running.error();
     return running->applied_entries(first, last, max_bytes);
   }
+  void set_archived(raft::LogIndex index) override { life_->core()->board().set_archived(index); }
   void read(ReadRequest request, std::function<void(Result<ReadVersion>)> done) override {
     const Running running(*life_);
     if (!running) return done(running.error());

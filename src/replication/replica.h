@@ -122,6 +122,8 @@ class Replica {
   // `first` is no longer in the log.
   virtual Result<std::vector<raft::LogEntry>> applied_entries(raft::LogIndex first, raft::LogIndex last,
                                                               uint64_t max_bytes) const = 0;
+  // An erasure does not cut the log beyond this index of the leader's (MemberProfile::archived). Call periodically.
+  virtual void set_archived(raft::LogIndex /*index*/) {}
 
   virtual void read(ReadRequest request, std::function<void(Result<ReadVersion>)> done) = 0;
 

@@ -315,6 +315,8 @@ void RunningMember::measure() {
   if (const std::optional<DiskRoom::Level> level = context_.room.level()) {
     show(metrics.disk_free, level->free);
     show(metrics.disk_needed, level->needed);
+    const uint64_t usable = level->free + stats.spare_file_bytes - std::min(stats.spare_file_bytes, stats.dirty_bytes);
+    context_.board.set_spare_bytes(usable - std::min(usable, level->needed));
   }
 }
 

@@ -141,8 +141,8 @@ class RunningMember final : public ApplierHost, public RaftDriverHost, public Sn
   Lane lane_;
   SchemaBuilder schema_builder_;
   Checkpointer checkpointer_;
-  FileEraser eraser_{{chain_, context_.files.log(), checkpointer_, context_.board, context_.files.file_system(),
-                      context_.clock, context_.background, context_.log},
+  FileEraser eraser_{{chain_, context_.files.log(), checkpointer_, context_.snapshots, context_.board,
+                      context_.files.file_system(), context_.clock, context_.background, context_.log},
                      context_.options.directory};
   Scrubber scrubber_;
   FlowControl flow_;

@@ -7,6 +7,7 @@
 #include <fmt/format.h>
 
 #include "base/utf8.h"
+#include "graph/access/erasure_records.h"
 #include "graph/read/stored_format.h"
 #include "graph/read/stored_size.h"
 #include "graph/write/database_changes.h"
@@ -135,6 +136,10 @@ graph::DatabaseNo DatabaseEditor::add(DatabaseRecord database) {
   graph::put_database(writer(), database);
   writer().set_system_record(graph::database_number_key(database.number), database.name);
   writer().set_system_record(graph::kDatabaseCountsKey, graph::encode_database_counts(counts));
+  // An unfinished database may hold anything until its source is recorded. No earlier erasure concerns an empty one.
+  graph::KeptChanges(writer()).put_origin(database.number, database.copying
+                                                               ? graph::Origin{graph::Lineage(graph::Lineage::kAny), 0}
+                                                               : graph::Origin{{}, graph::newest_erasure(view())});
   return database.number;
 }
 
@@ -187,6 +192,7 @@ void DatabaseEditor::copy_at_once(graph::DatabaseNo source, DatabaseRecord copy,
   const graph::DatabaseNo number =
       create_unfinished(replaces ? copy.name + std::string(graph::kCopyingSuffix) : copy.name, copy.options);
   unwrap(writer().copy_graph(source, number));
+  graph::KeptChanges(writer()).inherit_origin(source, number);
   const DatabaseRecord unfinished = graph::database_by_number(view(), number).value();
   copy.created_ms = copy.started_ms = unfinished.created_ms;
   unwrap(replaces ? graph::swap_in(writer(), unfinished, copy, committed, dropping_now(context_))

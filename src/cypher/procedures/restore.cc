@@ -44,6 +44,17 @@ std::vector<std::vector<graph::Value>> begin_restore(const ProcedureCall& call) 
   return {{graph::Value::integer(DatabaseEditor(call.query).create_unfinished(unfinished, {}))}};
 }
 
+graph::Origin restored_origin(const graph::Value& names) {
+  graph::Origin origin;
+  for (const graph::Value& name : names.items()) {
+    QueryContext::tick();
+    if (name.type() != graph::ValueType::kString)
+      throw_error(ErrorCode::kArgument, "The lineage of a restore is a list of database names.");
+    origin.lineage.add(name.as_string());
+  }
+  return origin;
+}
+
 std::vector<std::vector<graph::Value>> finish_restore(const ProcedureCall& call) {
   const graph::GraphView& view = call.query.view();
   const graph::DatabaseNo number = restore_number(call.arguments[0]);
@@ -64,6 +75,7 @@ std::vector<std::vector<graph::Value>> finish_restore(const ProcedureCall& call)
   require_format_for(call.query, database.options);
   database.created_ms = static_cast<uint64_t>(call.query.options().clock->wall() / std::chrono::milliseconds(1));
   database.started_ms = database.created_ms;
+  graph::KeptChanges(call.query.writer()).put_origin(number, restored_origin(call.arguments[3]));
   unwrap(graph::swap_in(call.query.writer(), *unfinished, database, graph::GraphView(view.version().in(number)),
                         dropping_now(call.query)));
   return {{graph::Value::string(database.name)}};
@@ -124,9 +136,11 @@ void add_restore_procedures(ProcedureRegistry& registry) {
                   }});
   };
   const ProcedureInput id{"id", "INTEGER", {}}, replace{"replace", "BOOLEAN", {}};
+  const ProcedureInput lineage{"lineage", "LIST<STRING>",
+                               graph::Value::list({graph::Value::string(std::string(graph::Lineage::kAny))})};
   add("dbms.graph.beginRestore", {{"name", "STRING", {}}, replace}, {{"id", "INTEGER"}},
       "For lgraph_backup: creates the database NAME.restoring, which refuses clients.", begin_restore);
-  add("dbms.graph.finishRestore", {id, replace, {"options", "MAP", {}}}, {{"name", "STRING"}},
+  add("dbms.graph.finishRestore", {id, replace, {"options", "MAP", {}}, lineage}, {{"name", "STRING"}},
       "For lgraph_backup: gives a restored database its name, and opens it.", finish_restore);
   add("dbms.graph.cancelRestore", {id}, {}, "For lgraph_backup: drops an unfinished restore.", cancel_restore);
 }

@@ -128,6 +128,7 @@ std::unique_ptr<ProcedureRows> create_snapshot(const ProcedureCall& call) {
                            .expires_ms = keep_ms == 0 ? 0 : now.time_ms + keep_ms,
                            .tx = graph::read_history_state(view.reader()).last_tx};
   changes.put(snapshot);
+  changes.inherit_origin(database.number, snapshot.number);
   unwrap(writer_of(call).copy_graph(database.number, snapshot.number));
   return make_rows({snapshot_row(snapshot)});
 }
@@ -155,7 +156,7 @@ std::unique_ptr<ProcedureRows> list_snapshots(const ProcedureCall& call) {
 
 std::unique_ptr<ProcedureRows> drop_snapshot(const ProcedureCall& call) {
   require_privilege(call.query, graph::PrivilegeAction::kCreateDatabase, "CREATE DATABASE");
-  graph::KeptChanges(writer_of(call)).forget(known_snapshot(call, snapshot_owner(call, "db.snapshot.drop")));
+  graph::KeptChanges(writer_of(call)).purge(known_snapshot(call, snapshot_owner(call, "db.snapshot.drop")));
   return make_rows({});
 }
 

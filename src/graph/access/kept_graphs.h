@@ -30,7 +30,7 @@ struct KeptGraph {
   enum class Kind : uint8_t { kDropped, kSnapshot, kShadow };
   Kind kind = Kind::kDropped;
   DatabaseNo number = 0;                 // the root's number
-  DatabaseNo owner = 0;                  // for a snapshot: its database
+  DatabaseNo owner = 0;                  // for a snapshot or shadow: its database
   std::string name;                      // the name of the snapshot or of the dropped database
   std::string user;                      // the user who created the snapshot or dropped the database
   uint64_t made_ms = 0, expires_ms = 0;  // since 1970; 0: never

@@ -6,6 +6,7 @@
 #include <fmt/format.h>
 
 #include "base/work_meter.h"
+#include "graph/access/erasure_records.h"
 #include "graph/history/time_limit.h"
 
 namespace graft::graph {
@@ -27,6 +28,15 @@ std::optional<StreamCursor> decode_cursor(std::string_view text) {
   if (take(&c.database) && take(&c.generation) && take(&c.tx) && take(&c.seq) && take(&c.time_us) && text.empty())
     return c;
   return std::nullopt;
+}
+
+// Whether only commits without events lay between the cursor and the window, before an erasure removed them.
+bool was_current_at_erasure(const StreamCursor& cursor, const GraphView& view, const HistoryState& state) {
+  if (cursor.seq != StreamCursor::kEndOfCommit || cursor.tx < state.uncaptured_tx) return false;
+  const std::optional<Erasure> erasure = last_erasure(view.unrecorded(), view.database());
+  if (!erasure || erasure->tx != state.base_tx) return false;
+  const uint64_t distance = state.base_tx - cursor.tx - 1;
+  return distance < erasure->current_cursors_us.size() && erasure->current_cursors_us[distance] == cursor.time_us;
 }
 
 // server/bolt/gql_status.cc distinguishes these errors by their wording.
@@ -70,6 +80,7 @@ Result<StreamCursor> parse_cursor(std::string_view text, const GraphView& view, 
   }
   const TxId earliest = std::max(state.base_tx, state.uncaptured_tx);
   if (std::pair(cursor->tx, cursor->seq) < std::pair(earliest, StreamCursor::kEndOfCommit)) {
+    if (was_current_at_erasure(*cursor, view, state)) return earliest_cursor(view, now_us);
     return outdated_cursor(fmt::format(
         "it names commit {}, and the stream begins after commit {} (see the option `history`)", cursor->tx, earliest));
   }

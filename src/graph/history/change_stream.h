@@ -29,6 +29,7 @@ struct StreamCursor {
 StreamCursor current_cursor(const GraphView& view);
 StreamCursor earliest_cursor(const GraphView& view, uint64_t now_us);
 // Fails with kInvalidChangeIdentifier if the cursor is malformed, from another database, too old, or in the future.
+// After an erasure the result may be a later position, if no event lies in between.
 Result<StreamCursor> parse_cursor(std::string_view text, const GraphView& view, uint64_t now_us);
 
 class ChangeStream {

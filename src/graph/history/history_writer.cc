@@ -15,6 +15,8 @@ constexpr uint64_t kMicrosPerSecond = 1'000'000;
 constexpr uint64_t kSparedMicros = 600 * kMicrosPerSecond, kSparedFactor = 4;
 // To keep commits short, a commit trims at most this many bytes more than it appends.
 constexpr uint64_t kMaxTrimmedBytes = 256 << 10;
+// An erasure copies the records that stay in one commit, so their size is limited.
+constexpr uint64_t kMaxBytesKeptAtErasure = 16 << 20;
 
 bool is_expired(uint64_t time_us, const HistoryOptions& options, uint64_t now_us) {
   return (now_us - std::min(time_us, now_us)) / kMicrosPerSecond >= options.keep_seconds;
@@ -100,7 +102,6 @@ class HistoryWriter {
   }
 
   void append_fragment(uint64_t first_seq, std::string_view content) {
-    vacate_table_of(state.tail_page + 2);  // this call may close two pages
     fragment_.clear();
     fragment_.reserve(std::max(content.size() + 40, kUsualRecordBytes));
     ByteWriter w(&fragment_);
@@ -108,15 +109,7 @@ class HistoryWriter {
     w.u64(state.last_time_us);
     w.varint(first_seq);
     w.bytes(content);
-    const storage::PageView tail = fork_.reader().page(kMetaTable, kHistoryTailPage);
-    if (!tail.empty() && tail.size() + fragment_.size() > kHistoryPageBytes) {
-      close_page(tail);
-      fork_.erase(kMetaTable, kHistoryTailPage);
-    }
-    if (fragment_.size() >= kHistoryPageBytes) close_page(fragment_);
-    else fork_.append(kMetaTable, kHistoryTailPage, fragment_);
-    state.bytes += fragment_.size();
-    state.fragments += hash128(fragment_);
+    append_encoded(fragment_);
     appended_ += fragment_.size();
   }
 
@@ -141,14 +134,26 @@ class HistoryWriter {
 
   void clear() {
     if (state.base_tx != state.last_tx) set_base(state.last_tx, state.last_time_us);
-    if (state.bytes == 0) return;
-    erase_history_pages(fork_, state.first_page, state.tail_page, true);
-    fork_.erase(kMetaTable, kHistoryTailPage);
-    // Start a new segment. Drop the current segment's table, which may still exist although all its pages are erased.
-    fork_.drop_table(history_table(state.tail_page));
-    state.first_page = state.tail_page = ((state.tail_page >> kHistorySegmentBits) + 1) << kHistorySegmentBits;
-    state.first_offset = state.bytes = 0;
-    state.fragments = {};
+    drop_pages();
+  }
+
+  // Trimming would leave dropped records at the front of the first page, so the later records move to new pages.
+  void erase_through(TxId tx) {
+    tx = std::max(tx, state.base_tx);
+    HistoryCursor cursor(fork_.reader());
+    uint64_t bytes = 0;
+    for (bool more = cursor.seek_last(); more && cursor.fragment().tx > tx; more = cursor.previous()) {
+      bytes += cursor.fragment().encoded.size();
+      if (bytes > kMaxBytesKeptAtErasure) tx = cursor.fragment().tx;
+    }
+    if (tx >= state.last_tx) return clear();
+    if (cursor.seek(tx)) set_base(tx, cursor.fragment().time_us);
+    std::string kept;
+    for (bool more = cursor.seek(tx + 1); more; more = cursor.next()) kept += cursor.fragment().encoded;
+    drop_pages();
+    Fragment fragment;
+    for (std::string_view rest = kept; read_fragment(rest, &fragment); rest.remove_prefix(fragment.encoded.size()))
+      append_encoded(fragment.encoded);
   }
 
   void set_base(TxId tx, uint64_t time_us) {
@@ -159,6 +164,30 @@ class HistoryWriter {
   HistoryState state;
 
  private:
+  void append_encoded(std::string_view fragment) {
+    vacate_table_of(state.tail_page + 2);  // this call may close two pages
+    const storage::PageView tail = fork_.reader().page(kMetaTable, kHistoryTailPage);
+    if (!tail.empty() && tail.size() + fragment.size() > kHistoryPageBytes) {
+      close_page(tail);
+      fork_.erase(kMetaTable, kHistoryTailPage);
+    }
+    if (fragment.size() >= kHistoryPageBytes) close_page(fragment);
+    else fork_.append(kMetaTable, kHistoryTailPage, fragment);
+    state.bytes += fragment.size();
+    state.fragments += hash128(fragment);
+  }
+
+  void drop_pages() {
+    if (state.bytes == 0) return;
+    erase_history_pages(fork_, state.first_page, state.tail_page, true);
+    fork_.erase(kMetaTable, kHistoryTailPage);
+    // Start a new segment. Drop the current segment's table, which may still exist although all its pages are erased.
+    fork_.drop_table(history_table(state.tail_page));
+    state.first_page = state.tail_page = ((state.tail_page >> kHistorySegmentBits) + 1) << kHistorySegmentBits;
+    state.first_offset = state.bytes = 0;
+    state.fragments = {};
+  }
+
   // Table numbers are reused in a ring. Drop the oldest records before their table is reused, regardless of retention.
   void vacate_table_of(uint64_t page) {
     while ((page >> kHistorySegmentBits) - (state.first_page >> kHistorySegmentBits) >= kHistoryTables) {
@@ -201,6 +230,7 @@ bool was_empty_before(const EventDraft& events, const GraphView& after) {
 void record_commit(storage::Fork& fork, const DecodedHeader& header, const CommitEffects& effects,
                    const EventDraft& events, const GraphView& after, const GraphView& records) {
   HistoryWriter writer(fork);
+  if (effects.erases_through) writer.erase_through(*effects.erases_through);  // reads the stored state, so it is first
   const HistoryOptions& options = header.options;
   const bool recorded = effects.needs_events(options);
   const uint64_t now_us =

@@ -2,6 +2,7 @@
 
 // Writes to the history table (history_table.h).
 
+#include <optional>
 #include <string>
 
 #include "graph/history/event_draft.h"
@@ -11,12 +12,13 @@ namespace graft::graph {
 
 // The effects of a change set that matter to the history.
 struct CommitEffects {
-  bool changed = false;        // an entity or the schema was written, possibly without a net effect
-  bool irreversible = false;   // the whole graph was dropped or replaced, which produces no events
-  bool trims = false;          // the commit asks to trim the history to its retention limits
-  bool purges = false;         // the commit asks to drop all records, including its own
-  std::string schema_changes;  // the result of encode_schema_changes()
-  bool concerns_history() const { return changed || irreversible || trims; }
+  bool changed = false;                // an entity or the schema was written, possibly without a net effect
+  bool irreversible = false;           // the whole graph was dropped or replaced, which produces no events
+  bool trims = false;                  // the commit asks to trim the history to its retention limits
+  bool purges = false;                 // the commit asks to drop all records, including its own
+  std::string schema_changes;          // the result of encode_schema_changes()
+  std::optional<TxId> erases_through;  // the commit asks to leave no trace of the records up to this one
+  bool concerns_history() const { return changed || irreversible || trims || erases_through; }
   bool needs_events(const HistoryOptions& options) const { return options.keeps_records() && !irreversible && !purges; }
 };
 

@@ -83,6 +83,7 @@ Change ChangeReader::read(ChangeKind kind) {
       return record;
     }
     case ChangeKind::kTrimHistory: return change::TrimHistory{below(2) == 1};
+    case ChangeKind::kEraseHistory: return change::EraseHistory{in_.varint()};
     case ChangeKind::kAddReceipt: {
       const change::AddReceipt receipt{receipt_id(), in_.varint(), in_.bytes()};
       if (receipt.content.empty() || receipt.content.size() > kMaxReceiptBytes) in_.fail();
@@ -172,7 +173,7 @@ Change ChangeReader::read_graph_change(ChangeKind kind) {
   const auto root = [this] { return static_cast<DatabaseNo>(below(~DatabaseNo{0})); };
   switch (kind) {
     case ChangeKind::kCopyGraph: return change::CopyGraph{root(), root(), below(2) == 1};
-    case ChangeKind::kExchangeGraph: return change::ExchangeGraph{root(), static_cast<GraphExchange>(below(3))};
+    case ChangeKind::kExchangeGraph: return change::ExchangeGraph{root(), static_cast<GraphExchange>(below(4))};
     case ChangeKind::kKeepGraph: return change::KeepGraph{in_.bytes(), in_.varint(), in_.varint()};
     case ChangeKind::kInShadow: return change::InShadow{};
     default:

@@ -62,6 +62,7 @@ enum class ChangeKind : uint8_t {
   kKeepGraph,
   kInShadow,
   kRecordPart,
+  kEraseHistory,  // from format 6 on
 };
 inline constexpr uint8_t kChangeSetFormat = 2;
 
@@ -91,6 +92,7 @@ struct RuleChecked { SchemaTask task; };
 struct DropAll { bool with_schema; };
 struct SystemRecord { std::string_view key, value; };
 struct TrimHistory { bool purge; };
+struct EraseHistory { TxId last; };
 struct AddReceipt { ReceiptId id; uint64_t time_ms; std::string_view content; };
 struct DropReceipt { ReceiptId id; };
 struct PutStoredStatement { StoredStatementPtr statement; };
@@ -111,9 +113,9 @@ using Change =
                  change::SetProperty, change::SetLabel, change::CreateIndex, change::DropIndex, change::BuildIndexSlice,
                  change::RebuildIndex, change::CreateConstraint, change::DropConstraint, change::PutSchema,
                  change::DropSchema, change::RuleChecked, change::DropAll, change::SystemRecord, change::TrimHistory,
-                 change::AddReceipt, change::DropReceipt, change::StagePart, change::ApplyStaged, change::DropStaged,
-                 change::CopyGraph, change::ExchangeGraph, change::KeepGraph, change::InShadow, RecordPart,
-                 change::PutStoredStatement, change::DropStoredStatement>;
+                 change::EraseHistory, change::AddReceipt, change::DropReceipt, change::StagePart, change::ApplyStaged,
+                 change::DropStaged, change::CopyGraph, change::ExchangeGraph, change::KeepGraph, change::InShadow,
+                 RecordPart, change::PutStoredStatement, change::DropStoredStatement>;
 
 template <class... Kinds>
 bool is_one_of(const Change& change) {

@@ -26,8 +26,14 @@ void erase_database_number(GraphMutations& transaction, const DatabaseRecord& da
             expires_ms == 0 || snapshot.expires_ms == 0 ? 0 : std::max(expires_ms.value_or(0), snapshot.expires_ms);
     }
     KeptChanges changes(transaction);
-    if (expires_ms) changes.put_dropped(number, database, *dropping, *expires_ms);
-    else changes.purge_snapshots(number);
+    if (expires_ms) {
+      changes.put_dropped(number, database, *dropping, *expires_ms);
+    } else {
+      changes.purge_snapshots(number);
+      Origin origin = origin_of(view, number);
+      origin.lineage.add(database.name);  // the name's record may be gone already
+      changes.remove_origin(number, origin);
+    }
   }
   transaction.set_system_record(database_number_key(number), number == 0 ? kDroppedRecord : "");
   DatabaseCounts counts = database_counts(transaction.view());
@@ -96,7 +102,9 @@ void erase_database(GraphMutations& transaction, const DatabaseRecord& database,
 }
 
 void undrop_database(GraphMutations& transaction, const KeptGraph& dropped, const std::string& name) {
-  KeptChanges(transaction).forget(dropped);
+  KeptChanges changes(transaction);
+  changes.inherit_origin(dropped.number, dropped.number);  // keeps the former name in the lineage
+  changes.forget(dropped);
   DatabaseRecord database = dropped.database;
   database.name = name;
   ++database.undrops;

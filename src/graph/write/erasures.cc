@@ -3,54 +3,124 @@
 #include <algorithm>
 #include <string>
 
-#include "base/codec.h"
-#include "graph/access/kept_graphs.h"
+#include "graph/history/history_table.h"
+#include "graph/read/stored_format.h"
+#include "graph/write/change_reader.h"
+#include "graph/write/kept_changes.h"
 
 namespace graft::graph {
-
 namespace {
 
-constexpr std::string_view kErasurePrefix = "cluster/erasure/";
+// False also if the history no longer has all commits after `tx`.
+bool has_only_created_since(const GraphView& view, TxId tx) {
+  HistoryCursor history(view.reader());
+  if (tx == history.state().last_tx) return true;
+  if (!history.seek(tx + 1)) return false;
+  CommitSummary summary;
+  const auto count = [&](EventType type) { return summary.counts[static_cast<size_t>(type)]; };
+  do {
+    if (!open_fragment(history.fragment(), &summary)) return false;
+    if (summary.events() != count(EventType::kNodeCreated) + count(EventType::kRelationshipCreated)) return false;
+  } while (history.next());
+  return true;
+}
 
-std::set<DatabaseNo> possible_holders(const GraphView& view) {
-  std::set<DatabaseNo> holders = last_erasures(view)[view.database()].holders;
-  for (const DatabaseNo relative : view.version().in(view.database()).family()) holders.insert(relative);
-  for (const KeptGraph& snapshot : snapshots_of(view, view.database())) holders.insert(snapshot.number);
+// A commit that changes only the schema has no event, so the cursor of an up-to-date consumer may lie before it.
+std::vector<uint64_t> times_of_current_cursors(const GraphView& view, const Erasure& previous) {
+  constexpr size_t kMostCommits = 1000;
+  HistoryCursor history(view.reader());
+  std::vector<uint64_t> times;
+  TxId tx = history.state().last_tx;
+  for (CommitSummary summary; times.size() < kMostCommits && history.seek(tx); --tx) {
+    if (!open_fragment(history.fragment(), &summary) || summary.events() != 0) break;
+    times.push_back(history.seek(tx - 1) ? history.fragment().time_us : history.state().base_time_us);
+  }
+  if (previous.tx == tx)
+    times.insert(times.end(), previous.current_cursors_us.begin(), previous.current_cursors_us.end());
+  times.resize(std::min(times.size(), kMostCommits));
+  return times;
+}
+
+// The database's earlier contents count too, since replacing the content is one way to delete data.
+Lineage lineage_with_earlier_contents(const GraphView& view) {
+  Lineage lineage = origin_of(view, view.database()).lineage;
+  for (const KeptGraph& snapshot : snapshots_of(view, view.database()))
+    lineage.add(origin_of(view, snapshot.number).lineage);
   for (const KeptGraph& dropped : dropped_databases(view, database_of(view).value_or(DatabaseRecord()).name))
-    holders.insert(dropped.number);
-  std::erase_if(holders, [&](DatabaseNo root) {
-    return root == view.database() || (!is_kept(view, root) && !database_by_number(view, root));
-  });
-  return holders;
+    lineage.add(origin_of(view, dropped.number).lineage);
+  return lineage;
+}
+
+// A copy that is unchanged since its own erasure, and has the same data as `source`, holds nothing else.
+bool is_erased_twin(const GraphView& records, DatabaseNo copy, const GraphView& source) {
+  const storage::PageReader pages = records.version().reader_of(copy);
+  const Sums theirs = read_meta(pages).sums, ours = source.meta().sums;
+  return last_erasure(records, copy).value_or(Erasure()).tx == read_history_state(pages).last_tx &&
+         theirs.nodes == ours.nodes && theirs.properties == ours.properties &&
+         theirs.relationships == ours.relationships;
+}
+
+// In format 5 the exchange takes a txId of its own, and the whole history goes.
+Status erase_history(GraphTransaction& transaction, Erasure* erasure) {
+  const TxId tx = erasure->tx.value_or(0);
+  if (!may_write_format(transaction.view(), kFormatWithHistoryAcrossErasures)) {
+    if (tx == read_history_state(transaction.view().reader()).last_tx) erasure->tx = tx + 1;
+    erasure->current_cursors_us.clear();
+    transaction.trim_history(true);
+    return {};
+  }
+  if (!has_history(transaction.view().reader())) return {};
+  std::string change_set{static_cast<char>(kChangeSetFormat), static_cast<char>(ChangeKind::kEraseHistory)};
+  ByteWriter(&change_set).varint(tx);
+  return transaction.replay(change_set, true);
 }
 
 }  // namespace
 
-void order_erasure(GraphMutations& transaction, uint64_t now_ms) {
-  const DatabaseNo database = transaction.view().database();
-  std::string record;
-  ByteWriter out(&record);
-  out.u32(database);
-  out.u64(std::max(now_ms, newest_erasure(transaction.view()) + 1));
-  for (const DatabaseNo holder : possible_holders(transaction.view())) out.u32(holder);
-  transaction.set_system_record(std::string(kErasurePrefix) + std::to_string(database), record);
+Erasure plan_erasure(const GraphView& source, uint64_t now_ms) {
+  const Erasure previous = last_erasure(source, source.database()).value_or(Erasure());
+  Erasure erasure;
+  erasure.lineage = lineage_with_earlier_contents(source);
+  if (previous.time_ms != 0) erasure.lineage.add(previous.lineage);
+  erasure.begun_ms = std::max(now_ms, newest_erasure(source) + 1);
+  const bool repeats = previous.tx && has_only_created_since(source, *previous.tx);
+  erasure.required_ms = repeats ? previous.required_ms : erasure.begun_ms;
+  erasure.tx = read_history_state(source.reader()).last_tx;
+  erasure.current_cursors_us = times_of_current_cursors(source, previous);
+  return erasure;
 }
 
-std::map<DatabaseNo, Erasure> last_erasures(const GraphView& view) {
-  std::map<DatabaseNo, Erasure> erasures;
-  for (const auto& [key, record] : view.system_records(kErasurePrefix)) {
-    ByteReader in(record);
-    Erasure& erasure = erasures[in.u32()];
-    erasure.time_ms = in.u64();
-    while (in.ok() && !in.done()) erasure.holders.insert(in.u32());
+GraphExchange exchange_for_erasure(const GraphView& records) {
+  return may_write_format(records, kFormatWithHistoryAcrossErasures) ? GraphExchange::kRewrite
+                                                                     : GraphExchange::kRestore;
+}
+
+Status order_erasure(GraphTransaction& transaction, const GraphView& source, Erasure planned, uint64_t now_ms) {
+  GRAFT_TRY(erase_history(transaction, &planned));
+  const GraphView& records = transaction.view();
+  const DatabaseNo database = records.database();
+  const auto set = [&](std::string_view key, std::string_view value) { transaction.set_system_record(key, value); };
+  // The members wipe all their free space, which also serves the erasures of other databases.
+  for (auto& [other, erasure] : last_erasures(records)) {
+    const auto is_wiped = [&](DatabaseNo root) { return root == database || !root_exists(records, root); };
+    if (std::erase_if(erasure.holders, is_wiped) != 0) put_erasure(other, erasure, set);
   }
-  return erasures;
-}
 
-uint64_t newest_erasure(const GraphView& view) {
-  uint64_t newest = 0;
-  for (const auto& [database, erasure] : last_erasures(view)) newest = std::max(newest, erasure.time_ms);
-  return newest;
+  KeptChanges changes(transaction);
+  // Another commit that is filling a shadow of this database will fail. Its pages must be free before the wiping.
+  for (const KeptGraph& shadow : all_kept(records, KeptGraph::Kind::kShadow)) {
+    if (shadow.owner == database) changes.forget(shadow);
+  }
+  changes.put_origin(database, {origin_of(records, database).lineage, planned.begun_ms});
+  for (const DatabaseNo root : possible_holders(records, planned)) {
+    if (root == database) continue;
+    if (!may_write_format(records, kFormatWithOrigins)) planned.holders.insert(root);
+    else if (is_erased_twin(records, root, source))
+      changes.put_origin(root, {origin_of(records, root).lineage, planned.begun_ms});
+  }
+  planned.time_ms = std::max({now_ms, planned.begun_ms, newest_erasure(records) + 1});
+  put_erasure(database, planned, set);
+  return {};
 }
 
 }  // namespace graft::graph

@@ -1,21 +1,21 @@
 #pragma once
 
-#include <cstdint>
-#include <map>
-#include <set>
+// The first and the last step of an erasure's rewrite (ADR 0031).
 
-#include "graph/write/mutations.h"
+#include <cstdint>
+
+#include "graph/access/erasure_records.h"
+#include "graph/write/transaction.h"
 
 namespace graft::graph {
 
-// The system records cluster/erasure/DATABASE order every member to wipe its files (ADR 0031).
-struct Erasure {
-  uint64_t time_ms = 0;          // since 1970; strictly increasing across erasures
-  std::set<DatabaseNo> holders;  // the snapshots, copies and dropped graphs that may still hold the erased data
-};
+// Describes an erasure of the values that were removed up to `source`. May read the database's whole history.
+Erasure plan_erasure(const GraphView& source, uint64_t now_ms);
 
-void order_erasure(GraphMutations& transaction, uint64_t now_ms);    // in the transaction's database
-std::map<DatabaseNo, Erasure> last_erasures(const GraphView& view);  // the latest erasure of each database
-uint64_t newest_erasure(const GraphView& view);  // the time_ms of the cluster's latest erasure, or 0
+// How the rewritten graph replaces the database in the cluster's format.
+GraphExchange exchange_for_erasure(const GraphView& records);
+
+// Call in the commit that makes that exchange. Erases the history, and orders all members to wipe their files.
+Status order_erasure(GraphTransaction& transaction, const GraphView& source, Erasure planned, uint64_t now_ms);
 
 }  // namespace graft::graph

@@ -5,6 +5,7 @@
 
 #include <fmt/format.h>
 
+#include "graph/access/erasure_records.h"
 #include "graph/history/commit_header.h"
 #include "graph/read/stored_format.h"
 #include "graph/write/database_changes.h"
@@ -74,12 +75,28 @@ void KeptChanges::forget(const KeptGraph& kept) {
 }
 
 void KeptChanges::purge(const KeptGraph& kept) {
-  forget(kept);
   purge_snapshots(kept.number);
+  remove_origin(kept.number, origin_of(records_, kept.number));
+  forget(kept);
 }
 
 void KeptChanges::purge_snapshots(DatabaseNo owner) {
-  for (const KeptGraph& snapshot : snapshots_of(records_, owner)) forget(snapshot);
+  for (const KeptGraph& snapshot : snapshots_of(records_, owner)) purge(snapshot);
+}
+
+void KeptChanges::put_origin(DatabaseNo root, const Origin& origin) {
+  if (may_write_format(records_, kFormatWithOrigins)) set_(origin_key(root), encode_origin(origin));
+}
+
+void KeptChanges::remove_origin(DatabaseNo root, const Origin& origin) {
+  if (!may_write_format(records_, kFormatWithOrigins)) return;
+  set_(origin_key(root), "");
+  for (auto& [database, erasure] : last_erasures(records_)) {
+    // One freed holder is enough for the report, and keeps the record small.
+    if (!erasure.concerns(origin) || has_freed_holder(records_, erasure)) continue;
+    erasure.holders.insert(root);
+    put_erasure(database, erasure, set_);
+  }
 }
 
 Status restore_snapshot(GraphMutations& transaction, const KeptGraph& snapshot, const Dropping& dropping) {
@@ -95,12 +112,14 @@ Status restore_snapshot(GraphMutations& transaction, const KeptGraph& snapshot, 
   GRAFT_TRY(transaction.copy_graph(snapshot.number, replaced));
   GRAFT_TRY(transaction.exchange_graph(replaced, GraphExchange::kRestore));
   GRAFT_TRY(pause_background_statements(transaction));
+  changes.inherit_origin(database->number, replaced);
+  changes.inherit_origin(snapshot.number, database->number);
   if (expires_ms) {
     changes.put_dropped(replaced, *database, dropping, *expires_ms);
   } else {
     const KeptGraph unwanted{.kind = KeptGraph::Kind::kShadow, .number = replaced};
     changes.put(unwanted);
-    changes.forget(unwanted);
+    changes.purge(unwanted);
   }
   return open_with_content(transaction, *database, view);
 }

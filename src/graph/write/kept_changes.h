@@ -10,6 +10,7 @@
 
 #include "base/result.h"
 #include "graph/access/kept_graphs.h"
+#include "graph/access/origins.h"
 
 namespace graft::graph {
 
@@ -47,8 +48,14 @@ class KeptChanges {
   void put_dropped(DatabaseNo number, DatabaseRecord database, const Dropping& dropping, uint64_t expires_ms);
   // Removes only the graph's records. The commit frees the pages, unless a database takes over the root.
   void forget(const KeptGraph& kept);
-  void purge(const KeptGraph& kept);  // like forget(), but also removes the graph's snapshots
+  void purge(const KeptGraph& kept);  // like forget(), but also removes the graph's origin and snapshots
   void purge_snapshots(DatabaseNo owner);
+
+  // These three methods do nothing before format 6.
+  void put_origin(DatabaseNo root, const Origin& origin);
+  void inherit_origin(DatabaseNo source, DatabaseNo copy) { put_origin(copy, origin_of(records_, source)); }
+  // Call when a root is removed for good. Erasures whose values the root may hold learn that its pages need wiping.
+  void remove_origin(DatabaseNo root, const Origin& origin);
 
  private:
   const GraphView records_;

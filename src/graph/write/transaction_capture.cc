@@ -32,11 +32,11 @@ CommitEffects effects_of(const UndoLog& undo, const GraphWriter& writer,
   for (UndoLog::Position at = 0; undo.next(&at, &r);) {
     effects.changed = effects.changed || r.changed_entity().has_value();
     effects.irreversible = effects.irreversible || r.kind == Kind::kDropAll;
-    if (r.kind == Kind::kExchangedGraph &&
-        undo.object_of<ExchangedGraph>(r)->change.how != GraphExchange::kRecordedShadow)
+    if (r.kind == Kind::kExchangedGraph && ends_history_window(undo.object_of<ExchangedGraph>(r)->change.how))
       effects.irreversible = true;
     effects.trims = effects.trims || r.kind == Kind::kTrimHistory;
     effects.purges = effects.purges || (r.kind == Kind::kTrimHistory && r.token != 0);
+    if (r.kind == Kind::kEraseHistory) effects.erases_through = r.id;
     if (r.kind == Kind::kCatalog && before == nullptr) before = undo.object_of<CatalogData>(r);
   }
   if (before != nullptr) note_schema_changes(*before, writer.catalog(), GraphView(writer.graph(), nullptr), &effects);

@@ -81,6 +81,12 @@ struct GraphMutations::State::Replayer {
     s.trim_history(c.purge);
     return {};
   }
+  Status operator()(const change::EraseHistory& c) const {
+    if (s.recording) s.terms.write_history();
+    s.remember({.kind = UndoRecord::Kind::kEraseHistory, .id = c.last});
+    s.record(ChangeKind::kEraseHistory, [&](ByteWriter& w) { w.varint(c.last); });
+    return {};
+  }
 
   Status operator()(const change::AddReceipt& c) const {
     return s.add_receipt({c.id, c.time_ms, std::string(c.content)});

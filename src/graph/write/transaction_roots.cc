@@ -37,11 +37,11 @@ Status GraphMutations::State::exchange_graph(const change::ExchangeGraph& exchan
     return Error{ErrorCode::kConflict, "the graph cannot be exchanged here"};
   auto exchanged = std::make_shared<ExchangedGraph>();
   exchanged->change = exchange;
-  exchanged->before = writer.exchange_graph(exchange.other, exchange.how != GraphExchange::kRestore);
-  if (exchange.how != GraphExchange::kRecordedShadow) exchanged->window = end_window(writer.fork());
+  exchanged->before = writer.exchange_graph(exchange.other, exchanges_history(exchange.how));
+  if (ends_history_window(exchange.how)) exchanged->window = end_window(writer.fork());
   remember(UndoRecord::Kind::kExchangedGraph, std::move(exchanged));
   if (recording) terms.write_everything();
-  if (recording && exchange.how == GraphExchange::kRestore) {
+  if (recording && !exchanges_history(exchange.how)) {
     ++counters.graphs_replaced;
     ids.advance_past(GraphView(writer.graph(), nullptr));  // the snapshot may be from before a replacement
   }
@@ -61,6 +61,7 @@ Status GraphMutations::State::keep_graph(const change::KeepGraph& keep) {
                      [this](std::string_view key, std::string_view value) { write_system_record(key, value); });
     GRAFT_TRY_ASSIGN(const DatabaseNo number, kept.new_number());
     make_copy({database->number, number, false});
+    kept.inherit_origin(database->number, number);
     kept.put_dropped(number, *database, {std::string(keep.user), keep.time_ms}, keep.expires_ms);
   }
   record(ChangeKind::kKeepGraph, [&](ByteWriter& w) {

@@ -77,7 +77,7 @@ void GraphMutations::State::undo_one(const UndoRecord& r) {
     case Kind::kExchangedGraph: {
       const auto exchanged = undo.object_of<ExchangedGraph>(r);
       reopen_window(writer.fork(), exchanged->window);
-      writer.exchange_graph(exchanged->change.other, exchanged->change.how != GraphExchange::kRestore);
+      writer.exchange_graph(exchanged->change.other, exchanges_history(exchanged->change.how));
       break;
     }
     case Kind::kSystemRecord: {
@@ -89,7 +89,8 @@ void GraphMutations::State::undo_one(const UndoRecord& r) {
     case Kind::kDroppedReceipt: insert_receipt(writer.fork(), writer.meta(), *undo.object_of<Receipt>(r)); break;
     case Kind::kStagedPart: writer.fork().erase(kStagedTable, r.id); break;
     case Kind::kForgottenParts: forgotten_staged.pop_back(); break;
-    case Kind::kTrimHistory: break;
+    case Kind::kTrimHistory:
+    case Kind::kEraseHistory: break;
   }
 }
 

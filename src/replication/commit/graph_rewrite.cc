@@ -1,8 +1,12 @@
 #include "replication/commit/graph_rewrite.h"
 
+#include <algorithm>
 #include <utility>
 
-#include "graph/write/erasures.h"
+#include <fmt/format.h>
+
+#include "graph/read/lost_pin.h"
+#include "graph/read/stored_size.h"
 #include "graph/write/stored_progress.h"
 #include "replication/commit/write_limits.h"
 
@@ -15,6 +19,21 @@ constexpr size_t kMaxRewriteBacklogBytes = size_t{256} << 20;
 Error rewrite_overtaken(const std::string& by) {
   return {ErrorCode::kConflict, "Nothing was erased, because " + by +
                                     " while the database was being rewritten. Try again at a quieter time."};
+}
+
+// The copy takes space in the page file, and in the log until a checkpoint. A member that is away catches up later.
+Status check_room_for_rewrite(const graph::GraphView& source, const ReplicaStatus& status) {
+  constexpr uint64_t kLogBytes = 64 << 20;
+  const uint64_t pages = graph::graph_bytes(source.reader()), needed = pages + std::min(pages, kLogBytes);
+  for (const MemberSpeed& member : status.speeds) {
+    if (member.profile.spare_bytes >= needed || status.absence(member.id) != nullptr) continue;
+    return Error{
+        ErrorCode::kDatabaseFull,
+        fmt::format("Nothing was erased: rewriting the database needs {} of disk space on each member, and node {} "
+                    "can spare {}. Free some space or enlarge the disk, and try again.",
+                    readable_bytes(needed), member.id, readable_bytes(member.profile.spare_bytes))};
+  }
+  return {};
 }
 
 // Erases a receipt's stored results. The key still prevents a second commit, and readers treat content of an unknown
@@ -64,6 +83,8 @@ Result<std::string> changes_for_shadow(std::string_view change_set) {
 }  // namespace
 
 Status GraphRewrite::begin() {
+  GRAFT_TRY(check_room_for_rewrite(source(), deps_.board.status()));
+  erasure_ = graph::plan_erasure(source(), now_ms());
   origin_ = LaneJob::Origin::kBackground;
   read_set_ = {};
   create_shadow(false, [this] { send_next(); });
@@ -104,8 +125,13 @@ Status GraphRewrite::collect_later_changes() {
 Status GraphRewrite::make_piece(graph::GraphTransaction& shadow, std::string* piece) {
   GRAFT_TRY(collect_later_changes());
   if (copied_.phase != graph::CopyPosition::Phase::kDone) {
-    const graph::GraphView source(transaction_->base_point().version);
-    GRAFT_TRY_ASSIGN(copied_, graph::copy_step(source, copied_, shadow, without_answer));
+    Result<graph::CopyPosition> reached = graph::copy_step(source(), copied_, shadow, without_answer);
+    if (source().pin_cancelled() && !storage::is_damaged(source().version())) {
+      return Error{ErrorCode::kQueryMemory,
+                   "Nothing was erased, because recent writes left too little memory for the state that was being "
+                   "rewritten. Try again at a quieter time, or raise memory_limit_mb."};
+    }
+    GRAFT_TRY_ASSIGN(copied_, std::move(reached));
     if (shadow.has_changes()) piece->append(shadow.take_change_set(), 1);  // without the byte for the format
     return {};
   }
@@ -123,9 +149,8 @@ Result<LaneJob::Next> GraphRewrite::exchange(graph::GraphTransaction& transactio
     on_worker([this] { send_next(); });
     return LaneJob::Next::kHandedOn;
   }
-  GRAFT_TRY(exchange_shadow(transaction, graph::GraphExchange::kRestore));
-  transaction.trim_history(true);
-  graph::order_erasure(transaction, static_cast<uint64_t>(deps_.lane.wall() / std::chrono::milliseconds(1)));
+  GRAFT_TRY(exchange_shadow(transaction, graph::exchange_for_erasure(transaction.view())));
+  GRAFT_TRY(graph::order_erasure(transaction, source(), erasure_, now_ms()));
   return LaneJob::Next::kFinish;
 }
 

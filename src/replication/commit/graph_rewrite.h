@@ -3,6 +3,7 @@
 #include <deque>
 #include <string>
 
+#include "graph/write/erasures.h"
 #include "graph/write/graph_copy.h"
 #include "replication/commit/later_changes.h"
 #include "replication/commit/shadow_commit.h"
@@ -12,18 +13,21 @@ namespace graft::replication {
 // The first half of an erasure (ADR 0031). Pages keep traces of deleted values: dead cells, separators of B+trees,
 // terms of full-text segments. So the live data is copied into an empty shadow, while clients go on writing. Their
 // commits are then repeated in the shadow, the last ones under a reservation, and the shadow takes the database's
-// place.
+// place. Fails with kQueryMemory if the store cancels the pin of the source, in which case a repetition may succeed.
 class GraphRewrite final : public ShadowCommit {
  public:
   using ShadowCommit::ShadowCommit;
 
  private:
   Status begin() override;
+  graph::GraphView source() const { return graph::GraphView(transaction_->base_point().version); }
+  uint64_t now_ms() const { return static_cast<uint64_t>(deps_.lane.wall() / std::chrono::milliseconds(1)); }
   void send_next();
   Status make_piece(graph::GraphTransaction& shadow, std::string* piece);
   Status collect_later_changes();
   Result<LaneJob::Next> exchange(graph::GraphTransaction& transaction);
 
+  graph::Erasure erasure_;
   graph::CopyPosition copied_;
   LaterChanges later_{deps_.log, deps_.chain, transaction_->base_point()};
   std::deque<std::string> backlog_;  // encoded changes of later commits

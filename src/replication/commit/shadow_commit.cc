@@ -20,6 +20,11 @@ void drop_shadow(Lane& lane, graph::DatabaseNo shadow) {
   lane.submit(std::make_shared<SystemJob>(drop, std::nullopt, [](const Result<raft::LogIndex>&) {}), true);
 }
 
+Error shadow_is_gone() {
+  return {ErrorCode::kConflict,
+          "The database was erased or its leader changed meanwhile, so nothing was committed. Try again."};
+}
+
 std::string shadow_change_set() {
   return {static_cast<char>(graph::kChangeSetFormat), static_cast<char>(graph::ChangeKind::kInShadow)};
 }
@@ -40,7 +45,7 @@ void ShadowCommit::create_shadow(bool as_copy, std::function<void()> then) {
   const auto create = [this, as_copy, number](graph::GraphTransaction& transaction) -> Result<LaneJob::Next> {
     graph::KeptChanges changes(transaction);
     GRAFT_TRY_ASSIGN(*number, changes.new_number());
-    changes.put({.kind = graph::KeptGraph::Kind::kShadow, .number = *number});
+    changes.put({.kind = graph::KeptGraph::Kind::kShadow, .number = *number, .owner = database_});
     if (as_copy) GRAFT_TRY(transaction.copy_graph(database_, *number, true));
     return LaneJob::Next::kFinish;
   };
@@ -53,7 +58,7 @@ void ShadowCommit::create_shadow(bool as_copy, std::function<void()> then) {
 void ShadowCommit::change_shadow(std::function<Status(graph::GraphTransaction&, std::string*)> change,
                                  std::function<void()> then) {
   const auto ready = [this, change = std::move(change)](const Chain::Batch& batch, LaneJob::Header) -> Result<Ready> {
-    if (!graph::is_kept(graph::GraphView(batch.head), shadow_)) return graph::dropped_database();
+    if (!graph::is_kept(graph::GraphView(batch.head), shadow_)) return shadow_is_gone();
     graph::GraphTransaction shadow(batch.store->fork(batch.head.in(shadow_)),
                                    batch.leadership->ids.of(batch.head.in(database_)), nullptr);
     LaneJob::Ready piece{.change_set = shadow_change_set()};
@@ -73,7 +78,7 @@ Status ShadowCommit::replay_in_shadow(graph::GraphTransaction& shadow, std::stri
 
 Status ShadowCommit::exchange_shadow(graph::GraphTransaction& transaction, graph::GraphExchange how) const {
   const std::optional<graph::KeptGraph> shadow = graph::kept_graph(transaction.view(), shadow_);
-  if (!shadow) return graph::dropped_database();
+  if (!shadow) return shadow_is_gone();
   GRAFT_TRY(transaction.exchange_graph(shadow_, how));
   graph::KeptChanges(transaction).forget(*shadow);
   return {};

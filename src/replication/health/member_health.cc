@@ -51,6 +51,9 @@ std::string encode_self_report(const SelfReport& report) {
   write_latency(&out, report.profile.commit_time);
   out.varint(report.profile.erasure);
   out.bytes(report.quarantine);
+  out.bytes(env::printable(report.profile.leftovers));
+  out.varint(report.profile.archived);
+  out.varint(report.profile.spare_bytes);
   return bytes;
 }
 
@@ -67,6 +70,11 @@ SelfReport decode_self_report(std::string_view bytes) {
     report.profile = {env::printable(in.bytes()), in.u32(), read_latency(&in), in.u8() != 0, read_latency(&in)};
   if (!in.done()) report.profile.erasure = in.varint();
   if (!in.done()) report.quarantine = in.bytes();
+  if (!in.done()) {
+    report.profile.leftovers = env::printable(in.bytes());
+    report.profile.archived = in.varint();
+    report.profile.spare_bytes = in.varint();
+  }
   if (!in.ok() || report.health > Health::kFailed) return {};
   return report;
 }

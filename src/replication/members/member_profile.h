@@ -12,6 +12,9 @@
 
 namespace graft::replication {
 
+// No log archive is waiting for entries: there is none, or it is failing.
+inline constexpr uint64_t kNoArchive = UINT64_MAX;
+
 // Members that run an older release send no profile, and get these defaults.
 struct MemberProfile {
   std::string zone;
@@ -19,7 +22,11 @@ struct MemberProfile {
   std::optional<env::Duration> fsync;        // the Raft log's median fsync latency; nullopt: not measured yet
   bool fsync_is_recent = false;              // false on an idle cluster, whose disks may have recovered since
   std::optional<env::Duration> commit_time;  // QuorumLatency::commit; nullopt: the member hears no majority
-  uint64_t erasure = 0;                      // the last erasure that the member has finished (graph/write/erasures.h)
+  uint64_t erasure = 0;                      // the last erasure that the member has finished (ADR 0031)
+  std::string leftovers =
+      {};  // after an erasure: the folders with former files in its data directory, as a list for people
+  uint64_t archived = kNoArchive;     // its log archive has the entries up to this index; meaningful on the leader
+  uint64_t spare_bytes = UINT64_MAX;  // how much more it can store before it refuses writes
 
   env::Duration recent_fsync() const { return fsync_is_recent ? fsync.value_or(env::Duration(0)) : env::Duration(0); }
 };

@@ -157,8 +157,10 @@ class StatusBoard {
   void set_leader(raft::MemberId leader);
   void begin_catching_up();  // the files are open
   void set_caught_up();
-  void set_erasure(uint64_t finished);  // see MemberProfile
-  void set_leaving();                   // the process is about to stop, so this member is no longer ready
+  void set_erasure(uint64_t finished, std::string leftovers);  // see MemberProfile for these three
+  void set_archived(raft::LogIndex index);
+  void set_spare_bytes(uint64_t bytes);
+  void set_leaving();  // the process is about to stop, so this member is no longer ready
   void set_placement(std::string zone, uint32_t leader_priority);
   // For this long the member reports priority 0, so that leadership does not return to an impaired member.
   void decline_leadership(env::Duration time);

@@ -128,9 +128,20 @@ void StatusBoard::set_placement(std::string zone, uint32_t leader_priority) {
   profile_.leader_priority = leader_priority;
 }
 
-void StatusBoard::set_erasure(uint64_t finished) {
+void StatusBoard::set_erasure(uint64_t finished, std::string leftovers) {
   MutexLock lock(mutex_);
   profile_.erasure = finished;
+  profile_.leftovers = std::move(leftovers);
+}
+
+void StatusBoard::set_archived(raft::LogIndex index) {
+  MutexLock lock(mutex_);
+  profile_.archived = index;
+}
+
+void StatusBoard::set_spare_bytes(uint64_t bytes) {
+  MutexLock lock(mutex_);
+  profile_.spare_bytes = bytes;
 }
 
 void StatusBoard::decline_leadership(env::Duration time) {

@@ -29,6 +29,7 @@ void Checkpointer::check() {
   GRAFT_CHECK(role_.is_current());
   if (checkpoint_ || has_stopped()) return;
   Chain::Standing now = chain_.standing();
+  if (store_ != now.store) store_ = nullptr;  // the files of a replaced store stay for as long as it is referenced
   // Frees the pages of dropped tables, a slice at a time.
   now.store->collect_garbage(room_.tight() ? kTightFactor * kCollectPages : kCollectPages);
   if (due(now)) begin(std::move(now));

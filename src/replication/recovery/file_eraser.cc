@@ -4,7 +4,8 @@
 
 #include "env/trace.h"
 #include "env/trace_limited.h"
-#include "graph/write/erasures.h"
+#include "graph/access/erasure_records.h"
+#include "replication/recovery/leftover_files.h"
 
 namespace graft::replication {
 
@@ -17,17 +18,16 @@ void FileEraser::poll() {
     const Result<std::string> text = deps_.files.read_file(path_);
     uint64_t recorded = 0;
     finished_ = text.ok() && absl::SimpleAtoi(*text, &recorded) && recorded <= ordered ? recorded : 0;
-    deps_.board.set_erasure(*finished_);
   }
+  publish();
   if (ordered == finished_.value_or(0) || deps_.log.last_index() < now.applied.index) return;
   erasure_ = ordered;
   store_ = now.store;
   version_ = now.applied.version.number();
   deps_.log_role.post([this] {
     const bool rolled = !deps_.board.halted() && deps_.log.roll_over().ok();
-    if (rolled) log_to_drop_ = deps_.log.last_index();
-    deps_.background.post([this, rolled] {
-      if (rolled) return await_readers();
+    deps_.background.post([this, rolled, last_old_entry = deps_.log.last_index()] {
+      if (rolled) return await_readers(last_old_entry);
       erasure_ = 0;
     });
   });
@@ -38,13 +38,27 @@ bool FileEraser::must_begin_again() {
   return erasure_ == 0;
 }
 
-void FileEraser::await_readers() {
+void FileEraser::publish() {
+  if (!finished_) return;
+  Result<std::string> folders = list_leftover_folders(deps_.files, directory_);
+  if (folders.ok()) deps_.board.set_erasure(*finished_, std::move(folders).value());
+}
+
+// Followers wait for the leader's archive too, because the next leader continues the archive from its own log.
+bool FileEraser::is_archived(raft::LogIndex index) const {
+  const raft::MemberId leader = deps_.board.leader();
+  return deps_.board.speed(leader != 0 ? leader : deps_.board.self()).profile.archived >= index;
+}
+
+void FileEraser::await_readers(raft::LogIndex last_old_entry) {
   constexpr env::Duration kPause = std::chrono::milliseconds(50);
   if (must_begin_again()) return;
-  const raft::LogIndex last_old_entry = std::min(log_to_drop(), deps_.log.last_index());
-  if (deps_.chain.applied().index >= last_old_entry && deps_.chain.store()->has_released_before(version_))
+  const raft::LogIndex last = std::min(last_old_entry, deps_.log.last_index());  // a new leader may have cut the tail
+  if (deps_.chain.applied().index >= last && deps_.chain.store()->has_released_before(version_) && is_archived(last)) {
+    log_to_drop_ = last;
     return deps_.checkpointer.request([this] { wipe(0); });
-  deps_.background.post_after(kPause, [this] { await_readers(); });
+  }
+  deps_.background.post_after(kPause, [this, last_old_entry] { await_readers(last_old_entry); });
 }
 
 void FileEraser::wipe(uint64_t segment) {
@@ -60,21 +74,27 @@ void FileEraser::wipe(uint64_t segment) {
     return;
   }
   deps_.background.post_after(kUntilLogIsDropped + deps_.board.latency().request(), [this, more] {
-    if (must_begin_again()) return;
-    if (const Status done = more.ok() ? record() : Status(more.error()); !done.ok())
-      env::trace_limited(env::TraceLevel::kWarning, "erasure", "the erasure begins again: {}", done.error().message);
-    erasure_ = 0;
+    if (!more.ok()) return finish(more.error());
+    deps_.snapshots.remove_former_stores([this](const Status& removed) { finish(removed); });
   });
+}
+
+void FileEraser::finish(const Status& wiped) {
+  if (must_begin_again()) return;
+  if (const Status done = wiped.ok() ? record() : wiped; !done.ok())
+    env::trace_limited(env::TraceLevel::kWarning, "erasure", "the erasure begins again: {}", done.error().message);
+  erasure_ = 0;
 }
 
 // The file needs no fsync: if the file is lost, the member only repeats the erasure.
 Status FileEraser::record() {
   if (deps_.log.first_index() <= log_to_drop())
     return Error{ErrorCode::kUnavailable, "the older Raft log is still in use"};
+  GRAFT_TRY(remove_leftover_files(deps_.files, directory_, deps_.chain.applied().version));
   GRAFT_TRY_ASSIGN(const std::unique_ptr<env::File> file, deps_.files.open(path_, env::OpenMode::kCreate));
   GRAFT_TRY(file->write_at(0, std::to_string(erasure_)));
   finished_ = erasure_;
-  deps_.board.set_erasure(erasure_);
+  publish();
   env::trace(env::TraceLevel::kInfo, "erasure", "deleted data has been erased from this member's page file and log");
   return {};
 }

@@ -151,13 +151,26 @@ void SnapshotExchange::release_retired() {
   }
   if (unused.empty() && !remove_files) return;
   background_.post([unused = std::move(unused), stores = remove_files ? stores_ : nullptr]() mutable {
-    unused.clear();  // closes the files
-    if (stores != nullptr) stores->remove_others();
+    unused.clear();                                                     // closes the files
+    if (stores != nullptr) static_cast<void>(stores->remove_others());  // the next start or erasure tries again
+  });
+}
+
+void SnapshotExchange::remove_former_stores(std::function<void(Status)> done) {
+  constexpr env::Duration kPause = std::chrono::milliseconds(50);
+  role_.post_after(kPause, [this, done = std::move(done)] {
+    GRAFT_CHECK(stores_ != nullptr);
+    if (stopped_) return;
+    // The readers of a damaged store have been cancelled.
+    const auto is_readable = [](const std::shared_ptr<storage::Store>& store) { return store->health().ok(); };
+    if (receiving() || std::ranges::any_of(retired(), is_readable)) return remove_former_stores(done);
+    background_.post([stores = stores_, done] { done(stores->remove_others()); });
   });
 }
 
 void SnapshotExchange::stop() {
   GRAFT_CHECK(role_.is_current());
+  stopped_ = true;
   sender_->stop();
   if (receiver_) receiver_->stop();
 }

@@ -75,6 +75,9 @@ class SnapshotExchange {
   void retire(std::shared_ptr<storage::Store> store);            // any role
   std::vector<std::shared_ptr<storage::Store>> retired() const;  // any role
   void release_retired();
+  // Waits until no replaced store can be read, and then removes the files of such stores and of abandoned snapshots.
+  // Any role; calls back on the background role.
+  void remove_former_stores(std::function<void(Status)> done);
 
   void stop();  // stops sending and receiving, without callbacks
 
@@ -96,6 +99,7 @@ class SnapshotExchange {
   const std::shared_ptr<SnapshotSender> sender_;
   std::shared_ptr<SnapshotReceiver> receiver_;
   StoreGenerations* stores_ = nullptr;
+  bool stopped_ = false;
   SnapshotPatience patience_;
   std::optional<uint64_t> declined_bytes_;  // of a snapshot that this member has no room for
 

@@ -39,7 +39,7 @@ Result<StoreGenerations> StoreGenerations::open(env::FileSystem& fs, const std::
   StoreGenerations generations(fs, directory, current);
   GRAFT_TRY(fs.create_directories(generations.current()));
   if (!exists) GRAFT_TRY(env::replace_file(fs, file, fmt::format("{}{}", kGenerationPrefix, current)));
-  generations.remove_others();
+  static_cast<void>(generations.remove_others());  // the next start or erasure tries again
   return generations;
 }
 
@@ -57,14 +57,13 @@ Status StoreGenerations::switch_to_next() {
   return {};
 }
 
-void StoreGenerations::remove_others() {
-  auto names = fs_->list(directory_);
-  if (!names.ok()) return;
-  for (const std::string& name : *names) {
+Status StoreGenerations::remove_others() {
+  GRAFT_TRY_ASSIGN(const std::vector<std::string> names, fs_->list(directory_));
+  for (const std::string& name : names) {
     uint64_t number = generation(name);
-    // A leftover only takes space; the next start tries again.
-    if (number != 0 && number != current_ && !fs_->remove_tree(path(number)).ok()) return;
+    if (number != 0 && number != current_) GRAFT_TRY(fs_->remove_tree(path(number)));
   }
+  return {};
 }
 
 }  // namespace graft::replication

@@ -21,8 +21,8 @@ class StoreGenerations {
   Result<std::string> prepare_next();
   // Makes the prepared one current, durably.
   Status switch_to_next();
-  // Removes all generations but the current one, when nobody reads them any more. Errors do not matter.
-  void remove_others();
+  // Removes all generations but the current one, when nobody reads them any more.
+  Status remove_others();
 
  private:
   StoreGenerations(env::FileSystem& fs, std::string directory, uint64_t current)

@@ -1,11 +1,10 @@
 #include "server/admin/erasure_procedures.h"
 
-#include <fmt/format.h>
-
-#include "graph/access/kept_graphs.h"
+#include "graph/access/erasure_records.h"
 #include "graph/read/stored_format.h"
-#include "graph/write/erasures.h"
+#include "server/admin/erasure_report.h"
 #include "server/statement/refusals.h"
+#include "server/statement/requester.h"
 #include "server/statement/server_call.h"
 
 namespace graft::server {
@@ -13,55 +12,43 @@ namespace graft::server {
 namespace {
 
 using graph::Value;
-using ErasureRows = std::vector<std::vector<Value>>;
 
-void add_erasure_row(ErasureRows* rows, const char* place, const std::string& name, const std::string& remedy) {
-  rows->push_back({Value::string(place), Value::string(name), Value::boolean(remedy.empty()),
-                   remedy.empty() ? Value() : Value::string(remedy)});
-}
-
-ErasureRows members_in_erasure(const replication::ReplicaStatus& status, uint64_t erasure) {
-  ErasureRows rows;
-  for (const replication::MemberSpeed& member : status.speeds) {
-    const char* remedy = "Wait, and call db.erasure.status(). Older transactions and running backups delay the member.";
-    if (status.absence(member.id) != nullptr) remedy = "Bring the member back, or remove it and destroy its disk.";
-    add_erasure_row(&rows, "member", std::to_string(member.id), member.profile.erasure >= erasure ? "" : remedy);
-  }
-  return rows;
-}
-
-// `view` is bound to the database to report on.
-ErasureRows erasure_report(const graph::GraphView& view, const replication::ReplicaStatus& status) {
-  std::map<graph::DatabaseNo, graph::Erasure> erasures = graph::last_erasures(view);
-  const graph::Erasure erasure = erasures[view.database()];
-  const std::optional<graph::DatabaseRecord> database = graph::database_of(view);
-  if (erasure.time_ms == 0 || !database) return {};
-  ErasureRows rows = members_in_erasure(status, erasure.time_ms);
-  for (const graph::DatabaseNo root : erasure.holders) {
-    const std::optional<graph::KeptGraph> kept = graph::kept_graph(view, root);
-    if (const auto copy = graph::database_by_number(view, root); copy && erasures[root].time_ms <= erasure.time_ms) {
-      add_erasure_row(&rows, "copy", copy->name,
-                      "Delete the data there too, and call db.erasure.run() in that database.");
-    } else if (kept && kept->kind == graph::KeptGraph::Kind::kDropped) {
-      add_erasure_row(&rows, "dropped database", kept->name,
-                      fmt::format("PURGE DATABASE `{}` ID {}, and erase again.", kept->name, root));
-    } else if (const auto owner = kept ? graph::database_by_number(view, kept->owner) : std::nullopt;
-               owner && kept->kind == graph::KeptGraph::Kind::kSnapshot) {
-      add_erasure_row(&rows, "snapshot", owner->name + "@" + kept->name,
-                      "Drop it with db.snapshot.drop, and erase again.");
-    }
-  }
-  const Value time = Value::date_time({static_cast<int64_t>(erasure.time_ms / 1000 + 1), 0, 0, ""});
-  add_erasure_row(&rows, "backups", "begun before " + graph::to_text(time),
-                  "Make a backup into a new repository, and destroy the older backups, log archives and exports.");
-  return rows;
-}
-
-// Keeps the client waiting until all members that are present have finished, or until the deadline.
-struct ErasureWait {
+// One call of db.erasure.run.
+struct ErasureCall {
   StatementSetting setting;
+  replication::Requester requester;
+  env::Duration patience;
   ServerCallHandler::Done done;
 
+  void begin(int attempt) const {
+    setting.services->replica.begin({},
+                                    [*this, attempt](Result<std::unique_ptr<replication::ExplicitTransaction>> begun) {
+                                      begun.ok() ? rewrite(std::move(begun).value(), attempt) : done(begun.error());
+                                    });
+  }
+
+  // Just after many writes, the rewrite pins pages that a checkpoint then wants to release from memory. The next
+  // attempt reads those pages from the file.
+  void rewrite(std::unique_ptr<replication::ExplicitTransaction> transaction, int attempt) const {
+    constexpr int kAttempts = 3;
+    if (!graph::may_write_format(transaction->graph().view(), graph::kFormatWithErasure)) {
+      return done(
+          Error{ErrorCode::kUnsupported,
+                "An erasure needs format 5: upgrade all members, and call db.bolt.releaseFormat() if it is held"});
+    }
+    transaction->use(setting.database->number());
+    transaction->author = author_of(setting, {});
+    transaction->requester = requester;
+    setting.services->replica.erase_deleted(std::move(transaction), [*this, attempt](const Status& rewritten) {
+      if (rewritten.ok())
+        return setting.services->worker.post([*this] { poll(setting.services->clock.monotonic() + patience); });
+      if (rewritten.error().code != ErrorCode::kQueryMemory || attempt == kAttempts) return done(rewritten.error());
+      setting.services->worker.post_after(std::chrono::seconds(1), [*this, attempt] { begin(attempt + 1); });
+    });
+  }
+
+  // Keeps the client waiting until all members that are present have finished, or until the deadline. The members go on
+  // even if the call is cancelled.
   void poll(env::Duration deadline) const {
     const StatementServices& services = *setting.services;
     const storage::VersionRef version = services.replica.applied().version;
@@ -71,7 +58,8 @@ struct ErasureWait {
     const auto is_at_work = [&, erasure = graph::newest_erasure(view)](const replication::MemberSpeed& member) {
       return member.profile.erasure < erasure && status.absence(member.id) == nullptr;
     };
-    if (std::ranges::any_of(status.speeds, is_at_work) && services.clock.monotonic() < deadline) {
+    const bool is_cancelled = requester.interruption && requester.interruption();
+    if (std::ranges::any_of(status.speeds, is_at_work) && !is_cancelled && services.clock.monotonic() < deadline) {
       services.worker.post_after(std::chrono::milliseconds(100), [*this, deadline] { poll(deadline); });
       return;
     }
@@ -85,29 +73,12 @@ const std::vector<cypher::ProcedureOutput>& erasure_outputs() {
   return kOutputs;
 }
 
-void run_erasure(const StatementSetting& setting, const cypher::ServerCall& call, const Statement&,
+void run_erasure(const StatementSetting& setting, const cypher::ServerCall& call, const Statement& statement,
                  ServerCallHandler::Done done) {
   if (const Status writable = graph::check_writable(setting.database->record); !writable.ok())
     return done(writable.error());
-  const ErasureWait wait{setting, std::move(done)};
   const std::chrono::seconds patience(std::clamp<int64_t>(call.arguments[0].as_integer(), 0, 86'400));
-  setting.services->replica.begin(
-      {}, [wait, patience](Result<std::unique_ptr<replication::ExplicitTransaction>> begun) {
-        if (!begun.ok()) return wait.done(begun.error());
-        std::unique_ptr<replication::ExplicitTransaction> transaction = std::move(begun).value();
-        if (!graph::may_write_format(transaction->graph().view(), graph::kFormatWithErasure)) {
-          return wait.done(Error{ErrorCode::kUnsupported,
-                                 "An erasure needs format 5: upgrade all members, and call "
-                                 "db.bolt.releaseFormat() if it is held"});
-        }
-        transaction->use(wait.setting.database->number());
-        transaction->author = author_of(wait.setting, {});
-        wait.setting.services->replica.erase_deleted(std::move(transaction), [wait, patience](const Status& rewritten) {
-          if (!rewritten.ok()) return wait.done(rewritten.error());
-          wait.setting.services->worker.post(
-              [wait, patience] { wait.poll(wait.setting.services->clock.monotonic() + patience); });
-        });
-      });
+  ErasureCall{setting, requester_of(setting, statement, statement.canceller, {}), patience, std::move(done)}.begin(1);
 }
 
 }  // namespace

@@ -56,6 +56,7 @@ class CopyStep final : public replication::ClientWrite {
   Status open(graph::GraphTransaction& transaction, const graph::AccessRights* rights) const {
     const std::optional<graph::DatabaseRecord> unfinished = graph::database_by_number(transaction.view(), database());
     if (!unfinished) return graph::dropped_database();
+    graph::KeptChanges(transaction).put_origin(database(), graph::origin_of(*copy_->source, copy_->source->database()));
     graph::DatabaseRecord opened = *unfinished;
     if (!opened.name.ends_with(graph::kCopyingSuffix))
       return graph::open_with_content(transaction, opened, transaction.view());

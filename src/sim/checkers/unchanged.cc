@@ -17,8 +17,8 @@ namespace {
 // System records that are not compared. The records of kept graphs are summarised with their roots, and even a failed
 // copy uses up a database number.
 constexpr std::string_view kOtherRecords[] = {"database-dropped/", "database-snapshot/", "database-shadow/",
-                                              "database-kept/",    "database-counts",    "cluster/member/",
-                                              "cluster/removed/"};
+                                              "database-kept/",    "database-origin/",   "database-counts",
+                                              "cluster/member/",   "cluster/removed/"};
 
 std::string graph_summary(const graph::GraphView& view) {
   const graph::CatalogData& catalog = view.catalog_data();

@@ -147,6 +147,16 @@ void print_paused_expiry(const std::string& database) {
       database);
 }
 
+// A backup of one database has no system records, so its manifest has the lineage.
+graph::Lineage lineage_in_backup(const backup::Manifest& manifest, const storage::VersionRef& version,
+                                 graph::DatabaseNo database) {
+  if (manifest.one_database == 0) return graph::origin_of(graph::GraphView(version), database).lineage;
+  graph::Lineage lineage(manifest.databases.front().name);
+  if (manifest.lineage.empty()) lineage.add(graph::Lineage::kUnrecorded);
+  for (const std::string& name : manifest.lineage) lineage.add(name);
+  return lineage;
+}
+
 }  // namespace
 
 Status BackupCommands::open() {
@@ -432,7 +442,8 @@ Status BackupCommands::restore_database(const RestoreOptions& options, const std
   }
   const graph::Meta counts = graph::read_meta(store.applied().reader_of(source.number));
   GRAFT_TRY(restore.send(builder.seed(), source.number));
-  GRAFT_TRY_ASSIGN(const std::string name, restore.finish(source));
+  GRAFT_TRY_ASSIGN(const std::string name,
+                   restore.finish(source, lineage_in_backup(restored.base, store.applied(), source.number)));
   fmt::print("Restored {}\n{}, {} in the database {}\n", restored_moment(restored.content),
              counted(counts.node_count, "node"), counted(counts.relationship_count, "relationship"), name);
   if (!graph::expiry_rules(graph::GraphView(store.applied().in(source.number)).catalog_data()).empty())

@@ -105,15 +105,28 @@ Status DatabaseRestore::send(replication::SeedWriter& scratch, graph::DatabaseNo
   return scratch.store().health();  // damaged pages read as absent
 }
 
-Result<std::string> DatabaseRestore::finish(const graph::DatabaseRecord& source) {
+// An older server takes no lineage.
+Result<std::string> DatabaseRestore::finishing_call() {
+  GRAFT_TRY_ASSIGN(const auto rows,
+                   client_.rows_with_retries("SHOW PROCEDURES YIELD name, signature WHERE name = "
+                                             "'dbms.graph.finishRestore' AND signature CONTAINS 'lineage'",
+                                             {}));
+  return fmt::format("CALL dbms.graph.finishRestore($id, $replace, $options{})", rows.empty() ? "" : ", $lineage");
+}
+
+Result<std::string> DatabaseRestore::finish(const graph::DatabaseRecord& source, const graph::Lineage& lineage) {
   const graph::Map unfinished{{"name", graph::Value::string(unfinished_)}};
   if (replaced_.empty() && source.read_only)
     GRAFT_TRY(client_.rows_with_retries("ALTER DATABASE $name SET ACCESS READ ONLY", unfinished));
   if (replaced_.empty() && source.stopped) GRAFT_TRY(client_.rows_with_retries("STOP DATABASE $name", unfinished));
+  graph::List names;
+  for (const std::string& name : lineage.names()) names.push_back(graph::Value::string(name));
   const graph::Map parameters{{"id", id_},
+                              {"lineage", graph::Value::list(std::move(names))},
                               {"options", cypher::shown_database_options(source.options)},
                               {"replace", graph::Value::boolean(replace_)}};
-  const auto rows = client_.rows_with_retries("CALL dbms.graph.finishRestore($id, $replace, $options)", parameters);
+  GRAFT_TRY_ASSIGN(const std::string call, finishing_call());
+  const auto rows = client_.rows_with_retries(call, parameters);
   GRAFT_TRY_ASSIGN(const graph::Value name, only_value(rows, graph::ValueType::kString));
   id_ = {};
   return std::string(name.as_string());
@@ -121,9 +134,13 @@ Result<std::string> DatabaseRestore::finish(const graph::DatabaseRecord& source)
 
 Status DatabaseRestore::finish_if(Client& client, const std::function<Status()>& check) {
   GRAFT_CHECK(replace_);
+  GRAFT_TRY_ASSIGN(const std::string call, finishing_call());
   GRAFT_TRY(client.transaction_with_retries([&]() -> Status {
     GRAFT_TRY(check());
-    return client.run("CALL dbms.graph.finishRestore($id, true, {})", {{"id", id_}});
+    return client.run(call, {{"id", id_},
+                             {"lineage", graph::Value::list(graph::List())},
+                             {"options", graph::Value::map(graph::Map())},
+                             {"replace", graph::Value::boolean(true)}});
   }));
   id_ = {};
   return {};

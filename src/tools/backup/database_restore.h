@@ -7,6 +7,7 @@
 #include <string>
 
 #include "graph/access/database_records.h"
+#include "graph/access/origins.h"
 #include "replication/recovery/seed.h"
 #include "tools/client/client.h"
 
@@ -26,13 +27,14 @@ class DatabaseRestore {
   Status send(replication::SeedWriter& scratch, graph::DatabaseNo source);
   // Completes the restore, and returns the database's name as stored. Unless the database replaces another, it gets the
   // options and states of `source`.
-  Result<std::string> finish(const graph::DatabaseRecord& source);
+  Result<std::string> finish(const graph::DatabaseRecord& source, const graph::Lineage& lineage);
   // An alternative to finish(): runs `check` and replaces the database in one transaction. `check` reads the old
   // database through `client`.
   Status finish_if(Client& client, const std::function<Status()>& check);
 
  private:
   Status learn_names(const std::string& given);
+  Result<std::string> finishing_call();
 
   Client client_;
   const bool replace_;
