@@ -8,6 +8,7 @@
 #include "env/printable.h"
 #include "env/trace.h"
 #include "replication/consensus/compressible_parts.h"
+#include "replication/members/fence_certificate.h"
 #include "replication/peers/client_stream.h"
 
 namespace graft::replication {
@@ -80,6 +81,8 @@ Status ReplicaCore::start_peers() {
   const env::RoleHandle raft = role(roles_.raft);
   reports_ = std::make_unique<PeerReports>(options_.self.id, options_.tick_interval, clock_, raft);
   directory_ = std::make_unique<PeerDirectory>(options_.self, files_->identity(), options_.initial_peers, board_, raft);
+  fence_ = std::make_unique<Fence>(files_->identity(), *directory_, board_, fs_, files_->directory(),
+                                   role(roles_.background));
   make_monitor();
   PeerOptions options;
   options.self = directory_->self();
@@ -324,7 +327,13 @@ void ReplicaCore::on_peer_report(raft::MemberId from, std::string_view bytes) {
   SelfReport report = decode_self_report(bytes);
   const bool serves = report.health != Health::kFailed && report.health != Health::kHealing;
   board_.on_pong(from, {report.term, report.leader, serves, report.ready, report.cut_off, report.wall, report.profile});
+  if (!report.fence.empty()) on_fence(report.fence);
   monitor_->on_peer_report(from, std::move(report));
+}
+
+std::string ReplicaCore::offered_fence() const {
+  const storage::VersionRef version = running() ? running()->clients().applied().version : storage::VersionRef();
+  return version ? graph::GraphView(version).system_record(kFenceCertificateKey) : std::string();
 }
 
 void ReplicaCore::on_peer_connected(raft::MemberId id) { contested_since_.erase(id); }
@@ -433,6 +442,7 @@ void ReplicaCore::on_cluster_changed() {
   }
   store_members();
   directory_->update();
+  fence_->on_members_changed();
   monitor_->on_members_changed();
 }
 

@@ -11,6 +11,7 @@
 #include <vector>
 
 #include "replication/peers/peer_starts.h"
+#include "replication/recovery/fence.h"
 #include "replication/recovery/healer.h"
 #include "replication/recovery/reinstatement_answers.h"
 #include "replication/recovery/reinstater.h"
@@ -72,6 +73,8 @@ class ReplicaCore final : public std::enable_shared_from_this<ReplicaCore>,
   void on_peer_congested(raft::MemberId id, bool congested) override;
   std::string self_report() const override { return monitor_->self_report(); }
   void on_peer_report(raft::MemberId from, std::string_view bytes) override;
+  std::string offered_fence() const override;
+  void on_fence(std::string_view certificate) override { fence_->on_certificate(certificate); }
   void on_call(CallKind kind, const Hello& hello, std::string request, Respond respond) override;
   void on_snapshot_connection(const Hello& hello, std::shared_ptr<FrameChannel> channel) override;
   // ---- StartupHost, HealerHost, SnapshotSearchHost, ReinstaterHost
@@ -130,6 +133,7 @@ class ReplicaCore final : public std::enable_shared_from_this<ReplicaCore>,
   // Made by start(), before any other role knows of them.
   std::unique_ptr<MemberFiles> files_;
   std::unique_ptr<PeerDirectory> directory_;
+  std::unique_ptr<Fence> fence_;
   std::unique_ptr<PeerReports> reports_;
   std::unique_ptr<ClusterMonitor> monitor_;
   std::unique_ptr<PeerTransport> peers_;

@@ -46,7 +46,9 @@ class Operator:
             db.plain(f"CALL db.snapshot.{self.random.choice(['restore', 'drop'])}($n)", n=self.random.choice(names))
 
     def write(self, db):
-        db.plain(self.random.choice(["CREATE (:Other {n: 1})", "MATCH (o:Other) SET o.n = o.n + 1", "CALL db.dropDB()"]))
+        db.plain(
+            self.random.choice(["CREATE (:Other {n: 1})", "MATCH (o:Other) SET o.n = o.n + 1", "CALL db.dropDB()"])
+        )
 
     def drop(self, db):
         if db is not self.sales:

@@ -42,7 +42,7 @@ def test_a_killed_leader_learns_what_it_missed_and_nobody_forgets(cluster):
     follower = cluster.followers()[0]
     wait_for(lambda: follower.write("CREATE () RETURN 1"), "a write")
     wait_health(follower, old, "away")
-    away = wait_for(lambda: (row := health(follower)[old.node_id])["lag"] > 0 and row, "it falls behind")
+    away = wait_for(lambda: (row := health(follower)[old.node_id])["lag"] and row, "it falls behind")
     assert away["reason"] and away["since"] < health(follower)[follower.node_id]["last_seen"]
     wait_event(follower, f"^node {old.node_id} stopped answering")
     wait_trace(follower, f"node {old.node_id} is away: ")

@@ -4,8 +4,10 @@
 
 #include "graph/history/history_table.h"
 #include "graph/pages/degrees.h"
+#include "graph/read/dense_ids.h"
 #include "graph/search/segment_merge.h"
 #include "graph/write/kept_changes.h"
+#include "graph/write/lost_ids.h"
 #include "graph/write/staged_changes.h"
 #include "graph/write/test_model.h"
 #include "graph/write/writer.h"
@@ -88,6 +90,41 @@ TEST_F(CounterLimits, EntityIds) {
   EXPECT_EQ(drain(*t->view().scan_nodes(t->label("A"))).size(), kSlotsPerBlock);
   commit(std::move(t));
   expect_whole(kSlotsPerBlock);
+}
+
+TEST_F(CounterLimits, SkippedIdsStopAtTheEnd) {
+  auto t = begin_at({.next_node_block = kMaxBlocks - 5});
+  ASSERT_TRUE(add(*t).ok());
+  t->set_system_record(kDatabaseCountsKey, encode_database_counts({.last_number = UINT32_MAX - 5}));
+  skip_lost_database_numbers(*t);
+  commit(std::move(t));
+  edit_pages(skip_lost_entity_ids);
+  EXPECT_EQ(leader_.view().meta().next_node_block, kMaxBlocks);
+  expect_whole(1);
+  t = leader_.begin();
+  expect_refused(add(*t), "node numbers");
+  expect_refused(KeptChanges(*t).new_number(), "used up its numbers");
+}
+
+TEST_F(CounterLimits, SkippedIdsTakeNoPositions) {
+  std::vector<NodeId> nodes;
+  for (const uint32_t blocks : {2U, 1U, 0U, 3U}) {
+    auto t = leader_.begin();
+    for (uint32_t i = 0; i < blocks * kSlotsPerBlock; ++i) nodes.push_back(add(*t).value());
+    commit(std::move(t));
+    edit_pages(skip_lost_entity_ids);
+  }
+  EXPECT_EQ(nodes.back(), 3 * kIdGap + nodes.size() - 1);
+  const DenseIds ids(leader_.view(), EntityKind::kNode);
+  ASSERT_EQ(ids.size(), nodes.size());
+  for (uint64_t position = 0; position < nodes.size(); ++position) {
+    ASSERT_EQ(ids.id_at(position), nodes[position]);
+    ASSERT_EQ(ids.position_of(nodes[position]), position);
+    ASSERT_EQ(ids.positions_below(nodes[position]), position);
+  }
+  for (const uint64_t unused : {kIdGap, nodes.back() + 1, kNoId}) EXPECT_EQ(ids.position_of(unused), kNoId);
+  EXPECT_GT(leader_.view().sample(EntityKind::kNode, kNoToken, 100).size(), 50U);
+  expect_whole(nodes.size());
 }
 
 TEST_F(CounterLimits, NamesAndIndexes) {

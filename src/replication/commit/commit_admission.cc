@@ -32,7 +32,9 @@ Status CommitAdmission::admit(const graph::GraphView& records, const Write& writ
   // Changes of users, databases and snapshots are how an operator frees space or stops a tenant.
   const bool only_records = counters.contains_system_updates() && !counters.contains_updates() && only_removes(write) &&
                             !write.replaces_graph;
-  if (write.origin == Origin::kCluster || only_records) return {};
+  if (write.origin == Origin::kCluster) return {};
+  GRAFT_TRY(board_.check_not_fenced());
+  if (only_records) return {};
   const std::optional<graph::DatabaseRecord> database = graph::database_by_number(records, write.database);
   if (!database) return graph::dropped_database();
   if (write.origin == Origin::kClient) GRAFT_TRY(graph::check_writable(*database));

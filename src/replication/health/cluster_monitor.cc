@@ -139,6 +139,7 @@ void ClusterMonitor::report_self(const ReplicaStatus& status) {
     record(event(event_kind::kFailed, options_.self, "stopped serving", reason));
   self_report_ = {health,       status.raft.term,   self_report_.history_checksum, std::move(reason), status.leader,
                   status.ready, status.is_cut_off()};
+  self_report_.fence = board_.fence_certificate();
   HealthTracker& tracker = watched_[options_.self].tracker;
   tracker.on_report(self_report_);
   tracker.on_applied(status.raft.applied, commit_, clock_.monotonic());
@@ -153,6 +154,9 @@ void ClusterMonitor::judge_members(const ReplicaStatus& status) {
     MemberHealth health = watched.tracker.judge(board_.presence(member.id), commit_, now, wall);
     health.member = member;
     health.leads = member.id == status.leader;
+    if (status.leader == 0) health.lag.reset();  // only a leader can tell how much has been committed
+    if (member.id == options_.self && status.is_cut_off() && health.reason.empty())
+      health.reason = "it has no contact with a leader, so its lag is unknown";
     board_.set_lagging(member.id, health.health == Health::kLagging);
     const MemberSpeed& speed = *status.speed(member.id);
     health.profile = speed.profile;

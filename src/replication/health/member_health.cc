@@ -28,6 +28,7 @@ const char* health_name(Health health) {
     case Health::kFailed: return "failed";
     case Health::kLagging: return "lagging";
     case Health::kAway: return "away";
+    case Health::kFenced: return "fenced";
   }
   return "unknown";
 }
@@ -54,6 +55,7 @@ std::string encode_self_report(const SelfReport& report) {
   out.bytes(env::printable(report.profile.leftovers));
   out.varint(report.profile.archived);
   out.varint(report.profile.spare_bytes);
+  out.bytes(report.fence);
   return bytes;
 }
 
@@ -74,6 +76,7 @@ SelfReport decode_self_report(std::string_view bytes) {
     report.profile.leftovers = env::printable(in.bytes());
     report.profile.archived = in.varint();
     report.profile.spare_bytes = in.varint();
+    report.fence = in.bytes();
   }
   if (!in.ok() || report.health > Health::kFailed) return {};
   return report;
@@ -109,6 +112,8 @@ MemberHealth HealthTracker::judge(const Presence& presence, raft::LogIndex commi
     out.reason = presence.reason(now);
     out.lag = commit - std::min(commit, applied_);
     began = out.last_seen.value_or(wall);
+  } else if (out.health == Health::kUp && !report_.fence.empty()) {
+    out.health = Health::kFenced;
   } else if (out.health == Health::kUp && lagging_) {
     out.health = Health::kLagging;
     if (out.reason.empty()) out.reason = "it is more than 3 s behind in applying the log";

@@ -14,7 +14,7 @@
 namespace graft::replication {
 
 // These values are sent on the wire. kFilling: receiving a snapshot. kFailed: responds, but no longer serves.
-enum class Health : uint8_t { kUp = 0, kFilling = 1, kHealing = 2, kFailed = 3, kLagging = 4, kAway = 5 };
+enum class Health : uint8_t { kUp = 0, kFilling = 1, kHealing = 2, kFailed = 3, kLagging = 4, kAway = 5, kFenced = 6 };
 const char* health_name(Health health);  // "up"
 
 struct MemberHealth {
@@ -26,7 +26,7 @@ struct MemberHealth {
   std::optional<env::Duration> last_seen;  // wall clock; nullopt: not since this process started
   raft::Term term = 0;                     // 0: not known
   raft::LogIndex applied = 0;              // when it was last seen
-  uint64_t lag = 0;                        // committed entries that it has not applied
+  std::optional<uint64_t> lag;             // committed entries that it has not applied; nullopt: not known
   MemberProfile profile;
   std::optional<env::Duration> round_trip;  // from the observing member
 };
@@ -43,6 +43,7 @@ struct SelfReport {
   std::optional<env::Duration> wall;  // its clock when it sent the report
   MemberProfile profile;              // sent only together with `wall`
   std::string quarantine = {};        // likewise; see encode_quarantine. Empty: there are no entries
+  std::string fence = {};             // likewise; the certificate by which the member is fenced, if it is
 };
 std::string encode_self_report(const SelfReport& report);
 // What an older program leaves out has its default, as has all of a malformed report.

@@ -73,7 +73,8 @@ ReplicaStatus StatusBoard::status() const {
   ReplicaStatus status;
   status.self = self_;
   status.state = state_;
-  status.reason = reason_;
+  status.fenced = !fence_reason_.empty();
+  status.reason = reason_ + (status.fenced && !reason_.empty() ? "; " : "") + fence_reason_;
   status.raft = raft_;
   status.members = cluster_.members;
   status.leader = present_leader(now);
@@ -222,6 +223,17 @@ Status StatusBoard::check_room() const {
   return no_room_error(no_room_);
 }
 
+Status StatusBoard::check_not_fenced() const {
+  MutexLock lock(mutex_);
+  if (fence_reason_.empty()) return {};
+  return Error{ErrorCode::kUnavailable, fence_reason_};
+}
+
+std::string StatusBoard::fence_certificate() const {
+  MutexLock lock(mutex_);
+  return fence_certificate_;
+}
+
 // ---- the leader
 
 raft::MemberId StatusBoard::leader() const {
@@ -368,6 +380,13 @@ void StatusBoard::end_doubt() {
   MutexLock lock(mutex_);
   in_doubt_ = differs_ = false;
   if (!halted_) reason_.clear();
+}
+
+void StatusBoard::set_fence(std::string certificate, std::string reason) {
+  GRAFT_CHECK(certificate.empty() == reason.empty());
+  MutexLock lock(mutex_);
+  fence_certificate_ = std::move(certificate);
+  fence_reason_ = std::move(reason);
 }
 
 void StatusBoard::set_no_room(std::string why) {

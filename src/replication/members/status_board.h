@@ -60,6 +60,7 @@ struct ReplicaStatus {
   std::vector<raft::MemberId> not_ready;    // others that are present but not ready; sorted
   bool ready = false;                       // it serves, and has caught up with a leader since its start
   bool starting = false;                    // it is about to serve without anybody's help, so clients should wait
+  bool fenced = false;                      // it refuses writes, because a member was promoted (recovery/fence.h)
   AdvertisedAddresses advertised;
   std::string cluster_id;
   uint64_t epoch = 0;
@@ -118,6 +119,8 @@ class StatusBoard {
   Status check_serving() const;
   Error starting_error() const;  // before anything runs
   Status check_room() const;
+  Status check_not_fenced() const;
+  std::string fence_certificate() const;  // empty: this member is not fenced
   Presence presence(raft::MemberId id) const;
   bool misses_member() const;  // some member is away
   // Drivers may hold routing tables that name a follower as the writer: a member is away or stops, or the leader has
@@ -151,6 +154,7 @@ class StatusBoard {
   // The member cannot vouch for what it has applied. differs: its state is not the leader's.
   void begin_doubt(const std::string& reason, bool differs);
   void end_doubt();
+  void set_fence(std::string certificate, std::string reason);         // both empty: the fence is lifted
   void set_no_room(std::string why);                                   // empty: client writes are accepted
   void set_advertised(raft::MemberId id, const std::string& address);  // empty: none
   void set_raft(const raft::RaftStatus& status);
@@ -213,6 +217,8 @@ class StatusBoard {
   bool in_doubt_ ABSL_GUARDED_BY(mutex_) = false;
   bool differs_ ABSL_GUARDED_BY(mutex_) = false;
   std::string no_room_ ABSL_GUARDED_BY(mutex_);
+  std::string fence_certificate_ ABSL_GUARDED_BY(mutex_);
+  std::string fence_reason_ ABSL_GUARDED_BY(mutex_);
   ClusterView cluster_ ABSL_GUARDED_BY(mutex_);
   AdvertisedAddresses advertised_ ABSL_GUARDED_BY(mutex_);
   raft::RaftStatus raft_ ABSL_GUARDED_BY(mutex_);

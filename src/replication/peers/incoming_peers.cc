@@ -151,6 +151,12 @@ void IncomingPeers::log_refusal(const Hello& hello, const std::string& host, con
 
 void IncomingPeers::greet(const std::shared_ptr<FrameConnection>& connection, const Frame& frame) {
   GRAFT_CHECK(shared_->raft_role.is_current());
+  if (frame.type == FrameType::kCall && frame.body == std::string(1, static_cast<char>(CallKind::kFence)) &&
+      shared_->handler != nullptr) {
+    connection->send(FrameType::kAnswer, shared_->handler->offered_fence());
+    forget(connection.get());
+    return connection->close();
+  }
   auto hello = frame.type == FrameType::kHello ? decode_hello(frame.body)
                                                : Result<Hello>(Error{ErrorCode::kInvalidArgument, "no Hello"});
   if (hello.ok()) hello->from.incarnation = connection->peer_key();

@@ -1,10 +1,12 @@
 #include "replication/peers/outgoing_peer.h"
 
 #include <algorithm>
+#include <utility>
 
 #include "base/codec.h"
 #include "env/trace.h"
 #include "replication/members/member_records.h"
+#include "replication/peers/peer_call.h"
 
 namespace graft::replication {
 namespace {
@@ -70,7 +72,9 @@ void OutgoingPeer::connected(const std::shared_ptr<FrameConnection>& connection)
   state_ = State::kGreeting;
   last_heard_ = timed_since_ = shared_->clock.monotonic();
   const Status greeted = shared_->greet(*connection_, purpose_, member_);
-  if (!greeted.ok()) meet_another(greeted.error());
+  if (greeted.ok()) return;
+  if (purpose_ == Purpose::kRaft) ask_for_fence(shared_, member_.id, std::exchange(connection_, nullptr));
+  meet_another(greeted.error());
 }
 
 // A different node listens at that address. This is not a local fault, so continue without the member.

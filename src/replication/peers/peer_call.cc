@@ -132,6 +132,19 @@ void start_client_stream(const std::shared_ptr<PeerShared>& shared, const Member
   std::make_shared<OpeningCall>(shared, std::move(opened))->start(to, Purpose::kClient, client);
 }
 
+void ask_for_fence(const std::shared_ptr<PeerShared>& shared, raft::MemberId id,
+                   const std::shared_ptr<FrameConnection>& connection) {
+  shared->end_with_transport(connection);
+  const auto take_answer = [shared, weak = std::weak_ptr(connection)](const Frame& frame) {
+    if (const auto open = weak.lock()) open->abort();
+    if (frame.type == FrameType::kAnswer && shared->handler != nullptr) shared->handler->on_fence(frame.body);
+  };
+  connection->set_handler(take_answer, nullptr);
+  connection->send(FrameType::kCall, std::string(1, static_cast<char>(CallKind::kFence)));
+  shared->raft_role.post_after(shared->options.call_timeout + shared->allowance(id),
+                               [connection] { connection->abort(); });
+}
+
 void find_key_at(const std::shared_ptr<PeerShared>& shared, const env::Address& address,
                  std::function<void(Result<std::string>)> done) {
   const auto connection = std::make_shared<FrameConnection>(shared->raft_role, kMaxStrangerFrameBytes);

@@ -33,7 +33,8 @@ enum class CallKind : uint8_t {
   kReinstate = 6,
   kHistory = 7,
   kOutcome = 12,
-  kQuarantine = 13
+  kQuarantine = 13,
+  kFence = 14  // comes instead of a Hello: see ask_for_fence
 };
 using Respond =
     std::function<void(std::string answer)>;  // any role, at most once; without an answer the connection closes
@@ -60,6 +61,10 @@ class PeerHandler {
   // The status sent in each pong: this member's, and a peer's. Older programs send none.
   virtual std::string self_report() const { return {}; }
   virtual void on_peer_report(raft::MemberId /*from*/, std::string_view /*report*/) {}
+  // The certificate that this cluster shows to the cluster that it has replaced, and one that a stranger has shown to
+  // us.
+  virtual std::string offered_fence() const { return {}; }
+  virtual void on_fence(std::string_view /*certificate*/) {}
   // Any node may call, so the handler must check the sender.
   virtual void on_call(CallKind kind, const Hello& hello, std::string request, Respond respond) = 0;
   // A member fetches a snapshot: see SnapshotSender::serve.

@@ -25,10 +25,10 @@ std::vector<std::vector<Value>> health_rows(const replication::Replica& replica)
                     Value::boolean(m.id == replica.self()), Value::string(h.leads ? "leader" : role),
                     Value::string(health_name(h.health)), wall_time_value(h.since),
                     h.last_seen ? wall_time_value(*h.last_seen) : Value(), count_if_known(h.term, h.term != 0),
-                    count_if_known(h.applied, seen), count_if_known(h.lag, seen), remark_value(h.reason),
-                    Value::string(advertised_address(m, advertised)), remark_value(h.profile.zone),
-                    count_if_known(h.profile.leader_priority, seen), milliseconds_value(h.round_trip),
-                    milliseconds_value(h.profile.fsync)});
+                    count_if_known(h.applied, seen), count_if_known(h.lag.value_or(0), seen && h.lag),
+                    remark_value(h.reason), Value::string(advertised_address(m, advertised)),
+                    remark_value(h.profile.zone), count_if_known(h.profile.leader_priority, seen),
+                    milliseconds_value(h.round_trip), milliseconds_value(h.profile.fsync)});
   }
   return rows;
 }

@@ -26,7 +26,7 @@ constexpr const char* kExamples = R"(Examples:
   lgraph_backup restore - --to /var/lib/lgraph/data < graft.backup
   lgraph_backup restore /backups/graft --database sales --as sales_old --uri neo4j://192.0.2.1
   lgraph_backup key add /backups/secret --new-key-file backup.key
-  lgraph_backup recover /var/lib/lgraph/data
+  lgraph_backup recover /var/lib/lgraph/data --fence
   lgraph_backup recover /var/lib/lgraph/data --before 1234
 
 S3 takes AWS_ACCESS_KEY_ID, AWS_SECRET_ACCESS_KEY, AWS_REGION and AWS_ENDPOINT_URL from the environment,
@@ -169,6 +169,8 @@ void add_subcommands(CLI::App& app, Arguments& given) {
                                          "Stop before this log entry; lists the commits that would be lost")
                             ->type_name("ENTRY")
                             ->check(CLI::Range(int64_t{1}, INT64_MAX).description(""));
+  recover->add_flag("--fence", given.recover.fence,
+                    "Make the former members refuse writes when they reach the new cluster; not for drills");
   recover->add_flag("--accept-loss", given.recover.accept_loss, "Give up those commits, and recover")->needs(before);
 }
 

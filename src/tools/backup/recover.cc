@@ -9,11 +9,16 @@
 #include "base/newer_format.h"
 #include "base/user_text.h"
 #include "graph/access/database_records.h"
+#include "graph/access/erasure_records.h"
+#include "graph/history/history_table.h"
 #include "raft/log_file.h"
+#include "replication/members/fence_certificate.h"
 #include "replication/members/member_records.h"
+#include "replication/recovery/data_directory.h"
 #include "replication/snapshot/store_generations.h"
 #include "tables/progress.h"
 #include "tools/backup/lost_commits.h"
+#include "tools/backup/recovery_steps.h"
 #include "tools/backup/seed_builder.h"
 
 namespace graft::tools {
@@ -21,8 +26,9 @@ namespace {
 
 // Other files stay where they are: the audit log, for example.
 bool belongs_to_member(const std::string& name) {
-  constexpr std::string_view kNames[] = {"clean-stop", "members", "identity", "identity-to-be", "log",
-                                         "peers",      "start",   "store",    "vectors",        "vote"};
+  constexpr std::string_view kNames[] = {"clean-stop",     "fenced",  "members", "identity",
+                                         "identity-to-be", "log",     "peers",   "start",
+                                         "store",          "vectors", "vote"};
   return (name.starts_with("key-") && name.ends_with(".pem")) || std::ranges::count(kNames, name) != 0;
 }
 
@@ -41,6 +47,17 @@ std::string damage_warnings(const storage::VersionRef& version) {
         escape_controls(database.name));
   }
   return text;
+}
+
+// The newest time that the state itself records, for when the log has none. Changes of users and members record none.
+std::optional<env::Duration> last_recorded_time(const storage::VersionRef& version) {
+  const graph::GraphView records(version);
+  uint64_t time_us = graph::newest_erasure(records) * 1000;
+  for (const graph::DatabaseRecord& database : graph::all_databases(records)) {
+    time_us = std::max({time_us, database.created_ms * 1000,
+                        graph::read_history_state(version.reader_of(database.number)).last_time_us});
+  }
+  return time_us == 0 ? std::nullopt : std::optional<env::Duration>(std::chrono::microseconds(time_us));
 }
 
 class Recovery {
@@ -94,7 +111,24 @@ class Recovery {
     return {};
   }
 
+  // Only a fence needs the identity, so a damaged one does not prevent a recovery.
+  replication::Identity survivor() const {
+    const auto identity = replication::DataDirectory::inspect(fs_, directory_).identity();
+    return identity.ok() ? identity->value_or(replication::Identity()) : replication::Identity();
+  }
+
+  Result<std::optional<env::KeyPair>> key_for_fence(const replication::Identity& identity) const {
+    if (!options_.fence) return std::optional<env::KeyPair>();
+    const Result<env::KeyPair> key = replication::DataDirectory::inspect(fs_, directory_).key(identity.incarnation);
+    if (key.ok()) return std::optional(*key);
+    return refusal(
+        "--fence needs the member's identity and key, which cannot be read. Leave it out, and keep the former members "
+        "down");
+  }
+
   Status build_seed() {
+    const replication::Identity identity = survivor();
+    GRAFT_TRY_ASSIGN(const std::optional<env::KeyPair> key, key_for_fence(identity));
     GRAFT_TRY_ASSIGN(const auto generations, replication::StoreGenerations::open(fs_, directory_ + "/store"));
     GRAFT_TRY_ASSIGN(const auto store, storage::Store::open(fs_, generations.current(), {}));
     if (const auto format = replication::cluster_format(store->applied()); format > replication::kNewestFormat)
@@ -114,12 +148,18 @@ class Recovery {
     GRAFT_TRY(copy_pages(*store, builder));
     const raft::LogIndex last = options_.before == 0 ? newest : options_.before - 1;
     GRAFT_TRY(apply_log(*log, last, builder));
-    GRAFT_TRY_ASSIGN(const SeedContent content, builder.finish(true));
+    GRAFT_TRY(builder.settle());
+    const auto members = replication::members_of(graph::GraphView(builder.seed().store().applied()));
+    const std::string cluster_id = replication::cluster_record(graph::GraphView(builder.seed().store().applied())).id;
+    const std::string fence = key ? replication::make_fence_certificate(*key, identity.id, cluster_id) : "";
+    GRAFT_TRY_ASSIGN(const SeedContent content, builder.finish(true, fence));
     const std::string damage = options_.before == 0 ? "" : damage_warnings(builder.seed().store().applied());
     const raft::LogIndex committed = std::max(meta.applied_index, log->hard_state().commit);
+    std::optional<env::Duration> time = continues ? last_time(*log, last) : std::nullopt;
+    if (!time) time = last_recorded_time(builder.seed().store().applied());
     return env::replace_file(
         fs_, aside_ + "/report.txt",
-        loss + report(content, committed, continues ? last_time(*log, last) : std::nullopt) + damage);
+        loss + report(content, committed, time) + steps_after_recovery(members, identity.id, options_.fence) + damage);
   }
 
   // Describes the commits that --before gives up. Fails unless the operator has accepted their loss.
@@ -197,19 +237,16 @@ class Recovery {
     const raft::LogIndex last = content.moment.position.index;
     std::string text = fmt::format(
         "Recovered {} and {}, up to log entry {}{}.\n"
-        "May be missing: whatever the other members committed after that entry.\n",
+        "May be missing: whatever the other members committed after that entry.\n"
+        "A log archive may have more: compare that entry with `lgraph_backup list`.\n",
         counted(content.nodes, "node"), counted(content.relationships, "relationship"), last,
-        time ? " of " + backup::time_text(*time) : "");
+        time ? " of " + backup::time_text(*time) : ", which is before the first write of data");
     if (committed < last) {
       text += fmt::format(
           "Kept, though not known to be committed: entries {} to {}. Their clients may have got an error.\n",
           committed + 1, last);
     }
-    return text + fmt::format(
-                      "The former files are in {}.\n"
-                      "Start the server: it founds a new cluster of one. Empty the directories of the former members "
-                      "before you\nadd them with db.bolt.addRaftNode.\n",
-                      aside_);
+    return text + fmt::format("The former files are in {}.\n", aside_);
   }
 
   Status move(const std::string& name, const std::string& from, const std::string& to) {

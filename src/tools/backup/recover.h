@@ -7,6 +7,7 @@
 namespace graft::tools {
 
 struct RecoverOptions {
+  bool fence = false;   // the former members refuse writes once they reach the new cluster
   uint64_t before = 0;  // the first log entry to give up; 0: none
   bool accept_loss =
       false;  // without it, a recovery with `before` only prints the commits that it would lose, and fails

@@ -10,7 +10,9 @@
 #include "graph/write/database_changes.h"
 #include "graph/write/expiry.h"
 #include "graph/write/kept_changes.h"
+#include "graph/write/lost_ids.h"
 #include "graph/write/stored_progress.h"
+#include "replication/members/fence_certificate.h"
 #include "replication/members/member_records.h"
 
 namespace graft::tools {
@@ -120,8 +122,15 @@ Result<std::vector<std::string>> SeedBuilder::pause_expiry() {
   return paused;
 }
 
-Result<SeedContent> SeedBuilder::finish(bool alone) {
+Result<SeedContent> SeedBuilder::finish(bool alone, std::string_view fence) {
   GRAFT_TRY_ASSIGN(const SeedContent content, settle());
+  pages_ = seed_->fork();
+  graph::skip_lost_entity_ids(*pages_);
+  GRAFT_TRY(commit());
+  changes_ = std::make_unique<replication::ForkWriter>(seed_->fork());
+  graph::skip_lost_database_numbers(changes_->in(0));
+  changes_->in(0).set_system_record(replication::kFenceCertificateKey, fence);
+  GRAFT_TRY(commit());
   GRAFT_TRY(seed_->finish(alone));
   return content;
 }

@@ -33,7 +33,9 @@ class SeedBuilder {
   // See graph::pause_expiry. Returns the names of those databases.
   Result<std::vector<std::string>> pause_expiry();
   Result<std::vector<std::string>> pause_background_statements();  // likewise
-  Result<SeedContent> finish(bool alone);
+  // Skips the ids of commits that the state may lack. `fence` is the certificate that the new cluster shows to the
+  // former members (replication/members/fence_certificate.h); an earlier certificate is always removed.
+  Result<SeedContent> finish(bool alone, std::string_view fence = {});
 
  private:
   Status apply_envelope(raft::Term term, std::string_view bytes);
