@@ -129,9 +129,9 @@ std::string Site::policy(const std::string& bolt) const {
 
 HttpAnswer Site::leader() const {
   const replication::ReplicaStatus status = sources_.replica.status();
-  const bool leads =
-      status.state == replication::ReplicaState::kServing && status.leader == status.raft.id && status.leader != 0;
-  ordered_json document = {{"status", leads ? "leader" : "not the leader"}};
+  const bool leads = status.state == replication::ReplicaState::kServing && status.leader == status.raft.id &&
+                     status.leader != 0 && !status.fenced;
+  ordered_json document = {{"status", leads ? "leader" : status.fenced ? "fenced" : "not the leader"}};
   for (const replication::Member& member : status.members) {
     if (member.id == status.leader) document["leader"] = advertised_address(member, status.advertised);
   }

@@ -27,6 +27,7 @@ export const factsOf = (members: Member[]): Facts => {
 
 export const roleOf = (state: ClusterState, member: Member): string => {
   if (member.health === 'failed') return 'Failed';
+  if (member.health === 'fenced') return 'Fenced';
   if (!alive(member)) return 'Away';
   if (state.leader === member.id) return 'Leader';
   if (member.health === 'filling') return 'Being filled';
@@ -80,6 +81,8 @@ const warningOf = (state: ClusterState) => state.members.find((m) => m.health ==
 
 export const verdictOf = (state: ClusterState): Verdict => {
   const facts = factsOf(state.members);
+  const fenced = state.members.find((member) => member.health === 'fenced');
+  if (fenced) return { tone: 'bad', title: 'Writes are refused', text: sentence(fenced.reason) };
   if (state.leader === null || facts.spare < 0) return withoutLeader(state, facts);
   const [first, ...more] = facts.away;
   if (first) {

@@ -4,7 +4,7 @@ import { system, type Connections, type Parameters } from '../bolt/connections';
 import { aboutMembers } from '../ui/text';
 
 // failed: it answers, but serves no more.
-export type Health = 'up' | 'lagging' | 'filling' | 'healing' | 'failed' | 'away';
+export type Health = 'up' | 'lagging' | 'filling' | 'healing' | 'failed' | 'away' | 'fenced';
 export interface Member {
   id: number;
   ip: string;
