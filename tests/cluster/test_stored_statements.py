@@ -256,7 +256,7 @@ def test_an_erasure_keeps_triggers_and_jobs_running(shared, db):
     with shared.driver() as driver, concurrent.futures.ThreadPoolExecutor(1) as pool:
         writes = pool.map(lambda _: driver.execute_query("CREATE (:Item)", database_=db.database), range(30))
         with driver.session(database=db.database) as session:
-            wait_for(lambda: session.run("CALL db.erasure.run()").consume(), "an erasure", 60)
+            session.run("CALL db.erasure.run()").consume()
         list(writes)
     db.plain("CREATE (:Item)")
     wait_count(db, 32)

@@ -89,7 +89,8 @@ std::unique_ptr<ProcedureRows> history_window(const ProcedureCall& call) {
 }
 
 std::unique_ptr<ProcedureRows> purge_history(const ProcedureCall& call) {
-  unwrap(graph::check_triggers_caught_up(call.query.view()));
+  unwrap(graph::check_triggers_caught_up(call.query.view(),
+                                         graph::read_history_state(call.query.view().reader()).last_tx));
   writer_of(call).trim_history(true);
   return make_rows({});
 }

@@ -139,13 +139,8 @@ class HistoryWriter {
 
   // Trimming would leave dropped records at the front of the first page, so the later records move to new pages.
   void erase_through(TxId tx) {
-    tx = std::max(tx, state.base_tx);
+    tx = last_commit_to_erase(fork_.reader(), tx);
     HistoryCursor cursor(fork_.reader());
-    uint64_t bytes = 0;
-    for (bool more = cursor.seek_last(); more && cursor.fragment().tx > tx; more = cursor.previous()) {
-      bytes += cursor.fragment().encoded.size();
-      if (bytes > kMaxBytesKeptAtErasure) tx = cursor.fragment().tx;
-    }
     if (tx >= state.last_tx) return clear();
     if (cursor.seek(tx)) set_base(tx, cursor.fragment().time_us);
     std::string kept;
@@ -268,6 +263,17 @@ Status append_record_part(storage::Fork& fork, const RecordPart& part) {
   writer.trim(part.options, writer.state.last_time_us);  // trimming as of the record's own time never drops that record
   write_history_state(fork, writer.state);
   return {};
+}
+
+TxId last_commit_to_erase(const storage::PageReader& reader, TxId tx) {
+  HistoryCursor cursor(reader);
+  tx = std::max(tx, cursor.state().base_tx);
+  uint64_t bytes = 0;
+  for (bool more = cursor.seek_last(); more && cursor.fragment().tx > tx; more = cursor.previous()) {
+    bytes += cursor.fragment().encoded.size();
+    if (bytes > kMaxBytesKeptAtErasure) return cursor.fragment().tx;
+  }
+  return tx;
 }
 
 void record_gap(storage::Fork& fork) {

@@ -40,6 +40,9 @@ void for_each_record_part(const DecodedHeader& header, const CommitEffects& effe
                           absl::FunctionRef<void(const RecordPart&)> visit);
 Status append_record_part(storage::Fork& fork, const RecordPart& part);  // kCorruption if the part is out of order
 
+// An erasure of the records up to `tx` also drops later records, if there are too many to keep.
+TxId last_commit_to_erase(const storage::PageReader& reader, TxId tx);
+
 // Accounts for a change set without a header. Such a commit has no record, so all earlier history is discarded.
 void record_gap(storage::Fork& fork);
 

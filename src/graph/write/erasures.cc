@@ -4,9 +4,11 @@
 #include <string>
 
 #include "graph/history/history_table.h"
+#include "graph/history/history_writer.h"
 #include "graph/read/stored_format.h"
 #include "graph/write/change_reader.h"
 #include "graph/write/kept_changes.h"
+#include "graph/write/stored_progress.h"
 
 namespace graft::graph {
 namespace {
@@ -70,6 +72,7 @@ Status erase_history(GraphTransaction& transaction, Erasure* erasure) {
     return {};
   }
   if (!has_history(transaction.view().reader())) return {};
+  GRAFT_TRY(check_triggers_caught_up(transaction.view(), last_commit_to_erase(transaction.view().reader(), tx)));
   std::string change_set{static_cast<char>(kChangeSetFormat), static_cast<char>(ChangeKind::kEraseHistory)};
   ByteWriter(&change_set).varint(tx);
   return transaction.replay(change_set, true);

@@ -84,11 +84,14 @@ bool has_background_statements(const CatalogData& catalog) {
   return std::ranges::any_of(catalog.stored_statements(), &StoredStatement::runs_in_background);
 }
 
-Status check_triggers_caught_up(const GraphView& view) {
+Status check_triggers_caught_up(const GraphView& view, uint64_t tx) {
   for (const StoredStatementPtr& trigger : view.catalog_data().stored_statements()) {
     if (trigger->occasion != StoredStatement::Occasion::kAfterCommit) continue;
     const StoredProgress progress = read_progress(view, *trigger);
-    if (!is_scheduled(view, *trigger, progress) || progress.cursor == current_cursor(view).text()) continue;
+    if (!is_scheduled(view, *trigger, progress)) continue;
+    // A trigger with an invalid cursor has missed commits already, and reports that itself.
+    const Result<StreamCursor> at = parse_cursor(progress.cursor, view, current_cursor(view).time_us);
+    if (!at.ok() || std::pair(at->tx, at->seq) >= std::pair(tx, StreamCursor::kEndOfCommit)) continue;
     return Error{ErrorCode::kConflict,
                  "The history was kept, because the " + trigger->title() +
                      " has not processed its last commits yet. Try again. If apoc.trigger.list() shows that the "

@@ -38,8 +38,8 @@ uint64_t time_until_due_ms(const StoredStatement& job, const StoredProgress& pro
 Status pause_background_statements(GraphMutations& transaction);
 bool has_background_statements(const CatalogData& catalog);
 
-// Fails with kConflict if emptying the history would take unprocessed commits from a trigger.
-Status check_triggers_caught_up(const GraphView& view);
+// Fails with kConflict if a trigger still needs a commit up to `tx`, so that the history must keep that commit.
+Status check_triggers_caught_up(const GraphView& view, uint64_t tx);
 
 // For an erasure. Replaces the error message in a permanent receipt, because the message may quote a deleted value.
 void erase_progress_error(Receipt* receipt);

@@ -14,6 +14,8 @@ namespace graft::replication {
 
 namespace {
 
+constexpr int kTriggerPolls = 30;
+constexpr env::Duration kTriggerPollInterval = std::chrono::milliseconds(100);
 constexpr size_t kMaxRewriteBacklogBytes = size_t{256} << 20;
 
 Error rewrite_overtaken(const std::string& by) {
@@ -87,8 +89,18 @@ Status GraphRewrite::begin() {
   erasure_ = graph::plan_erasure(source(), now_ms());
   origin_ = LaneJob::Origin::kBackground;
   read_set_ = {};
-  create_shadow(false, [this] { send_next(); });
+  await_triggers(kTriggerPolls);
   return {};
+}
+
+// The `after` triggers need the history that is about to be erased. A working trigger is only a few commits behind.
+void GraphRewrite::await_triggers(int polls_left) {
+  const graph::GraphView present(deps_.chain.applied().version.in(database_));
+  const Status caught_up = graph::check_triggers_caught_up(present, erasure_.tx.value_or(0));
+  if (caught_up.ok()) return create_shadow(false, [this] { send_next(); });
+  if (polls_left == 0) return finish(caught_up.error());
+  deps_.worker.post_after(kTriggerPollInterval + deps_.board.latency().request(),
+                          [this, self = shared_from_this(), polls_left] { await_triggers(polls_left - 1); });
 }
 
 void GraphRewrite::send_next() {

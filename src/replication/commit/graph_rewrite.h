@@ -22,6 +22,7 @@ class GraphRewrite final : public ShadowCommit {
   Status begin() override;
   graph::GraphView source() const { return graph::GraphView(transaction_->base_point().version); }
   uint64_t now_ms() const { return static_cast<uint64_t>(deps_.lane.wall() / std::chrono::milliseconds(1)); }
+  void await_triggers(int polls_left);
   void send_next();
   Status make_piece(graph::GraphTransaction& shadow, std::string* piece);
   Status collect_later_changes();

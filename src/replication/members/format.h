@@ -11,6 +11,8 @@
 //   4  the history tells indexes apart by their options too
 //   5  text and point indexes hold search terms (graph/search/search_terms.h); copies have receipts; a name keeps more
 //      dropped databases; erasures
+//   6  triggers, jobs and named procedures; records of origin; erasures keep later history; users have identities;
+//      databases have a default language
 
 #include <cstdint>
 

@@ -23,8 +23,7 @@ struct MemberProfile {
   bool fsync_is_recent = false;              // false on an idle cluster, whose disks may have recovered since
   std::optional<env::Duration> commit_time;  // QuorumLatency::commit; nullopt: the member hears no majority
   uint64_t erasure = 0;                      // the last erasure that the member has finished (ADR 0031)
-  std::string leftovers =
-      {};  // after an erasure: the folders with former files in its data directory, as a list for people
+  std::string leftovers = {};                // after an erasure: the names of its folders with former files
   uint64_t archived = kNoArchive;     // its log archive has the entries up to this index; meaningful on the leader
   uint64_t spare_bytes = UINT64_MAX;  // how much more it can store before it refuses writes
 

@@ -61,8 +61,7 @@ class PeerHandler {
   // The status sent in each pong: this member's, and a peer's. Older programs send none.
   virtual std::string self_report() const { return {}; }
   virtual void on_peer_report(raft::MemberId /*from*/, std::string_view /*report*/) {}
-  // The certificate that this cluster shows to the cluster that it has replaced, and one that a stranger has shown to
-  // us.
+  // The certificate that this cluster shows to the cluster that it has replaced, and one received from a stranger.
   virtual std::string offered_fence() const { return {}; }
   virtual void on_fence(std::string_view /*certificate*/) {}
   // Any node may call, so the handler must check the sender.
