@@ -43,7 +43,7 @@ def db(leader):
 def install(db, text, phase="before", name="t", **params):
     call = "CALL apoc.trigger.install($db, $name, $text, {phase: $phase}, {params: $params})"
     return db.at("system").run(
-        call, dict(db=db.database, name=name, text=text, phase=phase, params=params), {"db": "system"}
+        call, {"db": db.database, "name": name, "text": text, "phase": phase, "params": params}, {"db": "system"}
     )[0]
 
 
