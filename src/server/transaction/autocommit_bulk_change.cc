@@ -4,7 +4,6 @@
 #include "server/transaction/stepped_write.h"
 
 namespace graft::server {
-namespace {
 
 using graph::Value;
 using replication::CommitOutcome;
@@ -55,8 +54,6 @@ class BulkChangeCleanup final : public replication::ClientWrite {
   const replication::Author author_;
   const graph::DatabaseNo database_;
 };
-
-}  // namespace
 
 class AutocommitStatement::BulkChange final : public SteppedWrite {
  public:

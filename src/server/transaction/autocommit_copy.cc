@@ -29,6 +29,8 @@ Status check_may_copy(const graph::AccessRights* rights) {
                fmt::format("Copying the database '{}' needs the right to read all of it.", rights->database())};
 }
 
+}  // namespace
+
 class CopyStep final : public replication::ClientWrite {
  public:
   CopyStep(std::shared_ptr<const RunningCopy> copy, graph::CopyPosition from, StatementSetting setting,
@@ -79,8 +81,8 @@ class CopyStep final : public replication::ClientWrite {
   const replication::Author author_;
 };
 
-Result<std::shared_ptr<RunningCopy>> begin_copy(StatementSetting setting, const Statement& statement,
-                                                const std::string& name, const storage::VersionRef& version) {
+static Result<std::shared_ptr<RunningCopy>> begin_copy(StatementSetting setting, const Statement& statement,
+                                                       const std::string& name, const storage::VersionRef& version) {
   GRAFT_TRY(check_may_manage(setting.rights.get(), graph::PrivilegeAction::kCreateDatabase));
   GRAFT_TRY(choose_database(graph::GraphView(version), name, &setting));
   const DatabaseChoice& source = *setting.database;
@@ -109,7 +111,7 @@ Result<std::shared_ptr<RunningCopy>> begin_copy(StatementSetting setting, const 
 }
 
 // cleaned: the unfinished database is known to be gone.
-Error failed_copy(Error why, bool cleaned) {
+static Error failed_copy(Error why, bool cleaned) {
   if (!cleaned || why.code == ErrorCode::kUnknownOutcome) {
     return {ErrorCode::kUnknownOutcome,
             "The copy was interrupted. Unless it was complete, it has changed nothing: copy again. The cause: " +
@@ -119,8 +121,6 @@ Error failed_copy(Error why, bool cleaned) {
     why.message = "It is larger than the maxSize in its OPTIONS, or that of the database to replace.";
   return {why.code, "The copy has failed, and has changed nothing. " + why.message};
 }
-
-}  // namespace
 
 class AutocommitStatement::Copy final : public SteppedWrite {
  public:
