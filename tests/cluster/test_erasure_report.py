@@ -153,7 +153,8 @@ def test_an_erasure_that_does_not_fit_is_refused_at_once(tmp_path, small_disk): 
         def spare():
             return metric(server, "graft_disk_free_bytes") - metric(server, "graft_disk_needed_bytes")
 
-        (data / "filler").write_bytes(bytes(int(wait_for(spare, "the disk is measured")) - 5_000_000))
+        wait_for(lambda: metric(server, "graft_disk_needed_bytes"), "the disk is measured")
+        (data / "filler").write_bytes(bytes(int(spare()) - 3_000_000))
         wait_for(lambda: spare() < 6_000_000, "the disk is measured again")
         with Graph(server) as again:
             with again.refused("DatabaseLimitReached", "MB of disk space on each member, and node 1 can spare"):
