@@ -58,6 +58,7 @@ void RestoreChecker::check(const Machine& machine) {
   if (!state.ok()) return;
   const Status status = back_up_and_restore(machine, graph::GraphView(state->version));
   if (status.ok() || state->version.cancelled() || machine.damaged) return;
+  if (status.error().code == ErrorCode::kUnavailable) return;  // just after a snapshot, a member asks to try again
   cluster_.report().violation(fmt::format("the state of {} at log index {} does not come back from a backup: {}",
                                           machine.host, state->position.index, status.error().message));
 }

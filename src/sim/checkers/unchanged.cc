@@ -9,6 +9,7 @@
 #include "graph/access/kept_graphs.h"
 #include "graph/catalog/catalog_data.h"
 #include "graph/write/expiry.h"
+#include "graph/write/stored_progress.h"
 #include "sim/checkers/roots.h"
 
 namespace graft::sim {
@@ -29,7 +30,10 @@ std::string graph_summary(const graph::GraphView& view) {
     text += fmt::format("schema {}:", schema.label_or_type);
     for (const auto& field : schema.fields) text += fmt::format(" {} {};", field.name, field.type);
   }
-  if (!graph::expiry_rules(catalog).empty()) return text;
+  for (const auto& stored : catalog.stored_statements())
+    text += fmt::format("{} {}; ", stored->title(), stored->revision);
+  // Expiry, jobs and `after` triggers change the data without a client.
+  if (!graph::expiry_rules(catalog).empty() || graph::has_background_statements(catalog)) return text;
   const graph::StateSums all = graph::state_sums(view);
   return text + graph::StateSums{.nodes = all.nodes, .properties = all.properties, .relationships = all.relationships}
                     .to_string();

@@ -264,7 +264,11 @@ void CrossingWorkload::start_audit() {
                            .read_only = true,
                            .host = host});
   }
-  for (const char* text : {"CALL db.dropDB()", "CALL db.history.purge()"}) last_steps_.push_back({.queries = {{text}}});
+  for (const char* text :
+       {"CALL apoc.trigger.removeAll()", "CALL apoc.custom.dropAll('default')",
+        "CALL apoc.periodic.list() YIELD name AS job CALL apoc.periodic.cancel(job) YIELD name RETURN name",
+        "CALL db.dropDB()", "CALL db.history.purge()"})
+    last_steps_.push_back({.queries = {{text}}});
   try_next(statements_.has_procedures() ? kAuditedOperations : 0, Duration(0));
 }
 
