@@ -20,6 +20,7 @@
 #include "env/fiber.h"
 #include "env/posix/file_system.h"
 #include "testing/setting.h"
+#include "cypher/procedures/stored_routines.h"
 
 namespace graft::cypher {
 namespace {
@@ -160,7 +161,8 @@ class Shapes : public testing::TestWithParam<const char*> {
 
   void note_operators(const std::string& text) {
     const auto arena = std::make_shared<Arena>();
-    const ProcedureRegistry& procedures = *database_.procedures();
+    const auto registry = with_stored_routines(*database_.procedures(), database_.view().catalog_data());
+    const ProcedureRegistry& procedures = *registry;
     try {
       Statement statement = parse(text, arena.get());
       Analysis analysis = analyze(&statement, arena.get(), procedures);

@@ -173,6 +173,7 @@ class Server:
 
     def start(self):
         assert not self.running(), "already running"
+        self.console_before_start = len(self.console())
         output = open(self.directory / "console.txt", "ab")
         self.process = subprocess.Popen(
             [str(self.program), "-c", str(self.config_path), "-d", "run"],
@@ -275,8 +276,8 @@ class Server:
         return json.loads(self.query("CALL db.bolt.getRaftStatus()", **keys)[0]["status"])
 
     def wait_listening(self):
-        """Waits for the Bolt port, which may open after the first lines of the trace."""
-        wait_for(lambda: socket.create_connection(self.address).close() is None, f"node {self.node_id} listens")
+        """Waits for the Bolt port. A connection proves nothing, since a starting server opens its ports for a trial."""
+        wait_for(lambda: "[bolt] listening" in self.console()[self.console_before_start :], "the Bolt port is open")
         return self
 
     def wait_serving(self, seconds=20):

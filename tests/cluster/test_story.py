@@ -2,7 +2,6 @@
 by hand."""
 
 import shutil
-import socket
 
 import neo4j
 import pytest
@@ -247,7 +246,7 @@ def test_a_member_that_lost_its_directory_is_refused(cluster):
     shutil.rmtree(lost.directory / "data")
     lost.start()
     wait_for(lambda: "removeraftnode" in lost.console().lower(), "it says the way out", 30)
-    wait_for(lambda: socket.create_connection(lost.address).close() is None, "its Bolt port is open")
+    lost.wait_listening()
     write_persons(cluster, range(5, 10))
     with pytest.raises(neo4j.exceptions.Neo4jError) as raised:
         lost.query("RETURN 1")
@@ -277,7 +276,7 @@ def test_founders_wait_for_the_missing_one(tmp_path):
         cluster.servers[1].start()
         cluster.servers[2].start()
         wait_for(lambda: cluster.host(3) in cluster.servers[1].console(), "node 1 names the one that is missing", 20)
-        wait_for(lambda: socket.create_connection(cluster.servers[1].address).close() is None, "its Bolt port is open")
+        cluster.servers[1].wait_listening()
         with pytest.raises(neo4j.exceptions.Neo4jError) as raised:
             cluster.servers[1].write("CREATE (:x)")
         assert raised.value.code == "Neo.TransientError.General.DatabaseUnavailable"

@@ -7,7 +7,7 @@ import sys
 import threading
 
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "drivers"))
-from bolt import FAILURE, HELLO, PULL, RECORD, ROUTE, RUN, SUCCESS, Reader, Structure, framed  # noqa: F401
+from bolt import FAILURE, HELLO, IGNORED, PULL, RECORD, RESET, ROUTE, RUN, SUCCESS, Reader, Structure, framed  # noqa: F401
 
 PASSWORD = "of the source"
 
@@ -40,9 +40,16 @@ class Session(socketserver.StreamRequestHandler):
         if tag == RUN:
             if "properties(" in fields[0] and fields[2].get("tx_timeout") != 0:  # as with db.transaction.timeout
                 return framed(FAILURE, {"code": "Neo.ClientError.Transaction.TransactionTimedOut", "message": "late"})
+            if fields[0].startswith("CALL apoc."):
+                self.rows = None
+                return framed(FAILURE, {"code": "Neo.ClientError.Procedure.ProcedureNotFound", "message": "no APOC"})
             mock.databases.add(fields[2].get("db"))
             columns, self.rows = mock.result(fields[0])
             return framed(SUCCESS, {"fields": columns})
+        if tag == RESET:
+            return framed(SUCCESS, {})
+        if tag == PULL and self.rows is None:
+            return framed(IGNORED)
         if tag == PULL:
             return b"".join(framed(RECORD, row) for row in self.rows) + framed(SUCCESS, {"bookmark": mock.bookmark})
         if tag == ROUTE:
