@@ -15,12 +15,12 @@
 
 #include "cypher/parser/parser.h"
 #include "cypher/planner/planner.h"
+#include "cypher/procedures/stored_routines.h"
 #include "cypher/semantic/analyzer.h"
 #include "cypher/test_database.h"
 #include "env/fiber.h"
 #include "env/posix/file_system.h"
 #include "testing/setting.h"
-#include "cypher/procedures/stored_routines.h"
 
 namespace graft::cypher {
 namespace {
