@@ -23,10 +23,11 @@ std::string encoded_definition(const StoredStatement& statement) {
 }
 
 Status check_room_for_definition(const CatalogData& catalog, const StoredStatement& added, size_t bytes) {
+  const ReceiptId added_id = progress_id(added);
   size_t count = 1;
   for (const StoredStatementPtr& other : catalog.stored_statements()) {
     if (other->kind == added.kind && other->name == added.name) continue;
-    if (progress_id(*other) == progress_id(added))  // the hash is not cryptographic
+    if (progress_id(*other) == added_id)  // the hash is not cryptographic
       return Error{ErrorCode::kArgument, "The name of the " + added.title() + " cannot be used: choose another one."};
     ++count;
     bytes += encoded_definition(*other).size();
