@@ -6,6 +6,7 @@
 #include <fmt/format.h>
 
 #include "graph/access/access_rights.h"
+#include "graph/read/stored_format.h"
 #include "graph/write/stored_progress.h"
 #include "graph/write/transaction_state.h"
 
