@@ -53,7 +53,7 @@ class Outcome:
     seconds: float = 0
     cpu_seconds: float = 0
     tally: Tally = field(default_factory=Tally)
-    failed_tests: list[str] = field(default_factory=list)
+    failures: list[str] = field(default_factory=list)
 
     @property
     def ok(self) -> bool:
@@ -61,6 +61,12 @@ class Outcome:
 
 
 NOT_RUN = Outcome("not run", tally=Tally(skipped=1))
+
+
+def failures_in(output: str) -> list[str]:
+    """The names of the failed tests. A build or a linter has no tests, so its first error stands for the failure."""
+    lines = output.strip().splitlines() or ["no output"]
+    return FAILED_TEST.findall(output) or [next((line for line in lines if "error" in line), lines[0])[:200]]
 
 
 def lower_priority(niceness: int) -> None:
@@ -114,8 +120,8 @@ class RunningJob:
         elif verdict == "passed" and tally.skipped and not tally.passed:
             verdict = "skipped"
         output = PASSED_TEST.sub("", output)
-        failed_tests = FAILED_TEST.findall(output) if status else []
-        outcome = Outcome(verdict, time.monotonic() - self.started, cpu_seconds, tally, failed_tests)
+        failures = failures_in(output) if status else []
+        outcome = Outcome(verdict, time.monotonic() - self.started, cpu_seconds, tally, failures)
         print(f"== {self.job.name}: {verdict}, {outcome.seconds:.0f} s", flush=True)
         if output.strip() and verdict != "interrupted" and not (self.job.quiet and outcome.ok):
             print(output.rstrip(), flush=True)
@@ -195,9 +201,9 @@ class Scheduler:
         for name, o in rows:
             counts = "" if o.tally == Tally() else o.tally
             print(f"{name:{width}}  {o.verdict:11} {o.seconds:7.0f} {o.cpu_seconds:6.0f}  {counts}".rstrip())
-        for name, o in rows:
-            for test in o.failed_tests[:20]:
-                print(f"Failed in {name}: {test}")
+        for name, o in rows[:-1]:
+            for failure in o.failures[:20]:
+                print(f"Failed in {name}: {failure}")
         print(sum((outcome.tally for _, outcome in rows), Tally()))
         return not failures
 

@@ -30,7 +30,7 @@ def start(folder, jobs):
 def finish(runner):
     """The exit code, the output, and the summary's results by job."""
     output = runner.communicate()[0]
-    rows = output.rpartition("CPU s\n")[2].splitlines()[:-1]
+    rows = [row for row in output.rpartition("CPU s\n")[2].splitlines()[:-1] if not row.startswith("Failed in ")]
     return runner.returncode, output, {row.split()[0]: row.split(maxsplit=1)[1][:11].strip() for row in rows}
 
 
@@ -49,7 +49,7 @@ def test_a_failure_stops_only_what_needs_it(tmp_path):
         build := job("build", "echo the reason; false", quiet=True), job("test", "true", needs=build),
         job("other", "echo chatter", quiet=True), jobs.Job("missing", ["./missing"], one)"""
     code, output, results = finish(start(tmp_path, jobs))
-    assert code == 1 and "the reason" in output and "chatter" not in output
+    assert code == 1 and "Failed in build: the reason" in output and "chatter" not in output
     assert results == {"build": "FAILED", "test": "not run", "other": "passed", "missing": "FAILED", "all": "FAILED"}
 
 
