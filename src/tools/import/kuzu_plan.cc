@@ -10,6 +10,7 @@
 #include "graph/value/cypher_text.h"
 #include "tables/bad_input.h"
 #include "tools/formats/cypher_script.h"
+#include "tools/formats/table_files.h"
 #include "tools/import/plan.h"
 
 namespace graft::tools {
