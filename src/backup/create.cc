@@ -1,7 +1,10 @@
 #include "backup/create.h"
 
 #include <algorithm>
+#include <optional>
 #include <unordered_set>
+
+#include "env/ordered_tasks.h"
 
 namespace graft::backup {
 namespace {
@@ -18,10 +21,11 @@ uint64_t bytes_of(const std::vector<ListedPage>& pages) {
 
 class BackupWriter {
  public:
-  BackupWriter(const Source& source, Repository& repository, const OnProgress& progress)
+  BackupWriter(const Source& source, Repository& repository, const OnProgress& progress, env::TaskRunner* fetcher)
       : source_(source),
         repository_(repository),
         progress_(progress),
+        fetcher_(fetcher),
         manifest_(source.header()),
         total_(std::exchange(manifest_.bytes, 0)) {}
 
@@ -40,6 +44,12 @@ class BackupWriter {
   }
 
  private:
+  struct Fetched {
+    Slice slice;  // without the names of the next two blobs
+    Source::Listing listing;
+    std::optional<std::string> pack;
+  };
+
   Status find_earlier() {
     GRAFT_TRY_ASSIGN(present_, repository_.blobs());
     GRAFT_TRY_ASSIGN(const std::vector<Moment> backups, repository_.backups());
@@ -80,10 +90,16 @@ class BackupWriter {
 
   // Makes new slices of the range.
   Status copy(PageKey from, const PageKey& until) {
+    const auto fetch_next = [&]() -> Result<Fetched> {
+      GRAFT_TRY_ASSIGN(Source::Listing listing, source_.list(from, until, ""));
+      return fetch({.first = from}, "", std::move(listing));
+    };
+    std::optional<env::OrderedTasks<Result<Fetched>>> ahead;
     while (from < until) {
-      GRAFT_TRY_ASSIGN(const Source::Listing listing, source_.list(from, until, ""));
-      GRAFT_TRY(store({.first = from}, "", listing.list));
-      from = listing.end;
+      GRAFT_TRY_ASSIGN(Fetched fetched, ahead ? ahead->take() : fetch_next());
+      from = fetched.listing.end;
+      if (fetcher_ != nullptr && from < until) ahead.emplace(*fetcher_).add(fetch_next);
+      GRAFT_TRY(store(std::move(fetched)));
     }
     return {};
   }
@@ -94,7 +110,10 @@ class BackupWriter {
     if (listing.end != until) return copy(slice.first, until);
     if (listing.unchanged) return add(slice);
     const Result<std::string> old_list = repository_.blob(slice.list);
-    if (old_list.ok()) return store(slice, *old_list, listing.list);
+    if (old_list.ok()) {
+      GRAFT_TRY_ASSIGN(Fetched fetched, fetch(slice, *old_list, listing));
+      return store(std::move(fetched));
+    }
     // Damage seldom keeps to one file.
     std::erase_if(present_, [&](const std::string& blob) {
       return blob == slice.list || std::ranges::count(slice.packs, blob) != 0;
@@ -103,10 +122,10 @@ class BackupWriter {
   }
 
   // The slice's packs hold the pages of old_list.
-  Status store(Slice slice, std::string_view old_list, std::string_view list) {
-    if (list.empty()) return {};
+  Result<Fetched> fetch(Slice slice, std::string_view old_list, Source::Listing listing) const {
+    if (listing.list.empty()) return Fetched{.listing = std::move(listing)};
     GRAFT_TRY_ASSIGN(const std::vector<ListedPage> old_pages, decode_page_list(old_list));
-    GRAFT_TRY_ASSIGN(const std::vector<ListedPage> pages, decode_page_list(list));
+    GRAFT_TRY_ASSIGN(const std::vector<ListedPage> pages, decode_page_list(listing.list));
     std::unordered_set<std::string_view> packed;
     for (const ListedPage& page : old_pages) packed.insert(page.hash);
     std::vector<ListedPage> missing;
@@ -116,13 +135,21 @@ class BackupWriter {
     slice.bytes = bytes_of(pages);
     slice.packed_bytes += bytes_of(missing);
     if (slice.packs.size() >= kMaxPacks || slice.packed_bytes > kMaxPackedFactor * slice.bytes)
-      return store({.first = slice.first}, "", list);
+      return fetch({.first = slice.first}, "", std::move(listing));
+    std::optional<std::string> pack;
     if (!missing.empty() || slice.packs.empty()) {  // in a pipe, each list follows one pack
-      GRAFT_TRY_ASSIGN(const std::string pack, source_.pack(missing));
-      GRAFT_TRY_ASSIGN(slice.packs.emplace_back(), add_blob(pack));
+      GRAFT_TRY_ASSIGN(pack, source_.pack(missing));
     }
-    GRAFT_TRY_ASSIGN(slice.list, add_blob(list));
-    return add(slice);
+    return Fetched{std::move(slice), std::move(listing), std::move(pack)};
+  }
+
+  Status store(Fetched fetched) {
+    if (fetched.listing.list.empty()) return {};
+    if (fetched.pack) {
+      GRAFT_TRY_ASSIGN(fetched.slice.packs.emplace_back(), add_blob(*fetched.pack));
+    }
+    GRAFT_TRY_ASSIGN(fetched.slice.list, add_blob(fetched.listing.list));
+    return add(fetched.slice);
   }
 
   Status add(const Slice& slice) {
@@ -134,6 +161,7 @@ class BackupWriter {
   const Source& source_;
   Repository& repository_;
   const OnProgress& progress_;
+  env::TaskRunner* const fetcher_;
   Manifest manifest_;
   const uint64_t total_;
   std::vector<Slice> earlier_;        // of the newest backup
@@ -142,8 +170,9 @@ class BackupWriter {
 
 }  // namespace
 
-Result<Manifest> create_backup(const Source& source, Repository& repository, bool full, const OnProgress& progress) {
-  return BackupWriter(source, repository, progress).run(full);
+Result<Manifest> create_backup(const Source& source, Repository& repository, bool full, const OnProgress& progress,
+                               env::TaskRunner* fetcher) {
+  return BackupWriter(source, repository, progress, fetcher).run(full);
 }
 
 }  // namespace graft::backup

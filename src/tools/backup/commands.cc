@@ -14,6 +14,7 @@
 #include "backup/maintenance.h"
 #include "env/duration_text.h"
 #include "env/posix/temporary.h"
+#include "env/posix/thread_runner.h"
 #include "graph/write/expiry.h"
 #include "graph/write/stored_progress.h"
 #include "replication/disk/disk_room.h"
@@ -281,10 +282,12 @@ Result<backup::Manifest> BackupCommands::copy_from(const backup::Source& source,
   backup::Lease lease(*repository_, backup::Lease::Kind::kBackup, clock_, random_);
   if (!is_pipe()) GRAFT_TRY(lease.acquire());
   Progress progress("backup", Progress::Unit::kBytes, source.header().bytes);
-  return create_backup(source, *repository_, options.full, [&](uint64_t bytes, uint64_t) {
+  const auto on_progress = [&](uint64_t bytes, uint64_t) {
     progress.advance(bytes);
     return is_pipe() ? Status() : lease.renew();
-  });
+  };
+  env::ThreadRunner fetcher("fetch");
+  return create_backup(source, *repository_, options.full, on_progress, &fetcher);
 }
 
 Status BackupCommands::archive(const backup::Source& source, raft::LogIndex end) {
