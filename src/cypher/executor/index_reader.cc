@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <array>
+#include <bit>
 #include <string>
 #include <utility>
 
@@ -27,6 +28,20 @@ Value end_of_prefix(std::string prefix) {
   if (prefix.empty()) return {};
   prefix.back() = static_cast<char>(static_cast<unsigned char>(prefix.back()) + 1);
   return Value::string(prefix);
+}
+
+// Sorts distinct ids in linear time. Leaves ids alone that lie so far apart that they would rarely share a page.
+void sort_if_dense(std::vector<uint64_t>* ids) {
+  constexpr uint64_t kWidestMeanGap = 256;
+  const auto [least, greatest] = std::ranges::minmax(*ids);
+  if ((greatest - least) / kWidestMeanGap > ids->size()) return;
+  std::vector<uint64_t> bitmap((greatest - least) / 64 + 1);
+  for (const uint64_t id : *ids) bitmap[(id - least) / 64] |= uint64_t{1} << (id - least) % 64;
+  auto next = ids->begin();
+  for (size_t word = 0; word < bitmap.size(); ++word)
+    for (uint64_t bits = bitmap[word]; bits != 0; bits &= bits - 1)
+      *next++ = least + 64 * word + std::countr_zero(bits);
+  GRAFT_CHECK(next == ids->end());
 }
 
 class RelationshipIdCursor final : public graph::NodeCursor {
@@ -76,6 +91,8 @@ void IndexReader::open(const Frame& frame) {
   context_.note_index_read(seek_.index);
   cursor_ = nullptr;
   more_ = false;
+  ahead_.clear();
+  cursor_entries_ = next_ahead_ = 0;
   runs_.clear();
   merges_ = seek_.merges_list;
   for (size_t key = 0; key < choices_.size(); ++key) {
@@ -146,13 +163,57 @@ bool IndexReader::index_holds_matches() const {
   return seek_.keys[0].kind != SeekKind::kRange || is_held(lower_.value) || is_held(upper_.value);
 }
 
+bool IndexReader::all_match(std::span<const uint64_t> entries) const {
+  return sorted_by_word_ && entries.size() > 2 && matches(0, entries.front()) && matches(0, entries.back());
+}
+
+// In the order of an index, nearly every entity is on another page. So a range that turns out to be long is read in
+// growing portions, each sorted by id. A LIMIT then wastes only a constant factor. Returns whether ahead_ has entries.
+bool IndexReader::read_ahead_by_id() {
+  constexpr uint64_t kLongRange = 16'384, kGrowth = 8, kMostEntries = uint64_t{1} << 23, kEntriesPerCheck = 16'384;
+  constexpr uint64_t kBudgetPerEntry = 256;  // an entry takes up to 40 bytes while it is sorted
+  if (next_ahead_ < ahead_.size()) return true;
+  if (cursor_entries_ < kLongRange || seek_.ordered || seek_.fallback.gave_up != kNoSlot ||
+      seek_.index_kind != graph::IndexKind::kRange || prefix_.size() == seek_.properties.size() ||
+      !context_.reads_one_version())
+    return false;
+  const uint64_t most =
+      std::min({kGrowth * cursor_entries_, kMostEntries, context_.memory().budget() / kBudgetPerEntry});
+  ahead_ = std::vector<uint64_t>();
+  next_ahead_ = 0;
+  if (most < kLongRange || !context_.memory().can_grow(most * kBudgetPerEntry / 4)) return false;
+  ahead_.reserve(most);
+  for (size_t entries = 1; entries > 0 && ahead_.size() < most; context_.check()) {
+    const size_t before = ahead_.size();
+    ahead_.resize(std::min(before + kEntriesPerCheck, most));
+    entries = cursor_->next(std::span(ahead_).subspan(before));
+    ahead_.resize(before + entries);
+  }
+  if (ahead_.empty()) {
+    ahead_.shrink_to_fit();
+    return false;
+  }
+  all_ahead_match_ = all_match(ahead_);
+  sort_if_dense(&ahead_);
+  return true;
+}
+
 size_t IndexReader::read(size_t most, std::vector<uint64_t>* ids) {
   for (size_t entries = 0;; open_next_cursor()) {
     ids->resize(most);
-    if (merges_) entries = read_merged(*ids);
-    else if (cursor_ != nullptr) entries = cursor_->next(*ids);
+    const bool by_id = !merges_ && read_ahead_by_id();
+    if (by_id) {
+      entries = std::min(most, ahead_.size() - next_ahead_);
+      std::ranges::copy(std::span(ahead_).subspan(next_ahead_, entries), ids->begin());
+      next_ahead_ += entries;
+    } else if (merges_) {
+      entries = read_merged(*ids);
+    } else if (cursor_ != nullptr) {
+      entries = cursor_->next(*ids);
+    }
+    cursor_entries_ += entries;
     ids->resize(entries);
-    if (sorted_by_word_ && entries > 2 && matches(0, ids->front()) && matches(0, ids->back())) return entries;
+    if (by_id ? all_ahead_match_ : all_match(*ids)) return entries;
     for (size_t key = exact_keys_; key < keys_.size(); ++key)
       std::erase_if(*ids, [&](uint64_t id) { return !matches(key, id); });
     if (entries > 0 || !more_) return entries;
@@ -198,6 +259,7 @@ size_t IndexReader::read_merged(std::span<uint64_t> out) {
 
 void IndexReader::open_next_cursor() {
   context_.tick();
+  cursor_entries_ = 0;
   prefix_.clear();
   for (size_t key = 0; key < choices_.size() && !has_fewer_entries_than_seeks(); ++key)
     prefix_.push_back(choices_[key][seek_.descending ? choices_[key].size() - 1 - chosen_[key] : chosen_[key]]);

@@ -1,7 +1,7 @@
 #pragma once
 
-// The entities that a PlanIndexSeek asks for, in the order of its index. Where the index is not exact (a range includes
-// only values that are comparable with its bounds), each entry is checked again.
+// The entities that a PlanIndexSeek asks for, in the order of its index if the plan needs that order. Where the index
+// is not exact (a range includes only values that are comparable with its bounds), each entry is checked again.
 
 #include <memory>
 #include <span>
@@ -59,6 +59,8 @@ class IndexReader {
   void advance_run(Run run);
   size_t read_merged(std::span<uint64_t> out);
 
+  bool read_ahead_by_id();
+  bool all_match(std::span<const uint64_t> entries) const;
   void open_next_cursor();
   bool has_fewer_entries_than_seeks() const;
   std::unique_ptr<graph::NodeCursor> all_with_prefix() const;
@@ -80,8 +82,12 @@ class IndexReader {
   size_t exact_keys_ = 0;  // the number of leading keys that the cursor matches exactly
   // The cursor reads a range of numbers or times in their order, so the entries between two matches match too.
   bool sorted_by_word_ = false;
-  bool merges_ = false;    // the entries come from runs_ instead of cursor_
-  std::vector<Run> runs_;  // a heap
+  bool merges_ = false;          // the entries come from runs_ instead of cursor_
+  std::vector<Run> runs_;        // a heap
+  uint64_t cursor_entries_ = 0;  // read from cursor_ so far
+  std::vector<uint64_t> ahead_;  // entries of cursor_ in the order of their ids
+  size_t next_ahead_ = 0;
+  bool all_ahead_match_ = false;
 };
 
 }  // namespace graft::cypher
