@@ -22,6 +22,8 @@ class WorkMeter {
     if ((left_ -= static_cast<int64_t>(n)) < 0) look();
   }
 
+  static void check_at_next_step() { left_ = 0; }  // for long waits in code that must not throw
+
   // Call before a large allocation. Throws if the statement may not have that much memory.
   static void room_for(size_t bytes) {
     if (room_ != nullptr) room_(owner_, bytes);

@@ -19,7 +19,7 @@ struct PosixDoors {
 
   void stop() {
     transport.stop();
-    for (ThreadRunner* runner : {&workers, &lane, &raft, &apply, &log, &background}) runner->stop();
+    for (ThreadRunner* runner : {&workers, &lane, &raft, &apply, &log, &background, &prefetch}) runner->stop();
   }
 
   PosixClock clock;
@@ -32,6 +32,7 @@ struct PosixDoors {
   ThreadRunner lane{"lane"};
   ThreadRunner apply{"apply"};
   ThreadRunner background{"background"};
+  ThreadRunner prefetch{"prefetch"};
 };
 
 }  // namespace graft::env

@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "base/result.h"
+#include "env/clock.h"
 
 namespace graft::env {
 
@@ -27,6 +28,12 @@ class File {
   // A read-only view of [0, reserve) at an address that does not move; bytes past the file's size must not be touched.
   // write_at is visible at once. Valid until the File is destroyed.
   virtual Result<const char*> map(uint64_t reserve) = 0;
+  // The next four calls concern the system's cache of a mapped file, and act on whole system pages.
+  virtual bool is_cached(uint64_t /*offset*/, uint64_t /*n*/) { return true; }
+  // For each system page, whether it is cached. Empty: unknown. Takes some milliseconds for a gigabyte.
+  virtual std::vector<bool> cached_pages(uint64_t /*offset*/, uint64_t /*n*/) { return {}; }
+  virtual void prefetch(uint64_t /*offset*/, uint64_t /*n*/) {}                           // does not wait
+  virtual Duration wait_until_cached(uint64_t /*offset*/, uint64_t /*n*/) { return {}; }  // returns the time taken
   // Memory for n bytes that the system may move to this range of the file, whose disk space is taken now. The file's
   // content is undefined. Offset and n are multiples of 64 KiB. A file that is no real one gives plain memory.
   virtual Result<std::shared_ptr<char>> map_scratch(uint64_t /*offset*/, uint64_t n) {

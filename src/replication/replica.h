@@ -19,6 +19,7 @@
 #include "raft/raft_node.h"
 #include "replication/commit/envelope.h"
 #include "replication/commit/requests.h"
+#include "replication/commit/write_limits.h"
 #include "replication/consensus/running_work.h"
 #include "replication/health/history.h"
 #include "replication/health/member_health.h"
@@ -50,6 +51,8 @@ struct ReplicaOptions {
   uint64_t log_segment_bytes = 16 << 20;
   uint64_t kept_log_bytes = 0;  // retained after checkpoints, for archiving
   uint64_t checkpoint_dirty_bytes = 256 << 20;
+  uint64_t checkpoint_in_runs_bytes = 8 << 20;  // a smaller checkpoint fills the gaps in the page file
+  ColdWriteLimits cold_writes;
   env::Duration checkpoint_interval = std::chrono::seconds(60);
   uint64_t snapshot_bytes_per_second = 200 << 20;
   env::DiskMeter* disk = nullptr;                                // null: a full disk is noticed only when a write fails
@@ -84,8 +87,9 @@ struct Roles {  // all outlive the replica
   env::TaskRunner& lane;
   env::TaskRunner& apply;
   env::TaskRunner& background;
-  env::TaskRunner& io;      // `accept_client` and its connections run there
-  env::TaskRunner& worker;  // the pool: runs statements beside the lane
+  env::TaskRunner& io;        // `accept_client` and its connections run there
+  env::TaskRunner& worker;    // the pool: runs statements beside the lane
+  env::TaskRunner& prefetch;  // waits for the disk in place of the lane and the apply role
 };
 
 class Replica {

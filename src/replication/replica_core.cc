@@ -238,6 +238,7 @@ Status ReplicaCore::start_member() {
                               role(roles_.apply),
                               role(roles_.background),
                               role(roles_.worker),
+                              role(roles_.prefetch),
                               clock_,
                               random_,
                               board_,
@@ -390,6 +391,7 @@ void ReplicaCore::on_call(CallKind kind, const Hello& hello, std::string request
   if (kind == CallKind::kRemove) return running_->membership().answer_remove(request, std::move(respond));
   if (kind == CallKind::kHistory) return respond(monitor_->encoded_history());
   if (kind == CallKind::kOutcome) return respond(running_->answer_outcome(request));
+  if (kind == CallKind::kPrefetch) return running_->answer_prefetch(std::move(request), std::move(respond));
   if (kind == CallKind::kQuarantine) {
     monitor_->on_quarantine(request);
     return respond("");
@@ -460,10 +462,23 @@ void ReplicaCore::store_members() {
 
 // ---- damage and shutdown
 
+static const MemberMetrics::DiskWaits& disk_waits_of_current_role(const Roles& roles, const MemberMetrics& metrics) {
+  if (roles.background.is_current())
+    return metrics.other_waits;  // the thread that starts the member counts as any role
+  if (roles.lane.is_current()) return metrics.lane_waits;
+  if (roles.apply.is_current()) return metrics.apply_waits;
+  return roles.raft.is_current() ? metrics.raft_waits : metrics.other_waits;
+}
+
 storage::StoreOptions ReplicaCore::store_options() {
   storage::StoreOptions options = options_.store;
   options.on_damage = [raft = role(roles_.raft), this](const Error& error) {
     raft.post([this, error] { on_store_damage(error); });
+  };
+  options.on_page_faults = [roles = roles_, metrics = options_.metrics](uint64_t pages, env::Duration wait) {
+    const MemberMetrics::DiskWaits& waits = disk_waits_of_current_role(roles, *metrics);
+    waits.page_faults.Increment(static_cast<double>(pages));
+    waits.seconds.Increment(std::chrono::duration<double>(wait).count());
   };
   return options;
 }

@@ -61,11 +61,13 @@ RunningMember::RunningMember(const MemberContext& context, const AppliedPoint& p
       lane_(chain_, driver_, context.board, context.room,
             std::make_shared<Reservations>(context.options.reservation_timeout, context.lane, context.clock,
                                            context.options.metrics->registry),
-            context.lane, context.clock, context.options.max_transaction_bytes, context.options.max_record_bytes),
+            context.lane, context.prefetch, context.clock, context.options.max_transaction_bytes,
+            context.options.max_record_bytes),
       schema_builder_(chain_, lane_, context.background, context.clock, context.options.max_in_index_slice),
       checkpointer_(
           {context.options.checkpoint_log_bytes, context.options.checkpoint_dirty_bytes,
-           context.options.checkpoint_interval, context.options.metrics, memory_},
+           context.options.checkpoint_interval, context.options.metrics, memory_,
+           context.options.checkpoint_in_runs_bytes},
           chain_, context.files.log(), context.room, context.background, context.clock,
           [this](raft::LogIndex index) { context_.raft.post([this, index] { compact_log(index); }); },
           [this] { lane_.kick(); }, failure_callback()),
@@ -91,7 +93,7 @@ RunningMember::RunningMember(const MemberContext& context, const AppliedPoint& p
       snapshot_source_(context.board, context.directory, context.snapshots, *this, context.clock),
       clients_({context.options.max_transaction_bytes, context.options.max_record_bytes, context.options.large_bytes,
                 std::min(context.options.huge_bytes, context.options.max_transaction_bytes - 1)},
-               context.board, context.room, chain_, lane_, waiters_, schema_builder_, driver_, flow_,
+               context.board, context.room, chain_, lane_, waiters_, schema_builder_, driver_, flow_, prefetch_,
                context.files.log(), context.clock, context.worker, context.options.metrics->registry) {
   maintenance_.add(std::make_shared<FormatUpgradeJob>(self_, context.options.newest_format, context.board));
   maintenance_.add(std::make_shared<AnalysisJob>(self_));
@@ -276,6 +278,7 @@ void RunningMember::on_tick(const raft::RaftStatus& status) {
   maintenance_.on_tick();
   if (status.role == raft::Role::kLeader) lead();
   else flow_.clear();
+  context_.options.metrics->back_pressure.Set(static_cast<double>(flow_.level()));
   room_watch_.on_tick(status);
   context_.snapshots.on_tick(status);
   if (++ticks_ % kPollTicks == 0) poll_background();
@@ -283,8 +286,10 @@ void RunningMember::on_tick(const raft::RaftStatus& status) {
 }
 
 void RunningMember::lead() {
-  transfer_.give_way(flow_.tick(context_.reports.applied(), self_, driver_.configuration().voters, pages_are_full_,
-                                2 * context_.board.latency().round_trip));
+  using enum FlowControl::Memory;
+  const FlowControl::Memory if_full = memory_->is_under_pressure() ? kAllIsFull : kPagesAreFull;
+  transfer_.give_way(flow_.tick(context_.reports.applied(), self_, driver_.configuration().voters,
+                                pages_are_full_ ? if_full : kEnough, 2 * context_.board.latency().round_trip));
   const env::Duration now = context_.clock.monotonic();
   if (now - last_sums_at_ < context_.options.state_sums_interval) return;
   last_sums_at_ = now;
@@ -296,6 +301,7 @@ void RunningMember::poll_background() {
   scrubber_.poll();
   context_.snapshots.release_retired();
   context_.background.post([this] {
+    chain_.store()->notice_evictions();
     measure();
     eraser_.poll();
   });

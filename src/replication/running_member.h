@@ -32,7 +32,7 @@ namespace graft::replication {
 // Services available from startup. They outlive the components.
 struct MemberContext {
   const ReplicaOptions& options;
-  env::RoleHandle raft, log, lane, apply, background, worker;
+  env::RoleHandle raft, log, lane, apply, background, worker, prefetch;
   env::Clock& clock;
   env::Random& random;
   StatusBoard& board;
@@ -83,6 +83,9 @@ class RunningMember final : public ApplierHost, public RaftDriverHost, public Sn
     heal_offers_.answer(from, request, std::move(respond));
   }
   std::string answer_outcome(std::string_view request) const { return outcomes_.answer(request); }
+  void answer_prefetch(std::string request, Respond respond) {
+    prefetch_.answer(std::move(request), std::move(respond));
+  }
 
   // ---- shutdown
   // Stops serving and fails all waiters with the reason. Raft role.
@@ -102,6 +105,9 @@ class RunningMember final : public ApplierHost, public RaftDriverHost, public Sn
   }
   std::vector<raft::LogEntry> read_backlog(raft::LogIndex first, raft::LogIndex last, uint64_t max_bytes) override;
   bool replay_should_wait() const override { return pages_are_full_ && context_.board.leader_hint() != self_; }
+  void prefetch(std::shared_ptr<const std::vector<raft::LogEntry>> entries, std::function<void()> done) override {
+    prefetch_.before_replay(std::move(entries), std::move(done));
+  }
 
   void on_raft_state(const RaftState& state) override;
   void on_tick(const raft::RaftStatus& status) override;
@@ -139,6 +145,9 @@ class RunningMember final : public ApplierHost, public RaftDriverHost, public Sn
   Applier applier_;
   RaftDriver driver_;
   Lane lane_;
+  WritePrefetch prefetch_{context_.options.cold_writes,
+                          {chain_, context_.board, context_.directory, lane_.warm_writes(), context_.raft,
+                           context_.worker, context_.prefetch}};
   SchemaBuilder schema_builder_;
   Checkpointer checkpointer_;
   FileEraser eraser_{{chain_, context_.files.log(), checkpointer_, context_.snapshots, context_.board,

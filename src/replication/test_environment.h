@@ -77,6 +77,7 @@ class SimulatedEnvironment final : public TestEnvironment {
   void advance() override { scheduler_.run_until(scheduler_.now() + kPollInterval); }
   std::string root() const override { return "/data"; }
   sim::SimFileSystem& files() override { return files_; }
+  void empty_page_caches() { ++faults_.page_cache.evictions; }
 
   void copy_directory(const std::string& from, const std::string& to) {
     for (const std::string& path : disk_.files()) {
@@ -107,7 +108,7 @@ class SimulatedEnvironment final : public TestEnvironment {
     const std::shared_ptr<sim::SimProcess>& simulated() const { return process_; }
     Roles roles() override {
       sim::SimProcess& p = *process_;
-      return {p.raft, p.log, p.lane, p.apply, p.background, p.io, p.worker};
+      return {p.raft, p.log, p.lane, p.apply, p.background, p.io, p.worker, p.prefetch};
     }
     env::DiskMeter& disk() override { return files_; }
     Result<std::unique_ptr<Replica>> start(const ReplicaOptions& options) override {
@@ -165,7 +166,7 @@ class RealEnvironment final : public TestEnvironment {
    public:
     Roles roles() override {
       env::PosixDoors& d = doors_;
-      return {d.raft, d.log, d.lane, d.apply, d.background, d.transport.runner(), d.workers};
+      return {d.raft, d.log, d.lane, d.apply, d.background, d.transport.runner(), d.workers, d.prefetch};
     }
     env::DiskMeter& disk() override { return doors_.files; }
     Result<std::unique_ptr<Replica>> start(const ReplicaOptions& options) override {

@@ -112,6 +112,7 @@ class TestNode {
     options.disk = disk != nullptr ? disk : &process_->disk();
     options.disk_reserve_bytes = 64 << 10;
     options.store.map_reserve_bytes = uint64_t{1} << 30;  // several members share the address space of a sanitizer
+    options.store.min_cold_bytes = min_cold_bytes;
     GRAFT_TRY_ASSIGN(replica_, process_->start(options));
     return {};
   }
@@ -135,6 +136,9 @@ class TestNode {
     SimulatedEnvironment::hang(*process_, process_->roles().apply, released);
   }
 
+  void hang_workers(const ReleaseFlag& released) {
+    SimulatedEnvironment::hang(*process_, process_->roles().worker, released);
+  }
   void hang_raft(const ReleaseFlag& released) {
     SimulatedEnvironment::hang(*process_, process_->roles().raft, released);
   }
@@ -183,6 +187,7 @@ class TestNode {
   env::Duration checkpoint_interval = std::chrono::seconds(60);
   uint64_t max_in_index_slice = 1 << 20;
   uint64_t large_bytes = 2 << 20;
+  uint64_t min_cold_bytes = storage::StoreOptions().min_cold_bytes;
   uint32_t election_ticks = TestEnvironment::current().election_ticks();
   env::Duration state_sums_interval = std::chrono::seconds(10);
   uint64_t log_segment_bytes = 64 << 20;

@@ -57,7 +57,7 @@ ServerDoors PosixServer::doors() {
 }
 
 ServerRoles PosixServer::roles() {
-  return {{raft_transport_.runner(), log_, lane_, apply_, background_, bolt_transport_.runner(), worker_},
+  return {{raft_transport_.runner(), log_, lane_, apply_, background_, bolt_transport_.runner(), worker_, prefetch_},
           raft_transport_.runner(),
           helper_,
           control_,

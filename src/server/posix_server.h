@@ -45,7 +45,7 @@ class PosixServer {
   env::KernelRandom random_;
   env::PosixFileSystem files_;
   env::CurlDownloader downloader_;
-  env::ThreadRunner log_{"log"}, lane_{"lane"}, apply_{"apply"}, background_{"background"};
+  env::ThreadRunner log_{"log"}, lane_{"lane"}, apply_{"apply"}, background_{"background"}, prefetch_{"prefetch"};
   env::ThreadRunner helper_, worker_, control_{"control"}, login_, watch_{"watch"}, load_{"load"}, audit_{"audit"},
       backup_{"backup"}, vector_{"vector"}, identity_{"identity"};
   // The raft role runs on raft_transport_'s thread, because nearly all its work starts or ends with a message.

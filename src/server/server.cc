@@ -115,8 +115,8 @@ Server::~Server() {
   bolt_.reset();
   platform_.stop_role(roles_.audit);
   if (audit_log_) audit_log_->stop({AuditEvent::kStop, "", "", "", "ok"});
-  for (env::TaskRunner* role :
-       {&roles_.members_io, &roles_.raft, &roles_.log, &roles_.lane, &roles_.apply, &roles_.background})
+  for (env::TaskRunner* role : {&roles_.members_io, &roles_.raft, &roles_.log, &roles_.lane, &roles_.apply,
+                                &roles_.background, &roles_.prefetch})
     platform_.stop_role(*role);
   if (closing_connections_ && vector_indexes_) vector_indexes_->save_at_stop();  // only after a clean stop
   backup_sessions_.reset();

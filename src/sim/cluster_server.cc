@@ -30,6 +30,12 @@ server::ServerPlatform simulated_platform(SimProcess& process) {
   return platform;
 }
 
+// As on a machine whose graph is larger than its memory.
+void keep_evicting(SimProcess& process, env::ModelPageCache& cache) {
+  ++cache.evictions;
+  process.watch.post_after(std::chrono::milliseconds(700), [&process, &cache] { keep_evicting(process, cache); });
+}
+
 }  // namespace
 
 replication::Member SimCluster::member(int i, bool learner) const {
@@ -79,6 +85,9 @@ replication::ReplicaOptions SimCluster::options(const Machine& m, const server::
   if (m.needs_log) o.kept_log_bytes = uint64_t{1} << 40;
   o.store.map_reserve_bytes = uint64_t{1} << 30;
   o.store.move_all_every = seed_ % 2 == 0 ? 5 : 0;  // a store this small is never worth compacting
+  o.store.min_cold_bytes = 0;
+  o.cold_writes = {.writes_until_warm = 3, .min_announced_pages = 6};
+  if (seed_ % 3 == 1) o.checkpoint_in_runs_bytes = 0;
   // Reported a moment later, since checkers discard their findings while they read a damaged store.
   o.store.on_use_after_free = [&process = *m.process, &report = report_, &m](const Error& error) {
     process.scheduler().after(Duration(0), [&report, text = m.host + ": " + error.message] { report.violation(text); });
@@ -101,7 +110,7 @@ Status SimCluster::start_server(Machine& m) {
   m.transport = std::make_unique<SimTransport>(network_, m.process, m.host);
   const server::ServerDoors doors{*m.process_clock, p.door(),     *m.files,    *m.files,
                                   *m.transport,     *m.transport, *m.transport};
-  const server::ServerRoles roles{{p.raft, p.log, p.lane, p.apply, p.background, p.io, p.worker},
+  const server::ServerRoles roles{{p.raft, p.log, p.lane, p.apply, p.background, p.io, p.worker, p.prefetch},
                                   p.members_io,
                                   p.helper,
                                   p.control,
@@ -111,6 +120,7 @@ Status SimCluster::start_server(Machine& m) {
                                   p.audit,
                                   p.backup,
                                   {&p.io, &p.second_io}};
+  if (seed_ % 5 < 2) keep_evicting(p, m.faults.page_cache);
   const server::Config configured = config(m);
   m.server = std::make_shared<server::Server>(configured, doors, roles, simulated_platform(p));
   replication::ReplicaOptions chosen = options(m, configured);

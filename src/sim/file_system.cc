@@ -55,10 +55,10 @@ Status SimFileSystem::perform(const std::string& path, const char* operation, F 
   return check_alive(path, operation);
 }
 
-class SimFile final : public env::File {
+class SimFile final : public env::FileWithModelCache {
  public:
   SimFile(SimFileSystem& fs, std::string path, Disk::FilePtr file)
-      : fs_(fs), path_(std::move(path)), file_(std::move(file)) {}
+      : FileWithModelCache(fs.faults_.page_cache), fs_(fs), path_(std::move(path)), file_(std::move(file)) {}
 
   Status read_at(uint64_t offset, char* out, size_t n) override {
     GRAFT_TRY(fs_.check_alive(path_, "read"));
@@ -74,6 +74,7 @@ class SimFile final : public env::File {
     const uint64_t growth = end > size ? end - size : 0, taken = fs_.take_room(growth);
     if (taken < growth) bytes = bytes.substr(0, bytes.size() - std::min<uint64_t>(bytes.size(), growth - taken));
     GRAFT_TRY(fs_.perform(path_, "write", [&] { file_->write(offset, bytes); }));
+    cache_written(offset, bytes.size());
     return taken < growth ? Status(no_room(path_, "write")) : Status();
   }
 

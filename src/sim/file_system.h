@@ -6,6 +6,7 @@
 
 #include "env/disk_space.h"
 #include "env/file.h"
+#include "env/model_page_cache.h"
 #include "sim/disk.h"
 #include "sim/process.h"
 
@@ -25,6 +26,7 @@ struct DiskFaults {
   Duration base_sync_time{0};       // of a slow disk; added to every sync
   Duration sync_time_min = std::chrono::microseconds(80);
   Duration sync_time_max = std::chrono::microseconds(1500);
+  env::ModelPageCache page_cache;
 
   // Counted for the report.
   uint64_t syncs = 0, failed_syncs = 0, full_errors = 0;

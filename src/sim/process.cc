@@ -183,7 +183,7 @@ void SimProcess::die() {
 
 void SimProcess::reap() {
   for (SimTaskRunner* runner : {&raft, &log, &lane, &apply, &background, &io, &second_io, &members_io, &control, &login,
-                                &watch, &load, &audit, &backup, &worker, &helper})
+                                &watch, &load, &audit, &backup, &prefetch, &worker, &helper})
     runner->drop_all();
 }
 

@@ -124,7 +124,8 @@ class SimProcess : public std::enable_shared_from_this<SimProcess> {
   double stall_chance = 0;  // for each look at the clock; see ProcessClock
 
   SimTaskRunner raft{*this}, log{*this}, lane{*this}, apply{*this}, background{*this}, io{*this}, second_io{*this},
-      members_io{*this}, control{*this}, login{*this}, watch{*this}, load{*this}, audit{*this}, backup{*this};
+      members_io{*this}, control{*this}, login{*this}, watch{*this}, load{*this}, audit{*this}, backup{*this},
+      prefetch{*this};
   SimTaskRunner worker{*this, SimTaskRunner::Kind::kPool};
   SimTaskRunner helper{*this};  // gets no tasks: a simulated machine has one processor
 

@@ -10,14 +10,15 @@ namespace graft::storage {
 
 namespace {
 
-constexpr uint64_t kWriteBytes = 1 << 20;      // neighbouring extents are written together up to this
+// A batch has one run for each size of page, so a batch of long runs takes many steps.
+constexpr uint64_t kStepsPerBatchOfRuns = 16;
 constexpr size_t kRebuildNodesPerStep = 4096;  // 16 MB of map nodes
 
 }  // namespace
 
 VersionCheckpoint::VersionCheckpoint(PageFile& file, PageHeap& heap, VersionSet& versions, VersionRef version,
                                      const Version& content, RootMap& checkpointed, CheckpointMeta meta,
-                                     std::atomic<bool>& busy)
+                                     Placement placement, std::atomic<bool>& busy)
     : file_(file),
       heap_(heap),
       versions_(versions),
@@ -26,7 +27,8 @@ VersionCheckpoint::VersionCheckpoint(PageFile& file, PageHeap& heap, VersionSet&
       others_(content.others),
       families_(content.families.get()),
       checkpointed_(checkpointed),
-      meta_(std::move(meta)) {
+      meta_(std::move(meta)),
+      placement_(placement) {
   changed_[0] = {};
   for (const RootNo root : others_.differences(checkpointed_)) changed_[root] = {};
   for (const auto& entry : changed_) {
@@ -56,10 +58,14 @@ Result<bool> VersionCheckpoint::run(uint64_t max_bytes) {
     GRAFT_TRY_ASSIGN(bool rebuilt, file_.rebuild_step(kRebuildNodesPerStep));
     if (!rebuilt) return false;
   }
-  GRAFT_TRY_ASSIGN(const bool walked, walk(max_bytes));
-  GRAFT_TRY(flush());
+  const auto has_pages_left = [&] { return !has_walked() || !pending_.empty(); };
+  for (const uint64_t before = bytes_written_; has_pages_left() && bytes_written_ - before < max_bytes;) {
+    if (pending_.empty()) collect_batch(max_bytes);
+    if (written_ < pending_.size()) GRAFT_TRY(write_run());
+    if (written_ == pending_.size()) publish_batch();
+  }
   GRAFT_TRY(file_.health());  // a page found damaged on the way must not be left out silently
-  if (!walked) {
+  if (has_pages_left()) {
     GRAFT_TRY(file_.write_back());
     return false;
   }
@@ -75,7 +81,7 @@ uint64_t VersionCheckpoint::clean_slot(uint64_t slot) { return slot_in_file(slot
 
 uint64_t VersionCheckpoint::enqueue_page(uint64_t slot, PageNo no) {
   uint64_t n = heap_length(slot);
-  Pending p{file_slot(file_.allocate(n), n), PageHeader::of(slot), n, tables_[table_].id, no, {}};
+  Pending p{file_slot(file_.allocate(n, placement_), n), PageHeader::of(slot), n, tables_[table_].id, no, {}};
   pending_bytes_ += n + sizeof(ExtentHeader);
   pending_.push_back(std::move(p));
   return pending_.back().slot;
@@ -86,7 +92,7 @@ uint64_t VersionCheckpoint::enqueue_node(const Frame& f) {
   size_t slots = kFanout;
   while (root_of_[table_] != 0 && slots > 1 && f.image[slots - 1] == 0) --slots;
   const uint64_t n = slots * sizeof(uint64_t);
-  Pending p{file_slot(file_.allocate(n), n), f.node, n, tables_[table_].id, f.first, {}};
+  Pending p{file_slot(file_.allocate(n, placement_), n), f.node, n, tables_[table_].id, f.first, {}};
   p.node.assign(reinterpret_cast<const char*>(f.image.data()), n);
   pending_bytes_ += n + sizeof(ExtentHeader);
   pending_.push_back(std::move(p));
@@ -98,18 +104,22 @@ bool VersionCheckpoint::begins_related_root() const {
          families_->floor_of(root_of_[table_]) != 0;
 }
 
-Result<bool> VersionCheckpoint::walk(uint64_t max_bytes) {
-  const uint64_t written_before = bytes_written_;
+void VersionCheckpoint::collect_batch(uint64_t step_bytes) {
+  if (placement_ == Placement::kRuns && !file_.begin_runs()) placement_ = Placement::kGaps;
+  walk(placement_ == Placement::kRuns ? kStepsPerBatchOfRuns * step_bytes : step_bytes);
+  std::ranges::sort(pending_, {}, [](const Pending& p) { return slot_address(p.slot); });
+}
+
+void VersionCheckpoint::walk(uint64_t max_bytes) {
   auto open = [&](uint64_t slot, uint32_t depth, PageNo first) {
     path_.emplace_back();
     path_.back().node = PageHeader::of(slot);
     path_.back().depth = depth;
     path_.back().first = first;
   };
-  while (bytes_written_ - written_before + pending_bytes_ < max_bytes) {
+  while (pending_bytes_ < max_bytes && !has_walked()) {
     if (path_.empty()) {
-      if (table_ == tables_.size()) return true;
-      if (begins_related_root()) GRAFT_TRY(flush());  // or a page that it shares would get a second extent
+      if (begins_related_root() && !pending_.empty()) return;  // or a page that it shares would get a second extent
       TableRoot& t = tables_[table_];
       uint64_t clean = clean_slot(t.slot);
       if (t.slot == 0 || clean != 0) t.slot = clean;
@@ -136,23 +146,19 @@ Result<bool> VersionCheckpoint::walk(uint64_t max_bytes) {
     else if (f.depth == 1) f.image[f.next++] = enqueue_page(child, first);
     else open(child, f.depth - 1, first);
   }
-  return false;
 }
 
-// Writes the pending extents, neighbours together, and only then publishes where they are.
-Status VersionCheckpoint::flush() {
-  std::sort(pending_.begin(), pending_.end(),
-            [](const Pending& a, const Pending& b) { return slot_address(a.slot) < slot_address(b.slot); });
-  std::string run;
-  uint64_t run_offset = 0;
-  for (const Pending& p : pending_) {
-    uint64_t offset = slot_address(p.slot), start = offset - sizeof(ExtentHeader);
-    if (!run.empty() && (start != run_offset + run.size() || run.size() >= kWriteBytes)) {
-      GRAFT_TRY(file_.write(run_offset, run));
-      bytes_written_ += run.size();
-      run.clear();
-    }
-    if (run.empty()) run_offset = start;
+// Writes the next pending extent, with the extents that follow it directly in its segment.
+Status VersionCheckpoint::write_run() {
+  const auto start_of = [&](size_t i) { return slot_address(pending_[i].slot) - sizeof(ExtentHeader); };
+  // For a part of a block, the system would first read the block from the disk.
+  const bool whole_blocks = placement_ == Placement::kRuns;
+  std::string run(whole_blocks ? start_of(written_) % kBlockBytes : 0, '\0');
+  const uint64_t run_offset = start_of(written_) - run.size();
+  size_t next = written_;
+  do {
+    const Pending& p = pending_[next++];
+    const uint64_t offset = slot_address(p.slot);
     size_t at = run.size();
     run.resize(at + ExtentAllocator::extent_bytes(sizeof(ExtentHeader) + p.length));
     ExtentHeader header;
@@ -162,13 +168,19 @@ Status VersionCheckpoint::flush() {
     header.key = p.key;
     PageFile::seal(run.data() + at, offset, header,
                    p.node.empty() ? std::string_view(p.page->bytes(), p.length) : p.node);
-  }
-  if (!run.empty()) GRAFT_TRY(file_.write(run_offset, run));
+  } while (next < pending_.size() && start_of(next) == run_offset + run.size() && start_of(next) % kSegmentBytes != 0);
+  if (whole_blocks) run.resize(round_up_to_block(run.size()));
+  GRAFT_TRY(file_.write(run_offset, run));
   bytes_written_ += run.size();
+  written_ = next;
+  return {};
+}
+
+// Not before the whole batch is written, since a map node may lie before its children in the file (F3).
+void VersionCheckpoint::publish_batch() {
   for (const Pending& p : pending_) publish(p);
   pending_.clear();
-  pending_bytes_ = 0;
-  return {};
+  pending_bytes_ = written_ = 0;
 }
 
 void VersionCheckpoint::publish(const Pending& p) {

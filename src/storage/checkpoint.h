@@ -17,7 +17,7 @@ class VersionCheckpoint final : public Checkpoint {
  public:
   // content: of `version`. checkpointed: the roots of the durable checkpoint, which are skipped; replaced at the end.
   VersionCheckpoint(PageFile& file, PageHeap& heap, VersionSet& versions, VersionRef version, const Version& content,
-                    RootMap& checkpointed, CheckpointMeta meta, std::atomic<bool>& busy);
+                    RootMap& checkpointed, CheckpointMeta meta, Placement placement, std::atomic<bool>& busy);
   ~VersionCheckpoint() override;
 
   Result<bool> step(uint64_t max_bytes) override;
@@ -42,14 +42,16 @@ class VersionCheckpoint final : public Checkpoint {
   };
 
   Result<bool> run(uint64_t max_bytes);
-  // True when all of the version's pages have file slots.
-  Result<bool> walk(uint64_t max_bytes);
+  void collect_batch(uint64_t step_bytes);
+  void walk(uint64_t max_bytes);
+  bool has_walked() const { return table_ == tables_.size(); }
   bool begins_related_root() const;
   // The file slot for a slot that needs no writing; 0 if it does.
   static uint64_t clean_slot(uint64_t slot);
   uint64_t enqueue_page(uint64_t slot, PageNo no);
   uint64_t enqueue_node(const Frame& frame);
-  Status flush();
+  Status write_run();
+  void publish_batch();
   void publish(const Pending& p);
 
   PageFile& file_;
@@ -66,7 +68,9 @@ class VersionCheckpoint final : public Checkpoint {
   CheckpointMeta meta_;
   size_t table_ = 0;
   std::vector<Frame> path_;
-  std::vector<Pending> pending_;
+  Placement placement_;
+  std::vector<Pending> pending_;  // the current batch, in the order of the file
+  size_t written_ = 0;            // of pending_
   uint64_t pending_bytes_ = 0;
   uint64_t bytes_written_ = 0;
   bool done_ = false;

@@ -24,6 +24,7 @@ Result<Store::Compacted> Compaction::step(const Version& version) {
   if (more_holes) return kMore;
   if (!cursor_ && !file_.choose_vacated()) return kDone;
   search(version);
+  file_.fetch(std::exchange(unread_, {}));
   if (!found_.empty()) return kMovePages;
   return cursor_ ? kMore : kDone;
 }
@@ -57,7 +58,8 @@ bool Compaction::search_tree(const Version& version, RootNo root, uint64_t slot,
   // Skip a subtree that was already searched in a lower-numbered root.
   if (other_holder(file_, version, root, place, slot, root)) return true;
   if (must_move(slot)) {
-    work_bytes_ += file_.view(slot).size() + kNodeBytes + relatives * relatives * kBytesOfALook / 16;
+    if (slot_in_file(slot)) unread_.push_back(slot);
+    work_bytes_ += slot_length_field(slot) + kNodeBytes + relatives * relatives * kBytesOfALook / 16;
     found_.push_back({root, place});
   }
   for (uint64_t i = 0; place.level != 0 && i < stored_slots(slot); ++i) {

@@ -43,7 +43,8 @@ class Compaction {
   PageFile& file_;
   std::optional<Found> cursor_;  // while a search is under way
   std::vector<Found> found_;
-  uint64_t work_bytes_ = 0;  // the work done in the current slice
+  std::vector<uint64_t> unread_;  // the file slots of found_, until the slice ends
+  uint64_t work_bytes_ = 0;       // the work done in the current slice
 };
 
 }  // namespace graft::storage

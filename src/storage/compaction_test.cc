@@ -102,9 +102,9 @@ TEST(Compaction, AFullDiskStopsItAndNotTheCheckpoints) {
   while (compact_some(*store)) {
   }
   fs.set_room(0);
-  EXPECT_TRUE(env::lacks_room(checkpoint(*store, 2)));
+  EXPECT_TRUE(env::lacks_room(checkpoint(*store, 2, 1 << 20, Placement::kGaps)));
   fs.set_room(2 << 20);  // less than the size of the pages to be moved
-  EXPECT_TRUE(checkpoint(*store, 2).ok());
+  EXPECT_TRUE(checkpoint(*store, 2, 1 << 20, Placement::kGaps).ok());
 }
 
 TEST(Compaction, ACrashAtAnyOperationLosesNothing) {

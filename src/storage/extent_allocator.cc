@@ -12,7 +12,6 @@ namespace {
 
 constexpr uint32_t kStepsLog2 = 3;
 constexpr uint64_t kLargestClass = kSegmentBytes / 2;
-constexpr uint64_t kBlockBytes = 4096;  // of common file systems
 constexpr uint64_t kLeastHoleBytes = 64 << 10;
 
 }  // namespace
@@ -55,6 +54,7 @@ void ExtentAllocator::begin_rebuild(uint64_t segments) {
   for (Segment& s : segments_) s.backed = kSegmentBytes;  // not known
   backed_bytes_ = segments * kSegmentBytes;
   std::fill(with_room_.begin(), with_room_.end(), kNone);
+  runs_.assign(with_room_.size(), {});
   free_segments_.clear();
   used_bytes_ = kSegmentBytes;
   segments_[0].size_class = kLarge;  // the superblocks
@@ -156,22 +156,52 @@ uint64_t ExtentAllocator::allocate_large(uint64_t bytes) {
   return first * kSegmentBytes;
 }
 
-uint64_t ExtentAllocator::allocate(uint64_t bytes) {
-  used_bytes_ += extent_bytes(bytes);
-  if (bytes > kLargestClass) return allocate_large(extent_bytes(bytes));
-  uint16_t size_class = class_of(bytes);
-  uint32_t segment = with_room_[size_class];
-  if (segment == kNone) {
-    segment = take_free_segment();
-    assign(segment, size_class);
-    list(segment);
-  }
+uint32_t ExtentAllocator::open_segment(uint16_t size_class) {
+  const uint32_t segment = take_free_segment();
+  assign(segment, size_class);
+  list(segment);
+  return segment;
+}
+
+ExtentAllocator::Position ExtentAllocator::next_gap(uint16_t size_class) {
+  const uint32_t segment = with_room_[size_class] != kNone ? with_room_[size_class] : open_segment(size_class);
   Segment& s = segments_[segment];
   while (s.bits[s.hint] == ~uint64_t{0}) ++s.hint;
-  uint32_t bit = static_cast<uint32_t>(std::countr_one(s.bits[s.hint]));
-  s.bits[s.hint] |= uint64_t{1} << bit;
+  return {segment, s.hint * 64 + static_cast<uint32_t>(std::countr_one(s.bits[s.hint]))};
+}
+
+bool ExtentAllocator::begin_runs() {
+  uint64_t classes_with_room = 0;
+  for (uint16_t size_class = 0; size_class < runs_.size(); ++size_class) {
+    classes_with_room += with_room_[size_class] != kNone;
+    Position& run = runs_[size_class];
+    const Segment* s = run.segment < segments_.size() ? &segments_[run.segment] : nullptr;
+    const uint64_t bytes = class_bytes(size_class);
+    if (s == nullptr || s->size_class != size_class || s->vacated) run = {};
+    else run.extent = static_cast<uint32_t>((round_up_to_block(used_end(*s)) + bytes - 1) / bytes);
+  }
+  // Each class needs one segment that is being filled.
+  const uint64_t occupied = (segments_.size() - free_segments_.size() - classes_with_room) * kSegmentBytes;
+  return occupied <= used_bytes_ + used_bytes_ / 2;
+}
+
+ExtentAllocator::Position ExtentAllocator::next_in_run(uint16_t size_class) {
+  Position& run = runs_[size_class];
+  if (run.segment == kNone || run.extent >= class_capacity(size_class)) run = {open_segment(size_class), 0};
+  return {run.segment, run.extent++};
+}
+
+uint64_t ExtentAllocator::allocate(uint64_t bytes, Placement placement) {
+  used_bytes_ += extent_bytes(bytes);
+  if (bytes > kLargestClass) return allocate_large(extent_bytes(bytes));
+  const uint16_t size_class = class_of(bytes);
+  const auto [segment, extent] = placement == Placement::kRuns ? next_in_run(size_class) : next_gap(size_class);
+  Segment& s = segments_[segment];
+  const uint64_t bit = uint64_t{1} << extent % 64;
+  GRAFT_CHECK(s.size_class == size_class && (s.bits[extent / 64] & bit) == 0);
+  s.bits[extent / 64] |= bit;
   if (++s.used == class_capacity(size_class)) unlist(segment);
-  const uint64_t in_segment = (s.hint * 64 + bit) * class_bytes(size_class);
+  const uint64_t in_segment = extent * class_bytes(size_class);
   set_backed(s, std::max<uint64_t>(s.backed, in_segment + class_bytes(size_class)));
   return segment * kSegmentBytes + in_segment;
 }
@@ -247,7 +277,7 @@ ExtentAllocator::Hole ExtentAllocator::hole_of(uint32_t segment) const {
   const Segment& s = segments_[segment];
   if (s.size_class == kLarge) return {};
   if (s.size_class == kFree) return {segment * kSegmentBytes, s.backed == 0 ? 0 : kSegmentBytes};
-  const uint64_t kept = (used_end(s) + kBlockBytes - 1) / kBlockBytes * kBlockBytes;
+  const uint64_t kept = round_up_to_block(used_end(s));
   return {segment * kSegmentBytes + kept, kept + kLeastHoleBytes > s.backed ? 0 : kSegmentBytes - kept};
 }
 

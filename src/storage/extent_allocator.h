@@ -29,7 +29,11 @@ class ExtentAllocator {
   [[nodiscard]] bool mark(uint64_t offset, uint64_t bytes);
   void end_rebuild();
 
-  uint64_t allocate(uint64_t bytes);  // file offset
+  // Starts a series of allocations with kRuns, which no other allocation or free may interrupt. The extents of a series
+  // share no block with other extents, so whole blocks may be written. False: the gaps between extents have reached
+  // half of the used bytes, and have to be filled.
+  bool begin_runs();
+  uint64_t allocate(uint64_t bytes, Placement placement = Placement::kGaps);  // file offset
   void free(uint64_t offset, uint64_t bytes);
 
   bool in_use(uint64_t offset, uint64_t bytes) const;
@@ -79,6 +83,14 @@ class ExtentAllocator {
     std::vector<uint64_t> bits;  // 1: in use
   };
 
+  struct Position {
+    uint32_t segment = kNone;
+    uint32_t extent = 0;
+  };
+
+  Position next_gap(uint16_t size_class);
+  Position next_in_run(uint16_t size_class);
+  uint32_t open_segment(uint16_t size_class);
   static uint16_t class_of(uint64_t bytes);
   static uint64_t class_bytes(uint16_t size_class);
   static uint32_t class_capacity(uint16_t size_class);
@@ -94,6 +106,7 @@ class ExtentAllocator {
 
   std::vector<Segment> segments_;
   std::vector<uint32_t> with_room_;  // by class: head of list
+  std::vector<Position> runs_;       // by class: where its run goes on
   std::set<uint32_t> free_segments_;
   uint64_t used_bytes_ = 0;
   uint64_t backed_bytes_ = 0;

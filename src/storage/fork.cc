@@ -5,6 +5,7 @@
 #include <new>
 
 #include "base/check.h"
+#include "env/disk_use.h"
 #include "env/scratch_memory.h"
 #include "storage/page_file.h"
 #include "storage/page_file_format.h"
@@ -112,6 +113,7 @@ PageHeader* Fork::make(uint64_t length, uint64_t capacity) {
     page->made_index = static_cast<uint32_t>(frozen_);
   }
   bytes_made_ += sizeof(PageHeader) + page->capacity;
+  env::note_written_bytes(page->capacity);
   return page;
 }
 
@@ -122,6 +124,7 @@ bool Fork::owns(uint64_t slot) const {
 
 void Fork::free_own(PageHeader* page) {
   bytes_made_ -= sizeof(PageHeader) + page->capacity;
+  env::note_written_bytes(-int64_t{page->capacity});
   if (page->in_scratch) return scratch_->free({reinterpret_cast<char*>(page), sizeof(PageHeader) + page->capacity});
   auto& made = version_->made;
   uint32_t i = page->made_index;

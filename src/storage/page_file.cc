@@ -4,6 +4,7 @@
 #include <cstdlib>
 #include <cstring>
 #include <new>
+#include <span>
 #include <vector>
 
 #include <fmt/format.h>
@@ -13,8 +14,6 @@
 #include "base/codec.h"
 #include "base/newer_format.h"
 #include "env/disk_space.h"
-#include "env/mapped.h"
-#include "storage/read_ahead.h"
 
 namespace graft::storage {
 
@@ -22,7 +21,6 @@ namespace {
 
 constexpr uint64_t kMinReserveBytes = uint64_t{1} << 36;  // of address space
 constexpr uint64_t kUsualDiskBytes = uint64_t{1} << 39, kLargestDiskBytes = uint64_t{1} << 44;
-constexpr uint64_t kLookedAtOnce = 64 << 20;
 
 uint64_t superblock_checksum(const Superblock& s) {
   return checksum64(std::string_view(reinterpret_cast<const char*>(&s), offsetof(Superblock, checksum)));
@@ -114,9 +112,10 @@ Status PageFile::check_same(uint64_t slot, uint32_t depth, TableId table, PageNo
     return damaged(slot_address(slot),
                    "a superblock is damaged, and what the older one names here has been written over");
   if (depth == 0) return {};
-  for (uint64_t i = 0; i < stored_slots(slot); ++i)
-    GRAFT_TRY(check_same(reinterpret_cast<const uint64_t*>(data)[i], depth - 1, table,
-                         first + (i << ((depth - 1) * kFanoutBits))));
+  const std::span children(reinterpret_cast<const uint64_t*>(data), stored_slots(slot));
+  request_all({children.begin(), children.end()});
+  for (uint64_t i = 0; i < children.size(); ++i)
+    GRAFT_TRY(check_same(children[i], depth - 1, table, first + (i << ((depth - 1) * kFanoutBits))));
   return {};
 }
 
@@ -206,58 +205,6 @@ Status PageFile::check(uint64_t slot) const {
   std::string_view bytes(summed, sizeof(header) - sizeof(header.checksum) + header.length);
   if (checksum64(bytes, offset) != header.checksum) return damaged(offset, "page checksum does not match");
   return {};
-}
-
-// Nothing for a damaged slot, which check() reports.
-PageFile::Range PageFile::extent_range(uint64_t slot) const {
-  const uint64_t end =
-      std::min(slot_address(slot) + slot_length_field(slot), written_end_.load(std::memory_order_acquire));
-  return {std::min(slot_address(slot) - sizeof(ExtentHeader), end), end};
-}
-
-void PageFile::request(uint64_t slot) const {
-  const auto [begin, end] = extent_range(slot);
-  if (begin < end) env::prefetch_mapped(base_ + begin, end - begin);
-}
-
-void PageFile::ask_disk_for(uint64_t slot) const {
-  thread_local ReadAhead ahead;  // alternating between two files only costs some useless read-ahead
-  const auto [begin, end] = extent_range(slot);
-  if (begin >= end) return;
-  if (begin / env::system_page_bytes() != (end - 1) / env::system_page_bytes())
-    env::prefetch_mapped(base_ + begin, end - begin);
-  ReadAhead::Range next = ahead.touch(begin, end);
-  next.end = std::min(next.end, written_end_.load(std::memory_order_acquire));
-  if (next.begin < next.end) env::prefetch_mapped(base_ + next.begin, next.end - next.begin);
-}
-
-void PageFile::forget_absent() {
-  uint64_t written = written_end_.load(std::memory_order_acquire);
-  if (looked_at_ >= written) looked_at_ = 0;
-  uint64_t begin = looked_at_, end = std::min(begin + kLookedAtOnce, written);
-  looked_at_ = end;
-  std::vector<bool> present = env::mapped_pages_present(base_ + begin, end - begin);
-  // The bits of a system page are a part of one word, or several whole words.
-  const uint64_t per_page = env::system_page_bytes() >> kGranuleShift, step = std::min<uint64_t>(per_page, 64);
-  for (uint64_t granule = 0; granule < present.size() * per_page; granule += step) {
-    if (present[granule / per_page]) continue;
-    uint64_t first = (begin >> kGranuleShift) + granule;
-    uint64_t mask = (UINT64_MAX >> (64 - step)) << (first & 63);
-    std::atomic<uint64_t>& word = verified_[first >> 6];
-    if (word.load(std::memory_order_relaxed) & mask) word.fetch_and(~mask, std::memory_order_relaxed);
-  }
-}
-
-const char* PageFile::first_touch(uint64_t slot) const {
-  ask_disk_for(slot);
-  Status s = check(slot);
-  if (!s.ok()) {
-    fail(std::move(s).error());
-    return nullptr;
-  }
-  uint64_t granule = slot_address(slot) >> kGranuleShift;
-  verified_[granule >> 6].fetch_or(uint64_t{1} << (granule & 63), std::memory_order_relaxed);
-  return base_ + slot_address(slot);
 }
 
 void PageFile::seal(char* extent, uint64_t data_offset, ExtentHeader header, std::string_view bytes) {
@@ -382,6 +329,7 @@ Result<bool> PageFile::rebuild_step(size_t max_nodes) {
       continue;
     }
     GRAFT_TRY_ASSIGN(const bool first, mark(child, rebuild_tables_.size() >= rebuild_unshared_));
+    if (first && f.depth > 1 && is_untouched(child)) request_children(f.slot, f.next - 1);
     if (first && f.depth > 1) rebuild_path_.push_back({child, f.depth - 1, 0});
   }
   return false;

@@ -14,8 +14,8 @@
 //  F4  The file's map is only read, and never past written_end. Writes go through the File door.
 //  F5  Data read from the map is used only after its checksum has been compared once since the store was opened, or
 //      since the extent was written. Damage makes the store failed permanently (fail()). The same bit tells what is
-//      probably in memory: the first touch of an extent asks the disk for all of it at once, and for what follows where
-//      a thread reads sequentially (ReadAhead). The system itself reads nothing ahead.
+//      probably in memory: the first touch of an extent asks the disk for all of it at once, and for the next
+//      pages of a table that is being scanned (ReadAhead). The system itself reads nothing ahead.
 //  F6  Free space is not recorded on disk: the first checkpoint after opening marks what the durable checkpoint reaches
 //      (map nodes only) before it allocates.
 //  F7  Only free space becomes a hole, and the file is cut only to the size that a durable superblock names.
@@ -25,6 +25,7 @@
 #include <memory>
 #include <mutex>
 #include <set>
+#include <span>
 #include <string>
 #include <utility>
 #include <vector>
@@ -35,6 +36,7 @@
 #include "storage/families.h"
 #include "storage/page_file_format.h"
 #include "storage/page_map.h"
+#include "storage/read_ahead.h"
 #include "storage/store.h"
 #include "storage/version_set.h"
 
@@ -65,19 +67,20 @@ class PageFile final : public FileMap, public ExtentSink {
   // ExtentSink. Any thread.
   void extent_unseen(uint64_t file_slot, VersionNo applied) override;
 
-  void request(uint64_t file_slot) const override;  // FileMap. Any thread.
+  // FileMap. Any thread.
+  void request(uint64_t file_slot) const override;
+  void fetch(std::vector<uint64_t> file_slots) const override;
 
   // Compares an extent's checksum now, even if it was verified before.
   Status check(uint64_t file_slot) const;
 
-  // Looks at the next few megabytes of the file: extents that the system has evicted from memory count as untouched
-  // again, so that the next read prefetches them like the first one. One thread.
-  void forget_absent();
+  void notice_evictions();  // see Store
 
   // Checkpoint thread only, in this order: rebuild until done; any number of allocate, write, sync; then commit.
   bool rebuilt() const { return rebuilt_; }
   Result<bool> rebuild_step(size_t max_nodes);
-  uint64_t allocate(uint64_t length);  // file offset of the bytes (behind the header)
+  bool begin_runs();                                                           // see ExtentAllocator
+  uint64_t allocate(uint64_t length, Placement placement = Placement::kGaps);  // the offset behind the header
   void give_back_unwritten(uint64_t file_slot, uint64_t length);
   Status write(uint64_t offset, std::string_view bytes);
   Status write_back();  // starts writing to the disk, without a sync
@@ -105,6 +108,7 @@ class PageFile final : public FileMap, public ExtentSink {
 
  protected:
   const char* first_touch(uint64_t slot) const override;
+  const char* first_touch_in_table(uint64_t slot, uint64_t top, uint32_t depth, PageNo no) const override;
 
  private:
   struct StoredRoot {
@@ -143,7 +147,17 @@ class PageFile final : public FileMap, public ExtentSink {
     uint64_t begin = 0, end = 0;
   };
   Range extent_range(uint64_t slot) const;
-  void ask_disk_for(uint64_t slot) const;
+  bool is_missing(const Range& range) const;
+  bool shares_touched_block(const Range& range) const;
+  Range with_neighbours(const Range& range) const;
+  void request_ranges(std::vector<Range> ranges) const;
+  void request_all(const std::vector<uint64_t>& slots) const;
+  void request_children(uint64_t node, uint64_t from) const;
+  void read_missing(std::span<const Range> missing) const;
+  const char* verify_once(uint64_t slot) const;
+  void list_pages(uint64_t slot, const Place& place, ReadAhead::Window* window, std::vector<uint64_t>* slots) const;
+  void note_missing_pages() const;
+  bool forget_evicted();
   Result<bool> mark(uint64_t slot, bool may_be_shared = false);
   void list_tables_to_mark();
   void forget_verified(uint64_t offset);
@@ -168,7 +182,12 @@ class PageFile final : public FileMap, public ExtentSink {
   std::vector<std::pair<VersionNo, uint64_t>> waiting_;
   uint64_t waiting_gain_ = 0;  // about the bytes that the next checkpoint will free
   ExtentAllocator allocator_;
-  uint64_t looked_at_ = 0;  // forget_absent's position in the file
+
+  mutable ReadAhead read_ahead_;
+  uint64_t looked_at_ = 0;                           // the position of forget_evicted() in the file
+  std::atomic<uint64_t> round_ = 0;                  // the calls of notice_evictions()
+  mutable std::atomic<uint64_t> missing_until_ = 0;  // before this round, pages are expected to be missing from memory
+  std::atomic<uint64_t> crowded_until_ = 0;          // before this round, the system is expected to evict pages
 
   // Checkpoint thread.
   bool rebuilt_ = false;

@@ -11,6 +11,7 @@ namespace graft::storage {
 inline constexpr const char* kPageFileName = "pages.graft";
 inline constexpr uint64_t kSuperblockBytes = 4096;  // one at 0, one at 4096
 inline constexpr uint64_t kSegmentBytes = 1 << 20;  // segment 0 holds the superblocks only
+inline constexpr uint64_t kBlockBytes = 4096;       // of common file systems
 inline constexpr uint64_t kGranuleBytes = uint64_t{1} << FileMap::kGranuleShift;
 inline constexpr TableId kRootTable = ~TableId{0};  // ExtentHeader::table of a root record
 // The last character of a superblock's magic: 2 if the file has, or has had, roots other than 0; 3 if roots have shared
@@ -38,6 +39,8 @@ struct Superblock {
   uint64_t checksum = 0;  // of all before it
 };
 static_assert(sizeof(Superblock) == 64);
+
+constexpr uint64_t round_up_to_block(uint64_t bytes) { return (bytes + kBlockBytes - 1) / kBlockBytes * kBlockBytes; }
 
 inline const ExtentHeader* extent_header(const char* data) { return reinterpret_cast<const ExtentHeader*>(data) - 1; }
 // The stamp of the extent that a file slot refers to; 0 (older than all) when it cannot be read.

@@ -28,9 +28,14 @@ void PageFile::forget_verified(uint64_t offset) {
   verified_[granule >> 6].fetch_and(~(uint64_t{1} << (granule & 63)), std::memory_order_relaxed);
 }
 
-uint64_t PageFile::allocate(uint64_t length) {
+bool PageFile::begin_runs() {
   std::lock_guard lock(mutex_);
-  const uint64_t offset = allocator_.allocate(sizeof(ExtentHeader) + length) + sizeof(ExtentHeader);
+  return allocator_.begin_runs();
+}
+
+uint64_t PageFile::allocate(uint64_t length, Placement placement) {
+  std::lock_guard lock(mutex_);
+  const uint64_t offset = allocator_.allocate(sizeof(ExtentHeader) + length, placement) + sizeof(ExtentHeader);
   if (offset < options_.map_reserve_bytes) forget_verified(offset);  // else write() will refuse it
   return offset;
 }
@@ -45,6 +50,8 @@ void PageFile::free_extent(uint64_t file_slot) {
   // the file is reopened.
   if (slot_length_field(file_slot) == kLongLength && resolve(file_slot) == nullptr) return;
   give_back_unwritten(file_slot, length(file_slot));
+  // Otherwise a hole in this place would look like an eviction.
+  if (slot_address(file_slot) < options_.map_reserve_bytes) forget_verified(slot_address(file_slot));
 }
 
 // Frees the replaced root records, and the extents that neither the durable version, nor a later one, nor a pin reaches
@@ -69,7 +76,6 @@ void PageFile::free_after_commit(VersionNo durable, std::vector<uint64_t> slots)
 
 void PageFile::poison(uint64_t file_slot) {
   const uint64_t offset = slot_address(file_slot);
-  forget_verified(offset);
   const std::string bytes(sizeof(ExtentHeader) + slot_length_field(file_slot), kPoison);
   (void)file_->write_at(offset - sizeof(ExtentHeader), bytes);  // a disk that fails here fails at the next write too
 }

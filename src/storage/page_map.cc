@@ -12,11 +12,11 @@ uint64_t FileMap::long_length(uint64_t slot, const char* data) const {
 namespace {
 
 // Returns false once visit has asked to stop.
-bool visit_tree(const FileMap& file, uint64_t slot, uint32_t depth, PageNo first, PageNo from,
+bool visit_tree(const FileMap& file, const TableRoot& table, uint64_t slot, uint32_t depth, PageNo first, PageNo from,
                 const std::function<bool(PageNo, PageView)>& visit) {
   if (slot == 0) return true;
   if (depth == 0) {
-    PageView page = file.view(slot);
+    PageView page = file.view_in_table(slot, table.slot, table.depth * kFanoutBits, first);
     return first < from || page.data() == nullptr || visit(first, page);
   }
   const char* node = file.resolve(slot);
@@ -25,7 +25,7 @@ bool visit_tree(const FileMap& file, uint64_t slot, uint32_t depth, PageNo first
   uint64_t start = from > first ? (from - first) >> shift : 0;
   for (uint64_t i = start; i < stored_slots(slot); ++i) {
     uint64_t child = reinterpret_cast<const uint64_t*>(node)[i];
-    if (!visit_tree(file, child, depth - 1, first + (i << shift), from, visit)) return false;
+    if (!visit_tree(file, table, child, depth - 1, first + (i << shift), from, visit)) return false;
   }
   return true;
 }
@@ -46,7 +46,7 @@ uint64_t PageReader::table_bytes(TableId id) const {
 
 void PageReader::for_each_page(TableId id, PageNo from, const std::function<bool(PageNo, PageView)>& visit) const {
   const TableRoot* t = root_->find(id);
-  if (t) visit_tree(*file_, t->slot, t->depth, 0, from, visit);
+  if (t) visit_tree(*file_, *t, t->slot, t->depth, 0, from, visit);
 }
 
 std::vector<TableId> PageReader::tables() const {

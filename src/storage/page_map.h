@@ -26,12 +26,14 @@ class FileMap {
     if (slot & kSlotFileBit) return resolve_file(slot, address);
     return reinterpret_cast<const char*>(address);
   }
-  PageView view(uint64_t slot) const {
-    const char* data = resolve(slot);
-    uint64_t n = slot_length_field(slot);
-    if (n == kLongLength) [[unlikely]]
-      n = long_length(slot, data);
-    return PageView(data, data ? n : 0);
+  PageView view(uint64_t slot) const { return view_at(slot, resolve(slot)); }
+  // The same for page `no` of the table with the top node `top`, so that a scan of the table can be read ahead.
+  PageView view_in_table(uint64_t slot, uint64_t top, uint32_t shift, PageNo no) const {
+    const uint64_t address = slot_address(slot);
+    if (!slot_in_file(slot)) return view_at(slot, reinterpret_cast<const char*>(address));
+    if (verified(address)) [[likely]]
+      return view_at(slot, base_ + address);
+    return view_at(slot, first_touch_in_table(slot, top, shift / kFanoutBits, no));
   }
   // Slot i of a map node; 0 if the node is absent or damaged.
   uint64_t child(uint64_t node, uint64_t i) const {
@@ -45,6 +47,12 @@ class FileMap {
   }
   // Asks the disk for an extent that has not been read yet, without waiting.
   virtual void request(uint64_t slot) const = 0;
+  // Reads the extents that are not in memory, many at a time, and waits for them. A WorkMeter may throw.
+  virtual void fetch(std::vector<uint64_t> file_slots) const = 0;
+  // Whether the file is large, and pages have been missing from memory within the last minute. Prefetching pays only
+  // then.
+  bool is_cold() const { return cold_.load(std::memory_order_relaxed); }
+  bool is_untouched(uint64_t slot) const { return slot_in_file(slot) && !verified(slot_address(slot)); }
   bool verified(uint64_t offset) const {
     uint64_t granule = offset >> kGranuleShift;
     return verified_[granule >> 6].load(std::memory_order_relaxed) >> (granule & 63) & 1;
@@ -58,11 +66,19 @@ class FileMap {
  protected:
   // First touch: checks the extent's checksum and marks it verified, or reports the damage and returns null.
   virtual const char* first_touch(uint64_t slot) const = 0;
+  virtual const char* first_touch_in_table(uint64_t slot, uint64_t top, uint32_t depth, PageNo no) const = 0;
 
+  mutable std::atomic<bool> cold_ = false;
   const char* base_ = nullptr;
   std::atomic<uint64_t>* verified_ = nullptr;
 
  private:
+  PageView view_at(uint64_t slot, const char* data) const {
+    uint64_t n = slot_length_field(slot);
+    if (n == kLongLength) [[unlikely]]
+      n = long_length(slot, data);
+    return PageView(data, data ? n : 0);
+  }
   const char* resolve_file(uint64_t slot, uint64_t offset) const {
     if (verified(offset)) [[likely]]
       return base_ + offset;
@@ -85,7 +101,7 @@ class TableReader {
       shift -= kFanoutBits;
       slot = file_->child(slot, (no >> shift) & (kFanout - 1));
     }
-    return file_->view(slot);
+    return file_->view_in_table(slot, slot_, shift_, no);
   }
   bool empty() const { return slot_ == 0; }
 
@@ -148,8 +164,10 @@ class PageReader {
   std::vector<TableId> tables() const;
   // The lengths of a table's pages, added up. Reads its map nodes, not the pages.
   uint64_t table_bytes(TableId id) const;
+  bool is_cold() const { return file_->is_cold(); }  // see FileMap
 
  private:
+  friend class PageBatch;
   friend class StoreImpl;
   const Root* root_ = nullptr;
   const FileMap* file_ = nullptr;

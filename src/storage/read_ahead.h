@@ -3,34 +3,51 @@
 #include <array>
 #include <cstddef>
 #include <cstdint>
+#include <mutex>
+#include <optional>
+
+#include "storage/types.h"
 
 namespace graft::storage {
 
-// Detects where one thread reads a file sequentially, and predicts its next reads. Everything else is read on demand: a
-// graph's pages are mostly read at random.
+// Detects scans of tables, and says how far to read ahead of each scan. A scan follows a table's page numbers, wherever
+// the pages lie in the file, and may move between threads or use several. Thread-safe.
 class ReadAhead {
  public:
-  struct Range {
-    uint64_t begin = 0, end = 0;  // nothing: begin == end
+  struct Window {
+    PageNo from = 0;
+    uint64_t bytes = 0;
   };
-  // The thread touches these bytes for the first time. Returns the range to request from the disk now.
-  Range touch(uint64_t begin, uint64_t end);
+  // A page of this size is touched for the first time. `table` is any number that identifies the table. After
+  // requesting a window from the disk, the caller has to call requested().
+  std::optional<Window> touch(uint64_t table, PageNo no, uint64_t bytes);
+  void requested(uint64_t table, const Window& window, PageNo end);
 
  private:
-  static constexpr uint64_t kNear = 32 << 10;  // from one touch to the next
-  static constexpr uint32_t kMinTouches = 4;   // in a row
-  static constexpr uint64_t kFirstWindow = 64 << 10;
-  static constexpr uint64_t kLastWindow = 1 << 20;
+  static constexpr PageNo kNear = 4;          // from one touch to the next
+  static constexpr uint32_t kMinTouches = 4;  // in a row
+  // A window is this many times the bytes that were touched since the last window. So the windows of a scan grow, and
+  // the windows of a reader that skips most pages shrink.
+  static constexpr uint64_t kGrowth = 4;
+  static constexpr uint64_t kMaxWindowBytes = uint64_t{2} << 20;  // all other reads queue behind up to two windows
 
-  // Pages of different sizes lie in different segments: a scan reads several of them at once.
   struct Stream {
-    uint64_t last = 0;   // end of the last touch
-    uint64_t asked = 0;  // end of the range requested so far
-    uint64_t window = kFirstWindow;
+    uint64_t table = 0;
+    PageNo begin = 0, end = 0;  // of the last two windows
+    PageNo trigger = 0;         // the start of the last window; a touch from there on asks for the next window
+    uint64_t touched_bytes = 0;
     uint32_t touches = 0;
+    bool is_requesting = false;
+    uint64_t used_at = 0;
+
+    bool covers(uint64_t of, PageNo no) const { return table == of && no >= begin && no < end + kNear; }
   };
-  std::array<Stream, 16> streams_;
-  size_t next_ = 0;
+  Stream* find_scan(uint64_t table, PageNo no);
+
+  std::mutex mutex_;
+  std::array<Stream, 32> scans_;
+  std::array<Stream, 32> candidates_;  // kept apart, so that random reads displace no scan
+  uint64_t clock_ = 0;                 // counts touches
 };
 
 }  // namespace graft::storage

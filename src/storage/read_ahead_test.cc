@@ -1,57 +1,91 @@
-#include "storage/read_ahead.h"
+// Counts the disk requests of reads from an empty page cache.
 
-#include <random>
+#include <string>
 
 #include <gtest/gtest.h>
+
+#include "env/disk_use.h"
+#include "storage/page_batch.h"
+#include "storage/test_model.h"
 
 namespace graft::storage {
 namespace {
 
-constexpr uint64_t kPage = 3000;
+class ColdReads : public ::testing::Test {
+ protected:
+  static constexpr PageNo kPages = 8192;
+  static constexpr uint64_t kExtentBytes = 2048, kTableBytes = kPages * kExtentBytes;
 
-TEST(ReadAhead, AsksForWhatComesNextWhereAThreadReadsOn) {
-  ReadAhead ahead;
-  uint64_t asked = 0, from = 0, times = 0;
-  for (uint64_t at = 1 << 20; at < 9 << 20; at += kPage) {
-    ReadAhead::Range range = ahead.touch(at, at + kPage);
-    if (from != 0) {
-      ASSERT_LE(at + kPage, asked) << "read before it was asked for";
+  // Tables 1 and 2 alternate in the file.
+  void SetUp() override {
+    if (env::system_page_bytes() != 4096) GTEST_SKIP() << "the counts hold for system pages of 4 KiB";
+    for (PageNo first = 0; first < kPages; first += 256) {
+      auto fork = store->fork(store->head());
+      for (const TableId table : {1, 2})
+        for (PageNo no = first; no < first + 256; ++no) fork->put(table, no, std::string(2000, 'x'));
+      apply_fork(*store, std::move(fork));
+      ASSERT_TRUE(checkpoint(*store, 1).ok());
     }
-    if (range.begin == range.end) continue;
-    if (from == 0) {
-      from = range.begin;
-    } else {
-      ASSERT_EQ(range.begin, asked);  // nothing twice, nothing left out
-    }
-    asked = range.end;
-    ++times;
+    store.reset();
+    ++cache.evictions;
+    store = open_store(fs, {.min_cold_bytes = 0});
   }
-  EXPECT_LT(from, (1 << 20) + 10 * kPage);
-  EXPECT_LT(times, 30u);  // in large pieces
+
+  void read_every(PageNo step) const {
+    const VersionRef version = store->applied();
+    for (PageNo no = 0; no < kPages; no += step) ASSERT_EQ(version.reader().page(1, no).size(), 2000U);
+  }
+
+  MemoryFileSystem fs;
+  env::ModelPageCache& cache = fs.page_cache;
+  std::unique_ptr<Store> store = open_store(fs);
+};
+
+TEST_F(ColdReads, AScanReadsItsOwnTableInFewRequests) {
+  read_every(1);
+  EXPECT_GE(cache.read_bytes, kTableBytes);
+  EXPECT_LT(cache.read_bytes, kTableBytes / 10 * 11);
+  EXPECT_LT(cache.reads, 100U);
 }
 
-TEST(ReadAhead, FollowsSeveralPlacesAtOnce) {
-  ReadAhead ahead;
-  uint64_t bytes = 0;
-  for (uint64_t i = 0; i < 1000; ++i) {
-    for (uint64_t place = 1; place <= 8; ++place) {
-      ReadAhead::Range range = ahead.touch((place << 30) + i * kPage, (place << 30) + (i + 1) * kPage);
-      bytes += range.end - range.begin;
-    }
+TEST_F(ColdReads, ASnapshotIsReadAhead) {
+  for (std::string key; !store->read_snapshot_chunk(store->applied(), &key, 100'000).value().empty();) {
   }
-  EXPECT_GE(bytes, 8 * 990 * kPage);
+  EXPECT_LT(cache.reads, 200U);
 }
 
-TEST(ReadAhead, AsksForNextToNothingWhereAThreadReadsHereAndThere) {
-  ReadAhead ahead;
-  std::mt19937_64 random(1);
-  uint64_t bytes = 0;
-  for (int i = 0; i < 100'000; ++i) {
-    uint64_t at = random() % (1 << 30);
-    ReadAhead::Range range = ahead.touch(at, at + kPage);
-    bytes += range.end - range.begin;
-  }
-  EXPECT_LT(bytes, 100'000 * kPage / 100);
+TEST_F(ColdReads, ReadAheadEndsWhenAReaderSkipsMostPages) {
+  for (PageNo no = 0; no < 50; ++no) store->applied().reader().page(1, no);
+  read_every(200);
+  EXPECT_LT(cache.read_bytes, kTableBytes / 5);
+}
+
+TEST_F(ColdReads, ABatchWaitsOnceForEachLevel) {
+  const VersionRef version = store->applied();
+  PageBatch batch(version.reader());
+  for (PageNo no = 0; no < 2 * kPages; no += 128) batch.add(1, no);  // half of these pages do not exist
+  batch.add(77, 0);
+  const uint64_t waits_before = cache.waits;
+  batch.fetch();
+  read_every(128);
+  EXPECT_LE(cache.waits - waits_before, 3U);
+  EXPECT_EQ(batch.stored_pages(), kPages / 128);
+}
+
+TEST_F(ColdReads, TheStoreIsColdWhilePagesGoMissing) {
+  read_every(512);
+  EXPECT_TRUE(store->is_cold());
+  for (int round = 0; round < 200; ++round) store->notice_evictions();
+  EXPECT_FALSE(store->is_cold());
+
+  ++cache.evictions;
+  store->notice_evictions();
+  EXPECT_TRUE(store->is_cold());
+  env::DiskUse use;
+  const env::DiskUseScope scope(&use);
+  read_every(kPages);
+  EXPECT_EQ(use.page_faults, 3);  // two map nodes and the page
+  EXPECT_GT(use.wait, env::Duration(0));
 }
 
 }  // namespace

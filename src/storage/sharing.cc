@@ -57,7 +57,7 @@ void VersionRef::for_each_part(TableId table, PageNo from, const std::function<b
   const TableRoot* t = version_->root_of(root_).find(table);
   if (t == nullptr || version_->family_of(root_).empty()) return reader().for_each_page(table, from, page);
   const std::function read = [&](PageNo no, uint64_t slot) {
-    const PageView view = file_->view(slot);
+    const PageView view = file_->view_in_table(slot, t->slot, t->depth * kFanoutBits, no);
     return view.data() == nullptr || page(no, view);  // damaged pages read as absent
   };
   PartWalk{*file_, *version_, root_, root_, from, read, link}.visit(t->slot, {table, 0, t->depth});

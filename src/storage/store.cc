@@ -58,16 +58,21 @@ VersionRef StoreImpl::append_head(std::unique_ptr<Fork> fork) {
 
 void StoreImpl::advance_applied() {
   versions_.advance();
-  if (versions_.garbage_left()) versions_.collect(kCollectPerAdvance);
+  // The walk reads map nodes, for which commits must not wait.
+  if (!is_cold() && versions_.garbage_left()) versions_.collect(kCollectPerAdvance);
 }
 
 void StoreImpl::drop_head() { versions_.drop_chain(); }
-bool StoreImpl::collect_garbage(size_t max_pages) {
-  file_->forget_absent();
-  return !versions_.collect(max_pages);
+bool StoreImpl::collect_garbage(size_t max_pages) { return !versions_.collect(max_pages); }
+
+Status StoreImpl::prepare_checkpoints() {
+  GRAFT_CHECK(!checkpointing_.load(std::memory_order_acquire));
+  GRAFT_TRY(file_->rebuild_step(SIZE_MAX));
+  return {};
 }
 
-Result<std::unique_ptr<Checkpoint>> StoreImpl::begin_checkpoint(const VersionRef& version, CheckpointMeta meta) {
+Result<std::unique_ptr<Checkpoint>> StoreImpl::begin_checkpoint(const VersionRef& version, CheckpointMeta meta,
+                                                                Placement placement) {
   GRAFT_TRY(health());
   if (meta.extra.size() > kExtraBytes)
     return Error{ErrorCode::kInvalidArgument,
@@ -80,7 +85,7 @@ Result<std::unique_ptr<Checkpoint>> StoreImpl::begin_checkpoint(const VersionRef
     return Error{ErrorCode::kUnavailable, "checkpoint: another one is in progress"};
   release_anew_.store(true, std::memory_order_relaxed);
   return std::unique_ptr<Checkpoint>(std::make_unique<VersionCheckpoint>(
-      *file_, heap_, versions_, version, *version.version_, checkpointed_, std::move(meta), checkpointing_));
+      *file_, heap_, versions_, version, *version.version_, checkpointed_, std::move(meta), placement, checkpointing_));
 }
 
 Store::Released StoreImpl::release_clean_pages(size_t max_pages) {

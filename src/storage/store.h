@@ -177,6 +177,10 @@ struct StoreOptions {
   // failed (see health()), damaged pages read as absent, and no checkpoint is written. The node has to stop serving and
   // re-sync. The callback may run with the store's locks held: it must only post a task.
   std::function<void(const Error&)> on_damage;
+  // Called on a thread that has waited for the disk, perhaps with the store's locks held. May be null.
+  std::function<void(uint64_t pages, env::Duration wait)> on_page_faults;
+  // A smaller page file never counts as cold (FileMap::is_cold), since a disk delivers all of it within two seconds.
+  uint64_t min_cold_bytes = uint64_t{256} << 20;
   // For tests. If set, freed extents are overwritten at once, and this is called when one is read nevertheless.
   std::function<void(const Error&)> on_use_after_free;
   uint32_t move_all_every = 0;  // for tests: compaction moves all pages after every so many checkpoints
@@ -222,6 +226,7 @@ class Store {
   virtual VersionRef head() const = 0;                             // == applied() when the chain is empty
   virtual std::unique_ptr<Fork> fork(const VersionRef& base) = 0;  // bound like `base`
   virtual StoreStats stats() const = 0;
+  virtual bool is_cold() const = 0;  // see FileMap
 
   // One thread at a time each (lane, apply). The fork's base must be the current head, and the fork must have been made
   // after the last append_head or drop_head: discard a fork that was open across one of them.
@@ -234,8 +239,15 @@ class Store {
   // Frees about max_pages pages of dropped tables (advance_applied does a little of it too); false: nothing is left.
   virtual bool collect_garbage(size_t max_pages) = 0;
 
-  // `version` must be applied (not only head).
-  virtual Result<std::unique_ptr<Checkpoint>> begin_checkpoint(const VersionRef& version, CheckpointMeta meta) = 0;
+  // Finds pages that the system has evicted, so that they are prefetched like pages that were never read. Call twice a
+  // second, on one thread.
+  virtual void notice_evictions() = 0;
+
+  // Reads all page maps to find the free space, which the first checkpoint would otherwise do.
+  virtual Status prepare_checkpoints() = 0;
+  // `version` must be applied (not only head). A file that has too many gaps gets kGaps in any case.
+  virtual Result<std::unique_ptr<Checkpoint>> begin_checkpoint(const VersionRef& version, CheckpointMeta meta,
+                                                               Placement placement = Placement::kGaps) = 0;
   // Switches about max_pages heap copies that are also in the page file to the mapped file, looking at several times as
   // many, and makes a new head version with no logical change; append_head and advance_applied must not run meanwhile.
   // Starts from the beginning after each checkpoint.
@@ -258,6 +270,8 @@ class Store {
   // Recomputes the checksum of every page of the applied version that is in the file; kCorruption names file and
   // offset. Any thread; slow.
   virtual Status verify() = 0;
+  // The same for only the pages that checkpoints have written and release_clean_pages has not released yet.
+  virtual Status verify_written() = 0;
 
   // Compaction (compaction.h) returns free space to the file system. On the checkpoints' thread, after a checkpoint:
   // call compact until it is done, and move_pages whenever it says so. Each call does one slice.

@@ -28,11 +28,16 @@ class StoreImpl final : public Store {
   void advance_applied() override;
   void drop_head() override;
   bool collect_garbage(size_t max_pages) override;
-  Result<std::unique_ptr<Checkpoint>> begin_checkpoint(const VersionRef& version, CheckpointMeta meta) override;
+  Result<std::unique_ptr<Checkpoint>> begin_checkpoint(const VersionRef& version, CheckpointMeta meta,
+                                                       Placement placement) override;
+  bool is_cold() const override { return file_->is_cold(); }
+  void notice_evictions() override { file_->notice_evictions(); }
+  Status prepare_checkpoints() override;
   Released release_clean_pages(size_t max_pages) override;
   Result<std::string> read_snapshot_chunk(const VersionRef& version, std::string* resume_key,
                                           size_t max_bytes) override;
-  Status verify() override;
+  Status verify() override { return verify_pages(true); }
+  Status verify_written() override { return verify_pages(false); }
   Result<Compacted> compact() override;
   bool move_pages() override;
   bool checkpoint_frees_space() const override { return file_->checkpoint_frees_space(); }
@@ -44,6 +49,7 @@ class StoreImpl final : public Store {
 
  private:
   class Rebase;
+  Status verify_pages(bool with_released);
 
   PageHeap heap_;
   std::unique_ptr<PageFile> file_;

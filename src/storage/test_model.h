@@ -115,12 +115,15 @@ inline void put_and_apply(Store& store, PageNo no, std::string_view content) {
   store.advance_applied();
 }
 
-inline Status checkpoint(Store& store, uint64_t applied_index, uint64_t max_bytes = 1 << 20) {
+// By default, the placement varies with the index, so that tests with several checkpoints mix both kinds.
+inline Status checkpoint(Store& store, uint64_t applied_index, uint64_t max_bytes = 1 << 20,
+                         std::optional<Placement> placement = std::nullopt) {
   CheckpointMeta meta;
   meta.applied_index = applied_index;
   meta.applied_term = 7;
   meta.extra = "members of " + std::to_string(applied_index);
-  auto running = store.begin_checkpoint(store.applied(), meta);
+  auto running = store.begin_checkpoint(
+      store.applied(), meta, placement.value_or(applied_index % 2 == 0 ? Placement::kRuns : Placement::kGaps));
   if (!running.ok()) return running.error();
   for (;;) {
     auto done = (*running)->step(max_bytes);

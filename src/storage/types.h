@@ -26,4 +26,10 @@ struct Link {
   uint32_t level = 0;  // as in Place
 };
 
+// Where a checkpoint puts its pages in the page file.
+enum class Placement : uint8_t {
+  kGaps,  // into any free space, which keeps the file small but may take one write for each page
+  kRuns,  // into unused segments, as long runs of whole blocks
+};
+
 }  // namespace graft::storage

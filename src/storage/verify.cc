@@ -8,7 +8,9 @@ namespace {
 
 // Checks every extent that a tree names, or that one of its heap copies claims to be stored in.
 // nodes: those that have been checked, since roots share them.
-Status verify_tree(const PageFile& file, uint64_t slot, uint32_t depth, std::unordered_set<uint64_t>* nodes) {
+Status verify_tree(const PageFile& file, uint64_t slot, uint32_t depth, bool with_released,
+                   std::unordered_set<uint64_t>* nodes) {
+  if (slot_in_file(slot) && !with_released) return {};
   if (slot == 0 || (depth != 0 && !nodes->insert(slot).second)) return {};
   const char* bytes;
   if (slot_in_file(slot)) {
@@ -28,18 +30,18 @@ Status verify_tree(const PageFile& file, uint64_t slot, uint32_t depth, std::uno
   }
   if (depth == 0) return {};
   for (uint32_t i = 0; i < stored_slots(slot); ++i)
-    GRAFT_TRY(verify_tree(file, reinterpret_cast<const uint64_t*>(bytes)[i], depth - 1, nodes));
+    GRAFT_TRY(verify_tree(file, reinterpret_cast<const uint64_t*>(bytes)[i], depth - 1, with_released, nodes));
   return {};
 }
 
 }  // namespace
 
-Status StoreImpl::verify() {
+Status StoreImpl::verify_pages(bool with_released) {
   GRAFT_TRY(health());
   VersionRef version = applied();
   std::unordered_set<uint64_t> nodes;
   for (const TableRoot& t : version.version_->all_tables()) {
-    Status s = verify_tree(*file_, t.slot, t.depth, &nodes);
+    Status s = verify_tree(*file_, t.slot, t.depth, with_released, &nodes);
     if (!s.ok()) {
       file_->fail(s.error());
       return s;

@@ -280,8 +280,9 @@ void VersionSet::enforce_budget() {
   }
 }
 
-// Walks up to *budget pages of a dropped table, children before their node. True when done.
-bool VersionSet::walk_dropped(DroppedTable& t, size_t* budget, std::vector<Retired>* free) {
+// Walks up to *budget pages of a dropped table, children before their node. True when done. Stops at a node that may
+// need the disk, and names that node in *unread: the caller reads it without the mutex.
+bool VersionSet::walk_dropped(DroppedTable& t, size_t* budget, uint64_t* unread, std::vector<Retired>* free) {
   auto retire = [&](uint64_t slot) {
     VersionNo born = slot_in_file(slot) ? 0 : PageHeader::of(slot)->born;
     attach_or_free(newest_before(t.died), {slot, born, false}, free);
@@ -293,6 +294,10 @@ bool VersionSet::walk_dropped(DroppedTable& t, size_t* budget, std::vector<Retir
       if (f.slot != 0) retire(f.slot);
       t.path.pop_back();
       continue;
+    }
+    if (f.slot != *unread && file_.is_untouched(f.slot)) {
+      *unread = f.slot;
+      return false;
     }
     uint64_t child = file_.child(f.slot, f.next);
     uint32_t depth = f.depth - 1;
@@ -315,17 +320,19 @@ bool VersionSet::collect(size_t max_pages) {
   std::lock_guard one(collect_mutex_);
   if (!collect_deadlists(&max_pages)) return false;
   constexpr size_t kSlice = 256;  // pages walked under the mutex at a time
-  for (;;) {
+  for (uint64_t unread = 0;;) {
+    const uint64_t read = unread;
     std::vector<Retired> free;
     bool left;
     size_t budget = std::min(max_pages, kSlice);
     size_t before = budget;
     {
       std::lock_guard lock(mutex_);
-      if (!dropped_.empty() && walk_dropped(dropped_.front(), &budget, &free)) dropped_.pop_front();
+      if (!dropped_.empty() && walk_dropped(dropped_.front(), &budget, &unread, &free)) dropped_.pop_front();
       left = !dropped_.empty();
     }
     release_all(free);
+    if (unread != read) file_.resolve(unread);
     if (!left) return true;
     max_pages -= before - budget;
     if (max_pages == 0) return false;

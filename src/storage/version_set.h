@@ -160,7 +160,7 @@ class VersionSet {
   void free_tree(uint64_t slot, uint32_t depth, std::unordered_set<uint64_t>* freed);
   bool work_off(Deadlist& deadlist, size_t* budget);
   bool collect_deadlists(size_t* budget);
-  bool walk_dropped(DroppedTable& t, size_t* budget, std::vector<Retired>* free);
+  bool walk_dropped(DroppedTable& t, size_t* budget, uint64_t* unread, std::vector<Retired>* free);
 
   PageHeap& heap_;
   const FileMap& file_;

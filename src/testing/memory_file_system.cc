@@ -38,10 +38,10 @@ struct MemoryFileSystem::Content {
   std::map<uint64_t, std::string> undo;  // sector -> content at the last sync
 };
 
-class MemoryFile final : public env::File {
+class MemoryFile final : public env::FileWithModelCache {
  public:
   MemoryFile(MemoryFileSystem& fs, std::string path, std::shared_ptr<MemoryFileSystem::Content> content)
-      : fs_(fs), path_(std::move(path)), content_(std::move(content)) {}
+      : FileWithModelCache(fs.page_cache), fs_(fs), path_(std::move(path)), content_(std::move(content)) {}
 
   Status read_at(uint64_t offset, char* out, size_t n) override {
     if (offset + n > content_->size) return Error{ErrorCode::kIo, path_ + ": read past the end"};
@@ -63,6 +63,8 @@ class MemoryFile final : public env::File {
     if (bytes.empty()) return s;
     // The call during which the machine stops may still have reached the disk: restart() decides, sector by sector.
     content_->touch(offset, bytes.size());
+    cache_written(offset, bytes.size());
+    if (fs_.on_write) fs_.on_write(offset, bytes.size());
     std::memcpy(content_->bytes + offset, bytes.data(), bytes.size());
     content_->size = std::max<uint64_t>(content_->size, offset + bytes.size());
     return s;

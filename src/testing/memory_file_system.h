@@ -5,6 +5,7 @@
 // of different files and of a file's map.
 
 #include <cstdint>
+#include <functional>
 #include <map>
 #include <memory>
 #include <random>
@@ -13,6 +14,7 @@
 #include <vector>
 
 #include "env/file.h"
+#include "env/model_page_cache.h"
 
 namespace graft {
 
@@ -56,6 +58,9 @@ class MemoryFileSystem : public env::FileSystem {
   Result<std::shared_ptr<void>> lock(const std::string& path) override;
 
   struct Content;  // of one file
+
+  env::ModelPageCache page_cache;
+  std::function<void(uint64_t offset, uint64_t bytes)> on_write;  // may be null
 
  private:
   friend class MemoryFile;

@@ -2,13 +2,16 @@
 
 use crate::bolt::value::Value;
 
-const ARGUMENTS: [(&str, &str); 6] = [
+const ARGUMENTS: [(&str, &str); 9] = [
     ("Details", "details"),
     ("EstimatedRows", "estimated rows"),
     ("Rows", "rows"),
     ("DbHits", "db hits"),
     ("Time", "time ns"),
     ("SpilledBytes", "spilled bytes"),
+    ("PageCacheMisses", "page faults"),
+    ("DiskWaitTime", "disk wait ns"),
+    ("WrittenBytes", "written bytes"),
 ];
 
 /// Columns and rows, without empty columns. None if the summary has no plan.

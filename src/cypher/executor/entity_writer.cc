@@ -6,6 +6,7 @@
 
 #include "cypher/executor/executor.h"
 #include "cypher/plan/graph_access.h"
+#include "graph/write/change_prefetcher.h"
 
 namespace graft::cypher {
 
@@ -161,6 +162,24 @@ SetWriter::SetWriter(Executor& executor, QueryContext& context, const std::vecto
                       LabelNames(executor, context, item.labels, item.dynamic_labels),
                       LateToken(LateToken::kPropertyKey, item.key)});
   }
+}
+
+void SetWriter::prefetch(const Batch& batch) {
+  if (batch.count() == 1 || !context_.view().reader().is_cold()) return;
+  graph::ChangePrefetcher prefetcher(context_.view());
+  for (const Item& item : items_) {
+    const auto key = context_.view().planning_catalog().property_key(item.property.name());
+    if (!key || item.target->plain_slot() == kNoSlot) continue;
+    const Column& column = batch.column(item.target->plain_slot());
+    const bool nodes = column.form() == Column::Form::kNodes;
+    if (!nodes && column.form() != Column::Form::kRelationships) continue;
+    for (const uint32_t row : batch.rows()) {
+      const auto entity =
+          nodes ? graph::EntityRef::node(column.node(row)) : graph::EntityRef::relationship(column.relationship(row));
+      prefetcher.add(graph::change::SetProperty{entity, *key, {}});
+    }
+  }
+  prefetcher.finish();
 }
 
 void SetWriter::apply(const Batch& batch, uint32_t row) {

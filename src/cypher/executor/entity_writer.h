@@ -79,6 +79,7 @@ class SetWriter {
   // remove: removes labels (REMOVE n:Label) instead of adding them.
   SetWriter(Executor& executor, QueryContext& context, const std::vector<SetItem>& items, bool remove = false);
   void apply(const Batch& batch, uint32_t row);
+  void prefetch(const Batch& batch);  // reads the pages of the properties that the rows will change from the disk
   bool empty() const { return items_.empty(); }
 
  private:

@@ -46,9 +46,7 @@ void Executor::swap_counters(std::vector<OperatorCounters>* other) {
 void Executor::add_counters(const std::vector<OperatorCounters>& more) {
   for (size_t i = 0; i < more.size(); ++i) {
     counters_[i].rows += more[i].rows;
-    counters_[i].hits += more[i].hits;
-    counters_[i].spilled_bytes += more[i].spilled_bytes;
-    counters_[i].time += more[i].time;
+    counters_[i].add_work(more[i]);
   }
 }
 

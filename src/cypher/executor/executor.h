@@ -20,6 +20,14 @@ struct OperatorCounters {
   uint64_t hits = 0;
   uint64_t spilled_bytes = 0;
   env::Duration time{0};  // its own, added up over all threads
+  env::DiskUse disk;
+
+  void add_work(const OperatorCounters& more) {
+    hits += more.hits;
+    spilled_bytes += more.spilled_bytes;
+    time += more.time;
+    disk += more.disk;
+  }
 };
 
 // The first key of the last row that a Top would return by now, as sort_number() gives it for a column of this form.
@@ -69,8 +77,7 @@ class Executor final : public SubqueryFactory {
 
   std::shared_ptr<const Plan> plan_;
   bool profiling_;
-  env::Duration timed_{0};                          // the sum of the operators' times on this thread
-  uint64_t spilled_ = 0;                            // the same of their spilled bytes
+  OperatorCounters timed_;                          // the sum of all OperatorTimers on this thread
   std::unique_ptr<graph::GraphView> helpers_view_;  // a restricted view serves one thread
   std::optional<QueryContext> own_context_;
   QueryContext& context_;
@@ -83,35 +90,33 @@ class Executor final : public SubqueryFactory {
   Batch argument_;
 };
 
-// For PROFILE: counts its lifetime and what is spilled in it for an operator, without the share of the timers within
-// it.
+// For PROFILE: counts the time, the spills and the use of the disk during its lifetime for an operator, without the
+// share of nested timers.
 class OperatorTimer {
  public:
   OperatorTimer(Executor& executor, const PlanNode& plan) : executor_(executor), plan_(plan) {
-    if (!executor.profiling()) return;
-    untimed_before_ = untimed();
-    uncounted_before_ = uncounted_bytes();
+    if (executor.profiling()) before_ = untimed_since({});
   }
   ~OperatorTimer() {
     if (!executor_.profiling()) return;
-    const env::Duration own = untimed() - untimed_before_;
-    executor_.counters(plan_).time += own;
-    executor_.timed_ += own;
-    const uint64_t spilled = uncounted_bytes() - uncounted_before_;
-    executor_.counters(plan_).spilled_bytes += spilled;
-    executor_.spilled_ += spilled;
+    const OperatorCounters own = untimed_since(before_);
+    executor_.counters(plan_).add_work(own);
+    executor_.timed_.add_work(own);
   }
   OperatorTimer(const OperatorTimer&) = delete;
   OperatorTimer& operator=(const OperatorTimer&) = delete;
 
  private:
-  env::Duration untimed() const { return executor_.context().monotonic() - executor_.timed_; }
-  uint64_t uncounted_bytes() const { return executor_.context().spilled_bytes() - executor_.spilled_; }
+  OperatorCounters untimed_since(const OperatorCounters& start) const {
+    const QueryContext& context = executor_.context();
+    return {.spilled_bytes = context.spilled_bytes() - executor_.timed_.spilled_bytes - start.spilled_bytes,
+            .time = context.monotonic() - executor_.timed_.time - start.time,
+            .disk = context.disk_use() - executor_.timed_.disk - start.disk};
+  }
 
   Executor& executor_;
   const PlanNode& plan_;
-  env::Duration untimed_before_{0};
-  uint64_t uncounted_before_ = 0;
+  OperatorCounters before_;
 };
 
 }  // namespace graft::cypher

@@ -5,6 +5,7 @@
 #include "cypher/executor/executor.h"
 #include "cypher/executor/operators.h"
 #include "cypher/search/neighbours.h"
+#include "graph/write/change_prefetcher.h"
 
 namespace graft::cypher {
 
@@ -66,17 +67,28 @@ class Delete final : public Operator {
   // One by one, so that the statement can be ended in the middle of a node with a million relationships.
   void remove_gathered() {
     std::ranges::sort(relationships_);
-    for (const graph::RelationshipId id : relationships_) {
-      context().tick();
-      remove_relationship(id);
-    }
-    for (const graph::NodeId id : nodes_) {
-      context().tick();
+    for_each_fetched(graph::EntityKind::kRelationship, relationships_, [&](uint64_t id) { remove_relationship(id); });
+    for_each_fetched(graph::EntityKind::kNode, nodes_, [&](uint64_t id) {
       unwrap(context().writer().delete_node(id));
       context().mark_deleted_node(id);
-    }
+    });
     relationships_.clear();
     nodes_.clear();
+  }
+
+  template <class Ids, class Remove>
+  void for_each_fetched(graph::EntityKind kind, const Ids& ids, const Remove& remove) {
+    auto fetched = context().view().reader().is_cold() ? ids.begin() : ids.end();
+    for (auto id = ids.begin(); id != ids.end(); ++id) {
+      if (id == fetched) {
+        graph::ChangePrefetcher prefetcher(context().view());
+        for (size_t n = 0; n < graph::ChangePrefetcher::kEntitiesAtOnce && fetched != ids.end(); ++n)
+          prefetcher.add(graph::change::Delete{{kind, *fetched++}});
+        prefetcher.finish();
+      }
+      context().tick();
+      remove(*id);
+    }
   }
 
   void remove_relationship(graph::RelationshipId id) {

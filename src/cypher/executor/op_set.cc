@@ -20,6 +20,7 @@ class Set final : public Operator {
   Batch* next() override {
     Batch* batch = left().pull();
     if (batch == nullptr) return nullptr;
+    writer_.prefetch(*batch);
     for (uint32_t row : batch->rows()) {
       context().tick();
       writer_.apply(*batch, row);

@@ -42,9 +42,7 @@ class SubqueryWork {
   }
   void add_tree(const PlanNode* top, OperatorCounters* sum) {
     for (const PlanNode* n = top; n != nullptr && counted_.insert(n).second; n = n->left) {
-      sum->hits += executor_.counters(*n).hits;
-      sum->spilled_bytes += executor_.counters(*n).spilled_bytes;
-      sum->time += executor_.counters(*n).time;
+      sum->add_work(executor_.counters(*n));
       add(*n, sum);
       add_tree(n->right, sum);
     }
@@ -113,8 +111,14 @@ class PlanExecution final : public Execution {
       description->arguments.emplace_back("Rows", Value::integer(static_cast<int64_t>(counters.rows)));
       description->arguments.emplace_back("DbHits", Value::integer(static_cast<int64_t>(counters.hits)));
       description->arguments.emplace_back("Time", Value::integer(counters.time.count()));
-      if (const auto spilled = static_cast<int64_t>(counters.spilled_bytes); spilled > 0)
-        description->arguments.emplace_back("SpilledBytes", Value::integer(spilled));
+      const auto add_if_any = [&](const char* name, int64_t number) {
+        if (number > 0) description->arguments.emplace_back(name, Value::integer(number));
+      };
+      add_if_any("SpilledBytes", static_cast<int64_t>(counters.spilled_bytes));
+      if (restricted) return;  // pages hold hidden data too
+      add_if_any("PageCacheMisses", counters.disk.page_faults);
+      add_if_any("DiskWaitTime", counters.disk.wait.count());
+      add_if_any("WrittenBytes", counters.disk.written_bytes);
     });
   }
 

@@ -30,6 +30,9 @@
 namespace graft::cypher {
 
 struct CompiledSearches;  // regex/regex.cc
+namespace gds {
+class SharedPathTrees;
+}
 
 // Over 40 methods, mostly accessors: it is the one object that every operator and function receives.
 class QueryContext {
@@ -83,6 +86,7 @@ class QueryContext {
   TextPositions& text_positions() { return text_positions_; }
   PropertyCache& property_cache() { return property_cache_; }
   std::shared_ptr<CompiledSearches>& compiled_searches() { return compiled_searches_; }  // null at first
+  std::shared_ptr<gds::SharedPathTrees>& path_trees() { return path_trees_; }            // null at first
   std::shared_ptr<graph::MadeEntities>& made_entities() { return made_entities_; }       // null: there are none
 
   // Throws kCancelled, kTimeout or kTransactionTerminated if the statement has to end. tick() is cheap enough to be
@@ -126,19 +130,24 @@ class QueryContext {
                  [](void* c, size_t bytes) { static_cast<QueryContext*>(c)->room_for(bytes); }) {
       context.memory_.enter_thread();
     }
-    ~Stretch() { context_.memory_.leave_thread(); }
+    ~Stretch() {
+      context_.memory_.leave_thread();
+      context_.report_disk_use();
+    }
     Stretch(const Stretch&) = delete;
     Stretch& operator=(const Stretch&) = delete;
 
    private:
     QueryContext& context_;
     WorkMeter::Scope meter_;
+    env::DiskUseScope disk_{&context_.disk_use_};
   };
   void note_spilled(uint64_t bytes) { spilled_bytes_ += bytes; }
   void note_index_read(graph::IndexId index) const {
     if (options_.report != nullptr) options_.report->note_index(index);
   }
-  uint64_t spilled_bytes() const { return spilled_bytes_; }  // by this context, so far
+  uint64_t spilled_bytes() const { return spilled_bytes_; }   // by this context, so far
+  const env::DiskUse& disk_use() const { return disk_use_; }  // likewise
 
   // Whether a predicate has let a row pass instead of failing, on any of the statement's threads: Expr::defers_errors.
   void note_deferred_error() { statement_.deferred_error_.store(true); }
@@ -168,6 +177,10 @@ class QueryContext {
   [[noreturn]] static const graph::GraphView& no_view();
   [[noreturn]] static graph::GraphMutations& no_writer();
   void make_room(size_t bytes);
+  void report_disk_use() {
+    if (options_.report != nullptr) options_.report->note_disk_use(disk_use_ - reported_disk_use_);
+    reported_disk_use_ = disk_use_;
+  }
 
   QueryContext& statement_;  // this one, unless it is a helper's
   const graph::GraphView* view_;
@@ -179,9 +192,11 @@ class QueryContext {
   std::atomic<int> cancelled_{kNotCancelled};
   std::atomic<bool> deferred_error_{false};
   uint64_t long_bytes_ = 0, spilled_bytes_ = 0;
+  env::DiskUse disk_use_, reported_disk_use_;
   std::unique_ptr<Deleted> deleted_;
   TextPositions text_positions_;
   std::shared_ptr<CompiledSearches> compiled_searches_;
+  std::shared_ptr<gds::SharedPathTrees> path_trees_;
   std::shared_ptr<graph::MadeEntities> made_entities_;
   uint64_t ground_changes_ = 0;
   mutable uint64_t graph_generation_ = 1;

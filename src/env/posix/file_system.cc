@@ -12,9 +12,12 @@
 
 #include <algorithm>
 #include <cerrno>
+#include <chrono>
 #include <cstring>
 #include <filesystem>
+#include <span>
 
+#include "env/mapped.h"
 #include "env/posix/unsized_file.h"
 #include "env/scratch_mapping.h"
 #include "env/trace.h"
@@ -126,12 +129,40 @@ class PosixFile final : public File {
     }
     void* address = ::mmap(nullptr, reserve, PROT_READ, MAP_SHARED | MAP_NORESERVE, fd_, 0);
     if (address == MAP_FAILED) return io_error(path_, "mmap", errno);
-    // A graph's pages are read at random; sequential readers prefetch by themselves (env/mapped.h). The kernel's
+    // A graph's pages are read at random; sequential readers call prefetch(). The kernel's
     // read-ahead of 128 KB per page would make up most of the disk's work.
     ::madvise(address, reserve, MADV_RANDOM);
     map_ = address;
     map_size_ = reserve;
     return static_cast<const char*>(map_);
+  }
+
+  bool is_cached(uint64_t offset, uint64_t n) override {
+    return std::ranges::all_of(residency(offset, n), [](unsigned char page) { return (page & 1) != 0; });
+  }
+
+  std::vector<bool> cached_pages(uint64_t offset, uint64_t n) override {
+    const Residency pages = residency(offset, n);
+    std::vector<bool> cached(pages.size());
+    for (size_t i = 0; i < pages.size(); ++i) cached[i] = (pages[i] & 1) != 0;
+    return cached;
+  }
+
+  void prefetch(uint64_t offset, uint64_t n) override {
+    // Linux silently cuts a request that exceeds the device's read-ahead and its largest transfer.
+    constexpr size_t kLongestRequest = 256 << 10;
+    const std::span<char> range = mapped_from_page_start(offset, n);
+    for (size_t at = 0; at < range.size(); at += kLongestRequest)
+      ::madvise(&range[at], std::min(kLongestRequest, range.size() - at), MADV_WILLNEED);
+  }
+
+  Duration wait_until_cached(uint64_t offset, uint64_t n) override {
+    const auto begun = std::chrono::steady_clock::now();
+    const std::span<char> range = mapped_from_page_start(offset, n);
+    for (size_t at = 0; at < range.size(); at += system_page_bytes()) {
+      [[maybe_unused]] const char touched = *static_cast<const volatile char*>(&range[at]);
+    }
+    return std::chrono::steady_clock::now() - begun;
   }
 
   Result<std::shared_ptr<char>> map_scratch(uint64_t offset, uint64_t n) override {
@@ -161,6 +192,21 @@ class PosixFile final : public File {
   }
 
  private:
+  using Residency = std::vector<unsigned char>;
+
+  std::span<char> mapped_from_page_start(uint64_t offset, uint64_t n) const {
+    GRAFT_CHECK(offset + n <= map_size_);
+    const uint64_t before = offset % system_page_bytes();
+    return {static_cast<char*>(map_) + offset - before, before + n};
+  }
+
+  Residency residency(uint64_t offset, uint64_t n) const {
+    const std::span<char> range = mapped_from_page_start(offset, n);
+    Residency pages((range.size() + system_page_bytes() - 1) / system_page_bytes());
+    if (::mincore(range.data(), range.size(), pages.data()) != 0) pages.clear();
+    return pages;
+  }
+
   const std::string path_;
   const int fd_;
   void* map_ = nullptr;

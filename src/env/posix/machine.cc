@@ -87,7 +87,8 @@ ProcessUse process_use() {
   const auto seconds = [](const timeval& t) {
     return static_cast<double>(t.tv_sec) + static_cast<double>(t.tv_usec) / 1e6;
   };
-  return {kilobytes_in("/proc/self/status", "VmRSS:").value_or(0), seconds(use.ru_utime) + seconds(use.ru_stime)};
+  return {kilobytes_in("/proc/self/status", "VmRSS:").value_or(0), seconds(use.ru_utime) + seconds(use.ru_stime),
+          static_cast<uint64_t>(use.ru_majflt), static_cast<uint64_t>(use.ru_inblock) * 512};
 }
 
 uint64_t raise_descriptor_limit() {

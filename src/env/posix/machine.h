@@ -24,6 +24,8 @@ uint64_t available_memory_bytes();
 struct ProcessUse {
   uint64_t resident_bytes = 0;
   double cpu_seconds = 0;  // all threads, user and system time
+  uint64_t major_faults = 0;
+  uint64_t read_bytes = 0;  // from disks
 };
 ProcessUse process_use();
 

@@ -15,6 +15,21 @@ TreeHeader read_tree_header(const storage::PageReader& reader, storage::TableId 
   return header;
 }
 
+void fetch_tree_paths(storage::PageBatch& batch, storage::TableId table, std::span<const std::string_view> keys) {
+  const TreeHeader header = read_tree_header(batch.reader(), table);
+  if (header.root == 0 || keys.empty()) return;
+  const storage::TableReader pages = batch.reader().table(table);
+  for (std::vector<storage::PageNo> level(keys.size(), header.root);;) {
+    for (size_t i = 0; i < keys.size(); ++i) {
+      const TreeNode node(pages.page(level[i]));
+      if (node.page().data() == nullptr || node.leaf()) return;  // all leaves have the same depth
+      level[i] = node.value(node.child_for(keys[i]));
+      if (i == 0 || level[i] != level[i - 1]) batch.add(table, level[i]);
+    }
+    batch.fetch();
+  }
+}
+
 uint32_t TreeNode::lower_bound(std::string_view key) const {
   // A leaf is seldom in the cache. So the cells that the next step may compare are fetched together with this one.
   constexpr size_t kLineBytes = 64, kOffsetLines = 4;

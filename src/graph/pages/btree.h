@@ -10,10 +10,12 @@
 // bound of the child's keys; the first child's key counts as minus infinity. Nodes aim at 4 KiB; one that shrinks
 // below half of that is joined with a neighbour that has room.
 
+#include <span>
 #include <string>
 #include <string_view>
 
 #include "base/checksum.h"
+#include "storage/page_batch.h"
 #include "storage/store.h"
 
 namespace graft::graph {
@@ -30,6 +32,9 @@ struct TreeHeader {
 };
 
 TreeHeader read_tree_header(const storage::PageReader& reader, storage::TableId table);
+
+// Reads the paths to these keys from the disk, one level of the tree at a time. The keys must be ascending.
+void fetch_tree_paths(storage::PageBatch& batch, storage::TableId table, std::span<const std::string_view> keys);
 
 class TreeNode {  // reads one node page
  public:

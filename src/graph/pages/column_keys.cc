@@ -54,6 +54,11 @@ ColumnKeys column_keys(const storage::PageReader& reader, uint32_t generation, E
   return keys;
 }
 
+void add_column_keys(storage::PageBatch& batch, uint32_t generation, EntityKind kind, storage::PageNo no) {
+  batch.add(key_lists_table(generation, kind), no);
+  batch.add(key_masks_table(generation, kind), no / kPagesPerKeyMask);
+}
+
 void list_column(storage::Fork& fork, uint32_t generation, EntityKind kind, storage::PageNo no, PropertyKeyId key,
                  bool exists, bool may_pack) {
   const storage::TableId lists = key_lists_table(generation, kind), table = key_masks_table(generation, kind);

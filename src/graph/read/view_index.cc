@@ -242,6 +242,12 @@ void GraphView::index_seeks(IndexId index, std::span<const Value> values, size_t
   std::ranges::sort(seeks, [&](const Seek& a, const Seek& b) {
     return a.head != b.head ? a.head < b.head : key_below(key_of(a), key_of(b));
   });
+  if (reader_.is_cold() && seeks.size() > 1) {
+    std::vector<std::string_view> sought(seeks.size());
+    std::ranges::transform(seeks, sought.begin(), key_of);
+    storage::PageBatch batch(reader_);
+    fetch_tree_paths(batch, index_table(meta_->generation, index), sought);
+  }
   TreeCursor cursor(reader_, index_table(meta_->generation, index));
   for (size_t i = 0; i < seeks.size(); ++i) {
     const std::string_view key = key_of(seeks[i]);

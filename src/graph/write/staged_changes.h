@@ -6,6 +6,7 @@
 // GraphTransaction::replay.
 
 #include <cstdint>
+#include <functional>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -14,6 +15,8 @@
 #include "storage/store.h"
 
 namespace graft::graph {
+
+class ChangeReader;
 
 // Numbers of large transactions are never reused; those of later terms are greater.
 using StagedId = uint64_t;
@@ -36,6 +39,9 @@ bool is_part_of(StagedId id, std::string_view change_set);
 std::string apply_staged(const StagedChanges& staged);
 // A change set that removes any parts of the transactions in [from, to).
 std::string drop_staged(StagedId from, StagedId to);
+// Calls `read_changes` once for each part. Each call has to read as many changes as the reader has.
+Status read_staged(const storage::PageReader& version, const StagedChanges& staged,
+                   const std::function<Status(ChangeReader*)>& read_changes);
 // Whether a transaction before `to` has parts in this version.
 bool has_staged(const storage::PageReader& version, StagedId to);
 std::vector<DatabaseNo> databases_with_staged(const storage::VersionRef& version, StagedId to);

@@ -214,9 +214,12 @@ void GraphMutations::trim_history(bool purge) {
 }
 
 ChangeSetBytes GraphTransaction::change_set() const {
-  GRAFT_CHECK(!is_huge());
-  if (state_->changes.empty()) return {};
-  return static_cast<char>(kChangeSetFormat) + state_->changes;
+  if (change_bytes() == 0) return {};
+  ChangeSetBytes all(1, static_cast<char>(kChangeSetFormat));
+  if (is_huge())
+    for (const std::string_view spilled : state_->huge->change_sets) all += spilled.substr(1);
+  all += state_->changes;
+  return all;
 }
 
 bool GraphTransaction::draft_record(Enrichment mode, uint64_t max_bytes) {

@@ -77,19 +77,26 @@ void GraphMutations::State::stage_part(const change::StagePart& part) {
 }
 
 // Parts are cut anywhere: a change that cannot be read yet waits for the next part.
-Status GraphMutations::State::replay_parts(const StagedChanges& staged) {
-  const size_t recorded = changes.size();
+Status read_staged(const storage::PageReader& version, const StagedChanges& staged,
+                   const std::function<Status(ChangeReader*)>& read_changes) {
   std::string unread;  // behind the first byte of the change set, which is its format
   for (uint64_t part = 0; part < staged.parts; ++part) {
-    unread += writer.reader().page(kStagedTable, staged.id << kPartBits | part);
+    unread += version.page(kStagedTable, staged.id << kPartBits | part);
     ChangeReader reader(unread);
-    GRAFT_TRY(replay_changes(&reader));
-    changes.resize(recorded);
+    GRAFT_TRY(read_changes(&reader));
     if (part + 1 == staged.parts) return reader.status();
     const size_t read = unread.size() - (reader.status().ok() ? 0 : reader.encoded().size());
     if (read > 1) unread.erase(1, read - 1);
   }
   return {};
+}
+
+Status GraphMutations::State::replay_parts(const StagedChanges& staged) {
+  return read_staged(writer.reader(), staged, [&, recorded = changes.size()](ChangeReader* reader) -> Status {
+    GRAFT_TRY(replay_changes(reader));
+    changes.resize(recorded);
+    return {};
+  });
 }
 
 // The log records only that the parts take effect; their changes are recorded in the terms and for undo.

@@ -11,6 +11,8 @@ namespace graft::replication {
 namespace {
 
 constexpr env::Duration kReplayPause = std::chrono::milliseconds(10);
+// About a second of random reads. The first pages of a much larger batch could be evicted before its replay.
+constexpr uint64_t kColdBatchBytes = 32 << 10;
 
 uint64_t queued_bytes(const raft::LogEntry& entry) { return sizeof(entry) + entry.data.size() + entry.context.size(); }
 
@@ -50,13 +52,13 @@ void Applier::run_after(env::Duration delay) {
 }
 
 // A batch may change many times its size in pages, so it is a small part of the backlog's limit.
-std::vector<raft::LogEntry> Applier::take_batch() {
+std::vector<raft::LogEntry> Applier::take_batch(bool is_cold) {
   std::vector<raft::LogEntry> batch;
   raft::LogIndex first = 0, last = 0;
   uint64_t max_bytes = 0;
   {
     MutexLock lock(mutex_);
-    max_bytes = memory_.limit() / 8;
+    max_bytes = std::min(memory_.limit() / 8, is_cold ? kColdBatchBytes : UINT64_MAX);
     uint64_t bytes = 0;
     for (; !queue_.empty() && bytes <= max_bytes; queue_.pop_front()) {
       bytes += queued_bytes(queue_.front());
@@ -90,6 +92,7 @@ void Applier::drop_backlog() {
 void Applier::clear() {
   GRAFT_CHECK(role_.is_current());
   stopped_ = false;
+  prefetching_ = nullptr;
   drop_replay();
   drop_backlog();
 }
@@ -102,13 +105,25 @@ void Applier::poke() {
 void Applier::run() {
   GRAFT_CHECK(role_.is_current());
   scheduled_ = false;
+  if (prefetching_ != nullptr) return;
   if (stopped_) return drop_backlog();  // the log keeps them
   if (paused_ < kLongestPauseForMemory && host_.replay_should_wait()) {
     paused_ += kReplayPause;
     return run_after(kReplayPause);
   }
   paused_ = {};
-  const std::vector<raft::LogEntry> batch = take_batch();
+  const bool is_cold = chain_.store()->is_cold() && chain_.leadership() == nullptr;
+  std::vector<raft::LogEntry> batch = take_batch(is_cold);
+  if (!is_cold || batch.empty()) return apply_batch(batch);
+  prefetching_ = std::make_shared<const std::vector<raft::LogEntry>>(std::move(batch));
+  host_.prefetch(prefetching_, [this, fetched = prefetching_] {
+    role_.post([this, fetched] {
+      if (prefetching_ == fetched) apply_batch(*std::exchange(prefetching_, nullptr));  // unless clear() came between
+    });
+  });
+}
+
+void Applier::apply_batch(const std::vector<raft::LogEntry>& batch) {
   if (has_backlog()) run_after({});
   // A failed replay shares its fork with the entries before it, so those are replayed once more without it.
   size_t end = batch.size();

@@ -46,6 +46,10 @@ class ApplierHost {
   }
   // Whether a replay should wait for a checkpoint to free memory.
   virtual bool replay_should_wait() const { return false; }
+  // Reads the pages that a replay of the entries needs, and then calls `done` on any role.
+  virtual void prefetch(std::shared_ptr<const std::vector<raft::LogEntry>> /*entries*/, std::function<void()> done) {
+    done();
+  }
 };
 
 class Applier {
@@ -66,7 +70,8 @@ class Applier {
  private:
   void run();
   void run_after(env::Duration delay);
-  std::vector<raft::LogEntry> take_batch();
+  std::vector<raft::LogEntry> take_batch(bool is_cold);
+  void apply_batch(const std::vector<raft::LogEntry>& batch);
   bool has_backlog();
   void drop_backlog();
   // Applies the first `end` entries. Returns the position of one that it cannot apply, and why.
@@ -91,8 +96,9 @@ class Applier {
   std::atomic<bool> scheduled_{false};
 
   // apply role
-  bool stopped_ = false;                // at an entry that cannot be applied
-  std::unique_ptr<ForkWriter> replay_;  // not sealed yet
+  bool stopped_ = false;                                            // at an entry that cannot be applied
+  std::unique_ptr<ForkWriter> replay_;                              // not sealed yet
+  std::shared_ptr<const std::vector<raft::LogEntry>> prefetching_;  // the next batch, while its pages are read
   size_t replay_bytes_ = 0;
   env::Duration paused_{0};          // for memory, since the last batch
   raft::LogIndex replay_index_ = 0;  // last entry in replay_

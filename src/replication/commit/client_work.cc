@@ -42,8 +42,8 @@ class LeadersVersion {
 
 ClientWork::ClientWork(Limits limits, const StatusBoard& board, const DiskRoom& room, Chain& chain, Lane& lane,
                        AppliedWaiters& waiters, SchemaBuilder& schema_builder, Consensus& consensus, FlowControl& flow,
-                       const raft::LogFile& log, const env::Clock& clock, env::RoleHandle worker,
-                       prometheus::Registry& metrics)
+                       const WritePrefetch& prefetch, const raft::LogFile& log, const env::Clock& clock,
+                       env::RoleHandle worker, prometheus::Registry& metrics)
     : limits_(limits),
       board_(board),
       room_(room),
@@ -53,6 +53,7 @@ ClientWork::ClientWork(Limits limits, const StatusBoard& board, const DiskRoom& 
       schema_builder_(schema_builder),
       consensus_(consensus),
       flow_(flow),
+      prefetch_(prefetch),
       log_(log),
       clock_(clock),
       worker_(std::move(worker)),

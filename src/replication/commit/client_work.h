@@ -15,6 +15,7 @@
 #include "replication/commit/requests.h"
 #include "replication/commit/schema_builder.h"
 #include "replication/commit/stepped_commit.h"
+#include "replication/commit/write_prefetch.h"
 #include "replication/commit/write_route.h"
 #include "replication/disk/disk_room.h"
 
@@ -33,7 +34,8 @@ class ClientWork {
 
   ClientWork(Limits limits, const StatusBoard& board, const DiskRoom& room, Chain& chain, Lane& lane,
              AppliedWaiters& waiters, SchemaBuilder& schema_builder, Consensus& consensus, FlowControl& flow,
-             const raft::LogFile& log, const env::Clock& clock, env::RoleHandle worker, prometheus::Registry& metrics);
+             const WritePrefetch& prefetch, const raft::LogFile& log, const env::Clock& clock, env::RoleHandle worker,
+             prometheus::Registry& metrics);
 
   void set_commit_hook(std::shared_ptr<CommitHook> hook) { hook_ = std::move(hook); }  // before the first write
 
@@ -76,6 +78,7 @@ class ClientWork {
   SchemaBuilder& schema_builder_;
   Consensus& consensus_;
   FlowControl& flow_;
+  const WritePrefetch& prefetch_;
   const raft::LogFile& log_;
   const env::Clock& clock_;
   env::RoleHandle worker_;

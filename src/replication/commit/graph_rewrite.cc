@@ -5,8 +5,10 @@
 
 #include <fmt/format.h>
 
+#include "graph/access/kept_graphs.h"
 #include "graph/read/lost_pin.h"
 #include "graph/read/stored_size.h"
+#include "graph/write/change_prefetcher.h"
 #include "graph/write/stored_progress.h"
 #include "replication/commit/write_limits.h"
 
@@ -105,7 +107,9 @@ void GraphRewrite::await_triggers(int polls_left) {
 
 void GraphRewrite::send_next() {
   if (copied_.phase != graph::CopyPosition::Phase::kDone || !backlog_.empty())
-    return change_shadow(std::bind_front(&GraphRewrite::make_piece, this), [this] { send_next(); });
+    return change_shadow(
+        std::bind_front(&GraphRewrite::make_piece, this), [this] { send_next(); },
+        std::bind_front(&GraphRewrite::prefetch_piece, this));
   if (!std::exchange(has_reserved_, true)) {
     transaction_->reservation()->reserve_database();
     return transaction_->reservation()->wait([this, self = shared_from_this()](const Status& turn) {
@@ -132,6 +136,19 @@ Status GraphRewrite::collect_later_changes() {
     }
     if (backlog_bytes_ > kMaxRewriteBacklogBytes) return rewrite_overtaken("more than 256 MiB were written");
   }
+}
+
+void GraphRewrite::prefetch_piece(graph::GraphTransaction& shadow) const {
+  if (transaction_->outlived_term() || !graph::is_kept(shadow.view(), shadow.view().database())) return;
+  if (copied_.phase != graph::CopyPosition::Phase::kDone) {
+    if (graph::copy_step(source(), copied_, shadow, without_answer).ok()) shadow.view().write_pending();
+    return;
+  }
+  graph::ChangePrefetcher prefetcher(shadow.view());
+  for (size_t i = 0, bytes = 0; i < backlog_.size() && bytes < kLaneCost / graph::kCostOfByte;
+       bytes += backlog_[i++].size())
+    prefetcher.add_change_set(static_cast<char>(graph::kChangeSetFormat) + backlog_[i]);
+  prefetcher.finish();
 }
 
 Status GraphRewrite::make_piece(graph::GraphTransaction& shadow, std::string* piece) {

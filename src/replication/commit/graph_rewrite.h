@@ -25,6 +25,7 @@ class GraphRewrite final : public ShadowCommit {
   void await_triggers(int polls_left);
   void send_next();
   Status make_piece(graph::GraphTransaction& shadow, std::string* piece);
+  void prefetch_piece(graph::GraphTransaction& shadow) const;  // see LaneJob::prefetch
   Status collect_later_changes();
   Result<LaneJob::Next> exchange(graph::GraphTransaction& transaction);
 

@@ -62,13 +62,14 @@ class Lane::TrimJob final : public LaneJob {
 };
 
 Lane::Lane(Chain& chain, Consensus& consensus, const StatusBoard& board, const DiskRoom& room,
-           std::shared_ptr<Reservations> reservations, env::RoleHandle role, const env::Clock& clock,
-           uint64_t max_transaction_bytes, uint64_t max_record_bytes)
+           std::shared_ptr<Reservations> reservations, env::RoleHandle role, env::RoleHandle prefetch_role,
+           const env::Clock& clock, uint64_t max_transaction_bytes, uint64_t max_record_bytes)
     : chain_(chain),
       consensus_(consensus),
       board_(board),
       reservations_(std::move(reservations)),
       role_(std::move(role)),
+      prefetch_role_(std::move(prefetch_role)),
       clock_(clock),
       max_transaction_bytes_(max_transaction_bytes),
       max_record_bytes_(max_record_bytes),
@@ -76,7 +77,17 @@ Lane::Lane(Chain& chain, Consensus& consensus, const StatusBoard& board, const D
 
 Lane::~Lane() { reservations_->forget_waiters(); }
 
+void Lane::prefetch_and_submit(std::shared_ptr<LaneJob> job, bool first) {
+  const auto prefetch = std::exchange(job->prefetch, nullptr);
+  if (const Chain::Standing head = chain_.standing_at_head(); head.leadership != nullptr)
+    prefetch(ForkWriter(head.store->fork(head.applied.version.in(job->database))).in(job->database));
+  submit(std::move(job), first);
+}
+
 void Lane::submit(std::shared_ptr<LaneJob> job, bool first) {
+  if (job->prefetch && chain_.store()->is_cold())
+    return prefetch_role_.post(
+        [this, job = std::move(job), first]() mutable { prefetch_and_submit(std::move(job), first); });
   bool full = false, alone = false;
   {
     MutexLock lock(mutex_);
@@ -107,11 +118,28 @@ void Lane::kick() {
   });
 }
 
+void Lane::set_back_pressure(BackPressure::Level level) {
+  {
+    MutexLock lock(mutex_);
+    const bool was_calm = pressure_.level() == BackPressure::Level::kNone;
+    pressure_.set(level, clock_.monotonic());
+    if (was_calm) return;
+    for (; !delayed_.empty(); delayed_.pop_back()) queue_.push_oldest(delayed_.back()->database, delayed_.back());
+  }
+  kick();
+}
+
+bool Lane::has_recent_bulk_work() const {
+  MutexLock lock(mutex_);
+  return pressure_.has_recent_bulk();
+}
+
 void Lane::abandon(const Error& error) {
   LaneQueue queue;
   {
     MutexLock lock(mutex_);
     std::swap(queue, queue_);
+    for (std::shared_ptr<LaneJob>& job : std::exchange(delayed_, {})) queue.push_first(std::move(job));
   }
   while (queue.size() > 0) queue.pop()->finish(error);
   reservations_->fail_waiters(error);
@@ -119,9 +147,26 @@ void Lane::abandon(const Error& error) {
 
 std::shared_ptr<LaneJob> Lane::take(bool begins_batch) {
   MutexLock lock(mutex_);
+  while (queue_.size() != 0) {
+    const LaneJob& job = *queue_.front();
+    if (job.bulk ? pressure_.admits_bulk()
+                 : job.origin == LaneJob::Origin::kCluster || pressure_.admits_small(job.database))
+      break;
+    delayed_.push_back(queue_.pop());
+  }
   if (queue_.size() == 0 || (!begins_batch && queue_.front()->stands_alone())) return nullptr;
   if (dispatched_ && !queue_.front()->is_short()) return nullptr;
   return queue_.pop();
+}
+
+// The cost of a statement is known only after its run. True: the caller undoes the run, and the job comes back later.
+bool Lane::delay_if_bulk(const std::shared_ptr<LaneJob>& job, graph::ReplayCost cost) {
+  MutexLock lock(mutex_);
+  job->bulk = job->yields && cost > kSmallWriteCost;
+  if (!job->bulk) pressure_.charge_small(job->database, cost);
+  if (!job->bulk || pressure_.admits_bulk()) return false;
+  delayed_.push_back(job);
+  return true;
 }
 
 void Lane::request_sums() {
@@ -241,6 +286,10 @@ std::unique_ptr<storage::Fork> Lane::take_ready(const Chain::Batch& batch, const
     made->ran.push_back(Ran{job, std::move(admitted).error()});
     return std::move(ready->fork);
   }
+  if (!job->bulk) {
+    MutexLock lock(mutex_);
+    pressure_.charge_small(job->database, ready->cost);
+  }
   for (graph::WriteSet& written : ready->write_sets)
     batch.leadership->recent_writes.add(std::move(written), job->database);
   if (job->reservation != nullptr) job->reservation->release(true);
@@ -260,6 +309,7 @@ void Lane::fill(const Chain::Batch& batch, ForkWriter& writer, std::shared_ptr<L
   env::Duration end = clock_.monotonic() + kLaneTime;
   while (job) {
     bool alone = job->stands_alone();
+    const WarmWrites::FaultWatch watch(warm_writes_, job->database);
     run_job(batch, writer, std::move(job), made);
     bool full = made->ran.size() >= kMaxBatchJobs || made->bytes >= kMaxBatchBytes;
     if (alone || full || made->spoilt || clock_.monotonic() >= end) return;
@@ -273,6 +323,7 @@ void Lane::run_job(const Chain::Batch& batch, ForkWriter& writer, std::shared_pt
     return made->ran.push_back(Ran{std::move(job), graph::dropped_database()});
   graph::GraphTransaction& transaction = writer.in(job->database);
   const uint64_t made_before = writer.fork().bytes_made();
+  const graph::ReplayCost cost_before = transaction.replay_cost();
   graph::GraphTransaction::Savepoint savepoint = transaction.savepoint();
   Result<LaneJob::Next> next = job->run(transaction, batch, batch.leadership->recent_writes);
   if (!next.ok() && next.error().code == ErrorCode::kInternal) {  // a bug may have left a change half done
@@ -289,6 +340,10 @@ void Lane::run_job(const Chain::Batch& batch, ForkWriter& writer, std::shared_pt
     transaction.take_write_set();  // or the next job would wait in its place
   };
   if (handed_on) return undo();
+  if (done.ok() && !job->bulk && job->origin == LaneJob::Origin::kClient &&
+      !transaction.counters().contains_system_updates() &&
+      delay_if_bulk(job, std::max(transaction.replay_cost(), cost_before) - cost_before))
+    return undo();
   bool found_closed = false;
   if (done.ok() && transaction.has_changes()) {
     // Bytes that are appended in place make no page; adjacency lists and indexes hold them again.

@@ -18,6 +18,7 @@
 #include "env/clock.h"
 #include "env/role_handle.h"
 #include "graph/write/transaction.h"
+#include "replication/commit/back_pressure.h"
 #include "replication/commit/chain.h"
 #include "replication/commit/commit_admission.h"
 #include "replication/commit/commit_headers.h"
@@ -27,6 +28,7 @@
 #include "replication/commit/recent_writes.h"
 #include "replication/commit/requests.h"
 #include "replication/commit/reservations.h"
+#include "replication/commit/warm_writes.h"
 #include "replication/members/status_board.h"
 
 namespace graft::replication {
@@ -46,6 +48,7 @@ class LaneJob {
     std::string change_set;  // leads from the head to the fork
     std::vector<graph::WriteSet> write_sets;
     graph::WriteCounters counters;
+    graph::ReplayCost cost{0};  // needed unless the job is bulk work
   };
   using Header = absl::FunctionRef<const graph::CommitHeader*()>;  // for the job's commit; may return null
   virtual std::optional<Ready> ready(const Chain::Batch&, const RecentWrites&, bool /*others_wait*/, Header) {
@@ -75,6 +78,10 @@ class LaneJob {
   // may be older than the entry. The entry can still be lost, but only together with the leadership and all later
   // entries. So the work's last step has to check the leadership, and to wait for its own commit. `run` may set this.
   bool pipelined = false;
+  bool bulk = false;  // the job waits under back-pressure, and may then be overtaken. The lane may set this
+  // Reads the pages that the job will need, on a fork of the head that is discarded. The prefetch role calls this once,
+  // before the job joins the queue, and only while the store is cold. May be null.
+  std::function<void(graph::GraphTransaction&)> prefetch;
   FateCallback on_fate;                      // of a pipelined job's entry; may be null
   std::function<void()> on_first_wait;       // for a reservation; may be null
   std::shared_ptr<Reservation> reservation;  // may be null; the lane releases it when the job has run
@@ -85,13 +92,16 @@ class Lane {
   static constexpr size_t kMaxQueued = 20'000;  // for each database
 
   Lane(Chain& chain, Consensus& consensus, const StatusBoard& board, const DiskRoom& room,
-       std::shared_ptr<Reservations> reservations, env::RoleHandle role, const env::Clock& clock,
-       uint64_t max_transaction_bytes, uint64_t max_record_bytes);
+       std::shared_ptr<Reservations> reservations, env::RoleHandle role, env::RoleHandle prefetch_role,
+       const env::Clock& clock, uint64_t max_transaction_bytes, uint64_t max_record_bytes);
   ~Lane();
 
   // Any role. first: jump the queue; for internal cluster jobs.
   void submit(std::shared_ptr<LaneJob> job, bool first = false);
   void kick();
+  // Call once per tick. Jobs that back-pressure has delayed are then considered again.
+  void set_back_pressure(BackPressure::Level level);
+  bool has_recent_bulk_work() const;
   // Runs a short task between two batches, when the head holds the changes of all jobs that have run.
   void between_batches(std::function<void()> task) { role_.post(std::move(task)); }
   // Makes the next batch propose the head's state sums, for every member to compare.
@@ -103,6 +113,7 @@ class Lane {
   env::Duration wall() const { return clock_.wall() + clock_error(); }
   uint64_t max_record_bytes() const { return max_record_bytes_; }
   const std::shared_ptr<Reservations>& reservations() const { return reservations_; }
+  WarmWrites& warm_writes() { return warm_writes_; }
 
  private:
   struct Ran {  // a job of the current batch
@@ -121,6 +132,8 @@ class Lane {
   const graph::CommitHeader* header_for(const Chain::Batch& batch, const LaneJob& job, const graph::GraphView& records);
   uint64_t advance_time();
   env::Duration clock_error() const;
+  void prefetch_and_submit(std::shared_ptr<LaneJob> job, bool first);
+  bool delay_if_bulk(const std::shared_ptr<LaneJob>& job, graph::ReplayCost cost);
   void run_again(std::vector<Ran> ran);
   void run_batch(bool dispatched);
   std::string encode(const Chain::Batch& batch, Envelope envelope);
@@ -137,12 +150,15 @@ class Lane {
   Consensus& consensus_;
   const StatusBoard& board_;
   const std::shared_ptr<Reservations> reservations_;
-  env::RoleHandle role_;
+  env::RoleHandle role_, prefetch_role_;
   const env::Clock& clock_;
   const uint64_t max_transaction_bytes_, max_record_bytes_;
+  WarmWrites warm_writes_;
 
   mutable Mutex mutex_;
   LaneQueue queue_ ABSL_GUARDED_BY(mutex_);
+  BackPressure pressure_ ABSL_GUARDED_BY(mutex_);
+  std::vector<std::shared_ptr<LaneJob>> delayed_ ABSL_GUARDED_BY(mutex_);  // by pressure_, oldest first
   std::atomic<bool> scheduled_{false};
   std::atomic<bool> sums_wanted_{false};
 

@@ -131,6 +131,7 @@ CommitJob::CommitJob(std::unique_ptr<ForkTransaction> transaction, std::string c
   undrops = transaction_->undrops();
   reservation = transaction_->reservation();
   origin = Origin::kClient;
+  bulk = transaction_->graph().replay_cost() > kSmallWriteCost && !written_.contains_system_updates();
   on_fate = transaction_->pipeline;
   pipelined = on_fate && written_.unfinished.empty();
 }
@@ -158,6 +159,7 @@ std::optional<LaneJob::Ready> CommitJob::ready(const Chain::Batch& batch, const 
   routes_.add(WriteRoute::kSealed);
   Ready ready;
   ready.counters = written_;
+  ready.cost = transaction_->graph().replay_cost();
   ready.change_set = transaction_->graph().take_change_set(header());
   ready.write_sets.push_back(transaction_->graph().take_write_set());
   ready.fork = transaction_->graph().release_fork();

@@ -22,6 +22,13 @@ class LaneQueue {
     jobs.push_back(std::move(job));
     ++size_;
   }
+  // For a job that was taken, and is older than all of its database's waiting jobs.
+  void push_oldest(graph::DatabaseNo database, Job job) {
+    std::deque<Job>& jobs = by_database_[database];
+    if (jobs.empty()) turns_.push_back(database);
+    jobs.push_front(std::move(job));
+    ++size_;
+  }
   void push_first(Job job) {
     first_.push_front(std::move(job));
     ++size_;

@@ -78,6 +78,8 @@ class ClientWrite {
   virtual bool cancelled() const { return false; }
   // Whether the thread that submits it may run it.
   virtual bool is_short() const { return true; }
+  // Such a write starts on the lane even if pages are missing from memory, since all workers may be busy.
+  virtual bool is_administrative() const { return false; }
   // Asked after each run, which may have set the metadata.
   virtual Author author() const { return nullptr; }
   virtual graph::DatabaseNo database() const { return 0; }

@@ -14,6 +14,8 @@ namespace {
 
 // A large transaction's number: the term, and a count within the process.
 constexpr uint32_t kLargeCountBits = 20;
+// More pages might leave the cache again before they are used. HugeCommit prefetches piece by piece in any case.
+constexpr uint64_t kMostPrefetchedBytes = uint64_t{256} << 20;
 
 Error kept_conflicting(const std::string& last_reason) {
   return Error{ErrorCode::kConflict,
@@ -76,6 +78,15 @@ class ClientWork::RoutedWrite : public std::enable_shared_from_this<RoutedWrite>
       : work_(work), database_(database), undrops_(undrops), write_(std::move(write)), done_(std::move(done)) {
     progress_.repeatable = write_ != nullptr;
   }
+  // A member that stops or heals drops its calls to other members.
+  ~RoutedWrite() {
+    if (is_prefetching_) done_(leadership_lost_in_transaction());
+  }
+
+  void start() {
+    progress_.skipped_lane = expects_faults_ && !write_->is_administrative();
+    run(progress_.skipped_lane ? WriteRoute::kWorker : WriteRoute::kLane);
+  }
 
   // `route` is kLane or kWorker.
   void run(WriteRoute route) {
@@ -127,7 +138,32 @@ class ClientWork::RoutedWrite : public std::enable_shared_from_this<RoutedWrite>
     enter(*next());
     fork_ = std::move(fork);
     change_set_ = std::move(change_set).value();
-    claim();
+    // A rerun finds the pages of the first run in memory.
+    const bool may_be_cold =
+        expects_faults_ || (progress_.replay_cost > kSmallWriteCost && work_.prefetch_.is_store_cold());
+    const bool is_too_large = progress_.huge && (fork_->graph().change_bytes() > kMaxBatchBytes ||
+                                                 fork_->graph().fork().bytes_made() > kMostPrefetchedBytes);
+    if (!may_be_cold || is_too_large || std::exchange(has_prefetched_, true)) return claim();
+    if (progress_.huge) change_set_ = fork_->graph().change_set();
+    is_prefetching_ = true;
+    if (work_.worker_.is_current()) return prefetch();
+    work_.worker_.post([self = shared_from_this()] { self->prefetch(); });
+  }
+
+  // Comes before the claim, so that conflicting writers do not wait for the disk too.
+  void prefetch() {
+    const auto interruption = [leadership = fork_->leadership(),
+                               asks = fork_->requester.interruption]() -> std::optional<Error> {
+      if (!leadership->alive) return leadership_lost_in_transaction();
+      return asks ? asks() : std::nullopt;
+    };
+    const auto fetched = [self = shared_from_this(), interruption] {
+      self->is_prefetching_ = false;
+      const std::optional<Error> why = interruption();
+      why ? self->finish(*why) : self->claim();
+    };
+    work_.prefetch_.before_commit(
+        database_, change_set_, [interruption] { return interruption().has_value(); }, fetched);
   }
 
   std::optional<WriteRoute> next() const {
@@ -227,6 +263,7 @@ class ClientWork::RoutedWrite : public std::enable_shared_from_this<RoutedWrite>
     ForkTransaction& fork = **forked;
     if (undrops_ && fork.undrops() != undrops_) return finish(graph::dropped_database());
     fork.requester = write_->requester();
+    const WarmWrites::FaultWatch watch(work_.lane_.warm_writes(), database_);
     const Status ran = fork.run(*write_);
     if (ran.ok() && fork.graph().has_changes()) return commit(std::move(forked).value());
     finish_without_commit(fork, ran);
@@ -313,6 +350,8 @@ class ClientWork::RoutedWrite : public std::enable_shared_from_this<RoutedWrite>
   const std::optional<uint64_t> undrops_;  // see LaneJob
   const std::shared_ptr<ClientWrite> write_;
   const CommitCallback done_;
+  const bool expects_faults_ = work_.prefetch_.expects_faults(database_);
+  bool is_prefetching_ = false, has_prefetched_ = false;
   WriteProgress progress_;
   std::optional<Error> first_conflict_;
   FateCallback pipeline_;  // see ForkTransaction
@@ -323,7 +362,7 @@ class ClientWork::RoutedWrite : public std::enable_shared_from_this<RoutedWrite>
 };
 
 SteppedCommit::Dependencies ClientWork::for_steps() {
-  return {lane_, chain_, log_, board_, worker_, routes_, limits_.large_bytes / kPartsAtThreshold};
+  return {lane_, chain_, log_, board_, prefetch_, worker_, routes_, limits_.large_bytes / kPartsAtThreshold};
 }
 
 void ClientWork::erase_deleted(std::unique_ptr<ExplicitTransaction> transaction, std::function<void(Status)> done) {
@@ -341,7 +380,7 @@ void ClientWork::autocommit(std::shared_ptr<ClientWrite> write, CommitCallback d
   if (Status applying = waiters_.check_barrier(); !applying.ok()) return done(applying.error());
   const graph::DatabaseNo database = write->database();
   const std::optional<uint64_t> undrops = database == 0 ? std::nullopt : undrops_of(chain_.applied().version, database);
-  std::make_shared<RoutedWrite>(*this, database, undrops, std::move(write), std::move(done))->run(WriteRoute::kLane);
+  std::make_shared<RoutedWrite>(*this, database, undrops, std::move(write), std::move(done))->start();
 }
 
 void ClientWork::commit(std::unique_ptr<ExplicitTransaction> transaction, std::shared_ptr<ClientWrite> again,

@@ -10,6 +10,7 @@
 #include "graph/read/stored_format.h"
 #include "graph/search/analysis_version.h"
 #include "graph/search/search_terms.h"
+#include "graph/write/change_prefetcher.h"
 #include "replication/commit/lane_jobs.h"
 #include "replication/members/member_records.h"
 
@@ -61,6 +62,12 @@ class SchemaBuilder::SliceJob final : public LaneJob {
   SliceJob(SchemaBuilder& builder, SchemaTask task, uint64_t entities)
       : builder_(builder), life_(builder.background_), task_(std::move(task)), entities_(entities) {
     database = task_.database;
+    bulk = true;
+    prefetch = [index = task_.index, entities](graph::GraphTransaction& head) {
+      graph::ChangePrefetcher prefetcher(head.view());
+      prefetcher.add(graph::change::BuildIndexSlice{index, head.slice_size(index, entities)});
+      prefetcher.finish();
+    };
   }
 
   Result<Next> run(graph::GraphTransaction& transaction, const Chain::Batch&, const RecentWrites&) override {

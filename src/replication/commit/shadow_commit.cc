@@ -56,7 +56,7 @@ void ShadowCommit::create_shadow(bool as_copy, std::function<void()> then) {
 }
 
 void ShadowCommit::change_shadow(std::function<Status(graph::GraphTransaction&, std::string*)> change,
-                                 std::function<void()> then) {
+                                 std::function<void()> then, std::function<void(graph::GraphTransaction&)> prefetch) {
   const auto ready = [this, change = std::move(change)](const Chain::Batch& batch, LaneJob::Header) -> Result<Ready> {
     if (!graph::is_kept(graph::GraphView(batch.head), shadow_)) return shadow_is_gone();
     graph::GraphTransaction shadow(batch.store->fork(batch.head.in(shadow_)),
@@ -68,7 +68,8 @@ void ShadowCommit::change_shadow(std::function<Status(graph::GraphTransaction&, 
     piece.fork = shadow.release_fork();
     return Ready(std::move(piece));
   };
-  submit({.root = shadow_, .pipelined = true, .ready = ready, .then = std::move(then)});
+  submit(
+      {.root = shadow_, .pipelined = true, .ready = ready, .then = std::move(then), .prefetch = std::move(prefetch)});
 }
 
 Status ShadowCommit::replay_in_shadow(graph::GraphTransaction& shadow, std::string_view changes, std::string* out) {
@@ -98,7 +99,8 @@ Status HugeCommit::begin() {
   GRAFT_TRY(graph.memory_status());
   if (graph.view().pin_cancelled()) return graph::lost_pin(graph.view());
   GRAFT_CHECK(!commit_.change_sets.empty());
-  reader_.emplace(commit_.change_sets[next_change_set_++]);
+  sent_.reader.emplace(commit_.change_sets[sent_.next_change_set++]);
+  prefetched_ = sent_;
   create_shadow(true, [this] {
     // Creating the shadow has written a system record. Stop validating the reads of those records, or the commit would
     // conflict with itself.
@@ -109,8 +111,23 @@ Status HugeCommit::begin() {
   return {};
 }
 
+// Without this wait, a leader that has the pages in memory would send far more than its followers can apply.
+void HugeCommit::prefetch_pieces() {
+  const auto changes = std::make_shared<std::string>(1, static_cast<char>(graph::kChangeSetFormat));
+  const size_t end = prefetched_.changes + 2 * kChangesOfPiece;
+  while (prefetched_.reader && prefetched_.changes < end && changes->size() < 2 * deps_.step_bytes)
+    *changes += next_slice(&prefetched_);
+  deps_.prefetch.before_commit(
+      shadow(), *changes, [leadership = transaction_->leadership()] { return !leadership->alive; },
+      [this, self = shared_from_this(), changes] { send_next(); });
+}
+
 void HugeCommit::send_next() {
-  if (reader_) return change_shadow(std::bind_front(&HugeCommit::make_piece, this), [this] { send_next(); });
+  if (prefetched_.changes < sent_.changes) prefetched_ = sent_;
+  const bool covers_piece = !prefetched_.reader || prefetched_.changes >= sent_.changes + kChangesOfPiece ||
+                            prefetched_.bytes >= sent_.bytes + deps_.step_bytes;
+  if (!covers_piece && deps_.prefetch.is_store_cold()) return on_worker([this] { prefetch_pieces(); });
+  if (sent_.reader) return change_shadow(std::bind_front(&HugeCommit::make_piece, this), [this] { send_next(); });
   const auto exchange = [this](graph::GraphTransaction& transaction) -> Result<LaneJob::Next> {
     const std::optional<graph::DatabaseRecord> record = graph::database_of(transaction.view());
     if (record && graph::history_options(record->options) != history_)
@@ -122,29 +139,31 @@ void HugeCommit::send_next() {
 }
 
 Status HugeCommit::make_piece(graph::GraphTransaction& shadow, std::string* piece) {
-  size_t changes = 0;
+  const size_t end = sent_.changes + kChangesOfPiece;
   do {
-    GRAFT_TRY(replay_in_shadow(shadow, next_slice(&changes), piece));
-  } while (reader_ && changes < kChangesOfPiece && shadow.replay_cost() < kCostOfPiece &&
+    GRAFT_TRY(replay_in_shadow(shadow, next_slice(&sent_), piece));
+  } while (sent_.reader && sent_.changes < end && shadow.replay_cost() < kCostOfPiece &&
            piece->size() < deps_.step_bytes);
   return {};
 }
 
-// The next few changes, encoded. Adds their number to *changes.
-std::string HugeCommit::next_slice(size_t* changes) {
+// The next few changes, encoded.
+std::string HugeCommit::next_slice(Cursor* from) const {
   std::string slice;
   graph::Change change;
-  for (const size_t end = *changes + kChangesOfSlice; reader_ && *changes < end;) {
-    if (reader_->next(&change)) {
-      slice += reader_->encoded();
-      ++*changes;
+  for (const size_t end = from->changes + kChangesOfSlice; from->reader && from->changes < end;) {
+    if (from->reader->next(&change)) {
+      slice += from->reader->encoded();
+      ++from->changes;
       if (slice.size() >= deps_.step_bytes) break;
       continue;
     }
-    GRAFT_CHECK(reader_->status().ok());
-    reader_.reset();
-    if (next_change_set_ < commit_.change_sets.size()) reader_.emplace(commit_.change_sets[next_change_set_++]);
+    GRAFT_CHECK(from->reader->status().ok());
+    from->reader.reset();
+    if (from->next_change_set < commit_.change_sets.size())
+      from->reader.emplace(commit_.change_sets[from->next_change_set++]);
   }
+  from->bytes += slice.size();
   return slice;
 }
 

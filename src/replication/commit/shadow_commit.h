@@ -19,7 +19,9 @@ class ShadowCommit : public SteppedCommit {
  protected:
   void create_shadow(bool as_copy, std::function<void()> then);
   // Submits one step. `change` modifies the shadow, and appends the encoded changes to its string argument.
-  void change_shadow(std::function<Status(graph::GraphTransaction&, std::string*)> change, std::function<void()> then);
+  void change_shadow(std::function<Status(graph::GraphTransaction&, std::string*)> change, std::function<void()> then,
+                     std::function<void(graph::GraphTransaction&)> prefetch = nullptr);
+  graph::DatabaseNo shadow() const { return shadow_; }
   // Halfway through, a shadow may break constraints. So encoded changes are replayed without checks.
   static Status replay_in_shadow(graph::GraphTransaction& shadow, std::string_view changes, std::string* out);
   Status exchange_shadow(graph::GraphTransaction& transaction, graph::GraphExchange how) const;
@@ -37,15 +39,21 @@ class HugeCommit final : public ShadowCommit {
   using ShadowCommit::ShadowCommit;
 
  private:
+  struct Cursor {
+    std::optional<graph::ChangeReader> reader;  // reads the current change set; nullopt after the last
+    size_t next_change_set = 0;
+    size_t changes = 0, bytes = 0;  // read so far
+  };
+
   Status begin() override;
   void send_next();
   Status make_piece(graph::GraphTransaction& shadow, std::string* piece);
-  std::string next_slice(size_t* changes);
+  void prefetch_pieces();
+  std::string next_slice(Cursor* from) const;
 
   graph::HistoryOptions history_;
   graph::GraphTransaction::HugeCommit commit_;
-  size_t next_change_set_ = 0;
-  std::optional<graph::ChangeReader> reader_;  // reads the current change set; nullopt after the last
+  Cursor sent_, prefetched_;
 };
 
 }  // namespace graft::replication

@@ -13,6 +13,8 @@ class SteppedCommit::StepJob final : public LaneJob {
     if (database == commit_->database_) undrops = commit_->transaction_->undrops();
     origin = commit_->origin_;
     pipelined = step_.pipelined;
+    prefetch = step_.prefetch;
+    bulk = true;
     if (step_.then) return;
     author = commit_->transaction_->author;
     reservation = commit_->transaction_->reservation();

@@ -6,6 +6,7 @@
 
 #include "raft/log_file.h"
 #include "replication/commit/lane_jobs.h"
+#include "replication/commit/write_prefetch.h"
 
 namespace graft::replication {
 
@@ -20,6 +21,7 @@ class SteppedCommit : public std::enable_shared_from_this<SteppedCommit> {
     const Chain& chain;
     const raft::LogFile& log;
     const StatusBoard& board;
+    const WritePrefetch& prefetch;
     env::RoleHandle worker;
     RouteCounters& routes;
     size_t step_bytes;
@@ -39,7 +41,8 @@ class SteppedCommit : public std::enable_shared_from_this<SteppedCommit> {
     bool pipelined = false;  // this field, `ready` and `run` are described in LaneJob
     std::function<Result<Ready>(const Chain::Batch&, LaneJob::Header)> ready;  // may be null
     std::function<Result<LaneJob::Next>(graph::GraphTransaction&)> run;        // skipped if `ready` returns a fork
-    std::function<void()> then;  // called after the step succeeds; null for the last step
+    std::function<void()> then;                              // called after the step succeeds; null for the last step
+    std::function<void(graph::GraphTransaction&)> prefetch;  // see LaneJob
   };
   virtual Status begin() = 0;   // on a worker; submits the first step
   virtual void clean_up() = 0;  // best effort: the next leader removes any leftovers

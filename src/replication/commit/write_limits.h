@@ -34,9 +34,26 @@ inline constexpr size_t kLaneRows = 10'000;
 // One batch is one Raft entry, and heartbeats must not wait long behind it.
 inline constexpr size_t kMaxBatchJobs = 256, kMaxBatchBytes = 1 << 20;
 
-// While dirty pages exceed their memory limit, the lane and a follower's apply role pause for the checkpoint. They
-// resume briefly after this time, so that a slow disk cannot block an administrator's command.
+// ---- under back-pressure (back_pressure.h)
+
+// While dirty pages exceed their memory limit, bulk writes and a follower's apply role pause for the checkpoint. They
+// resume briefly after this time, since open transactions may hold the memory.
 inline constexpr env::Duration kLongestPauseForMemory = std::chrono::seconds(1);
+// A write above this cost, which is about a hundred changes, is a bulk write.
+inline constexpr graph::ReplayCost kSmallWriteCost = std::chrono::milliseconds(2);
+// A rate-limited database waits this many times the cost of its small writes. That allows about 1,500 changes a second,
+// which a cloud's default volume can serve from an empty cache.
+inline constexpr int kRateLimitFactor = 50;
+
+// ---- while pages are missing from memory (write_prefetch.h)
+
+struct ColdWriteLimits {
+  // A database's writes start on the lane again after this many in a row have found all their pages in memory.
+  uint32_t writes_until_warm = 1000;
+  // A commit that touches this many stored pages waits until a majority has read them. Fewer pages take a cloud's
+  // default volume less than ApplyLag::kSlowAt.
+  uint64_t min_announced_pages = 512;
+};
 
 // ---- on a worker
 

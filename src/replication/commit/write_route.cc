@@ -9,6 +9,7 @@ namespace graft::replication {
 
 std::optional<WriteRoute> next_route(const WriteProgress& write, uint64_t large_bytes, bool has_parts) {
   const bool fits_an_entry = write.change_bytes <= large_bytes;
+  const bool is_first_run = write.worker_runs == (write.skipped_lane ? 1 : 0);
   switch (write.route) {
     case WriteRoute::kLane: return WriteRoute::kWorker;
     case WriteRoute::kWorker:
@@ -20,8 +21,8 @@ std::optional<WriteRoute> next_route(const WriteProgress& write, uint64_t large_
     case WriteRoute::kShadow:
       if (!write.repeatable) return std::nullopt;
       if (write.worker_runs >= kMaxWorkerRuns) return std::nullopt;
-      return write.route == WriteRoute::kFork && (write.worker_runs == 0 || write.writes_records) ? WriteRoute::kLane
-                                                                                                  : WriteRoute::kWorker;
+      return write.route == WriteRoute::kFork && (is_first_run || write.writes_records) ? WriteRoute::kLane
+                                                                                        : WriteRoute::kWorker;
     default: return std::nullopt;
   }
 }

@@ -15,7 +15,7 @@
 //
 // Every state except kWorker can end in a commit. On the lane, a write runs on the head and cannot conflict. On a
 // worker, a write runs on a fork and is validated afterwards. A write may wait for a reservation in any state
-// (reservations.h).
+// (reservations.h). A statement that might wait for the disk begins in kWorker, like an explicit transaction.
 
 #include <array>
 #include <cstdint>
@@ -51,8 +51,9 @@ static_assert(kWriteRouteNames.size() == static_cast<size_t>(WriteRoute::kPartsR
 
 struct WriteProgress {
   WriteRoute route = WriteRoute::kLane;
-  bool repeatable = true;  // false: a transaction whose statements were not kept
-  int worker_runs = 0;     // excludes the first run of an explicit transaction, which the client drove
+  bool repeatable = true;     // false: a transaction whose statements were not kept
+  int worker_runs = 0;        // excludes the first run of an explicit transaction, which the client drove
+  bool skipped_lane = false;  // the first run was on a worker only because it might wait for the disk
   // The remaining fields describe the last run on a worker.
   uint64_t change_bytes = 0;
   graph::ReplayCost replay_cost{0};

@@ -89,11 +89,13 @@ void LeadershipTransfer::hand_over_because(std::string reason) {
   });
 }
 
-// The followers may doubt the entries, or this leader may be overloading them. They may follow another leader, and if
-// this member's state is the wrong one, it heals then.
+// Followers that doubt this leader's entries may follow another leader, and if this member's state is the wrong one, it
+// heals then. Followers that are only slow would be worse leaders.
 void LeadershipTransfer::give_way(env::Duration lag) {
   const env::Duration now = clock_.monotonic();
   if (lag < kLagToGiveWay || under_way() || (gave_way_at_ && now - *gave_way_at_ < kGiveWayAgain)) return;
+  const auto may_doubt = [&](raft::MemberId id) { return id != options_.self && board_.speed(id).profile.may_doubt; };
+  if (std::ranges::none_of(driver_.configuration().voters, may_doubt)) return;
   gave_way_at_ = now;
   env::trace(env::TraceLevel::kWarning, "replica",
              "node {} gives leadership away: most members have not applied its entries for 10 s", options_.self);

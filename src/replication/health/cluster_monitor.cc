@@ -307,6 +307,7 @@ std::string ClusterMonitor::self_report() const {
   SelfReport report = self_report_;
   report.wall = clock_.wall();
   report.profile = board_.speed(options_.self).profile;
+  report.profile.may_doubt = board_.in_doubt();
   if (!options_.quarantine->empty()) report.quarantine = encode_quarantine(options_.quarantine->entries());
   if (board_.is_leaving()) {
     report.ready = false;

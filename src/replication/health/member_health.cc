@@ -56,6 +56,7 @@ std::string encode_self_report(const SelfReport& report) {
   out.varint(report.profile.archived);
   out.varint(report.profile.spare_bytes);
   out.bytes(report.fence);
+  out.u8(report.profile.may_doubt ? 1 : 0);
   return bytes;
 }
 
@@ -77,6 +78,7 @@ SelfReport decode_self_report(std::string_view bytes) {
     report.profile.archived = in.varint();
     report.profile.spare_bytes = in.varint();
     report.fence = in.bytes();
+    report.profile.may_doubt = in.u8() != 0;
   }
   if (!in.ok() || report.health > Health::kFailed) return {};
   return report;

@@ -36,7 +36,8 @@ class ExpiryJob::SliceJob final : public LaneJob {
     author = kAuthor;
     database = of;
     origin = Origin::kClient;
-    yields = true;
+    yields = bulk = true;
+    prefetch = [this](graph::GraphTransaction& head) { rehearse(head); };
     on_first_wait = [&owner, role = role_, of] {
       role.post([&owner, of] {
         owner.running_.erase(of);
@@ -63,6 +64,14 @@ class ExpiryJob::SliceJob final : public LaneJob {
   }
 
  private:
+  void rehearse(graph::GraphTransaction& head) const {
+    const std::optional<env::Duration> now = owner_.board_.cluster_time();
+    graph::ExpirySlice slice = slice_;
+    const auto go_on = [&] { return head.replay_cost() < kLaneCost; };
+    if (now && graph::delete_expired(head, rules_, *now / std::chrono::milliseconds(1), go_on, &slice).ok())
+      head.view().write_pending();
+  }
+
   ExpiryJob& owner_;
   const env::RoleHandle role_;
   const std::vector<graph::ExpiryRule> rules_;

@@ -16,17 +16,26 @@ prometheus::Gauge& gauge(prometheus::Registry& registry, const char* name, const
   return prometheus::BuildGauge().Name(name).Help(help).Register(registry).Add({});
 }
 
+prometheus::Counter& counter(prometheus::Registry& registry, const char* name, const char* help,
+                             const prometheus::Labels& labels = {}) {
+  return prometheus::BuildCounter().Name(name).Help(help).Register(registry).Add(labels);
+}
+
+MemberMetrics::DiskWaits disk_waits(prometheus::Registry& registry, const char* thread) {
+  return {counter(registry, "graft_page_faults_total", "Pages that a thread needed and that were not in memory.",
+                  {{"thread", thread}}),
+          counter(registry, "graft_disk_wait_seconds_total", "How long threads waited for pages from the disk.",
+                  {{"thread", thread}})};
+}
+
 }  // namespace
 
 MemberMetrics::MemberMetrics()
     : log_sync(histogram(registry, "graft_log_sync_seconds",
                          "How long the disk took to make entries of the Raft log durable.", kSyncBounds)),
       checkpoint(histogram(registry, "graft_checkpoint_seconds", "How long checkpoints took.", kCheckpointBounds)),
-      elections(prometheus::BuildCounter()
-                    .Name("graft_raft_elections_total")
-                    .Help("Elections that this member has seen a leader come from.")
-                    .Register(registry)
-                    .Add({})),
+      elections(
+          counter(registry, "graft_raft_elections_total", "Elections that this member has seen a leader come from.")),
       pages_in_memory(gauge(registry, "graft_pages_memory_bytes", "Pages of the graph held in memory.")),
       pages_of_old_versions(gauge(registry, "graft_pages_retained_bytes",
                                   "Of the pages in memory: those kept only for readers of older versions.")),
@@ -38,6 +47,14 @@ MemberMetrics::MemberMetrics()
       snapshot_size(gauge(registry, "graft_snapshot_size_bytes",
                           "The size of the snapshot that this member is receiving; 0: none.")),
       snapshot_received(
-          gauge(registry, "graft_snapshot_received_bytes", "How much of that snapshot has been received.")) {}
+          gauge(registry, "graft_snapshot_received_bytes", "How much of that snapshot has been received.")),
+      lane_waits(disk_waits(registry, "lane")),
+      apply_waits(disk_waits(registry, "apply")),
+      raft_waits(disk_waits(registry, "raft")),
+      other_waits(disk_waits(registry, "other")),
+      checkpoint_bytes(
+          counter(registry, "graft_checkpoint_written_bytes_total", "Bytes that checkpoints wrote to the page file.")),
+      back_pressure(gauge(registry, "graft_back_pressure",
+                          "1: large writes wait. 2: small writes are limited too. 3: all writes wait.")) {}
 
 }  // namespace graft::replication

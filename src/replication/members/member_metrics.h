@@ -31,6 +31,14 @@ class MemberMetrics {
   // Progress of the snapshot being received; both are 0 when there is none.
   prometheus::Gauge& snapshot_size;
   prometheus::Gauge& snapshot_received;
+
+  struct DiskWaits {  // for pages that were not in memory
+    prometheus::Counter& page_faults;
+    prometheus::Counter& seconds;
+  };
+  const DiskWaits lane_waits, apply_waits, raft_waits, other_waits;
+  prometheus::Counter& checkpoint_bytes;
+  prometheus::Gauge& back_pressure;
 };
 
 }  // namespace graft::replication

@@ -26,6 +26,7 @@ struct MemberProfile {
   std::string leftovers = {};                // after an erasure: the names of its folders with former files
   uint64_t archived = kNoArchive;     // its log archive has the entries up to this index; meaningful on the leader
   uint64_t spare_bytes = UINT64_MAX;  // how much more it can store before it refuses writes
+  bool may_doubt = true;  // false: the member agrees with the leader's state and entries, so any lag is only slowness
 
   env::Duration recent_fsync() const { return fsync_is_recent ? fsync.value_or(env::Duration(0)) : env::Duration(0); }
 };

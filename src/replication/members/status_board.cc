@@ -200,6 +200,11 @@ bool StatusBoard::halted() const {
   return halted_;
 }
 
+bool StatusBoard::in_doubt() const {
+  MutexLock lock(mutex_);
+  return in_doubt_;
+}
+
 bool StatusBoard::doubtful() const {
   MutexLock lock(mutex_);
   return differs_;

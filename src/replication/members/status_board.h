@@ -115,6 +115,7 @@ class StatusBoard {
   bool is_removed(raft::MemberId id) const;
   bool halted() const;
   bool doubtful() const;  // the state differs from the leader's
+  bool in_doubt() const;  // likewise, or an entry cannot be applied
   // Returns kUnavailable, with the reason, when not serving.
   Status check_serving() const;
   Error starting_error() const;  // before anything runs

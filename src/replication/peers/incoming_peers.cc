@@ -173,6 +173,18 @@ void IncomingPeers::greet(const std::shared_ptr<FrameConnection>& connection, co
   welcome(*hello, connection);
 }
 
+// The distance to a new member is not known yet when its snapshot begins.
+static void compress_while_far(const std::weak_ptr<PeerShared>& weak_shared, raft::MemberId id,
+                               const std::weak_ptr<FrameConnection>& weak_connection) {
+  const std::shared_ptr<PeerShared> shared = weak_shared.lock();
+  const std::shared_ptr<FrameConnection> connection = weak_connection.lock();
+  if (shared == nullptr || connection == nullptr) return;
+  connection->set_compression(shared->is_far(id));
+  if (shared->is_far(id))
+    shared->raft_role.post_after(std::chrono::seconds(1),
+                                 [=] { compress_while_far(weak_shared, id, weak_connection); });
+}
+
 void IncomingPeers::welcome(const Hello& hello, const std::shared_ptr<FrameConnection>& connection) {
   const PeerOptions& o = shared_->options;
   switch (hello.purpose) {
@@ -182,7 +194,7 @@ void IncomingPeers::welcome(const Hello& hello, const std::shared_ptr<FrameConne
     case Purpose::kSnapshot:
       forget(connection.get());
       connection->set_handler(nullptr, nullptr);
-      connection->set_compression(hello.decompresses && shared_->is_far(hello.from.id));
+      if (hello.decompresses) compress_while_far(shared_, hello.from.id, connection);
       shared_->handler->on_snapshot_connection(hello, connection);
       break;
     case Purpose::kClient: serve_client(hello, connection); break;

@@ -34,7 +34,8 @@ enum class CallKind : uint8_t {
   kHistory = 7,
   kOutcome = 12,
   kQuarantine = 13,
-  kFence = 14  // comes instead of a Hello: see ask_for_fence
+  kFence = 14,  // comes instead of a Hello: see ask_for_fence
+  kPrefetch = 15,
 };
 using Respond =
     std::function<void(std::string answer)>;  // any role, at most once; without an answer the connection closes

@@ -30,8 +30,8 @@ void Checkpointer::check() {
   if (checkpoint_ || has_stopped()) return;
   Chain::Standing now = chain_.standing();
   if (store_ != now.store) store_ = nullptr;  // the files of a replaced store stay for as long as it is referenced
-  // Frees the pages of dropped tables, a slice at a time.
-  now.store->collect_garbage(room_.tight() ? kTightFactor * kCollectPages : kCollectPages);
+  // Frees the pages of dropped tables, a slice at a time. Commits do not help with that while the store is cold.
+  now.store->collect_garbage(room_.tight() || now.store->is_cold() ? kTightFactor * kCollectPages : kCollectPages);
   if (due(now)) begin(std::move(now));
 }
 
@@ -53,11 +53,18 @@ bool Checkpointer::due(const Chain::Standing& now) {
          now.store->stats().dirty_bytes >= options_.dirty_bytes / factor || time - last_at_ >= options_.interval;
 }
 
+// DiskRoom counts the gaps in the page file as usable, so runs need space beyond its estimate.
+storage::Placement Checkpointer::placement() const {
+  const uint64_t dirty = store_->stats().dirty_bytes;
+  const bool has_room = !room_.tight() && !room_.shortage() && !room_.lacks(2 * dirty);
+  return dirty >= options_.in_runs_bytes && has_room ? storage::Placement::kRuns : storage::Placement::kGaps;
+}
+
 void Checkpointer::begin(Chain::Standing now) {
   const AppliedPoint& point = now.applied;
   store_ = std::move(now.store);
   storage::CheckpointMeta meta{point.index, point.term, encode_checkpoint_extra(point.mark)};
-  auto checkpoint = store_->begin_checkpoint(point.version, std::move(meta));
+  auto checkpoint = store_->begin_checkpoint(point.version, std::move(meta), placement());
   last_at_ = clock_.monotonic();
   log_bytes_at_last_ = log_.bytes();
   moved_ = false;
@@ -83,7 +90,9 @@ void Checkpointer::step() {
     return;
   }
   env::Duration begun = clock_.monotonic();
+  const uint64_t written_before = checkpoint_->bytes_written();
   Result<bool> done = checkpoint_->step(kStepBytes);
+  options_.metrics->checkpoint_bytes.Increment(static_cast<double>(checkpoint_->bytes_written() - written_before));
   if (env::lacks_room(done.ok() ? Status() : Status(done.error()))) {
     env::trace(env::TraceLevel::kWarning, "checkpoint", "given up, and tried again soon: {}", done.error().message);
     checkpoint_.reset();

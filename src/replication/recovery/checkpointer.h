@@ -24,6 +24,7 @@ struct CheckpointOptions {
   env::Duration interval{0};
   std::shared_ptr<MemberMetrics> metrics;
   std::shared_ptr<const MemoryBudget> memory;  // may be null
+  uint64_t in_runs_bytes = UINT64_MAX;         // see ReplicaOptions
 };
 
 class Checkpointer {
@@ -65,6 +66,7 @@ class Checkpointer {
   bool hurries() const { return options_.memory != nullptr && options_.memory->pages_must_go(); }
   void check();
   void begin(Chain::Standing now);
+  storage::Placement placement() const;
   void step();
   void finish();
   bool due(const Chain::Standing& now);

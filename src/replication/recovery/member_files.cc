@@ -215,7 +215,8 @@ Status MemberFiles::open_store() {
 Status MemberFiles::open_seed() {
   GRAFT_TRY_ASSIGN(const std::optional<SeedNote> note, read_seed_note(fs_, options_.directory));
   seed_ = note.value_or(SeedNote{});
-  if (seed_.id == seed_id(store_->applied())) return {};
+  // found() makes a checkpoint on the raft role, which must not read the page maps of a large graph.
+  if (seed_.id == seed_id(store_->applied())) return store_->prepare_checkpoints();
   return Error{
       ErrorCode::kInvalidArgument,
       fmt::format(

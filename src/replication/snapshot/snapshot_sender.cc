@@ -220,7 +220,7 @@ void SnapshotSenderImpl::send_chunk(raft::MemberId to, uint64_t id, uint64_t cha
   offer.sent += chunk->bytes.size();
   offer.channel->send(FrameType::kSnapshotChunk, encode_snapshot_chunk(*chunk));
   auto pause = std::chrono::nanoseconds(chunk->bytes.size() * 1'000'000'000 / std::max<uint64_t>(bytes_per_second_, 1));
-  offer.next_send = std::max(offer.next_send, clock_.monotonic()) + pause;
+  offer.next_send = std::max(offer.next_send + pause, clock_.monotonic());
   pump(offer);
 }
 

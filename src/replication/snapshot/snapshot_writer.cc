@@ -25,7 +25,9 @@ Status SnapshotWriter::write(std::string_view chunk) {
   GRAFT_TRY(storage::Store::apply_snapshot_chunk(*fork_, chunk));
   if (fork_->bytes_made() < kFlushBytes) return {};
   seal();
-  GRAFT_TRY(storage::spill_pages(*store_));  // log index 0 marks it as incomplete until the end
+  GRAFT_TRY(storage::write_checkpoint(*store_, {}));  // log index 0 marks it as incomplete until the end
+  GRAFT_TRY(store_->verify_written());                // now, since the whole store may not fit into memory
+  storage::release_all_clean_pages(*store_);
   fork_ = store_->fork(store_->head());
   return {};
 }
@@ -45,7 +47,7 @@ Result<std::shared_ptr<storage::Store>> SnapshotWriter::finish() {
   if (meta.applied_index == 0) return Error{ErrorCode::kInvalidArgument, "the snapshot lacks its first frame"};
   seal();
   GRAFT_TRY(storage::write_checkpoint(*store_, std::move(meta)));
-  GRAFT_TRY(store_->verify());
+  GRAFT_TRY(store_->verify_written());
   return std::exchange(store_, nullptr);
 }
 

@@ -25,7 +25,7 @@ class SnapshotWriter {
 
  private:
   // This much is kept in memory before it is written to disk.
-  static constexpr uint64_t kFlushBytes = 64 << 20;
+  static constexpr uint64_t kFlushBytes = 16 << 20;  // small, since the sender soon has to wait for a flush
 
   void seal();
 

@@ -119,7 +119,7 @@ Value plan_value(const cypher::PlanDescription& plan, bool profiled) {
   put(&map, "operatorType", text(plan.operator_name));
   if (profiled) {
     constexpr std::pair<const char*, const char*> kMeasured[] = {
-        {"Rows", "rows"}, {"DbHits", "dbHits"}, {"Time", "time"}};
+        {"Rows", "rows"}, {"DbHits", "dbHits"}, {"Time", "time"}, {"PageCacheMisses", "pageCacheMisses"}};
     for (const auto& [argument, key] : kMeasured) {
       for (const auto& [name, value] : plan.arguments) {
         if (name == argument) put(&map, key, value);

@@ -124,11 +124,13 @@ void add_certificates(const env::TlsValidity& validity, Families* out) {
   }
 }
 
-// Under the names that all of Prometheus' client libraries use.
+// The first two have the names that all of Prometheus' client libraries use.
 void add_process(Families* out) {
   const env::ProcessUse use = env::process_use();
   gauge(out, "process_resident_memory_bytes", "Resident memory size in bytes.", use.resident_bytes);
   counter(out, "process_cpu_seconds_total", "Total user and system CPU time spent in seconds.", use.cpu_seconds);
+  counter(out, "graft_major_faults_total", "Page faults for which the system had to start a read.", use.major_faults);
+  counter(out, "graft_disk_read_bytes_total", "Bytes that this process read from disks.", use.read_bytes);
 }
 
 }  // namespace

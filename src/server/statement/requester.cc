@@ -18,8 +18,8 @@ replication::Requester requester_of(const StatementSetting& setting, const State
     if (limit.time == env::Duration(0) || clock.monotonic() - entry->origin().monotonic < limit.time)
       return std::nullopt;
     return Error{limit.code,
-                 "The transaction reached its timeout while it waited for another one, and was rolled back. SHOW "
-                 "TRANSACTIONS tells which transactions block others."};
+                 "The transaction reached its timeout while it waited for another one or for the disks, and was rolled "
+                 "back. SHOW TRANSACTIONS tells which transactions block others."};
   };
   return {first.transaction_number, checksum64({reinterpret_cast<const char*>(parts.data()), sizeof(parts)}),
           std::move(interruption)};

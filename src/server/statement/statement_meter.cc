@@ -88,17 +88,26 @@ void StatementMeter::end(std::shared_ptr<StatementRun> run, std::optional<ErrorC
   if (result_ != -1 && run->prepared->type() != cypher::QueryType::kRead) last_write_ = std::move(run);
 }
 
+static std::string disk_use_text(const env::DiskUse& use) {
+  std::string text;
+  if (use.page_faults > 0)
+    text =
+        fmt::format(", {} page faults, {} ms of disk waits", use.page_faults, use.wait / std::chrono::milliseconds(1));
+  if (use.written_bytes > 0) text += fmt::format(", {} KiB written", (use.written_bytes + 1023) / 1024);
+  return text;
+}
+
 void StatementMeter::log_if_slow(std::string_view what, const StatementRun& run, env::Duration time,
                                  std::optional<ErrorCode> error, const RunningTransaction& transaction) const {
   constexpr size_t kMetadataBytes = 500;
   if (services_.limits.slow_time == env::Duration(0) || time < services_.limits.slow_time) return;
   const TransactionOrigin& origin = transaction.origin();
-  const std::string line =
-      fmt::format("{} of {} ms, {} rows, {} KiB, {}; database {}, user {} from {}, metadata {}: {}", what,
-                  time / std::chrono::milliseconds(1), run.rows, run.report.memory_bytes() >> 10,
-                  error ? neo4j_status(*error) : "ok", transaction.database(), origin.user, origin.client_address,
-                  abbreviated(graph::to_text(graph::Value::map(transaction.metadata())), kMetadataBytes),
-                  run.prepared->shape().text);
+  const std::string line = fmt::format(
+      "{} of {} ms, {} rows, {} KiB{}, {}; database {}, user {} from {}, metadata {}: {}", what,
+      time / std::chrono::milliseconds(1), run.rows, run.report.memory_bytes() >> 10,
+      disk_use_text(run.report.disk_use()), error ? neo4j_status(*error) : "ok", transaction.database(), origin.user,
+      origin.client_address, abbreviated(graph::to_text(graph::Value::map(transaction.metadata())), kMetadataBytes),
+      run.prepared->shape().text);
   env::trace(env::TraceLevel::kInfo, "slow", "{}", escape_controls(line));
 }
 

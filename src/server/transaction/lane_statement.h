@@ -21,6 +21,7 @@ class LaneStatement final : public replication::ClientWrite {
   Result<Outcome> run(graph::GraphTransaction& transaction, Budget budget) override;
   bool cancelled() const override { return statement_->canceller->cancelled(); }
   bool is_short() const override { return statement_->memory == nullptr; }
+  bool is_administrative() const override { return prepared_->effects().changes_records(); }
   replication::Author author() const override { return author_of(*setting_, *statement_); }
   graph::DatabaseNo database() const override { return setting_->database->number(); }
   replication::Requester requester() const override { return requester_of(*setting_, *statement_); }
