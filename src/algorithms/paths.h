@@ -30,9 +30,9 @@ class PathTree {
   bool search_toward(Node source, Node target, const std::function<double(Node)>& remaining);
 
   const std::vector<Node>& settled() const { return settled_; }  // in order of distance
-  // The next two methods require a node from settled().
+  // For a node that is not in settled(), an upper bound that is at least the distance of the last settled node.
   double distance(Node v) const { return distance_[v]; }
-  Path path_to(Node v) const;
+  Path path_to(Node v) const;  // requires a node from settled()
 
  private:
   struct Recorder;

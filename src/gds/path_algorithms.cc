@@ -7,13 +7,14 @@
 #include "algorithms/walks.h"
 #include "gds/algorithm.h"
 #include "gds/path_rows.h"
+#include "gds/shared_path_trees.h"
 
 namespace graft::cypher::gds {
 namespace {
 
 using algorithms::PathTree;
 
-constexpr uint64_t kTreeBytes = 40;
+constexpr uint64_t kTreeBytes = SharedPathTrees::kBytesPerNode;
 
 Outcome paths_in_tree(const Input& in, std::shared_ptr<const PathTree> tree, Node source, std::vector<Node> targets) {
   return {[&selection = in.selection, routes = in.wants_routes, tree = std::move(tree), source,
@@ -36,13 +37,10 @@ Computation configure_dijkstra(Config& config) {
   const auto run = [from, ids](const Input& in) {
     const Node source = in.selection.node(from, "sourceNode");
     const std::vector<Node> targets = in.selection.node_set(ids, "targetNode");
-    const auto tree = std::make_shared<PathTree>(in.outgoing());
-    std::vector<Node> reached;
-    tree->search(source, [&](Node v) {
-      if (std::ranges::binary_search(targets, v)) reached.push_back(v);
-      return reached.size() == targets.size();
-    });
-    return paths_in_tree(in, tree, source, std::move(reached));
+    const std::shared_ptr<SharedPathTrees> trees = SharedPathTrees::of(in);
+    SharedPathTrees::Found found = trees->search(source, targets);
+    RowSource rows = paths_in_tree(in, std::move(found.tree), source, std::move(found.targets)).rows;
+    return Outcome{[trees, rows = std::move(rows)](Row* row) { return rows(row); }};
   };
   return {run, kTreeBytes};
 }

@@ -20,11 +20,15 @@ class Selection {
     Names labels{std::string(kEverything)}, types{std::string(kEverything)};
     std::string weight;  // empty: none
     Weights weights = Weights::kNotNegative;
+    bool operator==(const Choice&) const = default;
   };
   // `source` is given if the projection was made for this call alone. Node properties are then read from that view.
   Selection(QueryContext& query, SharedProjection projection, Choice choice,
             std::optional<graph::GraphView> source = {});
 
+  QueryContext& query() const { return query_; }
+  bool is_for_one_call() const { return source_.has_value(); }
+  bool is_same(const Selection& other) const { return projection_ == other.projection_ && choice_ == other.choice_; }
   const Projection& projection() const { return *projection_; }
   Node nodes() const { return static_cast<Node>(ids().size()); }
   uint64_t relationships() const;  // an upper bound
