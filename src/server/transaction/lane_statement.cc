@@ -32,8 +32,9 @@ class ClockWithoutWrites final : public env::Clock {
 };
 
 // The outcome of a run that has failed. budget: its time limit on the lane; 0: none.
+// A run that lacks memory gets another chance as well, because only a worker can spill its changes to disk.
 Result<replication::ClientWrite::Outcome> over_budget_or(Error error, env::Duration budget) {
-  if (budget != env::Duration(0) && error.code == ErrorCode::kTimeout)
+  if (budget != env::Duration(0) && (error.code == ErrorCode::kTimeout || error.code == ErrorCode::kQueryMemory))
     return replication::ClientWrite::Outcome::kOverBudget;
   return error;
 }
