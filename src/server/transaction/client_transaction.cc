@@ -8,6 +8,9 @@
 namespace graft::server {
 namespace {
 
+// After this many, a transaction that wants to write begins as a reader, and its first write gets a retryable error.
+constexpr int kMaxElectionsAwaited = 3;
+
 constexpr size_t kMaxOpenResults = 10'000;
 // Time limit for a non-leader to begin a transaction that may write. Its disk may hang, and the client should soon try
 // another member.
@@ -67,6 +70,14 @@ void ClientTransaction::begin_read(bool linearizable, Begun done) {
     request.timeout = std::min(request.timeout, kFollowerTime + services_.replica.latency().failover());
   auto then = [self = shared_from_this(), done = std::move(done)](Result<replication::ReadVersion> version) {
     if (!version.ok()) return done(version.error());
+    // An election may have begun while the read waited, and the session has no leader to pass the writes on to.
+    const raft::MemberId leader = self->services_.replica.leader_hint();
+    const bool leads_elsewhere = leader != 0 && leader != self->services_.replica.self();
+    if (self->extra_.mode == AccessMode::kWrite && !leads_elsewhere &&
+        self->elections_awaited_ < kMaxElectionsAwaited) {
+      self->elections_awaited_++;
+      return self->begin(done);
+    }
     auto graph = std::make_shared<Graph>();
     graph->reader = std::make_shared<graph::GraphView>(version->version);
     self->begun(std::move(graph), version->position, done);

@@ -115,6 +115,7 @@ class ClientTransaction : public std::enable_shared_from_this<ClientTransaction>
   bool awaits_renewal_ = false;
   std::optional<Error> over_;
   TransactionEntries entries_;
+  int elections_awaited_ = 0;
   std::optional<Error> leaderless_;  // no leader was known: only queries about this server are served
 };
 
