@@ -242,8 +242,23 @@ TEST_F(SessionTest, AForeignBookmarkIsRefused) {
   EXPECT_EQ(answers_[0].code(), "Neo.ClientError.Transaction.InvalidBookmark");
 }
 
-TEST_F(SessionTest, OnAFollowerATransactionReadsAndItsWritesNameTheLeader) {
+TEST_F(SessionTest, ABeginThatMeetsAnElectionWaitsForTheNewLeader) {
   log_in();
+  say(begin());
+  settle();
+  replica_->leader = 0;
+  replica_->reads.at(0).second(replica_->applied());
+  settle();
+  EXPECT_EQ(heard(), "");
+  EXPECT_EQ(replica_->leader_waiters.size(), 1u);
+}
+
+TEST_F(SessionTest, OnAFollowerATransactionReadsAndItsWritesNameTheLeader) {
+  replica_->self_id = 2;
+  session_->on_data(handshake());
+  say(hello({{"user_agent", Value::string("test")}, {"routing", Value::map({})}}), logon());
+  settle();
+  connection_->sent.clear();
   say(begin());
   settle();
   ASSERT_EQ(replica_->reads.size(), 1u);
