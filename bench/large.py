@@ -153,7 +153,7 @@ class Laboratory:
         if name.startswith("cold"):
             for member in self.members.values():
                 member.evict()
-            time.sleep(10)  # for the members to notice
+            time.sleep(10)  # so that the members detect the empty page cache before the step begins
         waits = {"other": 0.0, "default": 0.0}
 
         def write_in(database: str) -> None:
