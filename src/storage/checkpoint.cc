@@ -39,6 +39,7 @@ VersionCheckpoint::VersionCheckpoint(PageFile& file, PageHeap& heap, VersionSet&
 
 VersionCheckpoint::~VersionCheckpoint() {
   for (const Pending& p : pending_) file_.give_back_unwritten(p.slot, p.length);
+  file_.set_unpublished_bytes(0);
   busy_.store(false, std::memory_order_release);
 }
 
@@ -108,6 +109,9 @@ void VersionCheckpoint::collect_batch(uint64_t step_bytes) {
   if (placement_ == Placement::kRuns && !file_.begin_runs()) placement_ = Placement::kGaps;
   walk(placement_ == Placement::kRuns ? kStepsPerBatchOfRuns * step_bytes : step_bytes);
   std::ranges::sort(pending_, {}, [](const Pending& p) { return slot_address(p.slot); });
+  uint64_t allocated = 0;
+  for (const Pending& p : pending_) allocated += ExtentAllocator::extent_bytes(sizeof(ExtentHeader) + p.length);
+  file_.set_unpublished_bytes(allocated);
 }
 
 void VersionCheckpoint::walk(uint64_t max_bytes) {
@@ -181,6 +185,7 @@ void VersionCheckpoint::publish_batch() {
   for (const Pending& p : pending_) publish(p);
   pending_.clear();
   pending_bytes_ = written_ = 0;
+  file_.set_unpublished_bytes(0);
 }
 
 void VersionCheckpoint::publish(const Pending& p) {

@@ -40,7 +40,7 @@ Status PageFile::check_extents(const std::set<uint64_t>& seen, std::set<uint64_t
     held.insert(slot);
   }
   held.erase(0);
-  uint64_t bytes = kSegmentBytes, last = 0;
+  uint64_t bytes = kSegmentBytes + unpublished_bytes_, last = 0;
   std::vector<uint64_t> slots(held.begin(), held.end());
   std::ranges::sort(slots, {}, slot_address);
   for (const uint64_t slot : slots) {

@@ -102,6 +102,9 @@ class PageFile final : public FileMap, public ExtentSink {
   uint64_t spare_bytes() const;
   // For extent_check.h. seen: the extents that versions reach. held: those that are still to be retired.
   Status check_extents(const std::set<uint64_t>& seen, std::set<uint64_t> held) const;
+  // For check_extents(): the space of a checkpoint's batch, which stays unreachable for several steps of the
+  // checkpoint.
+  void set_unpublished_bytes(uint64_t bytes) { unpublished_bytes_ = bytes; }
 
   // Fills in the header that stands before the bytes in `extent`.
   static void seal(char* extent, uint64_t data_offset, ExtentHeader header, std::string_view bytes);
@@ -190,6 +193,7 @@ class PageFile final : public FileMap, public ExtentSink {
   std::atomic<uint64_t> crowded_until_ = 0;          // before this round, the system is expected to evict pages
 
   // Checkpoint thread.
+  uint64_t unpublished_bytes_ = 0;
   bool rebuilt_ = false;
   bool rebuilding_ = false;
   TableList rebuild_tables_;     // still to mark

@@ -94,7 +94,9 @@ TEST_F(CheckpointRuns, ACheckpointThatIsAbandonedWithinABatchLeaksNothing) {
     {
       const auto abandoned = store->begin_checkpoint(store->applied(), {}, Placement::kRuns).value();
       for (int step = 0; step < steps; ++step) ASSERT_FALSE(abandoned->step(20'000).value());
+      ASSERT_TRUE(check_extents(store->applied()).ok());
     }
+    ASSERT_TRUE(check_extents(store->applied()).ok());
     ASSERT_TRUE(write(Placement::kRuns).ok());
     release_all(*store, 1000);
     ASSERT_EQ(read_roots(store->applied()), expected);
