@@ -120,7 +120,7 @@ class RunningJob:
         elif verdict == "passed" and tally.skipped and not tally.passed:
             verdict = "skipped"
         output = PASSED_TEST.sub("", output)
-        failures = failures_in(output) if status else []
+        failures = failures_in(output) if status and verdict != "interrupted" else []
         outcome = Outcome(verdict, time.monotonic() - self.started, cpu_seconds, tally, failures)
         print(f"== {self.job.name}: {verdict}, {outcome.seconds:.0f} s", flush=True)
         if output.strip() and verdict != "interrupted" and not (self.job.quiet and outcome.ok):
