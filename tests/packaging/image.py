@@ -6,7 +6,7 @@ from containers import Container, run
 from harness import ROOT
 
 ONLINE = {name: name for name in ("/etc/resolv.conf", "/etc/hosts")}  # mounts that let apt find its mirror
-PROGRAMS = ["lgraph_cli", *(main.name.removesuffix("_main.cc") for main in (ROOT / "src").rglob("lgraph_*_main.cc"))]
+PROGRAMS = ["lgraph_server", "lgraph_cli", "lgraph_backup", "lgraph_import", "lgraph_export"]
 
 
 def instructions(stage):
