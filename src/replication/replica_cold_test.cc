@@ -186,6 +186,27 @@ TEST_F(ColdClusterTest, ACostlyCommitWaitsUntilAMajorityHasItsPagesWhileSmallWri
   write_everywhere(repeated(1000, rename));
 }
 
+TEST_F(ColdClusterTest, AWriteThatWaitsForFollowersEndsBeforeTheStoreCloses) {
+  start();
+  load();
+  pass(std::chrono::seconds(4));
+  SimulatedEnvironment::current().empty_page_caches();
+  pass(std::chrono::seconds(1));
+  write_everywhere(repeated(1, connect));
+  for (TestNode* follower : followers) follower->hang_workers(released);
+  TestNode& ending = leader();
+  Awaited<Result<CommitOutcome>> outcome;
+  // The callback pins a version, as a client's statement does.
+  ending.replica().autocommit(repeated(1000, connect),
+                              [pin = ending.replica().applied().version,
+                               done = outcome.callback()](Result<CommitOutcome> result) { done(std::move(result)); });
+  pass(std::chrono::seconds(1));
+  ending.kill();
+  const Result<CommitOutcome> ended = outcome.get();
+  ASSERT_FALSE(ended.ok());
+  EXPECT_TRUE(is_retryable(ended.error().code)) << ended.error().message;
+}
+
 TEST_F(ColdClusterTest, LaggingFollowersDelayBulkWritesFirstAndCauseNoElection) {
   start();
   TestNode& first = leader();

@@ -33,7 +33,11 @@ ReplicaCore::ReplicaCore(const ReplicaOptions& options, const Roles& roles, env:
   board_.set_placement(options.zone, options.leader_priority);
 }
 
-ReplicaCore::~ReplicaCore() = default;
+// A pending call to another member can own a client's write and its pinned versions. The pins have to end while
+// running_ still keeps the store open.
+ReplicaCore::~ReplicaCore() {
+  if (peers_ != nullptr) peers_->stop();
+}
 
 // ---- start
 
