@@ -4,6 +4,7 @@
 
 #include <absl/strings/ascii.h>
 
+#include "cypher/parser/lexer.h"
 #include "cypher/runtime/nested_statement.h"
 #include "cypher/runtime/query_context.h"
 #include "graph/access/access_rights.h"
@@ -117,14 +118,26 @@ std::unique_ptr<FunctionInfo> stored_function_info(const graph::StoredStatementP
   return info;
 }
 
+// The statement's tokens in lower case, without backticks, escapes in names, white space or comments. All spellings of
+// a qualified name are the same in this form.
+std::string joined_tokens(std::string_view text) {
+  std::string joined;
+  for (const LexToken& token : tokenize(text))
+    joined += token.kind == TokenKind::kEscaped ? std::string_view(token.value) : token.raw;
+  absl::AsciiStrToLower(&joined);
+  return joined;
+}
+
 }  // namespace
 
 bool may_call_stored_routine(const ProcedureRegistry& registry, std::string_view text) {
   const std::string lower = absl::AsciiStrToLower(std::string(text));
   return std::ranges::any_of(registry.libraries(), [&](const Library& library) {
     const std::string name(library.stored_namespace);
-    return !name.empty() &&
-           (lower.find(name + ".") != std::string::npos || lower.find(name + "`") != std::string::npos);
+    if (name.empty()) return false;
+    // Only a Unicode escape can hide the namespace, so most statements need no second pass of the lexer.
+    if (lower.find(name) == std::string::npos && lower.find("\\u") == std::string::npos) return false;
+    return joined_tokens(text).find(name + ".") != std::string::npos;
   });
 }
 
@@ -137,11 +150,10 @@ std::shared_ptr<const ProcedureRegistry> with_stored_routines(const ProcedureReg
     ProcedureRegistry registry;
   };
   const auto extended = std::make_shared<Extended>(base);
-  const std::string lower = absl::AsciiStrToLower(std::string(text));
+  const std::string tokens = joined_tokens(text);
   for (const graph::StoredStatementPtr& statement : catalog.stored_statements()) {
     WorkMeter::steps(1 + text.size() / 64);
-    const std::string last_part = absl::AsciiStrToLower(statement->name.substr(statement->name.rfind('.') + 1));
-    if (!text.empty() && lower.find(last_part) == std::string::npos) continue;
+    if (!text.empty() && tokens.find(absl::AsciiStrToLower(statement->name)) == std::string::npos) continue;
     if (statement->kind == StoredStatement::Kind::kProcedure) extended->registry.add(stored_procedure_info(statement));
     if (statement->kind == StoredStatement::Kind::kFunction)
       extended->functions.insert(stored_function_info(statement));
