@@ -275,6 +275,22 @@ class Server:
     def raft_status(self, **keys):
         return json.loads(self.query("CALL db.bolt.getRaftStatus()", **keys)[0]["status"])
 
+    def is_confirmed_leader(self, **keys):
+        """Whether the server leads and has applied every acknowledged write.
+
+        The status alone proves neither: a deposed leader may not have heard of its successor yet, and a new leader may
+        still be applying its predecessor's entries. A linearizable read within the same term proves both.
+        """
+
+        def led_term():
+            status = self.raft_status(**keys)
+            return status["term"] if status["raftState"] == "StateLeader" else None
+
+        if (term := led_term()) is None:
+            return False
+        self.query("RETURN 1", access=neo4j.WRITE_ACCESS, **keys)
+        return led_term() == term
+
     def wait_listening(self):
         """Waits for the Bolt port. A connection proves nothing, since a starting server opens its ports for a trial."""
         wait_for(lambda: "[bolt] listening" in self.console()[self.console_before_start :], "the Bolt port is open")
@@ -351,7 +367,7 @@ class Cluster:
         return [s for s in self.servers.values() if s.running()]
 
     def leader(self, seconds=20, interval=0.02):
-        """The server that a majority names as leader."""
+        """The leader, once a majority has confirmed it. Reads on that server see all writes acknowledged so far."""
         # A frozen member's kernel still accepts connections, and the driver would wait a minute for the handshake.
         impatient = {"connection_acquisition_timeout": 3.0}
 
@@ -361,11 +377,9 @@ class Cluster:
                     rows = server.raft_nodes(**impatient)
                 except (neo4j.exceptions.DriverError, neo4j.exceptions.Neo4jError, OSError):
                     continue
-                for row in rows:
-                    if row["is_leader"] and self.servers[row["node_id"]].running():
-                        status = self.servers[row["node_id"]].raft_status(**impatient)
-                        if status["raftState"].lower().endswith("leader"):
-                            return self.servers[row["node_id"]]
+                for named in (self.servers[row["node_id"]] for row in rows if row["is_leader"]):
+                    if named.running() and named.is_confirmed_leader(**impatient):
+                        return named
             return None
 
         return wait_for(find, "a leader", seconds, interval)
@@ -379,7 +393,7 @@ class Cluster:
         finally:
             leader.signal(signal.SIGCONT)
         wait_for(lambda: leader.raft_status()["lead"] not in (0, leader.node_id), "the former leader follows")
-        return self.leader().wait_serving()
+        return self.leader()
 
     def followers(self):
         leader = self.leader()
@@ -402,10 +416,9 @@ class Cluster:
                         f"node {server.node_id} ended with {server.process.returncode}:\n{server.console()[-2000:]}"
                     )
             try:
-                leader = self.leader(1, interval=0.2)  # the first election takes a whole timeout
+                return self.leader(1, interval=0.2)  # the first election takes a whole timeout
             except AssertionError:  # no leader yet
                 return False
-            return leader.write("RETURN 1 AS one") == [{"one": 1}]
 
         wait_for(serving, "the cluster serves", seconds)
         return self
