@@ -1,6 +1,7 @@
 #include "graph/read/pair_unique.h"
 
 #include <algorithm>
+#include <array>
 
 #include "base/work_meter.h"
 
@@ -32,12 +33,16 @@ RelationshipId find_in_pair(const GraphView& view, const IndexDefinition& index,
   const std::unique_ptr<NodeCursor> entries = view.index_seek(index.id, {&value, 1});
   const uint64_t most =
       std::min(view.degree(start, Direction::kOutgoing, type), view.degree(end, Direction::kIncoming, type));
-  for (uint64_t read = 0; read <= most; ++read) {
-    WorkMeter::steps(1);
-    RelationshipId id = kNoId;
-    if (entries->next({&id, 1}) == 0) return kNoId;
-    const RelationshipRecord record = view.relationship(id);
-    if (id != except && record.start == start && record.end == end) return id;
+  std::array<RelationshipId, 256> batch;  // each call of next() descends the index's tree again
+  for (uint64_t left = most + 1; left > 0;) {
+    const size_t count = entries->next(std::span(batch).first(std::min<uint64_t>(left, batch.size())));
+    if (count == 0) return kNoId;
+    WorkMeter::steps(count);
+    left -= count;
+    for (const RelationshipId id : std::span(batch).first(count)) {
+      const RelationshipRecord record = view.relationship(id);
+      if (id != except && record.start == start && record.end == end) return id;
+    }
   }
   std::vector<RelationshipId> parallel;
   view.relationships_between(start, end, Direction::kOutgoing, type, &parallel);
