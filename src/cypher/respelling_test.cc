@@ -8,6 +8,7 @@
 #include <algorithm>
 #include <cstdlib>
 #include <functional>
+#include <string_view>
 
 #include "cypher/test_database.h"
 #include "cypher/test_random_queries.h"
@@ -20,6 +21,36 @@ namespace graft::cypher {
 namespace {
 
 uint32_t respelling_rounds() { return test_setting("GRAFT_RESPELLINGS", 1U); }
+
+// Procedures fill these columns from the clock, so two runs of one statement may differ there.
+constexpr std::string_view kClockColumns[] = {"preProcessingMillis",
+                                              "computeMillis",
+                                              "postProcessingMillis",
+                                              "mutateMillis",
+                                              "writeMillis",
+                                              "projectMillis",
+                                              "generateMillis",
+                                              "creationTime",
+                                              "modificationTime",
+                                              "time",
+                                              "timeTaken",
+                                              "runtime",
+                                              "nodesTime",
+                                              "relsTime",
+                                              "propsTime",
+                                              "arrayPropsTime",
+                                              "indexTime",
+                                              "totalTime"};
+
+// `columns` has the names from before the respelling.
+std::vector<std::string> repeatable_rows(QueryAnswer answer, const std::vector<std::string>& columns) {
+  for (auto& row : answer.rows) {
+    for (size_t i = 0; i < std::min(row.size(), columns.size()); ++i) {
+      if (std::ranges::count(kClockColumns, std::string_view(columns[i])) != 0) row[i] = graph::Value();
+    }
+  }
+  return rows_of(answer, false);
+}
 
 // Two databases that get the same statements, one of them in other spellings.
 class RespelledTwins {
@@ -51,7 +82,7 @@ class RespelledTwins {
     std::vector<std::string> columns = wanted->columns;
     for (std::string& column : columns) column = respeller.renamed(column);
     EXPECT_EQ(given->columns, columns);
-    EXPECT_EQ(rows_of(*given, false), rows_of(*wanted, false));
+    EXPECT_EQ(repeatable_rows(*given, wanted->columns), repeatable_rows(*wanted, wanted->columns));
     if (writes(text)) {
       EXPECT_EQ(graph_of(respelled_), graph_of(plain_));
     }
