@@ -4,6 +4,7 @@
 
 #include <utility>
 
+#include "env/idle_tasks.h"
 #include "env/posix/crash_report.h"
 #include "env/posix/stream_connection.h"
 
@@ -14,6 +15,20 @@ constexpr size_t kReadBufferBytes = 64 << 10;
 // Asio asks the kernel about the sockets before it runs what a handler has posted. So many tasks that others have
 // posted run without that system call; then the sockets have their turn. A leader's message to two followers takes six.
 constexpr size_t kFollowUpTasks = 8;
+// How long a thread that is never idle puts off its IdleTasks. Longer times gave no more throughput.
+constexpr Duration kLongestDeferral = std::chrono::milliseconds(3);
+
+void run_event_loop(asio::io_context& context) {
+  IdleTasks deferred;
+  while (context.run_one() != 0) {
+    while (!deferred.empty()) {
+      const auto deadline = std::chrono::steady_clock::now() + kLongestDeferral;
+      while (context.poll_one() != 0 && std::chrono::steady_clock::now() < deadline) {
+      }
+      deferred.run();
+    }
+  }
+}
 }  // namespace
 
 IoThread::IoThread(const std::string& name) : work_(asio::make_work_guard(context_)), read_buffer_(kReadBufferBytes) {
@@ -22,7 +37,7 @@ IoThread::IoThread(const std::string& name) : work_(asio::make_work_guard(contex
     pthread_setname_np(pthread_self(), shown.c_str());
     use_signal_stack();
     own_thread();
-    context_.run();
+    run_event_loop(context_);
   });
 }
 

@@ -4,6 +4,7 @@
 
 #include <fmt/format.h>
 
+#include "env/idle_tasks.h"
 #include "graph/access/database_records.h"
 #include "graph/history/history_writer.h"
 #include "graph/read/stored_format.h"
@@ -88,11 +89,10 @@ void Lane::submit(std::shared_ptr<LaneJob> job, bool first) {
   if (job->prefetch && chain_.store()->is_cold())
     return prefetch_role_.post(
         [this, job = std::move(job), first]() mutable { prefetch_and_submit(std::move(job), first); });
-  bool full = false, alone = false;
+  bool full = false;
   {
     MutexLock lock(mutex_);
     full = !first && queue_.size_of(job->database) >= kMaxQueued;
-    alone = queue_.size() == 0;
     if (first) queue_.push_first(job);
     else if (!full) queue_.push(job->database, job);
   }
@@ -100,9 +100,12 @@ void Lane::submit(std::shared_ptr<LaneJob> job, bool first) {
     return job->finish(
         Error{ErrorCode::kOverloaded, fmt::format("{} writes are waiting already; try again later", kMaxQueued)});
   }
-  // While commits are in flight there are other writers, and the lane's own thread makes batches of their jobs.
-  if (!alone || !job->is_short() || !chain_.drained()) return kick();
-  role_.dispatch([this] { run_batch(true); });
+  if (!job->is_short()) return kick();
+  env::IdleTasks::defer(role_.guarded([this] {
+    // While commits are in flight there are other writers, and the lane's own thread makes batches of their jobs.
+    if (queued() != 1 || !chain_.drained()) return kick();
+    role_.dispatch([this] { run_batch(true); });
+  }));
 }
 
 size_t Lane::queued() const {

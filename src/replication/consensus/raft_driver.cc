@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "env/idle_tasks.h"
 #include "env/trace.h"
 #include "replication/commit/commit_errors.h"
 
@@ -192,24 +193,37 @@ std::optional<Promises> RaftDriver::promises() const {
   return Promises{status.term, {*log_term, last}};
 }
 
-void RaftDriver::read_index(env::Duration deadline, ReadCallback done) {
-  role_.post([this, deadline, done = std::move(done)]() mutable { start_read(deadline, 0, std::move(done)); });
-}
+void RaftDriver::read_index(env::Duration deadline, ReadCallback done) { queue_read({deadline, 0, std::move(done)}); }
 
 void RaftDriver::confirm_leadership(raft::Term term, std::function<void(Status)> done) {
-  role_.post([this, term, done = std::move(done)]() mutable {
-    const env::Duration deadline = clock_.monotonic() + kConfirmTime + board_.latency().retransmission();
-    start_read(deadline, term, [term, done = std::move(done)](const Result<ReadPoint>& point) {
-      if (point.ok() && point->leader_term == term) return done(Status());
-      done(leadership_lost_in_statement());
-    });
-  });
+  const env::Duration deadline = clock_.monotonic() + kConfirmTime + board_.latency().retransmission();
+  queue_read({deadline, term, [term, done = std::move(done)](const Result<ReadPoint>& point) {
+                if (point.ok() && point->leader_term == term) return done(Status());
+                done(leadership_lost_in_statement());
+              }});
 }
 
-void RaftDriver::start_read(env::Duration deadline, raft::Term leader_term, ReadCallback done) {
+void RaftDriver::queue_read(QueuedRead read) {
+  {
+    MutexLock lock(mutex_);
+    queued_reads_.push_back(std::move(read));
+  }
+  env::IdleTasks::defer(role_.guarded([this] {
+    std::vector<QueuedRead> reads;
+    {
+      MutexLock lock(mutex_);
+      reads.swap(queued_reads_);
+    }
+    if (!reads.empty()) role_.post([this, reads = std::move(reads)]() mutable { start_reads(std::move(reads)); });
+  }));
+}
+
+void RaftDriver::start_reads(std::vector<QueuedRead> reads) {
   GRAFT_CHECK(role_.is_current());
-  if (stopped_) return done(Error{ErrorCode::kUnavailable, "this member is stopping"});
-  reads_.request(deadline, std::move(done), leader_term);
+  for (QueuedRead& read : reads) {
+    if (stopped_) read.done(Error{ErrorCode::kUnavailable, "this member is stopping"});
+    else reads_.request(read.deadline, std::move(read.done), read.leader_term);
+  }
   if (!node_) return;
   reads_.start_round(*node_);
   schedule_ready();

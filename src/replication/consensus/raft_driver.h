@@ -145,7 +145,13 @@ class RaftDriver final : public Consensus, public raft::LogReader {
   void on_written(LogWriter::Written written);
   void update_state();
   void publish_leads_alone() { leads_alone_ = leads() && configuration().voters == std::vector{options_.id}; }
-  void start_read(env::Duration deadline, raft::Term leader_term, ReadCallback done);
+  struct QueuedRead {
+    env::Duration deadline{0};
+    raft::Term leader_term = 0;  // see ReadIndexer::request
+    ReadCallback done;
+  };
+  void queue_read(QueuedRead read);
+  void start_reads(std::vector<QueuedRead> reads);
   raft::Term leader_term() const { return state_.role == raft::Role::kLeader ? state_.term : 0; }
   void propose_queued();
 
@@ -186,6 +192,7 @@ class RaftDriver final : public Consensus, public raft::LogReader {
 
   Mutex mutex_;
   std::vector<Proposal> proposals_ ABSL_GUARDED_BY(mutex_);
+  std::vector<QueuedRead> queued_reads_ ABSL_GUARDED_BY(mutex_);
   std::atomic<bool> proposing_{false};
 };
 
