@@ -14,6 +14,7 @@
 #include "sim/workloads/history.h"
 #include "sim/workloads/keys.h"
 #include "sim/workloads/schema.h"
+#include "sim/workloads/sessions.h"
 #include "sim/workloads/stored.h"
 #include "sim/workloads/unique.h"
 
@@ -86,9 +87,9 @@ std::optional<graph::GraphView> Workload::leaders_view(raft::LogIndex at_least) 
 }
 
 const std::vector<std::string>& workload_names() {
-  static const std::vector<std::string> kNames = {"bank",      "append",   "unique",   "schema", "bulk",
-                                                  "databases", "history",  "busy",     "keys",   "expiry",
-                                                  "copies",    "crossing", "counters", "stored", "handovers"};
+  static const std::vector<std::string> kNames = {"bank",     "append", "unique",    "schema",  "bulk",   "databases",
+                                                  "history",  "busy",   "keys",      "expiry",  "copies", "crossing",
+                                                  "counters", "stored", "handovers", "sessions"};
   return kNames;
 }
 
@@ -108,6 +109,7 @@ std::unique_ptr<Workload> make_workload(const std::string& name, SimCluster& clu
   if (name == "stored") return std::make_unique<StoredWorkload>(cluster, seed);
   if (name == "counters") return std::make_unique<CountersWorkload>(cluster, seed);
   if (name == "handovers") return std::make_unique<HandoversWorkload>(cluster, seed);
+  if (name == "sessions") return std::make_unique<SessionsWorkload>(cluster, seed);
   return nullptr;
 }
 

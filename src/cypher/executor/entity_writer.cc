@@ -2,10 +2,13 @@
 
 #include <algorithm>
 
+#include <absl/cleanup/cleanup.h>
 #include <absl/container/inlined_vector.h>
+#include <absl/strings/match.h>
 
 #include "cypher/executor/executor.h"
 #include "cypher/plan/graph_access.h"
+#include "graph/read/read_set.h"
 #include "graph/write/change_prefetcher.h"
 
 namespace graft::cypher {
@@ -30,6 +33,21 @@ bool is_deleted_meanwhile(const QueryContext& context, const Value& entity) {
   const graph::GraphView& all = context.view().everything();
   return entity.type() == ValueType::kNode ? !all.node_exists(entity.as_node())
                                            : all.relationship(entity.as_relationship()).type == graph::kNoToken;
+}
+
+// Whether the expression is a sum that has the item's own property as a term, as in SET n.k = coalesce(n.k, 0) + 1.
+bool adds_to_own_property(const SetItem& item, const Expr& value) {
+  const auto does = [&](const Expr* child) { return adds_to_own_property(item, *child); };
+  switch (value.kind) {
+    case ExprKind::kAdd: return std::ranges::any_of(value.children, does);
+    case ExprKind::kSubtract: return does(value.children[0]);
+    case ExprKind::kFunction:
+      return absl::EqualsIgnoreCase(value.name, "coalesce") && !value.children.empty() && does(value.children[0]);
+    case ExprKind::kProperty:
+      return value.name == item.key && value.children[0]->kind == ExprKind::kVariable &&
+             item.target->kind == ExprKind::kVariable && value.children[0]->slot == item.target->slot;
+    default: return false;
+  }
 }
 
 }  // namespace
@@ -160,7 +178,8 @@ SetWriter::SetWriter(Executor& executor, QueryContext& context, const std::vecto
   for (const SetItem& item : items) {
     items_.push_back({&item, compiled(item.target), compiled(item.key_expression), compiled(item.value),
                       LabelNames(executor, context, item.labels, item.dynamic_labels),
-                      LateToken(LateToken::kPropertyKey, item.key)});
+                      LateToken(LateToken::kPropertyKey, item.key),
+                      item.kind == SetItemKind::kProperty && adds_to_own_property(item, *item.value)});
   }
 }
 
@@ -209,6 +228,24 @@ void SetWriter::apply(const Batch& batch, uint32_t row) {
   }
 }
 
+// Tells the read set of an increment, so that concurrent increments of one counter need not wait for each other.
+Value SetWriter::evaluate(const Frame& frame, const Value& entity, Item& item) {
+  graph::ReadSet* const reads = item.is_increment ? context_.writer().read_set() : nullptr;
+  const graph::PropertyKeyId key = reads == nullptr ? graph::kNoToken : item.property.find(context_);
+  if (key == graph::kNoToken) return item.value->eval(frame);
+  const bool relationship = entity.type() == ValueType::kRelationship;
+  const uint64_t id = relationship ? entity.as_relationship() : entity.as_node();
+  reads->begin_increment(id, relationship, key);
+  bool is_number = false;
+  const absl::Cleanup end = [&] {
+    reads->end_increment();
+    if (!is_number) reads->read_property(id, relationship, key);
+  };
+  Value sum = item.value->eval(frame);
+  is_number = sum.type() == ValueType::kInteger || sum.type() == ValueType::kFloat;
+  return sum;
+}
+
 // As in Neo4j, SET n.a = 1, n.b = n.a computes the values of neighbouring items of one variable before it sets any.
 size_t SetWriter::set_together(const Frame& frame, const Value& entity, size_t first) {
   size_t last = first;
@@ -216,7 +253,7 @@ size_t SetWriter::set_together(const Frame& frame, const Value& entity, size_t f
   absl::InlinedVector<Value, 4> keys, values;
   for (size_t i = first; i <= last; ++i) {
     keys.push_back(items_[i].key == nullptr ? Value() : items_[i].key->eval(frame));
-    values.push_back(items_[i].value->eval(frame));
+    values.push_back(evaluate(frame, entity, items_[i]));
   }
   for (size_t i = first; i <= last; ++i) {
     if (items_[i].key == nullptr) {

@@ -88,7 +88,9 @@ class SetWriter {
     EvaluatorPtr target, key, value;
     LabelNames labels;
     LateToken property;
+    bool is_increment = false;
   };
+  graph::Value evaluate(const Frame& frame, const graph::Value& entity, Item& item);
   size_t set_together(const Frame& frame, const graph::Value& entity, size_t first);
   void set_dynamic(const graph::Value& entity, const graph::Value& key, const graph::Value& value);
   void set_property(const graph::Value& entity, LateToken& key, const graph::Value& value);

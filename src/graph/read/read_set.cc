@@ -29,9 +29,13 @@ enum TermKind : uint64_t {
   kSystemRecords,
   kReceipt,
   kHistory,
+  kIndexRange,       // never written: only identifies a range that was read
+  kPropertyRemoval,  // read by an increment, whose outcome differs if there is no number to add to
 };
 
 constexpr size_t kMaxRanges = 64;
+constexpr size_t kMaxIncrements = 64;
+constexpr size_t kMaxLoggedReads = 1024, kLoggedReadsPerCheck = 128;
 constexpr size_t kMaxIndexKeys = 4096;
 constexpr size_t kFirstWords = 16, kFirstKinds = 12;  // enough for most transactions
 constexpr size_t kFastGrowthWords = 1 << 14;
@@ -55,6 +59,10 @@ constexpr uint64_t term(TermKind kind, uint64_t a, uint64_t b = 0, uint64_t c = 
 uint64_t index_value_term(IndexId index, std::string_view key) { return term(kIndexValue, index, checksum64(key)); }
 uint64_t name_term(NameKind kind, std::string_view name) {
   return term(kName, static_cast<uint64_t>(kind), checksum64(name));
+}
+
+uint64_t range_term(const IndexRangeRead& range) {
+  return term(kIndexRange, checksum64(range.low), checksum64(range.high), range.index);
 }
 
 // For outlines. A term that names no entity or value stands for itself there.
@@ -148,26 +156,59 @@ bool Outline::meets(const Outline& other) const {
   return everything_ || other.everything_ || std::ranges::find_first_of(kinds_, other.kinds_) != kinds_.end();
 }
 
-void ReadSet::read_whole(uint64_t term) {
+// Returns true if the read has become the last entry of the log.
+inline bool ReadSet::read(uint64_t term, uint64_t kind) {
+  const size_t known = terms_.size();
   terms_.add(term);
-  outline_.add(term);
+  outline_.add(kind);
+  return logs_ && terms_.size() != known && try_log(term, kind);
 }
 
+// A scan reads one key of many nodes, and must leave room in the log for the reads of the node that it finds.
+bool ReadSet::try_log(uint64_t term, uint64_t kind) {
+  if (log_.size() == kMaxLoggedReads || std::ranges::find(full_kinds_, kind) != full_kinds_.end()) return false;
+  log_.reserve(kFirstKinds);
+  log_.push_back({.term = term, .kind = kind});
+  if (log_.size() % kLoggedReadsPerCheck == 0 &&
+      std::cmp_greater_equal(std::ranges::count(log_, kind, &LoggedRead::kind), kLoggedReadsPerCheck))
+    full_kinds_.push_back(kind);
+  return true;
+}
+
+std::vector<LoggedRead> ReadSet::take_log() {
+  full_kinds_.clear();
+  return std::exchange(log_, {});
+}
+
+void ReadSet::read_whole(uint64_t term) { read(term, term); }
+
 void ReadSet::read_entity(uint64_t id, bool relationship) {
-  terms_.add(entity_term(kEntity, id, relationship));
-  outline_.add(kind_of(kEntity, 0, relationship));
+  read(entity_term(kEntity, id, relationship), kind_of(kEntity, 0, relationship));
 }
 
 void ReadSet::read_property(uint64_t id, bool relationship, PropertyKeyId key) {
-  const bool all = key == kNoToken;
-  terms_.add(all ? entity_term(kAllProperties, id, relationship) : entity_term(kProperty, id, relationship, key));
-  outline_.add(kind_of(kProperty, key, relationship));
+  const uint64_t kind = kind_of(kProperty, key, relationship);
+  const uint64_t property =
+      key == kNoToken ? entity_term(kAllProperties, id, relationship) : entity_term(kProperty, id, relationship, key);
+  if (property == expected_increment_) [[unlikely]] {
+    end_increment();
+    if (std::ranges::find(increments_, property) == increments_.end()) increments_.push_back(property);
+    read(entity_term(kPropertyRemoval, id, relationship, key), kind);
+  } else if (read(property, kind)) {
+    log_.back().wider_term = entity_term(kAllProperties, id, relationship);
+  }
 }
 
-void ReadSet::read_labels(NodeId id) {
-  terms_.add(entity_term(kLabels, id));
-  outline_.add(kind_of(kLabels));
+void ReadSet::begin_increment(uint64_t id, bool relationship, PropertyKeyId key) {
+  if (separates_increments_ && increments_.size() < kMaxIncrements)
+    expected_increment_ = entity_term(kProperty, id, relationship, key);
 }
+
+void ReadSet::merge_increments() {
+  for (const uint64_t property : std::exchange(increments_, {})) terms_.add(property);
+}
+
+void ReadSet::read_labels(NodeId id) { read(entity_term(kLabels, id), kind_of(kLabels)); }
 
 void ReadSet::read_adjacency(NodeId id, Direction direction, TypeId type) {
   if (direction == Direction::kBoth) {
@@ -175,15 +216,14 @@ void ReadSet::read_adjacency(NodeId id, Direction direction, TypeId type) {
     read_adjacency(id, Direction::kIncoming, type);
     return;
   }
-  terms_.add(adjacency_term(id, direction, type));
-  outline_.add(kind_of(kAdjacency, type));
+  if (read(adjacency_term(id, direction, type), kind_of(kAdjacency, type)))
+    log_.back().wider_term = adjacency_term(id, direction, kNoToken);
 }
 
 void ReadSet::read_between(NodeId start, NodeId end, TypeId type) {
   if (terms_.crowded()) return read_adjacency(start, Direction::kOutgoing, type);
-  terms_.add(term(kBetween, start, end, type));
+  read(term(kBetween, start, end, type), kind_of(kAdjacency, type));
   terms_.add(entity_term(kBetweenAny, start, type));
-  outline_.add(kind_of(kAdjacency, type));
 }
 
 void ReadSet::read_label_scan(LabelId label) { read_whole(term(kLabelScan, label)); }
@@ -198,13 +238,15 @@ void ReadSet::read_index(IndexId index) {
 
 void ReadSet::read_index_value(IndexId index, std::string_view key) {
   read_index(index);
-  terms_.add(terms_.crowded() ? term(kIndexWhole, index) : index_value_term(index, key));
+  read(terms_.crowded() ? term(kIndexWhole, index) : index_value_term(index, key), kind_of(kIndexWhole, index));
 }
 
 void ReadSet::read_index_range(IndexId index, std::string_view low, std::string_view high) {
   read_index(index);
-  if (ranges_.size() < kMaxRanges) ranges_.push_back({index, std::string(low), std::string(high)});
-  else terms_.add(term(kIndexWhole, index));
+  if (ranges_.size() >= kMaxRanges) return terms_.add(term(kIndexWhole, index));
+  ranges_.push_back({index, std::string(low), std::string(high)});
+  if (read(range_term(ranges_.back()), kind_of(kIndexWhole, index)))
+    log_.back().range = std::make_shared<const IndexRangeRead>(ranges_.back());
 }
 
 void ReadSet::read_missing_name(NameKind kind, std::string_view name) { read_whole(name_term(kind, name)); }
@@ -255,6 +297,10 @@ void WriteSet::write_property(uint64_t id, bool relationship, PropertyKeyId key)
   if (id == created_[relationship]) return;
   outline_.add(kind_of(kProperty, key, relationship));
   outline_.add(kind_of(kProperty, kNoToken, relationship));
+}
+
+void WriteSet::note_removed(uint64_t id, bool relationship, PropertyKeyId key) {
+  terms_.add(entity_term(kPropertyRemoval, id, relationship, key));
 }
 
 void WriteSet::write_labels(NodeId id) {
@@ -330,28 +376,51 @@ bool WriteSet::may_have_written(IndexId index, std::string_view key) const {
   return wrote(index_value_term(index, key)) || wrote(term(kIndexExists, index));
 }
 
+// Of two ranges that overlap, one contains the other's lowest key.
+void WriteSet::add_intent(const LoggedRead& read) {
+  if (read.range != nullptr) return write_index_key(read.range->index, read.range->low, {});
+  terms_.add(read.term);
+  if (read.wider_term != 0) terms_.add(read.wider_term);
+  outline_.add(read.kind);
+}
+
+bool WriteSet::overwrites(const LoggedRead& read) const {
+  return read.range != nullptr ? wrote_within(*read.range) : wrote(read.term);
+}
+
+bool WriteSet::wrote_within(const IndexRangeRead& range) const {
+  if (!wrote(term(kIndexWhole, range.index))) return false;
+  if (index_keys_lost_) return true;
+  uint32_t begin = 0;
+  for (const auto& [index, end] : index_keys_) {
+    const std::string_view key = std::string_view(index_key_bytes_).substr(begin, end - begin);
+    if (range.index == index && key >= range.low && (range.high.empty() || key < range.high)) return true;
+    begin = end;
+  }
+  return false;
+}
+
 bool conflicts(const ReadSet& read, const WriteSet& written) {
   const bool only_records = written.system_records_written_ && written.size() == 1 && !written.has_written_everything();
   if (read.whole_graph_ && only_records) return read.system_records_read_;
-  if (read.terms_.meets(written.terms_)) return true;
-  for (const IndexRangeRead& range : read.ranges_) {
-    if (!written.wrote(term(kIndexWhole, range.index))) continue;
-    if (written.index_keys_lost_) return true;
-    uint32_t begin = 0;
-    for (const auto& [index, end] : written.index_keys_) {
-      const std::string_view key = std::string_view(written.index_key_bytes_).substr(begin, end - begin);
-      if (range.index == index && key >= range.low && (range.high.empty() || key < range.high)) return true;
-      begin = end;
-    }
-  }
-  return false;
+  return read.terms_.meets(written.terms_) ||
+         std::ranges::any_of(read.increments_, [&](uint64_t property) { return written.wrote(property); }) ||
+         std::ranges::any_of(read.ranges_, [&](const IndexRangeRead& range) { return written.wrote_within(range); });
+}
+
+void ReadSet::collect_changed(const WriteSet& written, TermSet* changed) const {
+  changed->add_intersection(terms_, written.terms_);
+  for (const IndexRangeRead& range : ranges_)
+    if (written.wrote_within(range)) changed->add(range_term(range));
 }
 
 void ReadSet::read_properties(std::span<const uint64_t> ids, bool relationship, PropertyKeyId key) {
   for (size_t i = 0; i < ids.size();) {
     const uint64_t id = ids[i++], first = id & ~kInWord;
     if (id == kNoId) continue;
+    const size_t logged = log_.size();
     read_property(id, relationship, key);
+    if (log_.size() != logged) continue;  // the log needs each entity by itself
     uint64_t others = 0;
     for (; i < ids.size() && (ids[i] & ~kInWord) == first; ++i) others |= uint64_t{1} << (ids[i] & kInWord);
     if (others == 0) continue;

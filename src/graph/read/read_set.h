@@ -4,11 +4,13 @@
 // since. (Optimistic backward validation, as in Kung & Robinson 1981; terms for gaps prevent phantoms. See ADR 0002.)
 
 #include <array>
+#include <bit>
 #include <cstdint>
 #include <memory>
 #include <span>
 #include <string>
 #include <string_view>
+#include <utility>
 #include <vector>
 
 #include "graph/catalog/catalog.h"
@@ -38,6 +40,14 @@ class TermSet {
   size_t size() const { return size_; }  // grows with each new term
   bool contains(uint64_t term) const;
   bool meets(const TermSet& other) const;
+  template <class Visit>
+  void for_each(Visit visit) const {  // visits nothing if is_everything()
+    for (const Word& word : words_)
+      for (uint64_t bits = word.bits; bits != 0; bits &= bits - 1)
+        visit(word.key << kWordBits | static_cast<uint64_t>(std::countr_zero(bits)));
+  }
+  bool includes(const TermSet& other) const;
+  void add_intersection(const TermSet& a, const TermSet& b);
   void add(const TermSet& other);
   TermSet take_news();         // at least the terms that were added since the last call
   bool is_consistent() const;  // for GRAFT_DCHECK: every word can be found, and the counts are right
@@ -83,6 +93,14 @@ struct IndexRangeRead {
   std::string low, high;  // keys in [low, high); high empty: no bound
 };
 
+// One read of a statement. The leader learns from these which reads a transaction is going to overwrite.
+struct LoggedRead {
+  uint64_t term = 0;
+  uint64_t kind = 0;        // as in an Outline
+  uint64_t wider_term = 0;  // a write of `term` also writes this one, such as "all properties of the node"; 0: none
+  std::shared_ptr<const IndexRangeRead> range;  // null unless the read is of a range
+};
+
 enum class NameKind : uint8_t { kLabel, kType, kPropertyKey };
 
 class ReadSet {
@@ -114,9 +132,27 @@ class ReadSet {
   const Outline& outline() const { return outline_; }
   // As read_property() of one key for each id but kNoId. Ids that follow one another take one step for a word.
   void read_properties(std::span<const uint64_t> ids, bool relationship, PropertyKeyId key);
+  const TermSet& terms() const { return terms_; }
+  bool has_only_terms() const { return ranges_.empty() && increments_.empty(); }
+  // Adds those of terms() to *changed whose data `written` has changed.
+  void collect_changed(const class WriteSet& written, TermSet* changed) const;
+
+  // From now on, each new read is logged, up to a limit for each kind. take_log() empties the log.
+  void start_log() { logs_ = true; }
+  std::vector<LoggedRead> take_log();
+
+  // An increment reads a number only to store a sum in its place, so a client cannot notice a concurrent increment.
+  // After separate_increments(), such a read is not among terms(), although conflicts() still takes it into account.
+  void separate_increments() { separates_increments_ = true; }
+  void begin_increment(uint64_t id, bool relationship, PropertyKeyId key);  // concerns the next read of the property
+  void end_increment() { expected_increment_ = 0; }
+  void merge_increments();  // turns the increments so far into plain reads
+  void drop_increments() { increments_.clear(); }
 
  private:
   friend bool conflicts(const ReadSet& read, const class WriteSet& written);
+  bool read(uint64_t term, uint64_t kind);
+  bool try_log(uint64_t term, uint64_t kind);
   void read_index(IndexId index);
   void read_whole(uint64_t term);
   void add_all_but_terms(const ReadSet& other, size_t first_range);
@@ -126,6 +162,11 @@ class ReadSet {
   size_t taken_ranges_ = 0;
   Outline outline_;
   IndexId last_index_ = kNoToken;  // of the last read_index()
+  std::vector<LoggedRead> log_;
+  std::vector<uint64_t> full_kinds_;  // the log takes no more reads of these kinds
+  std::vector<uint64_t> increments_;
+  uint64_t expected_increment_ = 0;
+  bool logs_ = false, separates_increments_ = false;
   bool system_records_read_ = false;
   bool rules_read_ = false;
   bool whole_graph_ = false;
@@ -138,6 +179,7 @@ class WriteSet {
   void note_created(uint64_t id, bool relationship) { created_[relationship] = id; }
   void write_entity(uint64_t id, bool relationship);  // created or deleted
   void write_property(uint64_t id, bool relationship, PropertyKeyId key);
+  void note_removed(uint64_t id, bool relationship, PropertyKeyId key);  // in addition to write_property()
   void write_labels(NodeId id);
   void write_label(NodeId id, LabelId label);                      // added to an existing node, or removed
   void write_relationship(TypeId type, NodeId start, NodeId end);  // created or deleted: the adjacency of both ends
@@ -151,7 +193,9 @@ class WriteSet {
   void write_rules();
   void write_system_records();
   void write_receipt(std::string_view id);
-  void write_history();  // purged; concerns only transactions that depend on the whole database
+  void write_history();                     // purged; concerns only transactions that depend on the whole database
+  void add_intent(const LoggedRead& read);  // as if the data of that read had been overwritten
+  bool overwrites(const LoggedRead& read) const;
   void add(const WriteSet& other);
   WriteSet take_news();  // at least the writes since the last call
   bool is_consistent() const { return terms_.is_consistent(); }
@@ -159,6 +203,7 @@ class WriteSet {
   void write_everything();
   bool has_written_everything() const { return terms_.is_everything(); }
   bool empty() const { return terms_.empty(); }
+  const TermSet& terms() const { return terms_; }
   bool wrote(uint64_t term) const { return terms_.contains(term); }
   bool may_have_written(IndexId index, std::string_view key) const;  // an entry with these first values
   size_t size() const { return terms_.size(); }
@@ -166,7 +211,9 @@ class WriteSet {
   const Outline& outline() const { return outline_; }
 
  private:
+  friend class ReadSet;
   friend bool conflicts(const ReadSet& read, const WriteSet& written);
+  bool wrote_within(const IndexRangeRead& range) const;
   void write_whole(uint64_t term);
   void add_all_but_terms(const WriteSet& other, size_t first_index_key);
   void write_adjacency(NodeId id, Direction direction, TypeId type);

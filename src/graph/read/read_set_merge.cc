@@ -13,6 +13,21 @@ void TermSet::add(const TermSet& other) {
     if (word.bits != 0) add_word(word.key, word.bits);
 }
 
+bool TermSet::includes(const TermSet& other) const {
+  if (everything_ || other.empty()) return true;
+  if (other.everything_ || used_ < other.used_) return false;
+  return std::ranges::all_of(other.words_,
+                             [&](const Word& word) { return (word.bits & ~words_[place_of(word.key)].bits) == 0; });
+}
+
+void TermSet::add_intersection(const TermSet& a, const TermSet& b) {
+  if (!a.meets(b)) return;
+  if (a.everything_ || b.everything_) return add(a.everything_ ? b : a);
+  if (a.used_ > b.used_) return add_intersection(b, a);
+  for (const Word& word : a.words_)
+    if (word.bits != 0) add_word(word.key, word.bits & b.words_[b.place_of(word.key)].bits);
+}
+
 TermSet TermSet::take_news() {
   TermSet news;
   if (!std::exchange(keeps_news_, true) || everything_) news.add(*this);

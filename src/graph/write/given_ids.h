@@ -1,5 +1,6 @@
 #pragma once
 
+#include <algorithm>
 #include <cstdint>
 #include <optional>
 #include <vector>
@@ -16,6 +17,7 @@ class IdRuns {
   };
 
   void add(uint64_t key, uint64_t id) {
+    ++size_;
     if (!runs_.empty() && runs_.back().key == key && runs_.back().end == id) ++runs_.back().end;
     else runs_.push_back({key, id, id + 1});
   }
@@ -27,6 +29,17 @@ class IdRuns {
     if (id + 1 == runs_[at->run].end) *at = {at->run + 1, 0};
     return id;
   }
+
+  uint64_t size() const { return size_; }
+  void truncate(uint64_t size) {
+    while (size_ > size) {
+      Run& last = runs_.back();
+      const uint64_t dropped = std::min(size_ - size, last.end - last.begin);
+      size_ -= dropped;
+      last.end -= dropped;
+      if (last.end == last.begin) runs_.pop_back();
+    }
+  }
   size_t heap_bytes() const { return runs_.capacity() * sizeof(Run); }
 
  private:
@@ -34,6 +47,7 @@ class IdRuns {
     uint64_t key, begin, end;
   };
   std::vector<Run> runs_;
+  uint64_t size_ = 0;
 };
 
 struct GivenIds {

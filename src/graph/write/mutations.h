@@ -150,6 +150,7 @@ class GraphMutations {
   bool has_changes() const;
   size_t change_bytes() const;        // approximate size of the change set so far
   const WriteSet& write_set() const;  // so far
+  ReadSet* read_set() const;          // null on the lane
 
   // A transaction with its own fork charges the memory of its changes to `account`. If the account refuses, or the
   // changes exceed max_bytes, the transaction becomes huge where that is allowed: further changes spill to `scratch`,

@@ -138,6 +138,20 @@ void GraphTransaction::repeat_ids(std::shared_ptr<const GivenIds> ids) {
   state_->next_node = state_->next_relationship = {};
 }
 
+bool GraphTransaction::try_or_roll_back(absl::FunctionRef<bool()> attempt) {
+  const std::shared_ptr<GivenIds> given = state_->given;
+  const uint64_t nodes = given ? given->nodes.size() : 0, relationships = given ? given->relationships.size() : 0;
+  const Savepoint before = savepoint();
+  const bool succeeded = attempt();
+  if (!succeeded) rollback_to(before);
+  state_->marks.resize(std::min(before, state_->marks.size()));
+  if (!succeeded && given != nullptr) {
+    given->nodes.truncate(nodes);
+    given->relationships.truncate(relationships);
+  }
+  return succeeded;
+}
+
 Result<NodeId> GraphMutations::create_node(std::span<const LabelId> labels, const PropertyList& properties) {
   std::vector<LabelId> sorted(labels.begin(), labels.end());
   std::sort(sorted.begin(), sorted.end());
@@ -265,6 +279,7 @@ void GraphTransaction::limit_cost(std::optional<ReplayCost> more) {
 size_t GraphMutations::change_bytes() const { return state_->change_bytes(); }
 
 const WriteSet& GraphMutations::write_set() const { return state_->terms; }
+ReadSet* GraphMutations::read_set() const { return state_->reads(); }
 
 WriteSet GraphTransaction::take_news_of_write_set() { return state_->terms.take_news(); }
 

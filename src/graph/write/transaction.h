@@ -99,6 +99,9 @@ class GraphTransaction final : public GraphMutations {
   // the same things in the same order, on a version without them, gets the same ids; null ends this.
   std::shared_ptr<const GivenIds> given_ids() const;
   void repeat_ids(std::shared_ptr<const GivenIds> ids);
+  // Runs `attempt`. If it returns false, its changes are rolled back, and its ids leave given_ids(), since a later
+  // repetition of the transaction will not make that attempt.
+  bool try_or_roll_back(absl::FunctionRef<bool()> attempt);
 
   // Replays an encoded change set into this transaction's fork (commit of an explicit transaction on the lane; apply on
   // a follower). check (lane): verifies uniqueness and existence again, records the changes as this transaction's own,

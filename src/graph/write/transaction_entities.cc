@@ -197,6 +197,7 @@ Status GraphMutations::State::write_property(EntityKind kind, uint64_t id, Prope
     writer.set_property(kind, id, key, old, *value);
   }
   if (recording) terms.write_property(id, kind == EntityKind::kRelationship, key);
+  if (recording && value->is_null()) terms.note_removed(id, kind == EntityKind::kRelationship, key);
   remember({.kind = UndoRecord::Kind::kProperty, .entity = kind, .token = key, .id = id}, old);
   return {};
 }

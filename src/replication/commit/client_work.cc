@@ -182,6 +182,7 @@ void ClientWork::renew(ExplicitTransaction& transaction, TransactionCallback don
     routes_.add(WriteRoute::kRenewed);
     auto renewed = fork_transaction(chain_.standing_at_head(), database, std::move(reservation));
     if (!renewed.ok()) return done(renewed.error());
+    (*renewed)->graph().read_set()->separate_increments();
     done(std::unique_ptr<ExplicitTransaction>(std::move(*renewed)));
   };
   await_turn(*fork.reservation(), [this, go_on = std::move(go_on), done](const Status& status) {

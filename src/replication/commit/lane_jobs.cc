@@ -55,35 +55,63 @@ bool ForkTransaction::reserve_as_remembered() {
   return reservations_->may_remember() && reservation()->reserve_as_remembered();
 }
 
-Claim ForkTransaction::claim() {
-  if (withdrawn_) return Claim::kFirm;
-  if (!transaction_->has_changes()) {
-    if (reservation_ != nullptr && !reservation_->covers_later_statements()) reservation_->release();
+void ForkTransaction::begin_statement(const StatementTag& statement) {
+  read_set_->start_log();
+  read_set_->separate_increments();
+  reservation()->begin_statement(statement);
+}
+
+bool ForkTransaction::is_small() const {
+  return transaction_->change_bytes() <= kInlineBytes && !transaction_->is_huge() && read_set_->size() <= kInlineReads;
+}
+
+Claim ForkTransaction::claim(bool is_repeatable) {
+  if (!reservation()->note_run(*read_set_, transaction_->write_set(), transaction_->has_changes(), is_repeatable) ||
+      withdrawn_) {
+    reservation_->release();
     return Claim::kFirm;
   }
-  return ++claims_ > kWholeClaims && extend_claim() ? Claim::kFirm : claim_for_commit();
+  if (++claims_ > kWholeClaims && extend_claim()) return Claim::kFirm;
+  copy_footprint();
+  reservation_->intents().add_all_to(&footprint_->written);
+  return reservation_->claim(footprint_, base());
+}
+
+// Increments are not reserved. The lane validates them, and repeats the transaction if a counter has changed.
+void ForkTransaction::copy_footprint() {
+  footprint_ = std::make_shared<Footprint>(Footprint{*read_set_, transaction_->write_set()});
+  footprint_->read.drop_increments();
+  copied_size_ = footprint_->size();
 }
 
 // The reservation has protected the earlier reads, so only the new ones are validated.
 bool ForkTransaction::extend_claim() {
-  const Footprint news{read_set_->take_news(), transaction_->take_news_of_write_set()};
-  if (news.written.has_written_system_records() && !news.read.has_read_whole_graph()) {
-    reservation()->release();
+  const auto news =
+      std::make_shared<Footprint>(Footprint{read_set_->take_news(), transaction_->take_news_of_write_set()});
+  if (news->written.has_written_system_records() && !news->read.has_read_whole_graph()) {
+    reservation_->release();
     return true;
   }
-  return reservation()->extend(footprint_.get(), news, [&] {
+  reservation_->intents().add_current_to(&news->written);
+  return reservation_->extend(footprint_.get(), news, [&] {
     later_writes_end_ =
         leadership_->recent_writes.collect(std::max(base(), later_writes_end_), database(), &later_writes_);
     // A union that has overflowed would cause a whole claim for each statement. Then the commit decides.
-    return later_writes_.has_written_everything() || !conflicts(news.read, later_writes_);
+    return later_writes_.has_written_everything() || !conflicts(news->read, later_writes_);
   });
 }
 
 Claim ForkTransaction::claim_for_commit() {
-  const graph::WriteSet& written = transaction_->write_set();
-  if (footprint_ == nullptr || claims_ > kWholeClaims || footprint_->size() != read_set_->size() + written.size())
-    footprint_ = std::make_shared<Footprint>(Footprint{*read_set_, written});
+  if (footprint_ == nullptr || claims_ > kWholeClaims ||
+      copied_size_ != read_set_->size() + transaction_->write_set().size())
+    copy_footprint();
   return reservation()->claim(footprint_, base());
+}
+
+void ForkTransaction::end_statements(Ending ending) {
+  if (reservation_ == nullptr) return;
+  reservation_->learn(transaction_->write_set(), ending == Ending::kCommit);
+  if (ending == Ending::kConflict) reservation_->remember_failure();
 }
 
 void ForkTransaction::withdraw() {

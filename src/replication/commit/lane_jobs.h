@@ -37,7 +37,11 @@ class ForkTransaction final : public ExplicitTransaction {
   Position read_position() const override { return position_; }
   bool outlived_term() const override { return !leadership_->alive; }
   bool reserve_as_remembered() override;
-  Claim claim() override;
+  void begin_statement(const StatementTag& statement) override;
+  bool reserves_reads() override { return !withdrawn_ && reservation()->reserves_reads(*read_set_); }
+  Claim claim(bool is_repeatable) override;
+  void end_statements(Ending ending) override;
+  bool is_small() const override;
   void withdraw() override;
   void set_idle(bool idle) override;
 
@@ -61,12 +65,14 @@ class ForkTransaction final : public ExplicitTransaction {
 
  private:
   bool extend_claim();
+  void copy_footprint();
 
   const std::shared_ptr<Reservations> reservations_;
   std::shared_ptr<Reservation> reservation_;
   std::shared_ptr<Footprint> footprint_;  // of the last claim
   graph::WriteSet later_writes_;          // of the commits since the base, up to the next version; for extend_claim()
   storage::VersionNo later_writes_end_ = 0;
+  size_t copied_size_ = 0;  // of the read and write sets, when footprint_ was made
   uint64_t claims_ = 0;
   uint64_t max_change_bytes_ = 0;  // 0: it cannot become huge
   bool withdrawn_ = false;

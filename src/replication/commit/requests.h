@@ -13,6 +13,7 @@
 #include "env/task_runner.h"
 #include "graph/write/transaction.h"
 #include "replication/commit/bookmark.h"
+#include "replication/commit/wait_report.h"
 #include "storage/store.h"
 
 namespace graft::replication {
@@ -39,12 +40,24 @@ struct ReadVersion {
   bool linearizable = false;
 };
 
+// The statement that claims data or waits for it.
+struct StatementTag {
+  std::shared_ptr<const std::string> shape;  // the text without values, for the waiters' statistics; may be null
+  std::shared_ptr<WaitReport> waits;         // receives the statement's own waits; may be null
+  // Only in an explicit transaction:
+  uint64_t number = 0;  // counts from 1
+  uint64_t key = 0;     // a hash of the user, the database and the shape
+};
+
 // Whom a write is for, as far as reservations (reservations.h) need to know.
 struct Requester {
   uint64_t transaction = 0;  // the number that SHOW TRANSACTIONS knows it by; 0: none
   uint64_t statement = 0;  // a hash of the user, the database and the first statement's text; 0: nothing is remembered
   // Polled while it waits, on any thread and under a lock. An error ends the wait. May be null.
   std::function<std::optional<Error>()> interruption;
+  uint64_t parameters = 0;  // a hash of the first statement's parameters; 0: unknown
+  std::string user;
+  StatementTag tag;
 };
 
 // A write that holds a reservation or waits for one.
@@ -122,8 +135,17 @@ class ExplicitTransaction {
   // Call before the first statement. True: transactions like this one have lost lately, so it has reserved what they
   // needed, and goes on after Replica::renew.
   virtual bool reserve_as_remembered() = 0;
+  virtual void begin_statement(const StatementTag& statement) = 0;  // call before each run of a statement
+  // Whether claim() is going to reserve the statement's reads, as far as that is known yet.
+  virtual bool reserves_reads() = 0;
   // Call after each statement, before its answer leaves. Unless it is firm, Replica::renew or withdraw() follows.
-  virtual Claim claim() = 0;
+  // is_repeatable: all statements so far have ended, and could run again on a newer version.
+  virtual Claim claim(bool is_repeatable) = 0;
+  // Call after the last statement. Later transactions then reserve the kinds of reads that this one has overwritten.
+  enum class Ending : uint8_t { kCommit, kRollback, kConflict };
+  virtual void end_statements(Ending ending) = 0;
+  // Whether the reads and changes so far are so few that a thread with other clients may claim or check them.
+  virtual bool is_small() const = 0;
   // Ends its reservation and a wait in Replica::renew, and takes no other before the commit.
   virtual void withdraw() = 0;
   // True: the server has just answered, and it is the client's turn.

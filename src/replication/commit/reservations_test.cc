@@ -2,6 +2,7 @@
 
 #include <gtest/gtest.h>
 
+#include "replication/commit/write_limits.h"
 #include "testing/manual_runner.h"
 
 namespace graft::replication {
@@ -80,11 +81,13 @@ TEST_F(ReservationsTest, AValidRunHoldsUpWritersOfWhatItReadAndNoOthers) {
   EXPECT_TRUE(passes(writing({2})));
 }
 
-TEST_F(ReservationsTest, EachLostRunWidensTheReservationUntilARunIsValid) {
+TEST_F(ReservationsTest, RepeatedLossesWidenTheReservationUntilARunIsValid) {
   const auto loser = make();
-  lose(*loser, 1);
-  EXPECT_FALSE(passes(writing({1})));
-  EXPECT_TRUE(passes(writing({9})));
+  for (int run = 0; run < kExactRerunsOfSmallWrite; ++run) {
+    lose(*loser, 1);
+    EXPECT_FALSE(passes(writing({1})));
+    EXPECT_TRUE(passes(writing({9})));
+  }
 
   lose(*loser, 2);
   EXPECT_FALSE(passes(writing({9})));
@@ -150,10 +153,42 @@ TEST_F(ReservationsTest, TransactionsThatWantEachOthersDataDoNotWaitInACycle) {
       << "the younger one may be about to commit";
   const Turn of_older = wait(*older);
   EXPECT_FALSE(has_come(of_older));
-  ASSERT_EQ(younger->claim(footprint({1, 2}, {1, 2}), head_), Claim::kFirm) << "it does not wait for one that waits";
-  EXPECT_FALSE(has_come(of_older));
-  younger->release(true);
+  ASSERT_EQ(younger->claim(footprint({1, 2}, {1, 2}), head_), Claim::kBlocked) << "a waiter keeps its data";
+  const Turn of_younger = wait(*younger);
   EXPECT_TRUE(has_come(of_older));
+  EXPECT_FALSE(has_come(of_younger));
+  older->release(true);
+  EXPECT_TRUE(has_come(of_younger));
+}
+
+TEST_F(ReservationsTest, ACycleThroughTheQueueCostsNobodyAnyData) {
+  const auto holder = make(), queued = make(), last = make();
+  ASSERT_EQ(holder->claim(footprint({1}, {1}), head_), Claim::kFirm);
+  ASSERT_EQ(queued->claim(footprint({1, 3}, {1, 3}), head_), Claim::kBlocked);
+  const Turn of_queued = wait(*queued);
+  ASSERT_EQ(last->claim(footprint({2}, {2}), head_), Claim::kFirm);
+  ASSERT_EQ(last->claim(footprint({2, 3}, {2, 3}), head_), Claim::kBlocked);
+  const Turn of_last = wait(*last);
+  ASSERT_EQ(holder->claim(footprint({1, 2}, {1, 2}), head_), Claim::kBlocked);
+  const Turn of_holder = wait(*holder);
+  EXPECT_TRUE(has_come(of_last));
+  EXPECT_FALSE(has_come(of_holder));
+  last->release(true);
+  EXPECT_TRUE(has_come(of_holder));
+  EXPECT_FALSE(has_come(of_queued));
+}
+
+TEST_F(ReservationsTest, AWideRetrySparesOrdinaryTransactionsWithOtherParameters) {
+  const auto failed = make({.statement = kStatement, .parameters = 1});
+  const auto ordinary = make({.statement = kStatement, .parameters = 2});
+  lose(*failed, 1);
+  failed->remember_failure();
+  failed->release();
+  ordinary->begin_statement({.number = 1});
+  ASSERT_EQ(ordinary->claim(footprint({2}, {2}), head_), Claim::kFirm);
+  ordinary->release(true);
+  EXPECT_FALSE(make({.statement = kStatement, .parameters = 3})->reserve_as_remembered());
+  EXPECT_TRUE(make({.statement = kStatement, .parameters = 1})->reserve_as_remembered());
 }
 
 TEST_F(ReservationsTest, AClientLosesItsReservationWhenItsPausesAddUp) {
@@ -198,7 +233,7 @@ TEST_F(ReservationsTest, AWaitEndsWithItsTransactionOrTheLeadership) {
   EXPECT_TRUE(passes(writing({1})));
 }
 
-TEST_F(ReservationsTest, EachRetryOfAFailedTransactionReservesMoreFromItsStart) {
+TEST_F(ReservationsTest, EachRetryOfAnUnrepeatableTransactionReservesMoreFromItsStart) {
   for (int attempt = 1; attempt <= 3; ++attempt) {
     const auto transaction = make({.statement = kStatement});
     EXPECT_EQ(transaction->reserve_as_remembered(), attempt > 1);

@@ -136,6 +136,8 @@ class ClientWork::RoutedWrite : public std::enable_shared_from_this<RoutedWrite>
     progress_.writes_records = fork->graph().write_set().has_written_system_records();
     progress_.huge = fork->graph().is_huge();
     enter(*next());
+    // Only a small transaction can be repeated on the lane, so the increments of any other one need a reservation.
+    if (progress_.route != WriteRoute::kFork || !progress_.repeatable) fork->graph().read_set()->merge_increments();
     fork_ = std::move(fork);
     change_set_ = std::move(change_set).value();
     // A rerun finds the pages of the first run in memory.
@@ -394,9 +396,7 @@ void ClientWork::commit(std::unique_ptr<ExplicitTransaction> transaction, std::s
   if (again != nullptr) again = std::make_shared<Repetition>(std::move(again), *fork);
   auto write =
       std::make_shared<RoutedWrite>(*this, fork->database(), fork->undrops(), std::move(again), std::move(done));
-  if (fork->graph().change_bytes() <= kInlineBytes && !fork->graph().is_huge() &&
-      fork->read_set().size() <= kInlineReads)
-    return write->commit(std::move(fork));
+  if (fork->is_small()) return write->commit(std::move(fork));
   worker_.post([write, fork = std::move(fork)]() mutable { write->commit(std::move(fork)); });
 }
 

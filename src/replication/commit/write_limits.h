@@ -57,9 +57,12 @@ struct ColdWriteLimits {
 
 // ---- on a worker
 
-// The most attempts of one write. The fourth attempt reserves the whole database, and can conflict only with commits
-// that ignore reservations, or after an idle timeout.
+// The most attempts of one write. The sixth attempt at the latest reserves the whole database, and can conflict only
+// with commits that ignore reservations, or after an idle timeout.
 inline constexpr int kMaxWorkerRuns = 8;
+// A small write is cheap to repeat, so it loses this often before its reservation is widened to unrelated data.
+inline constexpr int kExactRerunsOfSmallWrite = 3;
+static_assert(kExactRerunsOfSmallWrite + 3 < kMaxWorkerRuns);
 
 // A claim copies and validates the transaction's whole read and write sets. After this many claims, only the additions
 // are processed, which is cheaper and has the same outcome.

@@ -45,6 +45,7 @@ class PartReader {
       : rest_(list.type() == ValueType::kList ? list.items() : std::span<const Value>()) {}
 
   bool done() const { return rest_.empty(); }
+  bool has_number() const { return !done() && rest_.front().type() == ValueType::kInteger; }
   const Value& value() {
     static const Value kMissing;
     return rest_.empty() ? kMissing : std::exchange(rest_, rest_.subspan(1)).front();
@@ -120,6 +121,29 @@ void sort_costliest_first(std::vector<ShownStatement>* statements) {
   std::ranges::stable_sort(*statements, std::greater(), [](const ShownStatement& s) { return s.totals.total_ns; });
 }
 
+uint64_t in_ns(env::Duration time) { return static_cast<uint64_t>(time / std::chrono::nanoseconds(1)); }
+
+Value waits_part(const replication::WaitTotals& waits) {
+  List part;
+  for (const auto& blocker : waits.blockers)
+    part.insert(part.end(), {Value::string(blocker.shape), counted(in_ns(blocker.time))});
+  return Value::list(std::move(part));
+}
+
+replication::WaitTotals read_waits(PartReader in) {
+  replication::WaitTotals waits;
+  while (!in.done()) {
+    const std::string shape = in.text();
+    waits.add("", shape, std::chrono::nanoseconds(in.number()));
+  }
+  return waits;
+}
+
+Value main_blocker(const replication::WaitTotals& waits) {
+  const auto most = std::ranges::max_element(waits.blockers, {}, &replication::WaitTotals::Blocker::time);
+  return most == waits.blockers.end() || most->shape.empty() ? Value() : Value::string(most->shape);
+}
+
 List statements_part(StatementStatistics& statistics, const ProcedureCall& call) {
   std::vector<ShownStatement> statements;
   for (auto& [query, totals] :
@@ -136,6 +160,7 @@ List statements_part(StatementStatistics& statistics, const ProcedureCall& call)
       if (const uint64_t calls = statement.totals.calls_by_time[bucket]; calls != 0)
         item.insert(item.end(), {counted(bucket), counted(calls)});
     }
+    item.push_back(waits_part(statement.totals.waits));  // a member without this item reads it as an empty bucket
     part.push_back(Value::list(std::move(item)));
   }
   return part;
@@ -152,10 +177,11 @@ std::vector<ShownStatement> merged_statements(const List& items) {
       statement.plan = plan;
     StatementTotals totals;
     for (const auto field : kTotalsFields) totals.*field = in.number();
-    while (!in.done()) {
+    while (in.has_number()) {
       const size_t bucket = std::min<uint64_t>(in.number(), StatementTotals::kBuckets - 1);
       totals.calls_by_time[bucket] += in.number();
     }
+    totals.waits = read_waits(PartReader(in.value()));
     statement.totals.add(totals);
   }
   std::vector<ShownStatement> statements;
@@ -172,7 +198,8 @@ StatisticsRows statement_rows(const Gathered& gathered, const ProcedureCall&) {
   for (const auto& [query, t, plan] : merged_statements(gathered.items)) {
     rows.push_back({Value::string(query), counted(t.calls), counted(t.errors), counted(t.conflicts), counted(t.rows),
                     in_ms(t.total_ns), in_ms(mean_ns(t)), in_ms(t.p99_ns()), in_ms(t.max_ns),
-                    counted(t.max_memory_bytes), plan, gathered.missing_members});
+                    counted(t.max_memory_bytes), plan, gathered.missing_members, in_ms(in_ns(t.waits.time())),
+                    main_blocker(t.waits)});
   }
   return rows;
 }
@@ -293,7 +320,9 @@ void add_statement_procedures(cypher::ProcedureRegistry& registry, const SharedS
                              {"maxMs", "FLOAT"},
                              {"maxMemory", "INTEGER"},
                              {"plan", "LIST<MAP>"},
-                             missing},
+                             missing,
+                             {"waitMs", "FLOAT"},
+                             {"blockedBy", "STRING"}},
                  .description = "What the database's statements have cost on all members, the costliest first."},
                 statements_part, statement_rows);
   add_gathering(registry, statistics,

@@ -181,12 +181,16 @@ KeyedTransaction::First KeyedTransaction::decode(std::string_view content) {
   return first;
 }
 
-Result<std::optional<FirstAnswer>> KeyedTransaction::first_answer(const graph::GraphTransaction& transaction,
-                                                                  const Statement& statement) {
+uint64_t digest_of(const Statement& statement) {
   std::string buffer;
   if (!statement.digest)
     statement.digest = digest_of_entries(statement.parameters, checksum64(statement.text), &buffer);
-  digest_ = *statement.digest;
+  return *statement.digest;
+}
+
+Result<std::optional<FirstAnswer>> KeyedTransaction::first_answer(const graph::GraphTransaction& transaction,
+                                                                  const Statement& statement) {
+  digest_ = digest_of(statement);
   if (!first_) {
     if (statements_ == 0) GRAFT_TRY(check_receipt_format(transaction.view().everything().unrecorded()));
     const std::optional<graph::Receipt> receipt = transaction.receipt(id_);

@@ -4,6 +4,7 @@
 
 #include "env/heap.h"
 #include "graph/read/lost_pin.h"
+#include "replication/commit/write_limits.h"
 #include "server/statement/containment.h"
 
 namespace graft::server {
@@ -122,14 +123,45 @@ void StatementResult::batch_reserved(const Status& status) {
   if (execution_ != nullptr) execution_->batch_committed(status.ok() ? cypher::BatchOutcome(view_) : status.error());
 }
 
+Result<bool> StatementResult::try_write_briefly(const Statement& statement, graph::GraphTransaction& transaction) {
+  const StatementServices& services = *setting_.services;
+  const env::Duration begun = services.clock.monotonic();
+  if (!prepared_->running_time().is_short() || !services.io_backoff->may_run(begun) || statement.memory != nullptr ||
+      !prepared_->effects().only({cypher::Effect::kReadsGraph, cypher::Effect::kWritesGraph}))
+    return false;
+  const IoStatement::Running running(services.io_statement, canceller_);
+  Status status;
+  const bool is_final = transaction.try_or_roll_back([&] {
+    transaction.limit_cost(replication::kSmallWriteCost);
+    status = write(statement, transaction, true);
+    transaction.limit_cost(std::nullopt);
+    const bool has_ended = done();
+    abandon();
+    return status.ok() ? has_ended : status.error().code == ErrorCode::kInternal;  // a worker would fail alike
+  });
+  services.io_backoff->ran(begun, services.clock.monotonic());
+  if (is_final) GRAFT_TRY(std::move(status));
+  return is_final;
+}
+
 Status StatementResult::run_write(const Statement& statement, graph::GraphTransaction& transaction) {
+  return write(statement, transaction, false);
+}
+
+Status StatementResult::write(const Statement& statement, graph::GraphTransaction& transaction, bool brief) {
+  const env::Duration begun = setting_.services->clock.monotonic();
   use_sources(statement);
   transaction.act_for(setting_.limits());
   view_ = std::shared_ptr<const graph::GraphView>(std::shared_ptr<void>(), &transaction.view());
   const graph::WriteCounters before = transaction.counters();
   GRAFT_TRY(run_contained(setting_, statement.text, *prepared_, [&] {
-    execute(view_, &transaction, execution_options(setting_, statement, *view_, &transaction));
-    return produce_all();
+    cypher::ExecutionOptions options =
+        execution_options(setting_, statement, *view_, &transaction, brief ? kTimeOnIo : env::Duration(0));
+    options.brief = brief;
+    execute(view_, &transaction, std::move(options));
+    Status status = brief ? produce(kFirstRows, kFirstBytes) : produce_all();
+    prepared_->running_time().note(status.ok() && done() ? setting_.services->clock.monotonic() - begun : kTooLong);
+    return status;
   }));
   counters_ = transaction.counters() - before;
   return transaction.memory_status();

@@ -60,6 +60,9 @@ class StatementResult {
                      std::unique_ptr<cypher::BatchTransactions> batches);
   // Runs a write to its end inside a transaction; the rows are kept. Error: the transaction has to be rolled back.
   Status run_write(const Statement& statement, graph::GraphTransaction& transaction);
+  // The same on the io role, under the rule for short reads. Returns false if a worker has to run the write, which has
+  // then had no effect.
+  Result<bool> try_write_briefly(const Statement& statement, graph::GraphTransaction& transaction);
   // Takes ownership of rows produced on the lane.
   void adopt(RecordBuffer rows, std::optional<cypher::PlanDescription> profile, graph::WriteCounters counters);
   // Gives that answer again. A client that asks for more than was kept gets answer_not_kept().
@@ -111,6 +114,7 @@ class StatementResult {
 
  private:
   Result<bool> read_first(const Statement& statement, std::shared_ptr<const graph::GraphView> view, RunOn role);
+  Status write(const Statement& statement, graph::GraphTransaction& transaction, bool brief);
   void use_sources(const Statement& statement);
   void execute(std::shared_ptr<const graph::GraphView> view, graph::GraphTransaction* transaction,
                cypher::ExecutionOptions options);

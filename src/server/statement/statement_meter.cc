@@ -64,8 +64,8 @@ void StatementMeter::committed(std::optional<ErrorCode> error, const RunningTran
   const std::shared_ptr<StatementRun> write = last_write_;
   close_all(&transaction);
   if (write == nullptr) return;
-  if (error && services_.statistics_shard != nullptr)
-    services_.statistics_shard->record_failed_commit(*write, transaction.origin().user, *error);
+  if (services_.statistics_shard != nullptr)
+    services_.statistics_shard->record_commit(*write, transaction.origin().user, error);
   log_if_slow("commit", *write, services_.clock.monotonic() - asked, error, transaction);
 }
 

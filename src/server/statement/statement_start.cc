@@ -48,6 +48,7 @@ Result<StartAction> StatementStart::attempt(RunOn role) {
   if (const StartAction action = next_action(facts); action != StartAction::kRun)
     return action == StartAction::kRefuse ? Result<StartAction>(admitted.error()) : action;
 
+  before_run();
   const Result<bool> begun =
       run_contained(setting_, started_.text, *prepared_, [&] { return run(std::move(view), facts); });
   if (pending_call() != nullptr) return StartAction::kCallServer;
@@ -58,10 +59,10 @@ Result<StartAction> StatementStart::attempt(RunOn role) {
     return next_action(facts);
   }
   if (started_.change_wait != nullptr) started_.change_wait->may_wait = false;  // its client is about to get rows
-  const Status ran = run_in_transaction();
+  const Result<bool> ran = run_in_transaction(role);
   if (pending_call() != nullptr) return StartAction::kCallServer;
   if (!ran.ok()) return ran.error();
-  return StartAction::kRun;
+  return *ran ? StartAction::kRun : StartAction::kMoveToWorker;
 }
 
 Status StatementStart::plan_and_admit(const Footing& footing, StartFacts* facts, PastVersions::View* view) {
@@ -137,9 +138,9 @@ void StatementStart::describe(const Footing& footing, const graph::GraphView& vi
     awaited_indexes_ = unfinished_searched_indexes(query, started_, view);
     facts->awaits_indexes = !awaited_indexes_.empty();
   }
-  facts->fits_io = plain && !query.calls_server() && !in_past && !(writes && footing.writes_in_place) &&
-                   !footing.has_written &&
-                   (writes || request_.idempotency_key.empty() || started_.memory == nullptr);  // slow to hash if large
+  const bool hashes_parameters = !request_.idempotency_key.empty() && (!writes || footing.writes_in_place);
+  facts->fits_io = plain && !query.calls_server() && !in_past && !footing.is_large &&
+                   (!hashes_parameters || started_.memory == nullptr);  // slow to hash if large
   facts->fits_control =
       !explains && !writes && !in_past &&
       effects.only({Effect::kAsksMember, Effect::kReadsRecords, Effect::kListsSchema, Effect::kChangesMembers});

@@ -58,7 +58,7 @@ class StatementStart {
     bool behind = false;     // this member has applied a newer version
     bool may_write = false;  // false: a write must first get a leader's version, to see current databases and rights
     bool writes_in_place = false;  // a write runs within attempt(), not on the lane
-    bool has_written = false;      // the transaction has changes, so even a read is validated, which may take long
+    bool is_large = false;  // the transaction has read or written so much that validating a statement may take long
     std::optional<Error> cut_off;  // if set, statements fail with this error unless they only ask about this member
   };
   virtual Result<Footing> footing() = 0;
@@ -75,8 +75,9 @@ class StatementStart {
   virtual PastVersions::View view_for_read(PastVersions::View planned) { return planned; }
   // Sets result_ if the statement has run before under its idempotency key.
   virtual Status repeat_answer() { return {}; }
-  // Called last. result_ is set for a read, and not for a write.
-  virtual Status run_in_transaction() { return {}; }
+  virtual void before_run() {}
+  // Called last. result_ is set for a read, and not for a write. Returns false if the statement needs a worker.
+  virtual Result<bool> run_in_transaction(RunOn /*role*/) { return true; }
 
   // ---- hooks that proceed() calls
 

@@ -38,6 +38,7 @@ void StatementTotals::add(const StatementTotals& more) {
   errors += more.errors;
   conflicts += more.conflicts;
   rows += more.rows;
+  waits.add(more.waits);
   total_ns += more.total_ns;
   max_ns = std::max(max_ns, more.max_ns);
   max_memory_bytes = std::max(max_memory_bytes, more.max_memory_bytes);
@@ -85,6 +86,7 @@ void StatementStatistics::Shard::record(const StatementRun& run, const std::stri
   StatementTotals& totals = totals_of(run, user);
   totals.add_call(run.time);
   totals.rows += run.rows;
+  totals.waits.add(run.waits.take());
   totals.max_memory_bytes = std::max(totals.max_memory_bytes, run.report.memory_bytes());
   if (error) count_error(*error, &totals);
   if (totals.plan.owner_before(run.prepared) || run.prepared.owner_before(totals.plan)) totals.plan = run.prepared;
@@ -100,10 +102,14 @@ void StatementStatistics::Shard::record(const StatementRun& run, const std::stri
   });
 }
 
-void StatementStatistics::Shard::record_failed_commit(const StatementRun& last_write, const std::string& user,
-                                                      ErrorCode error) {
+void StatementStatistics::Shard::record_commit(const StatementRun& last_write, const std::string& user,
+                                               std::optional<ErrorCode> error) {
+  const replication::WaitTotals waits = last_write.waits.take();
+  if (!error && waits.blockers.empty()) return;
   const MutexLock lock(mutex_);
-  count_error(error, &totals_of(last_write, user));
+  StatementTotals& totals = totals_of(last_write, user);
+  totals.waits.add(waits);
+  if (error) count_error(*error, &totals);
 }
 
 StatementStatistics::StatementStatistics(size_t io_roles, env::Duration started) : started_(started) {
@@ -121,8 +127,10 @@ std::map<std::string, StatementTotals> StatementStatistics::of(
       for (const auto& [key, entry] : shard.entries_)
         if (std::get<0>(key) == database) copies.push_back(*entry);
     }
-    for (const Shard::Entry& entry : copies) {
+    for (Shard::Entry& entry : copies) {
       if (!includes(entry.user)) continue;
+      for (replication::WaitTotals::Blocker& blocker : entry.totals.waits.blockers)
+        if (!includes(std::exchange(blocker.user, {}))) blocker.shape.clear();
       StatementTotals& totals = by_shape[entry.shape];
       totals.add(entry.totals);
       if (totals.plan.expired()) totals.plan = entry.totals.plan;

@@ -15,6 +15,7 @@
 
 #include "base/mutex.h"
 #include "cypher/query.h"
+#include "replication/commit/wait_report.h"
 
 namespace graft::server {
 
@@ -25,15 +26,17 @@ struct StatementTotals {
   uint64_t calls = 0, errors = 0, conflicts = 0, rows = 0, total_ns = 0, max_ns = 0, max_memory_bytes = 0;
   std::array<uint64_t, kBuckets> calls_by_time{};
   std::weak_ptr<const cypher::PreparedQuery> plan;  // the plan of the last call
+  replication::WaitTotals waits;
 
   void add_call(env::Duration time);
   void add(const StatementTotals& more);  // leaves `plan` unchanged
   uint64_t p99_ns() const;                // overestimates by at most 25%
 };
 
-// One statement, from RUN to its last row. The report is thread-safe; the rest belongs to its session's io role.
+// One statement, from RUN to its last row. The reports are thread-safe; the rest belongs to its session's io role.
 struct StatementRun {
   cypher::RunReport report;
+  mutable replication::WaitReport waits;                  // those that the statistics do not have yet
   std::shared_ptr<const cypher::PreparedQuery> prepared;  // null until the statement is admitted
   graph::DatabaseNo database = 0;
   env::Duration time{0};  // without the pauses between the client's requests
@@ -55,7 +58,7 @@ class StatementStatistics {
 
     // Adds one run to the statistics. `began` is the time since 1970.
     void record(const StatementRun& run, const std::string& user, std::optional<ErrorCode> error, env::Duration began);
-    void record_failed_commit(const StatementRun& last_write, const std::string& user, ErrorCode error);
+    void record_commit(const StatementRun& last_write, const std::string& user, std::optional<ErrorCode> error);
 
    private:
     friend class StatementStatistics;
@@ -84,7 +87,8 @@ class StatementStatistics {
   Shard& shard(size_t io_role) { return shards_[io_role]; }
   cypher::ScanTallies& scans() { return scans_; }
 
-  // The database's totals by shape, summed over the users for whom `includes` returns true.
+  // The database's totals by shape, summed over the users for whom `includes` returns true. The statements of
+  // other users also stay anonymous as blockers.
   std::map<std::string, StatementTotals> of(graph::DatabaseNo database,
                                             absl::FunctionRef<bool(const std::string& user)> includes) const;
   cypher::ServerInformation::IndexUse index_use(graph::DatabaseNo database, graph::IndexId index) const;

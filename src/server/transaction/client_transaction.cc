@@ -8,6 +8,8 @@
 namespace graft::server {
 namespace {
 
+using Ending = replication::ExplicitTransaction::Ending;
+
 // After this many, a transaction that wants to write begins as a reader, and its first write gets a retryable error.
 constexpr int kMaxElectionsAwaited = 3;
 
@@ -181,7 +183,11 @@ void ClientTransaction::set_idle(bool idle) {
 void ClientTransaction::drop() {
   leader_work_.end();
   // A worker may still be charging the changes.
-  if (!flow_.has_worker() && graph_ != nullptr && may_write()) graph_->writer->graph().release_charge();
+  if (!flow_.has_worker() && graph_ != nullptr && may_write()) {
+    graph_->writer->graph().release_charge();
+    graph_->writer->end_statements(Ending::kRollback);
+    graph_->writer->withdraw();  // the waiters need not wait until a worker has freed the transaction
+  }
   if (std::exchange(awaits_renewal_, false) && graph_ != nullptr) graph_->writer->withdraw();
 }
 
@@ -237,10 +243,11 @@ void ClientTransaction::commit(std::function<void(Result<replication::Position>)
   // The checks read the graph; ending the results frees what they hold.
   auto check = [self = shared_from_this()]() -> Status {
     self->results_.clear();
+    self->graph_->writer->end_statements(Ending::kCommit);
     if (self->keyed_) GRAFT_TRY(self->add_receipt());
     return self->graph_->writer->graph().check_before_triggers();
   };
-  flow_.on_worker(nullptr, std::move(check), [self = shared_from_this(), done = std::move(done)](const Status& status) {
+  auto checked = [self = shared_from_this(), done = std::move(done)](const Status& status) {
     if (!status.ok() || !self->graph_->writer->graph().has_changes()) {
       self->graph_->writer->withdraw();
       return self->confirm(status, [self, done](const Status& outcome) {
@@ -261,7 +268,13 @@ void ClientTransaction::commit(std::function<void(Result<replication::Position>)
     }
     self->services_.replica.commit(std::move(self->graph_->writer),
                                    self->history_->complete() ? self->history_ : nullptr, std::move(resume));
-  });
+  };
+  const env::Duration begun = services_.clock.monotonic();
+  if (!results_.empty() || !graph_->writer->is_small() || !services_.io_backoff->may_run(begun))
+    return flow_.on_worker(nullptr, std::move(check), std::move(checked));
+  const Status status = with_memory_errors(check);
+  services_.io_backoff->ran(begun, services_.clock.monotonic());
+  checked(status);
 }
 
 void ClientTransaction::end(Error why) {

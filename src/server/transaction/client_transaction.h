@@ -113,6 +113,7 @@ class ClientTransaction : public std::enable_shared_from_this<ClientTransaction>
   std::optional<KeyedTransaction> keyed_;        // with a writer and an idempotency key
   std::shared_ptr<Canceller> commit_canceller_;  // set once the writer has its requester
   bool awaits_renewal_ = false;
+  bool is_outdated_ = false;  // an answer no longer holds on the newest version, so the transaction can only read
   std::optional<Error> over_;
   TransactionEntries entries_;
   int elections_awaited_ = 0;

@@ -19,6 +19,11 @@ size_t kept_bytes(const Statement& statement) {
   return bytes;
 }
 
+bool TransactionHistory::has_ample_room(const Statement& statement, env::Duration took) const {
+  return complete_ && statement.server_calls == nullptr && statement.sources->complete() &&
+         bytes_ + kept_bytes(statement) <= kMaxBytes / 2 && took_ + took <= kLongest / 2;
+}
+
 void TransactionHistory::add(std::shared_ptr<const Statement> statement, const StatementResult& result,
                              env::Duration took) {
   if (!complete_) return;

@@ -23,6 +23,9 @@ class TransactionHistory final : public replication::ClientWrite {
   void end_with(graph::Receipt receipt) { receipt_ = std::move(receipt); }
   // False: the transaction was too long or too large to run again, and nothing is kept.
   bool complete() const { return complete_; }
+  // Whether the history stays so far below its limits, with this statement too, that a retry's history will fit as
+  // well.
+  bool has_ample_room(const Statement& statement, env::Duration took) const;
 
   // kConflict: the replies differ from those of the first run.
   Result<Outcome> run(graph::GraphTransaction& transaction, Budget budget) override;

@@ -4,6 +4,7 @@
 
 #include <fmt/format.h>
 
+#include "replication/commit/commit_errors.h"
 #include "replication/commit/write_limits.h"
 #include "server/statement/admission.h"
 #include "server/statement/refusals.h"
@@ -13,6 +14,9 @@ namespace graft::server {
 namespace {
 
 using replication::Claim;
+
+// Only the rows that have been produced are reserved, so a read that reserves runs this far ahead of its client.
+constexpr size_t kRowsReservedAhead = 10'000, kBytesReservedAhead = size_t{1} << 20;
 
 Error batches_in_transaction() {
   return {ErrorCode::kTransactionStartFailed,
@@ -52,7 +56,7 @@ Result<StatementStart::Footing> ClientTransaction::Step::footing() {
                  .behind = is_first() && tx.position_.index < services_.replica.applied().position.index,
                  .may_write = true,
                  .writes_in_place = true,
-                 .has_written = tx.graph_->writer != nullptr && tx.graph_->writer->graph().has_changes(),
+                 .is_large = tx.graph_->writer != nullptr && !tx.graph_->writer->is_small(),
                  .cut_off = tx.leaderless_};
 }
 
@@ -131,7 +135,8 @@ void ClientTransaction::Step::renew_version(Freshness needed, Done done) {
 PastVersions::View ClientTransaction::Step::view_for_read(PastVersions::View planned) {
   const Graph& graph = *transaction_->graph_;
   unrecorded_ = graph.writer != nullptr && !setting_.database->is_past() && !graph.writer->graph().has_changes() &&
-                prepared_->is_large_pure_read(*planned) && graph.unrecorded.has_room_for(*statement_, *prepared_);
+                prepared_->is_large_pure_read(*planned) && graph.unrecorded.has_room_for(*statement_, *prepared_) &&
+                !graph.writer->reserves_reads();
   if (!unrecorded_) return planned;
   return visible_part(std::make_shared<graph::GraphView>(planned->version().in(planned->database())), setting_);
 }
@@ -148,37 +153,40 @@ Status ClientTransaction::Step::repeat_answer() {
   return result_->repeat(*answer);
 }
 
-Status ClientTransaction::Step::run_in_transaction() {
-  ClientTransaction& tx = *transaction_;
-  if (repeated_ || prepared_->mode() == cypher::QueryMode::kExplain) return {};
-  if (only_calls_server()) return {};
-  if (reserve_as_remembered()) {
+Result<bool> ClientTransaction::Step::run_in_transaction(RunOn role) {
+  if (repeated_ || prepared_->mode() == cypher::QueryMode::kExplain || only_calls_server()) return true;
+  if (std::exchange(may_recall_, false) && can_run_again() && transaction_->graph_->writer->reserve_as_remembered()) {
     result_ = nullptr;
     claim_ = Claim::kStale;
-    return {};
+    return true;
   }
   if (result_ == nullptr) {
     result_ = std::make_shared<StatementResult>(setting_, prepared_, statement_->canceller);
-    GRAFT_TRY(run_write());
+    GRAFT_TRY_ASSIGN(const bool has_run, run_write(role));
+    if (!has_run) return false;
   }
-  took_ = services_.clock.monotonic() - attempted_at_;
-  claim_ = tx.graph_->writer == nullptr ? Claim::kFirm : tx.graph_->writer->claim();
-  return {};
+  if (takes_part_in_reservations()) GRAFT_TRY(claim());
+  return true;
 }
 
-Status ClientTransaction::Step::run_write() {
+Result<bool> ClientTransaction::Step::run_write(RunOn role) {
   ClientTransaction& tx = *transaction_;
   if (prepared_->effects().has(cypher::Effect::kCommitsBatches)) return batches_in_transaction();
   if (tx.graph_->writer == nullptr) return not_leader_error(services_.replica);
+  graph::GraphTransaction& graph = tx.graph_->writer->graph();
+  if (role != RunOn::kWorker)
+    return tx.results_.empty() && tx.graph_->unrecorded.empty() ? result_->try_write_briefly(*statement_, graph)
+                                                                : false;
   // Open results must not see this write.
   for (auto& [number, open] : tx.results_) GRAFT_TRY(open->produce_all(statement_->canceller.get()));
-  GRAFT_TRY(tx.graph_->unrecorded.record(tx.graph_->writer->graph(), *statement_));
-  graph::GraphTransaction& graph = tx.graph_->writer->graph();
-  if (!prepared_->calls_server()) return result_->run_write(*statement_, graph);
-  const graph::GraphMutations::Savepoint before = graph.savepoint();
-  Status written = result_->run_write(*statement_, graph);
-  if (pending_call() != nullptr) graph.rollback_to(before);
-  return written;
+  GRAFT_TRY(tx.graph_->unrecorded.record(graph, *statement_));
+  Status written;
+  graph.try_or_roll_back([&] {
+    written = result_->run_write(*statement_, graph);
+    return pending_call() == nullptr;
+  });
+  GRAFT_TRY(std::move(written));
+  return true;
 }
 
 // The rows of a write take effect only with the commit, which proves leadership. For any other answer, leadership must
@@ -189,6 +197,10 @@ void ClientTransaction::Step::started(Status status) {
   if (status.ok() && !only_calls_server()) {
     if (claim_ == Claim::kBlocked || (claim_ == Claim::kStale && can_run_again())) return renew();
     if (claim_ == Claim::kStale) tx.graph_->writer->withdraw();  // the commit decides
+    if (tx.is_outdated_ && tx.graph_->writer->graph().has_changes()) {
+      tx.graph_->writer->end_statements(replication::ExplicitTransaction::Ending::kConflict);
+      return answer(replication::conflict_error());
+    }
     if (prepared_->type() != cypher::QueryType::kRead && tx.may_write() && tx.graph_->writer->graph().has_changes())
       return opened();
   }
@@ -244,14 +256,33 @@ void ClientTransaction::Step::record(const Status& status) {
 
 // ---- reservations ----
 
-// At the transaction's first statement on the graph, sets the writer's requester, and reserves in advance if the
-// statement has conflicted recently. Returns true if the caller must then renew().
-bool ClientTransaction::Step::reserve_as_remembered() {
+bool ClientTransaction::Step::takes_part_in_reservations() const {
+  return transaction_->may_write() && prepared_->mode() != cypher::QueryMode::kExplain && !only_calls_server();
+}
+
+void ClientTransaction::Step::before_run() {
   ClientTransaction& tx = *transaction_;
-  if (tx.graph_->writer == nullptr || tx.commit_canceller_ != nullptr) return false;
-  tx.commit_canceller_ = std::make_shared<Canceller>();
-  tx.graph_->writer->requester = requester_of(tx.setting_, *statement_, tx.commit_canceller_, tx.limit_);
-  return can_run_again() && tx.graph_->writer->reserve_as_remembered();
+  if (!takes_part_in_reservations()) return;
+  replication::ExplicitTransaction& writer = *tx.graph_->writer;
+  if (tx.commit_canceller_ == nullptr) {
+    tx.commit_canceller_ = std::make_shared<Canceller>();
+    writer.requester = requester_of(tx.setting_, *statement_, tx.commit_canceller_, tx.limit_);
+    if (statement_->memory == nullptr) writer.requester.parameters = digest_of(*statement_);  // slow to hash if large
+    may_recall_ = true;
+  }
+  writer.begin_statement(tag_of(tx.setting_, *statement_, prepared_, static_cast<uint64_t>(tx.next_result_) + 1));
+}
+
+Status ClientTransaction::Step::claim() {
+  const ClientTransaction& tx = *transaction_;
+  replication::ExplicitTransaction& writer = *tx.graph_->writer;
+  const bool reads_ahead = !result_->done() && prepared_->type() == cypher::QueryType::kRead && writer.reserves_reads();
+  if (reads_ahead) GRAFT_TRY(result_->produce(kRowsReservedAhead, kBytesReservedAhead));
+  took_ = services_.clock.monotonic() - attempted_at_;
+  is_repeatable_ =
+      tx.results_.empty() && (!reads_ahead || result_->done()) && tx.history_->has_ample_room(*statement_, took_);
+  claim_ = writer.claim(is_repeatable_);
+  return {};
 }
 
 // No open result may be reading the transaction's current version.
@@ -285,7 +316,7 @@ void ClientTransaction::Step::renew() {
 Result<StartAction> ClientTransaction::Step::run_renewed(std::unique_ptr<replication::ExplicitTransaction> writer) {
   ClientTransaction& tx = *transaction_;
   if (claim_ == Claim::kBlocked) {
-    claim_ = tx.graph_->writer->claim();
+    claim_ = tx.graph_->writer->claim(is_repeatable_);
     // Do not rerun here if the run is still valid, or after a second conflict: the wider reservation needs a new wait.
     if (claim_ != Claim::kStale || reruns_ > 0 || !can_run_again()) return StartAction::kRun;
   }
@@ -295,6 +326,7 @@ Result<StartAction> ClientTransaction::Step::run_renewed(std::unique_ptr<replica
   if (const auto repeated = tx.history_->run(writer->graph(), TransactionHistory::Budget::kWorker); !repeated.ok()) {
     GRAFT_CHECK(result_ != nullptr);        // a null result_ means the first statement, which has no history to repeat
     reruns_ = replication::kMaxWorkerRuns;  // give up renewing, and continue on the old version
+    tx.is_outdated_ = true;
     return StartAction::kRun;
   }
   claim_ = Claim::kFirm;

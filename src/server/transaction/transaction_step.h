@@ -24,7 +24,8 @@ class ClientTransaction::Step final : public StatementStart, public std::enable_
   Result<PastVersions::View> past() override;
   PastVersions::View view_for_read(PastVersions::View planned) override;
   Status repeat_answer() override;
-  Status run_in_transaction() override;
+  void before_run() override;
+  Result<bool> run_in_transaction(RunOn role) override;
   std::shared_ptr<StatementStart> keep_alive() override { return shared_from_this(); }
   void release_version(StartAction wait) override;
   void call_server() override;
@@ -37,12 +38,13 @@ class ClientTransaction::Step final : public StatementStart, public std::enable_
     return prepared_->is_server_call() && prepared_->type() == cypher::QueryType::kRead;
   }
   void take_time_and_sources();
-  Status run_write();
+  Result<bool> run_write(RunOn role);
   void answer(Status status);
   void opened();
   void record(const Status& status);
 
-  bool reserve_as_remembered();
+  bool takes_part_in_reservations() const;
+  Status claim();
   bool can_run_again() const;
   void renew();
   Result<StartAction> run_renewed(std::unique_ptr<replication::ExplicitTransaction> writer);
@@ -54,8 +56,10 @@ class ClientTransaction::Step final : public StatementStart, public std::enable_
   // KStale with a null result_ means that the statement has not run yet.
   replication::Claim claim_ = replication::Claim::kFirm;
   int reruns_ = 0;
-  bool unrecorded_ = false;  // result_ is one of the UnrecordedReads
-  bool repeated_ = false;    // result_ is from a receipt
+  bool may_recall_ = false;    // this is the first statement on the graph, and ConflictMemory has not been asked yet
+  bool is_repeatable_ = true;  // see ExplicitTransaction::claim
+  bool unrecorded_ = false;    // result_ is one of the UnrecordedReads
+  bool repeated_ = false;      // result_ is from a receipt
 };
 
 }  // namespace graft::server

@@ -15,6 +15,7 @@ namespace graft::server {
 // Used by one thread at a time, like its transaction.
 class UnrecordedReads {
  public:
+  bool empty() const { return entries_.empty(); }
   // Returns false if keeping the statement would take too much memory.
   bool has_room_for(const Statement& statement, const cypher::PreparedQuery& prepared) const;
   void add(const StatementSetting& setting, std::shared_ptr<const Statement> statement, const StatementResult& result);

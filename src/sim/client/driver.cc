@@ -177,7 +177,8 @@ void Driver::pulled(Response response) {
     return ask({request::pull(fetch_size_)}, [this](Responses responses) { pulled(std::move(responses.back())); });
   if (!transaction_.is_explicit) return committed(response.summary);
   // The application's own work. Now and then it outlasts many commits, a checkpoint or an election.
-  const Duration pause = microseconds(random_.below(random_.chance(0.05) ? 400'000 : 2'000));
+  const auto usual_us = static_cast<uint64_t>(transaction_.longest_pause / microseconds(1));
+  const Duration pause = microseconds(random_.below(random_.chance(0.05) ? 400'000 : usual_us));
   cluster_.scheduler().after(
       pause, [this] { completion_.results.size() < transaction_.queries.size() ? run_next({}) : end_explicit(); });
 }

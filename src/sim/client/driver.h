@@ -38,6 +38,7 @@ struct Transaction {
   std::string user = std::string(kUser);  // all users have one password
   std::string impersonated = {};
   bool may_be_malformed = false;
+  Duration longest_pause = std::chrono::milliseconds(2);  // after a statement, apart from a few much longer pauses
 };
 
 enum class Outcome { kCommitted, kFailed, kUnknown };  // kFailed: certainly without effect

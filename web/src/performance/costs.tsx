@@ -17,12 +17,25 @@ const columns: [Figure, string, (value: number) => string][] = [
   ['calls', 'Calls', number],
   ['meanMs', 'Mean', time],
   ['p99Ms', 'p99', time],
+  ['waitMs', 'Waited', (ms) => (ms ? time(ms) : '0')],
   ['rows', 'Rows', number],
   ['errors', 'Errors', number],
 ];
 
 const Opened = ({ cost }: { cost: Cost }) => (
   <td colSpan={columns.length + 1}>
+    {cost.waitMs > 0 && (
+      <p class="note">
+        The calls waited {time(cost.waitMs)} for other writers, mostly for{' '}
+        {cost.blockedBy ? (
+          <code>
+            <Cypher text={cost.blockedBy} />
+          </code>
+        ) : (
+          'background work or statements that you may not see.'
+        )}
+      </p>
+    )}
     <p class="note">
       A call took at most {time(cost.maxMs)} and {size(cost.maxMemory)}; {plural(cost.conflicts, 'conflict')}.{' '}
       {cost.plan

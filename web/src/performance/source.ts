@@ -3,12 +3,13 @@ import type { Plan } from 'neo4j-driver-lite';
 import { connections } from '../app/session';
 import type { Parameters } from '../bolt/connections';
 
-const figures = ['calls', 'errors', 'conflicts', 'rows', 'totalMs', 'meanMs', 'p99Ms', 'maxMs', 'maxMemory'] as const;
+const figures = ['calls', 'errors', 'conflicts', 'rows', 'totalMs', 'meanMs', 'p99Ms', 'maxMs', 'maxMemory', 'waitMs'] as const;
 export type Figure = (typeof figures)[number];
 
 export interface Cost extends Record<Figure, number> {
   query: string;
   plan?: Plan;
+  blockedBy?: string; // the statement that this one has mostly waited for, if the user may see it
   missing: number[]; // the members that have not answered
 }
 export interface Advice {
@@ -39,8 +40,9 @@ const missingIn = (row: Parameters) => (row.missingMembers as bigint[]).map(Numb
 
 export const readCosts = async (database: string): Promise<Cost[]> =>
   (await connections().ask(database, 'CALL db.stats.statements()')).map((row) => ({
-    ...(Object.fromEntries(figures.map((name) => [name, Number(row[name])])) as Record<Figure, number>),
+    ...(Object.fromEntries(figures.map((name) => [name, Number(row[name] ?? 0)])) as Record<Figure, number>),
     query: String(row.query),
+    blockedBy: row.blockedBy ? String(row.blockedBy) : undefined,
     plan: treeOf((row.plan ?? []) as Parameters[]),
     missing: missingIn(row),
   }));
