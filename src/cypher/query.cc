@@ -21,6 +21,7 @@
 #include "env/heap.h"
 #include "env/running_statement.h"
 #include "graph/read/read_access.h"
+#include "graph/read/relabelling.h"
 
 namespace graft::cypher {
 namespace {
@@ -113,7 +114,10 @@ class Prepared final : public PreparedQuery {
   // The version may be another than the one that the statement was prepared on.
   const Plan* plan_for(const graph::GraphView& view) const {
     if (!proofs_hold(planned_, view)) return unproved_.get();
-    for (const LabelProof& proof : planned_.proofs_used) view.record_label_read(proof.label);
+    for (const LabelProof& proof : planned_.proofs_used) {
+      view.record_label_read(graph::relabelling_of(proof.label));
+      if (proof.replaces_type_scan) view.record_type_read(proof.type);
+    }
     return planned_.plan.get();
   }
   bool holds_in(const graph::GraphView& view) const {

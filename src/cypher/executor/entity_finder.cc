@@ -13,6 +13,8 @@ namespace {
 
 // Following a candidate, or adding an entity to a table, costs about as much as reading this many entities in sequence.
 constexpr uint64_t kRandomAccessCost = 4;
+// A table reads its whole label or type, and so conflicts with writers that an expansion would never have met.
+constexpr uint64_t kLeastExpandedForTable = 1'000;
 
 }  // namespace
 
@@ -154,7 +156,8 @@ bool EntityFinder::find_in_table(uint64_t otherwise_read, uint64_t most) {
   if (table.built != nullptr && !table.built->catch_up()) table = Table();
   if (table.built == nullptr) {
     table.read_without += otherwise_read == kWholeScan ? entities : otherwise_read;
-    const bool pays = few_ == 0 || table.read_without > kRandomAccessCost * entities;
+    const uint64_t least = otherwise_read == kWholeScan ? 0 : kLeastExpandedForTable;
+    const bool pays = few_ == 0 || table.read_without > std::max(least, kRandomAccessCost * entities);
     if (!pays || !KeyTable::has_room(context_, entities)) return false;
     table.built = std::make_unique<KeyTable>(context_, entity_, rarest_, keys_);
     tabled_ = entities;

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "graph/read/relabelling.h"
 #include "graph/read/restricted_reads.h"
 
 namespace graft::cypher {
@@ -107,8 +108,7 @@ bool always_leads_to(QueryContext& context, const ListReader& reader, graph::Lab
       if (view.relationship_count(label, type, far) != view.relationship_count(type)) return false;
     }
   }
-  view.record_label_read(label);  // counts do not record what they read: see GraphView
-  for (graph::TypeId type : reader.ids()) view.record_type_read(type);
+  view.record_label_read(graph::relabelling_of(label));  // counts do not record what they read: see GraphView
   return true;
 }
 

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "base/checksum.h"
+#include "graph/read/relabelling.h"
 
 namespace graft::graph {
 
@@ -311,6 +312,7 @@ void WriteSet::write_labels(NodeId id) {
 void WriteSet::write_label(NodeId id, LabelId label) {
   write_labels(id);
   write_label_membership(label);
+  write_label_membership(relabelling_of(label));
 }
 
 void WriteSet::write_adjacency(NodeId id, Direction direction, TypeId type) {

@@ -30,6 +30,7 @@ void narrow_by_dynamic_name(const QueryGraph& g, Slot entity, const MatchState& 
   if (!named) return;
   scan->rows = keyed ? std::min(scan->rows, 1.0) : scan->rows / 2;
   scan->cost = scan->rows + 1;
+  if (keyed) scan->conflict_cost = kSharedValueConflictCost;
 }
 
 }  // namespace
@@ -137,6 +138,7 @@ bool AccessPaths::id_seek(const QueryGraph& g, Slot entity, const MatchState& st
     out->element_id = call->function->name == "elementId";
     out->rows = out->many ? std::max(3.0, estimates_.list_length(value).value_or(0)) : 1;
     out->cost = out->rows;
+    out->conflict_cost = 0;
     out->solved = {static_cast<int>(i)};
     return true;
   }
@@ -160,6 +162,7 @@ bool AccessPaths::entity_seek(const QueryGraph& g, Slot node, const MatchState& 
     out->ids = list;
     out->many = out->entities = true;
     out->cost = out->rows = std::max(1.0, *length);
+    out->conflict_cost = 0;
     out->solved = {static_cast<int>(i)};
     return true;
   }

@@ -128,14 +128,15 @@ bool CardinalityEstimator::is_key(const graph::IndexDefinition& index) const {
 
 // A restricted user's plan must not show whether there are hidden nodes without the label.
 bool CardinalityEstimator::proves_label(const std::string& label, const std::vector<Token>& types,
-                                        graph::Direction direction) const {
+                                        graph::Direction direction, bool replaces_type_scan) const {
   if (!fixed_graph() || restricted_ || types.empty()) return false;
   const auto id = catalog_.label(label);
   std::vector<LabelProof> proofs;
   for (const Token& type : types) {
     if (!id || type.id == graph::kNoToken) return false;
     for (const graph::Direction end : {graph::Direction::kOutgoing, graph::Direction::kIncoming}) {
-      if (direction == end || direction == graph::Direction::kBoth) proofs.push_back({*id, type.id, end});
+      if (direction == end || direction == graph::Direction::kBoth)
+        proofs.push_back({*id, type.id, end, replaces_type_scan});
     }
   }
   if (!std::ranges::all_of(proofs, [&](const LabelProof& proof) { return proof.holds(statistics_.view()); }))

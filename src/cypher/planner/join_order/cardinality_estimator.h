@@ -63,7 +63,8 @@ class CardinalityEstimator {
   bool is_key(const graph::IndexDefinition& index) const;
   // Whether the counts prove that a node with a relationship of these types, in this direction as seen from it, has the
   // label. If so, the plan depends on that proof.
-  bool proves_label(const std::string& label, const std::vector<Token>& types, graph::Direction direction) const;
+  bool proves_label(const std::string& label, const std::vector<Token>& types, graph::Direction direction,
+                    bool replaces_type_scan = false) const;
   // Relationships per node with these labels; no types: of any type.
   double average_degree(const std::vector<std::string>& labels, const std::vector<std::string>& types,
                         graph::Direction direction) const;

@@ -58,7 +58,7 @@ MatchState JoinOrder::choose_greedily(const QueryGraph& g, MatchState start) {
   };
   if (std::vector<LeafChoice> hinted = starts; std::erase_if(hinted, unhinted) < starts.size())
     starts = std::move(hinted);
-  std::sort(starts.begin(), starts.end(), [](const LeafChoice& a, const LeafChoice& b) { return a.rows < b.rows; });
+  std::ranges::sort(starts, {}, [&](const LeafChoice& leaf) { return leaf.rows + leaf.conflict_cost / start.runs; });
   if (starts.size() > kMaxStarts) starts.resize(kMaxStarts);
   MatchState best;
   bool found = false;
@@ -68,7 +68,8 @@ MatchState JoinOrder::choose_greedily(const QueryGraph& g, MatchState start) {
     step.leaf = leaf;
     apply_step(g, step, &state);
     greedy(g, &state);
-    if (!found || state.cost < best.cost) best = std::move(state);
+    if (!found || state.cost + (state.conflict_cost - best.conflict_cost) / start.runs < best.cost)
+      best = std::move(state);
     found = true;
   }
   if (!found) {
@@ -82,6 +83,7 @@ void JoinOrder::apply_step(const QueryGraph& g, const MatchStep& step, MatchStat
   if (step.kind == MatchStep::kLeaf) {
     state->cost += state->rows * step.leaf.cost;
     state->rows *= step.leaf.rows;
+    state->conflict_cost = std::max(state->conflict_cost, step.leaf.conflict_cost);
   } else {
     const GraphEdge& e = g.edges[static_cast<size_t>(step.edge)];
     const double fan =
@@ -109,7 +111,7 @@ void JoinOrder::greedy(const QueryGraph& g, MatchState* state) {
     const auto consider = [&](const MatchStep& step) {
       MatchState next = *state;
       apply_step(g, step, &next);
-      if (!found || next.rows < best.rows || (next.rows == best.rows && next.cost < best.cost)) best = std::move(next);
+      if (!found || is_better_next(next, best, *state)) best = std::move(next);
       found = true;
     };
     for (size_t i = 0; i < g.edges.size(); ++i) {

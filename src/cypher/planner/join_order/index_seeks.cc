@@ -90,6 +90,8 @@ void AccessPaths::estimate_seek(const QueryGraph& g, LeafChoice* leaf) const {
     if (key.kind == SeekKind::kIn) leaf->rows *= estimates_.list_length(key.lower).value_or(3);
   }
   if (equal_keys > 0) leaf->rows *= equal_keys == index.keys.size() ? 1 / distinct : std::pow(distinct, -0.5);
+  if (equal_keys > 0)
+    leaf->conflict_cost = index.unique && equal_keys == index.keys.size() ? 0 : kSharedValueConflictCost;
   leaf->rows = std::min(sampled_rows(g, *leaf), entries);
   const SeekKind last = leaf->keys.back().kind;
   const bool scans = (last == SeekKind::kContains || last == SeekKind::kEndsWith) &&

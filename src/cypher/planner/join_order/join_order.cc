@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <bit>
+#include <tuple>
 
 namespace graft::cypher {
 
@@ -66,6 +67,15 @@ SlotSet neighbours_among(const QueryGraph& g, const JoinPart& part, Slot middle,
 
 }  // namespace
 
+// Later steps run for each row, so the step with the fewest rows comes first. But a seek for one entity precedes the
+// scan of an empty label, because that entity may hold a key that spares the scan.
+bool JoinOrder::is_better_next(const MatchState& a, const MatchState& b, const MatchState& before) {
+  const auto rank = [&](const MatchState& s) {
+    return std::tuple(std::max(s.rows, before.rows), s.conflict_cost, s.rows, s.cost);
+  };
+  return rank(a) < rank(b);
+}
+
 MatchState JoinOrder::choose(const QueryGraph& g, MatchState start) {
   start.edge_done.resize(g.edges.size());
   start.predicate_done.resize(g.predicates.size());
@@ -98,9 +108,7 @@ bool JoinOrder::choose_exactly(const QueryGraph& g, MatchState* state) {
       if (!search_from_both_ends(g, part, &after) && !JoinSearch(inputs_, g, *state, part).run(&after)) return false;
       if (inputs_.hash_joins && (state->has_input || state->runs > 1)) consider_apart(g, *state, part, &after);
       after.has_input = true;
-      // The next part is found for each row, so the part with the fewest rows comes first
-      if (!found || after.rows < best.rows || (after.rows == best.rows && after.cost < best.cost))
-        best = std::move(after);
+      if (!found || is_better_next(after, best, *state)) best = std::move(after);
       found = true;
     }
     if (!found) return true;
@@ -165,7 +173,8 @@ void JoinOrder::consider_apart(const QueryGraph& g, const MatchState& before, co
                : kProductCost * before.rows * alone.rows;
   cost = inputs_.shaken(before.cost + cost, alone.steps.size());
   const int hints_alone = std::popcount(before.hints | alone.hints), hints_after = std::popcount(after->hints);
-  if (hints_alone != hints_after ? hints_alone < hints_after : cost >= after->cost) return;
+  const double more_conflicts = (alone.conflict_cost - after->conflict_cost) / before.runs;
+  if (hints_alone != hints_after ? hints_alone < hints_after : cost + more_conflicts >= after->cost) return;
   MatchStep join;
   join.kind = MatchStep::kJoin;
   join.right = std::move(alone.steps);
@@ -174,6 +183,7 @@ void JoinOrder::consider_apart(const QueryGraph& g, const MatchState& before, co
   after->steps = before.steps;
   after->steps.push_back(std::move(join));
   after->cost = cost;
+  after->conflict_cost = alone.conflict_cost;
   after->hints = before.hints | alone.hints;
 }
 

@@ -36,6 +36,7 @@ class JoinOrder {
   double share_read(const QueryGraph& g, const LeafChoice& leaf, const WantedOrder& wanted, double matches) const;
 
  private:
+  static bool is_better_next(const MatchState& a, const MatchState& b, const MatchState& before);
   bool choose_exactly(const QueryGraph& g, MatchState* state);
   bool search_from_both_ends(const QueryGraph& g, const JoinPart& part, MatchState* state);
   void consider_apart(const QueryGraph& g, const MatchState& before, const JoinPart& part, MatchState* after);

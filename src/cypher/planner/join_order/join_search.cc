@@ -39,10 +39,10 @@ double JoinInputs::shaken(double cost, uint64_t salt) const {
   return (cost + 1) * std::pow(10.0, static_cast<double>(x % 1'000) / 1'000 * 12 - 6);
 }
 
-bool JoinSearch::Way::better_than(const Way& other) const {
+bool JoinSearch::Way::better_than(const Way& other, double runs) const {
   if (other.kind == kNone) return true;
   const int here = std::popcount(hints), there = std::popcount(other.hints);
-  return here != there ? here > there : cost < other.cost;
+  return here != there ? here > there : cost + (conflict_cost - other.conflict_cost) / runs < other.cost;
 }
 
 JoinSearch::JoinSearch(const JoinInputs& inputs, const QueryGraph& g, const MatchState& start, const JoinPart& part)
@@ -204,7 +204,7 @@ void JoinSearch::find_leaves(Table* table) {
 
 void JoinSearch::consider(Way* best, Way way, uint64_t salt) const {
   way.cost = inputs_.shaken(way.cost, salt);
-  if (way.better_than(*best)) *best = way;
+  if (way.better_than(*best, start_.runs)) *best = way;
 }
 
 // Of equal costs the narrower scan wins. A relationship scan also looks up two ends, unless their labels can be proved.
@@ -236,6 +236,7 @@ void JoinSearch::fill(Table* table, bool joins) {
     way.leaf = static_cast<int>(i);
     way.hints = leaf.hints;
     way.cost = table->rows * leaf_cost(leaf);
+    way.conflict_cost = inputs_.shake == 0 ? leaf.conflict_cost : 0;
     if (leaf.edge < 0) {
       const int node = position(leaf.node);
       if ((bound_ >> node & 1) != 0) continue;
@@ -322,6 +323,7 @@ void JoinSearch::consider_join(Table* table, Set set, Set left, Set right, int r
   way.right_node = right_node;
   if (right_node >= 0) way.under = std::make_shared<const Way>(here);
   way.hints = here.hints | there.hints;
+  way.conflict_cost = std::max(here.conflict_cost, there.conflict_cost);
   for (size_t i = 0; inputs_.goal.hints != nullptr && i < std::min(inputs_.goal.hints->size(), kMaxHints); ++i) {
     const Hint& hint = (*inputs_.goal.hints)[i];
     const bool all =
@@ -422,6 +424,7 @@ void JoinSearch::finish(const std::vector<MatchStep>& chosen, const Way& way, Ma
   }
   state->rows = std::max(1e-6, start_.rows * rows_of(static_cast<Set>((size_t{1} << edges_.size()) - 1), way.nodes));
   state->cost += way.cost;
+  state->conflict_cost = way.conflict_cost;
   state->hints |= way.hints;
 }
 

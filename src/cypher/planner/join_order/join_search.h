@@ -48,7 +48,7 @@ class JoinSearch {
 
   struct Way {
     enum Kind : uint8_t { kNone, kStart, kLeaf, kExpand, kJoin } kind = kNone;
-    double cost = 0;
+    double cost = 0, conflict_cost = 0;
     uint32_t hints = 0;
     Set nodes = 0;  // bound after it
     int leaf = -1;  // of the table's
@@ -57,7 +57,7 @@ class JoinSearch {
     Set left = 0, right = 0;              // kJoin: the edges of both sides; kExpand: `left`, those before
     int left_node = -1, right_node = -1;  // if such a set is empty: the node that was found instead
     std::shared_ptr<const Way> under;     // kJoin with a single node: the way that it extends
-    bool better_than(const Way& other) const;
+    bool better_than(const Way& other, double runs) const;
   };
   // The best way for each set of edges. lone: found once, not for each of the rows so far.
   struct Table {

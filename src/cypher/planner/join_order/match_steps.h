@@ -10,6 +10,11 @@
 
 namespace graft::cypher {
 
+// Any statement may run in a transaction that writes. A scan then conflicts with every insertion into its label, type
+// or index range, however few entities there are today. A plan may handle this many more rows to avoid such a read.
+inline constexpr double kScanConflictCost = 1'000;
+inline constexpr double kSharedValueConflictCost = 16;  // for an indexed value that many entities may come to have
+
 // An access path: how to find a node or relationship without coming from another one.
 struct LeafChoice {
   PlanOp op = PlanOp::kAllNodesScan;
@@ -17,6 +22,7 @@ struct LeafChoice {
   int edge = -1;  // relationship leaves
   double rows = 0;
   double cost = 0;
+  double conflict_cost = kScanConflictCost;  // counts once for a statement, and only when plans are compared
   const graph::IndexDefinition* index = nullptr;
   std::vector<SeekKey> keys;
   std::vector<std::string> labels;
@@ -53,7 +59,8 @@ struct MatchState {
   bool has_input = false;  // there are rows already
   double runs = 1;         // how often the plan runs, with other arguments each time
   double rows = 1, cost = 0;
-  uint32_t hints = 0;  // followed
+  double conflict_cost = 0;  // the greatest among the leaves of the part that was added last
+  uint32_t hints = 0;        // followed
   std::vector<MatchStep> steps;
 };
 

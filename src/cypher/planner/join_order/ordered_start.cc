@@ -82,7 +82,9 @@ std::optional<OrderedStart> JoinOrder::choose_ordered(const QueryGraph& g, Match
     greedy(g, &state);
     const bool falls_back = leaf.index != nullptr && can_be_planned_twice(g);
     const bool safe = falls_back || (leaf.unindexed == Unindexed::kNone && state.cost <= kMaxRegret * sorted_cost);
-    const double whole = state.cost * kIndexOrderCost, cost = inputs_.shaken(share * whole, state.steps.size());
+    const double more_conflicts = std::max(0.0, leaf.conflict_cost - unordered.conflict_cost) / start.runs;
+    const double whole = state.cost * kIndexOrderCost,
+                 cost = inputs_.shaken(share * whole + more_conflicts, state.steps.size());
     if (!safe || !only_expands_from(leaf, state.steps) || cost >= least) continue;
     least = cost;
     best = OrderedStart{std::move(state.steps), std::nullopt};

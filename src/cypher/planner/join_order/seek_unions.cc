@@ -139,8 +139,8 @@ bool AccessPaths::union_leaf(const QueryGraph& g, const std::vector<QueryGraph>&
     }
     --unions_open_;
     if (found.empty()) return false;
-    const LeafChoice& best = *std::min_element(
-        found.begin(), found.end(), [](const LeafChoice& a, const LeafChoice& b) { return a.cost < b.cost; });
+    const LeafChoice& best = *std::ranges::min_element(
+        found, {}, [&](const LeafChoice& leaf) { return leaf.cost + leaf.conflict_cost / state.runs; });
     const auto solves = [&](size_t p) {
       return std::find(best.solved.begin(), best.solved.end(), static_cast<int>(p)) != best.solved.end();
     };
@@ -160,6 +160,7 @@ bool AccessPaths::union_leaf(const QueryGraph& g, const std::vector<QueryGraph>&
     out->node = edge < 0 ? entity : kNoSlot;
     out->edge = edge;
     out->cost += 0.5 * out->rows;
+    out->conflict_cost = std::ranges::max_element(out->either, {}, &LeafChoice::conflict_cost)->conflict_cost;
   }
   out->solved.clear();
   out->narrowed_by.clear();

@@ -29,6 +29,8 @@ struct LabelProof {
   graph::LabelId label = graph::kNoToken;
   graph::TypeId type = graph::kNoToken;
   graph::Direction end = graph::Direction::kOutgoing;  // kOutgoing: the start
+  // The plan finds the type's relationships by a scan of the label, and so has to record a read of the whole type.
+  bool replaces_type_scan = false;
 
   bool holds(const graph::GraphView& view) const {
     return view.relationship_count(label, type, end) == view.relationship_count(type);

@@ -223,8 +223,8 @@ std::vector<std::string> scan_labels(const MultiwayPattern& pattern, Slot node, 
   if (const auto own = pattern.labels.find(node); own != pattern.labels.end()) return token_names(own->second);
   for (const std::string& label : estimates.labels_of(node)) {
     for (const PatternEdge& e : pattern.edges) {
-      if ((e.from == node && estimates.proves_label(label, e.types, e.direction)) ||
-          (e.to == node && estimates.proves_label(label, e.types, graph::reversed(e.direction))))
+      if ((e.from == node && estimates.proves_label(label, e.types, e.direction, true)) ||
+          (e.to == node && estimates.proves_label(label, e.types, graph::reversed(e.direction), true)))
         return {label};
     }
   }
