@@ -61,12 +61,15 @@ def test_a_write_commits_if_what_was_read_still_holds(server, read, meanwhile):
 
 
 def test_a_read_sees_the_version_of_its_transaction_and_then_its_writes(server):
-    with server.driver() as driver, driver.session() as session, session.begin_transaction() as tx:
-        total = tx.run(TOTAL).single()["answer"]
-        server.write("MATCH (a:Account {id: 3}) SET a.balance = a.balance + 1")
-        assert tx.run(TOTAL).single()["answer"] == total
+    with server.driver() as driver, driver.session() as session:
+        with session.begin_transaction() as tx:
+            total = tx.run(TOTAL).single()["answer"]
+            server.write("MATCH (a:Account {id: 3}) SET a.balance = a.balance + 1")
+            assert tx.run(TOTAL).single()["answer"] == total
+        tx = session.begin_transaction()
+        assert tx.run(TOTAL).single()["answer"] == total + 1
         tx.run("CREATE (:Account {id: 90001, balance: 5})").consume()
-        assert tx.run(TOTAL).single()["answer"] == total + 5
+        assert tx.run(TOTAL).single()["answer"] == total + 6
         tx.rollback()
 
 

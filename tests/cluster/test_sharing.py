@@ -2,6 +2,7 @@
 
 import contextlib
 import threading
+import time
 from concurrent.futures import ThreadPoolExecutor
 
 import pytest
@@ -124,11 +125,13 @@ def test_the_pauses_of_a_client_add_up_while_another_waits(server, db):
     db.plain("CREATE (:C {n: 0})")
     with Graph(server, db.database) as other, ThreadPoolExecutor() as pool:
         db.ask(BEGIN, db.extra), db.run(INCREMENT)
-        waiting = pool.submit(other.value, INCREMENT)
-        wait_for(lambda: db.run("RETURN 1") and waiting.done(), "the other writer commits", interval=0.2)
-        assert waiting.result() == 1
+        waiting, deadline = pool.submit(other.value, INCREMENT), time.monotonic() + 30
         with pytest.raises(Failure, match="DeadlockDetected"):
+            while not waiting.done() and time.monotonic() < deadline:
+                db.run("RETURN 1")
+                time.sleep(0.2)  # each pause is far below the limit
             db.ask(COMMIT)
+        assert waiting.result() == 1
         db.ask(RESET)
 
 

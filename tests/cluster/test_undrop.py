@@ -292,7 +292,7 @@ def test_a_transaction_from_before_the_drop_does_not_commit_after_the_undrop(lea
 
 def test_a_waiting_write_does_not_follow_its_database_to_another_name(leader, db):
     db.plain("CREATE (:Counter {n: 0})")
-    increment = "MATCH (c:Counter) SET c.n = c.n + 1"
+    increment = "MATCH (c:Counter) SET c.n = c.n + 1 RETURN c.n"
 
     def is_blocked():
         holder.run("RETURN 1")  # a silent client would lose its reservation
