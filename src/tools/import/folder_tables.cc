@@ -6,7 +6,6 @@
 #include "tables/bad_input.h"
 #include "tables/in_memory.h"
 #include "tools/import/importer.h"
-#include "tools/relational/key_names.h"
 
 namespace graft::tools {
 namespace {
@@ -53,7 +52,7 @@ class FolderTables final : public TableSet {
       schema_.warnings.push_back(
           fmt::format("these files are left out, because they are empty or not named like tables: {}.",
                       absl::StrJoin(left_out, ", ")));
-    infer_keys_from_names(&schema_);
+    schema_.declares_keys = false;
     return {};
   }
 

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <set>
+#include <utility>
 
 #include "graph/value/cypher_text.h"
 #include "tables/bad_input.h"
@@ -191,7 +192,7 @@ Status Importer::add(const ImportSource& source, const std::string& path, Import
   const SourceColumn* id = source.nodes() ? source.column(SourceColumn::Role::kId) : nullptr;
   IdSpace* space = id != nullptr ? &ids_.of_space(id->space).ids : nullptr;
   if (space != nullptr && id->type.element == graph::ValueType::kString) ids_.of_space(id->space).texts = true;
-  if (space != nullptr) reject_duplicate_ids(*id, space, &batch);
+  if (space != nullptr) GRAFT_TRY(reject_repeated_keys(source, path, space, &batch));
   if (!options_.continue_on_error && !batch.bad.empty())
     std::erase_if(batch.rows, [&](const ImportBatch::Row& row) { return row.place > batch.bad.begin()->first; });
   if (source.mapped && !source.nodes()) linker_->find_ends(source, &batch);
@@ -204,6 +205,24 @@ Status Importer::add(const ImportSource& source, const std::string& path, Import
   (source.nodes() ? counts_.nodes : counts_.relationships) += all - batch.bad.size();
   if (source.mapped && source.nodes()) GRAFT_TRY(linker_->add_nodes(source, batch));
   return report_bad_rows(source, path, batch);
+}
+
+// The key of a mapped file is usually a guess, so a repeated value speaks against the key and not against the row.
+Status Importer::reject_repeated_keys(const ImportSource& source, const std::string& path, IdSpace* space,
+                                      ImportBatch* batch) {
+  auto malformed = std::exchange(batch->bad, {});
+  reject_duplicate_ids(*source.column(SourceColumn::Role::kId), space, batch);
+  if (source.mapped && !batch->bad.empty() && std::exchange(doubted_key_, &source) != &source) {
+    const ImportBatch::BadRow& row = batch->bad.begin()->second;
+    const Error doubt = bad_input(
+        "{}:{}: {}. If that column is not the table's key, change or empty \"key\" in the file of --write-mapping, and "
+        "give that file with --mapping.",
+        path, row.line, abbreviated(row.reason, kLongestReason));
+    if (!options_.continue_on_error) return doubt;
+    warn(doubt.message);
+  }
+  batch->bad.merge(malformed);
+  return {};
 }
 
 Status Importer::add_links(const ImportSource& source, ImportBatch* batch) {
@@ -219,6 +238,8 @@ Status Importer::report_bad_rows(const ImportSource& source, const std::string& 
       Error error = bad_input("{}:{}: {}", path, row.line, abbreviated(row.reason, kLongestReason));
       error.message += sink_.online() ? "\nThe rows before it are in the database." : "\nNothing was imported.";
       error.message += " Correct the row, or skip such rows with --continue-on-error.";
+      if (source.mapped && source.column(SourceColumn::Role::kId) != nullptr)
+        error.message += "\nIf the table's key or a type is wrong, edit the file of --write-mapping instead.";
       if (row.lacks_node && source.header_kind <= ImportSource::Header::kNone && !source.create_nodes)
         error.message += "\nTo make a node for each unknown end, give --create-nodes.";
       return error;

@@ -44,6 +44,7 @@ class Importer {
   Status load(ImportSource& source);
   Status load_graph(GraphSource& graph, ImportSource options);
   Status add(const ImportSource& source, const std::string& path, ImportBatch batch);
+  Status reject_repeated_keys(const ImportSource& source, const std::string& path, IdSpace* space, ImportBatch* batch);
   Status add_links(const ImportSource& source, ImportBatch* batch);
   Status report_bad_rows(const ImportSource& source, const std::string& path, const ImportBatch& batch);
   void warn(const std::string& text) const;
@@ -56,6 +57,7 @@ class Importer {
   std::unique_ptr<KeyLinker> linker_;
   std::optional<OutputFile> bad_rows_;
   Counts counts_;
+  const ImportSource* doubted_key_ = nullptr;  // the last source whose repeated key has been reported
 };
 
 }  // namespace graft::tools

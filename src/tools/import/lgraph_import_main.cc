@@ -49,6 +49,7 @@ struct Arguments {
   bool online = false, no_header = false;
   ImportSource defaults;
   Importer::Options importer;
+  MappingOptions tables;
   Target target;
   ServerCopy copy;
   bool overwrite = false, dry_run = false;  // TuGraph's
@@ -124,6 +125,19 @@ void add_options(CLI::App& app, Arguments& a) {
   a.target.add_options(app, "With --online: which one; by default the user's home database");
 }
 
+void add_table_options(CLI::App& app, MappingOptions& tables) {
+  app.option_defaults()->group("With --from and tables");
+  const auto add_names = [&](const char* option, std::vector<std::string>& names, const char* help) {
+    app.add_option(option, names, help)->option_text("NAME")->check(refuse_empty)->excludes("--mapping");
+  };
+  add_names("--schema", tables.schemas, "Import only this schema; may be repeated, like the next three");
+  add_names("--table", tables.tables, "Import only this table");
+  add_names("--skip-schema", tables.skipped_schemas, "Leave a schema out");
+  add_names("--skip-table", tables.skipped_tables, "Leave a table out");
+  app.add_flag("--accept-proposals", tables.accept_proposals, "Use the proposed keys, join tables, points and vectors");
+  app.add_flag("--uuids-as-strings", tables.uuids_as_strings, "Store PostgreSQL's UUIDs as strings");
+}
+
 constexpr const char* kCopyOptions = "With --from URI";
 
 void add_copy_options(CLI::App& app, ServerCopy& copy) {
@@ -160,7 +174,8 @@ Status check_table_options(const CLI::App& app, TableOrigin origin) {
     return {};
   };
   if (origin == TableOrigin::kNone)
-    return refuse({"--mapping", "--write-mapping"},
+    return refuse({"--mapping", "--write-mapping", "--schema", "--table", "--skip-schema", "--skip-table",
+                   "--accept-proposals", "--uuids-as-strings"},
                   "needs --from with an existing SQLite file, a postgresql:// URI or a folder of tables");
   GRAFT_TRY(
       refuse({"--ends", "--label-column", "--type-column", "--label", "--type", "--id-key", "--id-type", "--scratch"},
@@ -217,11 +232,15 @@ Status complete_defaults(Arguments& a) {
 TableImport table_import(const Arguments& a, TableOrigin origin) {
   const Target& source = a.copy.source;
   const char* password = std::getenv(source.password_variable);
-  return {origin,
-          a.from,
-          {a.from, source.user, password != nullptr ? password : "", source.database, source.certificate.chain,
-           source.certificate.key},
-          a.defaults};
+  TableImport import{origin,
+                     a.from,
+                     {a.from, source.user, password != nullptr ? password : "", source.database,
+                      source.certificate.chain, source.certificate.key},
+                     a.defaults,
+                     a.tables};
+  import.mapping.skipped_columns = a.defaults.skipped_columns;
+  if (origin == TableOrigin::kPostgres) adapt_postgres_uri(&import);
+  return import;
 }
 
 Result<ImportPlan> make_plan(env::FileSystem& files, const Arguments& a, TableOrigin origin) {
@@ -271,10 +290,17 @@ Status run(const CLI::App& app, Arguments& a) {
   env::PosixFileSystem files;
   const TableOrigin origin = find_table_origin(files, a.from);
   const bool copies = origin == TableOrigin::kNone && a.from.find("://") != std::string::npos;
+  if (copies && !a.from.starts_with("neo4j") && !a.from.starts_with("bolt"))
+    return bad_input(
+        "--from: the scheme must be postgresql, neo4j or bolt. Give an SQLite file by its path. For any other "
+        "database, export each table to a CSV or Parquet file, and give that folder of tables");
   GRAFT_TRY(check_copy_options(app, copies, copies || origin == TableOrigin::kPostgres));
   GRAFT_TRY(check_table_options(app, origin));
   GRAFT_TRY(check_neo4j_options(app));
   GRAFT_TRY(complete_defaults(a));
+  if (!a.mapping.empty()) {
+    GRAFT_TRY_ASSIGN(a.tables.given, read_mapping(files, a.mapping));
+  }
   if (!a.write_mapping.empty()) return write_proposed_mapping(files, table_import(a, origin), a.write_mapping);
   if (a.dry_run) return bad_input("there is no dry run: import into a directory that you remove afterwards");
   if (!a.url.empty()) return bad_input("Graft imports through Bolt: give --uri neo4j://HOST:7687 in place of --url");
@@ -316,6 +342,7 @@ int main(int argc, char** argv) {
   });
   Arguments arguments;
   add_options(app, arguments);
+  add_table_options(app, arguments.tables);
   add_copy_options(app, arguments.copy);
   add_tugraph_options(app, arguments);
   add_neo4j_options(app, arguments);

@@ -1,10 +1,7 @@
 #include "tools/import/mapping_plan.h"
 
-#include <absl/strings/str_join.h>
-
 #include <set>
 
-#include "graph/value/cypher_text.h"
 #include "tables/bad_input.h"
 
 namespace graft::tools {
@@ -19,14 +16,6 @@ Result<std::vector<size_t>> places_of_key(const ImportSource& source, const Colu
     places.push_back(static_cast<size_t>(found - source.columns.begin()));
   }
   return places;
-}
-
-std::string key_constraint_statement(const MappedTable& mapped) {
-  const auto append = [&](std::string* out, const std::string& column) {
-    out->append("n.").append(graph::quoted_name(mapped.property(column)));
-  };
-  return fmt::format("CREATE CONSTRAINT IF NOT EXISTS FOR (n:{}) REQUIRE ({}) IS UNIQUE",
-                     graph::quoted_name(mapped.name), absl::StrJoin(mapped.key, ", ", append));
 }
 
 void apply_mapped_columns(const MappedTable& mapped, ImportSource* source) {
@@ -53,16 +42,21 @@ class MappingPlanner {
   }
 
   Result<ImportPlan> plan() {
+    // Tables with a key come first, so that a repeated online import stops at a constraint before it doubles any row.
+    for (const MappedTable& mapped : mapping_.tables)
+      if (!mapped.key.empty()) GRAFT_TRY(add_after_parents(mapped));
     for (const MappedTable& mapped : mapping_.tables) GRAFT_TRY(add_after_parents(mapped));
     return std::move(plan_);
   }
 
  private:
-  // In this order, only the references within a cycle have to wait in memory.
+  // In this order, only the references within a cycle, or to a table without a key, have to wait in memory.
   Status add_after_parents(const MappedTable& mapped) {
     if (!visited_.insert(&mapped).second) return {};
     for (const MappedForeignKey& reference : mapped.foreign_keys)
-      GRAFT_TRY(add_after_parents(*mapping_.nodes_of(reference.key.parent)));
+      if (const MappedTable& parent = *mapping_.nodes_of(reference.key.parent);
+          mapped.key.empty() || !parent.key.empty())
+        GRAFT_TRY(add_after_parents(parent));
     if (!mapped.key.empty()) plan_.schema.push_back(key_constraint_statement(mapped));
     if (const std::string& warning = tables_.schema().table(mapped.table)->warning; !warning.empty())
       plan_.warnings.push_back(fmt::format("{}: {}", mapped.table, warning));

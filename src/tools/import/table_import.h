@@ -4,6 +4,7 @@
 
 #include "env/posix/sql/connection.h"
 #include "tools/import/plan.h"
+#include "tools/relational/mapping_choice.h"
 
 namespace graft::tools {
 
@@ -15,9 +16,13 @@ struct TableImport {
   std::string path;
   env::PostgresLogin login;
   ImportSource defaults;
+  MappingOptions mapping;
 };
 
-// Without a mapping file, the proposed mapping is used.
+// Rewrites the URIs of SQLAlchemy and Prisma for libpq. Prisma's parameter `schema` selects that schema.
+void adapt_postgres_uri(TableImport* import);
+
+// `mapping_path` names the given mapping in errors.
 Result<ImportPlan> plan_tables(env::FileSystem& files, const TableImport& import, const std::string& mapping_path);
 Status write_proposed_mapping(env::FileSystem& files, const TableImport& import, const std::string& mapping_path);
 

@@ -89,6 +89,14 @@ Status check_mapping(const Mapping& mapping, const RelationalSchema& schema) {
   return {};
 }
 
+std::string key_constraint_statement(const MappedTable& mapped) {
+  const auto append = [&](std::string* out, const std::string& column) {
+    out->append("n.").append(graph::quoted_name(mapped.property(column)));
+  };
+  return fmt::format("CREATE CONSTRAINT IF NOT EXISTS FOR (n:{}) REQUIRE ({}) IS UNIQUE",
+                     graph::quoted_name(mapped.name), absl::StrJoin(mapped.key, ", ", append));
+}
+
 std::string qualified_columns(const std::string& table, const ColumnNames& columns) {
   if (columns.size() == 1) return fmt::format("{}.{}", table, columns.front());
   return fmt::format("{}.({})", table, absl::StrJoin(columns, ", "));

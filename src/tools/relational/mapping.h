@@ -39,18 +39,21 @@ struct Mapping {
 };
 
 // Adds warnings about the tables and keys that the proposal leaves out.
-Mapping propose_mapping(const RelationalSchema& schema, std::vector<std::string>* warnings);
+// With `surrogate_joins`, a table can be a join table although it has an id of its own.
+Mapping propose_mapping(const RelationalSchema& schema, bool surrogate_joins, std::vector<std::string>* warnings);
 
 // Checks that all tables and columns exist, and that the names suit a graph.
 Status check_mapping(const Mapping& mapping, const RelationalSchema& schema);
 
 // Returns a line for each label and each kind of relationship. All referenced tables must become nodes.
 std::vector<std::string> describe_mapping(const Mapping& mapping);
+std::string key_constraint_statement(const MappedTable& mapped);
 // Returns "orders.customer_id" or "lines.(order_id, number)".
 std::string qualified_columns(const std::string& table, const ColumnNames& columns);
 
 Result<Mapping> read_mapping(env::FileSystem& files, const std::string& path);
-// Writes a proposal. Refuses to replace a file, which may hold the user's edits.
+std::string mapping_text(const Mapping& mapping);
+// Refuses to replace a file, which may hold the user's edits.
 Status write_mapping(env::FileSystem& files, const std::string& path, const Mapping& mapping);
 
 }  // namespace graft::tools

@@ -26,6 +26,23 @@ std::string mapping_json(const ForeignKey& key) {
                      mapping_json(key.parent), mapping_json(key.parent_columns));
 }
 
+// Returns the members "skip", "rename" and "types".
+std::string column_members(const MappedTable& mapped) {
+  std::string json = "\"skip\": " + mapping_json(mapped.skipped);
+  const auto add = [&](const char* member, const std::map<std::string, std::string>& entries) {
+    const auto append = [](std::string* out, const auto& entry) {
+      *out += mapping_json(entry.first) + ": " + mapping_json(entry.second);
+    };
+    if (!entries.empty()) json += fmt::format(", \"{}\": {{{}}}", member, absl::StrJoin(entries, ", ", append));
+  };
+  std::map<std::string, std::string> types;
+  for (const auto& [column, type] : mapped.types)
+    types[column] = type.element == graph::ValueType::kVector ? "vector" : column_type_name(type);
+  add("rename", mapped.renamed);
+  add("types", types);
+  return json;
+}
+
 std::string mapping_section(const char* name, const std::vector<std::string>& entries) {
   if (entries.empty()) return fmt::format("  \"{}\": []", name);
   return fmt::format("  \"{}\": [\n    {{{}}}\n  ]", name, absl::StrJoin(entries, "},\n    {"));
@@ -89,30 +106,32 @@ Result<Mapping> read_mapping(env::FileSystem& files, const std::string& path) {
   return mapping;
 }
 
-Status write_mapping(env::FileSystem& files, const std::string& path, const Mapping& mapping) {
-  GRAFT_TRY_ASSIGN(const bool exists, files.exists(path));
-  if (exists) return bad_input("{} exists already: remove it, or choose another name", path);
+std::string mapping_text(const Mapping& mapping) {
   std::vector<std::string> nodes, foreign_keys, join_tables;
   for (const MappedTable& mapped : mapping.tables) {
-    GRAFT_CHECK(mapped.renamed.empty() && mapped.types.empty());
     const std::string table = mapping_json(mapped.table), name = mapping_json(mapped.name),
-                      skip = mapping_json(mapped.skipped);
+                      columns = column_members(mapped);
     if (mapped.is_join_table) {
       join_tables.push_back(fmt::format(
-          "\"table\": {}, \"type\": {}, \"skip\": {},\n     \"start\": {{{}}},\n     \"end\": {{{}}}", table, name,
-          skip, mapping_json(mapped.foreign_keys.front().key), mapping_json(mapped.foreign_keys.back().key)));
+          "\"table\": {}, \"type\": {}, {},\n     \"start\": {{{}}},\n     \"end\": {{{}}}", table, name, columns,
+          mapping_json(mapped.foreign_keys.front().key), mapping_json(mapped.foreign_keys.back().key)));
       continue;
     }
     nodes.push_back(
-        fmt::format(R"("table": {}, "label": {}, "key": {}, "skip": {})", table, name, mapping_json(mapped.key), skip));
+        fmt::format(R"("table": {}, "label": {}, "key": {}, {})", table, name, mapping_json(mapped.key), columns));
     for (const MappedForeignKey& key : mapped.foreign_keys)
-      foreign_keys.push_back(
-          fmt::format(R"("table": {}, "type": {}, {})", table, mapping_json(key.type), mapping_json(key.key)));
+      foreign_keys.push_back(fmt::format(R"("table": {}, "type": {}, {}{})", table, mapping_json(key.type),
+                                         mapping_json(key.key), key.reverse ? R"(, "reverse": true)" : ""));
   }
+  return fmt::format("{{\n{},\n{},\n{}\n}}\n", mapping_section("nodes", nodes),
+                     mapping_section("foreign_keys", foreign_keys), mapping_section("join_tables", join_tables));
+}
+
+Status write_mapping(env::FileSystem& files, const std::string& path, const Mapping& mapping) {
+  GRAFT_TRY_ASSIGN(const bool exists, files.exists(path));
+  if (exists) return bad_input("{} exists already: remove it, or choose another name", path);
   GRAFT_TRY_ASSIGN(OutputFile file, OutputFile::create(files, path));
-  GRAFT_TRY(file.write(fmt::format("{{\n{},\n{},\n{}\n}}\n", mapping_section("nodes", nodes),
-                                   mapping_section("foreign_keys", foreign_keys),
-                                   mapping_section("join_tables", join_tables))));
+  GRAFT_TRY(file.write(mapping_text(mapping)));
   return file.close();
 }
 

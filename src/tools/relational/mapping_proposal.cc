@@ -52,14 +52,18 @@ void number_repeated_types(Mapping* mapping) {
 }
 
 // A row of a join table has no identity apart from the two rows that it connects.
-bool only_joins_two_rows(const RelationalTable& table, const std::vector<MappedForeignKey>& keys) {
-  if (keys.size() != 2 || !table.partial_keys.empty()) return false;
+bool only_joins_two_rows(const RelationalTable& table, const std::vector<MappedForeignKey>& keys,
+                         bool surrogate_joins) {
+  const auto is_partial = [](const ForeignKeyConstraint& constraint) { return !constraint.partition.empty(); };
+  if (keys.size() != 2 || std::ranges::any_of(table.constraints, is_partial)) return false;
   std::set<std::string> columns;
   for (const MappedForeignKey& end : keys) columns.insert(end.key.columns.begin(), end.key.columns.end());
   if (columns.size() == std::max(keys[0].key.columns.size(), keys[1].key.columns.size())) return false;
+  const ColumnNames names(columns.begin(), columns.end());
+  const auto is_pair = [&](const UniqueKey& key) { return std::ranges::is_permutation(key.columns, names); };
+  if (surrogate_joins && table.are_required(names) && std::ranges::any_of(table.unique_keys, is_pair)) return true;
   if (!table.primary_key.empty()) return std::ranges::is_permutation(columns, table.primary_key);
-  return columns.size() == table.columns.size() ||
-         std::ranges::all_of(columns, [&](const std::string& name) { return table.column(name)->not_null; });
+  return columns.size() == table.columns.size() || table.are_required(names);
 }
 
 // Returns the distinct keys in the order of their columns.
@@ -87,7 +91,7 @@ std::vector<MappedForeignKey> usable_foreign_keys(const RelationalTable& table, 
 
 }  // namespace
 
-Mapping propose_mapping(const RelationalSchema& schema, std::vector<std::string>* warnings) {
+Mapping propose_mapping(const RelationalSchema& schema, bool surrogate_joins, std::vector<std::string>* warnings) {
   std::set<std::string> referenced;
   for (const RelationalTable& table : schema.tables)
     for (const ForeignKey& key : table.foreign_keys) referenced.insert(key.parent);
@@ -99,7 +103,8 @@ Mapping propose_mapping(const RelationalSchema& schema, std::vector<std::string>
       continue;
     }
     MappedTable mapped{.table = table.name, .foreign_keys = usable_foreign_keys(table, schema, warnings)};
-    mapped.is_join_table = !referenced.contains(table.name) && only_joins_two_rows(table, mapped.foreign_keys);
+    mapped.is_join_table =
+        !referenced.contains(table.name) && only_joins_two_rows(table, mapped.foreign_keys, surrogate_joins);
     mapped.name = mapped.is_join_table ? relationship_type_of(words_of_name(table.label)) : table.label;
     if (!mapped.is_join_table) {
       mapped.key = table.primary_key;

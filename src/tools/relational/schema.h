@@ -12,12 +12,32 @@ namespace graft::tools {
 
 using ColumnNames = std::vector<std::string>;
 
+inline bool includes_columns(const ColumnNames& all, const ColumnNames& some) {
+  return std::ranges::all_of(some, [&](const std::string& name) { return std::ranges::count(all, name) != 0; });
+}
+
 struct ForeignKey {
   ColumnNames columns;
   std::string parent;  // the referenced table
   ColumnNames parent_columns;
 
   bool operator==(const ForeignKey&) const = default;
+};
+
+// A foreign key as PostgreSQL enforces it.
+struct ForeignKeyConstraint {
+  ForeignKey key;
+  // For each column, the SQL that follows the parent's value and the SQL that follows the child's value in a
+  // comparison.
+  std::vector<std::pair<std::string, std::string>> comparisons;
+  bool validated = false;
+  std::string partition;  // the object id of the partition that declares the key, or empty for the whole table
+  std::string condition;  // SQL that selects the rows `t` to which the key applies, or empty for all rows
+};
+
+struct UniqueKey {
+  ColumnNames columns;
+  bool deferrable = false;
 };
 
 struct RelationalColumn {
@@ -29,8 +49,12 @@ struct RelationalColumn {
   // Between columns of the same class, SQL's equality is the identity of the values. Empty: only the database can
   // compare the values.
   std::string equality_class;
-  std::string cast, collate;     // SQL that follows the column when it is selected, and when it is compared
+  std::string collate;           // SQL that follows the column when it is compared
   std::string unsupported_type;  // the name of the type, if Graft has no counterpart
+  ColumnType proposed_type;      // replaces the text of an unsupported type if the user accepts the proposals
+  bool padded = false;           // trailing blanks are not part of a value
+  bool money = false, generated = false;
+  std::string number;  // identifies a column of PostgreSQL across renamings
 };
 
 struct RelationalTable {
@@ -44,9 +68,18 @@ struct RelationalTable {
   // The remaining members are only for databases.
   std::string from_sql;   // the table in a FROM clause
   std::string count_sql;  // a query that estimates the number of rows, or empty
-  // The foreign keys that only some partitions declare, each with an SQL condition on the row `t`.
-  std::vector<std::pair<ForeignKey, std::string>> partial_keys;
+  std::vector<UniqueKey> unique_keys;
+  std::string oid, schema_name;  // only for PostgreSQL, like the constraints
+  std::vector<ForeignKeyConstraint> constraints;
 
+  bool are_required(const ColumnNames& names) const {
+    return std::ranges::all_of(names, [&](const std::string& part) { return column(part)->not_null; });
+  }
+  // Whether the columns include a unique key.
+  bool are_unique(const ColumnNames& names) const {
+    return (!primary_key.empty() && includes_columns(names, primary_key)) ||
+           std::ranges::any_of(unique_keys, [&](const UniqueKey& key) { return includes_columns(names, key.columns); });
+  }
   const RelationalColumn* column(const std::string& column_name) const {
     const auto found = std::ranges::find(columns, column_name, &RelationalColumn::name);
     return found == columns.end() ? nullptr : &*found;
@@ -58,6 +91,7 @@ struct RelationalSchema {
   // These concern the proposed mapping. An ambiguity is a foreign key with two readings, between which the user has to
   // choose.
   std::vector<std::string> warnings, ambiguities;
+  bool declares_keys = true;  // false for files
 
   const RelationalTable* table(const std::string& name) const {
     const auto found = std::ranges::find(tables, name, &RelationalTable::name);

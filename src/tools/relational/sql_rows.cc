@@ -41,10 +41,20 @@ std::string describe_sql_loss(SqlLoss loss, const SqlField& field) {
   }
 }
 
+uint32_t type_bit(graph::ValueType type) { return 1U << static_cast<unsigned>(type); }
+
+// If a column has values of several temporal types, returns the type that can hold them all. Otherwise returns null.
+const char* common_temporal_type(uint32_t types) {
+  using enum graph::ValueType;
+  if (std::popcount(types & (type_bit(kDate) | type_bit(kLocalDateTime) | type_bit(kDateTime))) > 1)
+    return (types & type_bit(kDateTime)) != 0 ? "datetime" : "localdatetime";
+  return std::popcount(types & (type_bit(kLocalTime) | type_bit(kTime))) > 1 ? "time" : nullptr;
+}
+
 class SqlRowReader final : public TableReader {
  public:
   SqlRowReader(std::unique_ptr<env::SqlCursor> cursor, SqlQuery query)
-      : cursor_(std::move(cursor)), query_(std::move(query)) {
+      : cursor_(std::move(cursor)), query_(std::move(query)), types_(query_.fields.size()) {
     GRAFT_CHECK(!query_.fields.empty());
     for (const SqlField& field : query_.fields) header_.push_back(field.title);
   }
@@ -69,6 +79,7 @@ class SqlRowReader final : public TableReader {
         SqlLoss loss = SqlLoss::kNone;
         values.push_back(sql_value(cells_[i], query_.fields[i], query_.dialect, &loss));
         if (loss != SqlLoss::kNone) count_loss(i, loss, values.back());
+        types_[i] |= type_bit(values.back().type());
         bytes += cells_[i].text.size();
       }
     }
@@ -83,6 +94,12 @@ class SqlRowReader final : public TableReader {
         warnings.push_back(fmt::format("{}: {}, such as '{}', {} {}.", field.title, counted(tally.count, "value"),
                                        tally.example, tally.count == 1 ? "is" : "are",
                                        describe_sql_loss(kind.second, field)));
+    for (size_t i = 0; i < types_.size(); ++i)
+      if (const char* common = common_temporal_type(types_[i]); common != nullptr && !header_[i].empty())
+        warnings.push_back(
+            fmt::format("{}: the values have different temporal types, so a comparison finds only some of them. Give "
+                        "the column the type \"{}\" in a mapping. A missing zone then means UTC.",
+                        header_[i], common));
     return warnings;
   }
 
@@ -100,6 +117,7 @@ class SqlRowReader final : public TableReader {
 
   std::unique_ptr<env::SqlCursor> cursor_;  // null after the last row
   const SqlQuery query_;
+  std::vector<uint32_t> types_;  // for each column, a bit for each type that has occurred
   std::vector<std::string> header_;
   std::vector<env::SqlCell> cells_;
   uint64_t rows_ = 0;

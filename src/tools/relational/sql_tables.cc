@@ -24,9 +24,8 @@ class SelectBuilder {
       const bool stored = source_.columns[i].stored();
       const bool is_key = in_keys.contains(i) || std::ranges::count(mapped.key, column.name) != 0;
       // The user may have no right to read a skipped column.
-      expressions_.push_back(stored || is_key ? fmt::format("t.{}{}", sql_quoted(column.name), column.cast) : "NULL");
-      fields_.push_back({stored ? qualified_columns(table.name, {column.name}) : "", mapped_column_type(mapped, column),
-                         is_key, mapped.types.contains(column.name) ? "" : column.unsupported_type});
+      expressions_.push_back(stored || is_key ? selected_column("t", column) : "NULL");
+      fields_.push_back(mapped_field(mapped, column, is_key));
     }
     if (table.columns.empty()) add_hidden("NULL", {});
   }
@@ -34,19 +33,14 @@ class SelectBuilder {
   void add_reference(const ForeignKey& key, const RelationalTable& parent, const MappedTable& mapped_parent,
                      SourceReference* reference) {
     std::vector<std::string> conditions;
-    for (const auto& [partial, condition] : table_.partial_keys)
-      if (partial == key) conditions.push_back(condition);
+    for (const ForeignKeyConstraint& constraint : table_.constraints)
+      if (constraint.key == key && !constraint.condition.empty()) conditions.push_back(constraint.condition);
     if (size_t& first = reference->columns.front(); !conditions.empty())
       first =
           add_hidden(fmt::format("CASE WHEN {} THEN {} END", absl::StrJoin(conditions, " OR "), expressions_[first]),
-                     fields_[first].type);
-    for (size_t i = 0; i < key.columns.size(); ++i) {
-      const RelationalColumn& own = *table_.column(key.columns[i]);
-      const RelationalColumn& other = *parent.column(key.parent_columns[i]);
-      if (other.equality_class.empty() || own.equality_class != other.equality_class ||
-          mapped_column_type(mapped_, own) != mapped_column_type(mapped_parent, other))
-        return add_join(key, parent, mapped_parent, reference);
-    }
+                     fields_[first]);
+    if (!is_comparable_in_graph(key, table_, mapped_, parent, mapped_parent))
+      add_join(key, parent, mapped_parent, reference);
   }
 
   std::string select() const {
@@ -55,11 +49,12 @@ class SelectBuilder {
   const std::vector<SqlField>& fields() const { return fields_; }
 
  private:
-  size_t add_hidden(std::string expression, ColumnType type) {
+  size_t add_hidden(std::string expression, SqlField field) {
     source_.header.push_back(expression);
     source_.columns.push_back({SourceColumn::Role::kIgnore});
     expressions_.push_back(std::move(expression));
-    fields_.push_back({.type = type, .is_key = true});
+    field.title.clear();
+    fields_.push_back(std::move(field));
     return fields_.size() - 1;
   }
 
@@ -71,13 +66,17 @@ class SelectBuilder {
     // SQLite applies only the parent's affinity to a foreign key, and the plus sign removes the child's affinity.
     const char* const prefix = dialect_ == SqlDialect::kSqlite ? "+" : "";
     std::vector<std::string> names, conditions;
+    const auto declared = std::ranges::find(table_.constraints, key, &ForeignKeyConstraint::key);
     for (size_t i = 0; i < key.columns.size(); ++i) {
       const RelationalColumn& column = *parent.column(key.parent_columns[i]);
       const std::string& name = names.emplace_back(sql_quoted(column.name));
-      conditions.push_back(
-          fmt::format("{}.{} = {}t.{}{}", alias, name, prefix, sql_quoted(key.columns[i]), column.collate));
+      // A plain = would miss the operator of an extension outside the search path.
+      const auto [equals, cast] = declared == table_.constraints.end() ? std::pair<std::string, std::string>(" =", "")
+                                                                       : declared->comparisons[i];
+      conditions.push_back(fmt::format("{}.{}{} {}t.{}{}{}", alias, name, equals, prefix, sql_quoted(key.columns[i]),
+                                       cast, column.collate));
       reference->matched_columns.push_back(
-          add_hidden(fmt::format("{}.{}{}", alias, name, column.cast), mapped_column_type(mapped_parent, column)));
+          add_hidden(selected_column(alias, column), mapped_field(mapped_parent, column, true)));
     }
     joins_ += fmt::format(" LEFT JOIN (SELECT {0} FROM {1} GROUP BY {0} HAVING count(*) = 1) {2} ON {3}",
                           absl::StrJoin(names, ", "), parent.from_sql, alias, absl::StrJoin(conditions, " AND "));
@@ -138,6 +137,29 @@ class SqlTables final : public TableSet {
 };
 
 }  // namespace
+
+std::string selected_column(const std::string& alias, const RelationalColumn& column) {
+  const char* const cast = column.type.form == ColumnType::Form::kList ? "::numeric[]" : "::numeric";
+  return fmt::format("{}.{}{}", alias, sql_quoted(column.name), column.money ? cast : "");
+}
+
+SqlField mapped_field(const MappedTable& mapped, const RelationalColumn& column, bool is_key) {
+  const bool has_counterpart = mapped.types.contains(column.name) || column.proposed_type.declared();
+  return {mapped.stores(column.name) ? qualified_columns(mapped.table, {column.name}) : "",
+          mapped_column_type(mapped, column), is_key, has_counterpart ? "" : column.unsupported_type, column.padded};
+}
+
+bool is_comparable_in_graph(const ForeignKey& key, const RelationalTable& child, const MappedTable& mapped_child,
+                            const RelationalTable& parent, const MappedTable& mapped_parent) {
+  for (size_t i = 0; i < key.columns.size(); ++i) {
+    const RelationalColumn& own = *child.column(key.columns[i]);
+    const RelationalColumn& other = *parent.column(key.parent_columns[i]);
+    if (other.equality_class.empty() || own.equality_class != other.equality_class ||
+        mapped_column_type(mapped_child, own) != mapped_column_type(mapped_parent, other))
+      return false;
+  }
+  return true;
+}
 
 std::string sql_quoted(std::string_view text, char quote) {
   std::string quoted(1, quote);

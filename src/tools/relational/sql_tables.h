@@ -13,6 +13,13 @@ namespace graft::tools {
 // Quotes an identifier, or with a single quote a string.
 std::string sql_quoted(std::string_view text, char quote = '"');
 
+// Returns the expression that selects a column of the table with that alias.
+std::string selected_column(const std::string& alias, const RelationalColumn& column);
+SqlField mapped_field(const MappedTable& mapped, const RelationalColumn& column, bool is_key);
+// Whether the converted values of a foreign key are identical exactly if the database takes them as equal.
+bool is_comparable_in_graph(const ForeignKey& key, const RelationalTable& child, const MappedTable& mapped_child,
+                            const RelationalTable& parent, const MappedTable& mapped_parent);
+
 // Runs a query with a small result of N columns. Integers become text, and null becomes the empty text.
 template <size_t N>
 Result<std::vector<std::array<std::string, N>>> query_texts(env::SqlConnection& connection, const std::string& select) {

@@ -5,7 +5,9 @@
 #include <absl/strings/escaping.h>
 
 #include <charconv>
+#include <cmath>
 
+#include "base/codec.h"
 #include "base/user_text.h"
 #include "graph/value/calendar.h"
 #include "tables/column_survey.h"
@@ -74,7 +76,37 @@ Value sql_date_or_timestamp(std::string_view text, ValueType type) {
     type = text.find_first_of("Z+-[", kDateBytes) == std::string_view::npos ? ValueType::kLocalDateTime
                                                                             : ValueType::kDateTime;
   }
-  return parsed_or_null(text, {type});
+  const size_t zone = text.find_first_of("Z+-", kDateBytes);
+  if (zone == std::string_view::npos) return parsed_or_null(text, {type});
+  return parsed_or_null(std::string(without_blanks(text.substr(0, zone))).append(text.substr(zone)), {type});
+}
+
+std::string_view without_padding(std::string_view text) { return text.substr(0, text.find_last_not_of(' ') + 1); }
+
+// Reads PostgreSQL's "(1,2)", and PostGIS's hexadecimal, little-endian EWKB.
+Value sql_point(std::string_view text) {
+  constexpr uint32_t kPoint = 1, kHasHeight = 0x80000000, kHasSrid = 0x20000000;
+  constexpr uint32_t kCartesian = 7203, kCartesian3d = 9157, kWgs84 = 4326, kWgs84WithHeight = 4979;
+  graph::Point point{kCartesian, 0, 0, 0};
+  if (const size_t comma = text.find(',');
+      text.starts_with('(') && text.ends_with(')') && comma != std::string_view::npos) {
+    const Value x = parsed_or_null(text.substr(1, comma - 1), {ValueType::kFloat});
+    const Value y = parsed_or_null(text.substr(comma + 1, text.size() - comma - 2), {ValueType::kFloat});
+    if (x.is_null() || y.is_null()) return {};
+    point = {kCartesian, x.as_float(), y.as_float(), 0};
+  } else if (text.starts_with("01") && text.find_first_not_of("0123456789ABCDEF") == std::string_view::npos) {
+    const std::string bytes = absl::HexStringToBytes({text.data() + 2, text.size() - 2});
+    ByteReader in(bytes);
+    const uint32_t shape = in.u32(), srid = (shape & kHasSrid) != 0 ? in.u32() : 0;
+    const bool geographic = srid == kWgs84 || srid == kWgs84WithHeight;
+    if ((shape & kHasHeight) != 0) point = {geographic ? kWgs84WithHeight : kCartesian3d, in.f64(), in.f64(), in.f64()};
+    else point = {geographic ? kWgs84 : kCartesian, in.f64(), in.f64(), 0};
+    if (!in.ok() || !in.done() || (shape & ~(kHasHeight | kHasSrid)) != kPoint) return {};
+    if (geographic && (std::fabs(point.x) > 180 || std::fabs(point.y) > 90)) return {};
+  } else {
+    return parsed_or_null(text, {ValueType::kPoint});
+  }
+  return std::isfinite(point.x) && std::isfinite(point.y) && std::isfinite(point.z) ? Value::point(point) : Value();
 }
 
 Value sql_scalar(std::string_view text, ColumnType type, bool is_key, SqlLoss* loss) {
@@ -91,6 +123,7 @@ Value sql_scalar(std::string_view text, ColumnType type, bool is_key, SqlLoss* l
       if (text.find(':') != 2) return {};
       return parsed_or_null(text,
                             {text.find_first_of("Z+-") == std::string_view::npos ? type.element : ValueType::kTime});
+    case ValueType::kPoint: return sql_point(text);
     case ValueType::kBytes:
       if (!text.starts_with("\\x")) return parsed_or_null(text, type);
       return Value::bytes(absl::HexStringToBytes({text.data() + 2, text.size() - 2}));
@@ -100,7 +133,7 @@ Value sql_scalar(std::string_view text, ColumnType type, bool is_key, SqlLoss* l
 
 // A property cannot hold nulls, further dimensions or a lower bound. Source: PostgreSQL's manual, "Array Input and
 // Output Syntax".
-Value postgres_array(std::string_view text, ValueType element, SqlLoss* loss) {
+Value postgres_array(std::string_view text, ValueType element, bool padded, SqlLoss* loss) {
   if (!text.starts_with('{') || text.starts_with("{{")) return {};
   graph::List items;
   for (size_t at = 1; at + 1 < text.size(); ++at) {
@@ -110,7 +143,8 @@ Value postgres_array(std::string_view text, ValueType element, SqlLoss* loss) {
       item += text[at] == '\\' ? text[++at] : text[at];
     if (quoted) ++at;
     else if (item == "NULL") return {};
-    if (items.emplace_back(sql_scalar(item, {element}, false, loss)).type() != element) return {};
+    if (items.emplace_back(sql_scalar(padded ? without_padding(item) : item, {element}, false, loss)).type() != element)
+      return {};
   }
   const Value list = Value::list(std::move(items));
   return is_storable(list) ? list : Value();
@@ -118,11 +152,12 @@ Value postgres_array(std::string_view text, ValueType element, SqlLoss* loss) {
 
 Value sql_text_value(std::string_view text, const SqlField& field, SqlDialect dialect, SqlLoss* loss) {
   const ColumnType type = field.type;
+  if (field.padded) text = without_padding(text);
   if (type.declared() && type != ColumnType{ValueType::kString}) {
     Value value;
     if (type.form == ColumnType::Form::kSingle) value = sql_scalar(text, type, field.is_key, loss);
     else if (type.form == ColumnType::Form::kList && dialect == SqlDialect::kPostgres)
-      value = postgres_array(text, type.element, loss);
+      value = postgres_array(text, type.element, field.padded, loss);
     else value = parsed_or_null(text, type);
     if (!value.is_null()) return value;
     *loss = SqlLoss::kUnconverted;

@@ -13,6 +13,7 @@ struct SqlField {
   ColumnType type;
   bool is_key = false;  // rounding could make two keys equal, so a long decimal stays text
   std::string unsupported_type;
+  bool padded = false;  // trailing blanks are dropped
 };
 
 enum class SqlLoss : uint8_t { kNone, kRounded, kUnconverted, kNotUtf8, kUnsupportedType };

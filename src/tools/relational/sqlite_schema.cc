@@ -48,6 +48,15 @@ Status read_sqlite_columns(env::SqlConnection& connection, const std::string& de
   GRAFT_TRY_ASSIGN(const auto key,
                    query_texts<1>(connection, fmt::format("SELECT name {} WHERE pk > 0 ORDER BY pk", from)));
   for (const auto& [name] : key) table->primary_key.push_back(name);
+  constexpr const char* kUniqueKeys = R"(
+      SELECT c.seqno, c.name FROM pragma_index_list({}) i, pragma_index_info(i.name) c
+      WHERE i."unique" AND NOT i.partial ORDER BY i.seq, c.seqno)";
+  GRAFT_TRY_ASSIGN(const auto unique,
+                   query_texts<2>(connection, fmt::format(kUniqueKeys, sql_quoted(table->name, '\''))));
+  for (const auto& [position, name] : unique) {
+    if (position == "0" || table->unique_keys.empty()) table->unique_keys.emplace_back();
+    table->unique_keys.back().columns.push_back(name);
+  }
   return {};
 }
 

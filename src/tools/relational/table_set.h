@@ -19,6 +19,6 @@ class TableSet {
 
 // The schema and all rows of a database come from one snapshot.
 Result<std::unique_ptr<TableSet>> open_sqlite_tables(const std::string& path);
-Result<std::unique_ptr<TableSet>> open_postgres_tables(const env::PostgresLogin& login);
+Result<std::unique_ptr<TableSet>> open_postgres_tables(env::PostgresLogin login);
 
 }  // namespace graft::tools

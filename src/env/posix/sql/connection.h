@@ -9,6 +9,7 @@
 #include <vector>
 
 #include "base/result.h"
+#include "env/clock.h"
 
 namespace graft::env {
 
@@ -43,7 +44,23 @@ Result<std::unique_ptr<SqlConnection>> open_sqlite(const std::string& path);
 struct PostgresLogin {
   std::string uri, user, password, database, certificate, key;
 };
-// Asks on the terminal if the server needs a password and none is known. Errors never contain the password.
-Result<std::unique_ptr<SqlConnection>> connect_to_postgres(PostgresLogin login);
+
+// Errors that may pass by themselves, such as a lost connection or a table that has just been dropped, are
+// kUnavailable.
+class PostgresSession : public SqlConnection {
+ public:
+  // The following calls are for replication connections.
+  virtual Result<std::vector<std::string>> command_row(const std::string& command) = 0;
+  virtual Status start_stream(const std::string& command) = 0;
+  // Returns a message that is valid until the next receive(), or nothing if no byte has arrived for `patience`.
+  virtual Result<std::string_view> receive(Duration patience) = 0;
+  virtual Status send(std::string_view message) = 0;
+};
+
+enum class PostgresMode : uint8_t { kQueries, kReplication };
+// Asks on the terminal if the server needs a password and none is known, and keeps the answer in *login. Errors never
+// contain the password. kUnauthorized: the server runs, but refuses the connection.
+Result<std::unique_ptr<PostgresSession>> connect_to_postgres(PostgresLogin* login,
+                                                             PostgresMode mode = PostgresMode::kQueries);
 
 }  // namespace graft::env

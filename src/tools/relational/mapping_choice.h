@@ -1,0 +1,27 @@
+#pragma once
+
+// Turns a schema and the user's options into the mapping that an import follows.
+
+#include <optional>
+
+#include "tools/relational/mapping.h"
+
+namespace graft::tools {
+
+struct MappingOptions {
+  std::optional<Mapping> given;  // replaces the proposed mapping
+  std::vector<std::string> schemas, tables, skipped_schemas, skipped_tables, skipped_columns;
+  bool accept_proposals = false, uuids_as_strings = false;
+};
+
+struct MappingChoice {
+  Mapping mapping;  // has yet to pass check_mapping()
+  std::vector<std::string> warnings;
+  std::vector<std::string> ambiguities;  // the foreign keys of files between whose readings the user has to choose
+};
+
+// Fails if an option names a schema, a table or a column that does not exist.
+Status check_mapping_options(const RelationalSchema& schema, const MappingOptions& options);
+MappingChoice choose_mapping(RelationalSchema schema, const MappingOptions& options);
+
+}  // namespace graft::tools
