@@ -6,7 +6,7 @@
 #include <array>
 
 #include "tables/bad_input.h"
-#include "tables/role_guess.h"
+#include "tables/key_words.h"
 
 namespace graft::tools {
 namespace {

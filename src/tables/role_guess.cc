@@ -1,6 +1,5 @@
 #include "tables/role_guess.h"
 
-#include <absl/strings/ascii.h>
 #include <absl/strings/match.h>
 
 #include <algorithm>
@@ -10,85 +9,17 @@
 
 #include "tables/bad_input.h"
 #include "tables/column_survey.h"
+#include "tables/key_words.h"
 
 namespace graft::tools {
 namespace {
 
-using WordList = std::span<const std::string_view>;
 using ColumnPair = std::optional<std::pair<size_t, size_t>>;
 
 // If a header has several of these pairs, the last pair counts.
 constexpr std::pair<const char*, const char*> kEndColumnNames[] = {
     {"from", "to"},       {"source", "target"},  {"src", "dst"}, {"from_id", "to_id"}, {"source_id", "target_id"},
     {"src_id", "dst_id"}, {"start_id", "end_id"}};
-constexpr std::string_view kIdWords[] = {"id", "key", "uuid", "node", "vertex", "index", "idx", "v"};
-constexpr std::string_view kStartWords[] = {"from", "source", "src"};
-constexpr std::string_view kEndWords[] = {"to", "target", "dst", "tgt", "dest", "destination"};
-// These words may name a relationship's ends, but also a span of time or other properties.
-constexpr std::string_view kVagueStartWords[] = {"start", "origin", "head", "subject", "out"};
-constexpr std::string_view kVagueEndWords[] = {"end", "tail", "object", "in"};
-constexpr std::string_view kRowWords[] = {"id",    "key",          "uuid", "index", "idx",     "row",
-                                          "rowid", "eid",          "pk",   "no",    "nr",      "edge",
-                                          "rel",   "relationship", "link", "0",     "unnamed", "edgeid"};
-constexpr std::string_view kPropertyWords[] = {"weight", "type",   "label", "relation", "predicate", "since",
-                                               "date",   "time",   "year",  "at",       "timestamp", "count",
-                                               "score",  "rating", "value", "amount",   "cost",      "distance"};
-// Columns with these names hold measures. Their small integers may equal node ids without being a relationship's ends.
-constexpr std::string_view kMeasureWords[] = {
-    "strength", "stars", "km",   "miles",  "length",  "duration", "minutes",   "hours",     "days",
-    "years",    "age",   "rank", "price",  "qty",     "quantity", "capacity",  "frequency", "priority",
-    "position", "order", "size", "sign",   "percent", "month",    "day",       "stops",     "times",
-    "votes",    "grade", "dist", "degree", "share",   "total",    "confidence"};
-constexpr std::string_view kRowNumberWords[] = {"index", "idx", "row", "unnamed"};
-
-// These words name a node's role in a relationship between nodes of the same kind.
-constexpr std::string_view kPeerWords[] = {"friend",   "parent",   "child",    "boss",      "manager", "sender",
-                                           "follower", "followee", "neighbor", "neighbour", "other",   "left",
-                                           "first",    "next",     "cited",    "winner"};
-constexpr size_t kSharedLetters = 4;  // follower and followed
-
-bool is_listed(std::string_view word, WordList words) { return std::ranges::find(words, word) != words.end(); }
-
-// Strips words such as "id" and "from", digits and the plural from a name: "fromUser_id2" becomes "user".
-std::string stem_of_name(std::string name) {
-  std::erase_if(name, [](char c) { return absl::ascii_isdigit(static_cast<unsigned char>(c)); });
-  std::string stem;
-  for (const std::string& word : words_of_name(name))
-    if (!is_listed(word, kIdWords) && !is_listed(word, kStartWords) && !is_listed(word, kEndWords)) stem += word;
-  for (const std::string_view suffix : {"id", "s", "e"})
-    if (stem.size() > suffix.size() && stem.ends_with(suffix)) stem.resize(stem.size() - suffix.size());
-  if (stem.ends_with('y')) stem.back() = 'i';
-  return stem;
-}
-
-bool has_word_of(const std::string& name, WordList list) {
-  return std::ranges::any_of(words_of_name(name), [&](const std::string& word) { return is_listed(word, list); });
-}
-
-// The hints that a column's name gives about the column's role.
-struct NameHint {
-  size_t column = 0;
-  bool start = false, end = false;
-  bool certain = false;   // the column's name says only "start" or "end"
-  bool id = false;        // the name suggests an id of any entity
-  bool own_id = false;    // the name suggests the row's own id
-  bool property = false;  // a usual one
-};
-
-NameHint hint_of_name(const std::string& name, size_t column) {
-  const std::vector<std::string> words = words_of_name(name);
-  const auto count = [&](WordList list) {
-    return static_cast<size_t>(std::ranges::count_if(words, [&](const auto& word) { return is_listed(word, list); }));
-  };
-  NameHint hint{.column = column, .id = count(kIdWords) != 0, .own_id = count(kRowWords) == words.size()};
-  hint.property = !hint.id && count(kPropertyWords) != 0;
-  const size_t starts = count(kStartWords) + count(kVagueStartWords), ends = count(kEndWords) + count(kVagueEndWords);
-  if (hint.property || starts + ends != 1) return hint;
-  hint.start = starts == 1;
-  hint.end = ends == 1;
-  hint.certain = count(kIdWords) + 1 == words.size() && (hint.id || count(kStartWords) + count(kEndWords) == 1);
-  return hint;
-}
 
 std::vector<NameHint> hints_of_properties(const ImportSource& source) {
   std::vector<NameHint> hints;
@@ -152,9 +83,7 @@ std::vector<NameHint> columns_of_nodes(const ImportSource& source, std::vector<N
 // The columns after the first two that nothing in the names sets apart from ends.
 std::vector<size_t> later_candidates(const ImportSource& source, const std::vector<NameHint>& hints) {
   const auto name = [&](size_t i) -> const std::string& { return source.columns[hints[i].column].name; };
-  const auto akin = [&](size_t i) {
-    return stem_of_name(name(0)).substr(0, kSharedLetters) == stem_of_name(name(i)).substr(0, kSharedLetters);
-  };
+  const auto akin = [&](size_t i) { return are_akin(name(0), name(i)); };
   const bool paired = akin(1) || (name(0).starts_with("a.") && name(1).starts_with("b."));  // Kuzu's names
   std::vector<size_t> later;
   for (size_t i = 2; i < hints.size(); ++i) {
@@ -238,46 +167,6 @@ std::pair<size_t, size_t> places_of_ends(const ImportSource& source) {
 
 }  // namespace
 
-// "FromNodeId", "~from", "from_node_id" and "fromid" begin with the same word.
-std::vector<std::string> words_of_name(std::string_view name) {
-  std::vector<std::string> words(1);
-  unsigned char before = ' ';
-  for (const char byte : name) {
-    const auto c = static_cast<unsigned char>(byte);
-    const bool letter = absl::ascii_isalnum(c) || c >= 0x80;
-    if (!letter || (absl::ascii_isupper(c) && absl::ascii_islower(before))) words.emplace_back();
-    if (letter) words.back() += absl::ascii_tolower(c);
-    before = c;
-  }
-  std::erase(words, "");
-  for (const std::string_view suffix : {"id", "node"}) {
-    if (words.empty() || !words[0].ends_with(suffix)) continue;
-    const std::string stem = words[0].substr(0, words[0].size() - suffix.size());
-    const std::string_view side = std::string_view(stem).substr(0, stem.rfind("node"));
-    if (!is_listed(side, kStartWords) && !is_listed(side, kEndWords) && side != "start" && side != "end") continue;
-    words[0] = stem;
-    words.emplace_back(suffix);
-  }
-  return words;
-}
-
-bool is_named_after(const std::string& name, const EndNodes& nodes) {
-  const std::string stem = stem_of_name(name), label = stem_of_name(nodes.label);
-  if (!label.empty() && stem_of_name(name.substr(0, name.find('.'))) == label) return true;
-  return !stem.empty() &&
-         (stem == label || stem == stem_of_name(nodes.key) || stem == stem_of_name(nodes.label + ' ' + nodes.key));
-}
-
-bool suggests_reference(const std::string& name) {
-  const NameHint hint = hint_of_name(name, 0);
-  return hint.id || hint.start || hint.end || has_word_of(name, kPeerWords);
-}
-
-bool suggests_measure(const std::string& name) {
-  const NameHint hint = hint_of_name(name, 0);
-  return hint.property || (!hint.id && has_word_of(name, kMeasureWords));
-}
-
 void keep_unnamed_column(ImportSource* source) {
   if (!source->header.front().empty() || holds_whole_numbers(source->sample.columns.front())) return;
   const bool is_id = source->nodes() && source->plain && !property_called(*source, "id");
@@ -300,14 +189,14 @@ SourceColumn* guess_id_column(ImportSource* source, bool needs_ids) {
   const auto is_own_id = [&](const NameHint& hint) {
     const std::string& name = source->columns[hint.column].name;
     const std::string last = name.substr(name.rfind('.') + 1);  // a.id
-    if (has_word_of(last, kRowNumberWords)) return false;
-    if (stem_of_name(last).empty()) return hint.id || absl::EqualsIgnoreCase(last, "nodeid");
+    if (suggests_row_number(last)) return false;
+    if (noun_of_name(last).empty()) return hint.id || absl::EqualsIgnoreCase(last, "nodeid");
     return is_named_after(last, own) && (hint.id || absl::EndsWithIgnoreCase(last, "id"));
   };
   if (is_own_id(hints[0]) || !holds_whole_numbers(source->sample.columns[hints[0].column])) return first;
   if (const auto id = std::ranges::find_if(hints, is_own_id); id != hints.end()) return &source->columns[id->column];
   const bool says_id = hints[0].id || hints[0].own_id || is_named_after(first->name, own);
-  if (says_id && !has_word_of(first->name, kRowNumberWords)) return first;
+  if (says_id && !suggests_row_number(first->name)) return first;
   for (const NameHint& hint : std::span(hints).subspan(1)) {
     std::vector<std::string> values = source->sample.columns[hint.column];
     std::ranges::sort(values);
@@ -398,14 +287,8 @@ std::string doubt_header_of_edges(const ImportSource& source) {
 bool has_two_kinds_of_ends(const ImportSource& source) {
   if (source.text.bipartite) return true;
   if (!source.plain) return false;
-  const auto kind = [&](size_t column) {
-    const std::string& name = source.header[column];
-    const bool part =
-        has_word_of(name, kPeerWords) || has_word_of(name, kVagueStartWords) || has_word_of(name, kVagueEndWords);
-    return part ? "" : stem_of_name(name.substr(0, name.find('.'))).substr(0, kSharedLetters);
-  };
   const auto [start, end] = places_of_ends(source);
-  return kind(start).size() > 1 && kind(end).size() > 1 && kind(start) != kind(end);
+  return name_different_kinds(source.header[start], source.header[end]);
 }
 
 Result<std::string> review_shared_ids(const ImportSource& source) {

@@ -7,13 +7,6 @@
 
 namespace graft::tools {
 
-// Splits a name into words in lower case.
-std::vector<std::string> words_of_name(std::string_view name);
-// Tests whether a column is named after the nodes' label, their id or both, as in User, userId or User.email.
-bool is_named_after(const std::string& name, const EndNodes& nodes);
-bool suggests_reference(const std::string& name);  // such as owner_id, boss or reports_to
-bool suggests_measure(const std::string& name);    // such as weight or age
-
 // Names a first column that has no name, unless it only numbers the rows.
 void keep_unnamed_column(ImportSource* source);
 

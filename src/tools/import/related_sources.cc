@@ -3,7 +3,7 @@
 #include <absl/strings/match.h>
 
 #include "tables/columns.h"
-#include "tables/role_guess.h"
+#include "tables/key_words.h"
 
 namespace graft::tools {
 

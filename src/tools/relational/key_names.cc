@@ -5,42 +5,10 @@
 
 #include <map>
 
-#include "tables/role_guess.h"
+#include "tables/key_words.h"
 
 namespace graft::tools {
 namespace {
-
-using NameWords = std::vector<std::string>;
-
-// "uuid" comes first, because it also ends in "id".
-constexpr std::string_view kKeySuffixes[] = {"uuid", "id", "key", "code", "number", "no"};
-
-// billing_address_id has the subject "billing address" and the suffix "id".
-struct KeyName {
-  NameWords subject;
-  std::string suffix;  // empty: the name does not suggest a key
-};
-
-KeyName split_key_name(const std::string& column) {
-  NameWords words = words_of_name(column);
-  if (words.size() > 1 && words.front() == "id") return {{words.begin() + 1, words.end()}, "id"};
-  for (const std::string_view suffix : kKeySuffixes) {
-    if (words.empty() || !words.back().ends_with(suffix)) continue;
-    words.back().resize(words.back().size() - suffix.size());
-    std::erase(words, "");
-    return {words, std::string(suffix)};
-  }
-  return {words};
-}
-
-bool is_noun_or_plural(const std::string& noun, const std::string& name) {
-  constexpr std::pair<std::string_view, const char*> kEndings[] = {
-      {"", ""},     {"", "s"},    {"s", "ses"},  {"x", "xes"},         {"h", "hes"},          {"o", "oes"},
-      {"y", "ies"}, {"f", "ves"}, {"fe", "ves"}, {"person", "people"}, {"child", "children"}, {"man", "men"}};
-  return !noun.empty() && std::ranges::any_of(kEndings, [&](const auto& ending) {
-    return noun.ends_with(ending.first) && noun.substr(0, noun.size() - ending.first.size()) + ending.second == name;
-  });
-}
 
 class KeyInference {
  public:

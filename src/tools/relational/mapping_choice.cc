@@ -4,7 +4,7 @@
 #include <re2/re2.h>
 
 #include "tables/bad_input.h"
-#include "tables/role_guess.h"
+#include "tables/key_words.h"
 #include "tools/relational/key_names.h"
 
 namespace graft::tools {

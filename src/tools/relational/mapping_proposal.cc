@@ -4,7 +4,7 @@
 
 #include <set>
 
-#include "tables/role_guess.h"
+#include "tables/key_words.h"
 #include "tools/relational/mapping.h"
 
 namespace graft::tools {
