@@ -75,6 +75,7 @@ graft_layer(tools DEPS server tables cypher replication graph raft storage env b
   UNITS "cold backup/* client/target client/tugraph_usage formats/export_manifest formats/json_object import/*plan
               import/*_schema import/folder_tables import/related_sources import/table_import relational/*_schema
               relational/key_names relational/mapping* relational/sql_tables"
+        "core follow/*"
         "core **")
 graft_layer(sim DEPS tools server backup libraries cypher replication graph raft storage env base
   UNITS "cold client/* workloads/*" "warm **")

@@ -103,7 +103,7 @@ ROOMS = {
         "http",
         ".",
     ],
-    "tools": ["client", "formats/parquet", "formats", "export", "backup", "relational", "import"],
+    "tools": ["client", "formats/parquet", "formats", "export", "backup", "relational", "follow", "import"],
 }
 
 # The libraries of procedures and functions. They use the engine's inner parts.

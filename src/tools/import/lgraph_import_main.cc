@@ -4,17 +4,20 @@
 #include <re2/re2.h>
 
 #include <CLI/CLI.hpp>
+#include <csignal>
 #include <cstdlib>
 
 #include "base/version.h"
 #include "env/duration_text.h"
 #include "env/posix/file_system.h"
 #include "env/posix/process.h"
+#include "env/posix/terminal.h"
 #include "env/posix/thread_runner.h"
 #include "tables/bad_input.h"
 #include "tables/progress.h"
 #include "tools/client/neo4j_usage.h"
 #include "tools/client/tugraph_usage.h"
+#include "tools/follow/follower.h"
 #include "tools/import/importer.h"
 #include "tools/import/plan.h"
 #include "tools/import/script_import.h"
@@ -39,6 +42,7 @@ Examples:
   lgraph_import --to data --from export
   lgraph_import --to data --from shop.sqlite
   lgraph_import --from postgresql://ann@192.0.2.7/shop --write-mapping shop.json
+  lgraph_import --from postgresql://ann@192.0.2.7/shop --online --follow
   lgraph_import --to data --from neo4j://192.0.2.7
   lgraph_import --online --uri neo4j://192.0.2.1 --database sales --relationships KNOWS:person:person=new.csv)";
 
@@ -46,7 +50,7 @@ struct Arguments {
   std::string to, from, configuration, delimiter, id_type, password, url, mapping, write_mapping;
   std::vector<std::string> nodes, relationships;
   std::vector<EndsOption> ends;
-  bool online = false, no_header = false;
+  bool online = false, no_header = false, follow = false, resync = false, unfollow = false;
   ImportSource defaults;
   Importer::Options importer;
   MappingOptions tables;
@@ -130,12 +134,19 @@ void add_table_options(CLI::App& app, MappingOptions& tables) {
   const auto add_names = [&](const char* option, std::vector<std::string>& names, const char* help) {
     app.add_option(option, names, help)->option_text("NAME")->check(refuse_empty)->excludes("--mapping");
   };
-  add_names("--schema", tables.schemas, "Import only this schema; may be repeated, like the next three");
-  add_names("--table", tables.tables, "Import only this table");
+  add_names("--only-schema", tables.schemas, "Import only this schema; may be repeated, like the next three");
+  add_names("--only-table", tables.tables, "Import only this table");
   add_names("--skip-schema", tables.skipped_schemas, "Leave a schema out");
   add_names("--skip-table", tables.skipped_tables, "Leave a table out");
   app.add_flag("--accept-proposals", tables.accept_proposals, "Use the proposed keys, join tables, points and vectors");
   app.add_flag("--uuids-as-strings", tables.uuids_as_strings, "Store PostgreSQL's UUIDs as strings");
+}
+
+void add_follow_options(CLI::App& app, Arguments& a) {
+  app.option_defaults()->group("With --from postgresql://... and --online");
+  auto* follow = app.add_flag("--follow", a.follow, "Load the graph, and keep it equal to the source until stopped");
+  app.add_flag("--resync", a.resync, "After a gap: first make the graph equal to the source again")->needs(follow);
+  app.add_flag("--unfollow", a.unfollow, "Remove the slot, the publication and the position")->excludes(follow);
 }
 
 constexpr const char* kCopyOptions = "With --from URI";
@@ -152,7 +163,7 @@ void add_copy_options(CLI::App& app, ServerCopy& copy) {
       ->check(refuse_empty);
   app.add_option("--from-client-cert", copy.source.certificate.chain, "Like --client-cert")->option_text("FILE");
   app.add_option("--from-client-key", copy.source.certificate.key, "Like --client-key")->option_text("FILE");
-  app.add_option("--scratch", copy.scratch, "With --online: where the graph is built first; by default TMPDIR or /tmp")
+  app.add_option("--scratch", copy.scratch, "With --online: for temporary files; by default TMPDIR or /tmp")
       ->option_text("DIR");
 }
 
@@ -174,12 +185,13 @@ Status check_table_options(const CLI::App& app, TableOrigin origin) {
     return {};
   };
   if (origin == TableOrigin::kNone)
-    return refuse({"--mapping", "--write-mapping", "--schema", "--table", "--skip-schema", "--skip-table",
+    return refuse({"--mapping", "--write-mapping", "--only-schema", "--only-table", "--skip-schema", "--skip-table",
                    "--accept-proposals", "--uuids-as-strings"},
                   "needs --from with an existing SQLite file, a postgresql:// URI or a folder of tables");
-  GRAFT_TRY(
-      refuse({"--ends", "--label-column", "--type-column", "--label", "--type", "--id-key", "--id-type", "--scratch"},
-             "is not for --from with tables: to change the graph, edit the file of --write-mapping"));
+  GRAFT_TRY(refuse({"--ends", "--label-column", "--type-column", "--label", "--type", "--id-key", "--id-type"},
+                   "is not for --from with tables: to change the graph, edit the file of --write-mapping"));
+  if (app.count("--follow") + app.count("--unfollow") == 0)
+    GRAFT_TRY(refuse({"--scratch"}, "is not for --from with tables, except with --follow: leave it out"));
   if (origin == TableOrigin::kFolder) return {};
   return refuse({"--delimiter", "--array-delimiter", "--skip-lines", "--no-header", "--null", "--ignore-empty-strings",
                  "--trim-strings"},
@@ -286,6 +298,28 @@ Result<Importer::Counts> run_copy(env::FileSystem& files, const CLI::App& app, A
   return copy_into_directory(files, a.copy, a.to, alias);
 }
 
+Status run_follower(const Arguments& a, TableOrigin origin) {
+  if (origin != TableOrigin::kPostgres || !a.online || !a.to.empty() || !a.write_mapping.empty())
+    return bad_input(
+        "--follow and --unfollow need --from with a postgresql:// URI and --online, and take neither --to nor "
+        "--write-mapping");
+  if (a.importer.continue_on_error) return bad_input("a follower skips no rows: leave out --continue-on-error");
+  const TableImport import = table_import(a, origin);
+  // The follower must survive a crash at any moment, so it needs no other way to stop.
+  if (a.follow)
+    for (const int number : {SIGTERM, SIGINT}) std::signal(number, [](int) { std::_Exit(0); });
+  Result<Client> graph = connect_for_import(a.target);
+  for (bool first = true; a.follow && !graph.ok() && is_retryable(graph.error().code); first = false) {
+    if (first)
+      fmt::print(stderr, "Warning: trying again after this error: {}\n", escape_controls(graph.error().message));
+    env::pause_for(std::chrono::seconds(1));
+    graph = connect_for_import(a.target);
+  }
+  if (!graph.ok()) return graph.error();
+  if (a.unfollow) return follow::unfollow_postgres(*graph, import.login);
+  return follow::follow_postgres(*graph, {import.login, import.mapping, a.copy.scratch, a.resync});
+}
+
 Status run(const CLI::App& app, Arguments& a) {
   env::PosixFileSystem files;
   const TableOrigin origin = find_table_origin(files, a.from);
@@ -301,7 +335,9 @@ Status run(const CLI::App& app, Arguments& a) {
   if (!a.mapping.empty()) {
     GRAFT_TRY_ASSIGN(a.tables.given, read_mapping(files, a.mapping));
   }
-  if (!a.write_mapping.empty()) return write_proposed_mapping(files, table_import(a, origin), a.write_mapping);
+  const bool follows = a.follow || a.unfollow;
+  if (!a.write_mapping.empty() && !follows)
+    return write_proposed_mapping(files, table_import(a, origin), a.write_mapping);
   if (a.dry_run) return bad_input("there is no dry run: import into a directory that you remove afterwards");
   if (!a.url.empty()) return bad_input("Graft imports through Bolt: give --uri neo4j://HOST:7687 in place of --url");
   if (!a.online && a.to.empty() && !a.configuration.empty()) a.to = "./db";  // TuGraph's default
@@ -309,6 +345,7 @@ Status run(const CLI::App& app, Arguments& a) {
   if (const std::string problem = unexpanded_path_problem(a.to); !problem.empty())
     return bad_input("--to: {}", problem);
   if (!a.password.empty()) setenv("GRAFT_PASSWORD", a.password.c_str(), 1);
+  if (follows) return run_follower(a, origin);
   const env::PosixClock clock;
   const env::Duration begun = clock.monotonic();
   GRAFT_TRY_ASSIGN(ImportPlan plan, copies ? ImportPlan() : make_plan(files, a, origin));
@@ -343,6 +380,7 @@ int main(int argc, char** argv) {
   Arguments arguments;
   add_options(app, arguments);
   add_table_options(app, arguments.tables);
+  add_follow_options(app, arguments);
   add_copy_options(app, arguments.copy);
   add_tugraph_options(app, arguments);
   add_neo4j_options(app, arguments);

@@ -1,0 +1,30 @@
+#pragma once
+
+// The labels, types and properties that the follower owns. Everything else in the graph belongs to the users.
+
+#include "tools/follow/statements.h"
+
+namespace graft::tools::follow {
+
+// The nodes of a label, or the relationships of a type between two labels.
+struct OwnedPart {
+  std::string name, start, end;                   // nodes have no start and no end
+  std::string table, oid;                         // empty for a foreign key
+  std::vector<std::string> key;                   // the properties of the uniqueness constraint
+  std::map<std::string, std::string> properties;  // with the numbers of their columns
+
+  bool is_nodes() const { return start.empty(); }
+  std::string pattern() const;  // binds `n`
+};
+using Footprint = std::vector<OwnedPart>;
+
+Footprint footprint_of(const Model& model);
+std::string encode_footprint(const Footprint& footprint);
+Result<Footprint> decode_footprint(std::string_view bytes);
+
+// Fails if users have data in a part that only `after` has, because a comparison would delete that data.
+Status check_new_parts_are_empty(const Footprint& before, const Footprint& after, Client& graph);
+// Renames the labels and properties of renamed tables and columns, and removes the parts that `after` lacks.
+Status change_footprint(Footprint before, const Footprint& after, const RunStatement& run);
+
+}  // namespace graft::tools::follow

@@ -1,0 +1,156 @@
+#include "tools/follow/model.h"
+
+#include <absl/strings/str_join.h>
+
+#include "base/checksum.h"
+#include "tools/follow/table_checks.h"
+#include "tools/relational/sql_tables.h"
+
+namespace graft::tools::follow {
+namespace {
+
+using Problems = std::map<std::string, std::string>;  // by table
+
+Places places_of(const FollowedTable& table, const ColumnNames& names) {
+  Places places;
+  for (const std::string& name : names)
+    for (size_t i = 0; i < table.columns.size(); ++i)
+      if (table.columns[i].source.name == name) places.push_back(i);
+  GRAFT_CHECK(places.size() == names.size());
+  return places;
+}
+
+void skip_generated_columns(Model* model) {
+  for (MappedTable& mapped : model->mapping.tables)
+    for (const RelationalColumn& column : model->catalog.schema.table(mapped.table)->columns) {
+      if (!column.generated || !mapped.stores(column.name)) continue;
+      mapped.skipped.push_back(column.name);
+      if (includes_columns(mapped.key, {column.name})) mapped.key.clear();
+      model->warnings.push_back(qualified_columns(mapped.table, {column.name}) +
+                                " is left out, because the stream lacks generated columns.");
+    }
+}
+
+FollowedTable make_table(const RelationalTable& source, const MappedTable& mapped, const ColumnNames& identity) {
+  FollowedTable table{.mapped = mapped, .oid = source.oid, .query = {SqlDialect::kPostgres, source.name}};
+  ColumnNames names = identity, expressions;
+  for (const RelationalColumn& column : source.columns)
+    if (mapped.stores(column.name) && !includes_columns(identity, {column.name})) names.push_back(column.name);
+  for (const std::string& name : names) {
+    const RelationalColumn& column = *source.column(name);
+    table.columns.push_back({column, mapped.stores(name) ? mapped.property(name) : ""});
+    table.query.fields.push_back(
+        mapped_field(mapped, column, includes_columns(identity, {name}) || includes_columns(mapped.key, {name})));
+    expressions.push_back(selected_column("t", column));
+  }
+  table.query.select = fmt::format("SELECT {} FROM {} t", absl::StrJoin(expressions, ", "), source.from_sql);
+  table.identity = places_of(table, identity);
+  table.key = mapped.is_join_table ? table.identity : places_of(table, mapped.key);
+  return table;
+}
+
+void link_tables(Model* model) {
+  GRAFT_CHECK(model->tables.size() == model->mapping.tables.size());
+  const auto note_keys = [](FollowedTable& table, const Places& places) {
+    for (const size_t place : places) {
+      table.query.fields[place].is_key = true;
+      if (place >= table.identity.size() && std::ranges::count(table.other_keys, place) == 0)
+        table.other_keys.push_back(place);
+    }
+  };
+  for (FollowedTable& table : model->tables) {
+    note_keys(table, table.key);
+    for (const auto& [key, type, reverse] : table.mapped.foreign_keys) {
+      const auto parent = static_cast<size_t>(model->mapping.nodes_of(key.parent) - model->mapping.tables.data());
+      table.links.push_back(
+          {type, reverse, parent, places_of(table, key.columns), places_of(model->tables[parent], key.parent_columns)});
+      note_keys(model->tables[parent], table.links.back().parent_columns);
+      for (const size_t place : table.links.back().columns) table.query.fields[place].is_key = true;
+    }
+  }
+}
+
+// Each node and each relationship must tell which table it stems from.
+void check_distinct_names(const Mapping& mapping, Problems* problems) {
+  std::set<std::vector<std::string>> taken;
+  for (const MappedTable& mapped : mapping.tables) {
+    const auto claim = [&](const std::vector<std::string>& names) {
+      if (!taken.insert(names).second)
+        problems->emplace(mapped.table,
+                          fmt::format("the name {} is used twice. Choose another in a mapping.", names[0]));
+    };
+    if (mapped.is_join_table) {
+      claim({mapped.name, mapped.foreign_keys[0].key.parent, mapped.foreign_keys[1].key.parent});
+      continue;
+    }
+    claim({mapped.name});
+    for (const auto& [key, type, reverse] : mapped.foreign_keys)
+      claim({type, reverse ? key.parent : mapped.table, reverse ? mapped.table : key.parent});
+  }
+}
+
+Problems add_tables(Model* model) {
+  const Catalog& catalog = model->catalog;
+  Problems problems;
+  for (MappedTable& mapped : model->mapping.tables) {
+    const Result<ColumnNames> identity = check_followed_table(catalog, model->mapping, mapped);
+    if (!identity.ok()) {
+      problems[mapped.table] = identity.error().message;
+      continue;
+    }
+    if (!mapped.is_join_table && mapped.key.empty()) mapped.key = *identity;
+    model->tables.push_back(make_table(*catalog.schema.table(mapped.table), mapped, *identity));
+    const ReplicatedTable& table = catalog.tables.at(model->tables.back().oid);
+    for (const Leaf& leaf : table.leaves)
+      if (catalog.has_publication && !leaf.published && !leaf.may_publish)
+        problems[mapped.table] = fmt::format(
+            "the user may not publish the table. As an administrator, run: ALTER PUBLICATION {} ADD TABLE ONLY {};",
+            catalog.publication, table.publishes_root ? table.sql_name : leaf.sql_name);
+  }
+  check_distinct_names(model->mapping, &problems);
+  return problems;
+}
+
+Error refusal(const Problems& problems) {
+  Error error =
+      bad_input("these tables cannot be followed. Mend them, or leave them out with --skip-table or a mapping:");
+  for (const auto& [table, problem] : problems)
+    error.message += "\n" + escape_controls(fmt::format("  {}: {}", table, problem));
+  return error;
+}
+
+}  // namespace
+
+std::string Model::signature(const Fingerprints& fingerprints) const {
+  std::string text = mapping_text(mapping);
+  for (const FollowedTable& table : tables)
+    text += ' ' + (fingerprints.contains(table.oid) ? fingerprints.at(table.oid).of_rows : "");
+  return fmt::format("{:016x}", checksum64(text));
+}
+
+Result<Model> make_model(Catalog catalog, MappingOptions options, const std::set<std::string>& followed) {
+  MappingChoice choice = choose_mapping(catalog.schema, options);
+  GRAFT_TRY(check_mapping(choice.mapping, catalog.schema));
+  Model model{
+      .catalog = std::move(catalog), .mapping = std::move(choice.mapping), .warnings = std::move(choice.warnings)};
+  skip_generated_columns(&model);
+  const Problems problems = add_tables(&model);
+  if (problems.empty()) {
+    link_tables(&model);
+    return model;
+  }
+  std::vector<std::string> left_out;
+  for (const auto& [table, problem] : problems) {
+    if (options.given || followed.empty() || followed.contains(table) ||
+        followed.contains(model.catalog.schema.table(table)->oid))
+      continue;
+    options.skipped_tables.push_back(table);
+    left_out.push_back(fmt::format("the new table {} is not followed yet: {}", table, problem));
+  }
+  if (left_out.empty()) return refusal(problems);
+  GRAFT_TRY_ASSIGN(model, make_model(std::move(model.catalog), std::move(options), followed));
+  model.warnings.insert(model.warnings.end(), left_out.begin(), left_out.end());
+  return model;
+}
+
+}  // namespace graft::tools::follow

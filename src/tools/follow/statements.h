@@ -1,0 +1,58 @@
+#pragma once
+
+// The Cypher that applying and comparing share. In these statements, `r` is a row of the parameter.
+
+#include "tools/client/client.h"
+#include "tools/follow/model.h"
+
+namespace graft::tools::follow {
+
+// Runs a statement, and passes on the rows of its result.
+using RunStatement =
+    std::function<Status(const std::string& statement, graph::Map parameters, const RowHandler& on_row)>;
+
+// Runs a statement for any number of rows, in requests of a bounded size. Sends nothing if there is no row.
+class BulkStatement {
+ public:
+  BulkStatement(const RunStatement& run, const std::string& body, RowHandler on_row = {})
+      : run_(run), statement_("UNWIND $rows AS r " + body), on_row_(std::move(on_row)) {}
+
+  Status add(graph::List row);
+  Status flush();
+
+ private:
+  const RunStatement& run_;
+  const std::string statement_;
+  const RowHandler on_row_;
+  graph::List rows_;
+  size_t bytes_ = 0;
+};
+
+// Stands for a value that the stream has left out. No property can be a map.
+inline graph::Value unchanged_value() { return graph::Value::map({}); }
+inline bool is_unchanged(const graph::Value& value) { return value.type() == graph::ValueType::kMap; }
+// Returns the map for SET +=, in which null removes a property.
+graph::Value changed_properties(const FollowedTable& table, const graph::List& values);
+
+// "n.`id`" for each column.
+std::vector<std::string> property_terms(const char* variable, const FollowedTable& table, const Places& places);
+Places stored_places(const FollowedTable& table);
+
+// The following statements expect the table's columns, or at least its identity, at the start of `r`.
+// Binds a node to `n`, or a join table's relationship to `n` and its ends to `a` and `b`.
+std::string match_row(const Model& model, const FollowedTable& table);
+std::string create_row(const Model& model, const FollowedTable& table);
+std::string match_ends(const Model& model, const FollowedTable& join);
+
+// "(a:`Start`)-[n:`TYPE`]->(b:`End`)", and the expressions for the identity of such a relationship.
+std::string join_pattern(const Model& model, const FollowedTable& join);
+std::vector<std::string> join_identity_terms(const Model& model, const FollowedTable& join);
+
+// These clauses follow a MATCH of `n`, and make the relationships of a foreign key agree with the nodes' properties.
+// Stale relationships must be removed before missing ones are added.
+enum class Side : uint8_t { kNewChild, kChild, kParent };
+std::string remove_stale_links(const Model& model, const FollowedTable& child, const Link& link, Side side);
+std::string remove_repeated_links(const Model& model, const Link& link);  // `n` is the child
+std::string add_missing_links(const Model& model, const FollowedTable& child, const Link& link, Side side);
+
+}  // namespace graft::tools::follow
