@@ -72,9 +72,18 @@ Status BoltConnection::log_in(const std::string& user, const std::string& passwo
 }
 
 Result<server::BoltReply> BoltConnection::ask(std::string_view request, const RecordHandler& on_record) {
+  GRAFT_TRY(send(request));
+  return read_reply(on_record);
+}
+
+Status BoltConnection::send(std::string_view request) {
   std::string chunks;
   server::append_message(request, &chunks);
   if (const Status sent = socket_->write(chunks); !sent.ok()) return lose(sent.error());
+  return {};
+}
+
+Result<server::BoltReply> BoltConnection::read_reply(const RecordHandler& on_record) {
   while (true) {
     while (next_reply_ == replies_.size()) {
       if (const Status received = receive(); !received.ok()) return lose(received.error());

@@ -31,6 +31,9 @@ class BoltConnection {
   // Sends a request (server::bolt_request) and returns its SUCCESS. A FAILURE becomes the server's error; a lost
   // connection is kUnavailable.
   Result<server::BoltReply> ask(std::string_view request, const RecordHandler& on_record = {});
+  // The two halves of ask(). Replies come in the order of the requests.
+  Status send(std::string_view request);
+  Result<server::BoltReply> read_reply(const RecordHandler& on_record = {});
   bool is_lost() const { return lost_; }
 
  private:

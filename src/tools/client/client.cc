@@ -26,6 +26,14 @@ Status retry_for_a_while(bool may_run_twice, const std::function<Status()>& atte
   }
 }
 
+RecordHandler decoding_rows(const RowHandler& on_row) {
+  return [&on_row](std::string_view message) -> Status {
+    if (!on_row) return {};
+    GRAFT_TRY_ASSIGN(const server::BoltReply record, server::BoltReply::decode(message));
+    return on_row(record.body.as_list());
+  };
+}
+
 }  // namespace
 
 Result<Client> Client::connect(const Target& target, Mode mode) {
@@ -177,11 +185,20 @@ bolt_request::Options Client::transaction_options() const {
 
 Status Client::run(std::string_view statement, graph::Map parameters, const RowHandler& on_row) {
   GRAFT_TRY(ask(bolt_request::run(statement, std::move(parameters), transaction_options())));
-  return ask(bolt_request::pull(), [&on_row](std::string_view message) -> Status {
-    if (!on_row) return {};
-    GRAFT_TRY_ASSIGN(const server::BoltReply record, server::BoltReply::decode(message));
-    return on_row(record.body.as_list());
-  });
+  return ask(bolt_request::pull(), decoding_rows(on_row));
+}
+
+Status Client::send(std::string_view statement, graph::Map parameters) {
+  GRAFT_CHECK(in_transaction_ && connection_ != nullptr);
+  GRAFT_TRY(connection_->send(bolt_request::run(statement, std::move(parameters), transaction_options())));
+  return connection_->send(bolt_request::pull());
+}
+
+Status Client::receive(const RowHandler& on_row) {
+  GRAFT_CHECK(in_transaction_ && connection_ != nullptr);
+  GRAFT_TRY(connection_->read_reply());
+  GRAFT_TRY(connection_->read_reply(decoding_rows(on_row)));
+  return {};
 }
 
 Status Client::records(std::string_view statement, const RecordHandler& on_record) {

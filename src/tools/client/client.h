@@ -39,6 +39,11 @@ class Client {
   // The same, for a statement that may run twice: retried like a transaction, and also if its outcome is unknown.
   Result<std::vector<graph::List>> rows_with_retries(std::string_view statement, const graph::Map& parameters);
 
+  // The two halves of run(), for pipelining within a transaction. Receive all results before any other call, and let
+  // the transaction fail after an error.
+  Status send(std::string_view statement, graph::Map parameters);
+  Status receive(const RowHandler& on_row);
+
   // Calls `work` in one transaction and commits it. kUnknownOutcome: the connection was lost during the commit.
   Status transaction(const std::function<Status()>& work);
   // The same, retried for about half a minute after errors that had no effect: a failover, a conflict.

@@ -66,7 +66,11 @@ class BatchWriter {
   }
 
   Status send(const Changes& changes, int kinds, const std::string& body, const MakeRow& make, RowHandler on_row = {}) {
-    BulkStatement statement(run_, body, std::move(on_row));
+    const auto results = on_row ? BulkStatement::Results::kLong : BulkStatement::Results::kShort;
+    return send(changes, kinds, BulkStatement(run_, body, std::move(on_row), results), make);
+  }
+
+  Status send(const Changes& changes, int kinds, BulkStatement statement, const MakeRow& make) {
     for (size_t i = 0; i < changes.rows.size(); ++i) {
       if ((changes.kind(i) & kinds) == 0) continue;
       GRAFT_TRY_ASSIGN(List row, make(changes.rows[i], i));
@@ -76,8 +80,13 @@ class BatchWriter {
   }
 
   Status send_to_all(const Changes& changes, int kinds, const std::string& body, const MakeRow& make) {
-    return send(changes, kinds, body + "RETURN count(*) = size($rows)", make,
-                [&](const List& row) { return row[0].as_boolean() ? Status() : missing_row(changes.table); });
+    return send(changes, kinds, matching_all(changes.table, body), make);
+  }
+
+  // Makes a statement that fails unless each of its rows has found a match.
+  BulkStatement matching_all(const FollowedTable& table, const std::string& body) const {
+    return {run_, body + "RETURN count(*) = size($rows)",
+            [&table](const List& row) { return row[0].as_boolean() ? Status() : missing_row(table); }};
   }
 
   // A relationship cannot change its ends. It is lifted out of the graph with all its properties, which include the
@@ -140,12 +149,10 @@ class BatchWriter {
   }
 
   Status put_back_join_rows() {
-    for (const auto& [table, handles] : lifted_) {
-      const FollowedTable& join = *table;
-      BulkStatement statement(run_,
-                              fmt::format("{}CREATE (a)-[n:{}]->(b) SET n = r[-1] RETURN count(*) = size($rows)",
-                                          match_ends(model_, join), graph::quoted_name(join.mapped.name)),
-                              [&](const List& row) { return row[0].as_boolean() ? Status() : missing_row(join); });
+    for (const auto& [join, handles] : lifted_) {
+      BulkStatement statement =
+          matching_all(*join, fmt::format("{}CREATE (a)-[n:{}]->(b) SET n = r[-1] ", match_ends(model_, *join),
+                                          graph::quoted_name(join->mapped.name)));
       for (const uint64_t handle : handles) {
         GRAFT_TRY_ASSIGN(List row, spool_.read(handle));
         GRAFT_TRY(statement.add(std::move(row)));

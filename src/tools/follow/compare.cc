@@ -18,27 +18,19 @@ using graph::Value;
 
 class TableComparison {
  public:
-  TableComparison(const Model& model, const FollowedTable& table, const RunStatement& run)
-      : model_(model),
-        table_(table),
-        run_(run),
-        by_id_(table.is_join() ? "MATCH ()-[n]->() WHERE id(n) = r[0] " : "MATCH (n) WHERE id(n) = r[0] "),
-        inserts_(run, create_row(model, table)),
-        updates_(run, by_id_ + "SET n += r[1]") {}
+  TableComparison(const Model& model, const FollowedTable& table, const RunStatement& run, Spool& spool)
+      : model_(model), table_(table), run_(run), spool_(spool) {}
 
-  Status repair(env::SqlConnection& reader) {
+  Result<TableDifference> find_difference(env::SqlConnection& reader) {
     GRAFT_TRY(read_graph());
     GRAFT_TRY(read_source(reader));
-    GRAFT_TRY(inserts_.flush());
-    GRAFT_TRY(updates_.flush());
-    BulkStatement deletes(run_, by_id_ + (table_.is_join() ? "DELETE n" : "DETACH DELETE n"));
-    std::erase_if(entities_, [](const Entity& entity) { return entity.in_source; });
-    for (const Entity& entity : entities_) GRAFT_TRY(deletes.add({Value::integer(entity.id)}));
-    GRAFT_TRY(deletes.flush());
-    if (inserted_ + updated_ + entities_.size() != 0)
-      report(fmt::format("{}: {} added, {} changed and {} removed", table_.mapped.table, counted(inserted_, "row"),
-                         count_text(updated_), count_text(entities_.size())));
-    return {};
+    for (const Entity& entity : entities_)
+      if (!entity.in_source) GRAFT_TRY(keep({Value::integer(entity.id)}, &difference_.deletes));
+    const auto& [inserts, updates, deletes] = difference_;
+    if (inserts.size() + updates.size() + deletes.size() != 0)
+      report(fmt::format("{}: {} to add, {} to change and {} to remove", table_.mapped.table,
+                         counted(inserts.size(), "row"), count_text(updates.size()), count_text(deletes.size())));
+    return std::move(difference_);
   }
 
  private:
@@ -59,6 +51,11 @@ class TableComparison {
     }
     const Sum128 hash = hash128(bytes);
     return {hash.low, hash.high};
+  }
+
+  Status keep(const List& row, std::deque<uint64_t>* handles) {
+    GRAFT_TRY_ASSIGN(handles->emplace_back(), spool_.add(row));
+    return {};
   }
 
   Status read_graph() {
@@ -87,7 +84,7 @@ class TableComparison {
       for (TableRow row; block->next(&row);) GRAFT_TRY(compare(row.values));
       progress.advance(rows->position() - before);
       if (progress.elapsed() - last_request < std::chrono::seconds(1)) continue;
-      GRAFT_TRY(run_("RETURN 1", {}, {}));  // a long table without differences must not leave the transaction idle
+      GRAFT_TRY(run_("RETURN 1", {}, {}));  // a long table must not leave the transaction idle
       last_request = progress.elapsed();
     }
     for (const std::string& warning : rows->column_warnings()) warn(warning);
@@ -98,23 +95,18 @@ class TableComparison {
     const KeyHash key = hash_key(values);
     if (key == KeyHash()) return {};  // a join row with a null end
     const auto found = std::ranges::lower_bound(entities_, key, {}, &Entity::key);
-    if (found == entities_.end() || found->key != key) {
-      ++inserted_;
-      return inserts_.add(values);
-    }
+    if (found == entities_.end() || found->key != key) return keep(values, &difference_.inserts);
     found->in_source = true;
     if (found->checksum == checksum64(encode_values(values))) return {};
-    ++updated_;
-    return updates_.add({Value::integer(found->id), changed_properties(table_, values)});
+    return keep({Value::integer(found->id), changed_properties(table_, values)}, &difference_.updates);
   }
 
   const Model& model_;
   const FollowedTable& table_;
   const RunStatement& run_;
-  const std::string by_id_;
-  BulkStatement inserts_, updates_;
+  Spool& spool_;
   std::deque<Entity> entities_;
-  uint64_t inserted_ = 0, updated_ = 0;
+  TableDifference difference_;
 };
 
 Status repair_links(const Model& model, const FollowedTable& child, const RunStatement& run) {
@@ -137,11 +129,33 @@ Status repair_links(const Model& model, const FollowedTable& child, const RunSta
 
 }  // namespace
 
-Status compare_and_repair(const Model& model, env::SqlConnection& reader, const RunStatement& run) {
-  GRAFT_CHECK(std::ranges::is_sorted(model.tables, {}, &FollowedTable::is_join));
-  for (const FollowedTable& table : model.tables) GRAFT_TRY(TableComparison(model, table, run).repair(reader));
-  for (const FollowedTable& table : model.tables)
-    if (!table.is_join() && !table.links.empty()) GRAFT_TRY(repair_links(model, table, run));
+Status Comparison::write(const FollowedTable& table, const TableDifference& difference, const RunStatement& run) {
+  const auto send = [&](const std::deque<uint64_t>& handles, const std::string& body) -> Status {
+    BulkStatement statement(run, body);
+    for (const uint64_t handle : handles) {
+      GRAFT_TRY_ASSIGN(List row, spool_->read(handle));
+      GRAFT_TRY(statement.add(std::move(row)));
+    }
+    return statement.flush();
+  };
+  const std::string by_id = fmt::format("MATCH {} WHERE id(n) = r[0] ", table.is_join() ? "()-[n]->()" : "(n)");
+  GRAFT_TRY(send(difference.deletes, by_id + (table.is_join() ? "DELETE n" : "DETACH DELETE n")));
+  GRAFT_TRY(send(difference.updates, by_id + "SET n += r[1]"));
+  return send(difference.inserts, create_row(model_, table));
+}
+
+Status Comparison::repair(const RunStatement& run) {
+  GRAFT_CHECK(std::ranges::is_sorted(model_.tables, {}, &FollowedTable::is_join));
+  for (const FollowedTable& table : model_.tables) {
+    if (differences_.empty()) spool_ = std::make_unique<Spool>(scratch_);
+    if (!differences_.contains(&table)) {
+      GRAFT_TRY_ASSIGN(differences_[&table], TableComparison(model_, table, run, *spool_).find_difference(reader_));
+    }
+    GRAFT_TRY(write(table, differences_.at(&table), run));
+    if (run.transaction == nullptr) differences_.clear();  // these are committed
+  }
+  for (const FollowedTable& table : model_.tables)
+    if (!table.is_join() && !table.links.empty()) GRAFT_TRY(repair_links(model_, table, run));
   return {};
 }
 

@@ -40,7 +40,7 @@ bool is_outage(ErrorCode code) {
   using enum ErrorCode;
   return is_retryable(code) || code == kUnknownOutcome || code == kTransactionTerminated ||
          code == kTransactionNotFound || code == kTimeout || code == kProcedureTimedOut || code == kBookmark ||
-         code == kDatabaseReadOnly || code == kDatabaseFull;
+         code == kTokenExpired || code == kDatabaseReadOnly || code == kDatabaseFull;
 }
 
 void warn_about_foreign_slot(const std::string& slot) {
@@ -186,11 +186,12 @@ class Follower {
     const auto reshape = [&](const RunStatement& run) {
       return change_footprint(before.footprint, next.footprint, run);
     };
+    Comparison comparison(model, *snapshot.reader, options_.scratch);
     const bool is_first_load = before.slot.empty();
     report(is_first_load ? "Loading the tables." : "Comparing the tables with the graph.");
     if (is_first_load) {
       GRAFT_TRY(store.replace(next, reshape));
-      GRAFT_TRY(load_in_parts(store, model, *snapshot.reader));
+      GRAFT_TRY(comparison.repair(committing_each_statement(store)));
     }
     next.slot = snapshot.slot;
     next.signature = model.signature();
@@ -198,19 +199,18 @@ class Follower {
     GRAFT_TRY(store.replace(next, [&](const RunStatement& run) -> Status {
       if (is_first_load) return {};
       GRAFT_TRY(reshape(run));
-      return compare_and_repair(model, *snapshot.reader, run);
+      return comparison.repair(run);
     }));
     options_.resync = false;
     return source.drop_slots_except(snapshot.slot);
   }
 
-  Status load_in_parts(PositionStore& store, const Model& model, env::SqlConnection& reader) {
-    return compare_and_repair(
-        model, reader, [&](const std::string& statement, const graph::Map& parameters, const RowHandler& on_row) {
-          // A comparison takes rows only from reads, which need no fence and must not be repeated.
-          if (on_row) return graph_.run(statement, parameters, on_row);
-          return store.advance({}, [&](const RunStatement& run) { return run(statement, parameters, {}); });
-        });
+  RunStatement committing_each_statement(PositionStore& store) {
+    return {[&](const std::string& statement, const graph::Map& parameters, const RowHandler& on_row) {
+      // A comparison takes rows only from reads, which need no fence and must not be repeated.
+      if (on_row) return graph_.run(statement, parameters, on_row);
+      return store.advance({}, [&](const RunStatement& run) { return run(statement, parameters, {}); });
+    }};
   }
 
   Client& graph_;

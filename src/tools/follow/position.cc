@@ -65,11 +65,16 @@ Status PositionStore::commit(graph::Map properties, const Checkpoint& next, cons
   const auto attempt = [&]() -> Status {
     GRAFT_TRY_ASSIGN(const auto found, graph_.rows(find + " SET p += $next RETURN 1", parameters));
     if (found.size() != 1) return try_again("another program or a restore has changed the position in the graph");
-    return work(std::bind_front(&Client::run, &graph_));
+    return work({std::bind_front(&Client::run, &graph_), &graph_});
   };
-  while (true) {
+  constexpr uint64_t kUsualAttempts = 4;  // the server makes more writers wait for each further attempt
+  for (uint64_t attempts = 1;; ++attempts) {
     Status done = graph_.transaction(attempt);
     if (done.ok() || done.error().code != ErrorCode::kConflict) return done;
+    if (attempts == kUsualAttempts)
+      warn(
+          "a transaction keeps conflicting with other writers of the graph, and is tried again. If the lag grows, "
+          "pause those writers, or raise the servers' reservation_timeout_ms.");
     env::pause_for(std::chrono::milliseconds(5));
   }
 }

@@ -37,13 +37,26 @@ Status BulkStatement::add(graph::List row) {
   constexpr size_t kRequestRows = 5000, kRequestBytes = 4 << 20;
   for (const graph::Value& value : row) bytes_ += sizeof value + value.heap_bytes();
   rows_.push_back(graph::Value::list(std::move(row)));
-  return rows_.size() < kRequestRows && bytes_ < kRequestBytes ? Status() : flush();
+  return rows_.size() < kRequestRows && bytes_ < kRequestBytes ? Status() : send();
 }
 
 Status BulkStatement::flush() {
-  if (rows_.empty()) return {};
+  if (!rows_.empty()) GRAFT_TRY(send());
+  return receive_all_but(0);
+}
+
+Status BulkStatement::send() {
   bytes_ = 0;
-  return run_(statement_, {{"rows", graph::Value::list(std::exchange(rows_, {}))}}, on_row_);
+  graph::Map parameters{{"rows", graph::Value::list(std::exchange(rows_, {}))}};
+  if (run_.transaction == nullptr) return run_(statement_, std::move(parameters), on_row_);
+  GRAFT_TRY(receive_all_but(results_ == Results::kLong ? 0 : 2));
+  ++unanswered_;
+  return run_.transaction->send(statement_, std::move(parameters));
+}
+
+Status BulkStatement::receive_all_but(size_t requests) {
+  for (; unanswered_ > requests; --unanswered_) GRAFT_TRY(run_.transaction->receive(on_row_));
+  return {};
 }
 
 graph::Value changed_properties(const FollowedTable& table, const graph::List& values) {

@@ -8,24 +8,42 @@
 namespace graft::tools::follow {
 
 // Runs a statement, and passes on the rows of its result.
-using RunStatement =
-    std::function<Status(const std::string& statement, graph::Map parameters, const RowHandler& on_row)>;
+struct RunStatement {
+  std::function<Status(const std::string& statement, graph::Map parameters, const RowHandler& on_row)> run;
+  Client* transaction = nullptr;  // set if all statements run in this client's open transaction
 
-// Runs a statement for any number of rows, in requests of a bounded size. Sends nothing if there is no row.
+  Status operator()(const std::string& statement, graph::Map parameters, const RowHandler& on_row) const {
+    return run(statement, std::move(parameters), on_row);
+  }
+};
+
+// Runs a statement for any number of rows, in requests of a bounded size. Sends nothing if there is no row. No other
+// statement may run between add() and flush().
+//
+// The server protects a transaction against other writers only while the client's pauses add up to less than
+// reservation_timeout_ms. Requests are therefore pipelined: the next one is on its way while the previous one runs.
 class BulkStatement {
  public:
-  BulkStatement(const RunStatement& run, const std::string& body, RowHandler on_row = {})
-      : run_(run), statement_("UNWIND $rows AS r " + body), on_row_(std::move(on_row)) {}
+  // A long result is read before the next request is sent, or both sides could block on full sockets.
+  enum class Results : uint8_t { kShort, kLong };
+
+  BulkStatement(const RunStatement& run, const std::string& body, RowHandler on_row = {},
+                Results results = Results::kShort)
+      : run_(run), statement_("UNWIND $rows AS r " + body), on_row_(std::move(on_row)), results_(results) {}
 
   Status add(graph::List row);
   Status flush();
 
  private:
+  Status send();
+  Status receive_all_but(size_t requests);
+
   const RunStatement& run_;
   const std::string statement_;
   const RowHandler on_row_;
+  const Results results_;
   graph::List rows_;
-  size_t bytes_ = 0;
+  size_t bytes_ = 0, unanswered_ = 0;
 };
 
 // Stands for a value that the stream has left out. No property can be a map.

@@ -77,7 +77,7 @@ class MappingChooser {
       for (const std::string& ambiguity : guessed.ambiguities)
         warn(ambiguity + ". To link that column, edit the file of --write-mapping.");
     const std::vector<MappedTable>& tables = choice_.mapping.tables;
-    if (tables.size() > 1 &&
+    if (tables.size() > 1 && choice_.ambiguities.empty() &&
         std::ranges::all_of(tables, [](const MappedTable& mapped) { return mapped.foreign_keys.empty(); }))
       warn("no foreign key was found, so there are no relationships. To add some, edit the file of --write-mapping.");
   }
