@@ -37,6 +37,15 @@ def rows(server, *arguments, **more):
 # ---- scripts ----
 
 
+def test_a_table_tells_a_uuid_from_a_string(server):
+    text = "01111111-2222-4333-8444-555555555555"
+    vectors = ", ".join(f"vector([1, -2], 2, {kind})" for kind in ("INTEGER16", "FLOAT32", "FLOAT64"))
+    statement = f"CYPHER 25 RETURN uuid('{text}') AS id, [{vectors}] AS vectors"
+    assert f"uuid('{text}')" in ask(server, "--format", "table", text=statement).stdout
+    assert f"\n{text}," in ask(server, "--format", "csv", text=statement).stdout
+    assert rows(server, text=statement) == [{"id": text, "vectors": [[1, -2]] * 3}]
+
+
 @pytest.mark.smoke
 def test_each_format_prints_data_alone(server):
     statement = "UNWIND [[1, 'a,b', null], [20, 'c', [true]]] AS r RETURN r[0] AS id, r[1] AS name, r[2] AS more"

@@ -2,7 +2,7 @@ import neo4j from 'neo4j-driver-lite';
 import { describe, expect, it } from 'vitest';
 import { consequenceOf, MovedError, readFailure, readNotice, titleOf } from '../src/bolt/errors';
 import { addressIn } from '../src/bolt/discovery';
-import { fromInput, toJsonText, toText } from '../src/bolt/values';
+import { fromInput, toDisplayText, toJsonText, toText } from '../src/bolt/values';
 import { inScript, replaceAt, split } from '../src/cypher/script';
 import { GraphData } from '../src/graph/data';
 import { grow, layout as looks, type Box, type Line } from '../src/graph/layout';
@@ -80,6 +80,8 @@ describe('values', () => {
   });
   it('become text', () => {
     expect(toText(new CypherDate(2026, 12, 17))).toBe('2026-12-17');
+    const id = '11111111-2222-4333-8444-555555555555';
+    expect([neo4j.uuid(id), id].map(toDisplayText)).toEqual([`uuid('${id}')`, id]);
     expect(toText({ a: [1n, null] })).toBe('{"a":[1,null]}');
   });
   it('are read from what somebody types', () => {

@@ -1,4 +1,4 @@
-//! One Bolt connection: handshake, login, messages. Supports Bolt 4.4 and 5.0 to 5.8.
+//! One Bolt connection: handshake, login, messages. Supports Bolt 4.4, 5.0 to 5.8 and 6.1.
 //! Source: https://neo4j.com/docs/bolt/current/bolt/message/
 
 use std::collections::VecDeque;
@@ -22,8 +22,8 @@ const RESET_TIME: Duration = Duration::from_secs(5);
 const GLANCE: Duration = Duration::from_millis(50); // how often Ctrl-C is checked while waiting
 const LONGEST_CHUNK: usize = 0xFFFF;
 
-/// The magic number, then proposals {0, range, minor, major}: 5.8 to 5.0, and 4.4.
-const HANDSHAKE: [u8; 20] = [0x60, 0x60, 0xB0, 0x17, 0, 8, 8, 5, 0, 0, 4, 4, 0, 0, 0, 0, 0, 0, 0, 0];
+/// The magic number, then proposals {0, range, minor, major}: 6.1, 5.8 to 5.0, and 4.4.
+const HANDSHAKE: [u8; 20] = [0x60, 0x60, 0xB0, 0x17, 0, 0, 1, 6, 0, 8, 8, 5, 0, 0, 4, 4, 0, 0, 0, 0];
 
 pub const BEGIN: u8 = 0x11;
 pub const COMMIT: u8 = 0x12;
@@ -154,7 +154,7 @@ impl Connection {
         })?;
         let version = match answer.as_slice() {
             [0, 0, minor, major] if *major > 0 => (*major, *minor),
-            [0, 0, 0, 0] => return Err(self.lost("no Bolt version in common (supported: 4.4 and 5.0 to 5.8)")),
+            [0, 0, 0, 0] => return Err(self.lost("no Bolt version in common (supported: 4.4, 5.0 to 5.8 and 6.1)")),
             _ => return Err(self.lost("this is not a Bolt server")),
         };
         let token = login.credentials()?;

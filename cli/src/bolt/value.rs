@@ -10,6 +10,7 @@ pub enum Value {
     Float(f64),
     Text(String),
     Bytes(Vec<u8>),
+    Uuid([u8; 16]),
     List(Vec<Value>),
     Map(Vec<(String, Value)>),
     Structure(u8, Vec<Value>),
@@ -71,6 +72,10 @@ impl Value {
             }
             Value::Bytes(bytes) => {
                 pack_size(bytes.len(), None, 0xCC, out);
+                out.extend(bytes);
+            }
+            Value::Uuid(bytes) => {
+                out.push(0xE0);
                 out.extend(bytes);
             }
             Value::List(items) => {
@@ -156,7 +161,10 @@ fn unpack(input: &mut &[u8], depth: usize) -> Option<Value> {
         0xA0..=0xAF => map(input, tiny, depth)?,
         0xB0..=0xBF => {
             let tag = take(input, 1)?[0];
-            Value::Structure(tag, fields(input, tiny, depth)?)
+            match (tag, fields(input, tiny, depth)?) {
+                (b'V', parts) => coordinates(&parts)?,
+                (_, parts) => Value::Structure(tag, parts),
+            }
         }
         0xC0 => Value::Null,
         0xC1 => Value::Float(f64::from_be_bytes(take(input, 8)?.try_into().ok()?)),
@@ -179,8 +187,25 @@ fn unpack(input: &mut &[u8], depth: usize) -> Option<Value> {
             let size = unsigned(input, 1 << (marker - 0xD8))?;
             map(input, size, depth)?
         }
+        0xE0 => Value::Uuid(take(input, 16)?.try_into().ok()?),
         _ => return None,
     })
+}
+
+/// A vector becomes a list of numbers, as it does in older versions of Bolt.
+fn coordinates(parts: &[Value]) -> Option<Value> {
+    let [Value::Bytes(marker), Value::Bytes(bytes)] = parts else { return None };
+    let input = &mut bytes.as_slice();
+    let mut items = Vec::new();
+    while !input.is_empty() {
+        items.push(match *marker.first()? {
+            0xC1 => Value::Float(f64::from_be_bytes(take(input, 8)?.try_into().ok()?)),
+            0xC6 => Value::Float(f32::from_be_bytes(take(input, 4)?.try_into().ok()?).into()),
+            size @ 0xC8..=0xCB => Value::Integer(signed(input, 1 << (size - 0xC8))?),
+            _ => return None,
+        });
+    }
+    Some(Value::List(items))
 }
 
 fn fields(input: &mut &[u8], size: usize, depth: usize) -> Option<Vec<Value>> {

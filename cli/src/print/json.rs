@@ -62,6 +62,7 @@ fn write(value: &Value, out: &mut String) {
         Value::Float(x) if !x.is_finite() => string(&text::literal(value), out), // JSON has no NaN or infinity
         Value::Null | Value::Boolean(_) | Value::Integer(_) | Value::Float(_) => out.push_str(&text::literal(value)),
         Value::Text(text) => string(text, out),
+        Value::Uuid(bytes) => string(&text::uuid(bytes), out),
         Value::Bytes(bytes) => list(&bytes.iter().map(|b| Value::Integer(i64::from(*b))).collect::<Vec<_>>(), out),
         Value::List(items) => list(items, out),
         Value::Map(entries) => object(entries.iter().map(|(key, value)| (key.as_str(), value)), out),

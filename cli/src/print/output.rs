@@ -108,11 +108,19 @@ impl<W: Write> Rows for Printer<W> {
                 (Format::Table, Some(table)) => table.row(columns, row, &mut self.out)?,
                 (Format::Json, _) => writeln!(self.out, "{}", json::row(columns, row))?,
                 (Format::Csv | Format::Spreadsheet, _) => self.csv_line(row.iter().map(csv))?,
-                _ => writeln!(self.out, "{}", row.iter().map(text::cell).collect::<Vec<_>>().join("\t"))?,
+                _ => writeln!(self.out, "{}", row.iter().map(plain).collect::<Vec<_>>().join("\t"))?,
             }
         }
         self.rows += rows.len();
         self.out.flush()
+    }
+}
+
+/// Scripts read this format, so a UUID has no function around it.
+fn plain(value: &Value) -> String {
+    match value {
+        Value::Uuid(bytes) => text::uuid(bytes),
+        _ => text::cell(value),
     }
 }
 
@@ -123,6 +131,7 @@ fn csv(value: &Value) -> Option<String> {
         Value::Text(text) => text.clone(),
         Value::List(_) | Value::Map(_) | Value::Bytes(_) => json::value(value),
         Value::Structure(b'N' | b'R' | b'r' | b'P' | b'X' | b'Y', _) => json::value(value),
+        Value::Uuid(bytes) => text::uuid(bytes),
         _ => text::literal(value),
     })
 }

@@ -28,6 +28,12 @@ pub fn literal(value: &Value) -> String {
     out
 }
 
+/// The usual form of a UUID, with hyphens.
+pub fn uuid(bytes: &[u8; 16]) -> String {
+    let hex = format!("{:032x}", u128::from_be_bytes(*bytes));
+    [&hex[..8], &hex[8..12], &hex[12..16], &hex[16..20], &hex[20..]].join("-")
+}
+
 /// A name, in backticks if Cypher needs them.
 pub fn identifier(name: &str) -> String {
     let plain = name.chars().all(|c| c.is_alphanumeric() || c == '_') && !name.starts_with(|c: char| c.is_numeric());
@@ -69,6 +75,7 @@ fn write(value: &Value, out: &mut String) {
             out.push_str("0x");
             bytes.iter().for_each(|byte| out.push_str(&format!("{byte:02x}")));
         }
+        Value::Uuid(bytes) => out.push_str(&format!("uuid('{}')", uuid(bytes))),
         Value::List(items) => {
             out.push('[');
             separated(items, out, write);

@@ -79,6 +79,10 @@ export const toText = (value: unknown): string => {
   return typeof json === 'string' ? json : write(json);
 };
 
+// Like toText, but tells a UUID from the string that looks the same and is not equal to the UUID.
+export const toDisplayText = (value: unknown): string =>
+  value instanceof neo4j.UUID ? `uuid('${toText(value)}')` : toText(value);
+
 // Parses a parameter typed by the user: as JSON if valid, otherwise as text. 1 is an integer, 1.0 a float.
 export const fromInput = (text: string): unknown => {
   const trimmed = text.trim();

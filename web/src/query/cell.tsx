@@ -1,4 +1,4 @@
-import { isNode, isPath, isRelationship, toText } from '../bolt/values';
+import { isNode, isPath, isRelationship, toDisplayText, toText } from '../bolt/values';
 import { captionKey, colourOf } from '../schema/look';
 
 const longest = 400; // characters of a cell; the whole value is in JSON and in exports
@@ -43,5 +43,5 @@ export const Cell = ({ value }: { value: unknown }) => {
       </span>
     );
   }
-  return <>{cut(toText(value))}</>;
+  return <>{cut(toDisplayText(value))}</>;
 };

@@ -1,6 +1,6 @@
 // The properties in the details panel, which can be edited, added and removed. An edit keeps the value's type.
 import { useState } from 'preact/hooks';
-import { toText } from '../bolt/values';
+import { toDisplayText, toText } from '../bolt/values';
 import { quoted } from '../cypher/tokens';
 import { isPast } from '../database/name';
 import { Button, IconButton } from '../ui/controls';
@@ -101,7 +101,7 @@ const Property = (props: Target & { name: string }) => {
     <div>
       <dt>{name}</dt>
       <dd>
-        <span>{toText(entity.properties[name])}</span>
+        <span>{toDisplayText(entity.properties[name])}</span>
         {writable && type && <IconButton icon="edit" class="quiet" {...toggle('Edit')} />}
         {writable && <IconButton icon="close" class="quiet" {...toggle('Remove')} />}
       </dd>

@@ -1,6 +1,6 @@
 // The result as rows and columns. Only the visible part is in the DOM, so that a million rows scroll like ten.
 import { useMemo } from 'preact/hooks';
-import { isNode, isPath, isRelationship, toText } from '../bolt/values';
+import { isNode, isPath, isRelationship, toDisplayText } from '../bolt/values';
 import { useVirtualRows } from '../ui/virtual';
 import { captionOf, Cell } from './cell';
 import type { Result } from './run';
@@ -11,7 +11,7 @@ const width = (value: unknown): number => {
   if (isNode(value)) return captionOf(value.labels, value.properties).length + 3;
   if (isRelationship(value)) return value.type.length + 2;
   if (isPath(value)) return (value.length + 1) * 16;
-  return toText(value).length;
+  return toDisplayText(value).length;
 };
 
 // Based on the first and last rows: columns must not jump during scrolling.
