@@ -13,12 +13,25 @@ from harness import free_ports, wait_for
 
 PROGRAMS = max((path.parent for path in pathlib.Path("/usr/lib/postgresql").glob("*/bin/initdb")), default=None)
 PASSWORD = "s3cr3t"
+USER = "nobody" if os.getuid() == 0 else None  # PostgreSQL refuses to run as root
 
 
 class Postgres:
-    def __init__(self, port: int, pid: int) -> None:
-        self.port, self.pid = port, pid
+    def __init__(self, folder: pathlib.Path, settings: dict[str, str]) -> None:
+        self.folder, self.settings = folder, settings
+        (self.port,) = free_ports("127.0.0.1", 1)
         self.psql = [f"{PROGRAMS}/psql", "-XqAt", "-v", "ON_ERROR_STOP=1", self.uri() + "?client_encoding=UTF8"]
+
+    def start(self) -> None:
+        options = [f"--{name}={value}" for name, value in {"log_min_messages": "fatal", **self.settings}.items()]
+        serve = [f"{PROGRAMS}/postgres", "-Ddata", "-F", "-h127.0.0.1", f"-p{self.port}", "-k", "", *options]
+        self.process = subprocess.Popen(serve, cwd=self.folder, user=USER)
+        self.pid = self.process.pid
+        wait_for(self.answers, "PostgreSQL answers", 60, 0.1)
+
+    def stop(self, crash: bool = False) -> None:
+        self.process.send_signal(signal.SIGQUIT if crash else signal.SIGINT)
+        self.process.wait(60)
 
     def uri(self, login: str = f"postgres:{PASSWORD}") -> str:
         return f"postgresql://{login}@127.0.0.1:{self.port}/postgres"
@@ -38,11 +51,10 @@ class Postgres:
 
 
 @contextlib.contextmanager
-def running_postgres() -> Iterator[Postgres]:
-    user = "nobody" if os.getuid() == 0 else None  # PostgreSQL refuses to run as root
+def running_postgres(**settings: str) -> Iterator[Postgres]:
     with tempfile.TemporaryDirectory(prefix="graft-postgres-", dir="/tmp") as folder:
-        if user:
-            shutil.chown(folder, user)
+        if USER:
+            shutil.chown(folder, USER)
         pathlib.Path(folder, "password").write_text(PASSWORD)
         pathlib.Path(folder, "password").chmod(0o644)
         create = [
@@ -55,22 +67,10 @@ def running_postgres() -> Iterator[Postgres]:
             "--pwfile=password",
             "data",
         ]
-        subprocess.run(create, cwd=folder, user=user, check=True, stdout=subprocess.DEVNULL)
-        (port,) = free_ports("127.0.0.1", 1)
-        serve = [
-            f"{PROGRAMS}/postgres",
-            "-Ddata",
-            "-F",
-            "-h127.0.0.1",
-            f"-p{port}",
-            "-k",
-            "",
-            "--log_min_messages=fatal",
-        ]
-        with subprocess.Popen(serve, cwd=folder, user=user) as process:
-            try:
-                server = Postgres(port, process.pid)
-                wait_for(server.answers, "PostgreSQL answers", 60)
-                yield server
-            finally:
-                process.send_signal(signal.SIGINT)
+        subprocess.run(create, cwd=folder, user=USER, check=True, stdout=subprocess.DEVNULL)
+        server = Postgres(pathlib.Path(folder), settings)
+        try:
+            server.start()
+            yield server
+        finally:
+            server.stop(crash=True)

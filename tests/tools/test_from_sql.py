@@ -192,6 +192,7 @@ SQLITE_VALUES = [
     ("datetime", "'2024-01-02'", "localdatetime('2024-01-02T00:00')"),
     ("datetime", "'2023-02-29 00:00:00'", "'2023-02-29 00:00:00'", "unconverted"),
     ("date", "'2024-01-02 03:04'", "localdatetime('2024-01-02T03:04')"),
+    ("datetime", "'2024-01-02 03:04:05.000 +01:00'", "datetime('2024-01-02T03:04:05+01:00')"),
     ("boolean", "2", "2", "unconverted"),
     ("blob", "x'ff'", "$bytes"),
     ("text", "CAST(x'ff' AS text)", "$bytes", "not UTF-8"),
@@ -201,6 +202,8 @@ POSTGRES_VALUES = [
     ("numeric PRIMARY KEY", "0.12345678901234567890123", "'0.12345678901234567890123'", "unconverted"),
     ("numeric(30)", "1e20", "'100000000000000000000'", "unconverted"),
     ("real", "'-Infinity'", "-1.0 / 0.0"),
+    ("char(5)", "'en'", "'en'"),
+    ("char(5)[]", "'{en}'", "['en']"),
     ("money", "1234.5", "1234.5"),
     ("bytea", r"'\xff'", "$bytes"),
     ("uuid", UUID, f"uuid({UUID})"),
@@ -254,6 +257,94 @@ def test_schemas_partitions_and_inheritance(postgres, bring, online_server):
     assert links(online_server) == ["T C other", "T W other", "a X public", "b X_2 other"]
     labels = sorted(label for (label,) in rows(online_server, "MATCH (n) RETURN labels(n)[0]"))
     assert labels == ["T", "bare", "heir", "log", "log", "other.t", "t"]
+
+
+def test_keys_of_partitions_and_of_extensions(postgres, bring, online_server):
+    script = """
+    CREATE EXTENSION citext SCHEMA other;
+    CREATE TABLE tags (n other.citext PRIMARY KEY);
+    CREATE TABLE posts (n text, tag other.citext REFERENCES tags);
+    CREATE TABLE people (n text, id int PRIMARY KEY);
+    CREATE TABLE payments (n text, payer int NOT NULL) PARTITION BY LIST (n);
+    CREATE TABLE june PARTITION OF payments (payer REFERENCES people) FOR VALUES IN ('june');
+    CREATE TABLE july PARTITION OF payments FOR VALUES IN ('july');
+    INSERT INTO tags VALUES ('Tea'); INSERT INTO posts VALUES ('post', 'tea');
+    INSERT INTO people VALUES ('Ann', 1); INSERT INTO payments VALUES ('june', 1), ('july', 1);
+    """
+    bring(postgres.replace(script))
+    assert links(online_server) == ["july PAYER Ann", "june PAYER Ann", "post TAG Tea"]
+    postgres.run("""CREATE TABLE firms (id int PRIMARY KEY);
+                    CREATE TABLE may PARTITION OF payments (payer REFERENCES firms) FOR VALUES IN ('may')""")
+    assert "none of those keys applies to: july" in bring(postgres.uri())
+
+
+APPLICATION = f"""
+CREATE TABLE users (n text, id uuid PRIMARY KEY, home point, encrypted_password text);
+CREATE TABLE teams (n text, id int PRIMARY KEY);
+CREATE TABLE user_teams (id int PRIMARY KEY, user_id uuid NOT NULL REFERENCES users,
+                         team_id int NOT NULL REFERENCES teams, UNIQUE (user_id, team_id));
+CREATE TABLE events (n text, team_id int);
+INSERT INTO users VALUES ('Ann', {UUID}, '(1,2)', 'x'); INSERT INTO teams VALUES ('Red', 1);
+INSERT INTO user_teams VALUES (1, {UUID}, 1); INSERT INTO events VALUES ('founded', 1);
+"""
+
+
+def test_better_models_are_only_proposed(database, bring, online_server, tmp_path):
+    source = database.replace(APPLICATION)
+    output = bring(source)
+    for text in (
+        "events.team_id as a reference to teams",
+        "user_teams as a join table",
+        "copied: users.encrypted_password",
+        "4 nodes and 2 relationships",
+    ):
+        assert text in output
+    load(tmp_path, f"--online --uri {online_server.bolt_uri} --from {source}", code=1)
+    assert rows(online_server, "MATCH (e:events) RETURN count(e)") == [(1,)]
+    assert "secrets" not in bring(source, "--accept-proposals --skip-column users.encrypted_password")
+    assert links(online_server) == ["Ann USER_TEAMS Red", "founded TEAM Red"]
+
+
+def test_uuids_as_strings_and_points(postgres, bring, online_server, tmp_path):
+    source = postgres.replace(APPLICATION)
+    output = bring(source)
+    assert "--uuids-as-strings" in output and "users.home as a point" in output
+    load(tmp_path, f"--from {source} --accept-proposals --uuids-as-strings --write-mapping m.json")
+    bring(source, "--mapping m.json")
+    assert rows(online_server, f"MATCH (u:users {{id: {UUID}}})-->(t) RETURN u.home.y, t.n") == [(2.0, "Red")]
+
+
+def test_the_text_forms_of_postgis_and_pgvector(postgres, bring, online_server, tmp_path):
+    place = "0101000020E6100000000000000000F03F0000000000000040"
+    (tmp_path / "m.json").write_text(
+        json.dumps({"nodes": [{"table": "t", "label": "t", "types": {"p": "point", "v": "vector"}}]})
+    )
+    bring(postgres.replace(f"CREATE TABLE t AS SELECT '{place}' AS p, '[1,2,3]' AS v"), "--mapping m.json")
+    assert rows(online_server, "CYPHER 25 MATCH (t) RETURN t.p.latitude, vector_dimension_count(t.v)") == [(2.0, 3)]
+
+
+def test_mixed_temporal_types_are_reported(sqlite, bring, online_server, tmp_path):
+    source = sqlite.replace("""CREATE TABLE t (at DATETIME);
+        INSERT INTO t VALUES ('2024-03-01 00:00:00'), ('2024-03-01T00:00:00.000Z'), ('2024-03-01')""")
+    assert "t.at: the values have different temporal types" in bring(source)
+    (tmp_path / "m.json").write_text(json.dumps({"nodes": [{"table": "t", "label": "t", "types": {"at": "datetime"}}]}))
+    assert "Warning" not in bring(source, "--mapping m.json")
+    assert rows(online_server, "MATCH (t {at: datetime('2024-03-01T00:00Z')}) RETURN count(t)") == [(3,)]
+
+
+def test_options_and_uris_choose_tables(postgres, bring, online_server):
+    uri = postgres.replace("".join(f"CREATE TABLE {name} AS SELECT;" for name in ("a", "b", "other.c")))
+    for source, labels in {
+        f"{uri} --only-schema other --only-table a": "ac",
+        f"{uri} --skip-schema other --skip-table public.a": "b",
+        f"{uri}?schema=public": "ab",
+        uri.replace("://", "+psycopg2://"): "abc",
+    }.items():
+        bring(source)
+        assert graph_of(online_server) == [f"(:{label})" for label in labels]
+    assert "no table 'd'" in bring(uri, "--only-table d", code=1)
+    assert "parameter 'pgbouncer'" in bring(uri + "?schema=public&pgbouncer=true", code=1)
+    assert "folder of tables" in bring(uri.replace("postgresql", "mysql"), code=1)
 
 
 def test_missing_rights_and_row_security(postgres, bring, online_server, monkeypatch):

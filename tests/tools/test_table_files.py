@@ -98,6 +98,7 @@ def test_a_folder_is_mapped_by_its_names(online_server, tmp_path):
     "vans, message",
     [
         ("id,van_id\n1,2\n2,1\n", "trips.van_id may refer to vans.id or to vans.van_id"),
+        ("id\n2\n2\n", 'change or empty "key" in the file of --write-mapping'),
         ("id\n1\n1\n", "vans.csv:3: another node"),
     ],
 )
@@ -105,3 +106,31 @@ def test_a_folder_with_an_unclear_key_is_refused(tmp_path, vans, message):
     assert message in load(
         tmp_path, "--to data --from f", {"f/vans.csv": vans, "f/trips.csv": "id,van_id\n1,1\n"}, code=1
     )
+
+
+@pytest.mark.parametrize(
+    "headers, expected",
+    [
+        ({"auth_user": "id,n", "shop_order": "id,user_id"}, "(:shop_order)-[:USER]->(:auth_user)"),
+        (
+            {"auth_group": "id,n", "auth_user_groups": "id,group_id", "log": "id,group_id"},
+            "(:log)-[:GROUP]->(:auth_group)",
+        ),
+        ({"DimProduct": "ProductKey,n", "FactSales": "ProductKey,n"}, "(:FactSales)-[:PRODUCT_KEY]->(:DimProduct)"),
+        ({"blog_tags": "id,n", "tags": "id,n", "blog_posts": "id,tag_id"}, "may refer to tags.id or to blog_tags.id"),
+        ({"blog_tags": "id,n", "tags": "id,n", "goods": "id,tag_id"}, "refer to tags, and not to blog_tags"),
+        ({"ticket_types": "id,n", "types": "id,n", "tickets": "id,type_id"}, "types.id or to ticket_types.id"),
+    ],
+)
+def test_a_table_with_a_prefix_is_a_reading(tmp_path, headers, expected):
+    files = {f"f/{table}.csv": f"{header}\n1,1\n" for table, header in headers.items()}
+    assert expected in load(tmp_path, "--from f --write-mapping m.json", files)
+
+
+@pytest.mark.parametrize("noun, table", [("person", "people"), ("shelf", "shelves"), ("address", "addresses")])
+def test_folders_and_single_files_know_the_same_plurals(online_server, tmp_path, noun, table):
+    files = {f"f/{table}.csv": "id,name\n1,a\n2,b\n", "f/sales.csv": f"id,name,shop_id,{noun}_id\n1,sale,1,2\n"}
+    single = f"--nodes {table}=f/{table}.csv sales=f/sales.csv --relationships R:sales:{table}=f/sales.csv"
+    for arguments in ("--from f", single):
+        load_online(online_server, tmp_path, arguments, files)
+        assert rows(online_server, "MATCH (:sales)-->(x) RETURN x.name") == [("b",)]

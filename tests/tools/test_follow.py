@@ -1,0 +1,247 @@
+"""A graph follows PostgreSQL, or the program stops and names the remedy."""
+
+import pathlib
+import re
+import shutil
+import signal
+import subprocess
+
+import pytest
+from following import MARK_TABLE, Follower, mapped_part
+from postgres import PROGRAMS, running_postgres
+from transfer import Server, load, wait_for
+
+pytestmark = pytest.mark.skipif(PROGRAMS is None, reason="PostgreSQL is not installed: run `make setup`")
+
+SHOP = """
+CREATE TYPE mood AS ENUM ('ok');
+CREATE TABLE people (id int PRIMARY KEY, mail text UNIQUE, bio text, mood mood, pay money, tips money[], lang char(4));
+CREATE TABLE orders (id int PRIMARY KEY, buyer int REFERENCES people DEFERRABLE INITIALLY DEFERRED);
+CREATE TABLE likes (mail text REFERENCES people (mail) DEFERRABLE INITIALLY DEFERRED,
+                    item int REFERENCES orders ON UPDATE CASCADE ON DELETE CASCADE, note text, PRIMARY KEY (mail, item));
+ALTER TABLE people ALTER bio SET STORAGE EXTERNAL; ALTER TABLE likes ALTER note SET STORAGE EXTERNAL;
+INSERT INTO people VALUES (1, 'a', repeat('a', 3000), 'ok', -1234.5, '{0.05,1000}', 'en');
+INSERT INTO people VALUES (2, 'b'); INSERT INTO orders VALUES (1, 1), (2, 2);
+INSERT INTO likes VALUES ('a', 1, repeat('n', 3000));
+"""
+OBJECTS = "SELECT slot_name FROM pg_replication_slots UNION ALL SELECT pubname FROM pg_publication"
+
+
+@pytest.fixture(scope="module")
+def postgres():
+    with running_postgres(wal_level="logical") as server:
+        yield server
+
+
+@pytest.fixture(scope="module")
+def graph(tmp_path_factory):
+    with Server.standalone(tmp_path_factory.mktemp("graph")) as server:
+        yield server.wait_serving(60)
+
+
+@pytest.fixture
+def follower(postgres, graph, tmp_path):
+    graph.write("CALL db.dropDB()")
+    postgres.replace(MARK_TABLE + SHOP)
+    with graph.driver() as driver:
+        with Follower(postgres, graph.bolt_uri, driver, tmp_path) as program:
+            yield program
+        program.source = postgres.uri()
+        program.start(mode="--unfollow").ends_with(0)
+        assert postgres.run(OBJECTS) == "" and program.values("MATCH (p:_GraftFollow) RETURN p") == []
+        assert program.values("SHOW INDEXES YIELD name WHERE name STARTS WITH 'graft_follow'") == []
+
+
+@pytest.fixture
+def check(follower, online_server):
+    def run_and_compare(script="", options=""):
+        follower.catch_up(script)
+        expected = follower.fresh_import(online_server, options)
+        follower.wait_until(lambda: mapped_part(follower.query) == expected, 30)
+
+    return run_and_compare
+
+
+def test_the_users_additions_move_with_their_rows(follower, check):
+    follower.start().catch_up()
+    follower.query("MATCH (p {mail: 'a'})-[l:LIKES]->(o) SET p:own, p.own = 1, l.own = 2 CREATE (p)-[:own]->(o)")
+    own = "MATCH (p:own)-[:own]->(o)<-[l:LIKES]-(q) RETURN p.id, p.own, o.id, l.own, q.id"
+    check("BEGIN; UPDATE people SET id = -id; UPDATE people SET id = 3 + id; UPDATE orders SET id = id + 6; COMMIT")
+    assert follower.values(own) == [2, 1, 7, 2, 2]
+    check("BEGIN; UPDATE people SET mail = NULL; UPDATE people SET mail = chr(96 + id); COMMIT")
+    check("BEGIN; DELETE FROM people WHERE id = 2; INSERT INTO people VALUES (2, 'c'); COMMIT")
+    assert follower.values(own) == [2, 1, 7, 2, 1]
+    assert "Comparing" not in follower.output() and "The slot retains" in follower.output()
+    follower.stop()
+    follower.postgres.run("DELETE FROM orders WHERE id = 7; INSERT INTO orders VALUES (7)")
+    follower.start()
+    check()
+    assert follower.values("MATCH ()-[r:own]->() RETURN r") == []
+
+
+def test_changes_of_the_schema(follower, check):
+    follower.start().catch_up()
+    follower.query("MATCH (p {mail: 'a'}) SET p.own = 1")
+    for script in (
+        "ALTER TABLE people ADD age int DEFAULT 7, DROP bio",
+        "ALTER TABLE people ALTER age TYPE int USING age + id",
+        "ALTER TYPE mood RENAME VALUE 'ok' TO 'fine'",
+        "ALTER TABLE people RENAME id TO no; ALTER TABLE people RENAME TO users",
+        """CREATE TABLE logs (id int PRIMARY KEY, who int REFERENCES users) PARTITION BY LIST (id);
+           CREATE TABLE one (who int, id int NOT NULL); ALTER TABLE logs ATTACH PARTITION one FOR VALUES IN (1)""",
+        "CREATE TABLE two PARTITION OF logs DEFAULT; INSERT INTO logs VALUES (2, 1), (3, 2)",
+        "UPDATE logs SET id = 1 WHERE id = 3",
+        "TRUNCATE two",
+        "DROP TABLE one, likes",
+        "ALTER TABLE orders DROP CONSTRAINT orders_pkey, ADD PRIMARY KEY (id, buyer); INSERT INTO orders VALUES (1, 2)",
+    ):
+        check(script)
+    assert follower.values("MATCH (p:users {own: 1}) RETURN p.no") == [1]
+    follower.catch_up("CREATE TABLE loose AS SELECT 1 AS n")
+    follower.wait_until(lambda: "the new table loose is not followed yet" in follower.output())
+    follower.postgres.run("ALTER TABLE orders DROP CONSTRAINT orders_pkey")
+    assert "ALTER TABLE public.orders ADD PRIMARY KEY" in follower.ends_with(1)
+    follower.postgres.run("UPDATE loose SET n = 2; DELETE FROM orders")
+
+
+def test_an_edited_mapping(follower, check, tmp_path):
+    follower.postgres.run(
+        "CREATE TABLE notes (id int PRIMARY KEY, order_id int, twice int GENERATED ALWAYS AS (2 * id) STORED)"
+    )
+    load(tmp_path, f"--from {follower.source} --accept-proposals --write-mapping m.json")
+    path = tmp_path / "m.json"
+    path.write_text(path.read_text().replace('"ORDER"', '"HAS", "reverse": true'))
+    follower.start("--mapping m.json").catch_up("INSERT INTO notes VALUES (1, 9)")
+    check("INSERT INTO orders VALUES (9)", "--mapping m.json --skip-column twice")
+    assert follower.values("MATCH (o)-[:HAS]->() RETURN o.id") == [9] and "notes.twice is left out" in follower.output()
+    follower.stop()
+    path.write_text(path.read_text().replace('"label": "orders"', '"label": "O", "rename": {"id": "no"}'))
+    assert "--resync" in follower.start("--mapping m.json").ends_with(1)
+    follower.start("--mapping m.json --resync")
+    check("", "--mapping m.json --skip-column twice")
+
+
+def test_nothing_is_created_for_unfit_tables(follower):
+    follower.postgres.run("""
+    CREATE TABLE bare (a int NOT NULL UNIQUE); CREATE TABLE late (id int PRIMARY KEY DEFERRABLE);
+    CREATE UNLOGGED TABLE fast (id int PRIMARY KEY); CREATE EXTENSION citext;
+    CREATE TABLE tags (name citext PRIMARY KEY, parent citext REFERENCES tags);
+    ALTER TABLE likes DROP CONSTRAINT likes_item_fkey, ADD FOREIGN KEY (item) REFERENCES orders NOT VALID""")
+    output = follower.start().ends_with(1)
+    for text in ("public.bare REPLICA IDENTITY FULL", "not deferrable", "SET LOGGED", "only PostgreSQL", "validated"):
+        assert text in output
+    follower.query("CREATE (:people)")
+    assert "already has" in follower.start("--only-table people").ends_with(1)
+    assert follower.postgres.run(OBJECTS) == "" and follower.values("MATCH (n) RETURN count(n)") == [1]
+
+
+def test_the_printed_sql_gives_a_user_the_needed_rights(follower, check):
+    follower.postgres.run("CREATE USER ann PASSWORD 'a'")
+    follower.source = follower.postgres.uri("ann:a")
+    for needed in ("ALTER ROLE", "GRANT", "CREATE PUBLICATION"):
+        statements = re.findall(needed + ".*;", follower.start().ends_with(1))
+        assert statements, follower.output()
+        follower.postgres.run("".join(statements))
+    follower.start().catch_up()
+    check("DELETE FROM likes")
+    follower.postgres.run("ALTER TABLE people ENABLE ROW LEVEL SECURITY")
+    assert "row-level security" in follower.ends_with(1)
+
+
+@pytest.mark.parametrize(
+    "sql, cypher, cause",
+    [
+        ("SELECT pg_drop_replication_slot(slot_name) FROM pg_replication_slots", "RETURN 1", "is missing"),
+        ("", "MATCH (p:_GraftFollow) SET p.lsn = '0/1'", "ahead of the graph"),
+        ("", "MATCH (p:_GraftFollow) SET p.source = 'another'", "but the source is"),
+        ("", "MATCH (p:_GraftFollow) DELETE p", "lost its position"),
+        ("", "MATCH (o:orders) DETACH DELETE o", "a change of orders"),
+    ],
+)
+def test_a_gap_needs_resync(follower, check, sql, cypher, cause):
+    follower.start().catch_up()
+    follower.stop()
+    wait_for(lambda: follower.postgres.run("SELECT active FROM pg_replication_slots") == "f\n", "the slot is free")
+    follower.postgres.run(f"UPDATE orders SET buyer = 1; {sql}")
+    follower.query(cypher)
+    assert cause in follower.start().ends_with(1) and "--resync" in follower.output()
+    follower.start("--resync")
+    check()
+
+
+def test_a_restored_disk_is_a_gap_although_its_log_has_overtaken_the_graph(follower, postgres, check):
+    follower.start().catch_up()
+    postgres.stop()
+    subprocess.run(["cp", "-a", "data", "copy"], cwd=postgres.folder, check=True)
+    postgres.start()
+    follower.catch_up("INSERT INTO orders VALUES (3)")
+    follower.stop()
+    postgres.stop()
+    shutil.rmtree(postgres.folder / "data")
+    (postgres.folder / "copy").rename(postgres.folder / "data")
+    postgres.start()
+    postgres.run("SELECT pg_logical_emit_message(true, '', repeat('x', 5000000))")
+    assert "restore of PostgreSQL" in follower.start().ends_with(1)
+    follower.start("--resync")
+    check()
+
+
+def test_a_second_program_takes_over_from_a_frozen_one(follower, check):
+    follower.start().catch_up()
+    follower.catch_up()
+    frozen, its_log = follower.process, follower.log
+    assert "stop that program" in follower.start(mode="--unfollow").ends_with(1)
+    follower.start().wait_until(lambda: "Waiting" in follower.output())
+    frozen.send_signal(signal.SIGSTOP)
+    follower.catch_up(
+        "INSERT INTO orders VALUES (3); SELECT pg_terminate_backend(pid) FROM pg_locks WHERE locktype = 'advisory'"
+    )
+    frozen.send_signal(signal.SIGCONT)
+    follower.wait_until(lambda: "Waiting" in its_log.read_text())
+    check()
+
+
+def test_a_restart_of_the_graph_and_changes_of_other_tables_need_no_comparison(follower, graph):
+    follower.start("--only-schema public").catch_up()
+    graph.stop()
+    follower.postgres.stop()  # would hang if the stream stayed open
+    follower.postgres.start()
+    graph.start()
+    graph.wait_serving(60)
+    follower.catch_up("CREATE TABLE other.t (); CREATE INDEX ON orders (buyer); UPDATE people SET tips = '{NULL}'")
+    follower.catch_up("DROP TABLE other.t; ALTER TABLE orders REPLICA IDENTITY FULL; DELETE FROM orders")
+    assert follower.values("MATCH (o:orders) RETURN o") == []
+    assert "Comparing" not in follower.output() and "people.tips: values such as '{NULL}'" in follower.output()
+
+
+def test_idle_tables_do_not_hold_the_log_back(follower):
+    follower.start().catch_up()
+    lsn = follower.postgres.run("SELECT pg_logical_emit_message(true, '', 'other work')").strip()
+    follower.wait_until(
+        lambda: follower.postgres.run(f"SELECT 1 FROM pg_replication_slots WHERE confirmed_flush_lsn >= '{lsn}'")
+    )
+
+
+def test_a_large_transaction_spills(follower):
+    follower.start("--scratch missing").catch_up()
+    follower.postgres.run("""BEGIN; INSERT INTO people SELECT i, i, repeat('x', 100000) FROM generate_series(10, 109) i;
+                             UPDATE people SET id = -id WHERE id >= 10; COMMIT""")
+    assert "--scratch" in follower.ends_with(1)
+    follower.start("--scratch .").catch_up()
+    assert follower.values("MATCH (p:people) WHERE p.id < 0 RETURN sum(size(p.bio))") == [10_000_000]
+
+
+def test_a_transaction_and_a_comparison_of_many_requests(follower):
+    follower.start().catch_up()
+    follower.catch_up("INSERT INTO orders SELECT i, 1 FROM generate_series(3, 16000) i")
+    follower.catch_up("UPDATE orders SET id = -id")
+    follower.catch_up("ALTER TABLE orders ADD n int DEFAULT 1; DELETE FROM orders WHERE id = -3")
+    assert follower.values("MATCH (o)-[:BUYER]->() WHERE o.id < 0 RETURN sum(o.n)") == [15999]
+
+
+def test_the_example(follower):
+    example = pathlib.Path(__file__).resolve().parents[2] / "examples/follow"
+    follower.postgres.replace(MARK_TABLE + (example / "bank.sql").read_text())
+    follower.start().catch_up()
+    follower.catch_up((example / "transfer.sql").read_text())
+    assert follower.values((example / "payments.cypher").read_text()) == ["Ada", "Grace", 10]
