@@ -7,6 +7,7 @@
 
 #include "apoc/functions/json_value.h"
 #include "base/utf8.h"
+#include "cypher/expression/data_error.h"
 #include "cypher/functions/unicode.h"
 
 namespace graft::cypher::apoc {
@@ -59,6 +60,32 @@ Value converted(QueryContext& context, const Value& value, const std::string& ty
     throw_error(ErrorCode::kArgument,
                 fmt::format("'{}' is not of the type {}", abbreviated(text.as_string(), 100), type));
   return result;
+}
+
+Value converted_csv_field(QueryContext& context, const Value& value, const std::string& type,
+                          const std::string& system) {
+  if (type == "null") return {};
+  const bool is_float = type == "float" || type == "double";
+  if (!is_float && type != "integer" && type != "long") return converted(context, value, type, system);
+  const std::string_view text = value.type() == ValueType::kString ? value.as_string() : std::string_view();
+  const bool has_java_suffix =
+      is_float && !text.empty() && std::string_view("fFdD").find(text.back()) != std::string_view::npos;
+  try {
+    return converted(context, has_java_suffix ? Value::string(text.substr(0, text.size() - 1)) : value, type);
+  } catch (const QueryError& error) {
+    if (!is_data_error(error.code)) throw;
+    return {};
+  }
+}
+
+std::string csv_type(std::string_view name) {
+  std::string given = to_lower(name);
+  std::erase(given, '_');
+  for (const std::string_view type : {"string", "integer", "long", "float", "double", "boolean", "point", "date",
+                                      "datetime", "localtime", "localdate", "localdatetime", "time", "duration"}) {
+    if (type.starts_with(given)) return std::string(type);
+  }
+  return given;
 }
 
 }  // namespace graft::cypher::apoc

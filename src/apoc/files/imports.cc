@@ -181,9 +181,9 @@ class CsvImport : GraphImport {
       return {};
     const Value text = Value::string(field);
     const bool numeric_id = column.type == "ID" && !config_.flag("stringIds", true);
-    return converted(context_,
-                     is_list ? call_function(context_, "split", {text, Value::string(array_delimiter_)}) : text,
-                     numeric_id ? "long" : column.type, column.system);
+    const Value given = is_list ? call_function(context_, "split", {text, Value::string(array_delimiter_)}) : text;
+    return numeric_id ? converted(context_, given, "long")
+                      : converted_csv_field(context_, given, csv_type(column.type), column.system);
   }
 
   void add_row(const std::vector<Column>& columns, const std::vector<std::string>& fields, const ApocConfig& file,

@@ -30,14 +30,16 @@ CsvTexts csv_texts(QueryContext& context, const Value& list) {
 std::string csv_separator(const ApocConfig& config, std::string_view option, std::string_view otherwise) {
   std::string text = config.text(option, otherwise);
   if (text == "TAB") return "\t";
-  if (std::ranges::count_if(text, std::not_fn(is_utf8_continuation)) != 1 || text == "\n" || text == "\r")
-    throw_error(ErrorCode::kArgument, fmt::format("{} must be 'TAB', or one character that ends no line", option));
+  if (text == "NONE") return {'\0'};
+  if (text.empty() || text.size() > 64 || text.find_first_of("\r\n") != std::string::npos)
+    throw_error(ErrorCode::kArgument, fmt::format("{} must be 'TAB', or 1 to 64 bytes without a line break", option));
   return text;
 }
 
 int csv_character(const ApocConfig& config, std::string_view option, std::string_view otherwise) {
   const std::string text = config.text(option, otherwise);
   if (text == "NONE") return CsvDialect::kNoCharacter;
+  if (text.empty()) return static_cast<unsigned char>(otherwise[0]);
   if (text.size() != 1)
     throw_error(ErrorCode::kArgument, fmt::format("{} must be 'NONE' or one ASCII character", option));
   return static_cast<unsigned char>(text[0]);
@@ -82,9 +84,9 @@ class LoadedCsvRows final : public ProcedureRows {
  private:
   struct Field {
     size_t position = 0;
-    std::string name, type, zone;
+    std::string name, type, system;
     std::string array_separator;  // empty if the field is no list
-    std::shared_ptr<const CsvTexts> nulls;
+    CsvTexts nulls;
   };
 
   bool read_fields() {
@@ -110,22 +112,35 @@ class LoadedCsvRows final : public ProcedureRows {
       const std::string name(texts_[i].as_string());
       const ApocConfig mapping(map_of(context_, mappings.contains(name) ? mappings.at(name) : Value()));
       if (ignored.contains(name) || mapping.flag("ignore", false)) continue;
-      const Value nulls = mapping.value("nullValues");
-      fields_.push_back({i, mapping.text("name", name), mapping.text("type"), mapping.text("timezone"),
+      const std::string type = csv_type(mapping.text("type"));
+      const ApocConfig defaults(map_of(context_, mapping.value("optionalData")));
+      fields_.push_back({i, mapping.text("name", name), type,
+                         type == "point" ? defaults.text("crs") : defaults.text("timezone", mapping.text("timezone")),
                          mapping.flag("array", false) ? csv_separator(mapping, "arraySep", array_separator) : "",
-                         nulls.is_null() ? nulls_ : std::make_shared<const CsvTexts>(csv_texts(context_, nulls))});
+                         csv_texts(context_, mapping.value("nullValues"))});
+    }
+    ignores_columns_ = fields_.size() < texts_.size();
+  }
+
+  Value typed_item(const Field& field, std::string_view text) const {
+    if (field.nulls.contains(text)) return {};
+    try {
+      return converted_csv_field(context_, Value::string(text), field.type, field.system);
+    } catch (const QueryError& error) {
+      if (!is_data_error(error.code) || config_.flag("failOnError", true)) throw;
+      return {};
     }
   }
 
+  // A list is split as in Java: an empty text is one item, but empty items at the end are dropped.
   Value typed_value(const Field& field, std::string_view text) const {
-    const auto item = [&](std::string_view part) {
-      return field.nulls->contains(part) ? Value() : converted(context_, Value::string(part), field.type, field.zone);
-    };
-    if (field.array_separator.empty() || field.nulls->contains(text)) return item(text);
+    if (field.array_separator.empty()) return typed_item(field, text);
+    if (text.empty()) return Value::list({typed_item(field, text)});
+    while (text.ends_with(field.array_separator)) text.remove_suffix(field.array_separator.size());
     List items;
     while (!text.empty()) {
       const std::string_view part = text.substr(0, text.find(field.array_separator));
-      push(context_, item(part), &items);
+      push(context_, typed_item(field, part), &items);
       text.remove_prefix(std::min(text.size(), part.size() + field.array_separator.size()));
     }
     return Value::list(std::move(items));
@@ -134,12 +149,10 @@ class LoadedCsvRows final : public ProcedureRows {
   Row result_row() const {
     List values, strings;
     const auto add = [&](const Field& field, const Value& text) {
-      values.push_back(typed_value(field, text.as_string()));
-      strings.push_back(field.nulls->contains(text.as_string()) ? Value() : text);
+      const bool is_null = nulls_.contains(text.as_string());
+      values.push_back(is_null ? Value() : typed_value(field, text.as_string()));
+      strings.push_back(is_null ? Value() : text);
     };
-    if (!has_header_) {
-      for (const Field plain{.nulls = nulls_}; const Value& text : texts_) add(plain, text);
-    }
     for (const Field& field : fields_) {
       if (field.position >= texts_.size()) {
         throw_error(ErrorCode::kArgument,
@@ -148,6 +161,7 @@ class LoadedCsvRows final : public ProcedureRows {
       }
       add(field, texts_[field.position]);
     }
+    for (size_t i = fields_.size(); i < texts_.size() && !ignores_columns_; ++i) add(Field(), texts_[i]);
     return {Value::integer(rows_read_ - 1), list_result("list", values), list_result("strings", strings),
             map_result("map", values), map_result("stringMap", strings)};
   }
@@ -169,13 +183,13 @@ class LoadedCsvRows final : public ProcedureRows {
   const int64_t skip_ = config_.integer("skip", 0), limit_ = config_.integer("limit", INT64_MAX);
   const bool has_header_ = config_.flag("header", true), drops_quotes_ = config_.flag("ignoreQuotations", false);
   const int quote_ = csv_character(config_, "quoteChar", "\"");
-  const std::shared_ptr<const CsvTexts> nulls_ =
-      std::make_shared<const CsvTexts>(csv_texts(context_, config_.value("nullValues")));
+  const CsvTexts nulls_ = csv_texts(context_, config_.value("nullValues"));
   CsvTexts results_{"list", "map"};
   std::unique_ptr<CsvReader> reader_;  // null if the source is missing and failOnError is false
   std::vector<Field> fields_;          // the columns that are not ignored
   List texts_;                         // the row that was read last
   int64_t rows_read_ = 0;
+  bool ignores_columns_ = false;
 };
 
 }  // namespace

@@ -59,8 +59,14 @@ void walk_xpath_axis(const std::deque<XmlNode>& all, const XmlNode& from, XPathA
   }
 }
 
+// XPath sees adjacent text and CDATA as one node, for which the first piece stands.
+bool continues_text(const XmlNode* node) {
+  return node != nullptr && node->is_text() && node->previous != nullptr && node->previous->is_text();
+}
+
 bool passes_node_test(const XmlNode& node, const XPathExpression& step) {
   using enum XmlNode::Kind;
+  if (continues_text(&node)) return false;
   if (step.node_type == "node") return true;
   if (step.node_type == "text") return node.is_text();
   if (step.node_type == "comment") return node.kind == kComment;
@@ -122,6 +128,10 @@ class XPathEvaluator {
   std::string text(const XmlNode* node) const {
     context_.tick();
     std::string out = copy(node->text);
+    for (const XmlNode* piece = node->next; continues_text(piece); piece = piece->next) {
+      context_.tick();
+      append(context_, piece->text, &out);
+    }
     walk_xpath_axis(all_, *node, XPathAxis::kDescendant, [&](const XmlNode& inner) {
       if (inner.is_text()) append(context_, inner.text, &out);
       return true;

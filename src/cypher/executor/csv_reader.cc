@@ -1,5 +1,6 @@
 #include "cypher/executor/csv_reader.h"
 
+#include <algorithm>
 #include <map>
 
 #include "base/user_text.h"
@@ -25,6 +26,11 @@ CsvReader::CsvReader(std::unique_ptr<env::File> file, std::string name, std::str
     : file_(csv_result(dialect, env::InputFile::open(std::move(file), std::move(name)))),
       delimiter_(std::move(delimiter)),
       dialect_(dialect) {
+  for (const char c : delimiter_) {
+    if (!escaped_delimiter_.empty() && !is_utf8_continuation(c))
+      escaped_delimiter_ += static_cast<char>(dialect.escape);
+    escaped_delimiter_ += c;
+  }
   more_ = csv_result(dialect_, file_->read_start_of_text(kChunkBytes, &buffer_));
   WorkMeter::steps(buffer_.size());
 }
@@ -46,11 +52,11 @@ int CsvReader::peek() {
   return position_ < buffer_.size() ? static_cast<unsigned char>(buffer_[position_]) : kEnd;
 }
 
-bool CsvReader::take_delimiter() {
-  if (peek() != static_cast<unsigned char>(delimiter_[0])) return false;
-  if (buffer_.size() - position_ < delimiter_.size() && more_) fill();
-  if (buffer_.compare(position_, delimiter_.size(), delimiter_) != 0) return false;
-  for (size_t i = 0; i < delimiter_.size(); ++i) take();
+bool CsvReader::take_text(std::string_view text) {
+  if (peek() != static_cast<unsigned char>(text[0])) return false;
+  if (buffer_.size() - position_ < text.size() && more_) fill();
+  if (buffer_.compare(position_, text.size(), text) != 0) return false;
+  for (size_t i = 0; i < text.size(); ++i) take();
   return true;
 }
 
@@ -129,16 +135,18 @@ bool CsvReader::read_field(graph::Value* field) {
   }
   bool more = false;
   while (true) {
-    more = take_delimiter();
+    more = take_text(delimiter_);
     const int c = more ? kEnd : take();
     if (c == kEnd || c == '\n' || c == '\r') break;
+    if (quoted && dialect_.commons_csv && (c == ' ' || c == '\t')) continue;
     if (quoted) {
       fail(
           "there are characters behind the closing quote of a field: quote the whole field, and double the quotes "
           "inside it",
           line_);
     }
-    add(&text, dialect_.escapes_anywhere && is_escape(c) ? take() : c);
+    if (dialect_.commons_csv && c == dialect_.escape) read_escaped(&text);
+    else add(&text, c);
   }
   if (valid_utf8_bytes(text) != text.size())
     fail("'" + escape_controls(abbreviated(text, 80)) + "' is not UTF-8: save the file as UTF-8", begun);
@@ -146,25 +154,36 @@ bool CsvReader::read_field(graph::Value* field) {
   return more;
 }
 
-// Whether `c`, which has just been taken, makes the next character an ordinary one.
-bool CsvReader::is_escape(int c) {
-  if (c != dialect_.escape) return false;
+// Reads the sequence behind an escape character. Before any other text, the escape character stands for itself.
+void CsvReader::read_escaped(std::string* text) {
+  constexpr std::string_view kLetters = "nrtbf", kControls = "\n\r\t\b\f";
   const int next = peek();
-  return dialect_.escapes_anywhere ? next != kEnd && next != '\n' && next != '\r' : next == dialect_.quote || next == c;
+  if (next == dialect_.quote || next == dialect_.escape) return add(text, take());
+  if (!dialect_.commons_csv) return add(text, dialect_.escape);
+  if (take_text(escaped_delimiter_)) {
+    for (const char c : delimiter_) add(text, c);
+    return;
+  }
+  const size_t control = std::min(kLetters.find(static_cast<char>(next)), kControls.find(static_cast<char>(next)));
+  if (control == std::string_view::npos) return add(text, dialect_.escape);
+  ++position_;  // take() would read CR LF as one character
+  if (next == '\n') ++line_;
+  add(text, kControls[control]);
 }
 
 void CsvReader::read_quoted(std::string* text) {
   const uint64_t begun = line_;
   while (true) {
     const bool windows = peek() == '\r';
-    int c = take();
+    const int c = take();
     if (c == kEnd) fail("the quote that opens a field here is never closed", begun);
     if (windows && c == '\n') add(text, '\r');
     if (c == dialect_.quote) {
       if (peek() != dialect_.quote) return;
       take();
-    } else if (is_escape(c)) {
-      c = take();
+    } else if (c == dialect_.escape) {
+      read_escaped(text);
+      continue;
     }
     add(text, c);
   }

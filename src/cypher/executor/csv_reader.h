@@ -19,14 +19,16 @@ struct CsvDialect {
   static constexpr int kNoCharacter = 256;
   std::string_view reader = "LOAD CSV";  // a literal, for messages
   int quote = '"', escape = '\\';
-  bool escapes_anywhere = false;  // the escape character also works outside quotes, and before any character
+  // The rules of Apache Commons CSV, which APOC uses. Escapes also work outside quotes, and also stand for delimiters
+  // and control characters. Blanks may follow a closing quote.
+  bool commons_csv = false;
 };
 
 class CsvReader {
  public:
   static constexpr size_t kMaxFieldBytes = size_t{16} << 20;
 
-  // name: for messages. delimiter: one character.
+  // name: for messages. delimiter: a short text that is not empty.
   CsvReader(std::unique_ptr<env::File> file, std::string name, std::string delimiter, CsvDialect dialect = {});
 
   // False at the end. Strings and nulls.
@@ -44,18 +46,19 @@ class CsvReader {
   int peek();
   int take();
   void fill();
-  bool take_delimiter();
+  bool take_text(std::string_view text);
   void read_header();
   bool skip_blank_lines();
   // True: the row has another field.
   bool read_field(graph::Value* field);
-  bool is_escape(int c);
+  void read_escaped(std::string* text);
   void read_quoted(std::string* text);
   void add(std::string* text, int c) const;
   [[noreturn]] void fail(const std::string& what, uint64_t line) const;
 
   std::unique_ptr<env::InputFile> file_;
   const std::string delimiter_;
+  std::string escaped_delimiter_;  // the delimiter with an escape character before each character but the first
   const CsvDialect dialect_;
   bool more_ = true;  // of the file, after buffer_
   char unused_delimiter_ = 0;
