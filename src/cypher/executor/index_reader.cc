@@ -168,14 +168,13 @@ bool IndexReader::all_match(std::span<const uint64_t> entries) const {
 }
 
 // In the order of an index, nearly every entity is on another page. So a range that turns out to be long is read in
-// growing portions, each sorted by id. A LIMIT then wastes only a constant factor. Returns whether ahead_ has entries.
+// growing portions, each sorted by id. The plan has to allow that order. Returns whether ahead_ has entries.
 bool IndexReader::read_ahead_by_id() {
   constexpr uint64_t kLongRange = 16'384, kGrowth = 8, kMostEntries = uint64_t{1} << 23, kEntriesPerCheck = 16'384;
   constexpr uint64_t kBudgetPerEntry = 256;  // an entry takes up to 40 bytes while it is sorted
   if (next_ahead_ < ahead_.size()) return true;
-  if (cursor_entries_ < kLongRange || seek_.ordered || seek_.fallback.gave_up != kNoSlot ||
-      seek_.index_kind != graph::IndexKind::kRange || prefix_.size() == seek_.properties.size() ||
-      !context_.reads_one_version())
+  if (cursor_entries_ < kLongRange || !seek_.any_order || seek_.index_kind != graph::IndexKind::kRange ||
+      prefix_.size() == seek_.properties.size() || !context_.reads_one_version())
     return false;
   const uint64_t most =
       std::min({kGrowth * cursor_entries_, kMostEntries, context_.memory().budget() / kBudgetPerEntry});

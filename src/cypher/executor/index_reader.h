@@ -1,6 +1,6 @@
 #pragma once
 
-// The entities that a PlanIndexSeek asks for, in the order of its index if the plan needs that order. Where the index
+// The entities that a PlanIndexSeek asks for, in the order of its index unless it has `any_order`. Where the index
 // is not exact (a range includes only values that are comparable with its bounds), each entry is checked again.
 
 #include <memory>

@@ -196,6 +196,7 @@ struct PlanIndexSeek : PlanNode {  // kNodeIndexSeek, kNodeIndexScan (no keys), 
   std::vector<SeekKey> keys;
   bool descending = false;  // with `ordered`: the direction
   bool ordered = false;
+  bool any_order = false;    // the order of the rows cannot show in the result: see rewrite/hidden_order.h
   bool merges_list = false;  // with `ordered`: the order is that of the keys behind the only kIn, across all its values
   std::vector<EqualSortKey> equal_sort_keys;  // with `ordered`
   SeekFallback fallback;

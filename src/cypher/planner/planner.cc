@@ -4,6 +4,7 @@
 #include "cypher/planner/eager_analysis.h"
 #include "cypher/planner/index_candidates.h"
 #include "cypher/planner/plan_builder.h"
+#include "cypher/planner/rewrite/hidden_order.h"
 #include "cypher/planner/rewrite/key_lookups.h"
 #include "cypher/planner/rewrite/plan_rewriter.h"
 
@@ -19,6 +20,7 @@ PlannedStatement plan_statement(const Statement& statement, Analysis analysis, s
   if (options.uses(Optimisation::kKeyLookups)) add_key_lookups(&draft, estimates.statistics(), options);
   if (options.optimise) PlanRewriter(&draft, estimates).run();
   if (analysis.effects.writes()) EagerAnalysis(&draft.plan(), options.entity_parameters).run();
+  mark_hidden_order(draft.plan().root);
   mark_index_candidates(&draft.plan());
   out.plan = draft.finish();
   verify_plan(*out.plan, analysis.effects);
