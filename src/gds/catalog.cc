@@ -6,7 +6,7 @@
 #include <tuple>
 
 #include "cypher/runtime/kept_effects.h"
-#include "graph/access/access_rights.h"
+#include "graph/access/owner.h"
 
 namespace graft::cypher::gds {
 namespace {
@@ -46,15 +46,18 @@ class Catalog final : public LibraryState {
 
   struct Key {
     graph::DatabaseNo database = 0;
-    std::string user, name;
-    bool operator<(const Key& o) const { return std::tie(database, user, name) < std::tie(o.database, o.user, o.name); }
+    std::string owner, name;  // see graph::Owner::identity
+    bool operator<(const Key& o) const {
+      return std::tie(database, owner, name) < std::tie(o.database, o.owner, o.name);
+    }
   };
   struct Entry {
-    Entry(MemoryPool* of, uint64_t rules, bool logged_in) : pool(of), memory(of), access(rules), has_user(logged_in) {}
+    Entry(MemoryPool* of, uint64_t rules, std::optional<graph::Owner> user)
+        : pool(of), memory(of), access(rules), owner(std::move(user)) {}
     MemoryPool* const pool;
     MemoryShare memory;
-    const uint64_t access;  // the read rules under which it was made
-    const bool has_user;    // false: there is no authentication
+    const uint64_t access;                    // the read rules under which it was made
+    const std::optional<graph::Owner> owner;  // nullopt: there is no authentication
     SharedProjection projection;
     std::vector<std::pair<std::string, std::shared_ptr<const Adjacency>>> derived;  // the newest last
   };
@@ -117,17 +120,27 @@ Catalog& catalog_of(const QueryContext& query) {
   return *catalog;
 }
 
-Catalog::Key key_of(const QueryContext& query, const std::string& user, const std::string& name) {
-  return {query.view().database(), user, name};
+graph::Owner caller_as_owner(const QueryContext& query) {
+  return graph::Owner::of(query.options().procedure_context.rights, user_of(query));
+}
+
+std::string identity_of_user(const QueryContext& query, const std::string& name) {
+  if (name == user_of(query)) return caller_as_owner(query).identity;
+  return graph::user_identity(name, graph::find_user(query.view().unrecorded(), name).value_or(graph::UserRecord()));
+}
+
+Catalog::Key key_of(const QueryContext& query, const std::string& owner, const std::string& name) {
+  return {query.view().database(), owner, name};
 }
 
 // Returns null if the projection does not exist, or if the caller's read rights have changed since it was made.
-Catalog::Entry* usable_entry(Catalog& catalog, const QueryContext& query, const std::string& user,
+Catalog::Entry* usable_entry(Catalog& catalog, const QueryContext& query, const std::string& owner,
                              const std::string& name) ABSL_EXCLUSIVE_LOCKS_REQUIRED(catalog.mutex) {
-  const auto found = catalog.entries.find(key_of(query, user, name));
+  const auto found = catalog.entries.find(key_of(query, owner, name));
   if (found == catalog.entries.end()) return nullptr;
-  return user != user_of(query) || found->second->access == access_id(query.view().access()) ? found->second.get()
-                                                                                             : nullptr;
+  return owner != identity_of_user(query, user_of(query)) || found->second->access == access_id(query.view().access())
+             ? found->second.get()
+             : nullptr;
 }
 
 using SharedEffect = std::shared_ptr<const Effect>;
@@ -162,9 +175,9 @@ void Catalog::drop_orphans(const std::function<std::optional<graph::GraphView>()
   if (!view) return;
   for (const auto& [key, entry] : known) {
     if (const std::optional<graph::DatabaseRecord> database = graph::database_by_number(*view, key.database)) {
-      if (!entry->has_user) continue;
-      const graph::AccessRights rights(*view, key.user, database->name);
-      if (rights.is_active() && access_id(rights.read_access()) == entry->access) continue;
+      if (!entry->owner) continue;
+      const auto rights = entry->owner->current_rights(*view, database->name);
+      if (rights != nullptr && rights->is_active() && access_id(rights->read_access()) == entry->access) continue;
     }
     const MutexLock lock(mutex);
     if (const auto found = entries.find(key); found != entries.end() && found->second == entry) entries.erase(found);
@@ -190,10 +203,10 @@ void refuse_unknown(const QueryContext& query, const std::string& name, const st
                   name, query.options().database, remark));
 }
 
-Projections::Projections(QueryContext& query, std::string user)
-    : query_(query), catalog_(catalog_of(query)), user_(std::move(user)) {
+Projections::Projections(QueryContext& query, const std::string& user)
+    : query_(query), catalog_(catalog_of(query)), owner_(identity_of_user(query, user)) {
   const graph::AccessRights* rights = query.options().procedure_context.rights;
-  if (user_ != user_of(query) && rights != nullptr && !rights->is_administrator())
+  if (user != user_of(query) && rights != nullptr && !rights->is_administrator())
     throw_error(ErrorCode::kForbidden, "Only an administrator may drop the projections of other users.");
 }
 
@@ -203,7 +216,7 @@ SharedProjection Projections::find(const std::string& name) const {
       return effect->before;
   }
   const MutexLock lock(catalog_.mutex);
-  const Catalog::Entry* entry = usable_entry(catalog_, query_, user_, name);
+  const Catalog::Entry* entry = usable_entry(catalog_, query_, owner_, name);
   return entry == nullptr ? nullptr : entry->projection;
 }
 
@@ -214,11 +227,11 @@ SharedProjection Projections::get(const std::string& name, const std::string& re
 }
 
 Names Projections::names() const {
-  const Catalog::Key first = key_of(query_, user_, "");
+  const Catalog::Key first = key_of(query_, owner_, "");
   Names names;
   const MutexLock lock(catalog_.mutex);
   for (auto at = catalog_.entries.lower_bound(first);
-       at != catalog_.entries.end() && at->first.database == first.database && at->first.user == user_; ++at)
+       at != catalog_.entries.end() && at->first.database == first.database && at->first.owner == owner_; ++at)
     names.push_back(at->first.name);
   return names;
 }
@@ -231,7 +244,10 @@ std::vector<Projections::OfOther> Projections::of_others() const {
   const MutexLock lock(catalog_.mutex);
   for (auto at = catalog_.entries.lower_bound(first);
        at != catalog_.entries.end() && at->first.database == first.database; ++at) {
-    if (at->first.user != user_) found.push_back({at->first.user, at->first.name, at->second->projection});
+    const std::optional<graph::Owner>& owner = at->second->owner;
+    if (at->first.owner == owner_ || !owner) continue;
+    found.push_back({owner->current_name(query_.view().unrecorded()).value_or(owner->name), at->first.name,
+                     at->second->projection});
   }
   return found;
 }
@@ -252,13 +268,14 @@ void Projections::require_room(uint64_t bytes, bool kept) const {
 void Projections::add(const std::string& name, Projection projection) {
   projection.created = projection.modified = query_.now();
   const ExecutionOptions& options = query_.options();
-  const auto entry = std::make_shared<Catalog::Entry>(options.memory_pool, access_id(query_.view().access()),
-                                                      options.procedure_context.rights != nullptr);
+  const auto entry = std::make_shared<Catalog::Entry>(
+      options.memory_pool, access_id(query_.view().access()),
+      options.procedure_context.rights == nullptr ? std::nullopt : std::optional(caller_as_owner(query_)));
   Catalog::Garbage garbage;
   const MutexLock lock(catalog_.mutex);
-  if (usable_entry(catalog_, query_, user_, name) != nullptr) refuse_existing(name);
+  if (usable_entry(catalog_, query_, owner_, name) != nullptr) refuse_existing(name);
   catalog_.store(*entry, std::move(projection), &garbage);
-  garbage.push_back(std::exchange(catalog_.entries[key_of(query_, user_, name)], entry));
+  garbage.push_back(std::exchange(catalog_.entries[key_of(query_, owner_, name)], entry));
 }
 
 void Projections::update(const std::string& name, const Projection& base,
@@ -266,7 +283,7 @@ void Projections::update(const std::string& name, const Projection& base,
   const env::Duration now = query_.now();
   Catalog::Garbage garbage;
   const MutexLock lock(catalog_.mutex);
-  Catalog::Entry* entry = usable_entry(catalog_, query_, user_, name);
+  Catalog::Entry* entry = usable_entry(catalog_, query_, owner_, name);
   if (entry == nullptr || entry->projection->ids != base.ids)
     refuse_unknown(query_, name, " It was dropped meanwhile.");
   Projection changed = *entry->projection;
@@ -280,8 +297,8 @@ void Projections::update(const std::string& name, const Projection& base,
 SharedProjection Projections::drop(const std::string& name) {
   std::shared_ptr<Catalog::Entry> dropped;
   const MutexLock lock(catalog_.mutex);
-  if (usable_entry(catalog_, query_, user_, name) == nullptr) return nullptr;
-  dropped = std::move(catalog_.entries.extract(key_of(query_, user_, name)).mapped());
+  if (usable_entry(catalog_, query_, owner_, name) == nullptr) return nullptr;
+  dropped = std::move(catalog_.entries.extract(key_of(query_, owner_, name)).mapped());
   return dropped->projection;
 }
 

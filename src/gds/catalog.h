@@ -26,7 +26,7 @@ std::string readable_size(uint64_t bytes);  // "12 MiB"
 class Projections {
  public:
   explicit Projections(QueryContext& query) : Projections(query, user_of(query)) {}
-  Projections(QueryContext& query, std::string user);  // an administrator may name another user
+  Projections(QueryContext& query, const std::string& user);  // an administrator may name another user
 
   SharedProjection find(const std::string& name) const;  // null: there is none on this member
   SharedProjection get(const std::string& name, const std::string& remark = {}) const;
@@ -54,7 +54,7 @@ class Projections {
  private:
   QueryContext& query_;
   Catalog& catalog_;
-  const std::string user_;
+  const std::string owner_;  // graph::Owner::identity
 };
 
 [[noreturn]] void refuse_existing(const std::string& name);

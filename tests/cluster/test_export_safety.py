@@ -2,6 +2,7 @@
 
 import neo4j.exceptions
 import pytest
+from bolt import RUN, Bolt
 from harness import AUTH, Server, wait_for
 
 PASSWORD = "a long password"
@@ -53,7 +54,7 @@ def test_a_tenant_cannot_replace_anothers_file(server):
     (server.directory / "alias").symlink_to("sub")
     (server.directory / "sub/operators.csv").write_text("input")
     assert export(server, "ann", "shop", "sub/a.csv")
-    for name in ("sub/a.csv", "alias/a.csv", "file:///sub/./%61.csv", "sub/.graft-owners/b.csv", "sub/operators.csv"):
+    for name in ("sub/a.csv", "alias/a.csv", "file:///sub/./%61.csv", "sub/.graft-owners-2/b.csv", "sub/operators.csv"):
         assert not export(server, "bob", "blog", name), name
     assert not export(server, "rita", "shop", "sub/a.csv")
     assert (server.directory / "sub/a.csv").read_text() == "ann\n1\n"
@@ -61,6 +62,44 @@ def test_a_tenant_cannot_replace_anothers_file(server):
     assert not export(server, "ann", "shop", "sub/a.csv")
     (server.directory / "sub/a.csv").unlink()
     assert export(server, "bob", "blog", "sub/a.csv")
+
+
+def run_as(server, user, text, database="shop"):
+    with server.driver(auth=AUTH if user == "admin" else (user, PASSWORD)) as driver:
+        return [record[0] for record in driver.execute_query(text, database_=database).records]
+
+
+def test_an_export_is_read_only_by_users_who_may_read_its_data(server):
+    load = "LOAD CSV FROM 'file:///%s' AS row RETURN row[0]"
+    assert export(server, "ann", "shop", "items.csv") and export(server, "admin", "shop", "all.csv")
+    assert all(run_as(server, user, load % "items.csv") == ["ann", "1"] for user in ("ann", "amy", "rita"))
+    record = ".graft-owners-2/all.csv.owner"
+    for user, name in (("bob", "items.csv"), ("nobody", "items.csv"), ("ann", "all.csv"), ("rita", record)):
+        with pytest.raises(neo4j.exceptions.Forbidden):
+            run_as(server, user, load % name, "default")
+    (server.directory / "items.csv").write_text("an operator's")
+    assert run_as(server, "nobody", load % "items.csv", "default") == ["an operator's"]
+    assert not export(server, "ann", "shop", "items.csv")
+
+
+def test_exports_and_projections_follow_a_renamed_user(server):
+    create = f"CREATE USER eve SET PASSWORD '{PASSWORD}' CHANGE NOT REQUIRED"
+    for command in (create, "GRANT ROLE reader TO eve"):
+        run_as(server, "admin", command)
+    assert export(server, "eve", "default", "eve.csv")
+    run_as(server, "eve", "CALL gds.graph.project('g', '*', '*')", "blog")
+    for command in ("RENAME USER eve TO eva", "GRANT ROLE shop TO eva", create, "GRANT ROLE editor TO eve"):
+        run_as(server, "admin", command)
+    for user, owns in (("eve", False), ("eva", True)):
+        assert export(server, user, "blog", "eve.csv") == owns
+        assert run_as(server, user, "RETURN gds.graph.exists('g')", "blog") == [owns]
+
+
+def test_a_failed_export_publishes_no_part(server):
+    run_as(server, "admin", "CREATE (:A)-[:R {items: ['a;b']}]->(:B)", "default")
+    with pytest.raises(neo4j.exceptions.ClientError):
+        server.query("CALL apoc.export.csv.all('parts.csv', {bulkImport: true})")
+    assert not [*server.directory.glob("parts*"), *server.directory.glob(".export-*")]
 
 
 def test_exports_and_refusals_are_audited(server):
@@ -96,11 +135,20 @@ def test_owners_survive_a_restart_and_older_exports_can_be_repeated(tmp_path):
         add_tenants(server)
         (folder / "sub").mkdir(parents=True)
         assert export(server, "ann", "shop", "new.csv")
-        server.kill()
+        slow = "UNWIND range(1, 100000) AS i CALL apoc.util.sleep(i / 5000 * 1000) RETURN apoc.text.repeat('x', 200)"
+        with Bolt(server.address, (5, 8), AUTH) as client:
+            client.send(RUN, "CALL apoc.export.csv.query($slow, 'sub/slow.csv', {})", {"slow": slow}, {})
+            wait_for(lambda: list(folder.glob("sub/.export-*")), "an unfinished export")
+            server.kill()
         # This is the state that a release without owners leaves.
         (tmp_path / "data/unclaimed-exports").unlink()
         (folder / "sub/old.csv").write_text("old")
+        (folder / "first.csv").write_text("has a record of the first form")
+        (folder / ".graft-owners").mkdir()
+        (folder / ".graft-owners/first.csv").write_text("ann\nshop\nPUBLIC,former\n")
         server.start()
         server.wait_serving()
+        assert not list(folder.glob("sub/.export-*"))
+        assert [export(server, user, USERS[user], "first.csv") for user in ("bob", "ann")] == [False, True]
         assert [export(server, user, USERS[user], "new.csv") for user in ("bob", "ann")] == [False, True]
         assert [export(server, user, USERS[user], "sub/old.csv") for user in ("bob", "ann")] == [True, False]

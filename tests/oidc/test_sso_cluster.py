@@ -146,6 +146,21 @@ def test_an_administrator_by_token(member, provider):
     ]
 
 
+def test_a_projection_outlasts_the_sweep_of_orphans(cluster, provider):
+    member, token, admin = cluster.leader(), provider.token("writers"), provider.token("admins")
+    administer(
+        cluster, f"CREATE USER leaving SET PASSWORD '{WORD}' CHANGE NOT REQUIRED", "GRANT ROLE reader TO leaving"
+    )
+    run(member, token, "CALL gds.graph.project('kept', '*', '*')")
+    with member.driver(auth=("leaving", WORD)) as driver:
+        driver.execute_query("CALL gds.graph.project('orphan', '*', '*')")
+    listing = "CALL gds.graph.list() YIELD graphName"
+    assert ["orphan"] in run(member, admin, listing)
+    administer(cluster, "DROP USER leaving")
+    wait_for(lambda: ["orphan"] not in run(member, admin, listing), "the sweep")
+    assert run(member, token, "CALL gds.graph.drop('kept') YIELD graphName") == [["kept"]]
+
+
 def test_the_history_names_the_user_who_can_undo(member, provider):
     token, last = provider.token("writers"), "CALL db.history() YIELD txId, user RETURN txId, user LIMIT 1"
     run(member, token, "CREATE (:Mistake)")

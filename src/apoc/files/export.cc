@@ -8,6 +8,7 @@
 #include "base/utf8.h"
 #include "cypher/functions/entities.h"
 #include "cypher/functions/unicode.h"
+#include "cypher/procedures/warnings.h"
 
 namespace graft::cypher::apoc {
 namespace {
@@ -61,14 +62,8 @@ void Export::end_row() {
 }
 
 void Export::warn(std::string_view problem, std::string_view example) {
-  const ExecutionOptions& options = context.options();
-  if (options.server == nullptr || !warned_.insert(problem).second) return;
-  options.server->warn(options.transaction_number,
-                       {.code = "Neo.ClientNotification.Procedure.ProcedureWarning",
-                        .title = "The query used a procedure that generated a warning.",
-                        .description = fmt::format("{} The first case is '{}'.", problem, abbreviated(example, 100)),
-                        .severity = "WARNING",
-                        .category = "GENERIC"});
+  if (warned_.insert(problem).second)
+    warn_client(context, fmt::format("{} The first case is '{}'.", problem, abbreviated(example, 100)));
 }
 
 void Export::begin_file(std::string_view part) {
@@ -83,18 +78,19 @@ void Export::flush(bool ends_file) {
     const std::string bytes = compressed(context, take_text(), compression_);
     return batches_.push_back(progress(ends_file, compression_ == "NONE" ? Value::string(bytes) : Value::bytes(bytes)));
   }
-  if (!file_ || !compressor_) {
+  if (!compressor_) {
     compressor_.emplace(context, compression_);
-    file_.emplace(context, file_name_, part_);
+    files_.emplace_back(context, file_name_, part_);
   }
-  file_->append(compressor_->add(take_text(), ends_file));
+  files_.back().append(compressor_->add(take_text(), ends_file));
   if (!ends_file) return;
-  file_->finish();
-  file_.reset();
+  files_.back().close();
+  compressor_.reset();
 }
 
 std::vector<Row> Export::finish() {
   flush(true);
+  for (ExportFile& file : files_) file.finish();
   return streams() ? std::move(batches_) : std::vector<Row>{progress(true, {})};
 }
 

@@ -3,6 +3,7 @@
 // The output of one call of apoc.export.*. The code of a format writes text to an Export, which sends the text to a
 // file or returns it as result rows.
 
+#include <list>
 #include <map>
 #include <optional>
 
@@ -43,8 +44,8 @@ class Export {
   const bool has_batches_ = format_ == "csv";  // APOC returns the other formats in one row
   const env::Duration begun_ = context.monotonic();
   std::string file_name_, part_, text_;
-  std::optional<ExportFile> file_;
-  std::optional<StreamCompressor> compressor_;  // of file_
+  std::list<ExportFile> files_;                 // published together, so that a failure mixes no old and new parts
+  std::optional<StreamCompressor> compressor_;  // of the last file, while that file is open
   std::set<std::string_view> warned_;
   int64_t rows_ = 0;
   std::vector<Row> batches_;

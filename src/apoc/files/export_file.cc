@@ -5,14 +5,12 @@
 #include <absl/strings/escaping.h>
 #include <fmt/format.h>
 
-#include "apoc/files/export_owners.h"
 #include "base/user_text.h"
 #include "base/utf8.h"
 
 namespace graft::cypher::apoc {
 namespace {
 
-constexpr std::string_view kUnfinishedExportPrefix = ".export-";
 constexpr size_t kMaxExportPathBytes = 4096;
 
 // A percent sign that begins no escape stands for itself.
@@ -58,7 +56,8 @@ ExportFile::ExportFile(QueryContext& context, std::string_view name, std::string
 }
 
 ExportFile::~ExportFile() {
-  if (file_ != nullptr) static_cast<void>(state_->services.files.remove(temporary_));  // the export has failed already
+  if (!temporary_.empty())
+    static_cast<void>(state_->services.files.remove(temporary_));  // the export has failed already
   audit(Error{ErrorCode::kProcedureCallFailed, {}});
 }
 
@@ -71,8 +70,9 @@ Status ExportFile::open() {
   GRAFT_TRY(locate());
   GRAFT_TRY(check_owner());
   GRAFT_TRY(check_room(0));
-  temporary_ = fmt::format("{}/{}{:016x}", folder_, kUnfinishedExportPrefix, context_.random());
-  GRAFT_TRY_ASSIGN(file_, state_->services.files.open(temporary_, env::OpenMode::kCreateNew));
+  const std::string path = fmt::format("{}/{}{:016x}", folder_, state_->services.unfinished_prefix, context_.random());
+  GRAFT_TRY_ASSIGN(file_, state_->services.files.open(path, env::OpenMode::kCreateNew));
+  temporary_ = path;
   return {};
 }
 
@@ -90,12 +90,7 @@ Status ExportFile::locate() {
   folder_ = *folder;
   name_ = path_.substr(parent.size());
   path_ = (folder_ + "/" + name_).substr(root.size());
-  const std::string lower = absl::AsciiStrToLower("/" + path_);  // some file systems ignore case
-  for (const std::string_view reserved : {ExportOwners::kFolderName, kUnfinishedExportPrefix}) {
-    if (lower.find(fmt::format("/{}", reserved)) != std::string::npos)
-      return Error{ErrorCode::kForbidden,
-                   fmt::format("Names that begin with {} are reserved: choose another.", reserved)};
-  }
+  GRAFT_TRY(ExportOwners::check_not_reserved(path_));
   GRAFT_TRY_ASSIGN(const bool is_folder, files.exists(folder_ + "/" + name_ + "/"));
   if (is_folder) return Error{ErrorCode::kArgument, "The export's path names a folder: add the name of a file"};
   return {};
@@ -104,8 +99,8 @@ Status ExportFile::locate() {
 Status ExportFile::check_owner() const {
   const graph::AccessRights* rights = context_.options().procedure_context.rights;
   if (rights == nullptr) return {};
-  const ExportOwners owners(state_->services.files, folder_);
-  GRAFT_TRY_ASSIGN(const bool allowed, owners.may_write(name_, *rights, state_->services.unclaimed.contains(path_)));
+  const ExportOwners owners(state_->services.files, folder_, *rights, context_.view());
+  GRAFT_TRY_ASSIGN(const bool allowed, owners.may_write(name_, state_->services.unclaimed.contains(path_)));
   if (allowed) return {};
   return Error{ErrorCode::kForbidden,
                fmt::format("The export's file exists and belongs to somebody else, so {} may not replace it. Choose "
@@ -128,8 +123,13 @@ void ExportFile::append(std::string_view bytes) {
   size_ += bytes.size();
 }
 
+void ExportFile::close() {
+  if (file_ != nullptr) require(std::exchange(file_, nullptr)->sync());
+  require(check_owner());
+}
+
 void ExportFile::finish() {
-  require(file_->sync());
+  if (file_ != nullptr) close();
   require(publish());
   require(state_->services.files.sync_directory(folder_));
   audit({});
@@ -140,13 +140,14 @@ Status ExportFile::publish() {
   constexpr uint64_t kExportsBetweenSweeps = 256;
   const MutexLock lock(state_->publishing);
   GRAFT_TRY(check_owner());  // another user may have taken the name meanwhile
-  const ExportOwners owners(state_->services.files, folder_);
-  if (state_->exports_by_folder[folder_]++ % kExportsBetweenSweeps == 0)
-    static_cast<void>(owners.forget_deleted_files());  // a leftover record only takes space
-  if (const graph::AccessRights* rights = context_.options().procedure_context.rights)
-    GRAFT_TRY(owners.record(name_, *rights, temporary_ + "-owner"));
+  if (const graph::AccessRights* rights = context_.options().procedure_context.rights) {
+    const ExportOwners owners(state_->services.files, folder_, *rights, context_.view());
+    if (state_->exports_by_folder[folder_]++ % kExportsBetweenSweeps == 0)
+      static_cast<void>(owners.forget_deleted_files());  // a leftover record only takes space
+    GRAFT_TRY(owners.record(name_, temporary_));
+  }
   GRAFT_TRY(state_->services.files.rename(temporary_, folder_ + "/" + name_));
-  file_ = nullptr;
+  temporary_.clear();
   return {};
 }
 

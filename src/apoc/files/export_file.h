@@ -32,7 +32,8 @@ class ExportFile {
   ExportFile(const ExportFile&) = delete;
   ~ExportFile();
   void append(std::string_view bytes);
-  void finish();
+  void close();   // ends the content, and checks again that the name may be taken
+  void finish();  // includes close()
 
  private:
   Status open();

@@ -5,6 +5,7 @@
 #include <string>
 
 #include "cypher/runtime/execution.h"
+#include "cypher/runtime/export_owners.h"
 
 namespace graft::cypher {
 
@@ -17,6 +18,8 @@ struct ExportServices {
   // Whether so many more bytes in the folder leave the space that commits need.
   std::function<bool(const std::string& folder, uint64_t bytes)> has_room;
   std::function<void(const ExecutionOptions& statement, const std::string& file, const Status& outcome)> audit;
+  // Begins the names of this member's unfinished files.
+  std::string unfinished_prefix = std::string(ExportOwners::kUnfinishedPrefix);
 };
 
 }  // namespace graft::cypher

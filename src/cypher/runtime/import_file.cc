@@ -6,6 +6,7 @@
 #include <any>
 #include <cstring>
 
+#include "cypher/runtime/export_owners.h"
 #include "cypher/runtime/import_hosts.h"
 #include "cypher/runtime/kept_effects.h"
 #include "cypher/runtime/query_context.h"
@@ -182,6 +183,19 @@ ImportFile open_import(QueryContext& context, const std::string& reader, const s
     refuse_import("Cannot load from URL '" + url + "': file URL points outside configured import directory");
   auto file = directory->files->open(*real, env::OpenMode::kRead);
   if (!file.ok()) refuse_import("Couldn't load the external resource at: " + url + " (" + file.error().message + ")");
+  if (const Status plain = ExportOwners::check_not_reserved(real->substr(root->size())); !plain.ok())
+    throw_error(plain.error());
+  if (rights != nullptr) {
+    const size_t slash = real->rfind('/');
+    const Result<bool> allowed = ExportOwners(*directory->files, real->substr(0, slash), *rights, context.view())
+                                     .may_read(real->substr(slash + 1), **file);
+    if (!allowed.ok()) refuse_import("The owner of '" + url + "' cannot be read: " + allowed.error().message);
+    if (!*allowed) {
+      throw_error(ErrorCode::kForbidden,
+                  "The file '" + url + "' is an export that may hold data which " + rights->description() +
+                      " may not read. An operator can share the file by copying it to another name.");
+    }
+  }
   return {std::move(file).value(), *real};
 }
 

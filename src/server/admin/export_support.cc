@@ -11,7 +11,8 @@
 namespace graft::server {
 namespace {
 
-// Returns relative paths, those of upper folders first. Hidden entries and symbolic links are no exports.
+// Returns relative paths, those of upper folders first. Symbolic links and hidden entries are left out, except
+// unfinished exports.
 std::vector<std::string> files_in_export_directory(env::FileSystem& files, const std::string& root) {
   constexpr size_t kMaxEntries = 100'000;
   std::vector<std::string> found;
@@ -21,13 +22,35 @@ std::vector<std::string> files_in_export_directory(env::FileSystem& files, const
     if (const Result<std::string> real = files.real_path(path); !real.ok() || *real != path) continue;
     if (const auto names = files.list(path); names.ok()) {
       for (const std::string& name : *names)
-        if (!name.starts_with('.') && name.find('\n') == std::string::npos)
+        if ((!name.starts_with('.') || name.starts_with(cypher::ExportOwners::kUnfinishedPrefix)) &&
+            name.find('\n') == std::string::npos)
           waiting.push_back(fmt::format("{}/{}", path, name));
     } else if (path != root) {
       found.push_back(path.substr(root.size() + 1));
     }
   }
   return found;
+}
+
+// Members may share the folder, so each member marks its own unfinished files.
+std::string unfinished_export_prefix(const Config& config) {
+  return fmt::format("{}m{:x}-", cypher::ExportOwners::kUnfinishedPrefix,
+                     checksum64(config.directory, config.bolt_raft_node_id));
+}
+
+// Removes the files that this member was writing when it was killed. Those of earlier releases have no member's mark.
+void remove_unfinished_exports(const ExportSupport& support) {
+  if (!support.may_have_exported) return;
+  const Result<std::string> root = support.own_files.real_path(support.config.export_directory);
+  if (!root.ok()) return;
+  constexpr std::string_view kPrefix = cypher::ExportOwners::kUnfinishedPrefix;
+  constexpr size_t kUnmarkedBytes = kPrefix.size() + 16;
+  const std::string own = unfinished_export_prefix(support.config);
+  for (const std::string& path : files_in_export_directory(support.own_files, *root)) {
+    const std::string name = path.substr(path.rfind('/') + 1);
+    if (name.starts_with(own) || (name.starts_with(kPrefix) && name.size() == kUnmarkedBytes))
+      static_cast<void>(support.own_files.remove(*root + "/" + path));  // the next start tries again
+  }
 }
 
 // Earlier releases recorded no owners, and their users must be able to repeat their exports. The list is made only
@@ -86,11 +109,13 @@ bool may_have_exported(env::FileSystem& files, const Config& config) {
 }
 
 cypher::ExportServices export_services(const ExportSupport& support) {
+  remove_unfinished_exports(support);
   return {.files = support.statement_files,
           .directory = support.config.export_directory,
           .unclaimed = unclaimed_exports(support),
           .has_room = std::bind_front(export_leaves_room, support),
-          .audit = std::bind_front(audit_export, support)};
+          .audit = std::bind_front(audit_export, support),
+          .unfinished_prefix = unfinished_export_prefix(support.config)};
 }
 
 }  // namespace graft::server

@@ -7,6 +7,7 @@
 
 #include "base/check.h"
 #include "base/codec.h"
+#include "graph/access/owner.h"
 #include "graph/history/history_table.h"
 #include "graph/read/read_access.h"
 #include "graph/read/stored_format.h"
@@ -155,7 +156,7 @@ Error retryable_with_key(const Error& unknown_outcome) {
 
 KeyedTransaction::KeyedTransaction(const StatementSetting& setting, std::string_view key)
     : services_(*setting.services),
-      id_(receipt_id(setting.rights == nullptr ? setting.user : setting.rights->identity(), key)),
+      id_(receipt_id(graph::Owner::of(setting.rights.get(), setting.user).identity, key)),
       value_format_(format_bits(setting.format)),
       read_rules_(setting.read_access() == nullptr ? 0 : setting.read_access()->id()),
       may_write_(may_write_anything(setting.rights.get())) {}

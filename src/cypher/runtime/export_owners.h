@@ -1,0 +1,44 @@
+#pragma once
+
+// Records who exported a file, and decides who may replace or read that file. The record of FOLDER/NAME lies in a
+// hidden folder inside FOLDER, so the record survives a restart, and holds for all members that share the folder.
+
+#include <string>
+#include <string_view>
+
+#include "env/file.h"
+#include "graph/access/owner.h"
+
+namespace graft::cypher {
+
+class ExportOwners {
+ public:
+  static constexpr std::string_view kUnfinishedPrefix = ".export-";  // of a file that is still being written
+  // Fails with kForbidden if the relative path leads to a record or to an unfinished export.
+  static Status check_not_reserved(std::string_view path);
+
+  // `user` runs a statement on `view`. All references must outlive this object.
+  ExportOwners(env::FileSystem& files, const std::string& folder, const graph::AccessRights& user,
+               const graph::GraphView& view)
+      : files_(files), folder_(folder + "/"), user_(user), view_(view.everything().unrecorded()) {}
+
+  // `is_unclaimed` is the answer for an existing file that has never had a record.
+  Result<bool> may_write(const std::string& name, bool is_unclaimed) const;
+  Result<bool> may_read(const std::string& name, env::File& opened) const;
+  // Call before the file at the path `finished` is renamed to `name`. Durable when it returns.
+  Status record(const std::string& name, const std::string& finished) const;
+  Status forget_deleted_files() const;
+
+ private:
+  struct Record;
+  Result<std::vector<Record>> records_of(const std::string& name) const;
+  Result<std::optional<Record>> record_of(const std::string& name, env::File& file) const;
+  std::shared_ptr<const graph::AccessRights> rights_in_source(const Record& record) const;
+
+  env::FileSystem& files_;
+  const std::string folder_;
+  const graph::AccessRights& user_;
+  const graph::GraphView view_;
+};
+
+}  // namespace graft::cypher
