@@ -292,14 +292,7 @@ class Engine final : public QueryEngine, public NestedStatements {
     if (for_entities_ != nullptr && allowed != QueryType::kRead &&
         std::ranges::any_of(parameters, holds_entity, &graph::Map::value_type::second))
       return for_entities_->start_nested(context, text, std::move(parameters), allowed);
-    std::shared_ptr<const PreparedQuery> query = find_prepared(text, context.view());
-    if (query == nullptr) {
-      context.refuse_briefly();
-      auto made = prepare(text, context.view(), nullptr);  // the caller's WorkMeter applies its limits
-      context.check();
-      if (const auto* error = std::get_if<QueryError>(&made)) throw_error(error->code, error->message);
-      query = std::get<std::shared_ptr<const PreparedQuery>>(std::move(made));
-    }
+    const std::shared_ptr<const PreparedQuery> query = prepare_nested(context, text);
     check_may_be_nested(*query, allowed, *procedures_);
     const auto& prepared = static_cast<const Prepared&>(*query);
     if (prepared.deferred_error) throw_error(*prepared.deferred_error);
@@ -309,6 +302,18 @@ class Engine final : public QueryEngine, public NestedStatements {
       throw_error(used.error().code, used.error().message);
     return start_nested_execution({query, prepared.plan_for(context.view())}, prepared.mode(), prepared.language(),
                                   context, std::move(parameters));
+  }
+
+  std::shared_ptr<const PreparedQuery> prepare_nested(QueryContext& context, std::string_view text) override {
+    std::shared_ptr<const PreparedQuery> query = find_prepared(text, context.view());
+    if (query == nullptr) {
+      context.refuse_briefly();
+      auto made = prepare(text, context.view(), nullptr);  // the caller's WorkMeter applies its limits
+      context.check();
+      if (const auto* error = std::get_if<QueryError>(&made)) throw_error(error->code, error->message);
+      query = std::get<std::shared_ptr<const PreparedQuery>>(std::move(made));
+    }
+    return query;
   }
 
   size_t clear_plans() override {

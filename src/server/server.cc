@@ -23,6 +23,7 @@
 #include "server/auth/users.h"
 #include "server/config/advertised.h"
 #include "server/http/origin.h"
+#include "server/statement/orphan_watch.h"
 #include "server/stored/background_statements.h"
 #include "server/vector_databases.h"
 #include "tables/csv_procedure.h"
@@ -100,7 +101,7 @@ Server::Server(Config config, const ServerDoors& doors, const ServerRoles& roles
 
 // No handler or task may be running when a component is destroyed.
 Server::~Server() {
-  owner_runner_->shut_down();
+  owner_sessions_->shut_down();
   if (roles_.vector != nullptr) platform_.stop_role(*roles_.vector);
   if (backup_schedule_) backup_schedule_->cancel();
   if (token_verifier_) token_verifier_->cancel();
@@ -133,9 +134,9 @@ Status Server::start(replication::ReplicaOptions options) {
     BoltServer* const clients = clients_;
     return clients == nullptr ? nullptr : clients->accept(std::move(connection), true);
   };
-  const auto before_triggers = std::make_shared<BeforeTriggers>(owner_runner_);
+  const auto before_triggers = std::make_shared<BeforeTriggers>(owner_sessions_);
   options.commit_hook = before_triggers;
-  options.server_job = std::make_shared<BackgroundStatements>(owner_runner_, before_triggers, roles_.background,
+  options.server_job = std::make_shared<BackgroundStatements>(owner_sessions_, before_triggers, roles_.background,
                                                               options.metrics->registry);
   const bool has_old_exports = may_have_exported(doors_.files, config_);
   GRAFT_TRY_ASSIGN(replica_, replication::Replica::start(options, roles_, doors_.clock, doors_.random, doors_.files,
@@ -177,8 +178,10 @@ Status Server::start(replication::ReplicaOptions options) {
   if (!config_.temp_directory.empty()) GRAFT_TRY(doors_.files.create_directories(config_.temp_directory));
   spill_.remove_leftovers();
   if (config_.temp_limit_mb > 0) services.spill = &spill_;
-  owner_runner_->attach(std::make_shared<StatementServices>(StatementServices{services, roles_.io}),
-                        !config_.disable_auth);
+  if (!config_.disable_auth) services.orphans = std::make_shared<OrphanWatch>();
+  const auto for_stored = std::make_shared<StatementServices>(StatementServices{services, roles_.io});
+  if (services.statistics != nullptr) for_stored->statistics_shard = &services.statistics->shard(0);
+  owner_sessions_->attach(for_stored, !config_.disable_auth);
   const std::unique_ptr<env::TlsFiles> tls = tls_files(config_);
   const MetricSources metrics{*replica_,
                               *engine_,

@@ -30,7 +30,7 @@
 #include "server/http/site.h"
 #include "server/memory_watch.h"
 #include "server/stall_watch.h"
-#include "server/stored/owner_runner.h"
+#include "server/stored/owner_sessions.h"
 
 namespace graft::server {
 
@@ -150,7 +150,7 @@ class Server {
        uint64_t{config_.temp_limit_mb} << 20, config_.test_spill_rows, &doors_.disk, &roles_.worker}};
   CertificateWatch certificates_{config_, doors_.clock};
   std::optional<Information> information_;
-  const std::shared_ptr<OwnerRunner> owner_runner_ = std::make_shared<OwnerRunner>();
+  const std::shared_ptr<OwnerSessions> owner_sessions_ = std::make_shared<OwnerSessions>();
   std::unique_ptr<replication::Replica> replica_;
   std::shared_ptr<cypher::VectorIndexes> vector_indexes_;
   std::unique_ptr<cypher::QueryEngine> engine_;

@@ -5,6 +5,7 @@
 #include "cypher/functions/unicode.h"
 #include "cypher/procedures/builtin.h"
 #include "cypher/procedures/entity_changes.h"
+#include "cypher/procedures/warnings.h"
 #include "cypher/runtime/query_context.h"
 #include "graph/read/pair_unique.h"
 #include "tugraph/label_description.h"
@@ -183,7 +184,9 @@ std::unique_ptr<ProcedureRows> delete_index(const ProcedureCall& call) {
 std::unique_ptr<ProcedureRows> drop_db(const ProcedureCall& call) {
   require_unrestricted(writer_of(call).view());
   const graph::Dropping dropping = dropping_now(call.query);
+  const auto definitions = call.query.view().catalog_data().stored_statements();
   unwrap(writer_of(call).drop_all(&dropping));
+  warn_of_lost_definitions(call.query, definitions);
   return nothing();
 }
 

@@ -162,7 +162,8 @@ def test_a_route_fires_triggers_unless_it_replaces_the_graph(server, system, rou
     before = taken(server)
     route.run(db, earlier)
     assert route.taken is None or taken(server)[route.taken] != before[route.taken]
-    assert db.value("MATCH (c:before) RETURN c.n") == db.value(DATA) >= 40
+    assert db.value(DATA) >= 40
+    assert db.column("MATCH (c:before) RETURN c.n") == ([] if route is ROUTES["undo"] else [db.value(DATA)])
     wait_for(lambda: db.column("MATCH (c:after) RETURN c.n") == [db.value(DATA)], "the `after` trigger has counted all")
 
 

@@ -194,7 +194,7 @@ def test_a_trigger_has_its_owners_rights_and_hides_data_from_the_writer(shared, 
         writer.plain("CREATE ()")
         assert db.plain("CALL apoc.trigger.list() YIELD owner, state") == [["renamed", "active"]]
         db.admin("ALTER USER renamed SET STATUS SUSPENDED")
-        with writer.refused(REFUSED, "dropped or suspended"):
+        with writer.refused(REFUSED, "is suspended"):
             writer.plain("CREATE ()")
         assert "suspended" in wait_state(db, "trigger", "failing")
         wait_alert(shared, True)
@@ -233,10 +233,14 @@ def test_a_failing_after_trigger_keeps_its_commits_until_it_is_mended(shared, db
     wait_count(db, 5)
 
 
-def test_an_after_trigger_passes_a_node_that_it_can_no_longer_link(db):
+@pytest.mark.parametrize(
+    "link",
+    ["CREATE (n)-[:HAS]->(:Log)", "CALL apoc.do.when(true, 'MERGE (n)-[:HAS]->(:Log)', '', {n: n}) YIELD value FINISH"],
+)
+def test_an_after_trigger_passes_a_node_that_it_can_no_longer_link(db, link):
     install(db, "RETURN 1 / size($deletedRelationships)", "after")
     db.each("CREATE (:Gone), (:Kept)", "MATCH (n:Gone) DELETE n")
-    install(db, "UNWIND $createdNodes AS n CREATE (n)-[:HAS]->(:Log)", "after")
+    install(db, f"UNWIND $createdNodes AS n {link}", "after")
     wait_column(db, "MATCH (n)-->(:Log) RETURN labels(n)", [["Kept"]])
 
 
@@ -307,8 +311,11 @@ def test_a_job_has_only_its_owners_rights(shared, leader, db):
     db.admin(f"CREATE USER {owner.user} SET PASSWORD 'a namesake'")
     db.admin(f"GRANT ROLE admin TO {owner.user}")
     db.plain("CALL apoc.periodic.resume('j')")
-    assert "dropped or suspended" in wait_state(db, "periodic", "failing")
+    assert "dropped or replaced" in wait_state(db, "periodic", "failing")
     assert db.nodes() == 0
+    db.plain("CALL apoc.periodic.setOwner('j', $user)", user=owner.user)
+    wait_state(db, "periodic", "done")
+    assert db.nodes() == 1
 
 
 def test_a_running_job_is_listed_and_can_be_ended(db):

@@ -1,4 +1,4 @@
-// apoc.log.stream returns the lines of this member's log.
+// apoc.log.stream returns the lines of this member's log, and apoc.log.info and its relatives add lines.
 #include "apoc/files/log_stream.h"
 
 #include <re2/re2.h>
@@ -6,6 +6,8 @@
 #include <deque>
 
 #include "base/user_text.h"
+#include "base/utf8.h"
+#include "env/trace_limited.h"
 
 namespace graft::cypher::apoc {
 namespace {
@@ -74,9 +76,34 @@ Rows stream_log(const ProcedureCall& call) {
   return make_rows(std::vector<Row>(newest_first.begin(), newest_first.end()));
 }
 
+// Each database has its own limit of lines, so that no tenant fills the disk or silences another tenant.
+template <env::TraceLevel level>
+Rows write_log_line(const ProcedureCall& call) {
+  constexpr size_t kMaxLineBytes = 2000;
+  if (!env::trace_enabled(level)) return make_rows({});
+  Value message = call.arguments[0];
+  if (!call.arguments[1].is_null() && call.arguments[1].list_size() != 0)
+    message = rows_of(call.query, "RETURN apoc.text.format($0, $1)", call.arguments)[0][0];
+  const std::string& database = call.query.options().database;
+  const std::string line = fmt::format("user {} in database {}: {}", call.caller.user, database,
+                                       message.is_null() ? "null" : message.as_string());
+  env::trace_line_limited(level, "apoc.log", "apoc.log in database " + database,
+                          escape_controls(abbreviated(line, kMaxLineBytes)));
+  return make_rows({});
+}
+
 }  // namespace
 
 void add_log_procedure(ProcedureRegistry& registry) {
+  using enum env::TraceLevel;
+  const std::string inputs = "(message :: STRING, params = [] :: LIST<ANY>)";
+  // They count as long calls, so that no brief attempt writes a line that its repetition writes again.
+  add_procedures(
+      registry,
+      {{"log.debug" + inputs, write_log_line<kDebug>, "Writes a debugging message to this member's log.", kTakesLong},
+       {"log.info" + inputs, write_log_line<kInfo>, "Writes a message to this member's log.", kTakesLong},
+       {"log.warn" + inputs, write_log_line<kWarning>, "Writes a warning to this member's log.", kTakesLong},
+       {"log.error" + inputs, write_log_line<kError>, "Writes an error to this member's log.", kTakesLong}});
   registry.add({.name = "apoc.log.stream",
                 .inputs = {{"path", "STRING", {}}, {"config", "MAP", Value::map({})}},
                 .outputs = {{"lineNo", "INTEGER"}, {"line", "STRING"}, {"path", "STRING"}},

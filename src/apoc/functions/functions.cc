@@ -56,9 +56,10 @@ Value apoc_validate(QueryContext&, Arguments args) {
   if (args[0].is_null() || !args[0].as_boolean()) return args[0].is_null() ? Value() : Value::boolean(true);
   const std::string message(args[1].is_null() ? "" : string_argument(args[1]));
   // @neo4j/graphql recognizes its own errors by the message prefix.
-  throw_error(ErrorCode::kProcedureCallFailed,
-              "Failed to invoke function `apoc.util.validatePredicate`: Caused by: java.lang.RuntimeException: " +
-                  filled_in(message, args[2].is_null() ? List{} : list_argument(args[2])));
+  throw QueryError{ErrorCode::kProcedureCallFailed,
+                   "Failed to invoke function `apoc.util.validatePredicate`: Caused by: java.lang.RuntimeException: " +
+                       filled_in(message, args[2].is_null() ? List{} : list_argument(args[2])),
+                   std::nullopt, ErrorCode::kConstraintViolation};
 }
 
 Value apoc_version(QueryContext&, Arguments) { return Value::string(kNeo4jVersion); }

@@ -169,7 +169,8 @@ std::unique_ptr<ProcedureRows> validate_procedure(const ProcedureCall& call) {
   } catch (const QueryError& error) {
     const size_t cause = error.message.find(kCause);
     if (cause == std::string::npos) throw;
-    fail_procedure("apoc.util.validate", error.message.substr(cause + kCause.size()));
+    throw as_call_failure({ErrorCode::kConstraintViolation, error.message.substr(cause + kCause.size()), std::nullopt},
+                          "procedure", "apoc.util.validate");
   }
   return make_rows({});
 }

@@ -4,6 +4,7 @@
 #include "graph/access/access_records.h"
 #include "graph/access/access_rights.h"
 #include "graph/access/database_records.h"
+#include "graph/access/owner.h"
 
 namespace graft::cypher::apoc {
 namespace {
@@ -77,6 +78,31 @@ void activate(const ProcedureCall& call, StoredStatement* statement, graph::Stor
   unwrap(graph::write_progress(writer_of(call), *statement, progress));
 }
 
+void change_owner(const ProcedureCall& call, StoredStatement statement) {
+  require_database_administrator(call);
+  const std::string user(call.arguments[1].as_string());
+  const graph::AccessRights* caller = call.caller.rights;
+  if (caller != nullptr && user != caller->user() && !caller->allows(graph::PrivilegeAction::kImpersonate, user)) {
+    throw_error(ErrorCode::kForbidden, "The " + statement.title() + " would run with the rights of '" + user +
+                                           "', so " + caller->description() +
+                                           " needs the privilege IMPERSONATE for that user.");
+  }
+  const graph::AccessRights rights(call.query.view().everything(), user, call.query.options().database);
+  if (rights.identity().empty())
+    throw_error(ErrorCode::kArgument, "There is no user '" + user + "': name a user that CREATE USER has made.");
+  if (const Status fit = graph::check_owner_may_run(statement, &rights); !fit.ok())
+    throw_error(ErrorCode::kArgument, "The user '" + user + "' cannot be the owner. " + fit.error().message);
+  statement.owner_identity = rights.identity();
+  statement.owner_name = user;
+  statement.revision = call.query.random();  // ends a run with the former owner's rights
+  graph::StoredProgress progress = graph::read_progress(writer_of(call), statement);
+  if (!progress.done) progress.error.clear();
+  else if (!progress.error.empty())
+    progress.error = "The last run failed under the former owner.";  // may quote hidden data
+  unwrap(writer_of(call).put_stored_statement(statement));
+  unwrap(graph::write_progress(writer_of(call), statement, progress));
+}
+
 std::vector<StoredStatementPtr> definitions_of(const ProcedureCall& call, StoredStatement::Kind kind) {
   std::vector<StoredStatementPtr> found = call.query.view().catalog_data().stored_statements();
   std::erase_if(found, [&](const StoredStatementPtr& statement) { return statement->kind != kind; });
@@ -92,11 +118,14 @@ Row with_status(const ProcedureCall& call, const StoredStatement& statement, Row
   const graph::GraphView& view = call.query.view();
   const graph::AccessRights* rights = call.caller.rights;
   graph::StoredProgress progress = graph::read_progress(view, statement);
-  if (!progress.error.empty() && view.access() != nullptr && rights != nullptr &&
-      rights->identity() != statement.owner_identity)
+  const graph::Owner owner = graph::Owner::of(statement);
+  if (!progress.error.empty() && view.access() != nullptr && rights != nullptr && !owner.is(*rights))
     progress.error = "The message is not shown, because it may quote data that is hidden from you.";
-  const auto owner = graph::user_with_identity(view.unrecorded(), statement.owner_identity);
-  row.push_back(Value::string(owner.value_or(statement.owner_name)));
+  const auto owners_rights = owner.current_rights(view.unrecorded(), call.query.options().database);
+  if (const Status fit = graph::check_owner_may_run(statement, owners_rights.get());
+      !fit.ok() && rights != nullptr && !progress.done)
+    progress.error = fit.error().message;
+  row.push_back(Value::string(owners_rights != nullptr ? owners_rights->user() : owner.name));
   row.push_back(Value::string(listed_state(view, statement, progress)));
   row.push_back(progress.error.empty() ? Value() : Value::string(progress.error));
   return row;

@@ -33,6 +33,9 @@ std::vector<std::string> check_stored_text(const ProcedureCall& call, const std:
 // Stores a trigger or job as active, with this progress but without an error.
 void activate(const ProcedureCall& call, StoredStatement* statement, graph::StoredProgress progress);
 
+// Gives a trigger or job to the user whom the call's second argument names, and keeps its state and progress.
+void change_owner(const ProcedureCall& call, StoredStatement statement);
+
 std::vector<StoredStatementPtr> definitions_of(const ProcedureCall& call, StoredStatement::Kind kind);
 // Finds the definition that the call's first argument names. Returns null if there is none.
 StoredStatementPtr named_definition(const ProcedureCall& call, StoredStatement::Kind kind);

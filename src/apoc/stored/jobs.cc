@@ -4,7 +4,10 @@
 #include <algorithm>
 
 #include "apoc/stored/definitions.h"
-#include "graph/access/access_rights.h"
+#include "cypher/procedures/warnings.h"
+#include "cypher/query.h"
+#include "cypher/runtime/nested_statement.h"
+#include "graph/access/owner.h"
 
 namespace graft::cypher::apoc {
 namespace {
@@ -17,23 +20,23 @@ Row job_row(const StoredStatement& job, bool done = false, bool cancelled = fals
   const auto interval_if = [&](StoredStatement::Occasion occasion) {
     return count_value(job.occasion == occasion && !done ? job.interval_seconds : 0);
   };
-  return {Value::string(job.name), interval_if(StoredStatement::Occasion::kUntilZero),
+  return {Value::string(graph::JobOptions::of(job).name), interval_if(StoredStatement::Occasion::kUntilZero),
           interval_if(StoredStatement::Occasion::kRepeatedly), Value::boolean(done), Value::boolean(cancelled)};
 }
 
 bool may_manage_job(const ProcedureCall& call, const StoredStatement& job) {
-  return administers_database(call) ||
-         (!call.caller.rights->is_external() && call.caller.rights->identity() == job.owner_identity);
+  return administers_database(call) || graph::Owner::of(job).is(*call.caller.rights);
 }
 
-// Returns the job that the first argument names, or null.
-StoredStatementPtr managed_job(const ProcedureCall& call) {
-  StoredStatementPtr job = named_definition(call, kJobKind);
-  if (job == nullptr) return job;
-  if (!may_manage_job(call, *job))
-    throw_error(ErrorCode::kForbidden, "The " + job->title() + " belongs to another user.");
-  if (job->state == StoredStatement::State::kCrashed) require_database_administrator(call);
-  return job;
+// Returns the jobs that the first argument names.
+std::vector<StoredStatementPtr> managed_jobs(const ProcedureCall& call) {
+  auto jobs = graph::jobs_named(call.query.view().catalog_data(), call.arguments[0].as_string());
+  for (const StoredStatementPtr& job : jobs) {
+    if (!may_manage_job(call, *job))
+      throw_error(ErrorCode::kForbidden, "The " + job->title() + " belongs to another user.");
+    if (job->state == StoredStatement::State::kCrashed) require_database_administrator(call);
+  }
+  return jobs;
 }
 
 void require_some_write_privilege(const ProcedureCall& call) {
@@ -63,9 +66,43 @@ void drop_oldest_finished_jobs(const ProcedureCall& call) {
   }
 }
 
+// Checks the job's text, and returns whether a run commits in batches.
+bool check_job_text(const ProcedureCall& call, const std::string& text, const ApocConfig& config) {
+  NestedStatements* engine = call.query.options().nested;
+  if (engine == nullptr) throw_error(ErrorCode::kSemantic, "A job cannot be scheduled here");
+  const std::shared_ptr<const PreparedQuery> query = engine->prepare_nested(call.query, text);
+  if (query->effects().has(Effect::kCommitsBatches)) {
+    if (query->effects().changes_records() || query->calls_server() || query->type() == QueryType::kSchema)
+      throw_error(ErrorCode::kForbidden, "A job can change only nodes and relationships.");
+    return true;
+  }
+  check_stored_text(call, text, QueryType::kWrite);
+  if (query->commits_in_batches() && config.value("commitBatches").is_null()) {
+    warn_client(
+        call.query,
+        "All batches of this job's run commit together, and other writers may have to wait for the whole run. The "
+        "option {commitBatches: true} of apoc.periodic.submit and apoc.periodic.repeat commits each batch by itself.");
+  }
+  return config.flag("commitBatches", false) && query->commits_in_batches();
+}
+
+// A new job replaces its namesakes, but waits behind those that were submitted and have not run yet.
+void take_place_in_queue(const ProcedureCall& call, StoredStatement* job, graph::JobOptions* options) {
+  for (const StoredStatementPtr& earlier : managed_jobs(call)) {
+    const bool is_pending = earlier->occasion == StoredStatement::Occasion::kOnce &&
+                            earlier->state == StoredStatement::State::kActive &&
+                            !graph::read_progress(call.query.view(), *earlier).done;
+    if (is_pending) options->place = graph::JobOptions::of(*earlier).place + 1;
+    else writer_of(call).drop_stored_statement(earlier);
+  }
+  for (;; ++options->place) {
+    if (options->place != 0) job->name = options->name + " #" + std::to_string(options->place);
+    if (graph::find_stored_statement(call.query.view().catalog_data(), kJobKind, job->name) == nullptr) return;
+  }
+}
+
 Rows schedule_job(const ProcedureCall& call, StoredStatement::Occasion occasion, int64_t seconds, const Value& config) {
   require_some_write_privilege(call);
-  managed_job(call);
   const int64_t least = occasion == StoredStatement::Occasion::kRepeatedly ? 1 : 0;
   if (seconds < least || seconds > kMaxJobIntervalSeconds) {
     throw_error(ErrorCode::kArgument, "The time between two runs is given in seconds, and must be between " +
@@ -75,7 +112,9 @@ Rows schedule_job(const ProcedureCall& call, StoredStatement::Occasion occasion,
   job.occasion = occasion;
   job.interval_seconds = static_cast<uint64_t>(seconds);
   job.parameters = ApocConfig(config).map("params");
-  check_stored_text(call, job.text, QueryType::kWrite);
+  graph::JobOptions options{.name = job.name, .commits_batches = check_job_text(call, job.text, ApocConfig(config))};
+  take_place_in_queue(call, &job, &options);
+  job.selector = options.encode();
   drop_oldest_finished_jobs(call);
   activate(call, &job, {});
   return make_rows({job_row(job)});
@@ -93,22 +132,40 @@ Rows count_down_job(const ProcedureCall& call) {
   return schedule_job(call, StoredStatement::Occasion::kUntilZero, call.arguments[2].as_integer(), Value::map({}));
 }
 
-Rows cancel_job(const ProcedureCall& call) {
-  const StoredStatementPtr job = managed_job(call);
-  if (job == nullptr) return make_rows({});
-  const bool was_done = graph::read_progress(writer_of(call), *job).done;
-  writer_of(call).drop_stored_statement(job);
-  return make_rows({job_row(*job, true, !was_done)});
+// Applies a change to each job of the name. As in APOC, a name has one row, which is that of the newest job.
+ProcedureFunction for_named_jobs(Row (*change)(const ProcedureCall&, const StoredStatementPtr&)) {
+  return [change](const ProcedureCall& call) {
+    std::vector<Row> rows;
+    for (const StoredStatementPtr& job : managed_jobs(call)) {
+      call.query.check();
+      rows.assign(1, change(call, job));
+    }
+    return make_rows(std::move(rows));
+  };
 }
 
-Rows resume_job(const ProcedureCall& call) {
-  const StoredStatementPtr old = managed_job(call);
-  if (old == nullptr) return make_rows({});
+Row cancel_job(const ProcedureCall& call, const StoredStatementPtr& job) {
+  const bool was_done = graph::read_progress(writer_of(call), *job).done;
+  writer_of(call).drop_stored_statement(job);
+  return job_row(*job, true, !was_done);
+}
+
+Row resume_job(const ProcedureCall& call, const StoredStatementPtr& old) {
   StoredStatement job = *old;
   graph::StoredProgress progress = graph::read_progress(writer_of(call), job);
+  if (progress.error.empty() && (progress.done || graph::is_scheduled(call.query.view(), job, progress)))
+    return job_row(job, progress.done);  // a new revision would interrupt the current run
+  if (job.text.empty())
+    throw_error(ErrorCode::kArgument,
+                "An erasure has removed the statement of the " + job.title() + ": submit the job again.");
   if (!progress.error.empty()) progress = {};  // the failed run is repeated at once
   activate(call, &job, progress);
-  return make_rows({job_row(job, progress.done)});
+  return job_row(job);
+}
+
+Row change_job_owner(const ProcedureCall& call, const StoredStatementPtr& job) {
+  change_owner(call, *job);
+  return job_row(*job, graph::read_progress(call.query.view(), *job).done);
 }
 
 Rows list_jobs(const ProcedureCall& call) {
@@ -134,10 +191,12 @@ void add_job_procedures(ProcedureRegistry& registry) {
         "Runs the statement once, in the background.", kWrites},
        {"periodic.countdown(name :: STRING, statement :: STRING, delay :: INTEGER)" + columns + ")", count_down_job,
         "Runs the statement in the background, with a pause of `delay` seconds, until it returns 0.", kWrites},
-       {"periodic.cancel(name :: STRING)" + columns + ")", cancel_job, "Removes a job, and ends its current run.",
-        kWrites},
-       {"periodic.resume(name :: STRING)" + columns + ")", resume_job,
+       {"periodic.cancel(name :: STRING)" + columns + ")", for_named_jobs(cancel_job),
+        "Removes a job, and ends its current run.", kWrites},
+       {"periodic.resume(name :: STRING)" + columns + ")", for_named_jobs(resume_job),
         "Schedules a job again that is paused or has failed.", kWrites},
+       {"periodic.setOwner(name :: STRING, user :: STRING)" + columns + ")", for_named_jobs(change_job_owner),
+        "Lets a job run with the rights of another user.", kAdministers},
        {"periodic.list()" + columns + ", " + kStatusColumns + ", statement :: STRING)", list_jobs,
         "Lists the user's jobs in this database. Administrators see the jobs of all users."}});
 }

@@ -1,6 +1,7 @@
 // apoc.trigger.*: these procedures only keep the definitions. The server runs them (server/stored).
 
 #include "apoc/stored/definitions.h"
+#include "cypher/procedures/warnings.h"
 #include "graph/history/change_stream.h"
 #include "graph/write/database_changes.h"
 
@@ -36,18 +37,87 @@ void enable_change_stream(const ProcedureCall& call) {
   graph::put_database(writer_of(call), *database);
 }
 
-// A trigger that is mended or started goes on where its predecessor was. As in APOC, a stopped trigger skips commits.
+using TriggerPause = graph::StoredProgress::Pause;
+
+uint64_t statement_time_us(const ProcedureCall& call) {
+  return static_cast<uint64_t>(call.query.now() / std::chrono::microseconds(1));
+}
+
+// Where an `after` trigger would go on.
+struct TriggerPosition {
+  graph::StoredProgress progress;
+  graph::StreamCursor cursor;  // valid, unlike the one in `progress`
+  bool has_gap = false;        // the history no longer has commits that the trigger had to process
+};
+
+TriggerPosition position_of_trigger(const ProcedureCall& call, const StoredStatement& trigger) {
+  const graph::GraphView& view = call.query.view();
+  TriggerPosition at{graph::read_progress(view, trigger), graph::current_cursor(view)};
+  std::vector<TriggerPause>& pauses = at.progress.pauses;
+  const Result<graph::StreamCursor> stored = graph::parse_cursor(at.progress.cursor, view, statement_time_us(call));
+  // The history of a copied or restored graph begins with the replacement, and may number its commits anew.
+  const bool is_replaced = !stored.ok() && at.progress.incarnation != graph::database_incarnation(view);
+  if (is_replaced) pauses.clear();
+  if (trigger.state == StoredStatement::State::kStopped && pauses.empty()) return at;  // stopped without a backlog
+  at.cursor = stored.ok() ? *stored : graph::earliest_cursor(view, statement_time_us(call));
+  at.has_gap = !stored.ok();
+  return at;
+}
+
+// Returns the progress with a valid cursor, for a transaction that stops or starts the trigger.
+graph::StoredProgress repaired_progress(const ProcedureCall& call, const StoredStatement& trigger) {
+  graph::read_progress(writer_of(call), trigger);  // conflicts with a concurrent run
+  TriggerPosition at = position_of_trigger(call, trigger);
+  if (at.has_gap) {
+    warn_client(
+        call.query,
+        "The " + trigger.title() + " goes on after commit " + std::to_string(at.cursor.tx) +
+            ", where the change stream begins. Any earlier commits that the trigger has not processed are skipped.");
+  }
+  at.progress.cursor = at.cursor.text();
+  return std::move(at.progress);
+}
+
+Value trigger_backlog(const ProcedureCall& call, const StoredStatement& trigger) {
+  if (!trigger.runs_in_background()) return {};
+  const TriggerPosition at = position_of_trigger(call, trigger);
+  const uint64_t last = graph::current_cursor(call.query.view()).tx;
+  const uint64_t passed = std::min(last, at.cursor.tx - (at.cursor.seq == graph::StreamCursor::kEndOfCommit ? 0 : 1));
+  uint64_t commits = last - passed;
+  for (const TriggerPause& pause : at.progress.pauses)
+    commits -= std::clamp(pause.last_tx, passed, last) - std::clamp(pause.after_tx, passed, last);
+  return count_value(commits);
+}
+
+// A trigger that is mended or started goes on where its predecessor was. As in APOC, the commits between a stop and a
+// start are skipped.
 void activate_trigger(const ProcedureCall& call, StoredStatement* trigger, const StoredStatementPtr& predecessor) {
+  constexpr size_t kMaxPausesInBacklog = 1000;
   if (trigger->occasion == StoredStatement::Occasion::kBeforeCommit) return activate(call, trigger, {});
   enable_change_stream(call);
   writer_of(call).read_whole_graph();  // no commit may come between the cursor and this transaction
-  const graph::GraphView& view = call.query.view();
-  graph::StoredProgress progress = graph::read_progress(writer_of(call), *trigger);
-  const auto now_us = static_cast<uint64_t>(call.query.now() / std::chrono::microseconds(1));
-  if (predecessor == nullptr || predecessor->state == StoredStatement::State::kStopped ||
-      !graph::parse_cursor(progress.cursor, view, now_us).ok())
-    progress.cursor = graph::current_cursor(view).text();
+  const graph::StreamCursor now = graph::current_cursor(call.query.view());
+  if (predecessor == nullptr || !predecessor->runs_in_background())
+    return activate(call, trigger, {.cursor = now.text()});
+  graph::StoredProgress progress = repaired_progress(call, *predecessor);
+  for (TriggerPause& pause : progress.pauses) pause.last_tx = std::min(pause.last_tx, now.tx);
+  std::erase_if(progress.pauses, [](const TriggerPause& pause) { return pause.last_tx <= pause.after_tx; });
+  if (progress.pauses.size() > kMaxPausesInBacklog) {
+    throw_error(ErrorCode::kArgument, "The " + trigger->title() +
+                                          " has been stopped over 1,000 times without catching up. Remove the trigger, "
+                                          "which discards its backlog, and install it again.");
+  }
   activate(call, trigger, std::move(progress));
+}
+
+void keep_backlog_for_start(const ProcedureCall& call, const StoredStatement& trigger) {
+  writer_of(call).read_whole_graph();  // the pause begins exactly at this transaction
+  const graph::StreamCursor now = graph::current_cursor(call.query.view());
+  graph::StoredProgress progress = repaired_progress(call, trigger);
+  if (progress.cursor == now.text()) progress.pauses.clear();
+  else progress.pauses.push_back({.after_tx = now.tx});
+  progress.incarnation = graph::database_incarnation(call.query.view());
+  unwrap(graph::write_progress(writer_of(call), trigger, progress));
 }
 
 Row install_trigger(const ProcedureCall& call) {
@@ -99,6 +169,8 @@ std::vector<Row> stop_trigger_rows(const ProcedureCall& call) {
   const StoredStatementPtr old = named_definition(call, kTriggerKind);
   if (old == nullptr) return {};
   StoredStatement trigger = *old;
+  if (trigger.runs_in_background() && trigger.state != StoredStatement::State::kStopped)
+    keep_backlog_for_start(call, trigger);
   trigger.state = StoredStatement::State::kStopped;
   unwrap(writer_of(call).put_stored_statement(trigger));
   return {trigger_row(trigger, true, true)};
@@ -112,6 +184,33 @@ std::vector<Row> start_trigger_rows(const ProcedureCall& call) {
   return {trigger_row(trigger, true)};
 }
 
+std::vector<Row> skip_commit_rows(const ProcedureCall& call) {
+  const StoredStatementPtr old = named_definition(call, kTriggerKind);
+  if (old == nullptr) return {};
+  const graph::GraphView& view = call.query.view();
+  graph::StoredProgress progress = graph::read_progress(writer_of(call), *old);
+  const Result<graph::StreamCursor> from = graph::parse_cursor(progress.cursor, view, statement_time_us(call));
+  if (from.ok() && !progress.error.empty() && graph::is_scheduled(view, *old, progress)) {
+    if (graph::ChangeStream stream(view, *from, {}); unwrap(stream.next())) {
+      graph::StreamCursor passed = stream.cursor();
+      passed.seq = graph::StreamCursor::kEndOfCommit;
+      progress.cursor = passed.text();
+      StoredStatement trigger = *old;
+      activate(call, &trigger, std::move(progress));
+      return {{Value::string(trigger.name), count_value(passed.tx)}};
+    }
+  }
+  throw_error(ErrorCode::kArgument,
+              "The " + old->title() + " is not failing at a commit, so nothing was skipped: see apoc.trigger.list().");
+}
+
+std::vector<Row> change_trigger_owner_rows(const ProcedureCall& call) {
+  const StoredStatementPtr trigger = named_definition(call, kTriggerKind);
+  if (trigger == nullptr) return {};
+  change_owner(call, *trigger);
+  return {call.arguments};
+}
+
 std::vector<Row> list_trigger_rows(const ProcedureCall& call) {
   const graph::GraphView& view = call.query.view();
   std::vector<Row> rows;
@@ -120,6 +219,7 @@ std::vector<Row> list_trigger_rows(const ProcedureCall& call) {
                           ? graph::is_scheduled(view, *trigger, graph::read_progress(view, *trigger))
                           : trigger->state == StoredStatement::State::kActive;
     rows.push_back(with_status(call, *trigger, trigger_row(*trigger, true, !runs)));
+    rows.back().push_back(trigger_backlog(call, *trigger));
   }
   return rows;
 }
@@ -143,7 +243,7 @@ void add_trigger_procedures(ProcedureRegistry& registry) {
                        int traits = kAdministers) {
     const std::string rest =
         inputs + ") :: (name :: STRING, query :: STRING, selector :: MAP, params :: MAP, installed :: BOOLEAN, " +
-        "paused :: BOOLEAN" + (traits == 0 ? std::string(", ") + kStatusColumns : "") + ")";
+        "paused :: BOOLEAN" + (traits == 0 ? std::string(", ") + kStatusColumns + ", backlog :: INTEGER" : "") + ")";
     add_procedures(registry, {{"trigger." + named.name + "(databaseName :: STRING, " + rest,
                                in_named_database(0, for_database_administrators(named.rows)),
                                description + " the named database.", traits, 0},
@@ -158,6 +258,12 @@ void add_trigger_procedures(ProcedureRegistry& registry) {
   add({"stop", stop_trigger_rows}, {"pause", stop_trigger_rows}, "name :: STRING", "Stops a trigger of");
   add({"start", start_trigger_rows}, {"resume", start_trigger_rows}, "name :: STRING", "Starts a trigger of");
   add({"show", list_trigger_rows}, {"list", list_trigger_rows}, "", "Lists the triggers of", 0);
+  add_procedures(registry, {{"trigger.skip(name :: STRING) :: (name :: STRING, txId :: INTEGER)",
+                             for_database_administrators(skip_commit_rows),
+                             "Lets a failing `after` trigger skip the one commit at which it fails.", kAdministers},
+                            {"trigger.setOwner(name :: STRING, user :: STRING) :: (name :: STRING, owner :: STRING)",
+                             for_database_administrators(change_trigger_owner_rows),
+                             "Lets a trigger run with the rights of another user.", kAdministers}});
 }
 
 }  // namespace graft::cypher::apoc

@@ -87,6 +87,7 @@ class PlanExecution final : public Execution {
     return status;
   }
 
+  std::optional<ErrorCode> failure_cause() const override { return failure_cause_; }
   void cancel(ErrorCode why) override { executor_.context().request_cancel(why); }
   uint64_t memory_bytes() const override { return const_cast<Executor&>(executor_).context().memory().with_changes(); }
 
@@ -143,12 +144,13 @@ class PlanExecution final : public Execution {
   }
 
   template <class Work>
-  static auto guarded(const Work& work) -> decltype(work()) {
+  auto guarded(const Work& work) -> decltype(work()) {
     try {
       return env::expendable(work, []() -> decltype(work()) {
         return Error{ErrorCode::kOutOfMemory, "The server does not have enough memory for this query"};
       });
     } catch (const QueryError& e) {
+      failure_cause_ = e.cause;
       return Error{e.code, e.message};
     } catch (const std::exception& e) {
       return internal_error(e);
@@ -222,6 +224,7 @@ class PlanExecution final : public Execution {
   Batch* batch_ = nullptr;
   uint32_t position_ = 0;
   bool ended_ = false;
+  std::optional<ErrorCode> failure_cause_;
 
   size_t wanted_ = 0;
   bool fiber_done_ = false;

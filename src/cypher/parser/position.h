@@ -18,6 +18,7 @@ struct QueryError {
   ErrorCode code = ErrorCode::kInternal;
   std::string message;  // with the caret picture appended when there is a position
   std::optional<Position> position;
+  std::optional<ErrorCode> cause = std::nullopt;  // the code that a procedure has replaced with its own
 };
 
 enum class QueryMode : uint8_t { kNormal, kExplain, kProfile };

@@ -117,7 +117,9 @@ graph::EventCounts apply_undo(const ProcedureCall& call) {
 
 std::unique_ptr<ProcedureRows> undo_commit(const ProcedureCall& call) {
   using enum EventType;
+  const size_t position = writer_of(call).change_position();
   const graph::EventCounts undone = apply_undo(call);
+  writer_of(call).mark_as_undo(position);
   return make_rows({counts_row(undone, {kNodeDeleted, kNodeUpdated, kNodeCreated, kRelationshipDeleted,
                                         kRelationshipUpdated, kRelationshipCreated})});
 }

@@ -10,6 +10,7 @@
 #include "cypher/access/database_editor.h"
 #include "cypher/procedures/builtin.h"
 #include "cypher/procedures/database_options.h"
+#include "cypher/procedures/warnings.h"
 #include "graph/history/event_values.h"
 #include "graph/history/history_table.h"
 #include "graph/read/stored_format.h"
@@ -163,7 +164,9 @@ std::unique_ptr<ProcedureRows> drop_snapshot(const ProcedureCall& call) {
 std::unique_ptr<ProcedureRows> restore_in_place(const ProcedureCall& call) {
   const KeptGraph snapshot = known_snapshot(call, snapshot_owner(call, "db.snapshot.restore"));
   require_first_change(call, "db.snapshot.restore");
+  const auto definitions = call.query.view().catalog_data().stored_statements();
   unwrap(graph::restore_snapshot(writer_of(call), snapshot, dropping_now(call.query)));
+  warn_of_lost_definitions(call.query, definitions);
   return make_rows({snapshot_row(snapshot)});
 }
 

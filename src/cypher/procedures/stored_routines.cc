@@ -1,6 +1,7 @@
 #include "cypher/procedures/stored_routines.h"
 
 #include <algorithm>
+#include <cmath>
 
 #include <absl/strings/ascii.h>
 
@@ -37,6 +38,10 @@ std::unique_ptr<NestedStatement> start_routine(QueryContext& context, const Stor
 Value checked_result(const StoredStatement& routine, const StoredStatement::Field& output, Value value) {
   TypeMask declared = declared_mask(output.type);
   if (declared == kFloatMask && value.is_number()) return Value::floating(value.as_number());
+  if (declared == type_mask(graph::ValueType::kInteger) && value.type() == graph::ValueType::kFloat) {
+    const double number = value.as_number();  // round() and floor() return floats
+    if (number == std::trunc(number) && std::abs(number) < 0x1p63) return Value::integer(static_cast<int64_t>(number));
+  }
   if (declared == kMapMask) declared |= kNodeMask | kRelationshipMask;
   if ((type_mask(value.type()) & declared) != 0) return value;
   throw_error(ErrorCode::kProcedureCallFailed, "The " + routine.title() + " returned a value of the type " +

@@ -238,6 +238,8 @@ class Execution : public Cancellable {
   // Returns up to about max_rows more rows; sets *done after the last. A write has taken full effect once done.
   // Errors: a QueryError as Error, its message with the position. After an error only destruction is allowed.
   virtual Result<RowBatch> next(size_t max_rows, bool* done) = 0;
+  // After next() has failed: the QueryError::cause of that failure.
+  virtual std::optional<ErrorCode> failure_cause() const { return std::nullopt; }
   // Runs work on rows of next(), on the same thread and under the statement's limits. Memory that it leaves behind
   // belongs to the caller. Errors: those of work and of next().
   virtual Status run_within(const std::function<Status()>& work) { return work(); }

@@ -25,7 +25,7 @@ void NestedStatement::run_to_end() {
 std::unique_ptr<NestedStatement> start_nested(QueryContext& context, std::string_view text, graph::Map parameters,
                                               QueryType allowed) {
   // The limits of the parser and the planner assume that a statement has nearly all of the stack.
-  constexpr int kMaxNestedStatements = 16;
+  constexpr int kMaxNestedStatements = 64;
   constexpr size_t kMaxStackBytes = size_t{512} << 10;
   if (context.options().nesting >= kMaxNestedStatements || env::stack_bytes_used() > kMaxStackBytes) {
     throw_error(ErrorCode::kSemantic,
@@ -60,7 +60,8 @@ QueryError as_call_failure(QueryError error, std::string_view kind, std::string_
     case ErrorCode::kProcedureNotFound:
     case ErrorCode::kConstraintViolation:
       return {ErrorCode::kProcedureCallFailed,
-              fmt::format("Failed to invoke {} `{}`: Caused by: {}", kind, name, error.message), std::nullopt};
+              fmt::format("Failed to invoke {} `{}`: Caused by: {}", kind, name, error.message), std::nullopt,
+              error.cause.value_or(error.code)};
     default: return error;
   }
 }

@@ -13,6 +13,8 @@
 
 namespace graft::cypher {
 
+class PreparedQuery;
+
 class NestedStatement {
  public:
   virtual ~NestedStatement() = default;
@@ -30,6 +32,7 @@ class NestedStatements {
   virtual ~NestedStatements() = default;
   virtual std::unique_ptr<NestedStatement> start_nested(QueryContext& context, std::string_view text,
                                                         graph::Map parameters, QueryType allowed) = 0;
+  virtual std::shared_ptr<const PreparedQuery> prepare_nested(QueryContext& context, std::string_view text) = 0;
   virtual size_t clear_plans() = 0;  // empties the plan cache, and returns the number of plans dropped
 };
 

@@ -74,7 +74,7 @@ struct SchemaTask {
 class Catalog {
  public:
   virtual ~Catalog() = default;
-  virtual uint64_t version() const = 0;  // differs after every change of the catalog: plan cache key
+  virtual uint64_t version() const = 0;  // the plan cache's key: differs after every change, except one of jobs
   virtual std::optional<LabelId> label(std::string_view name) const = 0;
   virtual std::optional<TypeId> type(std::string_view name) const = 0;
   virtual std::optional<PropertyKeyId> property_key(std::string_view name) const = 0;

@@ -141,7 +141,7 @@ LabelSchema decode_schema(ByteReader* in) {
   return s;
 }
 
-std::string CatalogData::encode() const {
+std::string CatalogData::encode(bool with_jobs) const {
   std::string out;
   ByteWriter w(&out);
   w.u8(kCatalogFormat);
@@ -154,7 +154,9 @@ std::string CatalogData::encode() const {
   for (const ConstraintDefinition& c : constraints_) encode_constraint(c, &w);
   w.varint(schemas_.size());
   for (const LabelSchema& s : schemas_) encode_schema(s, &w);
-  for (const StoredStatementPtr& statement : stored_) encode_stored_statement(*statement, &w);
+  for (const StoredStatementPtr& statement : stored_) {
+    if (with_jobs || statement->kind != StoredStatement::Kind::kJob) encode_stored_statement(*statement, &w);
+  }
   return out;
 }
 

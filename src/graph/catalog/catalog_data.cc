@@ -11,6 +11,7 @@
 #include "base/mutex.h"
 #include "graph/catalog/decoded_cache.h"
 #include "graph/catalog/schema_lookup.h"
+#include "graph/catalog/stored_statement.h"
 #include "graph/pages/layout.h"
 
 namespace graft::graph {
@@ -75,7 +76,11 @@ uint64_t CatalogData::next_revision() {
   return last.fetch_add(1, std::memory_order_relaxed) + 1;
 }
 
-uint64_t CatalogData::version() const { return hash().low; }
+uint64_t CatalogData::version() const {
+  MutexLock lock(hash_mutex_);
+  if (!hashed_) compute_hashes();
+  return version_;
+}
 
 const SchemaLookup& CatalogData::make_lookup() const {
   auto made = std::make_unique<const SchemaLookup>(*this);
@@ -125,12 +130,17 @@ bool CatalogData::empty() const {
          constraints_.empty() && schemas_.empty() && stored_.empty();
 }
 
+// No plan depends on a job, and an application may submit jobs all the time.
+void CatalogData::compute_hashes() const {
+  hash_ = empty() ? Sum128{} : hash128(encode());
+  const bool has_jobs = std::ranges::count(stored_, StoredStatement::Kind::kJob, &StoredStatement::kind) != 0;
+  version_ = has_jobs ? hash128(encode(false)).low : hash_.low;
+  hashed_ = true;
+}
+
 Sum128 CatalogData::hash() const {
   MutexLock lock(hash_mutex_);
-  if (!hashed_) {
-    hash_ = empty() ? Sum128{} : hash128(encode());
-    hashed_ = true;
-  }
+  if (!hashed_) compute_hashes();
   return hash_;
 }
 

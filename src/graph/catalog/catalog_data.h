@@ -111,7 +111,7 @@ class CatalogData final : public Catalog {
   }
 
   bool empty() const;
-  std::string encode() const;
+  std::string encode() const { return encode(true); }
   Sum128 hash() const;  // zero when empty; computed once
   static Result<std::shared_ptr<CatalogData>> decode(std::string_view bytes);
 
@@ -122,6 +122,8 @@ class CatalogData final : public Catalog {
     revision_ = next_revision();
   }
   void touch_schema();
+  std::string encode(bool with_jobs) const;
+  void compute_hashes() const ABSL_EXCLUSIVE_LOCKS_REQUIRED(hash_mutex_);
   const SchemaLookup& make_lookup() const;
 
   TokenTable labels_, types_, keys_;
@@ -134,6 +136,7 @@ class CatalogData final : public Catalog {
   mutable Mutex hash_mutex_;
   mutable bool hashed_ ABSL_GUARDED_BY(hash_mutex_) = false;
   mutable Sum128 hash_ ABSL_GUARDED_BY(hash_mutex_);
+  mutable uint64_t version_ ABSL_GUARDED_BY(hash_mutex_) = 0;
 };
 
 // Distinct sets of labels, numbered per store in order of appearance. Set 0 is the empty set.

@@ -59,6 +59,20 @@ std::string StoredStatement::title() const {
   return std::string(kKinds[static_cast<size_t>(kind)]) + " '" + name + "'";
 }
 
+JobOptions JobOptions::of(const StoredStatement& job) {
+  const Value& stored = job.selector;
+  const auto has = [&](size_t at, ValueType type) { return stored.list_item(at).type() == type; };
+  if (stored.type() != ValueType::kList || stored.list_size() < 3 || !has(0, ValueType::kString) ||
+      !has(1, ValueType::kInteger) || !has(2, ValueType::kBoolean))
+    return {.name = job.name};
+  return {std::string(stored.list_item(0).as_string()), stored.list_item(1).as_integer(),
+          stored.list_item(2).as_boolean()};
+}
+
+Value JobOptions::encode() const {
+  return Value::list({Value::string(name), Value::integer(place), Value::boolean(commits_batches)});
+}
+
 void encode_stored_statement(const StoredStatement& statement, ByteWriter* out) {
   GRAFT_CHECK(is_well_formed(statement));
   out->u8(static_cast<uint8_t>(statement.kind));

@@ -43,7 +43,7 @@ struct StoredStatement {
 
   // Triggers and jobs.
   Map parameters;
-  Value selector;  // of a trigger, as the user gave it
+  Value selector;  // of a trigger, as the user gave it; a job keeps its JobOptions here
   uint64_t interval_seconds = 0;
 
   // Procedures and functions. A function has one output, without a name.
@@ -54,6 +54,16 @@ struct StoredStatement {
   bool runs_in_background() const { return occasion > Occasion::kBeforeCommit; }
   bool guards_commits() const { return occasion == Occasion::kBeforeCommit && state != State::kStopped; }
   std::string title() const;  // for messages: "trigger 'name'"
+};
+
+struct JobOptions {
+  // Submitted jobs of one name wait for each other. Each has a StoredStatement::name of its own.
+  std::string name;   // as the user gave it
+  int64_t place = 0;  // in the queue of that name
+  bool commits_batches = false;
+
+  static JobOptions of(const StoredStatement& job);
+  Value encode() const;
 };
 
 using StoredStatementPtr = std::shared_ptr<const StoredStatement>;

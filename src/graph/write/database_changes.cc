@@ -6,6 +6,7 @@
 #include "base/check.h"
 #include "graph/access/access_records.h"
 #include "graph/catalog/catalog_data.h"
+#include "graph/catalog/stored_statement.h"
 #include "graph/read/stored_format.h"
 #include "graph/read/stored_size.h"
 #include "graph/write/expiry.h"
@@ -73,6 +74,13 @@ Status open_with_content(GraphMutations& transaction, DatabaseRecord database, c
                              database.name)};
   }
   pause_expiry(content, &database.options);
+  // A paused `after` trigger gets the commits from now on when it is resumed.
+  for (const StoredStatementPtr& statement : content.catalog_data().stored_statements()) {
+    const HistoryOptions history = history_options(database.options);
+    if (statement->occasion == StoredStatement::Occasion::kAfterCommit && history.keeps_records() &&
+        history.capture == Enrichment::kOff)
+      database.options.enrichment = Enrichment::kDiff;
+  }
   database.copying = false;
   put_database(transaction, database);
   return {};

@@ -75,7 +75,7 @@ Result<uint64_t> copy_unfinished_schemas(const CatalogData& source, CopyPosition
 }
 
 Result<uint64_t> copy_phase(const GraphView& source, CopyPosition* at, GraphTransaction& target,
-                            const ReceiptFilter& filter) {
+                            const ReceiptFilter& filter, StatementFilter statement_filter) {
   using enum CopyPosition::Phase;
   const CatalogData& catalog = source.catalog_data();
   switch (at->phase) {
@@ -83,7 +83,8 @@ Result<uint64_t> copy_phase(const GraphView& source, CopyPosition* at, GraphTran
     case kTypes: return copy_names(catalog.type_tokens(), NameKind::kType, at->next, target);
     case kKeys: return copy_names(catalog.key_tokens(), NameKind::kPropertyKey, at->next, target);
     case kIndexes:
-      for (const auto& statement : catalog.stored_statements()) target.restore_stored_statement(statement);
+      for (const auto& statement : catalog.stored_statements())
+        target.restore_stored_statement(statement_filter == nullptr ? statement : statement_filter(source, statement));
       GRAFT_TRY(copy_indexes(catalog, target));
       return kNoId;
     case kNodes: return copy_entities(source, EntityKind::kNode, at->next, target);
@@ -97,9 +98,9 @@ Result<uint64_t> copy_phase(const GraphView& source, CopyPosition* at, GraphTran
 }  // namespace
 
 Result<CopyPosition> copy_step(const GraphView& source, CopyPosition from, GraphTransaction& target,
-                               const ReceiptFilter& filter) {
+                               const ReceiptFilter& filter, StatementFilter statement_filter) {
   while (from.phase != CopyPosition::Phase::kDone) {
-    GRAFT_TRY_ASSIGN(from.next, copy_phase(source, &from, target, filter));
+    GRAFT_TRY_ASSIGN(from.next, copy_phase(source, &from, target, filter, statement_filter));
     if (from.next != kNoId) break;
     from = {static_cast<CopyPosition::Phase>(static_cast<uint8_t>(from.phase) + 1), 0};
     // Copy the schemas in a separate commit, because a commit validates its new entities against its final schemas.

@@ -10,6 +10,7 @@
 #include <cstdint>
 #include <functional>
 
+#include "graph/catalog/stored_statement.h"
 #include "graph/write/transaction.h"
 
 namespace graft::graph {
@@ -36,7 +37,8 @@ struct CopyPosition {
 // copy_step() copies the next batch of entities, and returns the position at which to continue. `source` must be the
 // same unrestricted view in all steps. Errors of writes to `target` are passed on.
 using ReceiptFilter = std::function<bool(Receipt*)>;  // may change the receipt; false leaves it out
+using StatementFilter = StoredStatementPtr (*)(const GraphView& source, const StoredStatementPtr&);
 Result<CopyPosition> copy_step(const GraphView& source, CopyPosition from, GraphTransaction& target,
-                               const ReceiptFilter& filter = nullptr);
+                               const ReceiptFilter& filter = nullptr, StatementFilter statement_filter = nullptr);
 
 }  // namespace graft::graph

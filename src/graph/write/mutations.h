@@ -125,6 +125,8 @@ class GraphMutations {
   void restore_stored_statement(const std::shared_ptr<const StoredStatement>& statement);  // for a copy
   void drop_stored_statement(const std::shared_ptr<const StoredStatement>& statement);     // with its progress
   bool awaits_triggers() const;  // whether triggers have to run before these changes may commit
+  // Declares that the changes since this change_position() undo a commit, so that no trigger alters their result.
+  void mark_as_undo(size_t position);
 
   void set_system_record(std::string_view key, std::string_view value);  // empty value removes
   // Makes the commit trim the history to its retention limits, even without other changes. `purge` drops all records.

@@ -24,17 +24,34 @@ std::string encode_progress(const StoredProgress& progress) {
   out.u8(progress.done ? 1 : 0);
   out.bytes(progress.cursor);
   out.bytes(std::string_view(progress.error).substr(0, error_bytes));
+  if (!progress.in_batches && progress.pauses.empty()) return bytes;
+  out.u8(progress.in_batches ? 1 : 0);
+  out.varint(progress.pauses.size());
+  for (const StoredProgress::Pause& pause : progress.pauses) {
+    out.varint(pause.after_tx);
+    out.varint(pause.last_tx);
+  }
   return bytes;
 }
 
 StoredProgress decode_progress(const std::optional<Receipt>& receipt) {
   if (!receipt) return {};
   ByteReader in(receipt->content);
-  const StoredProgress progress{in.u64(), in.varint(), in.u8() != 0, std::string(in.bytes()), std::string(in.bytes())};
+  StoredProgress progress{in.u64(), in.varint(), in.u8() != 0, std::string(in.bytes()), std::string(in.bytes())};
+  if (!in.done()) {
+    progress.in_batches = in.u8() != 0;
+    for (uint64_t left = in.varint(); left > 0 && in.ok(); --left)
+      progress.pauses.push_back({in.varint(), in.varint()});
+  }
   return in.ok() ? progress : StoredProgress();
 }
 
 }  // namespace
+
+bool StoredProgress::skips(uint64_t tx) const {
+  const auto pause = std::ranges::lower_bound(pauses, tx, {}, &Pause::last_tx);
+  return pause != pauses.end() && pause->after_tx < tx;
+}
 
 uint64_t database_incarnation(const GraphView& view) {
   const DatabaseRecord database = database_of(view).value_or(DatabaseRecord());
@@ -68,6 +85,16 @@ bool is_scheduled(const GraphView& view, const StoredStatement& statement, const
 uint64_t time_until_due_ms(const StoredStatement& job, const StoredProgress& progress, uint64_t now_ms) {
   const uint64_t left_ms = progress.due_ms - std::min(progress.due_ms, now_ms);
   return left_ms > 2000 * job.interval_seconds ? 0 : left_ms;
+}
+
+std::vector<StoredStatementPtr> jobs_named(const CatalogData& catalog, std::string_view name) {
+  std::vector<StoredStatementPtr> jobs;
+  for (const StoredStatementPtr& job : catalog.stored_statements()) {
+    if (job->kind == StoredStatement::Kind::kJob && job->name.starts_with(name) && JobOptions::of(*job).name == name)
+      jobs.push_back(job);
+  }
+  std::ranges::sort(jobs, {}, [](const StoredStatementPtr& job) { return JobOptions::of(*job).place; });
+  return jobs;
 }
 
 Status pause_background_statements(GraphMutations& transaction) {
@@ -105,6 +132,14 @@ void erase_progress_error(Receipt* receipt) {
   StoredProgress progress = decode_progress(*receipt);
   if (!progress.error.empty()) progress.error = "The last run failed. An erasure has removed the message.";
   receipt->content = encode_progress(progress);
+}
+
+StoredStatementPtr erase_finished_job(const GraphView& view, const StoredStatementPtr& statement) {
+  if (statement->kind != StoredStatement::Kind::kJob || !read_progress(view, *statement).done) return statement;
+  auto erased = std::make_shared<StoredStatement>(*statement);
+  erased->text.clear();
+  erased->parameters.clear();
+  return erased;
 }
 
 }  // namespace graft::graph

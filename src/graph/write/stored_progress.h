@@ -4,6 +4,7 @@
 // invalidate all plans. It is a permanent receipt, and so commits together with the run's effects (ADR 0033).
 
 #include <string>
+#include <vector>
 
 #include "graph/catalog/stored_statement.h"
 #include "graph/pages/receipt_table.h"
@@ -17,6 +18,18 @@ struct StoredProgress {
   bool done = false;         // the job runs no more
   std::string cursor;        // StreamCursor::text() of the last event that the trigger has processed
   std::string error;         // of the last run; empty if that run succeeded
+
+  // Releases that do not know the following fields ignore them.
+  struct Pause {  // the commits between a user's stop and start of a trigger
+    static constexpr uint64_t kOpen = UINT64_MAX;
+    uint64_t after_tx = 0, last_tx = kOpen;
+    bool operator==(const Pause&) const = default;
+  };
+  std::vector<Pause> pauses = {};  // those that the cursor has not passed, oldest first
+  bool in_batches = false;         // a run that commits in batches has begun, and its end is not recorded
+
+  bool skips(uint64_t tx) const;
+  bool operator==(const StoredProgress&) const = default;
 };
 
 // Differs between a database and its copies, and changes when the database is undropped. Never 0.
@@ -34,6 +47,9 @@ bool is_scheduled(const GraphView& view, const StoredStatement& statement, const
 // Returns 0 if the job is due. After the clocks have been set back, a job waits at most twice its interval.
 uint64_t time_until_due_ms(const StoredStatement& job, const StoredProgress& progress, uint64_t now_ms);
 
+// The jobs with this JobOptions::name, in the order of their queue.
+std::vector<StoredStatementPtr> jobs_named(const CatalogData& catalog, std::string_view name);
+
 // For a restore, so that no job changes old data before a user could inspect that data.
 Status pause_background_statements(GraphMutations& transaction);
 bool has_background_statements(const CatalogData& catalog);
@@ -43,5 +59,7 @@ Status check_triggers_caught_up(const GraphView& view, uint64_t tx);
 
 // For an erasure. Replaces the error message in a permanent receipt, because the message may quote a deleted value.
 void erase_progress_error(Receipt* receipt);
+// For an erasure. Returns a finished job without its text and parameters, and any other statement unchanged.
+StoredStatementPtr erase_finished_job(const GraphView& view, const StoredStatementPtr& statement);
 
 }  // namespace graft::graph

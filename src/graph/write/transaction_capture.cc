@@ -190,6 +190,7 @@ void GraphMutations::State::capture_replayed() {
 
 void GraphMutations::State::forget_undo_log() {
   undo.clear();
+  undone_ranges.clear();
   drafted.reset();
   events.reset(Enrichment::kOff);
 }

@@ -87,7 +87,9 @@ Status GraphMutations::copy_graph(DatabaseNo from, DatabaseNo to, bool whole) {
 
 Status GraphMutations::exchange_graph(DatabaseNo other, GraphExchange how) {
   if (state_->rights != nullptr) GRAFT_TRY(state_->may_delete_all(true));
-  return state_->exchange_graph({other, how});
+  GRAFT_TRY(state_->check_may_replace_definitions());
+  GRAFT_TRY(state_->exchange_graph({other, how}));
+  return state_->check_may_replace_definitions();  // the other graph may bring back a definition that was removed
 }
 
 bool GraphMutations::has_changed_graph() const { return state_->has_changed_graph(); }

@@ -12,6 +12,7 @@
 #include "graph/search/search_terms.h"
 #include "graph/write/counter_limits.h"
 #include "graph/write/expiry.h"
+#include "graph/write/stored_progress.h"
 #include "graph/write/transaction_state.h"
 
 namespace graft::graph {
@@ -457,7 +458,14 @@ Status GraphMutations::drop_entities(const Dropping* dropping) {
   if (state_->rights != nullptr) GRAFT_TRY(state_->may_delete_all(false));
   GRAFT_TRY(state_->check_drop_bypasses_no_trigger());
   GRAFT_TRY(state_->keep_before_drop(dropping));
-  return state_->drop_graph(false);
+  // The definitions stay, but their progress is among the receipts, which go with the graph.
+  std::vector<Receipt> progress;
+  for (const StoredStatementPtr& statement : state_->writer.catalog().stored_statements()) {
+    if (std::optional<Receipt> kept = receipt(progress_id(*statement))) progress.push_back(*std::move(kept));
+  }
+  GRAFT_TRY(state_->drop_graph(false));
+  for (Receipt& kept : progress) GRAFT_TRY(add_receipt(std::move(kept)));
+  return {};
 }
 
 void GraphMutations::set_system_record(std::string_view key, std::string_view value) {

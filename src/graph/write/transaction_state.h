@@ -225,6 +225,7 @@ struct GraphMutations::State {  // many methods: each kind of change is checked,
   Status put_stored_statement(const std::shared_ptr<const StoredStatement>& statement);
   void change_stored_statement(const std::shared_ptr<const StoredStatement>& statement, bool drops);
   Status check_drop_bypasses_no_trigger() const;
+  Status check_may_replace_definitions() const;
 
   // transaction_receipts.cc
   Status add_receipt(Receipt receipt);
@@ -278,6 +279,7 @@ struct GraphMutations::State {  // many methods: each kind of change is checked,
   std::string changes;
   WriteCounters counters;
   UndoLog undo;
+  std::vector<std::pair<size_t, size_t>> undone_ranges;  // of `undo`, ascending; see mark_as_undo()
   std::vector<Mark> marks;
   ChunkedBytes pending;             // of Pending
   std::shared_ptr<GivenIds> given;  // only with a read set

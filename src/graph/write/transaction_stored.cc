@@ -6,6 +6,7 @@
 #include <fmt/format.h>
 
 #include "graph/access/access_rights.h"
+#include "graph/history/entity_set.h"
 #include "graph/read/stored_format.h"
 #include "graph/write/stored_progress.h"
 #include "graph/write/transaction_state.h"
@@ -51,6 +52,17 @@ void record_reads_of_old_state(const UndoLog& undo, const GraphView& recorded) {
     if (change.kind == kLabels || change.kind == kDeletedNode) recorded.labels(entity->id());
     if (change.kind == kDeletedNode || change.kind == kDeletedRelationship) properties_of(recorded, *entity);
   }
+}
+
+EntitySet entities_changed_outside(const UndoLog& undo, std::span<const std::pair<size_t, size_t>> ranges) {
+  EntitySet changed;
+  UndoRecord change;
+  for (UndoLog::Position at = 0; undo.next(&at, &change);) {
+    while (!ranges.empty() && ranges.front().second < at) ranges = ranges.subspan(1);
+    if (!ranges.empty() && ranges.front().first < at) continue;
+    if (const std::optional<EntityRef> entity = change.changed_entity()) changed.insert(*entity);
+  }
+  return changed;
 }
 
 }  // namespace
@@ -101,18 +113,24 @@ void GraphMutations::drop_stored_statement(const StoredStatementPtr& statement) 
   drop_receipt(progress_id(*statement));
 }
 
-// Dropping a whole graph produces no events, and discards the definitions' progress.
+// Dropping a whole graph produces no events.
 Status GraphMutations::State::check_drop_bypasses_no_trigger() const {
   for (const StoredStatementPtr& statement : writer.catalog().stored_statements()) {
     if (statement->kind == StoredStatement::Kind::kTrigger && statement->state != StoredStatement::State::kStopped) {
-      return Error{ErrorCode::kTriggerFailed, "Dropping all data at once would bypass the " + statement->title() +
-                                                  ". Stop the trigger first, or use DETACH DELETE."};
+      return Error{ErrorCode::kTriggerFailed,
+                   "Dropping all data at once would bypass the " + statement->title() +
+                       ". Use DETACH DELETE, or stop the trigger first. db.dropAllVertex keeps triggers, jobs and "
+                       "named procedures, and db.dropDB removes them."};
     }
   }
+  return check_may_replace_definitions();
+}
+
+Status GraphMutations::State::check_may_replace_definitions() const {
   if (writer.catalog().stored_statements().empty() || rights == nullptr || rights->administers_database()) return {};
   return Error{ErrorCode::kForbidden,
-               "The database has stored statements, so dropping all its data at once needs ALL DATABASE PRIVILEGES. "
-               "Use DETACH DELETE."};
+               "The graph has stored statements, so dropping or restoring all its data at once needs ALL DATABASE "
+               "PRIVILEGES. Ask an administrator, or use DETACH DELETE."};
 }
 
 bool GraphMutations::awaits_triggers() const {
@@ -129,20 +147,29 @@ Status GraphMutations::check_before_triggers() {
 
 const std::shared_ptr<const AccessRights>& GraphTransaction::rights() const { return state_->rights; }
 
-Status GraphTransaction::for_each_event(uint64_t max_bytes, absl::FunctionRef<bool(const Event&)> visit) {
+void GraphMutations::mark_as_undo(size_t position) {
+  if (position < change_position()) state_->undone_ranges.emplace_back(position, change_position());
+}
+
+bool GraphTransaction::has_undo() const { return !state_->undone_ranges.empty(); }
+
+Status GraphTransaction::for_each_event(EventScope scope, uint64_t max_bytes,
+                                        absl::FunctionRef<bool(const Event&)> visit) {
   State& s = *state_;
   if (s.reads() != nullptr) record_reads_of_old_state(s.undo, s.view);
   if (!s.draft_events(Enrichment::kDiff, is_huge() ? UINT64_MAX : max_bytes)) {
     GRAFT_TRY(memory_status());
     return too_large_for_triggers();
   }
+  std::optional<EntitySet> wanted;
+  if (scope == EventScope::kBesideUndo && has_undo()) wanted = entities_changed_outside(s.undo, s.undone_ranges);
   Event event;
   bool wants_more = true;
   s.events.for_each_event([&](std::string_view bytes) {
     ByteReader in(bytes);
     EncodedEvent encoded;
-    wants_more =
-        wants_more && read_event(&in, &encoded) && decode_event(encoded, Enrichment::kDiff, &event) && visit(event);
+    if (!wants_more || !read_event(&in, &encoded) || (wanted && !wanted->contains(encoded.entity()))) return;
+    wants_more = decode_event(encoded, Enrichment::kDiff, &event) && visit(event);
   });
   return memory_status();
 }

@@ -8,6 +8,7 @@ void GraphMutations::State::back_to(const Mark& mark) {
   writer.note_writes_in(nullptr);
   undo.pop_to(mark.undo, [&](const UndoRecord& record) { undo_one(record); });
   drafted.reset();
+  while (!undone_ranges.empty() && undone_ranges.back().second > mark.undo) undone_ranges.pop_back();
   writer.note_writes_in(&terms);  // terms of undone changes stay: at worst others retry needlessly
   truncate_changes(mark.changes);
   if (pending.end() > mark.pending) pending.truncate(mark.pending);

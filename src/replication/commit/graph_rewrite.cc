@@ -141,7 +141,8 @@ Status GraphRewrite::collect_later_changes() {
 void GraphRewrite::prefetch_piece(graph::GraphTransaction& shadow) const {
   if (transaction_->outlived_term() || !graph::is_kept(shadow.view(), shadow.view().database())) return;
   if (copied_.phase != graph::CopyPosition::Phase::kDone) {
-    if (graph::copy_step(source(), copied_, shadow, without_answer).ok()) shadow.view().write_pending();
+    if (graph::copy_step(source(), copied_, shadow, without_answer, graph::erase_finished_job).ok())
+      shadow.view().write_pending();
     return;
   }
   graph::ChangePrefetcher prefetcher(shadow.view());
@@ -154,7 +155,8 @@ void GraphRewrite::prefetch_piece(graph::GraphTransaction& shadow) const {
 Status GraphRewrite::make_piece(graph::GraphTransaction& shadow, std::string* piece) {
   GRAFT_TRY(collect_later_changes());
   if (copied_.phase != graph::CopyPosition::Phase::kDone) {
-    Result<graph::CopyPosition> reached = graph::copy_step(source(), copied_, shadow, without_answer);
+    Result<graph::CopyPosition> reached =
+        graph::copy_step(source(), copied_, shadow, without_answer, graph::erase_finished_job);
     if (source().pin_cancelled() && !storage::is_damaged(source().version())) {
       return Error{ErrorCode::kQueryMemory,
                    "Nothing was erased, because recent writes left too little memory for the state that was being "

@@ -35,6 +35,10 @@ Status admit(const StatementSetting& setting, const Statement& statement, const 
   const DatabaseChoice& database = *setting.database;
   GRAFT_TRY(check_quarantine(setting, query.fingerprint()));
   GRAFT_TRY(check_runs_in(database, statement, query));
+  // The installation has checked this, but a restored backup may hold any text.
+  if (setting.is_stored &&
+      (query.effects().changes_records() || query.calls_server() || query.type() == cypher::QueryType::kSchema))
+    return Error{ErrorCode::kForbidden, "A trigger or job can change only nodes and relationships."};
   if (const auto entry = statement.entry.lock())
     entry->note_database(database.record, query.effects().needs_graph() && !database.system);
   if (setting.must_change_password() && !query.effects().only({cypher::Effect::kChangesOwnPassword}))
@@ -63,7 +67,8 @@ Status admit_to_tenant(const StatementSetting& setting, Statement* statement) {
     const graph::TenantLimits& limits = database.options.limits;
     const std::shared_ptr<RunningTransaction> entry = statement->entry.lock();
     const uint64_t most = limits.transactions.value_or(UINT64_MAX);
-    if (entry != nullptr && !entry->join_tenant(tenant, most)) {
+    // Background runs wait for each other instead (BackgroundStatements), so that they take no client's place.
+    if (entry != nullptr && !setting.is_stored && !entry->join_tenant(tenant, most)) {
       return Error{ErrorCode::kOverloaded,
                    fmt::format("The database '{0}' has reached its limit of {1} transactions on this member. Try again "
                                "when one has ended, or raise it with ALTER DATABASE `{0}` SET OPTION "

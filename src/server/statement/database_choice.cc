@@ -29,6 +29,8 @@ Status take_rights(const graph::GraphView& newest, const std::string& database, 
     const uint64_t now = password_stamp(newest.system_record(graph::user_key(setting->authenticated_user())));
     if (now != 0 && now != setting->password_stamp) return login_expired_error();
   }
+  if (!hold && setting->is_stored && setting->rights_in(database, newest)->identity() != setting->rights->identity())
+    return Error{ErrorCode::kUnauthorized, "The job's owner was renamed, dropped or replaced during the run."};
   if (!hold && !setting->impersonator.empty()) GRAFT_TRY(check_impersonation(newest, *setting));
   if (!hold || setting->rights->database() != database) setting->rights = setting->rights_in(database, newest);
   return {};

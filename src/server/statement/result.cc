@@ -6,6 +6,8 @@
 #include "graph/read/lost_pin.h"
 #include "replication/commit/write_limits.h"
 #include "server/statement/containment.h"
+#include "server/statement/orphan_watch.h"
+#include "server/statement/statement_runner.h"
 
 namespace graft::server {
 namespace {
@@ -34,8 +36,7 @@ void StatementResult::execute(std::shared_ptr<const graph::GraphView> view, grap
                               cypher::ExecutionOptions options) {
   view_ = std::move(view);
   transaction_number_ = options.transaction_number;
-  execution_ = setting_.services->engine.start(prepared_, *view_, transaction, std::move(options));
-  canceller_->attach(execution_);
+  execution_ = StatementRunner::start(setting_, prepared_, *view_, transaction, std::move(options), *canceller_);
 }
 
 Result<std::shared_ptr<StatementResult>> StatementResult::read(const StatementSetting& setting,
@@ -164,6 +165,7 @@ Status StatementResult::write(const Statement& statement, graph::GraphTransactio
     return status;
   }));
   counters_ = transaction.counters() - before;
+  warn_of_orphans(setting_, statement, *prepared_, transaction.view());
   return transaction.memory_status();
 }
 
@@ -212,6 +214,7 @@ Status StatementResult::produce_batch(size_t max_rows) {
     return Status();
   }));
   if (view_->pin_cancelled()) return graph::lost_pin(*view_);  // the entities in the rows are read only now
+  if (setting_.is_stored && !had_rows_ && !batch.values.empty()) first_value_ = batch.values.front();
   had_rows_ |= batch.rows() > 0;
   told_->rows_produced += batch.rows();
   told_->all_produced = ended;

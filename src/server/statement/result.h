@@ -105,6 +105,7 @@ class StatementResult {
   bool runs_batches() const { return batches_ != nullptr; }
   bool done() const { return execution_ == nullptr && !lacks_rest_ && !rows_.has_spilled_rows(); }
   bool exhausted() const { return done() && rows_.rows() == 0; }
+  const graph::Value& first_value() const { return first_value_; }  // kept only for a stored statement
   bool had_rows() const { return had_rows_; }
   uint64_t memory_bytes() const;
   const graph::GraphView* view() const { return view_.get(); }  // null: it has ended
@@ -133,6 +134,7 @@ class StatementResult {
   std::shared_ptr<const cypher::MemoryShare> statement_memory_;
   std::shared_ptr<Told> told_ = std::make_shared<Told>();
   RecordBuffer rows_;
+  graph::Value first_value_;
   bool had_rows_ = false;
   bool lacks_rest_ = false;  // of a repeated answer
   size_t max_told_bytes_ = 0;

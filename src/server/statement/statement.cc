@@ -78,7 +78,7 @@ replication::ReadRequest read_request(const TransactionExtra& extra, bool linear
 
 Result<Prepared> prepare(const StatementSetting& setting, const Statement& statement, const graph::GraphView& view,
                          RunOn role, env::Duration time) {
-  cypher::QueryEngine& engine = setting.services->engine;
+  cypher::QueryEngine& engine = setting.engine();
   if (Prepared known = engine.find_prepared(statement.text, view)) return charged(std::move(known), setting);
   if (role == RunOn::kIo) return Prepared();
   if (!setting.services->quarantine->empty())
@@ -101,6 +101,7 @@ cypher::ExecutionOptions execution_options(const StatementSetting& setting, cons
   const StatementServices& services = *setting.services;
   cypher::ExecutionOptions options;
   options.parameters = statement.parameters;
+  options.deleted_entities = statement.deleted_entities;
   const bool shortened =
       time != env::Duration(0) && (statement.timeout == env::Duration(0) || statement.timeout > time);
   options.timeout = shortened ? time : statement.timeout;

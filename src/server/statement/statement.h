@@ -40,6 +40,7 @@ namespace graft::server {
 
 class AuditLog;
 class MemberClients;
+class OrphanWatch;
 
 using Parameters = std::vector<std::pair<std::string, graph::Value>>;
 using Prepared = std::shared_ptr<const cypher::PreparedQuery>;
@@ -84,6 +85,7 @@ struct SharedServices {
   const cypher::ProcedureRegistry* registry = nullptr;  // the engine's; null: its libraries are not swept
   std::shared_ptr<StatementStatistics> statistics;      // null: none are kept
   std::shared_ptr<const replication::Quarantine> quarantine = std::make_shared<replication::Quarantine>();
+  std::shared_ptr<OrphanWatch> orphans = nullptr;  // null: there is no authentication
 };
 
 // What the statements of one io role use.
@@ -134,7 +136,12 @@ struct StatementSetting {
     std::string_view setting;
   };
   MemoryLimit memory_limit() const;  // of one statement
+  bool is_stored = false;            // the statement is a trigger or job, and `user` is its owner
+  cypher::QueryEngine& engine() const {
+    return is_stored ? services->engine.for_entity_parameters() : services->engine;
+  }
   bool must_change_password() const {
+    if (is_stored) return false;
     return password_expired || (rights != nullptr && impersonator.empty() && rights->password_change_required());
   }
   // Restrictions on graph writes; null: none.
@@ -165,6 +172,7 @@ struct Statement {
   std::shared_ptr<cypher::DatabaseCopy> copy;
   std::shared_ptr<StatementRun> run;       // null: it is not measured
   mutable std::optional<uint64_t> digest;  // of text and parameters, once a KeyedTransaction has needed it
+  const graph::DeletedEntities* deleted_entities = nullptr;  // see ExecutionOptions
 };
 
 env::Duration retention_start(const env::Clock& clock, const replication::Replica& replica);  // see ServerInformation

@@ -52,6 +52,12 @@ void StatementMeter::fetched(env::Duration took, uint64_t all_rows, const Runnin
   if (ended_in != nullptr) end(std::exchange(current_, nullptr), std::nullopt, *ended_in);
 }
 
+void StatementMeter::ended(const Status& status, uint64_t rows, const RunningTransaction& transaction,
+                           env::Duration asked) {
+  if (status.ok()) fetched(services_.clock.monotonic() - asked, rows, &transaction);
+  else failed(status.error().code, &transaction, asked);
+}
+
 void StatementMeter::failed(ErrorCode error, const RunningTransaction* transaction, env::Duration asked) {
   if (!std::exchange(working_, false) || current_ == nullptr || transaction == nullptr) return;
   current_->time += services_.clock.monotonic() - asked;

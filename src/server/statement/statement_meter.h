@@ -9,7 +9,7 @@
 namespace graft::server {
 
 // Measures the statements of one session, and reports each finished statement to the statistics and the slow query log.
-// `asked` is the monotonic time at which the current request arrived. Runs on the session's io role.
+// `asked` is the monotonic time at which the current request arrived. Used by one thread at a time.
 class StatementMeter {
  public:
   explicit StatementMeter(const StatementServices& services) : services_(services) {}
@@ -21,6 +21,8 @@ class StatementMeter {
   void fetched(env::Duration took, uint64_t all_rows, const RunningTransaction* ended_in);
   // Counts the error against a statement only if the request was RUN, PULL or DISCARD. `transaction` may be null.
   void failed(ErrorCode error, const RunningTransaction* transaction, env::Duration asked);
+  // Takes the place of the four calls above for a statement that has no client.
+  void ended(const Status& status, uint64_t rows, const RunningTransaction& transaction, env::Duration asked);
   // A commit's failure counts for the last statement that wrote.
   void committed(std::optional<ErrorCode> error, const RunningTransaction& transaction, env::Duration asked);
   void close_all(const RunningTransaction* transaction);  // reports the statements whose results are still open

@@ -7,6 +7,9 @@
 #include "env/trace_limited.h"
 #include "graph/history/change_stream.h"
 #include "graph/write/stored_progress.h"
+#include "server/statement/orphan_watch.h"
+#include "server/stored/background_writes.h"
+#include "server/stored/batched_job.h"
 
 namespace graft::server {
 namespace {
@@ -31,12 +34,25 @@ bool is_far_behind(const graph::GraphView& view, const graph::DatabaseRecord& da
                                                       state.last_tx - at->tx > at->tx - state.base_tx);
 }
 
+// For each name, the first job that can run. A paused or failing job holds up no later one.
+std::map<std::string, int64_t> first_places_of_jobs(const graph::GraphView& view) {
+  std::map<std::string, int64_t> first;
+  for (const graph::StoredStatementPtr& job : view.catalog_data().stored_statements()) {
+    if (job->occasion != graph::StoredStatement::Occasion::kOnce) continue;
+    const graph::JobOptions options = graph::JobOptions::of(*job);
+    if (const auto known = first.find(options.name); known != first.end() && known->second < options.place) continue;
+    const graph::StoredProgress progress = graph::read_progress(view, *job);
+    if (progress.error.empty() && graph::is_scheduled(view, *job, progress)) first[options.name] = options.place;
+  }
+  return first;
+}
+
 }  // namespace
 
-BackgroundStatements::BackgroundStatements(std::shared_ptr<OwnerRunner> runner,
+BackgroundStatements::BackgroundStatements(std::shared_ptr<OwnerSessions> sessions,
                                            std::shared_ptr<BeforeTriggers> before_triggers, env::TaskRunner& background,
                                            prometheus::Registry& metrics)
-    : runner_(std::move(runner)),
+    : sessions_(std::move(sessions)),
       before_triggers_(std::move(before_triggers)),
       background_(background),
       failing_(prometheus::BuildGauge()
@@ -52,13 +68,18 @@ std::string BackgroundStatements::warning() const {
                      count == 1 ? "a trigger or job is" : fmt::format("{} triggers or jobs are", count));
 }
 
+void BackgroundStatements::release_roots() {
+  seen_roots_ = {};
+  if (sessions_->is_ready() && sessions_->services().orphans != nullptr) sessions_->services().orphans->forget();
+}
+
 void BackgroundStatements::on_leadership_lost() {
   for (const auto& [number, database] : std::exchange(databases_, {})) {
     for (const auto& [revision, tracked] : database.by_revision) {
       if (tracked->running != nullptr) tracked->running->cancel();
     }
   }
-  seen_roots_ = {};
+  release_roots();
   failing_.Set(0);
 }
 
@@ -75,7 +96,8 @@ void BackgroundStatements::follow(const graph::GraphView& view) {
           stored->state == graph::StoredStatement::State::kStopped)
         continue;
       auto known = former.extract(stored->revision);
-      const auto tracked = known ? known.mapped() : std::make_shared<Tracked>(Tracked{.database = view.database()});
+      const auto tracked =
+          known ? known.mapped() : std::make_shared<Tracked>(Tracked{.database = view.database(), .last_start = now()});
       tracked->stored = stored;
       database.by_revision[stored->revision] = tracked;
     }
@@ -90,7 +112,8 @@ void BackgroundStatements::follow(const graph::GraphView& view) {
 }
 
 env::Duration BackgroundStatements::poll(const replication::MaintenanceRound& round) {
-  if (!runner_->is_ready()) return kStoredPollInterval;
+  if (!sessions_->is_ready()) return kStoredPollInterval;
+  if (const auto& orphans = sessions_->services().orphans) orphans->follow(round.version);
   follow(graph::GraphView(round.version.in(0)));
   for (const graph::DatabaseNo changed : round.version.changed_roots(&seen_roots_))
     follow(graph::GraphView(round.version.in(changed)));
@@ -99,28 +122,30 @@ env::Duration BackgroundStatements::poll(const replication::MaintenanceRound& ro
   env::Duration wait = kStoredPollInterval;
   double failing = 0;
   for (const auto& [number, database] : databases_) {
+    std::vector<std::shared_ptr<Tracked>> due;
     for (const auto& [revision, tracked] : database.by_revision) {
       if (const auto found = outcomes.find({number, revision}); found != outcomes.end()) {
         tracked->unrecorded_outcome = found->second;
         tracked->next_check = {};
       }
-      if (begun >= tracked->next_check) check(tracked, round);
+      if (begun >= tracked->next_check) {
+        tracked->is_due = check(tracked, round);
+        if (tracked->is_due) due.push_back(tracked);
+      }
       failing += tracked->failing ? 1 : 0;
       const bool follows_commits = tracked->stored->occasion == graph::StoredStatement::Occasion::kAfterCommit;
       wait = std::min(wait, follows_commits || tracked->running ? env::Duration(0) : tracked->next_check - begun);
     }
+    if (due.empty()) continue;
+    start_runs(database, std::move(due), graph::GraphView(round.version.in(number)));
+    wait = env::Duration(0);
   }
   failing_.Set(failing);
   return wait;
 }
 
-size_t BackgroundStatements::running_jobs(graph::DatabaseNo database) const {
-  return static_cast<size_t>(std::ranges::count_if(databases_.at(database).by_revision, [](const auto& entry) {
-    return entry.second->running != nullptr && entry.second->stored->kind == graph::StoredStatement::Kind::kJob;
-  }));
-}
-
-void BackgroundStatements::check(const std::shared_ptr<Tracked>& tracked, const replication::MaintenanceRound& round) {
+// Returns whether a run is due.
+bool BackgroundStatements::check(const std::shared_ptr<Tracked>& tracked, const replication::MaintenanceRound& round) {
   const graph::StoredStatement& stored = *tracked->stored;
   const graph::GraphView view(round.version.in(tracked->database));
   const std::optional<graph::DatabaseRecord> database = graph::database_of(view);
@@ -131,54 +156,96 @@ void BackgroundStatements::check(const std::shared_ptr<Tracked>& tracked, const 
   tracked->failing =
       database && !is_paused &&
       (!progress.error.empty() || tracked->failed_attempts > kUnreportedAttempts || (outcome && !outcome->ok()) ||
-       is_far_behind(view, *database, progress.cursor, 1000 * round.now_ms()));
+       is_far_behind(view, *database, progress.cursor, 1000 * round.now_ms()) ||
+       (stored.guards_commits() && !database->copying &&
+        !BackgroundTask{sessions_, tracked->database, tracked->stored}.owners_setting(view).ok()));
   if (!database || is_paused || database->copying || !graph::check_writable(*database).ok()) {
     if (tracked->running != nullptr) tracked->running->cancel();
-    return;
+    return false;
   }
-  if (tracked->running != nullptr || now() < tracked->retry_at) return;
+  if (tracked->running != nullptr || now() < tracked->retry_at) return false;
 
   if (outcome) {
     if (stored.state == graph::StoredStatement::State::kActive && (!outcome->ok() || !progress.error.empty()))
       end_run(tracked, *outcome);
-    return tracked->unrecorded_outcome.reset();
+    tracked->unrecorded_outcome.reset();
+    return false;
   }
-  if (!graph::is_scheduled(view, stored, progress)) return;
-  if (stored.kind == graph::StoredStatement::Kind::kTrigger) {
-    if (progress.cursor == graph::current_cursor(view).text() && progress.error.empty() &&
-        tracked->failed_attempts == 0)
-      return;
-  } else if (const uint64_t left_ms = graph::time_until_due_ms(stored, progress, round.now_ms()); left_ms > 0) {
-    tracked->next_check = now() + std::chrono::milliseconds(std::min<uint64_t>(left_ms, 1000));
-    return;
-  } else if (running_jobs(tracked->database) >= kMaxRunningJobs) {
-    tracked->next_check = now() + kFirstStoredRetry;
-    return;
+  if (!graph::is_scheduled(view, stored, progress)) return false;
+  if (stored.kind == graph::StoredStatement::Kind::kTrigger)
+    return progress.cursor != graph::current_cursor(view).text() || !progress.error.empty() ||
+           tracked->failed_attempts != 0;
+  const uint64_t left_ms = graph::time_until_due_ms(stored, progress, round.now_ms());
+  if (left_ms > 0) tracked->next_check = now() + std::chrono::milliseconds(std::min<uint64_t>(left_ms, 1000));
+  return left_ms == 0;
+}
+
+// Jobs and triggers have separate places, so that a long job stops no trigger. A run that gets no place is checked
+// again when another run of its database ends.
+void BackgroundStatements::start_runs(const Database& database, std::vector<std::shared_ptr<Tracked>> due,
+                                      const graph::GraphView& view) {
+  const graph::TenantLimits limits = graph::database_of(view).value_or(graph::DatabaseRecord()).options.limits;
+  const uint64_t places = std::max<uint64_t>(1, limits.transactions.value_or(UINT64_MAX) / 2);
+  std::map<graph::StoredStatement::Kind, uint64_t> running;
+  for (const auto& [revision, tracked] : database.by_revision)
+    running[tracked->stored->kind] += tracked->running != nullptr ? 1 : 0;
+  std::optional<std::map<std::string, int64_t>> first_places;
+  std::ranges::sort(due, {},
+                    [](const auto& tracked) { return std::pair(tracked->last_start, tracked->stored->revision); });
+  for (const std::shared_ptr<Tracked>& tracked : due) {
+    const graph::StoredStatement& stored = *tracked->stored;
+    const bool is_job = stored.kind == graph::StoredStatement::Kind::kJob;
+    if (running[stored.kind] >= (is_job ? std::min<uint64_t>(places, kMaxRunningJobs) : places)) continue;
+    if (const graph::JobOptions options = graph::JobOptions::of(stored); is_job && options.place > 0) {
+      if (!first_places) first_places = first_places_of_jobs(view);
+      const auto first = first_places->find(options.name);
+      if (first != first_places->end() && first->second < options.place) continue;
+    }
+    auto ticket = sessions_->services().replica.issue_ticket(is_job ? replication::WorkLength::kLong
+                                                                    : replication::WorkLength::kShort);
+    if (!ticket) continue;  // a planned handover has begun, and the next leader will start this run
+    tracked->ticket = std::move(*ticket);
+    ++running[stored.kind];
+    start_run(tracked, view);
   }
-  std::optional<replication::WorkTicket> ticket = runner_->services().replica.issue_ticket(
-      stored.kind == graph::StoredStatement::Kind::kJob ? replication::WorkLength::kLong
-                                                        : replication::WorkLength::kShort);
-  if (!ticket) return;  // a planned handover has begun, and the next leader will start this run
-  tracked->ticket = std::move(*ticket);
-  submit(tracked, make_background_run(begin_task(*tracked)), true);
+}
+
+void BackgroundStatements::start_run(const std::shared_ptr<Tracked>& tracked, const graph::GraphView& view) {
+  tracked->last_start = now();
+  BackgroundTask task = begin_task(*tracked);
+  auto ended = on_end(tracked, true);
+  Result<StatementSetting> setting = task.owners_setting(view);
+  if (!setting.ok()) return ended(setting.error(), 0);
+  if (tracked->stored->kind == graph::StoredStatement::Kind::kTrigger)
+    return run_after_trigger(std::move(task), std::move(setting).value(), tracked->max_commits, std::move(ended));
+  const auto run = graph::JobOptions::of(*tracked->stored).commits_batches ? run_job_in_batches : run_job;
+  run(std::move(task), std::move(setting).value(), [ended](const Status& outcome) { ended(outcome, 0); });
 }
 
 BackgroundTask BackgroundStatements::begin_task(Tracked& tracked) const {
   tracked.running = std::make_shared<Canceller>();
-  return {runner_, tracked.database, tracked.stored, tracked.running};
+  return {sessions_, tracked.database, tracked.stored, tracked.running};
 }
 
-void BackgroundStatements::submit(const std::shared_ptr<Tracked>& tracked,
-                                  std::shared_ptr<replication::ClientWrite> write, bool is_run) {
-  const env::RoleHandle role(background_, weak_from_this());
-  runner_->services().replica.autocommit(std::move(write), [=, this](const Result<replication::CommitOutcome>& result) {
-    role.post([this, tracked, is_run, outcome = result.ok() ? Status() : Status(result.error())] {
+std::function<void(const Status&, size_t)> BackgroundStatements::on_end(const std::shared_ptr<Tracked>& tracked,
+                                                                        bool is_run) {
+  return [=, this, role = env::RoleHandle(background_, weak_from_this())](const Status& outcome, size_t commits) {
+    role.post([this, tracked, is_run, outcome, commits] {
       tracked->running = nullptr;
       tracked->ticket = {};
-      tracked->next_check = {};
-      if (is_run) end_run(tracked, outcome);
+      if (const auto database = databases_.find(tracked->database); database != databases_.end()) {
+        for (const auto& [revision, other] : database->second.by_revision) {
+          if (other == tracked || (other->is_due && other->stored->kind == tracked->stored->kind))
+            other->next_check = {};
+        }
+      }
+      if (!is_run) return;
+      if (outcome.ok()) tracked->max_commits = std::min(2 * tracked->max_commits, kMaxCommitsOfRun);
+      // A guard or a constraint refuses the whole transaction. Shorter runs find the commit that is the cause.
+      if (!outcome.ok() && commits > 1 && !postpones_run(outcome.error())) tracked->max_commits = commits / 2;
+      else end_run(tracked, outcome);
     });
-  });
+  };
 }
 
 void BackgroundStatements::end_run(const std::shared_ptr<Tracked>& tracked, const Status& outcome) {
@@ -194,7 +261,7 @@ void BackgroundStatements::end_run(const std::shared_ptr<Tracked>& tracked, cons
   }
   if (!outcome.ok()) {
     // The message may quote data, and an erasure does not reach the log.
-    const replication::ReadVersion applied = runner_->services().replica.applied();
+    const replication::ReadVersion applied = sessions_->services().replica.applied();
     const auto database = applied.version
                               ? graph::database_by_number(graph::GraphView(applied.version), tracked->database)
                               : std::nullopt;
@@ -202,7 +269,8 @@ void BackgroundStatements::end_run(const std::shared_ptr<Tracked>& tracked, cons
                        env::printable(tracked->stored->title()), database ? database->name : "",
                        neo4j_status(outcome.error().code));
   }
-  submit(tracked, make_outcome_record(begin_task(*tracked), outcome), false);
+  begin_task(*tracked).record_outcome(outcome,
+                                      [ended = on_end(tracked, false)](const Status& recorded) { ended(recorded, 0); });
 }
 
 }  // namespace graft::server

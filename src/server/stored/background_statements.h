@@ -6,7 +6,7 @@
 #include <prometheus/registry.h>
 
 #include "graph/read/stored_format.h"
-#include "server/stored/background_writes.h"
+#include "server/stored/background_task.h"
 #include "server/stored/before_triggers.h"
 
 namespace graft::server {
@@ -16,8 +16,9 @@ namespace graft::server {
 class BackgroundStatements final : public replication::MaintenanceJob,
                                    public std::enable_shared_from_this<BackgroundStatements> {
  public:
-  BackgroundStatements(std::shared_ptr<OwnerRunner> runner, std::shared_ptr<BeforeTriggers> before_triggers,
+  BackgroundStatements(std::shared_ptr<OwnerSessions> sessions, std::shared_ptr<BeforeTriggers> before_triggers,
                        env::TaskRunner& background, prometheus::Registry& metrics);
+  ~BackgroundStatements() override { release_roots(); }
 
   Needs needs() const override { return {.format = graph::kFormatWithStoredStatements}; }
   env::Duration poll(const replication::MaintenanceRound& round) override;
@@ -25,15 +26,18 @@ class BackgroundStatements final : public replication::MaintenanceJob,
   std::string warning() const override;
 
  private:
+  static constexpr size_t kMaxCommitsOfRun = 10'000;
+
   // One revision of a trigger or job. Times are monotonic.
   struct Tracked {
     graph::DatabaseNo database = 0;
     graph::StoredStatementPtr stored;
     std::shared_ptr<Canceller> running;  // null unless a write is under way
     replication::WorkTicket ticket;      // held during a run
-    env::Duration next_check{0}, retry_at{0};
+    env::Duration next_check{0}, retry_at{0}, last_start{0};
+    size_t max_commits = kMaxCommitsOfRun;  // of an `after` trigger's next run
     uint32_t failed_attempts = 0;
-    bool failing = false;
+    bool failing = false, is_due = false;      // at the last check
     std::optional<Status> unrecorded_outcome;  // of a `before` trigger
   };
   struct Database {
@@ -41,15 +45,18 @@ class BackgroundStatements final : public replication::MaintenanceJob,
     std::map<uint64_t, std::shared_ptr<Tracked>> by_revision;
   };
 
+  void release_roots();
   void follow(const graph::GraphView& view);
-  void check(const std::shared_ptr<Tracked>& tracked, const replication::MaintenanceRound& round);
-  size_t running_jobs(graph::DatabaseNo database) const;
+  bool check(const std::shared_ptr<Tracked>& tracked, const replication::MaintenanceRound& round);
+  void start_runs(const Database& database, std::vector<std::shared_ptr<Tracked>> due, const graph::GraphView& view);
+  void start_run(const std::shared_ptr<Tracked>& tracked, const graph::GraphView& view);
   BackgroundTask begin_task(Tracked& tracked) const;
-  void submit(const std::shared_ptr<Tracked>& tracked, std::shared_ptr<replication::ClientWrite> write, bool is_run);
+  // Returns the callback of a task. `commits` is the number that the run of an `after` trigger covered.
+  std::function<void(const Status&, size_t commits)> on_end(const std::shared_ptr<Tracked>& tracked, bool is_run);
   void end_run(const std::shared_ptr<Tracked>& tracked, const Status& outcome);
-  env::Duration now() const { return runner_->services().clock.monotonic(); }
+  env::Duration now() const { return sessions_->services().clock.monotonic(); }
 
-  const std::shared_ptr<OwnerRunner> runner_;
+  const std::shared_ptr<OwnerSessions> sessions_;
   const std::shared_ptr<BeforeTriggers> before_triggers_;
   env::TaskRunner& background_;
   prometheus::Gauge& failing_;

@@ -1,26 +1,19 @@
 #pragma once
 
-// The writes that the leader makes for stored statements. They take the routes of clients' writes. Each reads the
-// statement's progress in its own transaction, so a write whose outcome is unknown can safely be made again.
+// The runs of stored statements that are one transaction. They take the routes of clients' writes. Each reads the
+// statement's progress in its own transaction, so a run whose outcome is unknown can safely be made again.
 
-#include "server/stored/owner_runner.h"
+#include "server/stored/background_task.h"
 
 namespace graft::server {
 
-struct BackgroundTask {
-  std::shared_ptr<OwnerRunner> runner;
-  graph::DatabaseNo database = 0;
-  graph::StoredStatementPtr stored;  // the write does nothing if the database has another definition by now
-  std::shared_ptr<Canceller> canceller;
-};
+// Both take the task's owners_setting(), which each attempt renews.
 
-// Runs a job if it is due, or an `after` trigger for its next commits.
-std::shared_ptr<replication::ClientWrite> make_background_run(BackgroundTask task);
+// Runs a job if it is due.
+void run_job(BackgroundTask task, StatementSetting setting, BackgroundTask::Done done);
 
-// Whether the error says nothing about the statement's text, so that the same run has to be tried again.
-bool postpones_run(const Error& error);
-
-// Records the outcome of a run that could not record it in its own transaction.
-std::shared_ptr<replication::ClientWrite> make_outcome_record(BackgroundTask task, Status outcome);
+// Runs an `after` trigger for its next commits. `done` also gets the number of commits that the transaction covered.
+void run_after_trigger(BackgroundTask task, StatementSetting setting, size_t max_commits,
+                       std::function<void(const Status&, size_t commits)> done);
 
 }  // namespace graft::server

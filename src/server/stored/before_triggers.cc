@@ -3,6 +3,7 @@
 #include <absl/cleanup/cleanup.h>
 
 #include "replication/commit/write_limits.h"
+#include "server/statement/statement_runner.h"
 #include "server/stored/trigger_parameters.h"
 
 namespace graft::server {
@@ -19,11 +20,6 @@ void forward_interruptions(env::TaskRunner& timers, const replication::Requester
     if (const std::optional<Error> why = requester.interruption()) return canceller->cancel(why->code);
     forward_interruptions(timers, requester, triggers);
   });
-}
-
-// These errors are how a working trigger rejects data, so they raise no alert.
-bool rejects_data(ErrorCode code) {
-  return code == ErrorCode::kProcedureCallFailed || code == ErrorCode::kConstraintViolation;
 }
 
 // The owner may read more than the writer. Only a message that the trigger's text has as a literal is sure to quote no
@@ -51,6 +47,7 @@ struct BeforeTriggers::Firing {
   std::optional<env::Duration> lane_deadline;  // for all triggers together; nullopt on a worker
   std::shared_ptr<Canceller> canceller = std::make_shared<Canceller>();
   const graph::DeletedEntities* deleted = nullptr;
+  bool has_rejected_data = false;  // a constraint or a validation has failed, which shows a working trigger
 
   bool is_over_budget(const Status& status) const {
     return lane_deadline && !status.ok() && status.error().code == ErrorCode::kTimeout;
@@ -62,9 +59,9 @@ Result<replication::ClientWrite::Outcome> BeforeTriggers::before_commit(graph::G
                                                                         const replication::Author& author,
                                                                         const replication::Requester& requester) {
   using Outcome = replication::ClientWrite::Outcome;
-  GRAFT_TRY_ASSIGN(StatementSetting setting, runner_->setting_in(transaction.view()));
-  if (setting.database->record.copying || (author != nullptr && is_trigger_author(*author))) return Outcome::kDone;
-  const StatementServices& services = runner_->services();
+  GRAFT_TRY_ASSIGN(StatementSetting setting, sessions_->setting_in(transaction.view()));
+  if (setting.database->record.copying) return Outcome::kDone;
+  const StatementServices& services = sessions_->services();
   Firing firing{transaction, std::move(setting), transaction.view().access() != nullptr};
   if (budget == replication::ClientWrite::Budget::kLane)
     firing.lane_deadline = services.clock.monotonic() + replication::kLaneTime;
@@ -73,16 +70,23 @@ Result<replication::ClientWrite::Outcome> BeforeTriggers::before_commit(graph::G
 
   // The errors of the commit itself must not reveal data that is hidden from the writer.
   const absl::Cleanup restore_writer = [&, rights = transaction.rights()] { transaction.act_for(rights); };
-  transaction.act_for(nullptr);
-  const Status fired = with_memory_errors([&] { return fire_all(firing, author); });
+  const Status fired = with_memory_errors([&]() -> Status {
+    using enum graph::GraphTransaction::EventScope;
+    GRAFT_TRY(fire_all(firing, author, kAll));
+    return transaction.has_undo() ? fire_all(firing, author, kBesideUndo) : Status();
+  });
   if (firing.is_over_budget(fired)) return Outcome::kOverBudget;
   GRAFT_TRY(fired);
   return Outcome::kDone;
 }
 
 // All triggers get the client's changes, and not those of the triggers before them.
-Status BeforeTriggers::fire_all(Firing& firing, const replication::Author& author) {
+Status BeforeTriggers::fire_all(Firing& firing, const replication::Author& author,
+                                graph::GraphTransaction::EventScope scope) {
   graph::GraphTransaction& transaction = firing.transaction;
+  transaction.act_for(nullptr);
+  // An undo has reverted the triggers' own writes too. A guard may refuse the undo, but no trigger may add to it.
+  const bool only_checks = transaction.has_undo() && scope == graph::GraphTransaction::EventScope::kAll;
   std::vector<graph::StoredStatementPtr> triggers;
   TriggerParameters parameters(transaction.view(), firing.setting);
   for (const graph::StoredStatementPtr& stored : transaction.view().catalog_data().stored_statements()) {
@@ -90,7 +94,7 @@ Status BeforeTriggers::fire_all(Firing& firing, const replication::Author& autho
   }
   bool has_events = false;
   Status added;
-  GRAFT_TRY(transaction.for_each_event(firing.setting.memory_limit().bytes, [&](const graph::Event& event) {
+  GRAFT_TRY(transaction.for_each_event(scope, firing.setting.memory_limit().bytes, [&](const graph::Event& event) {
     has_events = true;
     added = parameters.add(event);
     return added.ok() && parameters.needs_entities() && !parameters.is_full();
@@ -100,13 +104,15 @@ Status BeforeTriggers::fire_all(Firing& firing, const replication::Author& autho
   if (!has_events) return {};
 
   transaction.begin_triggers();
+  const auto unchanged = only_checks ? std::optional(transaction.savepoint()) : std::nullopt;
   firing.deleted = parameters.deleted();
   for (const graph::StoredStatementPtr& trigger : triggers) {
     Status fired = fire(firing, *trigger, parameters.finish(*trigger, {.author = author.get()}));
     if (!fired.ok() &&
         (firing.is_over_budget(fired) || firing.canceller->cancelled() || is_retryable(fired.error().code)))
       return fired;
-    note_outcome(firing.setting.database->number(), *trigger, fired);
+    if (fired.ok() && unchanged) transaction.rollback_to(*unchanged);
+    if (!firing.has_rejected_data) note_outcome(firing.setting.database->number(), *trigger, fired);
     if (fired.ok()) continue;
     const Error& error = fired.error();
     // The lane recognises a bug by its code, and then discards its fork.
@@ -124,18 +130,27 @@ Status BeforeTriggers::fire(Firing& firing, const graph::StoredStatement& trigge
                  "The trigger has crashed a member. Writes are refused until an administrator stops, drops or starts "
                  "the trigger."};
   }
-  GRAFT_TRY(runner_->act_as_owner(trigger, &firing.setting));
-  OwnerRunner::Options options{.deleted = firing.deleted};
+  GRAFT_TRY(sessions_->act_as_owner(trigger, &firing.setting));
+  const StatementServices& services = sessions_->services();
+  StatementRunner::LaneBudget budget;
   if (firing.lane_deadline)
-    options.lane_time = std::max(env::Duration(1), *firing.lane_deadline - runner_->services().clock.monotonic());
-  Statement statement{.text = trigger.text, .parameters = std::move(parameters), .canceller = firing.canceller};
-  GRAFT_TRY(runner_->run(firing.setting, std::move(statement), firing.transaction, options));
+    budget.time = std::max(env::Duration(1), *firing.lane_deadline - services.clock.monotonic());
+  Statement statement = sessions_->statement_of(trigger, std::move(parameters), firing.canceller);
+  statement.deleted_entities = firing.deleted;
+  // The trigger is a part of the writer's transaction, so SHOW TRANSACTIONS does not list this origin.
+  RunningTransaction origin(services.transactions, 0, sessions_->origin_of(trigger, firing.setting), nullptr);
+  origin.note_database(firing.setting.database->record, false);
+  const auto run = StatementRunner::run_whole(firing.setting, std::move(statement), origin, firing.transaction, budget);
+  firing.has_rejected_data = run.cause == ErrorCode::kConstraintViolation;
+  if (!run.outcome.ok()) return run.outcome.error();
+  if (*run.outcome != StatementRunner::Outcome::kDone)
+    return Error{ErrorCode::kTimeout, "The trigger is too long for the lane."};
   return {};
 }
 
 void BeforeTriggers::note_outcome(graph::DatabaseNo database, const graph::StoredStatement& trigger,
                                   const Status& outcome) {
-  if (outcome.ok() ? !keeps_successes_ : rejects_data(outcome.error().code)) return;
+  if (outcome.ok() && !keeps_successes_) return;
   MutexLock lock(mutex_);
   keeps_successes_ = true;
   outcomes_[{database, trigger.revision}] = outcome;
@@ -149,7 +164,7 @@ BeforeTriggers::Outcomes BeforeTriggers::take_outcomes(bool keep_successes) {
 }
 
 void BeforeTriggers::post(graph::DatabaseNo database, env::Task task) {
-  runner_->services().tenants->of(database).post(std::move(task));
+  sessions_->services().tenants->of(database).post(std::move(task));
 }
 
 }  // namespace graft::server

@@ -3,14 +3,14 @@
 #include <atomic>
 #include <map>
 
-#include "server/stored/owner_runner.h"
+#include "server/stored/owner_sessions.h"
 
 namespace graft::server {
 
-// Runs a database's `before` triggers as the last part of each client's transaction. Thread-safe.
+// Runs a database's `before` triggers as the last part of each transaction. Thread-safe.
 class BeforeTriggers final : public replication::CommitHook {
  public:
-  explicit BeforeTriggers(std::shared_ptr<OwnerRunner> runner) : runner_(std::move(runner)) {}
+  explicit BeforeTriggers(std::shared_ptr<OwnerSessions> sessions) : sessions_(std::move(sessions)) {}
 
   Result<replication::ClientWrite::Outcome> before_commit(graph::GraphTransaction& transaction,
                                                           replication::ClientWrite::Budget budget,
@@ -25,11 +25,11 @@ class BeforeTriggers final : public replication::CommitHook {
 
  private:
   struct Firing;
-  Status fire_all(Firing& firing, const replication::Author& author);
+  Status fire_all(Firing& firing, const replication::Author& author, graph::GraphTransaction::EventScope scope);
   Status fire(Firing& firing, const graph::StoredStatement& trigger, Parameters parameters);
   void note_outcome(graph::DatabaseNo database, const graph::StoredStatement& trigger, const Status& outcome);
 
-  const std::shared_ptr<OwnerRunner> runner_;
+  const std::shared_ptr<OwnerSessions> sessions_;
   std::atomic<bool> keeps_successes_{false};
   Mutex mutex_;
   Outcomes outcomes_ ABSL_GUARDED_BY(mutex_);

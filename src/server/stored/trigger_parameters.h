@@ -11,7 +11,7 @@
 
 namespace graft::server {
 
-// The author of an `after` trigger's commits. Such commits fire no triggers.
+// The author of an `after` trigger's commits. Such commits fire only `before` triggers.
 replication::Author trigger_author(const graph::StoredStatement& trigger);
 bool is_trigger_author(const graph::CommitAuthor& author);
 
@@ -28,6 +28,7 @@ class TriggerParameters {
   Status add(const graph::Event& event);
   // For an entity of an event that has been deleted since.
   void add_deleted(graph::EntityRef entity, graph::DeletedEntity state);
+  bool has_deleted(graph::EntityRef entity) const { return deleted_.by_id.contains(entity); }
   bool is_full() const { return bytes_ > max_bytes_; }
   bool needs_entities() const { return wanted_.any(); }
 

@@ -4,6 +4,7 @@
 #include <absl/strings/str_replace.h>
 #include "server/cluster/member_wait.h"
 #include "server/statement/admission.h"
+#include "server/statement/orphan_watch.h"
 #include "server/statement/refusals.h"
 #include "server/statement/server_call.h"
 #include "server/transaction/autocommit_batches.h"
@@ -42,10 +43,13 @@ Result<StatementStart::Footing> AutocommitStatement::footing() {
   return footing;
 }
 
-Status AutocommitStatement::enter_database() { return choose_database(*newest_, extra_.database, &setting_); }
+Status AutocommitStatement::enter_database() {
+  return setting_.is_stored ? renew_setting(&setting_) : choose_database(*newest_, extra_.database, &setting_);
+}
 
 Status AutocommitStatement::follow_use(const std::string& used, cypher::Effects) {
-  return used.empty() ? Status() : choose_database(*newest_, used, &setting_);
+  // A job stays in its database, and the engine refuses a USE of any other.
+  return used.empty() || setting_.is_stored ? Status() : choose_database(*newest_, used, &setting_);
 }
 
 PastVersions::View AutocommitStatement::present() const {
@@ -92,14 +96,18 @@ void AutocommitStatement::started(Status status) {
                        prepared_->type() == cypher::QueryType::kSchema || prepared_->running_time().writes_too_long();
   if (!begin_leader_work(is_long ? WorkLength::kLong : WorkLength::kShort)) return;
   begin_audit();
-  if (!source->empty()) return run_copy(std::move(source).value());
+  if (!source->empty()) {
+    if (const storage::VersionRef applied = services_.replica.applied().version)
+      last_before_copy_ = graph::database_counts(graph::GraphView(applied)).last_number;
+    return run_copy(std::move(source).value());
+  }
   if (!prepared_->commits_in_batches()) return write();
   if (batches_ == nullptr) batches_ = std::make_unique<Batches>(*this);
   batches_->run();
 }
 
 bool AutocommitStatement::begin_leader_work(WorkLength length) {
-  if (leader_work_.try_begin(length)) return true;
+  if (setting_.is_stored || leader_work_.try_begin(length)) return true;  // a job's scheduler holds the ticket
   leader_work_.begin_later(length, [self = shared_from_this()] { self->restart({}); });
   return false;
 }
@@ -154,6 +162,7 @@ void AutocommitStatement::finish(Status status) {
   if (!status.ok() || batches_ == nullptr) leader_work_.end();
   if (statement_.server_calls != nullptr) statement_.server_calls->forbid_interruptions();
   if (result_ != nullptr) result_->keep_charge(std::move(statement_.memory));
+  if (status.ok() && last_before_copy_) warn_of_copied_orphans(setting_, statement_, *last_before_copy_);
   if (audited_) audited_->discard();
   const std::optional<AuditEvent> event = audited_as(services_.audit, prepared_.get());
   // Statements meant for the leader are audited there.

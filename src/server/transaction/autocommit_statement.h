@@ -106,6 +106,7 @@ class AutocommitStatement final : public StatementStart, public std::enable_shar
   bool awaits_version_ = false;
   std::unique_ptr<Batches> batches_;  // null for the other kinds
   std::optional<replication::CommitOutcome> bulk_outcome_;
+  std::optional<graph::DatabaseNo> last_before_copy_;  // set for a copy: the highest number at its start
   std::optional<Error> over_;
 };
 

@@ -7,7 +7,7 @@
 #include "server/statement/keyed_transaction.h"
 #include "server/statement/record_buffer.h"
 #include "server/statement/requester.h"
-#include "server/statement/statement.h"
+#include "server/statement/statement_runner.h"
 
 namespace graft::server {
 
@@ -21,39 +21,28 @@ class LaneStatement final : public replication::ClientWrite {
   Result<Outcome> run(graph::GraphTransaction& transaction, Budget budget) override;
   bool cancelled() const override { return statement_->canceller->cancelled(); }
   bool is_short() const override { return statement_->memory == nullptr; }
-  bool is_administrative() const override { return prepared_->effects().changes_records(); }
+  bool is_administrative() const override { return prepared()->effects().changes_records(); }
   replication::Author author() const override { return author_of(*setting_, *statement_); }
   graph::DatabaseNo database() const override { return setting_->database->number(); }
   replication::Requester requester() const override { return requester_of(*setting_, *statement_); }
   void post_run(env::TaskRunner&, env::Task run) override { setting_->tenant().post(std::move(run)); }
 
-  const Prepared& prepared() const { return prepared_; }
+  const Prepared& prepared() const { return runner_.prepared(); }
   const std::optional<FirstAnswer>& first_answer() const { return first_answer_; }  // set: it has not run again
   RecordBuffer take_rows() { return std::move(rows_); }
-  std::optional<cypher::PlanDescription> take_profile() { return std::move(profile_); }
+  std::optional<cypher::PlanDescription> take_profile() { return runner_.take_profile(); }
 
  private:
-  struct Limits {
-    env::Duration time{0};                  // 0: only the statement's own
-    std::optional<graph::ReplayCost> cost;  // set: no long library calls either
-    const env::Clock* clock = nullptr;      // that measures `time`; null: the statement's
-    size_t rows = SIZE_MAX;                 // returned
-  };
-
   Result<Outcome> run_now(graph::GraphTransaction& transaction, Budget budget);
   Result<Outcome> run_once(graph::GraphTransaction& transaction, Budget budget);
-  Result<Outcome> execute(graph::GraphTransaction& transaction, const Limits& limits);
-  Result<Outcome> drain(cypher::Execution& execution, graph::GraphTransaction& transaction, size_t max_rows);
 
   std::shared_ptr<const StatementSetting> setting_;
   std::shared_ptr<const Statement> statement_;
-  Prepared prepared_;
-  uint64_t catalog_version_;
+  StatementRunner runner_;
   const std::string idempotency_key_;
   std::optional<FirstAnswer> first_answer_;
   bool ran_on_worker_ = false;  // the last time
   RecordBuffer rows_;
-  std::optional<cypher::PlanDescription> profile_;
 };
 
 }  // namespace graft::server

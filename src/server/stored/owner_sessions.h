@@ -2,15 +2,16 @@
 
 #include <atomic>
 #include <map>
-#include <set>
+#include <vector>
 
 #include "graph/catalog/stored_statement.h"
 #include "server/statement/statement.h"
 
 namespace graft::server {
 
-// Runs the text of a trigger or job with its owner's present rights, under its database's limits. Thread-safe.
-class OwnerRunner {
+// Gives a trigger or job the things that a session gives a client's statement: a setting with the owner's current
+// privileges, an origin, and an end when the server stops. Thread-safe.
+class OwnerSessions {
  public:
   // The replica starts before the server's other services. Call once; only is_ready() may be called earlier.
   void attach(std::shared_ptr<const StatementServices> services, bool has_logins);
@@ -24,18 +25,13 @@ class OwnerRunner {
   // Fails with kUnauthorized if the owner has been dropped or suspended, or lacks the rights that any run needs.
   Status act_as_owner(const graph::StoredStatement& stored, StatementSetting* setting);
 
-  struct Options {
-    const graph::DeletedEntities* deleted = nullptr;
-    std::optional<env::Duration> lane_time;  // set on the lane: a run that needs longer fails with kTimeout
-  };
-  // Runs the statement to its end, and returns the first value of its result, or null. The transaction keeps the rights
-  // of `setting`.
-  Result<graph::Value> run(const StatementSetting& setting, Statement statement, graph::GraphTransaction& transaction,
-                           const Options& options);
+  // `setting` has been through act_as_owner().
+  TransactionOrigin origin_of(const graph::StoredStatement& stored, const StatementSetting& setting) const;
+  // A statement with the server's time limit. shut_down() reaches the canceller.
+  Statement statement_of(const graph::StoredStatement& stored, Parameters parameters,
+                         std::shared_ptr<Canceller> canceller);
 
  private:
-  Result<graph::Value> plan_and_execute(const StatementSetting& setting, const Statement& statement,
-                                        graph::GraphTransaction& transaction, const Options& options) const;
   std::string present_name(const graph::StoredStatement& stored, const graph::GraphView& newest);
 
   std::shared_ptr<const StatementServices> services_;
@@ -44,7 +40,7 @@ class OwnerRunner {
 
   Mutex mutex_;
   bool shut_down_ ABSL_GUARDED_BY(mutex_) = false;
-  std::set<std::shared_ptr<Canceller>> running_ ABSL_GUARDED_BY(mutex_);
+  std::vector<std::weak_ptr<Canceller>> running_ ABSL_GUARDED_BY(mutex_);
   Sum128 users_version_ ABSL_GUARDED_BY(mutex_);
   std::map<std::string, std::string> names_ ABSL_GUARDED_BY(mutex_);  // by identity; empty if the user was dropped
 };

@@ -1,0 +1,115 @@
+#include "server/statement/orphan_watch.h"
+
+#include "env/printable.h"
+#include "env/trace_limited.h"
+#include "graph/access/owner.h"
+#include "graph/read/stored_format.h"
+
+namespace graft::server {
+namespace {
+
+void read_triggers_of(const graph::GraphView& view, OrphanWatch::Triggers* all) {
+  all->erase(view.database());
+  for (const graph::StoredStatementPtr& stored : view.catalog_data().stored_statements()) {
+    if (stored->kind == graph::StoredStatement::Kind::kTrigger &&
+        stored->state != graph::StoredStatement::State::kStopped)
+      (*all)[view.database()].push_back(stored);
+  }
+}
+
+// Snapshots, dropped databases and unfinished copies have triggers too, but run none.
+std::optional<std::string> name_of_complete_database(const graph::GraphView& records, graph::DatabaseNo number) {
+  const std::optional<graph::DatabaseRecord> database = graph::database_by_number(records, number);
+  return database && !database->copying ? std::optional(database->name) : std::nullopt;
+}
+
+Status check_not_orphaned(const graph::GraphView& records, const std::string& database,
+                          const graph::StoredStatement& trigger) {
+  return graph::check_owner_may_run(trigger, graph::Owner::of(trigger).current_rights(records, database).get());
+}
+
+void report_orphan(const StatementSetting& setting, const Statement& statement, const std::string& database,
+                   const graph::StoredStatement& trigger, const Error& why) {
+  const char* effect = trigger.guards_commits() ? "refuses all writes" : "has a trigger that cannot run";
+  std::string text = fmt::format("With this change, the database '{}' {}. {}", database, effect, why.message);
+  env::trace_limited(env::TraceLevel::kWarning, "stored", "a command of {}: {}", env::printable(setting.user),
+                     env::printable(text));
+  if (setting.rights != nullptr && !setting.rights->may_know_of(database))
+    text = fmt::format("With this change, a database {}. The leader's log names the trigger whose owner lacks rights.",
+                       effect);
+  if (const std::shared_ptr<RunningTransaction> entry = statement.entry.lock()) {
+    entry->warn({.code = "Neo.ClientNotification.Procedure.ProcedureWarning",
+                 .title = "A trigger's owner cannot run the trigger.",
+                 .description = std::move(text),
+                 .severity = "WARNING",
+                 .category = "GENERIC"});
+  }
+}
+
+}  // namespace
+
+void OrphanWatch::Index::update(const storage::VersionRef& version) {
+  const graph::GraphView first(version.in(0));
+  if (!graph::may_write_format(first, graph::kFormatWithStoredStatements)) return;
+  read_triggers_of(first, &triggers);
+  for (const graph::DatabaseNo changed : version.changed_roots(&roots))
+    read_triggers_of(graph::GraphView(version.in(changed)), &triggers);
+}
+
+void OrphanWatch::follow(const storage::VersionRef& version) {
+  const MutexLock lock(mutex_);
+  index_.update(version);
+}
+
+void OrphanWatch::forget() {
+  const MutexLock lock(mutex_);
+  index_ = {};
+}
+
+OrphanWatch::Triggers OrphanWatch::triggers_in(const storage::VersionRef& version) const {
+  Index index = [&] {
+    const MutexLock lock(mutex_);
+    return index_;
+  }();
+  index.update(version);
+  return std::move(index.triggers);
+}
+
+void warn_of_orphans(const StatementSetting& setting, const Statement& statement, const cypher::PreparedQuery& query,
+                     const graph::GraphView& written) {
+  const cypher::Effects effects = query.effects();
+  if (!effects.changes_records() || setting.services->orphans == nullptr) return;
+  const graph::GraphView now = written.everything().unrecorded(), before(written.version());
+  OrphanWatch::Triggers all = setting.services->orphans->triggers_in(written.version());
+  const std::vector<graph::StoredStatementPtr> own_before = all[now.database()];
+  read_triggers_of(now, &all);  // a restored snapshot has other triggers
+  for (const auto& [number, triggers] : all) {
+    const auto name = name_of_complete_database(now, number), old_name = name_of_complete_database(before, number);
+    if (!name) continue;
+    for (const graph::StoredStatementPtr& trigger : triggers) {
+      const bool is_new = name != old_name ||
+                          (number == now.database() &&
+                           std::ranges::count(own_before, trigger->revision, &graph::StoredStatement::revision) == 0);
+      if (!is_new && !effects.changes_users()) continue;
+      const Status fit = check_not_orphaned(now, *name, *trigger);
+      if (!fit.ok() && (is_new || check_not_orphaned(before, *name, *trigger).ok()))
+        report_orphan(setting, statement, *name, *trigger, fit.error());
+    }
+  }
+}
+
+void warn_of_copied_orphans(const StatementSetting& setting, const Statement& statement, graph::DatabaseNo last_old) {
+  const storage::VersionRef version = setting.services->replica.applied().version;
+  if (!version || setting.services->orphans == nullptr) return;
+  const graph::GraphView now(version);
+  for (const auto& [number, triggers] : setting.services->orphans->triggers_in(version)) {
+    const auto name = number > last_old ? name_of_complete_database(now, number) : std::nullopt;
+    if (!name) continue;
+    for (const graph::StoredStatementPtr& trigger : triggers) {
+      if (const Status fit = check_not_orphaned(now, *name, *trigger); !fit.ok())
+        report_orphan(setting, statement, *name, *trigger, fit.error());
+    }
+  }
+}
+
+}  // namespace graft::server

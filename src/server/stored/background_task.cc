@@ -1,0 +1,116 @@
+#include "server/stored/background_task.h"
+
+namespace graft::server {
+namespace {
+
+class ProgressUpdate final : public replication::ClientWrite {
+ public:
+  ProgressUpdate(BackgroundTask task, BackgroundTask::Change change)
+      : task_(std::move(task)), change_(std::move(change)) {}
+  bool is_short() const override { return false; }
+  graph::DatabaseNo database() const override { return task_.database; }
+
+  Result<Outcome> run(graph::GraphTransaction& transaction, Budget) override {
+    graph::StoredProgress progress = graph::read_progress(transaction, *task_.stored);
+    if (!task_.is_current(transaction.view()) || progress.done) return Outcome::kDone;
+    GRAFT_TRY(change_(transaction, &progress));
+    GRAFT_TRY(task_.store(transaction, progress));
+    return Outcome::kDone;
+  }
+
+ private:
+  const BackgroundTask task_;
+  const BackgroundTask::Change change_;
+};
+
+}  // namespace
+
+bool BackgroundTask::is_current(const graph::GraphView& view) const {
+  const auto found = graph::find_stored_statement(view.catalog_data(), stored->kind, stored->name);
+  return found != nullptr && found->revision == stored->revision &&
+         found->state == graph::StoredStatement::State::kActive;
+}
+
+Result<uint64_t> BackgroundTask::cluster_time_ms() const {
+  const std::optional<env::Duration> now = sessions->services().replica.cluster_time();
+  if (!now) return Error{ErrorCode::kUnavailable, "The cluster's time is not known."};
+  return static_cast<uint64_t>(*now / std::chrono::milliseconds(1));
+}
+
+Result<StatementSetting> BackgroundTask::owners_setting(const graph::GraphView& view) const {
+  GRAFT_TRY_ASSIGN(StatementSetting setting, sessions->setting_in(view));
+  GRAFT_TRY(sessions->act_as_owner(*stored, &setting));
+  return setting;
+}
+
+std::shared_ptr<RunningTransaction> BackgroundTask::enter_registry(const StatementSetting& setting) const {
+  auto entry = sessions->services().transactions->enter(sessions->origin_of(*stored, setting), [] {});
+  entry->note_database(setting.database->record, true);
+  entry->query_begins(stored->text, entry->origin().wall, entry->origin().monotonic, canceller);
+  return entry;
+}
+
+// Missed runs are not made up: the interval counts from the end of this run.
+Status BackgroundTask::end_job_run(const Result<graph::Value>& result, graph::StoredProgress* progress) const {
+  using enum graph::StoredStatement::Occasion;
+  GRAFT_TRY_ASSIGN(const uint64_t now_ms, cluster_time_ms());
+  const bool counts_on =
+      stored->occasion == kUntilZero && result.ok() && result->is_number() && result->as_number() > 0;
+  progress->done = !counts_on && stored->occasion != kRepeatedly;
+  progress->due_ms = now_ms + (progress->done ? 0 : 1000 * stored->interval_seconds);
+  progress->error = result.ok() ? "" : result.error().message;
+  progress->in_batches = false;
+  return {};
+}
+
+Status BackgroundTask::store(graph::GraphTransaction& transaction, const graph::StoredProgress& progress) const {
+  if (progress.done && progress.error.empty()) {
+    const auto queue = graph::jobs_named(transaction.view().catalog_data(), graph::JobOptions::of(*stored).name);
+    if (!queue.empty() && queue.back()->name != stored->name) {  // the listing shows the newer job instead
+      transaction.drop_stored_statement(stored);
+      return {};
+    }
+    if (!stored->parameters.empty()) {  // they may be personal data, and no further run needs them
+      auto finished = std::make_shared<graph::StoredStatement>(*stored);
+      finished->parameters.clear();
+      transaction.restore_stored_statement(finished);
+    }
+  }
+  return graph::write_progress(transaction, *stored, progress);
+}
+
+void BackgroundTask::update(Change change, Done done) const {
+  sessions->services().replica.autocommit(std::make_shared<ProgressUpdate>(*this, std::move(change)),
+                                          [done = std::move(done)](const Result<replication::CommitOutcome>& result) {
+                                            done(result.ok() ? Status() : Status(result.error()));
+                                          });
+}
+
+void BackgroundTask::record_outcome(const Status& outcome, Done done) const {
+  GRAFT_CHECK(!outcome.ok() || !stored->runs_in_background());
+  auto change = [task = *this, outcome](graph::GraphTransaction& transaction, graph::StoredProgress* progress) {
+    progress->error = outcome.ok() ? "" : outcome.error().message;
+    if (!outcome.ok() && outcome.error().code == ErrorCode::kQuarantined) {
+      // The quarantine expires, and the statement would then crash the next leader.
+      graph::StoredStatement crashed = *task.stored;
+      crashed.state = graph::StoredStatement::State::kCrashed;
+      return transaction.put_stored_statement(crashed);
+    }
+    if (task.stored->kind != graph::StoredStatement::Kind::kJob || postpones_run(outcome.error())) return Status();
+    return task.end_job_run(outcome.error(), progress);
+  };
+  update(std::move(change), std::move(done));
+}
+
+bool postpones_run(const Error& error) {
+  switch (error.code) {
+    case ErrorCode::kTransactionTerminated: return false;
+    case ErrorCode::kCancelled:
+    case ErrorCode::kUnknownOutcome:
+    case ErrorCode::kUnauthorized:
+    case ErrorCode::kDatabaseReadOnly: return true;
+    default: return is_retryable(error.code);
+  }
+}
+
+}  // namespace graft::server
