@@ -15,6 +15,9 @@
 # damage. Only `loops` and `core` cannot afford them.
 set(unit_levels loops core hot warm cold)
 set(options_of_loops -O3)
+if(CMAKE_CXX_COMPILER_ID STREQUAL "GNU")  # the default budget for inlining runs out, which leaves a call for each row
+  list(APPEND options_of_loops --param=inline-unit-growth=200)
+endif()
 set(options_of_core -O2)
 set(options_of_hot -O2 -D_GLIBCXX_ASSERTIONS)
 set(options_of_warm -O1 -D_GLIBCXX_ASSERTIONS)
