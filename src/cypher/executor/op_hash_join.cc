@@ -7,6 +7,7 @@
 
 #include "cypher/executor/executor.h"
 #include "cypher/executor/join_table.h"
+#include "cypher/executor/join_validity.h"
 #include "cypher/executor/morsels.h"
 #include "cypher/executor/operators.h"
 #include "cypher/executor/row_buffer.h"
@@ -91,12 +92,8 @@ class HashJoin final : public Operator {
     probing_ = false;
     matched_ = nullptr;
     spilled_ = nullptr;
-    if (!join_.keeps_table || built_from_ != context().graph_generation() || (built_ != nullptr && built_->spilled))
-      built_ = nullptr;
+    if (built_ != nullptr && (!join_.keeps_table || built_->spilled || !validity_.holds())) built_ = nullptr;
   }
-
-  // Changes whenever the graph may have changed. Commits count too: a batch may read a new version at the address of an
-  // old one.
 
   // Reads an open input on the executor's thread. Returns false if reading stopped early because the gauge is full.
   bool read_parts(Executor& executor, Operator& input, bool of_left, const Sink& sink,
@@ -209,7 +206,7 @@ class HashJoin final : public Operator {
   void begin_probing() {
     probing_ = true;
     if (built_ == nullptr) {
-      built_from_ = context().graph_generation();
+      validity_.restart();
       const Morsel* morsel = argument().morsel;
       built_ = morsel == nullptr ? build() : morsel->shared->get<BuiltSide>(&join_, [this] { return build(); });
     }
@@ -366,7 +363,7 @@ class HashJoin final : public Operator {
   std::unique_ptr<MatchedSide> matched_;
   SpillGauge gauge_;
   std::unique_ptr<SpilledJoin> spilled_;  // null: both sides fit
-  uint64_t built_from_ = 0;               // the graph's generation
+  JoinValidity validity_{context(), join_, executor_.plan().slots};
   bool probing_ = false;
   Batch* in_ = nullptr;
   std::vector<uint32_t> matching_, groups_;  // the rows of in_ that have a match, and their groups

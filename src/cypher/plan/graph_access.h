@@ -22,6 +22,8 @@ class NameSet {
   void add_any() { any_ = true; }
   bool empty() const { return !any_ && names_.empty(); }
   bool meets(const NameSet& other) const;
+  bool has_any() const { return any_; }
+  const absl::flat_hash_set<std::string>& names() const { return names_; }
 
  private:
   bool any_ = false;

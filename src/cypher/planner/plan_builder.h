@@ -16,8 +16,12 @@ namespace graft::cypher {
 class PlanBuilder {
  public:
   PlanBuilder(PlanDraft* draft, CardinalityEstimator* estimates, const ProcedureRegistry& procedures,
-              const PlannerOptions& options)
-      : draft_(*draft), estimates_(*estimates), procedures_(procedures), match_(this, draft, estimates, options) {}
+              const PlannerOptions& options, bool statement_writes)
+      : draft_(*draft),
+        estimates_(*estimates),
+        procedures_(procedures),
+        match_(this, draft, estimates, options),
+        statement_writes_(statement_writes) {}
   // Sets the root of the draft. Of the result, `plan` and `counts_used` are left to the caller.
   PlannedStatement build(const Statement& statement);
 
@@ -26,6 +30,7 @@ class PlanBuilder {
   Expr* lower(Expr* e, const PlanStream& s);
   void lower_all(std::vector<Expr*>* list, const PlanStream& s);
   void filter(std::vector<Expr*> predicates, PlanStream* s);
+  bool statement_writes() const { return statement_writes_; }
   bool few_rows_wanted() const { return few_rows_wanted_; }
   bool between_updates() const { return between_updates_; }
   // Those behind the clause that is being planned. Valid until one of its subqueries is planned.
@@ -36,7 +41,7 @@ class PlanBuilder {
   // outer: the outer bindings; fixed: slots that no WITH can drop. Leaves the result columns in q.slots.
   PlanStream query(const Query& q, const PlanStream& outer, const SlotSet& fixed);
   PlanStream union_query(const Query& q, const PlanStream& outer, const SlotSet& fixed);
-  PlanStream single_query(const SingleQuery& part, PlanStream s, const SlotSet& fixed);
+  PlanStream single_query(SingleQuery& part, PlanStream s, const SlotSet& fixed);
   void clause(const Clause& c, PlanStream* s, const SlotSet& fixed);
   void unwind(const UnwindClause& c, PlanStream* s);
   void load_csv(const LoadCsvClause& c, PlanStream* s);
@@ -93,6 +98,7 @@ class PlanBuilder {
   CardinalityEstimator& estimates_;
   const ProcedureRegistry& procedures_;
   MatchBuilder match_;
+  const bool statement_writes_;
   std::span<Clause* const> following_clauses_;
   QueryType type_ = QueryType::kRead;
   bool large_write_ = false;

@@ -54,7 +54,6 @@ std::vector<Slot> unique_with(const QueryGraph& g, int edge, const std::vector<b
 }
 
 void MatchBuilder::match(const MatchClause& c, PlanStream* s) {
-  if (c.patterns.empty()) return;  // see merge_matches()
   QueryGraph graph = make_query_graph(c.patterns, c.where, !c.repeatable_elements, s->bound, &draft_);
   match_clause(c, &graph, s);
   estimates_.note_labels(graph);
@@ -141,6 +140,7 @@ void MatchBuilder::match_graph(QueryGraph* graph, const std::vector<Hint>* hints
   start.rows = std::max(s->rows, 1.0);
   start.has_input = s->top != nullptr;
   start.runs = std::max(s->runs, 1.0);
+  start.scans_by_key = builder_.statement_writes() && start.runs > 1 && options_.uses(Optimisation::kKeyLookups);
   lift_step_predicates(graph, start.bound, &draft_);
   choose_known_ends(graph, start);
   PlannerOptions options = options_;

@@ -21,17 +21,6 @@ bool has_nested_length(const GraphEdge& e) {
          });
 }
 
-bool has_equality(const QueryGraph& g, Slot node) {
-  const auto is_property = [&](const Expr* e) {
-    return e->kind == ExprKind::kProperty && e->children[0]->kind == ExprKind::kVariable &&
-           e->children[0]->slot == node;
-  };
-  return std::any_of(g.predicates.begin(), g.predicates.end(), [&](const GraphPredicate& p) {
-    const Expr* e = p.expression;
-    return e->kind == ExprKind::kEqual && (is_property(e->children[0]) || is_property(e->children[1]));
-  });
-}
-
 // Whether a condition on the way can only be tested if this end of the selected path is known beforehand.
 bool is_read_on_the_way(const GraphEdge& e, Slot end) {
   const auto reads_end = [&](const GraphPredicate& p) {
@@ -112,7 +101,7 @@ void MatchBuilder::choose_known_ends(QueryGraph* g, const MatchState& start) {
       paths.node_leaves(*g, node, state, &leaves);
       // Without an index there are no statistics, but a property that is tested for equality is usually a key.
       if (leaves.size() == 1)
-        return (selected || is_reduced(*g, e)) && (leaves[0].rows <= few || has_equality(*g, node));
+        return (selected || is_reduced(*g, e)) && (leaves[0].rows <= few || has_property_equality(*g, node));
       return std::any_of(leaves.begin(), leaves.end(), [&](const LeafChoice& leaf) { return leaf.rows <= few; });
     };
     const bool from = known(e.from), to = known(e.to);

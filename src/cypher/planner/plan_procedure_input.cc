@@ -10,6 +10,7 @@
 #include "cypher/plan/graph_access.h"
 #include "cypher/plan/operator_traits.h"
 #include "cypher/planner/plan_builder.h"
+#include "cypher/planner/rewrite/merge_matches.h"
 #include "cypher/planner/rewrite/predicate_pushdown.h"
 #include "cypher/procedures/registry.h"
 
@@ -122,12 +123,20 @@ void PlanBuilder::matches_before_procedure(std::span<Clause* const> clauses, siz
   size_t end = matches;
   while (end < clauses.size() && clauses[end]->kind == ClauseKind::kWith) ++end;
   std::vector<Expr*> tests;
+  std::vector<Clause*> patterns;
+  SlotSet bound = s->bound;
+  for (size_t i = 0; i < matches; ++i) {
+    auto* match = static_cast<MatchClause*>(clauses[i]);
+    push_down_predicates(clauses.subspan(i, end - i), bound, &draft_);
+    if (i + 1 == matches) tests = prepare_second_tests(match, bound, &draft_);
+    else bound.merge(make_query_graph(match->patterns, nullptr, true, bound, &draft_).introduced);
+    patterns.push_back(match);
+  }
   read_for_each_row(s, [&](PlanStream* rows) {
-    for (size_t i = 0; i < matches; ++i) {
-      push_down_predicates(clauses.subspan(i, end - i), rows->bound, &draft_);
-      if (i + 1 == matches) tests = prepare_second_tests(static_cast<MatchClause*>(clauses[i]), rows->bound, &draft_);
+    for (size_t i = 0; i < patterns.size(); ++i) {
+      merge_matches(&patterns, i, rows->bound, estimates_, &draft_);
       following_clauses_ = {};
-      clause(*clauses[i], rows, fixed);
+      clause(*patterns[i], rows, fixed);
     }
   });
   if (tests.empty()) return;

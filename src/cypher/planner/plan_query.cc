@@ -108,27 +108,31 @@ PlanStream PlanBuilder::union_query(const Query& q, const PlanStream& outer, con
   return out;
 }
 
-PlanStream PlanBuilder::single_query(const SingleQuery& part, PlanStream s, const SlotSet& fixed) {
+PlanStream PlanBuilder::single_query(SingleQuery& part, PlanStream s, const SlotSet& fixed) {
   s.top = nullptr;
   s.rows = 1;
   const bool before = few_rows_wanted_;
   const bool outer_between_updates = between_updates_;
   auto updates_left = std::ranges::count_if(part.clauses, may_overwrite);
   const auto all_updates = updates_left;
-  const std::vector<bool> procedure_inputs = find_procedure_inputs(part.clauses);
+  std::vector<bool> procedure_inputs = find_procedure_inputs(part.clauses);
   for (size_t i = 0; i < part.clauses.size(); ++i) {
     between_updates_ = updates_left > 0 && updates_left < all_updates && s.top != nullptr && has_side_effects(*s.top) &&
                        part.clauses[i]->kind == ClauseKind::kMatch;
     updates_left -= may_overwrite(part.clauses[i]) ? 1 : 0;
+    while (!procedure_inputs[i]) {  // more predicates can move into a merged clause
+      if (draft_.uses(Optimisation::kPredicatePushdown))
+        push_down_predicates(std::span(part.clauses).subspan(i), s.bound, &draft_);
+      const auto removed = static_cast<ptrdiff_t>(merge_matches(&part.clauses, i, s.bound, estimates_, &draft_));
+      if (removed == 0) break;
+      const auto next = procedure_inputs.begin() + static_cast<ptrdiff_t>(i) + 1;
+      procedure_inputs.erase(next, next + removed);
+    }
     few_rows_wanted_ = before || (i + 1 < part.clauses.size() && limits(*part.clauses[i + 1]));
     if (procedure_inputs[i]) {
       i += procedure_input(std::span(part.clauses).subspan(i), &s, fixed) - 1;
       continue;
     }
-    if (estimates_.fixed_graph() && draft_.uses(Optimisation::kJoinOrder))
-      merge_matches(std::span(part.clauses).subspan(i), &draft_);
-    if (draft_.uses(Optimisation::kPredicatePushdown))
-      push_down_predicates(std::span(part.clauses).subspan(i), s.bound, &draft_);
     following_clauses_ = std::span(part.clauses).subspan(i + 1);
     clause(*part.clauses[i], &s, fixed);
   }

@@ -16,7 +16,8 @@ PlannedStatement plan_statement(const Statement& statement, Analysis analysis, s
   GRAFT_CHECK(!knowledge.fixed_graph || !analysis.effects.writes());
   PlanDraft draft(std::move(arena), std::move(analysis.slots), view.planning_catalog(), options);
   CardinalityEstimator estimates(view, draft.catalog(), knowledge);
-  PlannedStatement out = PlanBuilder(&draft, &estimates, procedures, options).build(statement);
+  PlannedStatement out =
+      PlanBuilder(&draft, &estimates, procedures, options, analysis.effects.writes()).build(statement);
   if (options.uses(Optimisation::kKeyLookups)) add_key_lookups(&draft, estimates.statistics(), options);
   if (options.optimise) PlanRewriter(&draft, estimates).run();
   if (analysis.effects.writes()) EagerAnalysis(&draft.plan(), options.entity_parameters).run();

@@ -12,11 +12,7 @@ namespace {
 // The subquery's only clause, if that is a MATCH without hints. Else null.
 const MatchClause* sole_match(const Query& query) {
   const std::vector<Clause*>& clauses = query.parts[0]->clauses;
-  const auto is_match = [](const Clause* c) { return c->kind == ClauseKind::kMatch; };
-  const auto is_merged = [](const Clause* c) { return static_cast<const MatchClause*>(c)->patterns.empty(); };
-  if (query.parts.size() != 1 || !std::ranges::all_of(clauses, is_match) ||
-      !std::all_of(clauses.begin() + 1, clauses.end(), is_merged))
-    return nullptr;
+  if (query.parts.size() != 1 || clauses.size() != 1 || clauses[0]->kind != ClauseKind::kMatch) return nullptr;
   const auto* match = static_cast<const MatchClause*>(clauses[0]);
   return match->optional || !match->hints.empty() ? nullptr : match;
 }

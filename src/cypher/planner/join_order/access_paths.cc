@@ -1,20 +1,27 @@
 #include "cypher/planner/join_order/access_paths.h"
 
 #include <algorithm>
+#include <span>
 
 #include "base/work_meter.h"
 #include "cypher/functions/registry.h"
+#include "cypher/plan/repeatable.h"
 
 namespace graft::cypher {
 
 namespace {
 
+bool is_known_property(const Expr* property, const Expr* value, Slot entity, const QueryGraph& g,
+                       const MatchState& state) {
+  return property->kind == ExprKind::kProperty && property->children[0]->kind == ExprKind::kVariable &&
+         property->children[0]->slot == entity && value_known(value, entity, g, state);
+}
+
 // A scan that is given a dynamic label or type reads only those entities, or finds them by key (plan/key_lookup.h).
 void narrow_by_dynamic_name(const QueryGraph& g, Slot entity, const MatchState& state, LeafChoice* scan) {
   const auto is_entity = [&](const Expr* e) { return e->kind == ExprKind::kVariable && e->slot == entity; };
   const auto is_key = [&](const Expr* property, const Expr* value) {
-    return property->kind == ExprKind::kProperty && is_entity(property->children[0]) &&
-           value_known(value, entity, g, state);
+    return is_known_property(property, value, entity, g, state);
   };
   bool named = false, keyed = false;
   for (const GraphPredicate& p : g.predicates) {
@@ -31,6 +38,25 @@ void narrow_by_dynamic_name(const QueryGraph& g, Slot entity, const MatchState& 
   scan->rows = keyed ? std::min(scan->rows, 1.0) : scan->rows / 2;
   scan->cost = scan->rows + 1;
   if (keyed) scan->conflict_cost = kSharedValueConflictCost;
+}
+
+// A repeated scan finds a value from the input row in a table that all runs share (executor/key_table.h).
+// `leaves` has all access paths to the entity, beginning with the scan.
+void narrow_by_key_table(const QueryGraph& g, Slot entity, const MatchState& state, std::span<LeafChoice> leaves) {
+  const auto seeks_value = [](const LeafChoice& leaf) { return leaf.conflict_cost < kScanConflictCost; };
+  if (!state.scans_by_key || std::ranges::any_of(leaves, seeks_value)) return;
+  const auto is_key = [&](const Expr* property, const Expr* value) {
+    return is_known_property(property, value, entity, g, state) && is_repeatable(value) &&
+           !slots_of(value, state.bound).empty();
+  };
+  const bool keyed = std::ranges::any_of(g.predicates, [&](const GraphPredicate& p) {
+    const Expr* e = p.expression;
+    return e->kind == ExprKind::kEqual &&
+           (is_key(e->children[0], e->children[1]) || is_key(e->children[1], e->children[0]));
+  });
+  if (!keyed) return;
+  leaves[0].cost = leaves[0].rows / state.runs + 2;
+  leaves[0].rows = std::min(leaves[0].rows, 1.0);
 }
 
 }  // namespace
@@ -60,7 +86,9 @@ std::vector<LeafChoice> AccessPaths::leaves(const QueryGraph& g, const MatchStat
     leaf.cost = leaf.rows + 1;
     if (use_indexes_) narrow_by_dynamic_name(g, e.slot, state, &leaf);
     out.push_back(std::move(leaf));
+    const size_t scan = out.size() - 1;
     relationship_leaves(g, static_cast<int>(i), state, &out);
+    if (e.types.size() <= 1) narrow_by_key_table(g, e.slot, state, std::span(out).subspan(scan));
   }
   return out;
 }
@@ -92,6 +120,7 @@ void AccessPaths::node_leaves(const QueryGraph& g, Slot node, const MatchState& 
     if (best.op == PlanOp::kAllNodesScan || scan.rows < best.rows) best = scan;
   }
   if (use_indexes_ && best.op == PlanOp::kAllNodesScan) narrow_by_dynamic_name(g, node, state, &best);
+  const size_t first = out->size();
   out->push_back(best);
   if (use_indexes_) index_leaves(g, node, graph::EntityKind::kNode, labels, state, out);
   union_leaves(g, node, -1, state, out);
@@ -99,6 +128,7 @@ void AccessPaths::node_leaves(const QueryGraph& g, Slot node, const MatchState& 
   by_id.op = PlanOp::kNodeByIdSeek;
   by_id.node = node;
   if (id_seek(g, node, state, &by_id) || entity_seek(g, node, state, &by_id)) out->push_back(std::move(by_id));
+  if (best.labels.size() <= 1) narrow_by_key_table(g, node, state, std::span(*out).subspan(first));
 }
 
 void AccessPaths::relationship_leaves(const QueryGraph& g, int edge, const MatchState& state,

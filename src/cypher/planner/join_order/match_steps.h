@@ -58,6 +58,8 @@ struct MatchState {
   bool for_order = false;  // indexes are of use even if they do not narrow the search, or lack some matches
   bool has_input = false;  // there are rows already
   double runs = 1;         // how often the plan runs, with other arguments each time
+  // Writes may come between the runs. The table of a scan by key follows them, whereas a join would be built again.
+  bool scans_by_key = false;
   double rows = 1, cost = 0;
   double conflict_cost = 0;  // the greatest among the leaves of the part that was added last
   uint32_t hints = 0;        // followed

@@ -210,7 +210,7 @@ class GraphBuilder {
     edge.direction = r->direction;
     edge.length = r->length;
     edge.unique = unique_;
-    edge.clause = draft_.clause_of(r->slot);
+    edge.clause = edge.bound ? 0 : draft_.clause_of(r->slot);  // only the first merged clause has bound ones
     edge.read = !r->variable.empty() || r->properties != nullptr;
     if (r->var_length) edge.step = draft_.new_slot(SlotKind::kRelationship);
     if (r->var_length && !edge.bound) add_length(&edge);
@@ -251,6 +251,7 @@ class GraphBuilder {
     edge.unique = unique_;
     edge.inner = inner_graph(part->inner, part->where);
     const std::vector<GraphEdge>& steps = edge.inner->edges;
+    if (!steps.empty()) edge.clause = steps[0].clause;
     if (steps.size() == 1) edge.direction = steps[0].direction;
     if (std::none_of(steps.begin(), steps.end(), [](const GraphEdge& step) { return step.types.empty(); })) {
       for (const GraphEdge& step : steps) edge.types.insert(edge.types.end(), step.types.begin(), step.types.end());
@@ -314,28 +315,43 @@ class GraphBuilder {
   std::vector<GraphEdge> selected_;
 };
 
+bool is_entity_variable(const Expr* e, const std::vector<SlotInfo>& slots) {
+  if (e->kind != ExprKind::kVariable) return false;
+  const SlotKind kind = slots[static_cast<size_t>(e->slot)].kind;
+  return kind == SlotKind::kNode || kind == SlotKind::kRelationship;
+}
+
+}  // namespace
+
+bool is_plain_operand(const Expr* e, const std::vector<SlotInfo>& slots) {
+  const bool identifies = e->function != nullptr && (e->function->name == "id" || e->function->name == "elementId");
+  return is_one_of(e, {ExprKind::kLiteral, ExprKind::kParameter, ExprKind::kVariable}) ||
+         ((identifies || e->kind == ExprKind::kProperty) && is_entity_variable(e->children[0], slots));
+}
+
 bool never_fails(const Expr* e, const std::vector<SlotInfo>& slots) {
-  const auto is_entity = [&](const Expr* v) {
-    if (v->kind != ExprKind::kVariable) return false;
-    const SlotKind kind = slots[static_cast<size_t>(v->slot)].kind;
-    return kind == SlotKind::kNode || kind == SlotKind::kRelationship;
-  };
-  const auto is_plain = [&](const Expr* v) {
-    return is_one_of(v, {ExprKind::kLiteral, ExprKind::kParameter, ExprKind::kVariable}) ||
-           (v->kind == ExprKind::kProperty && is_entity(v->children[0]));
-  };
+  const auto is_plain = [&](const Expr* operand) { return is_plain_operand(operand, slots); };
   if (is_connective(e))
     return std::ranges::all_of(e->children, [&](const Expr* child) { return never_fails(child, slots); });
   if (is_value_test(e)) return std::ranges::all_of(e->children, is_plain);
   if (e->kind != ExprKind::kIn)
     return is_one_of(e, {ExprKind::kHasLabels, ExprKind::kHasType}) && has_static_names(e->labels) &&
-           is_entity(e->children[0]);
+           is_entity_variable(e->children[0], slots);
   const Expr* list = e->children[1];  // a parameter that is no list fails on any entity
   return is_plain(e->children[0]) && (list->kind == ExprKind::kParameter ||
                                       (list->kind == ExprKind::kList && std::ranges::all_of(list->children, is_plain)));
 }
 
-}  // namespace
+bool has_property_equality(const QueryGraph& g, Slot node) {
+  const auto is_property = [&](const Expr* e) {
+    return e->kind == ExprKind::kProperty && e->children[0]->kind == ExprKind::kVariable &&
+           e->children[0]->slot == node;
+  };
+  return std::any_of(g.predicates.begin(), g.predicates.end(), [&](const GraphPredicate& p) {
+    const Expr* e = p.expression;
+    return e->kind == ExprKind::kEqual && (is_property(e->children[0]) || is_property(e->children[1]));
+  });
+}
 
 bool may_be_matched_early(const QueryGraph& g, const std::vector<SlotInfo>& slots) {
   return g.last_edges.empty() && g.last_predicates.empty() && g.paths.empty() &&

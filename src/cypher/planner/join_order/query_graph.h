@@ -68,6 +68,12 @@ struct QueryGraph {
 QueryGraph make_query_graph(const std::vector<PathPattern*>& patterns, Expr* where, bool unique, const SlotSet& bound,
                             PlanDraft* draft);
 
+// These two tell whether an operand, or a predicate, fails on no entity.
+bool is_plain_operand(const Expr* e, const std::vector<SlotInfo>& slots);
+bool never_fails(const Expr* e, const std::vector<SlotInfo>& slots);
+// Whether a predicate tests one of the node's properties for equality.
+bool has_property_equality(const QueryGraph& g, Slot node);
+
 // Whether the pattern has only single, unbound relationships, and predicates that fail on no entity. Then it may be
 // matched before the clauses that precede it, although it meets entities that those would have excluded.
 bool may_be_matched_early(const QueryGraph& g, const std::vector<SlotInfo>& slots);

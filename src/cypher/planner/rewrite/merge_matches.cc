@@ -1,53 +1,290 @@
+// A merged clause evaluates the predicates of a later MATCH on entities that an earlier one would have excluded.
+// Filters defer their errors until a row is complete (deferred_errors.h), but keys and conditions on a path's steps
+// fail at once. A clause therefore stays apart if an earlier clause may guard such an expression.
+
 #include "cypher/planner/rewrite/merge_matches.h"
 
 #include <algorithm>
+#include <map>
 
+#include "cypher/plan/expression_traits.h"
+#include "cypher/plan/repeatable.h"
 #include "cypher/planner/join_order/join_order.h"
+#include "cypher/semantic/analyzer.h"
 
 namespace graft::cypher {
 namespace {
 
-MatchClause* plain_match(Clause* clause) {
-  auto* match = clause->kind == ClauseKind::kMatch ? static_cast<MatchClause*>(clause) : nullptr;
-  return match == nullptr || match->optional || !match->hints.empty() || match->patterns.empty() ? nullptr : match;
+constexpr size_t kMaxMergedClauses = 16;  // keeps planning linear
+
+// A WHERE would change which paths shortestPath() chooses.
+const MatchClause* plain_match(const Clause* clause) {
+  if (clause->kind != ClauseKind::kMatch) return nullptr;
+  const auto* match = static_cast<const MatchClause*>(clause);
+  const auto selects = [](const PathPattern* path) { return path->selector != PathSelector::kNone; };
+  const bool plain = !match->optional && match->hints.empty() && match->search == nullptr &&
+                     std::ranges::none_of(match->patterns, selects);
+  return plain && !has_volatile_call(clause) ? match : nullptr;
 }
 
-// The planner reads ahead in a MATCH unless a LIMIT follows that very clause.
-bool ends_early(const Clause* clause) {
-  if (clause->kind != ClauseKind::kWith && clause->kind != ClauseKind::kReturn) return false;
-  const auto* projection = static_cast<const ProjectionClause*>(clause);
-  return projection->limit != nullptr && projection->order.empty();
+const ProjectionClause* plain_with(const Clause* clause) {
+  if (clause->kind != ClauseKind::kWith) return nullptr;
+  const auto* with = static_cast<const ProjectionClause*>(clause);
+  const auto maps_row = [](const ProjectionItem& item) {
+    return !contains_aggregation(item.expression) && is_repeatable(item.expression);
+  };
+  const bool plain = !with->distinct && with->order.empty() && with->skip == nullptr && with->limit == nullptr;
+  return plain && std::ranges::all_of(with->items, maps_row) && !has_volatile_call(clause) ? with : nullptr;
 }
+
+// Whether the expression is a variable, or a property such as `row.user.id`.
+bool is_property_chain(const Expr* e) {
+  while (e->kind == ExprKind::kProperty) e = e->children[0];
+  return e->kind == ExprKind::kVariable;
+}
+
+// The clauses that have been merged so far. The run must not be used after add() has refused a clause.
+class MatchRun {
+ public:
+  MatchRun(const MatchClause& first, const SlotSet& bound, const CardinalityEstimator& estimates, PlanDraft* draft)
+      : bound_(bound), estimates_(estimates), draft_(*draft), merged_(first) {
+    note_graph(make_query_graph(first.patterns, first.where, true, bound, draft));
+  }
+
+  bool add(const Clause* clause) {
+    is_tied_ = false;
+    if (const ProjectionClause* with = plain_with(clause)) return add_with(*with);
+    const MatchClause* match = plain_match(clause);
+    return match != nullptr && match->repeatable_elements == merged_.repeatable_elements && add_match(*match);
+  }
+
+  // Whether the clause that was added last is a MATCH that reads a variable of the earlier patterns.
+  bool is_tied() const { return is_tied_; }
+
+  // Returns the clauses that replace the run, and notes for each relationship the clause in which it must be unique.
+  std::vector<Clause*> replacement() {
+    for (const auto& [slot, clause] : clause_numbers_) draft_.note_clause(slot, clause);
+    std::vector<Clause*> clauses = {draft_.node<MatchClause>(merged_)};
+    for (const ProjectionClause& with : projections_) clauses.push_back(draft_.node<ProjectionClause>(with));
+    return clauses;
+  }
+
+ private:
+  bool add_with(const ProjectionClause& with) {
+    const size_t known = aliases_.size();
+    for (const ProjectionItem& item : with.items) {
+      if (item.expression->kind == ExprKind::kVariable && item.expression->slot == item.slot) continue;
+      // An expression that reads further aliases could double in size with each clause.
+      aliases_[item.slot] = is_property_chain(item.expression) ? substituted(item.expression) : item.expression;
+    }
+    if (aliases_.size() > known) projections_.emplace_back(with).where = nullptr;
+    MatchClause filter;
+    filter.where = with.where;
+    const bool added = add_match(filter);
+    is_tied_ = false;
+    return added;
+  }
+
+  bool add_match(MatchClause match) {
+    SlotSet reads;
+    for (PathPattern*& path : match.patterns) {
+      path = substituted(path);
+      collect_slots(path, &reads);
+    }
+    match.where = substituted(match.where);
+    collect_slots(match.where, &reads);
+    const QueryGraph g = make_query_graph(match.patterns, match.where, true, bound_, &draft_);
+    reads.insert(g.nodes.begin(), g.nodes.end());
+    if (std::ranges::any_of(reads, [&](Slot slot) { return aliases_.contains(slot); }) || !keeps_meaning(g) ||
+        hinders_plan(g))
+      return false;
+    is_tied_ = std::ranges::any_of(reads, [&](Slot slot) { return graph_.introduced.contains(slot); });
+    for (const PathPattern* path : match.patterns) note_path(*path);
+    note_graph(g);
+    merged_.patterns.insert(merged_.patterns.end(), match.patterns.begin(), match.patterns.end());
+    if (match.where != nullptr)
+      merged_.where =
+          merged_.where ? make_expr(ExprKind::kAnd, {merged_.where, match.where}, draft_.arena()) : match.where;
+    return true;
+  }
+
+  void note_graph(const QueryGraph& g) {
+    graph_.nodes.insert(graph_.nodes.end(), g.nodes.begin(), g.nodes.end());
+    graph_.edges.insert(graph_.edges.end(), g.edges.begin(), g.edges.end());
+    graph_.predicates.insert(graph_.predicates.end(), g.predicates.begin(), g.predicates.end());
+    graph_.introduced.insert(g.introduced.begin(), g.introduced.end());
+    guarded_.insert(g.nodes.begin(), g.nodes.end());
+    for (const GraphEdge& e : g.edges) guarded_.merge(read_by_steps(e));
+    for (const GraphPredicate& p : g.predicates) {
+      SlotSet slots;
+      collect_slots(p.expression, &slots);
+      if (!all_bound(slots, bound_) || contains_subquery(p.expression))
+        guarded_.merge(slots);  // otherwise it runs first
+    }
+  }
+
+  void note_path(const PathPattern& path) {
+    // A clause is numbered by the position of its first pattern, and may itself be the result of a merge.
+    const auto number = [&](Slot slot) {
+      clause_numbers_[slot] = static_cast<int>(merged_.patterns.size()) + draft_.clause_of(slot);
+    };
+    if (path.slot != kNoSlot) pass_through(path.slot);
+    for (const PatternPart* part : path.parts) {
+      if (part->node != nullptr && !part->node->bound && !part->node->variable.empty()) pass_through(part->node->slot);
+      if (part->relationship != nullptr) {
+        number(part->relationship->slot);
+        if (!part->relationship->variable.empty()) pass_through(part->relationship->slot);
+      }
+      if (part->inner == nullptr) continue;
+      for (const auto& group : part->groups) pass_through(group.second);
+      for (const PatternPart* step : part->inner->parts) {
+        if (step->relationship != nullptr) number(step->relationship->slot);
+      }
+    }
+  }
+
+  void pass_through(Slot slot) {
+    for (ProjectionClause& with : projections_)
+      with.items.push_back({.expression = variable_of(slot, draft_.arena()), .slot = slot});
+  }
+
+  // ---- Copies in which aliases are replaced by their values, except inside subqueries and quantified patterns
+
+  Expr* substituted(Expr* e) const {
+    if (e == nullptr || aliases_.empty()) return e;
+    if (e->kind == ExprKind::kVariable)
+      return aliases_.contains(e->slot) ? draft_.node<Expr>(*aliases_.at(e->slot)) : e;
+    Expr* copy = draft_.node<Expr>(*e);
+    for (Expr*& child : copy->children) child = substituted(child);
+    return copy;
+  }
+
+  PathPattern* substituted(const PathPattern* path) const {
+    auto* copy = draft_.node<PathPattern>(*path);
+    for (PatternPart*& part : copy->parts) {
+      part = draft_.node<PatternPart>(*part);
+      if (part->relationship != nullptr) part->relationship = substituted_element(*part->relationship);
+      if (part->node == nullptr) continue;
+      part->node = substituted_element(*part->node);
+      const auto alias = aliases_.find(part->node->slot);
+      if (alias != aliases_.end() && alias->second->kind == ExprKind::kVariable) part->node->slot = alias->second->slot;
+    }
+    return copy;
+  }
+
+  template <class Element>
+  Element* substituted_element(Element element) const {
+    element.properties = substituted(element.properties);
+    element.where = substituted(element.where);
+    return draft_.node<Element>(std::move(element));
+  }
+
+  // ---- Conditions for a merge
+
+  bool is_node(Slot slot) const { return draft_.plan().slots[static_cast<size_t>(slot)].kind == SlotKind::kNode; }
+
+  bool keeps_meaning(const QueryGraph& g) const {
+    const auto is_safe = [&](const GraphPredicate& p) {
+      return needs_no_guard(p.expression) || is_filter_on_node(p.expression);
+    };
+    return g.last_predicates.empty() && std::ranges::all_of(g.nodes, [&](Slot node) { return is_node(node); }) &&
+           std::ranges::all_of(g.edges, [&](const GraphEdge& e) { return has_independent_steps(e); }) &&
+           std::ranges::all_of(g.predicates, is_safe);
+  }
+
+  bool has_independent_steps(const GraphEdge& e) const {
+    return !e.bound &&
+           std::ranges::none_of(read_by_steps(e), [&](Slot slot) { return graph_.introduced.contains(slot); }) &&
+           std::ranges::all_of(e.step_predicates, [&](const Expr* p) { return needs_no_guard(p); }) &&
+           (e.inner == nullptr || may_be_matched_early(*e.inner, draft_.plan().slots));
+  }
+
+  // A predicate about one new node alone cannot become a key.
+  bool is_filter_on_node(const Expr* e) const {
+    SlotSet slots;
+    collect_slots(e, &slots);
+    return slots.size() == 1 && is_node(*slots.begin()) && !bound_.contains(*slots.begin()) && !contains_subquery(e);
+  }
+
+  bool needs_no_guard(const Expr* e) const {
+    if (is_connective(e)) return std::ranges::all_of(e->children, [&](const Expr* c) { return needs_no_guard(c); });
+    if (wants_one_row(*e)) return is_safe_existence_test(*e);
+    if (e->kind == ExprKind::kIn && is_input_value(e->children[1])) return is_safe_operand(e->children[0]);
+    if (is_value_test(e)) return std::ranges::all_of(e->children, [&](const Expr* c) { return is_safe_operand(c); });
+    return never_fails(e, draft_.plan().slots);
+  }
+
+  bool is_safe_existence_test(const Expr& e) const {
+    const bool one_clause = e.query != nullptr && e.query->parts.size() == 1 && e.query->parts[0]->clauses.size() == 1;
+    const MatchClause* match = one_clause ? plain_match(e.query->parts[0]->clauses[0]) : nullptr;
+    if (match == nullptr && (e.pattern == nullptr || !e.children.empty())) return false;
+    const QueryGraph g = match != nullptr ? make_query_graph(match->patterns, match->where, true, {}, &draft_)
+                                          : make_query_graph({e.pattern}, nullptr, true, {}, &draft_);
+    return may_be_matched_early(g, draft_.plan().slots);
+  }
+
+  bool is_safe_operand(const Expr* e) const { return is_plain_operand(e, draft_.plan().slots) || is_input_value(e); }
+
+  // Whether the value is known before the first clause, and is not computed from a variable that the run filters by.
+  bool is_input_value(const Expr* e) const {
+    SlotSet slots;
+    collect_slots(e, &slots);
+    return all_bound(slots, bound_) && (is_property_chain(e) || slots_of(e, guarded_).empty());
+  }
+
+  // Whether the separate clauses have a plan that the search for a join order would not consider.
+  bool hinders_plan(const QueryGraph& g) const {
+    if (graph_.edges.size() + g.edges.size() > kExactEdges ||
+        merged_.patterns.size() + g.nodes.size() > 2 * kMaxMergedClauses)
+      return true;
+    const auto has_known_ends = [&](const GraphEdge& e) {
+      const auto is_known = [&](Slot node) { return bound_.contains(node) || has_property_equality(graph_, node); };
+      return e.kind != EdgeKind::kSimple && is_known(e.from) && is_known(e.to);
+    };
+    if (std::ranges::any_of(g.edges, has_known_ends)) return true;
+    // A pattern with a bound node always starts at that node, and would not use the key of an earlier clause.
+    if (std::ranges::none_of(g.nodes, [&](Slot node) { return bound_.contains(node); })) return false;
+    const MatchState start{.bound = bound_,
+                           .edge_done = std::vector<bool>(graph_.edges.size()),
+                           .predicate_done = std::vector<bool>(graph_.predicates.size())};
+    AccessPaths paths(estimates_, draft_.catalog(), draft_.arena(), draft_.uses(Optimisation::kIndexSeeks));
+    return std::ranges::any_of(paths.leaves(graph_, start), [](const LeafChoice& leaf) { return leaf.rows <= 1; });
+  }
+
+  const SlotSet& bound_;
+  const CardinalityEstimator& estimates_;
+  PlanDraft& draft_;
+  MatchClause merged_;
+  std::vector<ProjectionClause> projections_;  // the WITH clauses that define aliases
+  std::map<Slot, Expr*> aliases_;
+  std::map<Slot, int> clause_numbers_;  // by relationship
+  QueryGraph graph_;                    // the concatenated graphs of the clauses
+  SlotSet guarded_;                     // the variables by which the clauses may drop rows
+  bool is_tied_ = false;
+};
 
 }  // namespace
 
-void merge_matches(std::span<Clause* const> clauses, PlanDraft* draft) {
-  MatchClause* first = plain_match(clauses[0]);
-  if (first == nullptr || clauses.size() < 2 || plain_match(clauses[1]) == nullptr) return;
-  if (has_volatile_call(first)) return;
-  const QueryGraph own = make_query_graph(first->patterns, nullptr, true, {}, draft);
-  const auto is_single = [](const GraphEdge& e) { return e.kind == EdgeKind::kSimple; };
-  if (!own.last_edges.empty() || !std::ranges::all_of(own.edges, is_single)) return;
-  SlotSet nodes(own.nodes.begin(), own.nodes.end());
-  size_t edges = own.edges.size();
-  for (size_t i = 1; i < clauses.size(); ++i) {
-    MatchClause* next = plain_match(clauses[i]);
-    if (next == nullptr || next->repeatable_elements != first->repeatable_elements ||
-        (i + 1 < clauses.size() && ends_early(clauses[i + 1])))
-      return;
-    const QueryGraph g = make_query_graph(next->patterns, next->where, true, {}, draft);
-    edges += g.edges.size();
-    const bool connected = std::ranges::any_of(g.nodes, [&](Slot node) { return nodes.contains(node); });
-    if (!connected || g.edges.empty() || edges > kExactEdges || !may_be_matched_early(g, draft->plan().slots)) return;
-    nodes.insert(g.nodes.begin(), g.nodes.end());
-    for (const GraphEdge& e : g.edges) draft->note_clause(e.slot, static_cast<int>(i));
-    first->patterns.insert(first->patterns.end(), next->patterns.begin(), next->patterns.end());
-    if (next->where != nullptr)
-      first->where =
-          first->where ? make_expr(ExprKind::kAnd, {first->where, next->where}, draft->arena()) : next->where;
-    next->patterns.clear();
-    next->where = nullptr;
+size_t merge_matches(std::vector<Clause*>* clauses, size_t first, const SlotSet& bound,
+                     const CardinalityEstimator& estimates, PlanDraft* draft) {
+  const MatchClause* match = draft->uses(Optimisation::kJoinOrder) ? plain_match((*clauses)[first]) : nullptr;
+  if (match == nullptr) return 0;
+  const auto begin = clauses->begin() + static_cast<ptrdiff_t>(first);
+  const auto limit = begin + static_cast<ptrdiff_t>(std::min(kMaxMergedClauses, clauses->size() - first));
+  const auto second = std::find_if_not(begin + 1, limit, plain_with);
+  if (second == limit || plain_match(*second) == nullptr) return 0;
+  MatchRun run(*match, bound, estimates, draft);
+  // Unrelated patterns gain nothing from a merge, and keep the order of their rows without it.
+  std::vector<Clause*> replacement;
+  auto end = begin;
+  for (auto next = begin + 1; next != limit && run.add(*next); ++next) {
+    if (!run.is_tied()) continue;
+    replacement = run.replacement();
+    end = next + 1;
   }
+  const size_t before = clauses->size();
+  clauses->erase(std::ranges::copy(replacement, begin).out, end);
+  return before - clauses->size();
 }
 
 }  // namespace graft::cypher

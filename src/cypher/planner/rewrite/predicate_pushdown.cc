@@ -298,8 +298,7 @@ class PredicatePushdown {
 }  // namespace
 
 void push_down_predicates(std::span<Clause* const> clauses, const SlotSet& bound, PlanDraft* draft) {
-  if (clauses[0]->kind != ClauseKind::kMatch || static_cast<const MatchClause*>(clauses[0])->patterns.empty()) return;
-  if (has_volatile_call(clauses[0])) return;
+  if (clauses[0]->kind != ClauseKind::kMatch || has_volatile_call(clauses[0])) return;
   PredicatePushdown(static_cast<MatchClause*>(clauses[0]), bound, draft)
       .run(clauses.subspan(1, std::min(clauses.size() - 1, kMaxClausesPassed)));
 }
