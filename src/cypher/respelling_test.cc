@@ -1,4 +1,4 @@
-// A statement and another spelling of it have the same columns and rows, and leave the same graph.
+// A statement and another spelling of it have the same columns and rows, leave the same graph, and do similar work.
 //
 // GRAFT_RESPELLINGS=20 cypher_test --gtest_filter='Respelling.*' tries 20 times as many.
 
@@ -52,6 +52,27 @@ std::vector<std::string> repeatable_rows(QueryAnswer answer, const std::vector<s
   return rows_of(answer, false);
 }
 
+int64_t profiled_hits(const PlanDescription& plan) {
+  int64_t hits = 0;
+  for (const auto& [name, value] : plan.arguments) hits += name == "DbHits" ? value.as_integer() : 0;
+  for (const PlanDescription& child : plan.children) hits += profiled_hits(child);
+  return hits;
+}
+
+void expect_similar_work(const QueryAnswer& a, const QueryAnswer& b) {
+  constexpr int64_t kFactor = 3, kNegligibleHits = 100;
+  const auto [least, most] = std::minmax({profiled_hits(a.profile.value()), profiled_hits(b.profile.value())});
+  EXPECT_LE(most, kFactor * least + kNegligibleHits);
+}
+
+bool is_respellable_query(const std::string& text) {
+  try {
+    return QueryOutline(text).is_query;
+  } catch (const QueryError&) {
+    return false;
+  }
+}
+
 // Two databases that get the same statements, one of them in other spellings.
 class RespelledTwins {
  public:
@@ -65,16 +86,18 @@ class RespelledTwins {
 
   // False: the statement has failed, or is not a query, and so nothing was compared.
   bool run(const std::string& text, uint32_t seed) {
-    const Result<QueryAnswer> wanted = plain_.run(text, parameters_);
-    if (!wanted.ok() || !QueryOutline(text).is_query) {
-      EXPECT_EQ(respelled_.run(text, parameters_).ok(), wanted.ok()) << text;
+    const bool is_query = is_respellable_query(text);
+    const std::string plain = is_query ? "PROFILE " + text : text;
+    const Result<QueryAnswer> wanted = plain_.run(plain, parameters_);
+    if (!wanted.ok() || !is_query) {
+      EXPECT_EQ(respelled_.run(plain, parameters_).ok(), wanted.ok()) << text;
       return false;
     }
     const QueryOutline outline(text);
     Respeller respeller(outline, seed);
     const std::string other = respeller.text();
     SCOPED_TRACE(text + "\n  as\n" + other);
-    const Result<QueryAnswer> given = respelled_.run(other, parameters_);
+    const Result<QueryAnswer> given = respelled_.run("PROFILE " + other, parameters_);
     if (!given.ok()) {
       ADD_FAILURE() << given.error().message;
       return false;
@@ -83,6 +106,7 @@ class RespelledTwins {
     for (std::string& column : columns) column = respeller.renamed(column);
     EXPECT_EQ(given->columns, columns);
     EXPECT_EQ(repeatable_rows(*given, wanted->columns), repeatable_rows(*wanted, wanted->columns));
+    if (!respeller.has_added_filter()) expect_similar_work(*given, *wanted);
     if (writes(text)) {
       EXPECT_EQ(graph_of(respelled_), graph_of(plain_));
     }
@@ -130,6 +154,45 @@ TEST(Respelling, OfRandomWrites) {
     }
   }
   EXPECT_GT(compared, 75 * respelling_rounds());
+}
+
+// The graph is large enough that a scan in place of a seek shows in the counts.
+TEST(Respelling, OfOnePatternAsSeveralClauses) {
+  InProcessDatabase database;
+  for (const char* text : {"CREATE CONSTRAINT FOR (n:Note) REQUIRE n.id IS UNIQUE",
+                           "UNWIND range(0, 9) AS t CREATE (town:Town) WITH * UNWIND range(t, 999, 10) AS i "
+                           "CREATE (town)<-[:IN]-(:Member {id: i})-[:WROTE]->(:Note {id: i})"})
+    ASSERT_TRUE(database.run(text).ok());
+  const auto profile = [&](const std::string& text) {
+    database.begin();
+    Result<QueryAnswer> answer = database.run("PROFILE UNWIND [{k: 1}, {k: 2}, {k: 3}] AS row MATCH " + text);
+    database.rollback();
+    return answer;
+  };
+  std::mt19937 random(1);
+  const auto pick = [&](std::initializer_list<const char*> texts) {
+    return std::string(texts.begin()[random() % texts.size()]);
+  };
+  for (uint32_t i = 0; i < 100 * respelling_rounds() && !HasFailure(); ++i) {
+    std::vector<std::string> parts = {
+        pick({"(u:Member)", "(u)-[:IN]->(:Town)", "(u:Member WHERE u.id % 2 = 1)"}),
+        pick({"(u)-[:WROTE]->(p)", "(p)<-[:WROTE*]-(u)", "(u)-[:WROTE]->{1,2}(p)", "path = (u)-[r:WROTE]-(p)"}),
+        pick({"(p:Note {id: row.k})", "(p:Note {id: toInteger(row.k) + 1})", "(p:Note WHERE p.id IN [row.k, 7])"})};
+    std::ranges::shuffle(parts, random);
+    const std::string end = pick({"", " SET p.by = u.id", " WITH u LIMIT 100", " WITH DISTINCT u", " DETACH DELETE p",
+                                  " MERGE (u)-[:READ]->(p)"}) +
+                            " RETURN u.id";
+    std::string one = parts[0], several = parts[0];
+    for (const std::string& part : std::span(parts).subspan(1)) {
+      one += ", " + part;
+      several += pick({" MATCH ", " WITH * MATCH ", " WITH * WHERE row.k > 0 MATCH "}) + part;
+    }
+    SCOPED_TRACE(several + end);
+    const Result<QueryAnswer> wanted = profile(one + end), given = profile(several + end);
+    ASSERT_TRUE(wanted.ok() && given.ok());
+    EXPECT_EQ(rows_of(*given, false), rows_of(*wanted, false));
+    expect_similar_work(*given, *wanted);
+  }
 }
 
 // Not those with several clients, with much data, or whose answers depend on the clock, on chance or on their own text.

@@ -28,6 +28,9 @@ class Respeller {
     return found == new_names_.end() ? name : found->second;
   }
 
+  // Whether text() has added a WHERE, which has to see rows that the plain spelling may never produce.
+  bool has_added_filter() const { return has_added_filter_; }
+
   std::string text() {
     std::string out;
     std::multiset<size_t> closings;
@@ -154,6 +157,7 @@ class Respeller {
     const std::string name = backticked(names_.empty() ? "x" : renamed(pick(names_)));
     std::string out;
     for (char c : pick(kClauses)) out += c == '@' ? name : std::string(1, c);
+    has_added_filter_ |= out != kClauses[0];
     return out;
   }
 
@@ -162,6 +166,7 @@ class Respeller {
   std::mt19937 random_;
   std::vector<std::string> names_;
   std::map<std::string, std::string> new_names_;
+  bool has_added_filter_ = false;
 };
 
 }  // namespace graft::cypher

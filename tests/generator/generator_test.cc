@@ -6,16 +6,21 @@
 #include <unistd.h>
 
 #include <array>
+#include <atomic>
 #include <csignal>
 #include <map>
 #include <set>
 
 #include "base/utf8.h"
+#include "cypher/runtime/spill_space.h"
 #include "env/posix/crash_report.h"
 #include "env/posix/file_system.h"
 #include "env/posix/thread_runner.h"
+#include "env/processors.h"
 #include "graph/access/password_cost.h"
+#include "plan_coverage.h"
 #include "statement_generator.h"
+#include "testing/test_directory.h"
 
 namespace graft::generator {
 namespace {
@@ -73,32 +78,52 @@ class Watch {
 // The circumstances under which a seed's statement runs.
 struct Setting {
   // Only kScratch keeps changes, so that the other graphs keep their shapes.
-  enum Graph : uint8_t { kEmpty, kSmall, kIndexed, kLarge, kScratch, kGraphs };
+  enum Graph : uint8_t { kEmpty, kSmall, kIndexed, kMedium, kLarge, kScratch, kGraphs };
 
-  explicit Setting(uint64_t seed) {
+  Setting(uint64_t seed, const std::string& statement) {
     Mutator random(checksum64(fmt::format("setting {}", seed)));
     const uint64_t draw = random.next(200);
     graph = draw < 1 ? kLarge : draw < 20 ? kEmpty : draw < 35 ? kScratch : draw < 90 ? kSmall : kIndexed;
     restricted = random.next(8) == 0;
     in_transaction = random.next(4) == 0;
     shake = random.next(3) == 0 ? static_cast<uint32_t>(1 + random.next(1000)) : 0;
+    const bool clauses = StatementGenerator::crosses_clauses(seed);
+    parallel = random.next(clauses ? 2 : 8) == 0;
+    spills = random.next(clauses ? 4 : 16) == 0;
+    if (clauses && graph == kIndexed) graph = kMedium;
+    if (statement.find("IN TRANSACTIONS") != std::string::npos && !in_transaction) graph = kScratch;
   }
 
   std::string text() const {
-    constexpr const char* kNames[] = {"empty", "small", "indexed", "large", "scratch"};
-    return fmt::format("{} graph, shake {}{}{}", kNames[graph], shake, restricted ? ", restricted user" : "",
-                       in_transaction ? ", explicit transaction" : "");
+    constexpr const char* kNames[] = {"empty", "small", "indexed", "medium", "large", "scratch"};
+    return fmt::format("{} graph, shake {}{}{}{}{}", kNames[graph], shake, restricted ? ", restricted user" : "",
+                       in_transaction ? ", explicit transaction" : "", parallel ? ", parallel" : "", spills ? ", spilling" : "");
   }
 
   Graph graph;
-  bool restricted, in_transaction;
+  bool restricted, in_transaction, parallel, spills;
   uint32_t shake;  // not 0: the second plan, from samples, is forced
+};
+
+// Counts the calls for helpers. Unlike the work that helpers get, that number does not depend on the machine's load.
+class CountedHelpers final : public env::TaskRunner {
+ public:
+  void post(env::Task task) override {
+    ++calls;
+    threads.post(std::move(task));
+  }
+  env::TimerId post_after(env::Duration delay, env::Task task) override { return threads.post_after(delay, std::move(task)); }
+  bool cancel(env::TimerId timer) override { return threads.cancel(timer); }
+  size_t backlog() const override { return threads.backlog(); }
+
+  std::atomic<uint64_t> calls = 0;
+  env::ThreadRunner threads{"helper", 2};
 };
 
 class Fixture {
  public:
   Fixture(const Grammar& grammar, Setting::Graph graph) : grammar_(grammar) {
-    const int64_t size = graph == Setting::kEmpty ? 0 : graph == Setting::kLarge ? 1100 : 5;
+    const int64_t size = graph == Setting::kEmpty ? 0 : graph == Setting::kLarge ? 1100 : graph == Setting::kMedium ? 30 : 5;
     for (const std::string rule : {"SETUP_USER", "SETUP_INDEXES", "SETUP_GRAPH"}) {
       if (rule == "SETUP_INDEXES" && graph == Setting::kSmall) continue;
       for (const std::string& text : grammar.choices(rule)) {
@@ -112,14 +137,23 @@ class Fixture {
     renew_projections();
   }
 
+  ~Fixture() { helpers_.threads.stop(); }
+
   struct Outcome {
     bool planned = false;
     Status status;
+    std::optional<cypher::PlanDescription> profile{};
+    bool parallel = false;
   };
 
   Outcome run(const std::string& text, const cypher::Parameters& parameters, const Setting& setting) {
     if (++statements_ % 500 == 0) renew_projections();
-    database.set_limits(std::chrono::milliseconds(kSanitized ? 50 : 10), uint64_t{16} << 20);
+    const int limit_ms = setting.graph == Setting::kMedium ? 1000 : kSanitized ? 50 : 10;
+    database.set_limits(std::chrono::milliseconds(limit_ms), uint64_t{16} << 20);
+    database.options().processors = setting.parallel ? &processors_ : nullptr;
+    database.options().morsel_rows = setting.parallel ? 2 : cypher::ExecutionOptions().morsel_rows;
+    database.options().spill = setting.spills ? &spill_ : nullptr;
+    helpers_.calls = 0;
     database.set_planner({.shake = setting.shake});
     cypher::ExecutionOptions limits = database.options();
     limits.parameters = parameters;
@@ -137,7 +171,7 @@ class Fixture {
     if (setting.in_transaction || (!commits && query.type() != cypher::QueryType::kRead)) session.begin();
     const auto answer = session.run(text, parameters);
     if (!answer.ok()) return {true, answer.error()};
-    return {true, commits && session.open() ? session.commit() : Status()};
+    return {true, commits && session.open() ? session.commit() : Status(), answer->profile, helpers_.calls > 0};
   }
 
   cypher::InProcessDatabase database;
@@ -158,19 +192,27 @@ class Fixture {
   env::PosixFileSystem files_;
   const cypher::ImportDirectory imports_{&files_, GRAFT_SOURCE_DIR "/tests/cypher/import"};
   env::ThreadRunner timers_{"watch"};
+  TestDirectory directory_;
+  cypher::SpillSpace spill_{files_, {.directory = directory_.path(), .test_rows = 4}};
+  CountedHelpers helpers_;
+  env::Processors processors_{helpers_, clock_, {.count = 3, .threads_per_loop = 3, .alone_for = env::Duration(0)}};
   uint64_t statements_ = 0;
 };
 
 // Guards against a generator that finds nothing because its statements are refused early.
 class Coverage {
  public:
-  void note(const Routine* routine, const Fixture::Outcome& outcome) {
+  void note(const Routine* routine, const std::string& text, const Fixture::Outcome& outcome) {
+    if (outcome.profile) {
+      plans_.note_clauses(text);
+      plans_.note_operators(*outcome.profile, outcome.parallel);
+    }
     ++outcomes_[outcome.status.ok() ? "ok" : neo4j_status(outcome.status.error().code)];
     if (routine != nullptr && outcome.planned) planned_.insert(routine);
     if (routine != nullptr && outcome.status.ok()) succeeded_.insert(routine);
   }
 
-  void check(const std::vector<Routine>& routines, uint64_t statements, bool verbose) {
+  void check(const Grammar& grammar, const std::vector<Routine>& routines, uint64_t statements, bool verbose) {
     for (const auto& [outcome, count] : outcomes_) fmt::print("{:8} {}\n", count, outcome);
     fmt::print("Of {} procedures and functions, {} were planned and {} succeeded.\n", routines.size(), planned_.size(),
                succeeded_.size());
@@ -181,11 +223,14 @@ class Coverage {
       EXPECT_TRUE(planned_.contains(&routine)) << "grammar.txt has no fitting arguments for " << routine.name;
     EXPECT_GT(succeeded_.size(), routines.size() * 4 / 5);
     EXPECT_GT(outcomes_["ok"], statements * 2 / 5);
+    EXPECT_EQ(grammar.unused_rules(), std::set<std::string>());
+    plans_.check();
   }
 
  private:
   std::map<std::string_view, uint64_t> outcomes_;
   std::set<const Routine*> planned_, succeeded_;
+  PlanCoverage plans_;
 };
 
 TEST(Generator, EveryStatementIsAnsweredOrRefused) {
@@ -206,10 +251,10 @@ TEST(Generator, EveryStatementIsAnsweredOrRefused) {
   for (uint64_t seed = first; seed < first + count; ++seed) {
     if (seed % kSeedsPerRound == 0) fixtures = {};
     if (seed % kSeedsPerScratchGraph == 0) fixtures[Setting::kScratch] = nullptr;
-    const Setting setting(seed);
+    const std::string text = generator.statement(seed);
+    const Setting setting(seed, text);
     std::unique_ptr<Fixture>& fixture = fixtures.at(setting.graph);
     if (fixture == nullptr) fixture = std::make_unique<Fixture>(grammar, setting.graph);
-    const std::string text = generator.statement(seed);
     cypher::Parameters parameters = all_parameters;
     std::erase_if(parameters, [&](const auto& entry) { return text.find("$" + entry.first) == std::string::npos; });
     const std::string description = fmt::format("seed {} ({}): {}\n", seed, setting.text(), text);
@@ -220,9 +265,9 @@ TEST(Generator, EveryStatementIsAnsweredOrRefused) {
     if (verbose) fmt::print("{}  {} us: {}\n", description, thread_time_us() - begun_us, abbreviated(message, 200));
     EXPECT_TRUE(outcome.status.ok() || outcome.status.error().code != ErrorCode::kInternal) << description << message;
     const bool calls_routine = StatementGenerator::calls_its_routine(seed) && !text.starts_with("EXPLAIN");
-    coverage.note(calls_routine ? &generator.routine_of(seed) : nullptr, outcome);
+    coverage.note(calls_routine ? &generator.routine_of(seed) : nullptr, text, outcome);
   }
-  coverage.check(generator.routines(), count, verbose);
+  coverage.check(grammar, generator.routines(), count, verbose);
 }
 
 }  // namespace

@@ -10,6 +10,7 @@
 #include <deque>
 #include <fstream>
 #include <functional>
+#include <set>
 #include <stdexcept>
 #include <string>
 #include <vector>
@@ -39,7 +40,7 @@ class Grammar {
   // Returns the name of the first /pattern/ rule that matches.
   const std::string& rule_matching(const std::string& subject) const {
     for (const auto& [pattern, name] : patterns_)
-      if (RE2::PartialMatch(subject, pattern)) return name;
+      if (RE2::PartialMatch(subject, pattern)) return *used_.insert(name).first;
     throw std::runtime_error("no rule matches " + subject);
   }
 
@@ -47,7 +48,16 @@ class Grammar {
   const std::vector<std::string>& choices(const std::string& name) const {
     const auto rule = rules_.find(name);
     if (rule == rules_.end()) throw std::runtime_error("no rule is called " + name);
+    used_.insert(name);
     return rule->second;
+  }
+
+  // Returns the rules that were never used, such as a pattern that an earlier pattern hides.
+  std::set<std::string> unused_rules() const {
+    std::set<std::string> names;
+    for (const auto& rule : rules_)
+      if (!used_.contains(rule.first)) names.insert(rule.first);
+    return names;
   }
 
   // Defines a symbol whose text comes from code.
@@ -80,6 +90,7 @@ class Grammar {
   absl::flat_hash_map<std::string, std::vector<std::string>> rules_;
   absl::flat_hash_map<std::string, std::function<std::string()>> computed_;
   std::deque<std::pair<RE2, std::string>> patterns_;
+  mutable std::set<std::string> used_;
   int depth_ = 0;
 };
 

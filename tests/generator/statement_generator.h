@@ -47,6 +47,7 @@ class StatementGenerator {
 
   std::string statement(uint64_t seed) {
     random_ = Mutator(checksum64(std::to_string(seed)));
+    if (crosses_clauses(seed)) return expand("QUERY");
     if (!calls_its_routine(seed)) return expand("WITHOUT_ROUTINE");
     const Routine& routine = routine_of(seed);
     call_ = invocation(routine);
@@ -64,7 +65,9 @@ class StatementGenerator {
   }
 
   // The other seeds go to the small languages and the indexes, which few routines lead to.
-  static bool calls_its_routine(uint64_t seed) { return Mutator(seed).next(7) != 0; }
+  static bool calls_its_routine(uint64_t seed) { return !crosses_clauses(seed) && Mutator(seed).next(7) != 0; }
+  // These statements combine clauses and patterns. Their values are small, so they can run to their end.
+  static bool crosses_clauses(uint64_t seed) { return checksum64(fmt::format("clauses {}", seed)) % 12 == 0; }
 
  private:
   std::string expand(const std::string& rule) { return grammar_.expand(rule, random_); }

@@ -1,0 +1,73 @@
+#pragma once
+
+// Demands that the successful statements contain every clause and plan operator, also in parallel and when spilling.
+
+#include <gtest/gtest.h>
+#include <re2/re2.h>
+
+#include <algorithm>
+#include <map>
+#include <set>
+#include <string>
+
+#include "cypher/parser/parser.h"
+#include "cypher/plan/operator_traits.h"
+#include "cypher/runtime/execution.h"
+
+namespace graft::generator {
+
+class PlanCoverage {
+ public:
+  void note_clauses(const std::string& text) {
+    cypher::Arena arena;
+    const cypher::Statement statement = cypher::parse(text, &arena);
+    if (statement.query == nullptr) return;
+    // The parser removes a leading USE, and turns INSERT into CREATE.
+    if (text.starts_with("PROFILE USE ")) clauses_.insert(cypher::ClauseKind::kUse);
+    if (text.find(" INSERT (") != std::string::npos) clauses_.insert(cypher::ClauseKind::kInsert);
+    for (const cypher::Clause* clause : statement.query->parts[0]->clauses) clauses_.insert(clause->kind);
+  }
+
+  // `parallel` says that the statement has called for helper threads.
+  void note_operators(const cypher::PlanDescription& profile, bool parallel) {
+    all_.insert(profile.operator_name);
+    if (parallel) parallel_.insert(profile.operator_name);
+    for (const auto& argument : profile.arguments)
+      if (argument.first == "SpilledBytes") spilled_.insert(profile.operator_name);
+    for (const cypher::PlanDescription& child : profile.children) note_operators(child, parallel);
+  }
+
+  void check() const {
+    using enum cypher::PlanOp;
+    for (int kind = 0; kind <= static_cast<int>(cypher::ClauseKind::kFinish); ++kind)
+      EXPECT_TRUE(clauses_.contains(static_cast<cypher::ClauseKind>(kind))) << "No statement has ClauseKind " << kind;
+    for (int number = 0; number <= static_cast<int>(kMemoize); ++number) {
+      const auto op = static_cast<cypher::PlanOp>(number);
+      expect_among(all_, op, "ran");
+      if ((traits_of(op).flags & cypher::OperatorTraits::kParallel) != 0) expect_among(parallel_, op, "ran in parallel");
+    }
+    for (const auto op : {kSort, kEagerAggregation, kDistinct, kEager, kNodeHashJoin, kValueHashJoin})
+      expect_among(spilled_, op, "spilled");
+  }
+
+ private:
+  static void expect_among(const std::set<std::string>& names, cypher::PlanOp op, const char* event) {
+    using enum cypher::PlanOp;
+    static const std::map<cypher::PlanOp, std::string> kVaryingNames = {
+        {kNodeByIdSeek, "NodeBy.*IdSeek"}, {kNodeIndexSeek, "Node.*IndexSeek.*"}, {kNodeIndexScan, "Node.*IndexScan"},
+        {kRelationshipScan, ".*Relationship(s|Type)Scan"}, {kRelationshipByIdSeek, ".*RelationshipByIdSeek"},
+        {kRelationshipIndexSeek, ".*RelationshipIndex.*"}, {kSchemaCommand, ".*Command"},
+        {kPathSearch, "VarLength.*|Repeat.*|.*ShortestPath.*"}, {kSetProperties, "Set.*"}, {kRemove, "Remove.*"},
+        {kDelete, ".*Delete"}, {kSemiApply, "Semi.*"}, {kAntiSemiApply, "AntiSemi.*"}, {kForeach, "Foreach"},
+        {kTransactionApply, "Transaction.*"}, {kMemoize, "Memoize|SubqueryJoin"}};
+    const std::string fixed(traits_of(op).name);
+    const RE2 pattern(fixed.empty() ? kVaryingNames.at(op) : RE2::QuoteMeta(fixed));
+    EXPECT_TRUE(std::ranges::any_of(names, [&](const std::string& name) { return RE2::FullMatch(name, pattern); }))
+        << pattern.pattern() << " never " << event;
+  }
+
+  std::set<cypher::ClauseKind> clauses_;
+  std::set<std::string> all_, parallel_, spilled_;
+};
+
+}  // namespace graft::generator
