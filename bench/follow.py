@@ -1,6 +1,6 @@
 """lgraph_import --follow: its CPU time beside PostgreSQL's own subscriber, its lag, and its memory.
 
-.venv/bin/python bench/follow.py [--orders N] [--seconds N] [--rows N]
+.venv/bin/python bench/follow.py [--orders N] [--seconds N] [--rows N] [--writer]
 
 An order is a transaction that inserts three rows and updates one. The subscriber runs without fsync.
 """
@@ -13,6 +13,7 @@ import subprocess
 import sys
 import tempfile
 import time
+from concurrent.futures import ThreadPoolExecutor
 
 sys.path[:0] = [str(pathlib.Path(__file__).resolve().parents[1] / "tests" / suite) for suite in ("cluster", "tools")]
 from following import MARK_TABLE, Follower
@@ -91,12 +92,17 @@ def measure_lag(follower: Follower, seconds: int) -> None:
     print(f"median lag at {rate:,.0f} transactions a second: {1000 * statistics.median(lags):.0f} ms (target 100)")
 
 
-def measure_memory(follower: Follower, rows: int) -> None:
+def measure_memory(follower: Follower, rows: int, with_writer: bool) -> None:
     follower.postgres.run(
         f"INSERT INTO orders SELECT -i, i % 1000, now(), md5(i::text) FROM generate_series(1, {rows}) i"
     )
     begun = time.monotonic()
-    follower.catch_up(seconds=300)
+    with ThreadPoolExecutor(1) as pool:
+        applied = pool.submit(follower.catch_up, seconds=180)
+        while with_writer and not applied.done():
+            follower.query("MATCH (p:products {id: 1}) SET p.own = rand()")
+            time.sleep(0.5)
+        applied.result()
     seconds = time.monotonic() - begun
     assert follower.values("MATCH (o:orders)-->(:customers) WHERE o.id < 0 RETURN count(*)") == [rows]
     peak_kb = int(pathlib.Path(f"/proc/{follower.process.pid}/status").read_text().split("VmHWM:")[1].split()[0])
@@ -108,6 +114,7 @@ def main() -> None:
     parser.add_argument("--orders", type=int, default=40_000, help="in the backlog")
     parser.add_argument("--seconds", type=int, default=10, help="of steady load")
     parser.add_argument("--rows", type=int, default=1_000_000, help="in the large transaction")
+    parser.add_argument("--writer", action="store_true", help="a client writes to the graph during that transaction")
     options = parser.parse_args()
     with (
         tempfile.TemporaryDirectory(prefix="graft-follow-") as folder,
@@ -120,7 +127,7 @@ def main() -> None:
         follower.start().catch_up()
         measure_backlog(follower, server, options.orders)
         measure_lag(follower, options.seconds)
-        measure_memory(follower, options.rows)
+        measure_memory(follower, options.rows, options.writer)
 
 
 if __name__ == "__main__":

@@ -5,7 +5,7 @@ import os
 import pathlib
 import subprocess
 from collections.abc import Callable
-from typing import Any
+from typing import Any, Self
 
 import neo4j
 from harness import AUTH, BUILD, Server, wait_for
@@ -37,7 +37,7 @@ class Follower:
         self.source = postgres.uri()
         self.processes: list[subprocess.Popen[bytes]] = []
 
-    def __enter__(self) -> "Follower":
+    def __enter__(self) -> Self:
         return self
 
     def __exit__(self, *_: object) -> None:
@@ -45,7 +45,7 @@ class Follower:
             process.kill()
             process.wait()
 
-    def start(self, options: str = "", mode: str = "--follow") -> "Follower":
+    def start(self, options: str = "", mode: str = "--follow") -> Self:
         arguments = f"--from {self.source} --online --uri {self.uri} {mode} {options}".split()
         self.log = self.folder / f"follower{len(self.processes)}.log"
         with self.log.open("w") as log:
