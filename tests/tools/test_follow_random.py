@@ -8,6 +8,7 @@ from concurrent.futures import ThreadPoolExecutor
 
 import pytest
 from following import MARK_TABLE, Follower, mapped_part
+from neo4j.exceptions import IncompleteCommit
 from postgres import PROGRAMS, running_postgres
 from transfer import Cluster
 
@@ -115,10 +116,10 @@ class Workload:
 def watching_transfers(follower):
     def watch():
         while not done.wait(0.03):
-            assert follower.values(
-                "MATCH (c:cash) OPTIONAL MATCH (r:receipts) RETURN min(c.amount) + sum(r.amount)"
-            ) == [0]
+            with contextlib.suppress(IncompleteCommit):  # the leader was killed
+                assert follower.values(total) == [0]
 
+    total = "MATCH (c:cash) OPTIONAL MATCH (r:receipts) RETURN min(c.amount) + sum(r.amount)"
     done = threading.Event()
     with ThreadPoolExecutor(1) as pool:
         reader = pool.submit(watch)
@@ -144,6 +145,7 @@ def inject(fault, follower, cluster):
         follower.postgres.run("ALTER TABLE t0 ADD extra int DEFAULT 1; UPDATE t0 SET body = 'new'; TRUNCATE j0")
 
 
+@pytest.mark.timeout(600)
 @pytest.mark.parametrize("seed", [1, *(pytest.param(seed, marks=pytest.mark.slow) for seed in range(2, 10))])
 def test_the_graph_equals_a_fresh_import(seed, online_server, tmp_path):
     workload = Workload(seed)
