@@ -153,6 +153,7 @@ void Session::handle(std::string message) {
   if (logged_in) routing_.keep_for_leader(message);
   if (!logged_in || message.size() <= kUnchargedMessageBytes)
     return handle_decoded(decode_and_wipe(&message, channel_.version()), logged_in);
+  if (transaction_ != nullptr) transaction_->note_long_request();
   auto memory = std::make_shared<cypher::MemoryShare>(services_.limits.request_pool);
   if (message.size() <= kLongMessageBytes)
     return handle_decoded(charge_and_decode(&message, channel_.version(), std::move(memory)), logged_in);

@@ -48,6 +48,7 @@ class ClientTransaction : public std::enable_shared_from_this<ClientTransaction>
   void produce(std::shared_ptr<StatementResult> result, size_t rows, size_t bytes, std::function<void(Status)> done);
   // The client is being sent rows. It is not silent as long as it keeps fetching.
   void note_fetch() { set_idle(true); }
+  void note_long_request() { set_idle(false); }  // the time for decoding it is not a pause of the client
   void close_result(int64_t number) { results_.erase(number); }
 
   // The last call. Calls back with the bookmark's position.
