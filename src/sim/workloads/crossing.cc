@@ -16,7 +16,7 @@ namespace {
 
 using std::chrono::milliseconds;
 
-constexpr int kCrossingClients = 7, kAdministeringClients = 3;
+constexpr int kCrossingClients = 8, kModelClient = 7, kAdministeringClients = 3;
 constexpr int kAuditedOperations = 150;
 constexpr Duration kAuditStep = milliseconds(20), kRestTime = milliseconds(1000), kCleaningTime = milliseconds(75'000);
 constexpr Duration kRestoreInterval = milliseconds(1500), kLateCommitTime = milliseconds(3000);
@@ -199,6 +199,10 @@ CrossingWorkload::Operation CrossingWorkload::any_operation(bool administers) {
 }
 
 void CrossingWorkload::operate(int client) {
+  if (client == kModelClient) {
+    return execute(client, "steps of triggers and jobs", model_.next_transaction(),
+                   [this](const Completion& completion) { model_.note_outcome(completion.outcome); });
+  }
   if (!statements_.has_procedures()) {
     return read(client, "lists of procedures", {.queries = {{CrossingStatements::kListProcedures}}, .read_only = true},
                 [this](const Completion& completion) {
@@ -244,6 +248,7 @@ void CrossingWorkload::look_for_marks(const graph::GraphView& view, const std::s
 
 void CrossingWorkload::inspect(const graph::GraphView& view, const std::string& where) {
   if (random().chance(0.2)) look_for_marks(view, where);
+  if (const auto violation = StoredModel::check(view)) report().violation(fmt::format("{}: {}", where, *violation));
   if (operations_ == 0 || cluster().scheduler().now() < next_restore_) return;
   next_restore_ = cluster().scheduler().now() + kRestoreInterval;
   cluster().scheduler().after(Duration(0), [this] {
@@ -269,7 +274,22 @@ void CrossingWorkload::start_audit() {
         "CALL apoc.periodic.list() YIELD name AS job CALL apoc.periodic.cancel(job) YIELD name RETURN name",
         "CALL db.dropDB()", "CALL db.history.purge()"})
     last_steps_.push_back({.queries = {{text}}});
-  try_next(statements_.has_procedures() ? kAuditedOperations : 0, Duration(0));
+  settle_model(Duration(0));
+}
+
+void CrossingWorkload::settle_model(Duration waited) {
+  const auto go_on = [this] { try_next(statements_.has_procedures() ? kAuditedOperations : 0, Duration(0)); };
+  if (!model_.is_set_up()) return go_on();
+  driver(kModelClient).execute(StoredModel::settling_transaction(), [=, this](const Completion& completion) {
+    const int64_t owed = completion.outcome == Outcome::kCommitted ? integer_at(completion.results.back(), 0, 0) : -1;
+    if (owed == 0) {
+      acknowledged_ = std::max(acknowledged_, completion.index);
+      return go_on();
+    }
+    if (waited > kCleaningTime)
+      return report().violation(fmt::format("the trigger and the jobs still owe {} logs {}", owed, completion.message));
+    cluster().scheduler().after(kRestTime, [=, this] { settle_model(waited + kRestTime); });
+  });
 }
 
 void CrossingWorkload::try_next(int left, Duration waited) {

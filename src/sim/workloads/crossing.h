@@ -2,7 +2,7 @@
 
 // Exercises all features at once. An administrator and the users of two tenants send arbitrary commands, procedure
 // calls, writes and reads, also several in one transaction. There is no model of the answers, so the workload checks
-// only invariants that hold for any statement.
+// only invariants that hold for any statement. One further client follows the model of stored_model.h.
 //
 // The audit goes on without faults, one transaction at a time, and compares the state before and after each failure.
 // Then it drops everything, and waits until memory and disk are free.
@@ -15,6 +15,7 @@
 #include "sim/checkers/unchanged.h"
 #include "sim/workload.h"
 #include "sim/workloads/crossing_statements.h"
+#include "sim/workloads/stored_model.h"
 
 namespace graft::sim {
 
@@ -45,12 +46,14 @@ class CrossingWorkload final : public Workload {
   void look_for_marks(const graph::GraphView& view, const std::string& where);
 
   void later(std::function<void()> step);
+  void settle_model(Duration waited);
   void try_next(int left, Duration waited);
   void await_unchanged(const StateSummary& before, const std::string& failure, int left, Duration waited);
   void drop_next();
   void await_freed(Duration waited);
 
   CrossingStatements statements_{random()};
+  StoredModel model_{random()};
   RestoreChecker restores_;
   const std::shared_ptr<const cypher::ProcedureRegistry> registry_;
   std::deque<Transaction> repairs_;  // revert changes, such as a stopped database, that make most statements fail
