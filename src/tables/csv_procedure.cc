@@ -140,7 +140,7 @@ class CsvProcedureRows final : public cypher::ProcedureRows {
       if (column.role == Role::kId && column.name.empty()) column.name = has_id ? "_id" : "id";
     GRAFT_TRY(apply_chosen_types());
     GRAFT_TRY(reader_.infer_types(source_));
-    parser_ = std::make_unique<RowParser>(source_, path_, nullptr, nullptr);
+    parser_ = std::make_unique<RowParser>(source_, path_);
     graph::Map summary{{"kind", Value::string(source_.nodes() ? "nodes" : "relationships")},
                        {"delimiter", Value::string(source_.text.delimiter)},
                        {"columns", describe_and_place_columns()},
@@ -212,7 +212,7 @@ class CsvProcedureRows final : public cypher::ProcedureRows {
         cells[places_.at((*batch.keys)[batch.value_keys[at]])] = batch.values[at];
       for (size_t i = 0; i < cells.size(); ++i)
         if (const SourceColumn& column = source_.columns[i]; column.is_end())
-          cells[i] = spellings_of_end(batch.end_keys[2 * rows.size() + (column.role == Role::kEnd ? 1 : 0)]);
+          cells[i] = spellings_of_end(batch.row_keys[row.first_key + (column.role == Role::kEnd ? 1 : 0)]);
       rows.push_back(Value::list(
           {Value::integer(static_cast<int64_t>(row.line)), names[row.names], Value::list(std::move(cells))}));
     }

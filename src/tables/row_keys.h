@@ -6,8 +6,9 @@
 
 namespace graft::tools {
 
-// Appends a value for each of the source's keys, and then for each of its references. The value is null if a column is
-// null. Otherwise it is an integer or a string for IdSpace, which two rows share only if their keys are equal.
+// Appends a value for each of the source's column keys, and then for each of its references. The value is null if a
+// column is null. Otherwise it is an integer or a string for IdSpace, which two rows share only if their keys are
+// equal.
 void append_row_keys(const ImportSource& source, const TableRow& row, std::vector<graph::Value>* keys);
 
 // Formats such a value for a message.

@@ -65,8 +65,8 @@ void reject_duplicate_ids(const SourceColumn& id, IdSpace* space, ImportBatch* b
   });
 }
 
-RowParser::RowParser(const ImportSource& source, const std::string& path, const IdSpace* starts, const IdSpace* ends)
-    : source_(source), starts_(starts), ends_(ends), names_(source.header), key_of_column_(source.columns.size()) {
+RowParser::RowParser(const ImportSource& source, const std::string& path)
+    : source_(source), names_(source.header), key_of_column_(source.columns.size()) {
   std::vector<std::string> keys;
   std::map<std::string_view, uint32_t> places;
   const auto add_key = [&](const std::string& name) {
@@ -208,7 +208,6 @@ Status RowParser::parse_row(const TableRow& in, ImportBatch* batch, Parts* parts
 ImportBatch RowParser::parse(std::unique_ptr<TableBlock> block) const {
   ImportBatch batch{.block = std::move(block), .keys = keys_, .names = {source_.names}};
   std::map<std::vector<std::string>, uint32_t> name_places{{source_.names, 0}};
-  std::vector<Value> end_keys;
   uint32_t place = 0;
   for (TableRow in; batch.block->next(&in);) {
     WorkMeter::steps(in.source.size());  // inside a server, this applies the statement's limits
@@ -237,25 +236,10 @@ ImportBatch RowParser::parse(std::unique_ptr<TableBlock> block) const {
     row.first_key = static_cast<uint32_t>(batch.row_keys.size());
     if (source_.mapped) append_row_keys(source_, in, &batch.row_keys);
     if (source_.nodes() || source_.mapped) continue;
-    end_keys.push_back(std::move(parts.start));
-    end_keys.push_back(std::move(parts.end));
+    batch.row_keys.push_back(std::move(parts.start));
+    batch.row_keys.push_back(std::move(parts.end));
   }
-  if (starts_ != nullptr) find_ends(end_keys, &batch);
-  else batch.end_keys = std::move(end_keys);
   return batch;
-}
-
-// In a loop of its own, so that the cache misses overlap.
-void RowParser::find_ends(const std::vector<Value>& keys, ImportBatch* batch) const {
-  for (size_t i = 0; i < batch->rows.size(); ++i) {
-    ImportBatch::Row& row = batch->rows[i];
-    row.start = starts_->find_end(keys[2 * i]);
-    row.end = ends_->find_end(keys[2 * i + 1]);
-    if (row.start == graph::kNoId) batch->reject(row, "there is no start node with the id " + to_text(keys[2 * i]));
-    if (row.end == graph::kNoId) batch->reject(row, "there is no end node with the id " + to_text(keys[2 * i + 1]));
-    if (row.start == graph::kNoId || row.end == graph::kNoId) batch->bad.at(row.place).lacks_node = true;
-  }
-  if (!batch->bad.empty()) std::erase_if(batch->rows, [&](const auto& row) { return batch->bad.contains(row.place); });
 }
 
 }  // namespace graft::tools

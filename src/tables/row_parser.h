@@ -32,21 +32,18 @@ struct ImportBatch {
   std::shared_ptr<const std::vector<std::string>> keys;  // of the properties; the batches of a file share them
   std::vector<std::vector<std::string>> names;           // distinct lists of labels, or types
   std::vector<Row> rows;
-  std::vector<graph::Value> values;  // none is null
-  std::vector<uint32_t> value_keys;  // for each value its place in `keys`
-  std::map<uint32_t, BadRow> bad;    // by place
-  uint64_t without_end = 0;          // rows that are left out because of ImportSource::optional_ends
-  // Of relationships whose ends are not looked up: the start and the end of each row, and whether any was a string in a
-  // format that has types.
-  std::vector<graph::Value> end_keys;
-  bool text_starts = false, text_ends = false;
-  std::vector<graph::Value> row_keys;  // of a mapped table: see row_keys.h
+  std::vector<graph::Value> values;             // none is null
+  std::vector<uint32_t> value_keys;             // for each value its place in `keys`
+  std::map<uint32_t, BadRow> bad;               // by place
+  uint64_t without_end = 0;                     // rows that are left out because of ImportSource::optional_ends
+  bool text_starts = false, text_ends = false;  // whether any end was a string in a format that has types
+  std::vector<graph::Value> row_keys;           // each relationship's start and end; for mapped nodes, see row_keys.h
 
   std::span<graph::Value> properties(const Row& row) {
     return std::span(values).subspan(row.first_value, row.value_count);
   }
-  void reject(const Row& row, std::string reason) {
-    bad.emplace(row.place, BadRow{row.line, row.source, std::move(reason)});
+  void reject(const Row& row, std::string reason, bool lacks_node = false) {
+    bad.emplace(row.place, BadRow{row.line, row.source, std::move(reason), lacks_node});
   }
 };
 
@@ -56,8 +53,7 @@ void reject_duplicate_ids(const SourceColumn& id, IdSpace* space, ImportBatch* b
 // Converts and checks the rows of one file. Any thread.
 class RowParser {
  public:
-  // starts, ends: null for nodes, and to get ImportBatch::end_keys.
-  RowParser(const ImportSource& source, const std::string& path, const IdSpace* starts, const IdSpace* ends);
+  RowParser(const ImportSource& source, const std::string& path);
   // Bad rows are in `bad` only.
   ImportBatch parse(std::unique_ptr<TableBlock> block) const;
 
@@ -78,10 +74,8 @@ class RowParser {
   Status parse_names(const Field& field, Parts* parts) const;
   Status parse_column(const Field& field, ImportBatch* batch, Parts* parts) const;
   Status parse_row(const TableRow& in, ImportBatch* batch, Parts* parts) const;
-  void find_ends(const std::vector<graph::Value>& keys, ImportBatch* batch) const;
 
   const ImportSource& source_;
-  const IdSpace *const starts_, *const ends_;
   const HeaderNames names_;
   std::shared_ptr<const std::vector<std::string>> keys_;
   std::vector<uint32_t> key_of_column_;

@@ -55,19 +55,30 @@ struct EndNodes {
   bool operator==(const EndNodes&) const = default;
 };
 
-// Columns of a mapped table that foreign keys refer to.
-struct SourceKey {
-  size_t index = 0;  // identifies the key within the plan
-  std::vector<size_t> columns;
+// Identifies the index that finds nodes by one key.
+struct IndexName {
+  enum class Kind : uint8_t { kId, kProperty, kColumns };
+  Kind kind = Kind::kId;
+  std::string owner;               // the id space, the label or the mapped table
+  std::vector<std::string> parts;  // nothing, the property or the columns
+  auto operator<=>(const IndexName&) const = default;
 };
 
-// A foreign key of a mapped table.
+// A key that a source's nodes have.
+struct SourceKey {
+  IndexName name;
+  std::vector<size_t> columns;  // only for Kind::kColumns
+};
+
+// A foreign key of nodes, or one end of relationships.
 struct SourceReference {
-  size_t index = 0;  // of the SourceKey
-  std::vector<size_t> columns;
+  IndexName key;
+  std::vector<size_t> columns;          // only for Kind::kColumns
   std::vector<size_t> matched_columns;  // none, or the referenced key as the database has looked it up
-  std::string type;                     // empty for the ends of a join table
+  std::string type;                     // empty for the ends of relationships
   bool reverse = false;
+  bool required = false;            // a dangling key makes a bad row instead of a warning
+  bool lenient = false;             // the text "2.0" also finds the key 2
   std::string title, parent_title;  // for messages
 };
 
@@ -120,8 +131,8 @@ struct ImportSource {
   bool plain = false;    // the header has no :ID, :START_ID or :END_ID: roles and types are inferred
   bool of_apoc = false;  // it is laid out as by APOC's bulkImport, which gives lists no type
 
-  // A mapping has set the columns and the keys. The references of a join table are its start and its end.
-  bool mapped = false;
+  bool mapped = false;  // a mapping has set the columns and the keys
+  // Mappings, headers and guesses all end in these two lists. Relationships refer to their start and then to their end.
   std::vector<SourceKey> keys;
   std::vector<SourceReference> references;
   // For TableFormat::kDatabase, where `paths` has the table's name.

@@ -62,8 +62,6 @@ Status add_names(const Value& value, bool node, std::vector<std::string>* names)
 
 class GraphRows::Builder {
  public:
-  explicit Builder(const IdSpace& nodes) : nodes_(nodes) {}
-
   void add(GraphRecord& record, const Status& converted) {
     ImportBatch::Row row{.line = record.line, .place = places_++};
     const Status added = converted.ok() ? add_row(record, &row) : converted;
@@ -81,19 +79,13 @@ class GraphRows::Builder {
   }
 
  private:
-  Result<graph::NodeId> find_end(const Value& id, const char* side) const {
-    GRAFT_TRY_ASSIGN(const Value key, key_of_record(id, side));
-    const graph::NodeId node = nodes_.find(key);
-    if (node == graph::kNoId) return bad_input("there is no {} node with the id {}", side, to_text(key));
-    return node;
-  }
-
   Status add_row(GraphRecord& record, ImportBatch::Row* row) {
     if (record.entity == EntityKind::kNode) {
       GRAFT_TRY_ASSIGN(row->key, key_of_record(record.id, "id"));
     } else {
-      GRAFT_TRY_ASSIGN(row->start, find_end(record.start, "start"));
-      GRAFT_TRY_ASSIGN(row->end, find_end(record.end, "end"));
+      row->first_key = static_cast<uint32_t>(batch_.row_keys.size());
+      GRAFT_TRY_ASSIGN(batch_.row_keys.emplace_back(), key_of_record(record.start, "start"));
+      GRAFT_TRY_ASSIGN(batch_.row_keys.emplace_back(), key_of_record(record.end, "end"));
     }
     row->names = name_places_.try_emplace(record.names, static_cast<uint32_t>(batch_.names.size())).first->second;
     if (row->names == batch_.names.size()) batch_.names.push_back(record.names);
@@ -109,7 +101,6 @@ class GraphRows::Builder {
     return {};
   }
 
-  const IdSpace& nodes_;
   ImportBatch batch_;
   std::vector<std::string> keys_;
   std::map<std::string, uint32_t> key_places_;
@@ -202,9 +193,9 @@ Status GraphRows::convert(GraphRecord* record) const {
   return {};
 }
 
-Status GraphRows::read(EntityKind entity, const IdSpace& nodes, const std::function<Status(ImportBatch)>& use) {
+Status GraphRows::read(EntityKind entity, const std::function<Status(ImportBatch)>& use) {
   Progress progress(options_.paths.front(), Progress::Unit::kRows, counts_[entity]);
-  Builder builder(nodes);
+  Builder builder;
   const auto hand_over = [&] {
     ImportBatch batch = builder.take();
     progress.advance(batch.rows.size() + batch.bad.size());

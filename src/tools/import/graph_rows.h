@@ -19,7 +19,7 @@ class GraphRows {
   // texts. Returns warnings.
   Result<std::vector<std::string>> survey();
   // Passes batches of nodes or relationships to `use`. Bad rows appear only in ImportBatch::bad.
-  Status read(graph::EntityKind entity, const IdSpace& nodes, const std::function<Status(ImportBatch)>& use);
+  Status read(graph::EntityKind entity, const std::function<Status(ImportBatch)>& use);
 
  private:
   using Key = std::pair<graph::EntityKind, std::string>;

@@ -46,13 +46,14 @@ Result<std::unique_ptr<TableReader>> open_typed_table(env::FileSystem& files, co
 }
 
 Result<Importer::Counts> Importer::run(ImportPlan plan) {
+  planner_.emplace(sink_, linker_.emplace(sink_, std::bind_front(&Importer::add_links, this)));
   const Status done = run_steps(plan);
   const Status closed = bad_rows_ ? bad_rows_->close() : Status();
   GRAFT_TRY(done);
   GRAFT_TRY(closed);
-  ids_.clear();  // free the memory for the sink
-  linker_ = nullptr;
-  plan = {};  // ends the snapshot of a source database
+  planner_.reset();
+  linker_.reset();  // frees the memory for the sink
+  plan = {};        // ends the snapshot of a source database
   GRAFT_TRY(sink_.finish());
   return counts_;
 }
@@ -69,10 +70,10 @@ Status Importer::run_steps(ImportPlan& plan) {
     if (source->mapped) continue;
     if (source->nodes()) source->wanted_id = only_key_of_ends(plan, *source);
     GRAFT_TRY(find_columns(*source, plan.sources, !sources.back()->nodes()));
-    GRAFT_TRY(source->nodes() ? ids_.declare_nodes(*source) : ids_.declare_ends(*source));
+    GRAFT_TRY(source->nodes() ? planner_->plan_key(*source) : planner_->plan_references(*source, false));
   }
   GRAFT_TRY(check_named_columns(plan.sources));
-  linker_ = std::make_unique<KeyLinker>(plan.sources, std::bind_front(&Importer::add_links, this));
+  for (const ImportSource* source : sources) linker_->expect(*source);
   for (ImportSource* source : sources) {
     GRAFT_TRY(load(*source));
     GRAFT_TRY(linker_->finish(*source));
@@ -82,8 +83,8 @@ Status Importer::run_steps(ImportPlan& plan) {
 }
 
 Status Importer::find_columns(ImportSource& source, const std::vector<ImportSource>& all, bool needs_ids) {
-  source.start_nodes = ids_.describe(source.start);
-  source.end_nodes = ids_.describe(source.end);
+  source.start_nodes = planner_->describe(source.start);
+  source.end_nodes = planner_->describe(source.end);
   if (!source.nodes()) note_related_sources(files_, all, &source);
   if (source.header_kind == ImportSource::Header::kConfigured) {
     GRAFT_TRY_ASSIGN(const auto catalog, sink_.catalog());
@@ -95,9 +96,9 @@ Status Importer::find_columns(ImportSource& source, const std::vector<ImportSour
 
 Status Importer::settle_guesses(ImportSource& source) {
   if (source.plain && !source.nodes() && !source.mapped) {
-    GRAFT_TRY_ASSIGN(const NodeIds::Index* starts, ids_.of_end(source, SourceColumn::Role::kStart));
-    GRAFT_TRY_ASSIGN(const NodeIds::Index* ends, ids_.of_end(source, SourceColumn::Role::kEnd));
-    GRAFT_TRY(reader_.review_ends(source, starts->ids, ends->ids));
+    GRAFT_TRY(planner_->plan_references(source, true));
+    const std::vector<SourceReference>& ends = source.references;
+    GRAFT_TRY(reader_.review_ends(source, linker_->index(ends[0].key).ids, linker_->index(ends[1].key).ids));
   }
   GRAFT_TRY(reader_.infer_types(source));
   if (source.plain)
@@ -106,29 +107,28 @@ Status Importer::settle_guesses(ImportSource& source) {
 }
 
 Status Importer::create_missing_nodes(ImportSource& source) {
-  GRAFT_TRY_ASSIGN(NodeIds::Index* const starts, ids_.of_end(source, SourceColumn::Role::kStart));
-  GRAFT_TRY_ASSIGN(NodeIds::Index* const ends, ids_.of_end(source, SourceColumn::Role::kEnd));
-  MissingNodes of_starts(*starts), of_others(*ends);
+  const IndexName &starts = source.references[0].key, &ends = source.references[1].key;
+  MissingNodes of_starts(linker_->index(starts)), of_others(linker_->index(ends));
   MissingNodes& of_ends = starts == ends ? of_starts : of_others;
   bool stopped = false;  // at the bad row that will end the import
   const auto collect = [&](const ImportBatch& batch) {
     const bool stops = !options_.continue_on_error && !batch.bad.empty();
     for (size_t i = 0; i < batch.rows.size() && !stopped; ++i) {
       if (stops && batch.rows[i].place > batch.bad.begin()->first) break;
-      of_starts.see(batch.end_keys[2 * i], batch.text_starts);
-      of_ends.see(batch.end_keys[2 * i + 1], batch.text_ends);
+      of_starts.see(batch.row_keys[batch.rows[i].first_key], batch.text_starts);
+      of_ends.see(batch.row_keys[batch.rows[i].first_key + 1], batch.text_ends);
     }
     stopped = stopped || stops;
     return Status();
   };
   for (const std::string& path : source.paths) {
-    const RowParser parser(source, path, nullptr, nullptr);
+    const RowParser parser(source, path);
     const auto parse = [&](std::unique_ptr<TableBlock> block) { return parser.parse(std::move(block)); };
     GRAFT_TRY(reader_.read(source, path, "ends of " + path, parse, collect));
   }
   const uint64_t before = counts_.nodes;
   const auto add = [&](ImportBatch* batch) -> Status {
-    GRAFT_TRY(ids_.add_nodes(batch, options_.continue_on_error));
+    GRAFT_TRY(linker_->add_nodes({}, batch, options_.continue_on_error));
     counts_.nodes += batch->rows.size() - batch->bad.size();
     if (batch->bad.empty() || options_.continue_on_error) return {};  // their relationships will be bad rows
     return bad_input("a node cannot be created: {}", abbreviated(batch->bad.begin()->second.reason, kLongestReason));
@@ -143,18 +143,14 @@ Status Importer::create_missing_nodes(ImportSource& source) {
 Status Importer::load(ImportSource& source) {
   GRAFT_TRY(settle_guesses(source));
   source.sample = {};
-  const IdSpace *starts = nullptr, *ends = nullptr;
   if (!source.nodes() && !source.mapped) {
+    GRAFT_TRY(planner_->plan_references(source, true));
     if (source.create_nodes) GRAFT_TRY(create_missing_nodes(source));
-    GRAFT_TRY_ASSIGN(const NodeIds::Index* of_starts, ids_.of_end(source, SourceColumn::Role::kStart));
-    GRAFT_TRY_ASSIGN(const NodeIds::Index* of_ends, ids_.of_end(source, SourceColumn::Role::kEnd));
-    starts = &of_starts->ids;
-    ends = &of_ends->ids;
   }
   const uint64_t& count = source.nodes() ? counts_.nodes : counts_.relationships;
   for (const std::string& path : source.paths) {
-    const RowParser parser(source, path, starts, ends);
-    const auto parse = [&](std::unique_ptr<TableBlock> block) { return parser.parse(std::move(block)); };
+    const RowParser parser(source, path);
+    const auto parse = [&](auto block) { return linker_->find_ends(source, parser.parse(std::move(block))); };
     const uint64_t before = count;
     uint64_t without_end = 0;
     GRAFT_TRY(reader_.read(source, path, path, parse, [&](ImportBatch batch) {
@@ -180,38 +176,37 @@ Status Importer::load_graph(GraphSource& graph, ImportSource options) {
         sink_.change_schema(fmt::format("CREATE INDEX FOR (n:{}) ON (n.{})", graph::quoted_name(options.default_label),
                                         graph::quoted_name(graph.id_property()))));
   options.columns = {{.role = SourceColumn::Role::kId}};
-  const auto use = [&](ImportBatch batch) { return add(options, path, std::move(batch)); };
-  for (const graph::EntityKind entity : {graph::EntityKind::kNode, graph::EntityKind::kRelationship}) {
-    options.entity = entity;
-    GRAFT_TRY(rows.read(entity, ids_.of_space("").ids, use));
-  }
-  return {};
+  const auto use = [&](ImportBatch batch) { return add(options, path, linker_->find_ends(options, std::move(batch))); };
+  options.entity = graph::EntityKind::kNode;
+  GRAFT_TRY(planner_->plan_key(options));
+  GRAFT_TRY(rows.read(options.entity, use));
+  options.entity = graph::EntityKind::kRelationship;
+  options.references.assign(2, {.key = std::exchange(options.keys, {}).front().name, .required = true});
+  return rows.read(options.entity, use);
 }
 
 Status Importer::add(const ImportSource& source, const std::string& path, ImportBatch batch) {
-  const SourceColumn* id = source.nodes() ? source.column(SourceColumn::Role::kId) : nullptr;
-  IdSpace* space = id != nullptr ? &ids_.of_space(id->space).ids : nullptr;
-  if (space != nullptr && id->type.element == graph::ValueType::kString) ids_.of_space(id->space).texts = true;
-  if (space != nullptr) GRAFT_TRY(reject_repeated_keys(source, path, space, &batch));
+  if (source.nodes()) GRAFT_TRY(reject_repeated_keys(source, path, &batch));
+  else linker_->drop_dangling(source, &batch);
   if (!options_.continue_on_error && !batch.bad.empty())
     std::erase_if(batch.rows, [&](const ImportBatch::Row& row) { return row.place > batch.bad.begin()->first; });
-  if (source.mapped && !source.nodes()) linker_->find_ends(source, &batch);
   const size_t all = batch.rows.size() + batch.bad.size();
   if (!batch.rows.empty())
-    GRAFT_TRY(with_place(path, source.nodes() ? ids_.add_nodes(&batch, options_.continue_on_error)
+    GRAFT_TRY(with_place(path, source.nodes() ? linker_->add_nodes(source.keys, &batch, options_.continue_on_error)
                                               : sink_.add(source.entity, &batch, options_.continue_on_error)));
-  if (space != nullptr)
-    for (const ImportBatch::Row& row : batch.rows) space->set(row.key, row.node);
   (source.nodes() ? counts_.nodes : counts_.relationships) += all - batch.bad.size();
-  if (source.mapped && source.nodes()) GRAFT_TRY(linker_->add_nodes(source, batch));
+  if (source.nodes()) GRAFT_TRY(linker_->link_nodes(source, batch));
   return report_bad_rows(source, path, batch);
 }
 
 // The key of a mapped file is usually a guess, so a repeated value speaks against the key and not against the row.
-Status Importer::reject_repeated_keys(const ImportSource& source, const std::string& path, IdSpace* space,
-                                      ImportBatch* batch) {
+Status Importer::reject_repeated_keys(const ImportSource& source, const std::string& path, ImportBatch* batch) {
+  const SourceColumn* id = source.column(SourceColumn::Role::kId);
+  if (id == nullptr) return {};
+  KeyLinker::Index& index = linker_->index({.owner = id->space});
+  if (id->type.element == graph::ValueType::kString) index.texts = true;
   auto malformed = std::exchange(batch->bad, {});
-  reject_duplicate_ids(*source.column(SourceColumn::Role::kId), space, batch);
+  reject_duplicate_ids(*id, &index.ids, batch);
   if (source.mapped && !batch->bad.empty() && std::exchange(doubted_key_, &source) != &source) {
     const ImportBatch::BadRow& row = batch->bad.begin()->second;
     const Error doubt = bad_input(
@@ -240,7 +235,8 @@ Status Importer::report_bad_rows(const ImportSource& source, const std::string& 
       error.message += " Correct the row, or skip such rows with --continue-on-error.";
       if (source.mapped && source.column(SourceColumn::Role::kId) != nullptr)
         error.message += "\nIf the table's key or a type is wrong, edit the file of --write-mapping instead.";
-      if (row.lacks_node && source.header_kind <= ImportSource::Header::kNone && !source.create_nodes)
+      if (row.lacks_node && source.header_kind <= ImportSource::Header::kNone && !source.create_nodes &&
+          source.column(SourceColumn::Role::kStart) != nullptr)
         error.message += "\nTo make a node for each unknown end, give --create-nodes.";
       return error;
     }

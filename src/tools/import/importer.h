@@ -5,8 +5,7 @@
 
 #include "tables/source_reader.h"
 #include "tools/formats/table_files.h"
-#include "tools/import/key_linker.h"
-#include "tools/import/node_ids.h"
+#include "tools/import/key_plan.h"
 
 namespace graft::tools {
 
@@ -44,7 +43,7 @@ class Importer {
   Status load(ImportSource& source);
   Status load_graph(GraphSource& graph, ImportSource options);
   Status add(const ImportSource& source, const std::string& path, ImportBatch batch);
-  Status reject_repeated_keys(const ImportSource& source, const std::string& path, IdSpace* space, ImportBatch* batch);
+  Status reject_repeated_keys(const ImportSource& source, const std::string& path, ImportBatch* batch);
   Status add_links(const ImportSource& source, ImportBatch* batch);
   Status report_bad_rows(const ImportSource& source, const std::string& path, const ImportBatch& batch);
   void warn(const std::string& text) const;
@@ -53,8 +52,8 @@ class Importer {
   SourceReader reader_;
   ImportSink& sink_;
   const Options options_;
-  NodeIds ids_{sink_};
-  std::unique_ptr<KeyLinker> linker_;
+  std::optional<KeyLinker> linker_;
+  std::optional<KeyPlanner> planner_;
   std::optional<OutputFile> bad_rows_;
   Counts counts_;
   const ImportSource* doubted_key_ = nullptr;  // the last source whose repeated key has been reported

@@ -2,6 +2,7 @@
 
 #include <fmt/core.h>
 
+#include "tables/bad_input.h"
 #include "tables/progress.h"
 #include "tables/row_keys.h"
 
@@ -11,30 +12,68 @@ namespace {
 // Stands in an index for a key that several rows have. SQLite and mappings can reference columns that are not unique.
 constexpr graph::NodeId kSeveralNodes = graph::kNoId - 1;
 
-}  // namespace
-
-KeyLinker::KeyLinker(const std::vector<ImportSource>& sources, AddRelationships add) : add_(std::move(add)) {
-  for (const ImportSource& source : sources)
-    for (const SourceKey& key : source.keys) ++indexes_[key.index].unfinished_sources;
+graph::NodeId referenced_node(const KeyLinker::Index& index, const SourceReference& reference,
+                              const graph::Value& key) {
+  GRAFT_CHECK(index.unfinished_sources == 0);
+  if (key.is_null()) return graph::kNoId;
+  const graph::NodeId node = reference.lenient ? index.ids.find_end(key) : index.ids.find(key);
+  return node == kSeveralNodes ? graph::kNoId : node;
 }
 
-Status KeyLinker::add_nodes(const ImportSource& source, const ImportBatch& batch) {
-  size_t offset = 0;
-  for (const SourceKey& own : source.keys) {
-    IdSpace& nodes = indexes_.at(own.index).nodes;
-    for (const ImportBatch::Row& row : batch.rows)
-      if (const graph::Value& key = batch.row_keys[row.first_key + offset]; row.node != graph::kNoId && !key.is_null())
-        nodes.set(key, nodes.find(key) == graph::kNoId ? row.node : kSeveralNodes);
-    ++offset;
+bool lacks_an_end(const ImportBatch::Row& row) { return row.start == graph::kNoId || row.end == graph::kNoId; }
+bool is_column_key(const SourceKey& key) { return key.name.kind == IndexName::Kind::kColumns; }
+
+}  // namespace
+
+void KeyLinker::expect(const ImportSource& source) {
+  for (const SourceKey& key : source.keys) ++indexes_[key.name].unfinished_sources;
+}
+
+Status KeyLinker::add_nodes(const std::vector<SourceKey>& keys, ImportBatch* batch, bool continue_on_error) {
+  std::vector<std::tuple<Index*, graph::Value, const ImportBatch::Row*>> properties;  // the sink takes the values
+  for (auto& [name, index] : indexes_) {
+    if (name.kind != IndexName::Kind::kProperty) continue;
+    const auto key = static_cast<size_t>(std::ranges::find(*batch->keys, name.parts.front()) - batch->keys->begin());
+    for (const ImportBatch::Row& row : batch->rows) {
+      if (std::ranges::count(batch->names[row.names], name.owner) == 0) continue;
+      for (size_t at = row.first_value; at < row.first_value + row.value_count; ++at) {
+        if (batch->value_keys[at] != key) continue;
+        properties.emplace_back(&index, id_key(batch->values[at]), &row);
+        index.texts = batch->values[at].type() == graph::ValueType::kString;
+      }
+    }
   }
+  GRAFT_TRY(sink_.add(graph::EntityKind::kNode, batch, continue_on_error));
+  for (const auto& [index, key, row] : properties) {
+    if (row->node == graph::kNoId) continue;
+    if (index->ids.find(key) != graph::kNoId)
+      return bad_input("{}.{} cannot serve as an id: several nodes have the value {}", index->nodes.label,
+                       index->nodes.key, excerpt(to_text(key)));
+    index->ids.set(key, row->node);
+  }
+  size_t offset = 0;
+  for (const SourceKey& own : keys) {
+    IdSpace& ids = indexes_.at(own.name).ids;
+    for (const ImportBatch::Row& row : batch->rows) {
+      if (!is_column_key(own)) ids.set(row.key, row.node);  // also frees the reserved id of a rejected row
+      else if (const auto& key = batch->row_keys[row.first_key + offset]; row.node != graph::kNoId && !key.is_null())
+        ids.set(key, ids.find(key) == graph::kNoId ? row.node : kSeveralNodes);
+    }
+    if (is_column_key(own)) ++offset;
+  }
+  return {};
+}
+
+Status KeyLinker::link_nodes(const ImportSource& source, const ImportBatch& batch) {
+  auto offset = static_cast<size_t>(std::ranges::count_if(source.keys, is_column_key));
   for (const SourceReference& reference : source.references) {
     Waiting waiting{&source, &reference};
     waiting.rows.reserve(batch.rows.size());
     for (const ImportBatch::Row& row : batch.rows)
       if (row.node != graph::kNoId)
         waiting.rows.push_back({row.node, row.line, batch.row_keys[row.first_key + offset]});
-    if (indexes_.at(reference.index).unfinished_sources == 0) GRAFT_TRY(link(waiting));
-    else waiting_[reference.index].push_back(std::move(waiting));
+    if (indexes_.at(reference.key).unfinished_sources == 0) GRAFT_TRY(link(waiting));
+    else waiting_[reference.key].push_back(std::move(waiting));
     ++offset;
   }
   return {};
@@ -42,8 +81,8 @@ Status KeyLinker::add_nodes(const ImportSource& source, const ImportBatch& batch
 
 Status KeyLinker::finish(const ImportSource& source) {
   for (const SourceKey& key : source.keys) {
-    if (--indexes_.at(key.index).unfinished_sources != 0) continue;
-    std::deque<Waiting>& queue = waiting_[key.index];
+    if (--indexes_.at(key.name).unfinished_sources != 0 || !waiting_.contains(key.name)) continue;
+    std::deque<Waiting>& queue = waiting_[key.name];
     uint64_t total = 0;
     for (const Waiting& waiting : queue) total += waiting.rows.size();
     Progress progress("references to " + source.paths.front(), Progress::Unit::kRows, total);
@@ -55,47 +94,61 @@ Status KeyLinker::finish(const ImportSource& source) {
   return {};
 }
 
-graph::NodeId KeyLinker::look_up(const Index& index, const graph::Value& key, Tally* tally) {
-  GRAFT_CHECK(index.unfinished_sources == 0);
-  if (key.is_null()) {
-    ++tally->null;
-    return graph::kNoId;
-  }
-  const graph::NodeId node = index.nodes.find(key);
-  if (node != graph::kNoId && node != kSeveralNodes) return node;
-  if (tally->unmatched++ == 0) tally->first_unmatched = describe_row_key(key);
-  return graph::kNoId;
+void KeyLinker::Tally::count_miss(const graph::Value& key) {
+  if (key.is_null()) ++null;
+  else if (unmatched++ == 0) first_unmatched = describe_row_key(key);
 }
 
 Status KeyLinker::link(const Waiting& waiting) {
   const SourceReference& reference = *waiting.reference;
-  const Index& index = indexes_.at(reference.index);
+  const Index& index = indexes_.at(reference.key);
   Tally& tally = tally_of(reference);
   ImportBatch batch{.keys = std::make_shared<const std::vector<std::string>>(), .names = {{reference.type}}};
   batch.rows.reserve(waiting.rows.size());
   for (const Referrer& referrer : waiting.rows) {
-    const graph::NodeId parent = look_up(index, referrer.key, &tally);
-    if (parent == graph::kNoId) continue;
-    batch.rows.push_back({.line = referrer.line,
-                          .place = static_cast<uint32_t>(batch.rows.size()),
-                          .start = reference.reverse ? parent : referrer.node,
-                          .end = reference.reverse ? referrer.node : parent});
+    const graph::NodeId parent = referenced_node(index, reference, referrer.key);
+    if (parent == graph::kNoId) tally.count_miss(referrer.key);
+    else
+      batch.rows.push_back({.line = referrer.line,
+                            .place = static_cast<uint32_t>(batch.rows.size()),
+                            .start = reference.reverse ? parent : referrer.node,
+                            .end = reference.reverse ? referrer.node : parent});
   }
   if (!batch.rows.empty()) GRAFT_TRY(add_(*waiting.source, &batch));
   tally.linked += batch.rows.size() - batch.bad.size();
   return {};
 }
 
-void KeyLinker::find_ends(const ImportSource& source, ImportBatch* batch) {
+// The lookups have a loop of their own, so that their cache misses overlap.
+ImportBatch KeyLinker::find_ends(const ImportSource& source, ImportBatch batch) const {
+  if (source.nodes()) return batch;
   GRAFT_CHECK(source.keys.empty() && source.references.size() == 2);
-  for (size_t side = 0; side < 2; ++side) {
-    const Index& index = indexes_.at(source.references[side].index);
-    Tally& tally = tally_of(source.references[side]);
-    for (ImportBatch::Row& row : batch->rows)
-      (side == 0 ? row.start : row.end) = look_up(index, batch->row_keys[row.first_key + side], &tally);
+  const SourceReference &start = source.references[0], &end = source.references[1];
+  const Index &starts = indexes_.at(start.key), &ends = indexes_.at(end.key);
+  bool dangling = false;
+  for (ImportBatch::Row& row : batch.rows) {
+    row.start = referenced_node(starts, start, batch.row_keys[row.first_key]);
+    row.end = referenced_node(ends, end, batch.row_keys[row.first_key + 1]);
+    dangling |= lacks_an_end(row);
   }
-  std::erase_if(batch->rows,
-                [](const ImportBatch::Row& row) { return row.start == graph::kNoId || row.end == graph::kNoId; });
+  if (!dangling) batch.row_keys = std::vector<graph::Value>();  // frees the keys before the batch waits for the sink
+  return batch;
+}
+
+void KeyLinker::drop_dangling(const ImportSource& source, ImportBatch* batch) {
+  if (batch->row_keys.empty()) return;
+  for (const size_t side : {0U, 1U}) {
+    Tally* const tally = source.references[side].required ? nullptr : &tally_of(source.references[side]);
+    for (const ImportBatch::Row& row : batch->rows) {
+      if ((side == 0 ? row.start : row.end) != graph::kNoId) continue;
+      const graph::Value& key = batch->row_keys[row.first_key + side];
+      if (tally != nullptr) tally->count_miss(key);
+      else
+        batch->reject(row, fmt::format("there is no {} node with the id {}", side == 0 ? "start" : "end", to_text(key)),
+                      true);
+    }
+  }
+  std::erase_if(batch->rows, lacks_an_end);
 }
 
 void KeyLinker::report(const std::function<void(const std::string&)>& print,

@@ -3,35 +3,45 @@
 #include <deque>
 #include <functional>
 
-#include "tables/row_parser.h"
+#include "tools/import/sink.h"
 
 namespace graft::tools {
 
-// Follows the foreign keys of mapped tables while their rows are imported. A reference waits in memory if the
-// referenced table is not yet complete. For one thread.
+// Indexes nodes by the keys of their sources, and follows the sources' references. A reference waits in memory if the
+// referenced table is not yet complete. For one thread, except for find_ends().
 class KeyLinker {
  public:
   using AddRelationships = std::function<Status(const ImportSource& source, ImportBatch* batch)>;
+  struct Index {
+    IdSpace ids;
+    EndNodes nodes;      // describes the nodes that are created for unknown ids
+    bool texts = false;  // the ids are stored as strings
+    size_t unfinished_sources = 0;
+  };
 
-  // The sources must outlive the linker.
-  KeyLinker(const std::vector<ImportSource>& sources, AddRelationships add);
+  KeyLinker(ImportSink& sink, AddRelationships add) : sink_(sink), add_(std::move(add)) {}
 
-  // Indexes and links nodes that the sink has stored.
-  Status add_nodes(const ImportSource& source, const ImportBatch& batch);
-  // Must be called after a source's last batch.
+  // Creates the index if necessary. From then on, the index of a property covers the nodes of every source.
+  Index& index(const IndexName& key) { return indexes_[key]; }
+  bool has_index(const IndexName& key) const { return indexes_.contains(key); }
+  // Call expect() for all sources before the first batch, and finish() after each source's last batch.
+  void expect(const ImportSource& source);
   Status finish(const ImportSource& source);
-  // Sets the ends of a join table's rows, and removes the rows that lack an end. All nodes must have been added.
-  void find_ends(const ImportSource& source, ImportBatch* batch);
+
+  // Passes nodes to the sink and indexes them.
+  Status add_nodes(const std::vector<SourceKey>& keys, ImportBatch* batch, bool continue_on_error);
+  // Follows the foreign keys of added nodes. The source must outlive the linker.
+  Status link_nodes(const ImportSource& source, const ImportBatch& batch);
+  // Sets the ends of relationships. Any thread may call this once all nodes have been added.
+  ImportBatch find_ends(const ImportSource& source, ImportBatch batch) const;
+  // Removes the relationships that still lack an end, and rejects or counts their rows.
+  void drop_dangling(const ImportSource& source, ImportBatch* batch);
 
   // Tells the counts of each foreign key.
   void report(const std::function<void(const std::string&)>& print,
               const std::function<void(const std::string&)>& warn) const;
 
  private:
-  struct Index {
-    IdSpace nodes;
-    size_t unfinished_sources = 0;
-  };
   struct Referrer {
     graph::NodeId node;
     uint64_t line;
@@ -45,17 +55,18 @@ class KeyLinker {
   struct Tally {
     uint64_t linked = 0, null = 0, unmatched = 0;
     std::string first_unmatched;
+    void count_miss(const graph::Value& key);
   };
 
   Tally& tally_of(const SourceReference& reference) {
     return tallies_[{reference.title, reference.parent_title, reference.type}];
   }
   Status link(const Waiting& waiting);
-  static graph::NodeId look_up(const Index& index, const graph::Value& key, Tally* tally);
 
+  ImportSink& sink_;
   const AddRelationships add_;
-  std::map<size_t, Index> indexes_;
-  std::map<size_t, std::deque<Waiting>> waiting_;                               // by index
+  std::map<IndexName, Index> indexes_;
+  std::map<IndexName, std::deque<Waiting>> waiting_;
   std::map<std::tuple<std::string, std::string, std::string>, Tally> tallies_;  // the parts of a table share a tally
 };
 

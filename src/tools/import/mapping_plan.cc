@@ -27,6 +27,7 @@ void apply_mapped_columns(const MappedTable& mapped, ImportSource* source) {
     if (source->format != TableFormat::kDatabase && mapped.key == ColumnNames{column.name}) {
       column.role = SourceColumn::Role::kId;
       column.space = mapped.table;
+      source->keys.push_back({.name = {.owner = column.space}});
     }
     column.name = mapped.property(column.name);
   }
@@ -35,10 +36,9 @@ void apply_mapped_columns(const MappedTable& mapped, ImportSource* source) {
 class MappingPlanner {
  public:
   MappingPlanner(const TableSet& tables, const Mapping& mapping) : tables_(tables), mapping_(mapping) {
-    size_t count = 0;
     for (const MappedTable& mapped : mapping.tables)
       for (const MappedForeignKey& reference : mapped.foreign_keys)
-        if (indexes_[reference.key.parent].try_emplace(reference.key.parent_columns, count).second) ++count;
+        referenced_[reference.key.parent].insert(reference.key.parent_columns);
   }
 
   Result<ImportPlan> plan() {
@@ -75,7 +75,7 @@ class MappingPlanner {
   Status add_keys(const MappedTable& mapped, ImportSource* source) {
     for (const auto& [key, type, reverse] : mapped.foreign_keys) {
       GRAFT_TRY_ASSIGN(auto columns, places_of_key(*source, key.columns));
-      source->references.push_back({.index = indexes_.at(key.parent).at(key.parent_columns),
+      source->references.push_back({.key = {IndexName::Kind::kColumns, key.parent, key.parent_columns},
                                     .columns = std::move(columns),
                                     .type = type,
                                     .reverse = reverse,
@@ -83,16 +83,16 @@ class MappingPlanner {
                                     .parent_title = qualified_columns(key.parent, key.parent_columns)});
     }
     if (mapped.is_join_table) return {};
-    for (const auto& [names, index] : indexes_[mapped.table]) {
+    for (const ColumnNames& names : referenced_[mapped.table]) {
       GRAFT_TRY_ASSIGN(auto columns, places_of_key(*source, names));
-      source->keys.push_back({index, std::move(columns)});
+      source->keys.push_back({{IndexName::Kind::kColumns, mapped.table, names}, std::move(columns)});
     }
     return {};
   }
 
   const TableSet& tables_;
   const Mapping& mapping_;
-  std::map<std::string, std::map<ColumnNames, size_t>> indexes_;  // numbers the referenced keys, by table and columns
+  std::map<std::string, std::set<ColumnNames>> referenced_;  // the referenced keys, by table
   std::set<const MappedTable*> visited_;
   ImportPlan plan_;
 };

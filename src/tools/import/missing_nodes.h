@@ -2,14 +2,14 @@
 
 #include <functional>
 
-#include "tools/import/node_ids.h"
+#include "tools/import/key_linker.h"
 
 namespace graft::tools {
 
 // For --create-nodes: collects the ids in relationships that match no node, and creates a node for each.
 class MissingNodes {
  public:
-  explicit MissingNodes(NodeIds::Index& index) : index_(index) {}
+  explicit MissingNodes(KeyLinker::Index& index) : index_(index) {}
 
   // `is_text`: the file declares the key as a string, though the key may look like a number.
   void see(const graph::Value& key, bool is_text);
@@ -17,7 +17,7 @@ class MissingNodes {
   Status create(const std::function<Status(ImportBatch*)>& add);
 
  private:
-  NodeIds::Index& index_;
+  KeyLinker::Index& index_;
   IdSpace seen_;
   graph::List keys_;
 };
