@@ -14,6 +14,7 @@ from test_busy import auto, blocked, http
 
 LOAD = "MATCH (a:Account {id: $id}) RETURN a.v"
 SAVE = "MATCH (a:Account {id: $id}) SET a.v = $seen + 1"
+TENANT = "MATCH (t:Tenant) RETURN t.v"
 # Each pair reads a number, and then makes that number greater by one.
 LOAD_AND_SAVE = {
     "property": (LOAD, SAVE),
@@ -38,7 +39,9 @@ class Application:
         self.pool = stack.enter_context(concurrent.futures.ThreadPoolExecutor(32))
         auto(self.driver, "CREATE CONSTRAINT FOR (a:Account) REQUIRE a.id IS UNIQUE")
         auto(self.driver, "CREATE INDEX FOR (k:Key) ON (k.id)")
-        fill = "CREATE (t:Tenant {v: 0}) FOREACH (i IN range(0, 19) | CREATE (:Account {id: i, v: 0})-[:OF {v: 0}]->(t))"
+        fill = (
+            "CREATE (t:Tenant {v: 0}) FOREACH (i IN range(0, 19) | CREATE (:Account {id: i, v: 0})-[:OF {v: 0}]->(t))"
+        )
         auto(self.driver, fill + " CREATE (:Visitor {v: 0})<-[:ON]-(:Booking {day: 0})")
 
     def begin(self):
@@ -62,6 +65,10 @@ class Application:
 
 def value(transaction, text, **parameters):
     return next(iter(transaction.run(text, parameters).value()), None)
+
+
+def add_one(transaction, account):
+    value(transaction, SAVE, id=account, seen=value(transaction, LOAD, id=account))
 
 
 @pytest.fixture
@@ -120,6 +127,49 @@ def test_a_waiting_transaction_keeps_its_data_and_a_deadlock_fails_only_the_youn
     assert third.result(60) == [2]
 
 
+def test_a_report_that_begins_like_a_write_reserves_nothing(app):
+    for account in range(5):
+        with app.begin() as transaction:
+            value(transaction, TENANT)
+            add_one(transaction, account)
+    report = app.begin()
+    value(report, TENANT)
+    assert value(report, "MATCH (a:Account) RETURN sum(a.v)") == 5
+    app.update(7)
+    assert app.waits() == 0
+
+
+def fail_in_a_deadlock(app, _):
+    older, younger = app.begin(), app.begin()
+    add_one(older, 1)
+    add_one(younger, 2)
+    victim = app.start_waiting(add_one, younger, 1)
+    add_one(older, 2)
+    older.commit()
+    victim.result(60)
+
+
+def fail_with_an_open_result(app, account):
+    with app.begin() as transaction:
+        value(transaction, LOAD, id=account)
+        transaction.run("UNWIND range(1, 1500) AS x RETURN x")
+        auto(app.driver, SAVE, id=account + 2, seen=7)
+        add_one(transaction, account + 2)
+
+
+@pytest.mark.parametrize("fail", [fail_in_a_deadlock, fail_with_an_open_result])
+def test_two_failures_do_not_make_transactions_on_other_data_take_turns(app, fail):
+    app.update(0)
+    for account in (1, 2):
+        with pytest.raises(neo4j.exceptions.TransientError, match="DeadlockDetected"):
+            fail(app, account)
+        app.update(9)
+    before = app.waits()
+    add_one(app.begin(), 14)
+    app.update(15)
+    assert app.waits() == before
+
+
 @pytest.mark.parametrize("increment", ["a.v + 1", "1 + coalesce(a.v, 0)", "a.v - $minus"])
 def test_increments_that_nobody_reads_do_not_wait(app, increment):
     text = f"MATCH (a:Account {{id: 0}}) SET a.v = {increment} CREATE (n:Visitor) RETURN elementId(n)"
@@ -139,6 +189,7 @@ def test_increments_that_nobody_reads_do_not_wait(app, increment):
         ("SET a.v = a.v + 1 RETURN a", "SET a.v = a.v + 1", 2),
         ("SET a.v = a.v + a.v + 1", "SET a.v = a.v + 1", 2),
         ("SET a.v = a.v + 1", "REMOVE a.v", None),
+        ("SET a.v = a.v - 1", "SET a.v = 'text'", "text"),
     ],
 )
 def test_an_increment_is_protected_from_writes_that_would_change_its_answer(app, first, second, result):

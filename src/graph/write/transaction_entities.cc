@@ -197,7 +197,9 @@ Status GraphMutations::State::write_property(EntityKind kind, uint64_t id, Prope
     writer.set_property(kind, id, key, old, *value);
   }
   if (recording) terms.write_property(id, kind == EntityKind::kRelationship, key);
-  if (recording && value->is_null()) terms.note_removed(id, kind == EntityKind::kRelationship, key);
+  // For a concurrent increment, a counter that stops being a number is as good as removed.
+  if (recording && (value->is_null() || (old.is_number() && !value->is_number())))
+    terms.note_removed(id, kind == EntityKind::kRelationship, key);
   remember({.kind = UndoRecord::Kind::kProperty, .entity = kind, .token = key, .id = id}, old);
   return {};
 }

@@ -19,8 +19,7 @@ bool ConflictMemory::Failure::matches_from_start(const Attempt& attempt) const {
 // either reads all of the contested data again, or fails earlier on a part of that data.
 bool ConflictMemory::Failure::is_repeated_by(const Attempt& attempt, const Loss& loss) const {
   return matches_from_start(attempt) ||
-         (precedes(attempt) && ((needs_width && !attempt.is_repeatable) || loss.read.terms().includes(contested) ||
-                                contested.includes(loss.contested)));
+         (precedes(attempt) && (loss.read.terms().includes(contested) || contested.includes(loss.contested)));
 }
 
 // A retry that needs width has to be recognised before it has read anything. The rules for that are given up only if

@@ -65,7 +65,7 @@ class ConflictMemory {
 
   struct Loss {
     const graph::ReadSet& read;
-    graph::TermSet contested;  // the part of `read` that other transactions have written lately
+    graph::TermSet contested;  // the part of `read` that has changed, or that the transaction meant to change
     const Outlines& outlines;
     bool was_protected = false;  // the attempt failed although all its reads were reserved throughout
   };

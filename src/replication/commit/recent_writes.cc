@@ -55,16 +55,12 @@ Status RecentWrites::validate(const graph::ReadSet& read_set, storage::VersionNo
 
 graph::TermSet RecentWrites::contested_part(const graph::ReadSet& read_set, storage::VersionNo base,
                                             graph::DatabaseNo database) const {
-  constexpr ptrdiff_t kLeastCommits = 1024;
   graph::TermSet contested;
   const auto add = [&](const Commit& commit) {
     if (commit.database == database) read_set.collect_changed(commit.write_set, &contested);
   };
   MutexLock lock(mutex_);
-  for (auto it = sealed_.rbegin(); it != sealed_.rend(); ++it) {
-    if (it->version <= base && it - sealed_.rbegin() >= kLeastCommits) break;
-    add(it->commit);
-  }
+  for (auto it = sealed_.rbegin(); it != sealed_.rend() && it->version > base; ++it) add(it->commit);
   std::ranges::for_each(batch_, add);
   return contested;
 }

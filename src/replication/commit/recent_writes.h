@@ -40,7 +40,7 @@ class RecentWrites {
   // kConflict: something in the read set, read from version `base`, has been written since. Databases share
   // only the system records.
   Status validate(const graph::ReadSet& read_set, storage::VersionNo base, graph::DatabaseNo database = 0) const;
-  // The terms of the read set that have been written since `base`, or shortly before.
+  // The terms of the read set that have been written since `base`.
   graph::TermSet contested_part(const graph::ReadSet& read_set, storage::VersionNo base,
                                 graph::DatabaseNo database) const;
   // Adds the writes to a database after a version to *all. Returns the version to continue with.

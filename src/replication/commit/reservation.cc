@@ -202,9 +202,14 @@ void Reservation::remember_failure() {
   if (attempt_.statement == 0 || lapsed_ || all_->timeout_ == env::Duration(0)) return;
   const graph::ReadSet nothing;
   const graph::ReadSet& read = requested_.footprint != nullptr ? requested_.footprint->read : nothing;
+  graph::TermSet contested = leadership_->recent_writes.contested_part(read, base_, database_);
+  // The retry has to be recognised at its first intent, or else the retry could lose a deadlock over that data.
+  constexpr size_t kMaxRememberedWrites = 64;
+  if (requested_.footprint != nullptr && requested_.footprint->written.size() <= kMaxRememberedWrites)
+    read.collect_changed(requested_.footprint->written, &contested);
   all_->memory_.note_failure(attempt_,
                              {.read = read,
-                              .contested = leadership_->recent_writes.contested_part(read, base_, database_),
+                              .contested = std::move(contested),
                               .outlines = outlines_,
                               .was_protected = !has_unreserved_reads_ && !was_victim_},
                              all_->clock_.monotonic());
@@ -239,9 +244,13 @@ bool Reservation::note_run(graph::ReadSet& read, const graph::WriteSet& written,
   attempt_.is_repeatable &= is_repeatable;
   if (!attempt_.is_repeatable) read.merge_increments();  // the commit could not make up for a concurrent increment
   const bool expects_write = intents_.predict(read.take_log(), written);
-  claims_each_run_ |= may_be_retry(read) || expects_write || has_changes;
-  has_unreserved_reads_ |= !claims_each_run_;
-  return claims_each_run_;
+  graph::WriteSet intended;
+  if (!claims_each_run_) intents_.add_current_to(&intended);
+  claims_each_run_ |= may_be_retry(read) || has_changes || !intended.empty();
+  // A report may begin with the same statement as a write does, so a mere expectation lasts for one statement only.
+  const bool claims = claims_each_run_ || expects_write;
+  has_unreserved_reads_ |= !claims;
+  return claims;
 }
 
 // An application may use a second session inside a transaction. If a prediction makes that session wait, only the idle

@@ -161,7 +161,8 @@ void Reservations::unblock(Reservation& waiter) {
 // waiting, and fails only if the other transactions then change an answer that its client has received.
 void Reservations::break_cycle(Reservation& waiter) {
   const auto priority = [](const Reservation& r) {
-    return std::tuple(r.held_ && r.held_->is_last_attempt, r.least_width_, r.failures_, ~r.age_);
+    const bool is_single_statement = r.statement_.number <= 1;  // clients do not expect such a transaction to fail
+    return std::tuple(r.held_ && r.held_->is_last_attempt, r.least_width_, is_single_statement, r.failures_, ~r.age_);
   };
   Reservation *victim = &waiter, *queued = nullptr, *member = &waiter;
   size_t length = 0;
