@@ -139,7 +139,7 @@ def main() -> None:
             with graft() as cluster:
                 own = measure(cluster, workload, options)
             other = measure(peer, workload, options)
-            ratios[workload] = own.per_second / other.per_second
+            ratios[workload] = own.per_second / max(other.per_second, 1 / options.seconds)
             print(f"{workload:17} Graft      {own}   ratio {ratios[workload]:.2f}")
             print(f"{'':17} PostgreSQL {other}", flush=True)
             for member, roles in zip(("leader", "follower"), own.cpu_us if options.roles else [], strict=False):
