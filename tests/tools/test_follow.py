@@ -104,6 +104,45 @@ def test_changes_of_the_schema(follower, check):
     follower.postgres.run("UPDATE loose SET n = 2; DELETE FROM orders")
 
 
+def test_migrations_keep_the_users_properties(follower, check):
+    follower.start().catch_up()
+    follower.query("MATCH (n)-[r]->() SET n.own = 1, r.own = 1")
+    check(
+        "BEGIN; ALTER TABLE likes RENAME TO loves; UPDATE loves SET note = ''; ALTER TABLE orders RENAME buyer TO who; END"
+    )
+    assert follower.values("MATCH ()-[r:LOVES|WHO]->() RETURN r.own") == [1, 1, 1]
+    follower.postgres.run("ALTER TABLE orders ADD own int")
+    assert "orders.own would overwrite" in follower.ends_with(1)
+    follower.query("MATCH (o:orders) SET o.kept = o.own REMOVE o.own")
+    follower.start().catch_up()
+    assert follower.values("MATCH (o:orders) RETURN o.kept") == [1, 1]
+
+
+@pytest.mark.parametrize("options", ["--only-table mark --only-table {}", "--skip-table {}", "--skip-column {}.bio"])
+def test_a_rename_does_not_change_the_choice_of_the_options(follower, options):
+    follower.start(options.format("people")).catch_up()
+    follower.query("MATCH (p:people) SET p.own = 1")
+    people = "MATCH (p:people|users) RETURN properties(p) ORDER BY p.id"
+    before = follower.values(people)
+    follower.postgres.run("ALTER TABLE people RENAME TO users")
+    assert "put the new name into the options" in follower.ends_with(1)
+    follower.start(options.format("users") + " --resync").catch_up()
+    assert follower.values(people) == before
+
+
+def test_a_load_gives_way_to_a_migration(follower, graph):
+    follower.postgres.run("INSERT INTO orders SELECT i, 1 FROM generate_series(3, 16000) i")
+    follower.start()
+    wait_for(lambda: "Loading" in follower.output(), "the load begins", 60, 0.005)
+    graph.process.send_signal(signal.SIGSTOP)
+    try:
+        follower.postgres.run("SET lock_timeout = '10s'; ALTER TABLE orders ADD n int DEFAULT 1")
+    finally:
+        graph.process.send_signal(signal.SIGCONT)
+    follower.catch_up()
+    assert follower.values("MATCH (o)-[:BUYER]->() RETURN sum(o.n)") == [16000]
+
+
 def test_an_edited_mapping(follower, check, tmp_path):
     follower.postgres.run(
         "CREATE TABLE notes (id int PRIMARY KEY, order_id int, twice int GENERATED ALWAYS AS (2 * id) STORED)"

@@ -9,6 +9,7 @@
 #include "tools/follow/compare.h"
 #include "tools/follow/continuity.h"
 #include "tools/follow/indexes.h"
+#include "tools/follow/lock_watch.h"
 #include "tools/follow/messages.h"
 #include "tools/follow/publication.h"
 #include "tools/follow/streaming.h"
@@ -155,17 +156,24 @@ class Follower {
     return model;
   }
 
+  Position position_without_slot(const Model& model) const {
+    return {.source = identity_,
+            .options = options_checksum(options_.mapping),
+            .skipped = skipped_ids(model, options_.mapping),
+            .footprint = footprint_of(model)};
+  }
+
   // Creates nothing before all checks have passed. The position comes first, so that a slot without one proves a gap.
   Status set_up(Source& source, PositionStore& store, Model* model) {
     GRAFT_TRY(source.check_free_slot());
     while (true) {
       GRAFT_TRY_ASSIGN(const std::string statement, publishing_statement(*model));
-      if (!options_.resync)
+      if (!options_.resync) {
+        GRAFT_TRY(check_selection_is_kept(store.position().footprint, store.position().skipped, *model));
         GRAFT_TRY(check_new_parts_are_empty(store.position().footprint, footprint_of(*model), graph_));
+      }
       if (!store.exists())
-        GRAFT_TRY(store.replace(
-            {.source = identity_, .options = options_checksum(options_.mapping), .footprint = footprint_of(*model)},
-            [](const RunStatement&) { return Status(); }));
+        GRAFT_TRY(store.replace(position_without_slot(*model), [](const RunStatement&) { return Status(); }));
       has_position_ = has_followed_ = true;
       if (statement.empty()) return {};
       GRAFT_TRY(source.connection().execute(statement));
@@ -179,10 +187,12 @@ class Follower {
     const Position before = store.position();
     if (!before.slot.empty() && (!source.owns_slot(before.slot) || before.source != identity_))
       warn_about_foreign_slot(before.slot);
-    Position next{.source = identity_, .options = options_checksum(options_.mapping), .footprint = footprint_of(model)};
+    Position next = position_without_slot(model);
     GRAFT_TRY(drop_old_constraints(graph_, before.footprint, next.footprint));
     GRAFT_TRY(update_indexes(graph_, model, false));
     GRAFT_TRY_ASSIGN(const Snapshot snapshot, source.create_slot(random_name(), model));
+    LockWatch watch;
+    GRAFT_TRY(watch.start(source.login(), *snapshot.reader));
     const auto reshape = [&](const RunStatement& run) {
       return change_footprint(before.footprint, next.footprint, run);
     };
@@ -199,6 +209,11 @@ class Follower {
     GRAFT_TRY(store.replace(next, [&](const RunStatement& run) -> Status {
       if (is_first_load) return {};
       GRAFT_TRY(reshape(run));
+      // Each attempt gives new ids to the relationships of a renamed type.
+      for (const FollowedTable& table : model.tables)
+        for (const OwnedPart& old : before.footprint)
+          if (table.is_join() && !old.is_nodes() && old.oid == table.oid && old.name != table.mapped.name)
+            comparison.forget_difference(table);
       return comparison.repair(run);
     }));
     options_.resync = false;

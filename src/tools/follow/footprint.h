@@ -9,7 +9,7 @@ namespace graft::tools::follow {
 // The nodes of a label, or the relationships of a type between two labels.
 struct OwnedPart {
   std::string name, start, end;                   // nodes have no start and no end
-  std::string table, oid;                         // empty for a foreign key
+  std::string table, oid;                         // a foreign key has no table, and its columns' numbers follow the oid
   std::vector<std::string> key;                   // the properties of the uniqueness constraint
   std::map<std::string, std::string> properties;  // with the numbers of their columns
 
@@ -22,9 +22,13 @@ Footprint footprint_of(const Model& model);
 std::string encode_footprint(const Footprint& footprint);
 Result<Footprint> decode_footprint(std::string_view bytes);
 
-// Fails if users have data in a part that only `after` has, because a comparison would delete that data.
+// Fails if users have data in a part or a property that only `after` has, because a comparison would delete that data.
 Status check_new_parts_are_empty(const Footprint& before, const Footprint& after, Client& graph);
-// Renames the labels and properties of renamed tables and columns, and removes the parts that `after` lacks.
+// Options choose tables and columns by name. Fails if a rename would therefore delete the nodes of a table that still
+// exists, or copy a table or a column that was skipped. `skipped` is an earlier result of skipped_ids().
+Status check_selection_is_kept(const Footprint& before, const std::string& skipped, const Model& model);
+std::string skipped_ids(const Model& model, const MappingOptions& options);
+// Follows renamed tables and columns with their labels, types and properties, and removes the parts that `after` lacks.
 Status change_footprint(Footprint before, const Footprint& after, const RunStatement& run);
 
 }  // namespace graft::tools::follow

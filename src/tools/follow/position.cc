@@ -19,7 +19,7 @@ Status PositionStore::claim() {
         "the graph has several positions. Run the command with --unfollow, and then with --follow --resync");
   const auto text = [&](const char* name) { return std::string(text_of(part_of(rows[0][0], name))); };
   const Value mapping = part_of(rows[0][0], "mapping"), time = part_of(rows[0][0], "commit_time");
-  position_ = {text("source"), text("options"), text("slot"), text("signature")};
+  position_ = {text("source"), text("options"), text("slot"), text("signature"), text("skipped")};
   GRAFT_TRY_ASSIGN(position_.footprint,
                    decode_footprint(mapping.type() == graph::ValueType::kBytes ? mapping.as_bytes() : ""));
   position_.checkpoint = {parse_lsn(text("lsn")), {parse_lsn(text("commit_lsn"))}};
@@ -31,11 +31,10 @@ Status PositionStore::claim() {
 
 Status PositionStore::replace(Position next, const Work& work) {
   GRAFT_CHECK(!next.source.empty());
-  const graph::Map properties{{"source", Value::string(next.source)},
-                              {"options", Value::string(next.options)},
-                              {"slot", Value::string(next.slot)},
-                              {"signature", Value::string(next.signature)},
-                              {"mapping", Value::bytes(encode_footprint(next.footprint))}};
+  const graph::Map properties{
+      {"source", Value::string(next.source)},   {"options", Value::string(next.options)},
+      {"slot", Value::string(next.slot)},       {"signature", Value::string(next.signature)},
+      {"skipped", Value::string(next.skipped)}, {"mapping", Value::bytes(encode_footprint(next.footprint))}};
   GRAFT_TRY(commit(properties, next.checkpoint, work));
   position_ = std::move(next);
   return {};

@@ -8,11 +8,17 @@
 #include "tools/relational/key_names.h"
 
 namespace graft::tools {
-namespace {
 
 bool is_table_among(const RelationalTable& table, const std::vector<std::string>& names) {
   return std::ranges::count(names, table.name) + std::ranges::count(names, table.schema_name + '.' + table.name) != 0;
 }
+
+bool is_column_among(const std::string& table, const RelationalColumn& column, const std::vector<std::string>& names) {
+  return std::ranges::count(names, column.name) + std::ranges::count(names, qualified_columns(table, {column.name})) !=
+         0;
+}
+
+namespace {
 
 void select_tables(const MappingOptions& options, RelationalSchema* schema) {
   std::erase_if(schema->tables, [&](const RelationalTable& table) {
@@ -97,9 +103,7 @@ class MappingChooser {
 
   void choose_column(const RelationalColumn& column, MappedTable* mapped) {
     const std::string title = qualified_columns(mapped->table, {column.name});
-    if (std::ranges::count(options_.skipped_columns, column.name) +
-            std::ranges::count(options_.skipped_columns, title) !=
-        0) {
+    if (is_column_among(mapped->table, column, options_.skipped_columns)) {
       mapped->skipped.push_back(column.name);
       if (includes_columns(mapped->key, {column.name})) mapped->key.clear();
     }

@@ -24,4 +24,8 @@ struct MappingChoice {
 Status check_mapping_options(const RelationalSchema& schema, const MappingOptions& options);
 MappingChoice choose_mapping(RelationalSchema schema, const MappingOptions& options);
 
+// These tell whether the values of an option name a table or a column.
+bool is_table_among(const RelationalTable& table, const std::vector<std::string>& names);
+bool is_column_among(const std::string& table, const RelationalColumn& column, const std::vector<std::string>& names);
+
 }  // namespace graft::tools
