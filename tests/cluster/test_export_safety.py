@@ -72,7 +72,10 @@ def run_as(server, user, text, database="shop"):
 def test_an_export_is_read_only_by_users_who_may_read_its_data(server):
     load = "LOAD CSV FROM 'file:///%s' AS row RETURN row[0]"
     assert export(server, "ann", "shop", "items.csv") and export(server, "admin", "shop", "all.csv")
-    assert all(run_as(server, user, load % "items.csv") == ["ann", "1"] for user in ("ann", "amy", "rita"))
+    assert all(run_as(server, user, load % "items.csv") == ["ann", "1"] for user in ("ann", "amy", "admin"))
+    run_as(server, "admin", "CALL apoc.export.csv.query('SHOW USERS', 'users.csv', {})")
+    with pytest.raises(neo4j.exceptions.Forbidden):
+        run_as(server, "rita", load % "users.csv")
     record = ".graft-owners-2/all.csv.owner"
     for user, name in (("bob", "items.csv"), ("nobody", "items.csv"), ("ann", "all.csv"), ("rita", record)):
         with pytest.raises(neo4j.exceptions.Forbidden):

@@ -119,9 +119,10 @@ Result<bool> ExportOwners::may_read(const std::string& name, env::File& opened) 
   const auto rights = rights_in_source(*record);
   if (rights == nullptr) return record->owner().is(user_);
   if (!rights->check_access().ok()) return false;
-  if (rights->read_access() == nullptr) return true;
-  return record->read_rules.empty() ? record->roles == absl::StrJoin(user_.roles(), ",")
-                                    : record->read_rules == read_rules_text(*rights);
+  // An exported statement can return anything that its user may see, such as users, logs, jobs and other files.
+  if (!record->owner().is(user_) && record->roles != absl::StrJoin(user_.roles(), ",")) return false;
+  return rights->read_access() == nullptr || record->read_rules.empty() ||
+         record->read_rules == read_rules_text(*rights);
 }
 
 // The file that is about to be replaced keeps its record, for its current readers and for a crash before the rename.
