@@ -227,3 +227,66 @@ def test_a_command_names_the_trigger_that_it_orphans(server: Server, db: Graph) 
     assert db.value("CALL apoc.trigger.list() YIELD state") == "failing"
     db.each(f"CALL apoc.trigger.setOwner('t', '{tenant.user}')", "CREATE (:Item)")
     assert db.value("MATCH (c:Count) RETURN c.n") == 1
+
+
+@pytest.mark.parametrize("has_job", [False, True])
+def test_no_batch_reaches_a_restored_graph(db: Graph, has_job: bool) -> None:
+    db.plain("CALL db.snapshot.create('early')")
+    submit(db, "UNWIND range(1, 1000000) AS i CALL () { CREATE () } IN TRANSACTIONS OF 1 ROW")
+    wait_for(db.nodes, "the first batch")
+    name = "late" if has_job else "early"
+    db.each("CALL db.snapshot.create('late')", f"CALL db.snapshot.restore('{name}')")
+    wait_column(db, "SHOW TRANSACTIONS YIELD metaData WHERE metaData.`graft.job` = 'j'", [])
+    saved = db.at(f"{db.database}@{name}").nodes()
+    assert db.nodes() == saved
+    assert db.column("CALL apoc.periodic.list() YIELD state") == ["paused"] * has_job
+    if has_job:
+        db.plain("CALL apoc.periodic.resume('j')")
+        assert "interrupted" in wait_state(db, "periodic", "failed")  # the snapshot has a part of the batches
+        db.plain("CALL apoc.periodic.resume('j')")
+        wait_for(lambda: db.nodes() > saved, "a batch of the resumed job")
+
+
+def test_triggers_get_only_the_changes_beside_an_undo(db: Graph) -> None:
+    db.plain("CREATE (:C {n: 0})")
+    count = "MATCH (c:C) SET c.n = c.n + size($createdNodes) - size($deletedNodes)"
+    install(db, count + ", c.old = $assignedNodeProperties.v[0].old")
+    install(db, "UNWIND $createdNodes AS n SET n.stamp = 1", name="a")
+    install(db, "UNWIND $createdNodes AS n CALL apoc.util.validate(n.stamp IS NULL, 'unstamped', [])", name="b")
+    db.each("CREATE (:O {v: 1})", "MATCH (o:O) DELETE o")
+    db.plain(f"CALL db.undo({db.last_commit()}) YIELD nodesRestored MATCH (o:O) SET o.v = 2 CREATE (:Note)")
+    assert db.plain("MATCH (c:C), (n:Note) RETURN c.n, c.old, n.stamp") == [[2, 1, 1]]
+    undo = f"CALL db.undo({db.last_commit()}) YIELD nodesRestored RETURN 1"
+    with db.refused(REFUSED, "Call db.undo first"):
+        db.plain(f"MATCH (c:C) SET c.other = 1 WITH c {undo}")
+    db.plain(undo)
+    assert db.column("MATCH (c) RETURN c.n") == [0]
+
+
+def test_a_command_warns_if_an_owner_loses_a_write_privilege(server: Server, db: Graph) -> None:
+    with user_with(server, db, OWNER[-1], "GRANT MATCH {*} ON GRAPH DB", "GRANT WRITE ON GRAPH DB") as tenant:
+        install(tenant, COUNT)
+    for command in ("DENY CREATE ON GRAPH {} TO {}", "REVOKE WRITE ON GRAPH {} FROM {}"):
+        assert "may refuse writes" in warnings(db.at("system"), command.format(db.database, tenant.user))
+
+
+def test_a_batched_job_follows_its_renamed_owner(server: Server, db: Graph) -> None:
+    with user_with(server, db, *OWNER) as tenant:
+        submit(
+            tenant, "UNWIND range(1, 9999) AS i CALL () { CALL apoc.util.sleep(9) CREATE () } IN TRANSACTIONS OF 1 ROW"
+        )
+    wait_for(db.nodes, "the first batch")
+    db.admin(f"RENAME USER {tenant.user} TO renamed")
+    seen = db.nodes()
+    wait_for(lambda: db.nodes() > seen + 10, "further batches")
+
+
+def test_a_suspended_owner_is_no_reason_to_skip_a_commit(server: Server, db: Graph) -> None:
+    with user_with(server, db, *OWNER) as tenant:
+        install(tenant, COUNT, "after")
+    db.admin(f"ALTER USER {tenant.user} SET STATUS SUSPENDED")
+    db.plain("CREATE (:Item)")
+    with db.refused("", "is suspended"):
+        db.plain("CALL apoc.trigger.skip('t')")
+    db.admin(f"ALTER USER {tenant.user} SET STATUS ACTIVE")
+    wait_count(db, 1)

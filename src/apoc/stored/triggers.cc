@@ -2,6 +2,7 @@
 
 #include "apoc/stored/definitions.h"
 #include "cypher/procedures/warnings.h"
+#include "graph/access/owner.h"
 #include "graph/history/change_stream.h"
 #include "graph/write/database_changes.h"
 
@@ -188,6 +189,11 @@ std::vector<Row> skip_commit_rows(const ProcedureCall& call) {
   const StoredStatementPtr old = named_definition(call, kTriggerKind);
   if (old == nullptr) return {};
   const graph::GraphView& view = call.query.view();
+  const auto owners_rights = graph::Owner::of(*old).current_rights(view.unrecorded(), call.query.options().database);
+  if (const Status fit = graph::check_owner_may_run(*old, owners_rights.get());
+      !fit.ok() && call.caller.rights != nullptr)
+    throw_error(ErrorCode::kArgument,
+                "The trigger cannot run for any commit, so nothing was skipped. " + fit.error().message);
   graph::StoredProgress progress = graph::read_progress(writer_of(call), *old);
   const Result<graph::StreamCursor> from = graph::parse_cursor(progress.cursor, view, statement_time_us(call));
   if (from.ok() && !progress.error.empty() && graph::is_scheduled(view, *old, progress)) {

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <tuple>
 
+#include <absl/cleanup/cleanup.h>
 #include <fmt/format.h>
 
 #include "graph/access/access_rights.h"
@@ -54,15 +55,28 @@ void record_reads_of_old_state(const UndoLog& undo, const GraphView& recorded) {
   }
 }
 
-EntitySet entities_changed_outside(const UndoLog& undo, std::span<const std::pair<size_t, size_t>> ranges) {
+// Separates the entities that db.undo has changed, within `ranges` of the log, from the records of all other changes.
+// Events compare those records with the present state, so no undo may follow another change of the same entity.
+Status split_undo_log(const UndoLog& log, std::span<const std::pair<size_t, size_t>> ranges, EntitySet* undone,
+                      UndoLog* beside) {
   EntitySet changed;
   UndoRecord change;
-  for (UndoLog::Position at = 0; undo.next(&at, &change);) {
+  for (UndoLog::Position at = 0; log.next(&at, &change);) {
     while (!ranges.empty() && ranges.front().second < at) ranges = ranges.subspan(1);
-    if (!ranges.empty() && ranges.front().first < at) continue;
-    if (const std::optional<EntityRef> entity = change.changed_entity()) changed.insert(*entity);
+    const std::optional<EntityRef> entity = change.changed_entity();
+    if (!entity) continue;
+    if (ranges.empty() || ranges.front().first >= at) {
+      changed.insert(*entity);
+      beside->push(change, change.kind == UndoRecord::Kind::kProperty ? change.old_value() : Value());
+    } else if (changed.contains(*entity)) {
+      return Error{ErrorCode::kTriggerFailed,
+                   "The transaction changed a node or relationship before db.undo changed the same one, so triggers "
+                   "cannot tell the two changes apart. Call db.undo first."};
+    } else {
+      undone->insert(*entity);
+    }
   }
-  return changed;
+  return {};
 }
 
 }  // namespace
@@ -157,12 +171,23 @@ Status GraphTransaction::for_each_event(EventScope scope, uint64_t max_bytes,
                                         absl::FunctionRef<bool(const Event&)> visit) {
   State& s = *state_;
   if (s.reads() != nullptr) record_reads_of_old_state(s.undo, s.view);
+  std::optional<EntitySet> wanted;
+  UndoLog beside;
+  if (is_huge()) beside.spill_to(&s.huge->scratch);
+  if (has_undo()) GRAFT_TRY(split_undo_log(s.undo, s.undone_ranges, &wanted.emplace(), &beside));
+  if (scope == EventScope::kBesideUndo) wanted.reset();
+  // The draft of a part of the log must not become the commit's history record.
+  const auto exchange_logs = [&] {
+    if (scope != EventScope::kBesideUndo || !has_undo()) return;
+    std::swap(s.undo, beside);
+    s.drafted.reset();
+  };
+  exchange_logs();
+  const absl::Cleanup restore_log = exchange_logs;
   if (!s.draft_events(Enrichment::kDiff, is_huge() ? UINT64_MAX : max_bytes)) {
     GRAFT_TRY(memory_status());
     return too_large_for_triggers();
   }
-  std::optional<EntitySet> wanted;
-  if (scope == EventScope::kBesideUndo && has_undo()) wanted = entities_changed_outside(s.undo, s.undone_ranges);
   Event event;
   bool wants_more = true;
   s.events.for_each_event([&](std::string_view bytes) {

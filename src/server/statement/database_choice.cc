@@ -1,6 +1,7 @@
 #include "server/statement/database_choice.h"
 
 #include "graph/access/kept_graphs.h"
+#include "graph/access/owner.h"
 #include "server/auth/users.h"
 #include "server/statement/refusals.h"
 #include "server/statement/statement.h"
@@ -29,8 +30,11 @@ Status take_rights(const graph::GraphView& newest, const std::string& database, 
     const uint64_t now = password_stamp(newest.system_record(graph::user_key(setting->authenticated_user())));
     if (now != 0 && now != setting->password_stamp) return login_expired_error();
   }
-  if (!hold && setting->is_stored && setting->rights_in(database, newest)->identity() != setting->rights->identity())
-    return Error{ErrorCode::kUnauthorized, "The job's owner was renamed, dropped or replaced during the run."};
+  if (!hold && setting->is_stored) {
+    std::optional<std::string> name = graph::Owner::of(setting->rights.get(), setting->user).current_name(newest);
+    if (!name) return Error{ErrorCode::kUnauthorized, "The job's owner was dropped or replaced during the run."};
+    setting->user = *std::move(name);
+  }
   if (!hold && !setting->impersonator.empty()) GRAFT_TRY(check_impersonation(newest, *setting));
   if (!hold || setting->rights->database() != database) setting->rights = setting->rights_in(database, newest);
   return {};

@@ -28,9 +28,23 @@ Status check_not_orphaned(const graph::GraphView& records, const std::string& da
   return graph::check_owner_may_run(trigger, graph::Owner::of(trigger).current_rights(records, database).get());
 }
 
+bool loses_write_privilege(const graph::GraphView& before, const graph::GraphView& now, const std::string& database,
+                           const graph::Owner& owner) {
+  using enum graph::PrivilegeAction;
+  const auto had = owner.current_rights(before, database), has = owner.current_rights(now, database);
+  if (had == nullptr || has == nullptr || has->unlimited()) return false;
+  for (const auto action : {kCreateElement, kDeleteElement, kSetLabel, kRemoveLabel, kSetProperty}) {
+    if (had->is_granted_for_some(action) && !has->is_granted_for_some(action)) return true;
+  }
+  return has->is_denied_writes_in(database) && !had->is_denied_writes_in(database);
+}
+
+// `why` is kForbidden if the trigger still runs, and fails only where a write needs the lost privilege.
 void report_orphan(const StatementSetting& setting, const Statement& statement, const std::string& database,
                    const graph::StoredStatement& trigger, const Error& why) {
   const char* effect = trigger.guards_commits() ? "refuses all writes" : "has a trigger that cannot run";
+  if (why.code == ErrorCode::kForbidden)
+    effect = trigger.guards_commits() ? "may refuse writes" : "has a trigger that may fail";
   std::string text = fmt::format("With this change, the database '{}' {}. {}", database, effect, why.message);
   env::trace_limited(env::TraceLevel::kWarning, "stored", "a command of {}: {}", env::printable(setting.user),
                      env::printable(text));
@@ -94,6 +108,13 @@ void warn_of_orphans(const StatementSetting& setting, const Statement& statement
       const Status fit = check_not_orphaned(now, *name, *trigger);
       if (!fit.ok() && (is_new || check_not_orphaned(before, *name, *trigger).ok()))
         report_orphan(setting, statement, *name, *trigger, fit.error());
+      if (fit.ok() && loses_write_privilege(before, now, *name, graph::Owner::of(*trigger))) {
+        report_orphan(
+            setting, statement, *name, *trigger,
+            {ErrorCode::kForbidden, "The owner of the " + trigger->title() +
+                                        " loses a write privilege. If the trigger needs that privilege, restore the "
+                                        "privilege, or choose another owner with apoc.trigger.setOwner(name, user)."});
+      }
     }
   }
 }

@@ -173,6 +173,9 @@ struct Statement {
   std::shared_ptr<StatementRun> run;       // null: it is not measured
   mutable std::optional<uint64_t> digest;  // of text and parameters, once a KeyedTransaction has needed it
   const graph::DeletedEntities* deleted_entities = nullptr;  // see ExecutionOptions
+  // If set, runs first in the transaction of each batch, on any thread. An error refuses the batch.
+  using BatchCheck = std::function<Status(graph::GraphTransaction&)>;
+  BatchCheck check_batch = nullptr;
 };
 
 env::Duration retention_start(const env::Clock& clock, const replication::Replica& replica);  // see ServerInformation

@@ -12,7 +12,7 @@ class ProgressUpdate final : public replication::ClientWrite {
 
   Result<Outcome> run(graph::GraphTransaction& transaction, Budget) override {
     graph::StoredProgress progress = graph::read_progress(transaction, *task_.stored);
-    if (!task_.is_current(transaction.view()) || progress.done) return Outcome::kDone;
+    if (!task_.may_proceed(transaction.view(), progress)) return Outcome::kDone;
     GRAFT_TRY(change_(transaction, &progress));
     GRAFT_TRY(task_.store(transaction, progress));
     return Outcome::kDone;
@@ -29,6 +29,10 @@ bool BackgroundTask::is_current(const graph::GraphView& view) const {
   const auto found = graph::find_stored_statement(view.catalog_data(), stored->kind, stored->name);
   return found != nullptr && found->revision == stored->revision &&
          found->state == graph::StoredStatement::State::kActive;
+}
+
+bool BackgroundTask::may_proceed(const graph::GraphView& view, const graph::StoredProgress& progress) const {
+  return is_current(view) && (!stored->runs_in_background() || graph::is_scheduled(view, *stored, progress));
 }
 
 Result<uint64_t> BackgroundTask::cluster_time_ms() const {

@@ -16,6 +16,8 @@ struct BackgroundTask {
 
   // False if the statement has been stopped, removed or replaced since. The task then has to do nothing.
   bool is_current(const graph::GraphView& view) const;
+  // Whether the task is current, and its statement is neither finished nor paused by a restore.
+  bool may_proceed(const graph::GraphView& view, const graph::StoredProgress& progress) const;
   Result<uint64_t> cluster_time_ms() const;
   Result<StatementSetting> owners_setting(const graph::GraphView& view) const;
   std::shared_ptr<RunningTransaction> enter_registry(const StatementSetting& setting) const;  // for SHOW TRANSACTIONS
@@ -24,7 +26,7 @@ struct BackgroundTask {
   Status end_job_run(const Result<graph::Value>& result, graph::StoredProgress* progress) const;
   Status store(graph::GraphTransaction& transaction, const graph::StoredProgress& progress) const;
 
-  // Changes the progress in a short commit of its own, if the task is current. `change` may be called several times.
+  // Changes the progress in a short commit of its own, if may_proceed(). `change` may be called several times.
   using Change = std::function<Status(graph::GraphTransaction&, graph::StoredProgress*)>;
   void update(Change change, Done done) const;
   // Records the outcome of a run that could not do so in its own transaction.

@@ -52,6 +52,11 @@ class BatchedJobRun final : public RequestFlow {
     statement.transaction_number = entry_->number();
     statement.entry = entry_;
     statement.run = meter_.begin();
+    // The scheduler cancels a run only at its next poll, when batches would have changed a restored graph already.
+    statement.check_batch = [task = task_](graph::GraphTransaction& batch) -> Status {
+      if (task.may_proceed(batch.view(), graph::read_progress(batch, *task.stored))) return {};
+      return Error{ErrorCode::kCancelled, "The job was paused, removed or replaced during the run."};
+    };
     statement_ = std::make_shared<AutocommitStatement>(*this, setting_, std::move(statement), TransactionExtra());
     statement_->run([this](const Status& status) { discard_rows(status); });
   }
@@ -66,7 +71,7 @@ class BatchedJobRun final : public RequestFlow {
     meter_.ended({}, result.rows_told(), *entry_, entry_->origin().monotonic);
     task_.update(
         [task = task_, value = result.first_value()](graph::GraphTransaction&, graph::StoredProgress* progress) {
-          return progress->in_batches ? task.end_job_run(value, progress) : Status();  // unless a restore came between
+          return task.end_job_run(value, progress);
         },
         done_);
   }

@@ -33,7 +33,7 @@ class ReplicaBatches final : public cypher::BatchTransactions {
   ReplicaBatches(StatementSetting setting, const Statement& statement, Prepared prepared,
                  std::shared_ptr<replication::CommitPipeline> pipeline)
       : setting_(std::move(setting)),
-        statement_{.entry = statement.entry},
+        statement_{.entry = statement.entry, .check_batch = statement.check_batch},
         prepared_(std::move(prepared)),
         pipeline_(std::move(pipeline)) {}
 
@@ -43,6 +43,7 @@ class ReplicaBatches final : public cypher::BatchTransactions {
     GRAFT_TRY(admit_again(&setting_, statement_, *prepared_));
     if (rights_used_.empty() || rights_used_.back() != setting_.rights) rights_used_.push_back(setting_.rights);
     transaction->use(setting_.database->number());
+    if (statement_.check_batch) GRAFT_TRY(statement_.check_batch(transaction->graph()));
     transaction->graph().act_for(setting_.limits());
     return std::unique_ptr<cypher::BatchTransaction>(std::make_unique<ReplicaBatch>(
         std::move(transaction), services.transactions->next_name(setting_.database->record.name),
@@ -60,11 +61,13 @@ class ReplicaBatches final : public cypher::BatchTransactions {
 // A batch whose commit has conflicted. The replica runs it again like a long write of one statement.
 class RepeatedBatch final : public replication::ClientWrite {
  public:
-  RepeatedBatch(std::shared_ptr<const StatementSetting> setting, std::shared_ptr<cypher::Execution> execution)
-      : setting_(std::move(setting)), execution_(std::move(execution)) {}
+  RepeatedBatch(std::shared_ptr<const StatementSetting> setting, std::shared_ptr<cypher::Execution> execution,
+                Statement::BatchCheck check)
+      : setting_(std::move(setting)), execution_(std::move(execution)), check_(std::move(check)) {}
 
   Result<Outcome> run(graph::GraphTransaction& transaction, Budget budget) override {
     if (budget == Budget::kLane) return Outcome::kOverBudget;
+    if (check_) GRAFT_TRY(check_(transaction));
     transaction.act_for(setting_->limits());
     GRAFT_TRY(execution_->repeat_batch(transaction));
     return Outcome::kDone;
@@ -75,6 +78,7 @@ class RepeatedBatch final : public replication::ClientWrite {
  private:
   const std::shared_ptr<const StatementSetting> setting_;
   const std::shared_ptr<cypher::Execution> execution_;
+  const Statement::BatchCheck check_;
 };
 
 }  // namespace
@@ -128,7 +132,8 @@ void AutocommitStatement::Batches::commit(std::unique_ptr<cypher::BatchTransacti
   if (owner_.statement_.server_calls != nullptr) owner_.statement_.server_calls->forbid_interruptions();
   std::shared_ptr<RepeatedBatch> again;
   if (batch->repeatable && !owner_.result_->done()) {
-    again = std::make_shared<RepeatedBatch>(own.setting(), StatementResult::share_execution(owner_.result_));
+    again = std::make_shared<RepeatedBatch>(own.setting(), StatementResult::share_execution(owner_.result_),
+                                            owner_.statement_.check_batch);
   }
   auto committed = [this, owner = owner_.shared_from_this(),
                     then = std::move(then)](const Result<replication::CommitOutcome>& outcome) {
