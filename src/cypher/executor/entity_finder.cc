@@ -156,8 +156,10 @@ bool EntityFinder::find_in_table(uint64_t otherwise_read, uint64_t most) {
   if (table.built != nullptr && !table.built->catch_up()) table = Table();
   if (table.built == nullptr) {
     table.read_without += otherwise_read == kWholeScan ? entities : otherwise_read;
-    const uint64_t least = otherwise_read == kWholeScan ? 0 : kLeastExpandedForTable;
-    const bool pays = few_ == 0 || table.read_without > std::max(least, kRandomAccessCost * entities);
+    // A scan that compares a property costs nearly as much as the table, so the second scan builds the table.
+    const uint64_t table_cost =
+        otherwise_read == kWholeScan ? entities : std::max(kLeastExpandedForTable, kRandomAccessCost * entities);
+    const bool pays = few_ == 0 || table.read_without > table_cost;
     if (!pays || !KeyTable::has_room(context_, entities)) return false;
     table.built = std::make_unique<KeyTable>(context_, entity_, rarest_, keys_);
     tabled_ = entities;

@@ -10,6 +10,8 @@ namespace graft::cypher {
 namespace {
 
 constexpr size_t kKeyEntryBytes = 80;  // with the free slots of a table that has just grown
+// Reserved slots are not charged to the statement, and stay empty if many entities share a value.
+constexpr uint64_t kMostReservedKeys = 1 << 16;
 
 }  // namespace
 
@@ -33,6 +35,7 @@ void KeyTable::add_all() {
   const graph::GraphView& view = context_.view();
   const bool any = label_or_type_ == graph::kNoToken;
   if (entity_ == graph::EntityKind::kNode) {
+    if (!any) entities_.reserve(std::min<uint64_t>(view.everything().node_count(label_or_type_), kMostReservedKeys));
     const auto cursor = any ? view.scan_nodes() : view.scan_nodes(label_or_type_);
     std::vector<graph::NodeId> ids(kBatchRows);
     while (const size_t n = cursor->next(ids)) {

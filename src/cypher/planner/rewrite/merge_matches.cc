@@ -6,7 +6,10 @@
 
 #include <algorithm>
 #include <map>
+#include <span>
+#include <string_view>
 
+#include "cypher/functions/registry.h"
 #include "cypher/plan/expression_traits.h"
 #include "cypher/plan/repeatable.h"
 #include "cypher/planner/join_order/join_order.h"
@@ -27,11 +30,22 @@ const MatchClause* plain_match(const Clause* clause) {
   return plain && !has_volatile_call(clause) ? match : nullptr;
 }
 
+// A WITH that moves behind the merged clause is computed again for each row of the later patterns.
+bool is_cheap_to_repeat(const Expr* e) {
+  using enum ExprKind;
+  static constexpr std::string_view kFunctions[] = {"coalesce",  "elementId", "id",       "toBoolean", "toFloat",
+                                                    "toInteger", "toLower",   "toString", "toUpper",   "trim"};
+  const bool cheap = e->function != nullptr ? std::ranges::count(kFunctions, std::string_view(e->function->name)) > 0
+                                            : is_one_of(e, {kLiteral, kParameter, kVariable, kProperty, kIndex}) ||
+                                                  is_arithmetic(e) || is_value_test(e) || is_connective(e);
+  return cheap && std::ranges::all_of(e->children, is_cheap_to_repeat);
+}
+
 const ProjectionClause* plain_with(const Clause* clause) {
   if (clause->kind != ClauseKind::kWith) return nullptr;
   const auto* with = static_cast<const ProjectionClause*>(clause);
   const auto maps_row = [](const ProjectionItem& item) {
-    return !contains_aggregation(item.expression) && is_repeatable(item.expression);
+    return is_cheap_to_repeat(item.expression) && is_repeatable(item.expression);
   };
   const bool plain = !with->distinct && with->order.empty() && with->skip == nullptr && with->limit == nullptr;
   return plain && std::ranges::all_of(with->items, maps_row) && !has_volatile_call(clause) ? with : nullptr;
@@ -43,11 +57,28 @@ bool is_property_chain(const Expr* e) {
   return e->kind == ExprKind::kVariable;
 }
 
+// Whether a SKIP or LIMIT selects rows by the order in which the patterns produce them.
+bool takes_unsorted_page(std::span<Clause* const> clauses) {
+  for (const Clause* clause : clauses) {
+    if (clause->kind != ClauseKind::kWith && clause->kind != ClauseKind::kReturn) continue;
+    const auto* projection = static_cast<const ProjectionClause*>(clause);
+    if (!projection->order.empty()) return false;
+    if (projection->skip != nullptr || projection->limit != nullptr) return true;
+  }
+  return false;
+}
+
+bool reads_index_range(const LeafChoice& leaf) {
+  const auto is_range = [](const SeekKey& key) { return key.kind != SeekKind::kEqual && key.kind != SeekKind::kIn; };
+  return std::ranges::any_of(leaf.keys, is_range) || std::ranges::any_of(leaf.either, reads_index_range);
+}
+
 // The clauses that have been merged so far. The run must not be used after add() has refused a clause.
 class MatchRun {
  public:
-  MatchRun(const MatchClause& first, const SlotSet& bound, const CardinalityEstimator& estimates, PlanDraft* draft)
-      : bound_(bound), estimates_(estimates), draft_(*draft), merged_(first) {
+  MatchRun(const MatchClause& first, const SlotSet& bound, bool is_paged, const CardinalityEstimator& estimates,
+           PlanDraft* draft)
+      : bound_(bound), is_paged_(is_paged), estimates_(estimates), draft_(*draft), merged_(first) {
     note_graph(make_query_graph(first.patterns, first.where, true, bound, draft));
   }
 
@@ -120,6 +151,14 @@ class MatchRun {
       collect_slots(p.expression, &slots);
       if (!all_bound(slots, bound_) || contains_subquery(p.expression))
         guarded_.merge(slots);  // otherwise it runs first
+      if (is_value_test(p.expression)) note_compared_maps(*p.expression);
+    }
+  }
+
+  void note_compared_maps(const Expr& comparison) {
+    for (const Expr* e : comparison.children) {
+      if (e->kind == ExprKind::kProperty && e->children[0]->kind == ExprKind::kVariable)
+        compared_maps_.insert(e->children[0]->slot);
     }
   }
 
@@ -185,7 +224,7 @@ class MatchRun {
 
   bool keeps_meaning(const QueryGraph& g) const {
     const auto is_safe = [&](const GraphPredicate& p) {
-      return needs_no_guard(p.expression) || is_filter_on_node(p.expression);
+      return needs_no_guard(p.expression) || stays_filter(p.expression);
     };
     return g.last_predicates.empty() && std::ranges::all_of(g.nodes, [&](Slot node) { return is_node(node); }) &&
            std::ranges::all_of(g.edges, [&](const GraphEdge& e) { return has_independent_steps(e); }) &&
@@ -199,11 +238,26 @@ class MatchRun {
            (e.inner == nullptr || may_be_matched_early(*e.inner, draft_.plan().slots));
   }
 
-  // A predicate about one new node alone cannot become a key.
-  bool is_filter_on_node(const Expr* e) const {
+  bool is_new_entity(Slot slot) const {
+    return !bound_.contains(slot) &&
+           (is_node(slot) || draft_.plan().slots[static_cast<size_t>(slot)].kind == SlotKind::kRelationship);
+  }
+
+  // Whether no operand that could fail can become the key of a seek or join.
+  bool stays_filter(const Expr* e) const {
     SlotSet slots;
     collect_slots(e, &slots);
-    return slots.size() == 1 && is_node(*slots.begin()) && !bound_.contains(*slots.begin()) && !contains_subquery(e);
+    const auto is_single = [&](Slot slot) { return bound_.contains(slot) || is_new_entity(slot); };
+    if (all_bound(slots, bound_) || !std::ranges::all_of(slots, is_single) || contains_subquery(e)) return false;
+    return e->kind == ExprKind::kNotEqual || (slots.size() == 1 && has_safe_constants(e, slots));
+  }
+
+  // In a predicate about one entity, only an operand without the entity, such as `10 / $d`, can become a key.
+  bool has_safe_constants(const Expr* e, const SlotSet& entity) const {
+    return std::ranges::all_of(e->children, [&](const Expr* c) {
+      if (c == nullptr) return true;
+      return slots_of(c, entity).empty() ? is_safe_operand(c) : !is_connective(e) || has_safe_constants(c, entity);
+    });
   }
 
   bool needs_no_guard(const Expr* e) const {
@@ -225,11 +279,26 @@ class MatchRun {
 
   bool is_safe_operand(const Expr* e) const { return is_plain_operand(e, draft_.plan().slots) || is_input_value(e); }
 
-  // Whether the value is known before the first clause, and is not computed from a variable that the run filters by.
+  // Whether the value is known before the first clause, and no filter of the run may keep the value from failing.
   bool is_input_value(const Expr* e) const {
     SlotSet slots;
     collect_slots(e, &slots);
-    return all_bound(slots, bound_) && (is_property_chain(e) || slots_of(e, guarded_).empty());
+    if (!all_bound(slots, bound_)) return false;
+    if (is_plain_operand(e, draft_.plan().slots)) return true;
+    if (e->kind == ExprKind::kList)
+      return std::ranges::all_of(e->children, [&](const Expr* c) { return is_input_value(c); });
+    // The variables of a row belong together, so a filter by one variable guards all of them.
+    const bool filters_input = std::ranges::any_of(guarded_, [&](Slot slot) { return bound_.contains(slot); });
+    // `row.k` fails only if `row` is no map, and then an earlier `row.name` fails too.
+    if (e->kind == ExprKind::kProperty && e->children[0]->kind == ExprKind::kVariable)
+      return !filters_input || compared_maps_.contains(e->children[0]->slot);
+    return !filters_input && std::ranges::none_of(graph_.introduced, [&](Slot slot) { return has_equality(slot); });
+  }
+
+  bool has_equality(Slot slot) const {
+    return std::ranges::any_of(graph_.predicates, [&](const GraphPredicate& p) {
+      return p.expression->kind == ExprKind::kEqual && !slots_of(p.expression, {slot}).empty();
+    });
   }
 
   // Whether the separate clauses have a plan that the search for a join order would not consider.
@@ -237,21 +306,31 @@ class MatchRun {
     if (graph_.edges.size() + g.edges.size() > kExactEdges ||
         merged_.patterns.size() + g.nodes.size() > 2 * kMaxMergedClauses)
       return true;
-    const auto has_known_ends = [&](const GraphEdge& e) {
-      const auto is_known = [&](Slot node) { return bound_.contains(node) || has_property_equality(graph_, node); };
-      return e.kind != EdgeKind::kSimple && is_known(e.from) && is_known(e.to);
+    // The estimates for paths are too rough to give up a known start, unless the other end would be scanned.
+    const auto is_known = [&](Slot node) { return bound_.contains(node) || has_equality(node); };
+    const auto is_scanned = [&](Slot node) { return graph_.introduced.contains(node) && !is_known(node); };
+    const auto has_known_start = [&](const GraphEdge& e) {
+      return e.kind != EdgeKind::kSimple && (is_known(e.from) || is_known(e.to)) && !is_scanned(e.from) &&
+             !is_scanned(e.to);
     };
-    if (std::ranges::any_of(g.edges, has_known_ends)) return true;
+    if (std::ranges::any_of(g.edges, has_known_start)) return true;
+    // A loop that continues after the last key of each page relies on the order of the index.
+    if (is_paged_ && std::ranges::any_of(leaves(), reads_index_range)) return true;
     // A pattern with a bound node always starts at that node, and would not use the key of an earlier clause.
     if (std::ranges::none_of(g.nodes, [&](Slot node) { return bound_.contains(node); })) return false;
+    return std::ranges::any_of(leaves(), [](const LeafChoice& leaf) { return leaf.rows <= 1; });
+  }
+
+  std::vector<LeafChoice> leaves() const {
     const MatchState start{.bound = bound_,
                            .edge_done = std::vector<bool>(graph_.edges.size()),
                            .predicate_done = std::vector<bool>(graph_.predicates.size())};
     AccessPaths paths(estimates_, draft_.catalog(), draft_.arena(), draft_.uses(Optimisation::kIndexSeeks));
-    return std::ranges::any_of(paths.leaves(graph_, start), [](const LeafChoice& leaf) { return leaf.rows <= 1; });
+    return paths.leaves(graph_, start);
   }
 
   const SlotSet& bound_;
+  const bool is_paged_;
   const CardinalityEstimator& estimates_;
   PlanDraft& draft_;
   MatchClause merged_;
@@ -260,6 +339,7 @@ class MatchRun {
   std::map<Slot, int> clause_numbers_;  // by relationship
   QueryGraph graph_;                    // the concatenated graphs of the clauses
   SlotSet guarded_;                     // the variables by which the clauses may drop rows
+  SlotSet compared_maps_;               // the variables of which the clauses compare a property
   bool is_tied_ = false;
 };
 
@@ -273,7 +353,7 @@ size_t merge_matches(std::vector<Clause*>* clauses, size_t first, const SlotSet&
   const auto limit = begin + static_cast<ptrdiff_t>(std::min(kMaxMergedClauses, clauses->size() - first));
   const auto second = std::find_if_not(begin + 1, limit, plain_with);
   if (second == limit || plain_match(*second) == nullptr) return 0;
-  MatchRun run(*match, bound, estimates, draft);
+  MatchRun run(*match, bound, takes_unsorted_page(std::span(*clauses).subspan(first)), estimates, draft);
   // Unrelated patterns gain nothing from a merge, and keep the order of their rows without it.
   std::vector<Clause*> replacement;
   auto end = begin;
