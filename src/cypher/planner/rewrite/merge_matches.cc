@@ -307,7 +307,7 @@ class MatchRun {
         merged_.patterns.size() + g.nodes.size() > 2 * kMaxMergedClauses)
       return true;
     // The estimates for paths are too rough to give up a known start, unless the other end would be scanned.
-    const auto is_known = [&](Slot node) { return bound_.contains(node) || has_equality(node); };
+    const auto is_known = [&](Slot node) { return bound_.contains(node) || has_property_equality(graph_, node); };
     const auto is_scanned = [&](Slot node) { return graph_.introduced.contains(node) && !is_known(node); };
     const auto has_known_start = [&](const GraphEdge& e) {
       return e.kind != EdgeKind::kSimple && (is_known(e.from) || is_known(e.to)) && !is_scanned(e.from) &&
