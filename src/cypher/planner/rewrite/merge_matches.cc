@@ -151,12 +151,15 @@ class MatchRun {
       collect_slots(p.expression, &slots);
       if (!all_bound(slots, bound_) || contains_subquery(p.expression))
         guarded_.merge(slots);  // otherwise it runs first
-      if (is_value_test(p.expression)) note_compared_maps(*p.expression);
+      note_compared_maps(*p.expression);
     }
   }
 
   void note_compared_maps(const Expr& comparison) {
+    if (is_connective(&comparison) || comparison.kind == ExprKind::kCase) return;  // operands may be skipped
     for (const Expr* e : comparison.children) {
+      if (e == nullptr) continue;
+      note_compared_maps(*e);
       if (e->kind == ExprKind::kProperty && e->children[0]->kind == ExprKind::kVariable)
         compared_maps_.insert(e->children[0]->slot);
     }
@@ -292,13 +295,8 @@ class MatchRun {
     // `row.k` fails only if `row` is no map, and then an earlier `row.name` fails too.
     if (e->kind == ExprKind::kProperty && e->children[0]->kind == ExprKind::kVariable)
       return !filters_input || compared_maps_.contains(e->children[0]->slot);
-    return !filters_input && std::ranges::none_of(graph_.introduced, [&](Slot slot) { return has_equality(slot); });
-  }
-
-  bool has_equality(Slot slot) const {
-    return std::ranges::any_of(graph_.predicates, [&](const GraphPredicate& p) {
-      return p.expression->kind == ExprKind::kEqual && !slots_of(p.expression, {slot}).empty();
-    });
+    return !filters_input &&
+           std::ranges::none_of(graph_.introduced, [&](Slot slot) { return has_property_equality(graph_, slot); });
   }
 
   // Whether the separate clauses have a plan that the search for a join order would not consider.
