@@ -276,9 +276,9 @@ TEST_F(RealSingleReplicaTest, ALongWriteCommitsAlthoughItsRunsReadMoreAndMore) {
     return ClientWrite::Outcome::kDone;
   };
   ASSERT_TRUE(node(0).write(std::make_shared<TestWork>(long_write)).ok());
-  ASSERT_EQ(runs, 3u) << "optimistic; with the first node reserved; with the key reserved";
+  ASSERT_EQ(runs, 5u) << "optimistic; three times with the last run's node reserved; with the key reserved";
   ASSERT_TRUE(eventually([&] { return others_done == runs; }));
-  EXPECT_EQ(graph::GraphView(node(0).replica().applied().version).node_property(ids[2], key).as_integer(), 101);
+  EXPECT_EQ(graph::GraphView(node(0).replica().applied().version).node_property(ids[4], key).as_integer(), 101);
 }
 
 TEST_F(SingleReplicaTest, ForeignBookmarksAreRefused) {
