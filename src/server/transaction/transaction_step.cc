@@ -262,7 +262,10 @@ bool ClientTransaction::Step::takes_part_in_reservations() const {
 
 void ClientTransaction::Step::before_run() {
   ClientTransaction& tx = *transaction_;
-  if (!takes_part_in_reservations()) return;
+  if (!takes_part_in_reservations()) {
+    may_recall_ = false;  // the transaction may have begun again, after this member has handed over its leadership
+    return;
+  }
   replication::ExplicitTransaction& writer = *tx.graph_->writer;
   if (tx.commit_canceller_ == nullptr) {
     tx.commit_canceller_ = std::make_shared<Canceller>();
