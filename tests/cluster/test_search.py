@@ -155,8 +155,7 @@ def test_a_transaction_that_searched_conflicts_with_what_it_would_have_found(sta
         transaction = session.begin_transaction()
         found = len(list(transaction.run("CALL db.index.fulltext.queryNodes('t', 'apple') YIELD node RETURN node")))
         server.write("CREATE (:Doc {text: 'another apple'})")
-        transaction.run("MATCH (c:Count) SET c.n = $n", n=found).consume()
         with pytest.raises(Exception) as error:
-            transaction.commit()
+            transaction.run("MATCH (c:Count) SET c.n = $n", n=found).consume()
     assert "Transient" in str(getattr(error.value, "code", error.value))
     assert server.query("MATCH (c:Count) RETURN c.n AS n") == [{"n": 0}]
