@@ -164,14 +164,21 @@ void Reservations::break_cycle(Reservation& waiter) {
     const bool is_single_statement = r.statement_.number <= 1;  // clients do not expect such a transaction to fail
     return std::tuple(r.held_ && r.held_->is_last_attempt, r.least_width_, is_single_statement, r.failures_, ~r.age_);
   };
+  // Two last attempts at once could deadlock. A further one therefore overtakes only if no other request can, and then
+  // the one whose data is wanted.
+  const auto right_of_way = [](const Reservation& r) {
+    const auto wants_data = [](const Reservation* other) { return other->blocker_.obstacle == Obstacle::kData; };
+    return std::pair(!r.requested_.is_last_attempt || (r.held_ && r.held_->is_last_attempt),
+                     std::ranges::any_of(r.blocked_, wants_data));
+  };
   Reservation *victim = &waiter, *queued = nullptr, *member = &waiter;
   size_t length = 0;
   do {
     if (member->blocker_.reservation == nullptr) return;
     ++length;
     GRAFT_CHECK(length <= waiting_);
-    // Two last attempts at once could deadlock, so any other request overtakes first.
-    if (member->blocker_.obstacle == Obstacle::kOrder && (queued == nullptr || queued->requested_.is_last_attempt))
+    if (member->blocker_.obstacle == Obstacle::kOrder &&
+        (queued == nullptr || right_of_way(*member) > right_of_way(*queued)))
       queued = member;
     if (priority(*member) < priority(*victim)) victim = member;
     member = member->blocker_.reservation;
