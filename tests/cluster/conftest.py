@@ -1,10 +1,19 @@
 import pytest
 from harness import PROGRAM, Cluster, Server, tls_keys
+from neo4j import ManagedTransaction
 
 
 @pytest.fixture(scope="session", autouse=True)
 def program():
     assert PROGRAM.exists(), f"{PROGRAM} is not built: run `make build`"
+
+
+@pytest.fixture(autouse=True)
+def no_rollback_on_a_released_connection(monkeypatch):
+    """Avoids a race in the Python driver 6.4. A failed statement returns its connection to the pool. If another thread
+    takes that connection at once, the driver rolls back there, and consumes the other thread's reply."""
+    close = ManagedTransaction._close
+    monkeypatch.setattr(ManagedTransaction, "_close", lambda self: None if self._last_error else close(self))
 
 
 @pytest.fixture
