@@ -33,7 +33,7 @@ std::string failure_key(const SchemaTask& task) {
   return task.database == 0 ? task_name(task) : task_name(task) + " of database " + std::to_string(task.database);
 }
 
-// A restore compares the state sums after each of its steps, so no backfill may change them meanwhile.
+// A restore compares the state sums after each of its steps, so no backfill or rebuild may change them meanwhile.
 bool is_being_filled(const graph::GraphView& records, graph::DatabaseNo database) {
   const std::optional<graph::DatabaseRecord> record = graph::database_by_number(records, database);
   return record && record->copying;
@@ -42,7 +42,7 @@ bool is_being_filled(const graph::GraphView& records, graph::DatabaseNo database
 // Rebuilds come last: nobody waits for them.
 std::vector<SchemaTask> tasks_left(const graph::GraphView& view) {
   std::vector<SchemaTask> tasks = graph::schema_tasks(view.catalog());
-  if (cluster_format(view) >= graph::kFormatWithAnalysisVersions) {
+  if (cluster_format(view) >= graph::kFormatWithAnalysisVersions && !is_being_filled(view, view.database())) {
     const graph::AnalysisVersion wanted = graph::cluster_analysis(view);
     for (const graph::IndexDefinition* index : view.catalog().indexes_of_kind(graph::IndexKind::kFulltext))
       if (graph::successor_of(*index) || graph::needs_successor(*index, wanted)) tasks.push_back({.index = index->id});
