@@ -87,7 +87,7 @@ def measure_lag(follower: Follower, seconds: int) -> None:
         while load.poll() is None:
             (seen,) = follower.values("MATCH (c:customers) RETURN max(c.seen)")
             lags.append(time.time() - max(seen, begun))
-            time.sleep(0.047)
+            time.sleep(0.047)  # an odd interval keeps the samples out of step with the follower's batches
         rate = float(load.communicate()[0].split("tps = ")[1].split()[0])
     print(f"median lag at {rate:,.0f} transactions a second: {1000 * statistics.median(lags):.0f} ms (target 100)")
 
@@ -101,7 +101,7 @@ def measure_memory(follower: Follower, rows: int, with_writer: bool) -> None:
         applied = pool.submit(follower.catch_up, seconds=180)
         while with_writer and not applied.done():
             follower.query("MATCH (p:products {id: 1}) SET p.own = rand()")
-            time.sleep(0.5)
+            time.sleep(0.5)  # the writer stands for light traffic
         applied.result()
     seconds = time.monotonic() - begun
     assert follower.values("MATCH (o:orders)-->(:customers) WHERE o.id < 0 RETURN count(*)") == [rows]
