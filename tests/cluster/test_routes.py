@@ -163,8 +163,9 @@ def test_a_route_fires_triggers_unless_it_replaces_the_graph(server, system, rou
     route.run(db, earlier)
     assert route.taken is None or taken(server)[route.taken] != before[route.taken]
     assert db.value(DATA) >= 40
-    assert db.column("MATCH (c:before) RETURN c.n") == ([] if route is ROUTES["undo"] else [db.value(DATA)])
     wait_for(lambda: db.column("MATCH (c:after) RETURN c.n") == [db.value(DATA)], "the `after` trigger has counted all")
+    # The `after` trigger's own commit fires the `before` trigger too, which then counts nothing.
+    assert db.column("MATCH (c:before) RETURN c.n") == [0 if route is ROUTES["undo"] else db.value(DATA)]
 
 
 def test_a_full_disk_refuses_all_growth_but_not_its_remedies(server, system, tmp_path):

@@ -57,7 +57,7 @@ class GraphTransaction final : public GraphMutations {
 
   // For triggers. Visits the net changes so far, with Enrichment::kDiff, until `visit` returns false. Fails with
   // too_large_for_triggers() if the encoded events need more than max_bytes of memory.
-  enum class EventScope : uint8_t { kAll, kBesideUndo };  // the latter omits entities that only an undo has changed
+  enum class EventScope : uint8_t { kAll, kBesideUndo };  // with an undo: the undo's entities; the other changes
   Status for_each_event(EventScope scope, uint64_t max_bytes, absl::FunctionRef<bool(const Event&)> visit);
   bool has_undo() const;  // see mark_as_undo()
   void begin_triggers();  // sets WriteCounters::before_triggers
