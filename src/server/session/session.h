@@ -188,12 +188,10 @@ class Session final : public env::ConnectionHandler, public RequestFlow {
 
   // The statement or transaction under way.
   NotificationFilter notifications_;
-  std::string database_;           // in which the last statement ran
   bool in_home_database_ = false;  // its request named no database
   bool gives_password_ = false;    // it may change the session user's password
   bool keyed_ = false;             // it has an idempotency key
   StatementMeter meter_{services_};
-  env::Duration statement_started_{0};
   std::shared_ptr<RunningTransaction> entry_;       // its entry in the transaction registry
   std::shared_ptr<AutocommitStatement> statement_;  // from RUN to the end of kStreaming
   std::shared_ptr<ClientTransaction> transaction_;  // in kTransaction

@@ -30,6 +30,14 @@ bool expects_leader(const replication::ReplicaStatus& status) {
          (status.leaderless_for < replication::StatusBoard::kElectionTime || status.hears_majority());
 }
 
+Statement statement_from(RunRequest& request, const std::shared_ptr<RunningTransaction>& entry) {
+  return {.text = std::move(request.query),
+          .parameters = std::move(request.parameters),
+          .secrets = std::move(request.secrets),
+          .memory = std::move(request.memory),
+          .entry = entry};
+}
+
 }  // namespace
 
 Status Session::take_extra(const TransactionExtra& extra) {
@@ -43,7 +51,6 @@ Status Session::take_extra(const TransactionExtra& extra) {
 // ---- RUN ----
 
 void Session::handle_run(RunRequest& request) {
-  statement_started_ = services_.clock.monotonic();
   gives_password_ = request.secrets != nullptr || (state_ == State::kTransaction && gives_password_);
   state_ == State::kTransaction ? run_in_transaction(request) : run_autocommit(request);
 }
@@ -51,26 +58,18 @@ void Session::handle_run(RunRequest& request) {
 void Session::run_autocommit(RunRequest& request) {
   if (Status status = take_extra(request.extra); !status.ok()) return fail(status.error());
   const TimeLimit limit = time_limit(request.extra.timeout, services_.limits.transaction_timeout);
-  Statement statement;
-  statement.text = std::move(request.query);
-  statement.parameters = std::move(request.parameters);
-  statement.secrets = std::move(request.secrets);
-  statement.memory = std::move(request.memory);
+  entry_ = enter_registry(request.extra);
+  Statement statement = statement_from(request, entry_);
   statement.timeout = limit.time;
   statement.timeout_code = limit.code;
-  entry_ = enter_registry(request.extra);
   // Until it is planned, which may take long.
   const bool home = request.extra.database.empty() && login_.setting().rights != nullptr;
   if (home || (may_be_new(request.extra.database) && request.extra.database.size() <= kLongestDatabaseName))
     entry_->note_database({.name = home ? login_.setting().rights->home_database() : request.extra.database}, false);
-  statement.transaction_number = entry_->number();
-  statement.entry = entry_;
-  statement.run = meter_.begin();
-  entry_->query_begins(statement.text, services_.clock.wall(), statement_started_, statement.canceller);
   in_home_database_ = request.extra.database.empty();
   statement_ = std::make_shared<AutocommitStatement>(*this, login_.setting_for_work(), std::move(statement),
                                                      std::move(request.extra));
-  statement_->run([this](const Status& status) {
+  statement_->run(meter_, [this](const Status& status) {
     login_.note_rights(statement_->rights());
     if (!status.ok() && !statement_->has_had_effect() && routing_.should_forward_after(status.error()))
       return routing_.begin_on_leader();
@@ -84,16 +83,7 @@ void Session::run_autocommit(RunRequest& request) {
 
 void Session::run_in_transaction(RunRequest& request) {
   if (const auto over = transaction_->over()) return fail(*over);
-  auto statement = std::make_shared<Statement>();
-  statement->text = std::move(request.query);
-  statement->parameters = std::move(request.parameters);
-  statement->secrets = std::move(request.secrets);
-  statement->memory = std::move(request.memory);
-  statement->transaction_number = entry_->number();
-  statement->entry = entry_;
-  statement->run = meter_.begin();
-  entry_->query_begins(statement->text, services_.clock.wall(), statement_started_, statement->canceller);
-  transaction_->run(std::move(statement), [this](const Result<int64_t>& qid) {
+  transaction_->run(std::make_shared<Statement>(statement_from(request, entry_)), meter_, [this](const Result<int64_t>& qid) {
     entry_->note_memory(transaction_->memory_bytes());
     login_.note_rights(transaction_->rights());
     if (!qid.ok()) return refuse(qid.error());
@@ -103,14 +93,13 @@ void Session::run_in_transaction(RunRequest& request) {
 
 void Session::answer_run(const StatementResult& result, const DatabaseChoice& database, std::optional<int64_t> qid) {
   using graph::Value;
-  database_ = database.name();
   services_.metrics->answered_in(database.number());
   graph::List fields;
   for (const std::string& column : result.prepared()->columns()) fields.push_back(Value::string(column));
   graph::Map metadata;
   metadata.reserve(3);
   metadata.emplace_back("fields", Value::list(std::move(fields)));
-  const env::Duration took = services_.clock.monotonic() - statement_started_;
+  const env::Duration took = services_.clock.monotonic() - meter_.begun();
   services_.metrics->answered(result.prepared()->type(), took);
   meter_.answered(qid.value_or(-1), took);
   metadata.emplace_back("t_first", Value::integer(std::chrono::duration_cast<std::chrono::milliseconds>(took).count()));

@@ -2,6 +2,7 @@
 
 #include <fmt/format.h>
 
+#include "server/audit/audited.h"
 #include "server/statement/containment.h"
 #include "server/statement/refusals.h"
 
@@ -89,14 +90,6 @@ Status admit_to_tenant(const StatementSetting& setting, Statement* statement) {
 Status admit_again(StatementSetting* setting, const Statement& statement, const cypher::PreparedQuery& query) {
   GRAFT_TRY(renew_setting(setting));
   return admit(*setting, statement, query, AccessMode::kWrite);
-}
-
-AuditEntry audit_entry(AuditEvent event, const StatementSetting& setting, const Statement& statement,
-                       const Status& status) {
-  AuditEntry entry = audit_entry(event, setting.user, setting.client, statement.text, status);
-  if (setting.database->record.name != graph::kDefaultDatabase) entry.database = setting.database->record.name;
-  entry.impersonator = setting.impersonator;
-  return entry;
 }
 
 }  // namespace graft::server

@@ -1,10 +1,7 @@
 #pragma once
 
-// Whether a planned statement may run, and how it is audited. Both follow from its declared effects alone.
+// Whether a planned statement may run. That follows from its declared effects alone.
 
-#include <optional>
-
-#include "server/audit/audited.h"
 #include "server/statement/statement.h"
 
 namespace graft::server {
@@ -19,8 +16,5 @@ Status admit_to_tenant(const StatementSetting& setting, Statement* statement);
 
 // For a statement that commits several times. Call before each further commit, to refresh *setting and repeat admit().
 Status admit_again(StatementSetting* setting, const Statement& statement, const cypher::PreparedQuery& query);
-
-AuditEntry audit_entry(AuditEvent event, const StatementSetting& setting, const Statement& statement,
-                       const Status& status);
 
 }  // namespace graft::server

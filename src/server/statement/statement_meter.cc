@@ -21,6 +21,7 @@ bool is_sent_elsewhere(std::optional<ErrorCode> error) { return error == ErrorCo
 }  // namespace
 
 std::shared_ptr<StatementRun> StatementMeter::begin() {
+  begun_ = services_.clock.monotonic();
   if (services_.statistics_shard == nullptr && services_.limits.slow_time == env::Duration(0)) return nullptr;
   if (current_ != nullptr && result_) others_[*result_] = std::move(current_);
   result_.reset();
@@ -52,10 +53,9 @@ void StatementMeter::fetched(env::Duration took, uint64_t all_rows, const Runnin
   if (ended_in != nullptr) end(std::exchange(current_, nullptr), std::nullopt, *ended_in);
 }
 
-void StatementMeter::ended(const Status& status, uint64_t rows, const RunningTransaction& transaction,
-                           env::Duration asked) {
-  if (status.ok()) fetched(services_.clock.monotonic() - asked, rows, &transaction);
-  else failed(status.error().code, &transaction, asked);
+void StatementMeter::ended(const Status& status, uint64_t rows, const RunningTransaction& transaction) {
+  if (status.ok()) fetched(services_.clock.monotonic() - begun_, rows, &transaction);
+  else failed(status.error().code, &transaction, begun_);
 }
 
 void StatementMeter::failed(ErrorCode error, const RunningTransaction* transaction, env::Duration asked) {

@@ -14,7 +14,8 @@ class StatementMeter {
  public:
   explicit StatementMeter(const StatementServices& services) : services_(services) {}
 
-  std::shared_ptr<StatementRun> begin();  // call at RUN; returns null if measuring is off
+  std::shared_ptr<StatementRun> begin();  // for StatementRunner; returns null if measuring is off
+  env::Duration begun() const { return begun_; }  // the monotonic time of that call
   void answered(int64_t result, env::Duration took);
   void fetches(int64_t result);  // call at PULL or DISCARD
   // `ended_in` is the statement's transaction if these were the last rows, and null otherwise.
@@ -22,7 +23,7 @@ class StatementMeter {
   // Counts the error against a statement only if the request was RUN, PULL or DISCARD. `transaction` may be null.
   void failed(ErrorCode error, const RunningTransaction* transaction, env::Duration asked);
   // Takes the place of the four calls above for a statement that has no client.
-  void ended(const Status& status, uint64_t rows, const RunningTransaction& transaction, env::Duration asked);
+  void ended(const Status& status, uint64_t rows, const RunningTransaction& transaction);
   // A commit's failure counts for the last statement that wrote.
   void committed(std::optional<ErrorCode> error, const RunningTransaction& transaction, env::Duration asked);
   void close_all(const RunningTransaction* transaction);  // reports the statements whose results are still open
@@ -33,6 +34,7 @@ class StatementMeter {
                    const RunningTransaction& transaction) const;
 
   const StatementServices& services_;
+  env::Duration begun_{0};
   std::shared_ptr<StatementRun> current_;                    // the statement of the last RUN, PULL or DISCARD
   std::optional<int64_t> result_;                            // the result number of current_, once RUN is answered
   bool working_ = false;                                     // that request is still in progress

@@ -6,9 +6,7 @@
 
 #include "replication/commit/write_limits.h"
 #include "server/statement/admission.h"
-#include "server/statement/containment.h"
 #include "server/statement/orphan_watch.h"
-#include "server/statement/statement_meter.h"
 
 namespace graft::server {
 namespace {
@@ -42,7 +40,66 @@ Result<replication::ClientWrite::Outcome> over_budget_or(Error error, env::Durat
   return error;
 }
 
+AuditEntry entry_of_statement(AuditEvent event, const StatementRunner& runner, const Status& outcome) {
+  const StatementSetting& setting = runner.setting();
+  AuditEntry entry = audit_entry(event, setting.user, setting.client, runner.statement().text, outcome);
+  if (setting.database->record.name != graph::kDefaultDatabase) entry.database = setting.database->record.name;
+  entry.impersonator = setting.impersonator;
+  return entry;
+}
+
 }  // namespace
+
+void StatementRunner::begin(StatementMeter& meter) {
+  statement_.run = meter.begin();
+  const std::shared_ptr<RunningTransaction> entry = statement_.entry.lock();
+  if (entry == nullptr) return;
+  statement_.transaction_number = entry->number();
+  entry->query_begins(statement_.text, setting_.services->clock.wall(), meter.begun(), statement_.canceller);
+}
+
+Result<bool> StatementRunner::plan(const graph::GraphView& view, RunOn role, env::Duration time) {
+  const uint64_t version = view.catalog().version();
+  if (prepared_ != nullptr && catalog_version_ == version && planned_in_ == view.database()) return true;
+  GRAFT_TRY_ASSIGN(Prepared prepared, prepare(setting_, statement_, view, role, time));
+  if (prepared == nullptr) return false;
+  prepared_ = std::move(prepared);
+  catalog_version_ = version;
+  planned_in_ = view.database();
+  return true;
+}
+
+Status StatementRunner::admit(AccessMode mode) {
+  GRAFT_TRY(server::admit(setting_, statement_, *prepared_, mode));
+  return admit_to_tenant(setting_, &statement_);
+}
+
+void StatementRunner::report_admission() const {
+  if (statement_.run != nullptr) statement_.run->admitted(prepared_, setting_.database->number());
+}
+
+bool StatementRunner::is_audited_change() const {
+  const std::optional<AuditEvent> event = audited_as(setting_.services->audit, prepared_.get());
+  return event && is_change(*event);
+}
+
+void StatementRunner::audit_with_commit(TransactionEntries& entries) const {
+  GRAFT_CHECK(is_audited_change());
+  if (const std::optional<AuditEvent> event = audited_as(setting_.services->audit, prepared_.get()))
+    entries.add(entry_of_statement(*event, *this, {}));
+}
+
+void StatementRunner::audit(const Status& outcome, const std::function<void()>& recorded) const {
+  AuditLog* log = setting_.services->audit;
+  const std::optional<AuditEvent> event = audited_as(log, prepared_.get());
+  // Statements meant for the leader are audited there.
+  if (event && (outcome.ok() || outcome.error().code != ErrorCode::kNotLeader)) {
+    const AuditEntry entry = entry_of_statement(*event, *this, outcome);
+    if (is_change(*event)) trace_change(entry);
+    if (log != nullptr) return log->write(entry, recorded);
+  }
+  if (recorded != nullptr) recorded();
+}
 
 std::shared_ptr<cypher::Execution> StatementRunner::start(const StatementSetting& setting, Prepared prepared,
                                                           const graph::GraphView& view,
@@ -54,20 +111,12 @@ std::shared_ptr<cypher::Execution> StatementRunner::start(const StatementSetting
   return execution;
 }
 
-Result<StatementRunner::Outcome> StatementRunner::contained(absl::FunctionRef<Result<Outcome>()> work) const {
-  return with_memory_errors([&] { return run_contained(setting_, statement_.text, *prepared_, work); });
-}
-
-Result<StatementRunner::Outcome> StatementRunner::plan(graph::GraphTransaction& transaction, LaneBudget budget) {
+Result<StatementRunner::Outcome> StatementRunner::plan_write(graph::GraphTransaction& transaction, LaneBudget budget) {
   if (auto cancelled = statement_.canceller->error()) return std::move(*cancelled);
   transaction.act_for(setting_.limits());
   // Names and indexes may have been added since the statement was planned.
-  if (const uint64_t now = transaction.view().catalog().version(); prepared_ == nullptr || now != catalog_version_) {
-    Result<Prepared> prepared = prepare(setting_, statement_, transaction.view(), RunOn::kWorker, budget.time);
-    if (!prepared.ok()) return over_budget_or(std::move(prepared).error(), budget.time);
-    prepared_ = std::move(prepared).value();
-    catalog_version_ = now;
-  }
+  if (Result<bool> planned = plan(transaction.view(), RunOn::kWorker, budget.time); !planned.ok())
+    return over_budget_or(std::move(planned).error(), budget.time);
   const bool is_long = prepared_->expects_large_write() || prepared_->running_time().writes_too_long();
   return budget.applies() && !budget.insists && is_long ? Outcome::kOverBudget : Outcome::kDone;
 }
@@ -75,7 +124,7 @@ Result<StatementRunner::Outcome> StatementRunner::plan(graph::GraphTransaction& 
 Result<StatementRunner::Outcome> StatementRunner::write(graph::GraphTransaction& transaction, LaneBudget budget,
                                                         RowSink sink) {
   profile_.reset();
-  GRAFT_TRY_ASSIGN(const Outcome planned, plan(transaction, budget));
+  GRAFT_TRY_ASSIGN(const Outcome planned, plan_write(transaction, budget));
   if (planned != Outcome::kDone) return planned;
   const graph::ReplayCost cost_before = transaction.replay_cost();
   const ClockWithoutWrites credited(setting_.services->clock, transaction);
@@ -134,11 +183,9 @@ Result<StatementRunner::Outcome> StatementRunner::drain(cypher::Execution& execu
 StatementRunner::WholeRun StatementRunner::run_whole(const StatementSetting& setting, Statement statement,
                                                      const RunningTransaction& origin,
                                                      graph::GraphTransaction& transaction, LaneBudget budget) {
-  const StatementServices& services = *setting.services;
-  const env::Duration begun = services.clock.monotonic();
-  StatementMeter meter(services);
-  statement.run = meter.begin();
-  StatementRunner runner(setting, statement, nullptr, 0);
+  StatementMeter meter(*setting.services);
+  StatementRunner runner(setting, statement);
+  runner.begin(meter);
   WholeRun run;
   uint64_t rows = 0;
   const auto count_rows = [&](cypher::Execution&, const cypher::RowBatch& batch, bool) -> Result<Outcome> {
@@ -147,21 +194,19 @@ StatementRunner::WholeRun StatementRunner::run_whole(const StatementSetting& set
     return Outcome::kDone;
   };
   run.outcome = with_memory_errors([&]() -> Result<Outcome> {
-    GRAFT_TRY(admit_to_tenant(setting, &statement));
-    GRAFT_TRY_ASSIGN(const Outcome planned, runner.plan(transaction, budget));
+    GRAFT_TRY(admit_to_tenant(setting, &statement));  // no session ends a planning that exceeds the time limit
+    GRAFT_TRY_ASSIGN(const Outcome planned, runner.plan_write(transaction, budget));
     if (planned != Outcome::kDone) return planned;
-    GRAFT_TRY(admit(setting, statement, *runner.prepared_, AccessMode::kWrite));
-    if (statement.run != nullptr) statement.run->admitted(runner.prepared_, setting.database->number());
+    GRAFT_TRY(runner.admit(AccessMode::kWrite));
+    runner.report_admission();
     return runner.contained([&] { return runner.write(transaction, budget, count_rows); });
   });
   if (run.outcome.ok() && *run.outcome == Outcome::kOverBudget) return run;  // the run on a worker is the one to report
 
   const Status status = run.outcome.ok() ? Status() : Status(run.outcome.error());
   if (!status.ok()) run.cause = runner.failure_cause_.value_or(status.error().code);
-  meter.ended(status, rows, origin, begun);
-  if (services.audit == nullptr) return run;
-  if (const std::optional<AuditEvent> event = audited_as(services.audit, runner.prepared_.get()))
-    services.audit->write(audit_entry(*event, setting, statement, status));
+  meter.ended(status, rows, origin);
+  runner.audit(status);
   return run;
 }
 

@@ -1,12 +1,14 @@
 #pragma once
 
-// Runs a statement without knowing a connection. Every execution of a client, a trigger or a job starts here. A
-// client's statement waits between its steps, so StatementStart and Session take those steps one by one. run_whole()
-// takes the same steps at once.
+// Plans, admits, contains, executes, measures and audits one statement, without knowing a connection. Each statement of
+// a client, a trigger or a job has one runner. StatementStart takes a client's statement through the steps, and waits or
+// changes roles between them. run_whole() takes the same steps at once.
 
 #include <absl/functional/function_ref.h>
 
-#include "server/statement/statement.h"
+#include "server/audit/transaction_entries.h"
+#include "server/statement/containment.h"
+#include "server/statement/statement_meter.h"
 
 namespace graft::server {
 
@@ -22,10 +24,19 @@ class StatementRunner {
   // Takes the next rows. Returns kOverBudget if the rows are too many for the lane.
   using RowSink = absl::FunctionRef<Result<Outcome>(cypher::Execution&, const cypher::RowBatch&, bool is_last)>;
 
-  // `setting` and `statement` must outlive the runner. `prepared` may be null, and is for `catalog_version`.
-  StatementRunner(const StatementSetting& setting, const Statement& statement, Prepared prepared,
-                  uint64_t catalog_version)
-      : setting_(setting), statement_(statement), prepared_(std::move(prepared)), catalog_version_(catalog_version) {}
+  // `setting` and `statement` must outlive the runner.
+  StatementRunner(const StatementSetting& setting, Statement& statement) : setting_(setting), statement_(statement) {}
+  const StatementSetting& setting() const { return setting_; }
+  const Statement& statement() const { return statement_; }
+
+  // Starts the measurement, and shows the statement in its transaction's entry. The meter outlives the runner, because
+  // rows are fetched later, and a commit counts for the transaction's last write.
+  void begin(StatementMeter& meter);
+  // Keeps the present plan if that plan fits the view. Returns false if planning needs a worker. `time`: see prepare().
+  Result<bool> plan(const graph::GraphView& view, RunOn role = RunOn::kWorker, env::Duration time = env::Duration(0));
+  Status admit(AccessMode mode);
+  // Call on the meter's thread after admit(), since only admitted statements appear in the statistics.
+  void report_admission() const;
 
   // Starts an admitted statement whose rows the caller pulls, and attaches the execution to the canceller.
   static std::shared_ptr<cypher::Execution> start(const StatementSetting& setting, Prepared prepared,
@@ -36,31 +47,40 @@ class StatementRunner {
   // the transaction back unless the outcome is kDone.
   Result<Outcome> write(graph::GraphTransaction& transaction, LaneBudget budget, RowSink sink);
   // Turns a bug or a lack of memory in `work` into the statement's error.
-  Result<Outcome> contained(absl::FunctionRef<Result<Outcome>()> work) const;
+  template <class Work>
+  auto contained(const Work& work) const {
+    return with_memory_errors([&] { return run_contained(setting_, statement_.text, *prepared_, work); });
+  }
+
+  // Whether the statement's audit entry has to be durable before the client gets the outcome.
+  bool is_audited_change() const;
+  void audit_with_commit(TransactionEntries& entries) const;  // only for such a change
+  // Writes the audit entry, if the statement gets one. `recorded` is optional, and is called on any thread.
+  void audit(const Status& outcome, const std::function<void()>& recorded = nullptr) const;
 
   struct WholeRun {
     Result<Outcome> outcome = Outcome::kDone;
     graph::Value first_value = {};                  // the other values are discarded
     std::optional<ErrorCode> cause = std::nullopt;  // of a failure, even if a procedure has replaced the error's code
   };
-  // Plans, admits, contains, executes, measures and audits a statement. The statistics and the slow log attribute the
-  // statement to `origin`. The transaction keeps the rights of `setting`.
+  // The statistics and the slow log attribute the statement to `origin`. The transaction keeps the rights of `setting`.
   static WholeRun run_whole(const StatementSetting& setting, Statement statement, const RunningTransaction& origin,
                             graph::GraphTransaction& transaction, LaneBudget budget);
 
-  const Prepared& prepared() const { return prepared_; }
+  const Prepared& prepared() const { return prepared_; }  // null: not planned yet
   std::optional<cypher::PlanDescription> take_profile() { return std::move(profile_); }
 
  private:
-  Result<Outcome> plan(graph::GraphTransaction& transaction, LaneBudget budget);
+  Result<Outcome> plan_write(graph::GraphTransaction& transaction, LaneBudget budget);
   Result<Outcome> execute(graph::GraphTransaction& transaction, LaneBudget budget, const env::Clock* clock,
                           RowSink sink);
   Result<Outcome> drain(cypher::Execution& execution, graph::GraphTransaction& transaction, RowSink sink);
 
   const StatementSetting& setting_;
-  const Statement& statement_;
+  Statement& statement_;
   Prepared prepared_;
-  uint64_t catalog_version_;
+  uint64_t catalog_version_ = 0;  // for which prepared_ was planned
+  graph::DatabaseNo planned_in_ = 0;
   std::optional<cypher::PlanDescription> profile_;
   std::optional<ErrorCode> failure_cause_;
 };

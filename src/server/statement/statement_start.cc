@@ -2,9 +2,7 @@
 
 #include <algorithm>
 
-#include "server/statement/admission.h"
 #include "server/statement/change_wait.h"
-#include "server/statement/containment.h"
 #include "server/statement/index_wait.h"
 #include "server/statement/keyed_transaction.h"
 #include "server/statement/server_call.h"
@@ -15,6 +13,11 @@ using cypher::Effect;
 
 // The limit on the tenant's queue plus the workers' shared queue. Beyond it, clients are asked to retry later.
 constexpr size_t kMaxWaitingForWorkers = 4096;
+
+void StatementStart::begin(StatementMeter& meter) {
+  runner_.begin(meter);
+  start();
+}
 
 // Handing a short statement to a worker and back costs more than running it, so the first attempt is on the io role.
 void StatementStart::start() {
@@ -50,7 +53,7 @@ Result<StartAction> StatementStart::attempt(RunOn role) {
 
   before_run();
   const Result<bool> begun =
-      run_contained(setting_, started_.text, *prepared_, [&] { return run(std::move(view), facts); });
+      runner_.contained([&] { return run(std::move(view), facts); });
   if (pending_call() != nullptr) return StartAction::kCallServer;
   if (wants_commit(started_)) return StartAction::kAwaitCommit;
   if (!begun.ok()) return begun.error();
@@ -77,7 +80,7 @@ Status StatementStart::plan_and_admit(const Footing& footing, StartFacts* facts,
   if (prepared_ == nullptr) {
     // There is no plan yet, so choose the tenant by the statement's first words (begins_with_server_command).
     setting_.choose_tenant(facts->role == RunOn::kControl);
-    const Result<bool> planned = plan(*seen, facts->role);
+    const Result<bool> planned = runner_.plan(*seen, facts->role);
     setting_.about_server = nullptr;
     if (!planned.ok()) return planned.error();
     if (!*planned) return {};
@@ -92,30 +95,17 @@ Status StatementStart::plan_and_admit(const Footing& footing, StartFacts* facts,
   } else if (!database.same_as(*entered)) {
     seen = visible_part(present(), setting_);
   }
-  GRAFT_TRY_ASSIGN(const bool planned, plan(*seen, facts->role));
+  GRAFT_TRY_ASSIGN(const bool planned, runner_.plan(*seen, facts->role));
   if (!planned) return {};
   // Questions about this member are answered, so that an administrator can diagnose an outage.
   if (footing.cut_off && !prepared_->asks_member_only()) return Error(*footing.cut_off);
   if (effects.needs_graph()) GRAFT_TRY(refuse_if(footing.behind, Refusal::kByOwnVersion, check_own_version(used)));
   const bool closed = database.record.stopped || database.record.read_only || database.record.copying;
   GRAFT_TRY(refuse_if(closed || database.homeless, Refusal::kByRecords,
-                      admit(setting_, started_, *prepared_, request_.mode)));
+                      runner_.admit(request_.mode)));
   if (!request_.idempotency_key.empty()) GRAFT_TRY(admit_with_key(*prepared_, !footing.writes_in_place));
-  GRAFT_TRY(admit_to_tenant(setting_, &started_));
   *view = std::move(seen);
   return {};
-}
-
-// Returns false if the statement cannot be planned on this role.
-Result<bool> StatementStart::plan(const graph::GraphView& view, RunOn role) {
-  const uint64_t version = view.catalog().version();
-  if (prepared_ != nullptr && catalog_version_ == version && planned_in_ == view.database()) return true;
-  GRAFT_TRY_ASSIGN(Prepared prepared, prepare(setting_, started_, view, role));
-  if (prepared == nullptr) return false;
-  prepared_ = std::move(prepared);
-  catalog_version_ = version;
-  planned_in_ = view.database();
-  return true;
 }
 
 void StatementStart::describe(const Footing& footing, const graph::GraphView& view, StartFacts* facts) {
@@ -157,7 +147,7 @@ Result<bool> StatementStart::run(PastVersions::View view, const StartFacts& fact
     GRAFT_CHECK(facts.role == RunOn::kWorker);
     GRAFT_TRY_ASSIGN(view, past());
     view = visible_part(std::move(view), setting_);
-    GRAFT_TRY_ASSIGN(const bool planned, plan(*view, facts.role));
+    GRAFT_TRY_ASSIGN(const bool planned, runner_.plan(*view, facts.role));
     GRAFT_CHECK(planned);
   }
   if (prepared_->mode() == cypher::QueryMode::kExplain) {
@@ -210,7 +200,7 @@ void StatementStart::run_handler(Done done) {
   const RequestFlow::Wait wait = handler.changes_cluster() ? RequestFlow::Wait::kCommit : RequestFlow::Wait::kVersion;
   const ServerCallHandler::Done answered =
       flow_.callback<ServerCallHandler::Rows>(wait, std::move(then), started_.canceller);
-  const Status begun = run_contained(setting_, started_.text, *prepared_, [&] {
+  const Status begun = runner_.contained([&] {
     handler.run(setting_, call, started_, answered);
     return Status();
   });
@@ -227,7 +217,7 @@ Result<bool> StatementStart::read(PastVersions::View view, const StartFacts& fac
 }
 
 void StatementStart::proceed(const Result<StartAction>& action) {
-  if (admitted_ && started_.run != nullptr) started_.run->admitted(prepared_, setting_.database->number());
+  if (admitted_) runner_.report_admission();
   if (!action.ok()) return started(action.error());
   if (*action == StartAction::kRun) return started({});
   if (auto cancelled = started_.canceller->error()) return started(*std::move(cancelled));

@@ -1,7 +1,7 @@
 #pragma once
 
-// Starts every statement, in both auto-commit and explicit transactions: chooses the database, plans and admits the
-// statement, and waits or changes roles as start_action.h decides. This class creates the result of a read or EXPLAIN.
+// Starts every statement, in both auto-commit and explicit transactions: chooses the database, takes the statement through
+// its StatementRunner, and waits or changes roles as start_action.h decides. This class creates the result of a read or EXPLAIN.
 // Each kind of transaction has a subclass, which runs writes.
 //
 // Runs on the io role, except for attempt() and its callees. Pending tasks and waits keep the object alive.
@@ -15,6 +15,7 @@
 #include "server/statement/request_flow.h"
 #include "server/statement/result.h"
 #include "server/statement/start_action.h"
+#include "server/statement/statement_runner.h"
 
 namespace graft::server {
 
@@ -24,7 +25,7 @@ class StatementStart {
   virtual ~StatementStart() = default;
 
   // Starts the statement, and eventually calls started().
-  void start();
+  void begin(StatementMeter& meter);
 
  protected:
   // flow, statement and extra must outlive every wait.
@@ -32,9 +33,12 @@ class StatementStart {
       : flow_(flow),
         setting_(std::move(setting)),
         services_(*setting_.services),
+        runner_(setting_, statement),
         started_(statement),
         request_(extra) {}
 
+  // Makes an attempt on the io role, and carries out the result.
+  void start();
   // Makes one attempt on the calling thread. Returns kRun if the statement has begun, an error if it was refused or
   // failed, and otherwise the next step.
   Result<StartAction> attempt(RunOn role);
@@ -93,15 +97,14 @@ class StatementStart {
   RequestFlow& flow_;
   StatementSetting setting_;
   const StatementServices& services_;
-  Prepared prepared_;                       // null: not planned yet
-  uint64_t catalog_version_ = 0;            // the catalog version for which prepared_ was planned
+  StatementRunner runner_;
+  const Prepared& prepared_ = runner_.prepared();
   Freshness needed_ = Freshness::kUnknown;  // the freshness that the statement requires; kUnknown: any
   std::shared_ptr<StatementResult> result_;
 
  private:
   // Sets *view to the user's view of the current graph, or leaves it null if planning is not possible on this role.
   Status plan_and_admit(const Footing& footing, StartFacts* facts, PastVersions::View* view);
-  Result<bool> plan(const graph::GraphView& view, RunOn role);
   void describe(const Footing& footing, const graph::GraphView& view, StartFacts* facts);
   Result<bool> run(PastVersions::View view, const StartFacts& facts);
   Result<bool> read(PastVersions::View view, const StartFacts& facts);
@@ -111,7 +114,6 @@ class StatementStart {
 
   Statement& started_;
   const TransactionExtra& request_;
-  graph::DatabaseNo planned_in_ = 0;
   std::vector<graph::SchemaTask> awaited_indexes_;
   env::Duration run_began_{0};  // only for a statement that calls the server
   bool waited_for_indexes_ = false;

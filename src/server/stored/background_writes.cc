@@ -57,7 +57,6 @@ class BackgroundRun : public replication::ClientWrite, public std::enable_shared
   Result<graph::Value> execute(graph::GraphTransaction& transaction, Parameters parameters,
                                const graph::DeletedEntities* deleted = nullptr) {
     Statement statement = task_.sessions->statement_of(stored_, std::move(parameters), task_.canceller);
-    statement.transaction_number = entry_->number();
     statement.entry = entry_;
     statement.deleted_entities = deleted;
     auto run = StatementRunner::run_whole(setting_, std::move(statement), *entry_, transaction, {});

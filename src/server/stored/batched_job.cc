@@ -49,16 +49,14 @@ class BatchedJobRun final : public RequestFlow {
   void run() {
     entry_ = task_.enter_registry(setting_);
     Statement statement = task_.sessions->statement_of(*task_.stored, task_.stored->parameters, task_.canceller);
-    statement.transaction_number = entry_->number();
     statement.entry = entry_;
-    statement.run = meter_.begin();
     // The scheduler cancels a run only at its next poll, when batches would have changed a restored graph already.
     statement.check_batch = [task = task_](graph::GraphTransaction& batch) -> Status {
       if (task.may_proceed(batch.view(), graph::read_progress(batch, *task.stored))) return {};
       return Error{ErrorCode::kCancelled, "The job was paused, removed or replaced during the run."};
     };
     statement_ = std::make_shared<AutocommitStatement>(*this, setting_, std::move(statement), TransactionExtra());
-    statement_->run([this](const Status& status) { discard_rows(status); });
+    statement_->run(meter_, [this](const Status& status) { discard_rows(status); });
   }
 
   void discard_rows(const Status& produced) {
@@ -68,7 +66,7 @@ class BatchedJobRun final : public RequestFlow {
     while (result.rows().rows() > 0) result.tell_rows(kRowsAtOnce, kBytesAtOnce, nullptr);
     if (!result.exhausted())
       return statement_->produce(kRowsAtOnce, kBytesAtOnce, [this](const Status& status) { discard_rows(status); });
-    meter_.ended({}, result.rows_told(), *entry_, entry_->origin().monotonic);
+    meter_.ended({}, result.rows_told(), *entry_);
     task_.update(
         [task = task_, value = result.first_value()](graph::GraphTransaction&, graph::StoredProgress* progress) {
           return task.end_job_run(value, progress);
@@ -78,7 +76,7 @@ class BatchedJobRun final : public RequestFlow {
 
   // Only a run without any effect may be postponed, and so be repeated.
   void fail(const Error& error) {
-    meter_.ended(error, 0, *entry_, entry_->origin().monotonic);
+    meter_.ended(error, 0, *entry_);
     if (statement_->has_had_effect() || error.code == ErrorCode::kUnknownOutcome)
       return done_(Error{ErrorCode::kProcedureCallFailed, error.message});
     const auto unmark = [](graph::GraphTransaction&, graph::StoredProgress* progress) {

@@ -99,9 +99,7 @@ void AutocommitStatement::Batches::start(replication::ReadVersion version) {
     if (auto begun = batches->begin(); !begun.ok()) return begun.error();  // fail before running
     auto view = std::make_shared<graph::GraphView>(
         graph::GraphView(owner_.setting_.bound(version.version)).restricted(owner_.setting_.read_access()));
-    if (view->catalog().version() != owner_.catalog_version_) {
-      GRAFT_TRY_ASSIGN(owner_.prepared_, prepare(owner_.setting_, owner_.statement_, *view));
-    }
+    if (const Result<bool> planned = owner_.runner_.plan(*view); !planned.ok()) return planned.error();
     owner_.result_ = std::make_shared<StatementResult>(owner_.setting_, owner_.prepared_, owner_.statement_.canceller);
     owner_.result_->start_batches(owner_.statement_, std::move(view), std::move(batches));
     return {};

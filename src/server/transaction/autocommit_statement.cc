@@ -3,7 +3,6 @@
 #include <absl/strings/match.h>
 #include <absl/strings/str_replace.h>
 #include "server/cluster/member_wait.h"
-#include "server/statement/admission.h"
 #include "server/statement/orphan_watch.h"
 #include "server/statement/refusals.h"
 #include "server/statement/server_call.h"
@@ -22,10 +21,10 @@ AutocommitStatement::AutocommitStatement(RequestFlow& flow, StatementSetting set
 
 AutocommitStatement::~AutocommitStatement() = default;
 
-void AutocommitStatement::run(Done done) {
+void AutocommitStatement::run(StatementMeter& meter, Done done) {
   done_ = std::move(done);
   version_ = services_.replica.applied();
-  start();
+  begin(meter);
 }
 
 // ---- starting ----
@@ -113,9 +112,8 @@ bool AutocommitStatement::begin_leader_work(WorkLength length) {
 }
 
 void AutocommitStatement::begin_audit() {
-  const std::optional<AuditEvent> event = audited_as(services_.audit, prepared_.get());
-  if (audited_ || !event || !is_change(*event)) return;
-  audited_.emplace(services_.audit).add(audit_entry(*event, setting_, statement_, {}));
+  if (audited_ || !runner_.is_audited_change()) return;
+  runner_.audit_with_commit(audited_.emplace(services_.audit));
   audited_->committing();
 }
 
@@ -164,20 +162,12 @@ void AutocommitStatement::finish(Status status) {
   if (result_ != nullptr) result_->keep_charge(std::move(statement_.memory));
   if (status.ok() && last_before_copy_) warn_of_copied_orphans(setting_, statement_, *last_before_copy_);
   if (audited_) audited_->discard();
-  const std::optional<AuditEvent> event = audited_as(services_.audit, prepared_.get());
-  // Statements meant for the leader are audited there.
-  if (!event || (!status.ok() && status.error().code == ErrorCode::kNotLeader)) return done(std::move(status));
-  const AuditEntry entry = audit_entry(*event, setting_, statement_, status);
-  if (is_change(*event)) trace_change(entry);
-  if (services_.audit == nullptr) return done(std::move(status));
-  if (!is_change(*event)) {
-    services_.audit->write(entry);
+  if (services_.audit == nullptr || !runner_.is_audited_change()) {
+    runner_.audit(status);
     return done(std::move(status));
   }
-  services_.audit->write(entry, [recorded = flow_.callback<void>(RequestFlow::Wait::kCommit,
-                                                                 [done = std::move(done), status](const Status&) {
-                                                                   done(status);
-                                                                 })] { recorded({}); });
+  const auto answer = [done = std::move(done), status](const Status&) { done(status); };
+  runner_.audit(status, [recorded = flow_.callback<void>(RequestFlow::Wait::kCommit, answer)] { recorded({}); });
 }
 
 // ---- writing ----
@@ -193,19 +183,16 @@ replication::CommitCallback AutocommitStatement::on_commit(replication::CommitCa
 }
 
 void AutocommitStatement::write(std::function<bool(const Result<replication::CommitOutcome>&)> instead) {
-  // The lane shares the setting and the statement: neither changes before the commit.
+  // The runner belongs to the write until the commit calls back.
   const std::shared_ptr<AutocommitStatement> self = shared_from_this();
-  auto work = std::make_shared<LaneStatement>(std::shared_ptr<const StatementSetting>(self, &setting_),
-                                              std::shared_ptr<const Statement>(self, &statement_), prepared_,
-                                              catalog_version_, extra_.idempotency_key);
+  auto work = std::make_shared<LaneStatement>(std::shared_ptr<StatementRunner>(self, &runner_), extra_.idempotency_key);
   auto then = [self, work, instead = std::move(instead)](const Result<replication::CommitOutcome>& outcome) {
-    self->prepared_ = work->prepared();
     if (const std::optional<FirstAnswer>& first = work->first_answer(); outcome.ok() && first)
       return self->repeat(*first, *outcome);
     if (!outcome.ok() && self->pending_call() != nullptr) return self->proceed(StartAction::kCallServer);
     if (instead != nullptr && instead(outcome)) return;
     if (outcome.ok() && self->prepared_->waits_for_members()) return self->written(*outcome);
-    self->committed(outcome, work->take_rows(), work->take_profile());
+    self->committed(outcome, work->take_rows(), self->runner_.take_profile());
   };
   services_.replica.autocommit(work, on_commit(std::move(then)));
 }

@@ -33,7 +33,7 @@ class AutocommitStatement final : public StatementStart, public std::enable_shar
   ~AutocommitStatement() override;
 
   // Calls back when rows can be fetched: the first ones of a read, or all of a write.
-  void run(Done done);
+  void run(StatementMeter& meter, Done done);
   // Calls back when about `rows` more rows or `bytes` more bytes are buffered, or the result ends.
   void produce(size_t rows, size_t bytes, Done done);
 

@@ -24,7 +24,8 @@ class StatementTest : public SessionTest {
     extra.mode = mode;
     auto running = std::make_shared<AutocommitStatement>(*client_, StatementSetting{services_, {}, "ada"},
                                                          std::move(statement), std::move(extra));
-    running->run([this](const Status& status) { done_.push_back(status.ok() ? "done" : status.error().message); });
+    StatementMeter meter(*services_);
+    running->run(meter, [this](const Status& status) { done_.push_back(status.ok() ? "done" : status.error().message); });
     settle();
     return running;
   }

@@ -169,11 +169,11 @@ void ClientTransaction::begin_again(StatementStart::Done done) {
 
 // ---- statements ----
 
-void ClientTransaction::run(std::shared_ptr<Statement> statement, std::function<void(Result<int64_t>)> done) {
+void ClientTransaction::run(std::shared_ptr<Statement> statement, StatementMeter& meter, std::function<void(Result<int64_t>)> done) {
   entry_ = statement->entry;
   set_idle(false);
   if (results_.size() >= kMaxOpenResults) return done(too_many_results());
-  std::make_shared<Step>(shared_from_this(), std::move(statement), std::move(done))->start();
+  std::make_shared<Step>(shared_from_this(), std::move(statement), std::move(done))->begin(meter);
 }
 
 void ClientTransaction::set_idle(bool idle) {

@@ -35,7 +35,7 @@ class ClientTransaction : public std::enable_shared_from_this<ClientTransaction>
   const TimeLimit& time_limit() const { return limit_; }  // from now on
 
   // Runs a statement until its first rows are ready, or all rows of a write. Calls back with the result's number.
-  void run(std::shared_ptr<Statement> statement, std::function<void(Result<int64_t>)> done);
+  void run(std::shared_ptr<Statement> statement, StatementMeter& meter, std::function<void(Result<int64_t>)> done);
   // Null: there is no such result, or it was closed.
   std::shared_ptr<StatementResult> result(int64_t number) const;
   // The user's rights when the last statement began.

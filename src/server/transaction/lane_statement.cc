@@ -4,17 +4,13 @@
 
 namespace graft::server {
 
-LaneStatement::LaneStatement(std::shared_ptr<const StatementSetting> setting,
-                             std::shared_ptr<const Statement> statement, Prepared prepared, uint64_t catalog_version,
-                             std::string idempotency_key)
-    : setting_(std::move(setting)),
-      statement_(std::move(statement)),
-      runner_(*setting_, *statement_, std::move(prepared), catalog_version),
+LaneStatement::LaneStatement(std::shared_ptr<StatementRunner> runner, std::string idempotency_key)
+    : runner_(std::move(runner)),
       idempotency_key_(std::move(idempotency_key)),
       rows_(setting_->new_share()) {}
 
 Result<replication::ClientWrite::Outcome> LaneStatement::run(graph::GraphTransaction& transaction, Budget budget) {
-  return runner_.contained(
+  return runner_->contained(
       [&] { return idempotency_key_.empty() ? run_now(transaction, budget) : run_once(transaction, budget); });
 }
 
@@ -51,7 +47,7 @@ Result<replication::ClientWrite::Outcome> LaneStatement::run_now(graph::GraphTra
       return Outcome::kOverBudget;
     return Outcome::kDone;
   };
-  return runner_.write(transaction, lane, keep_rows);
+  return runner_->write(transaction, lane, keep_rows);
 }
 
 }  // namespace graft::server

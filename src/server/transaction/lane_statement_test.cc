@@ -15,14 +15,18 @@ using Outcome = LaneStatement::Outcome;
 class LaneStatementTest : public SessionTest {
  protected:
   LaneStatement statement(const char* text, env::Clock& clock, bool large = false) {
-    const auto setting = std::make_shared<StatementSetting>();
-    setting->services =
+    struct Parts {
+      StatementSetting setting;
+      Statement statement;
+      StatementRunner runner{setting, statement};
+    };
+    const auto parts = std::make_shared<Parts>();
+    parts->setting.services =
         std::make_shared<StatementServices>(StatementServices{{clock, random_, worker_, *replica_, *cypher_}, io_});
-    auto given = std::make_shared<Statement>();
-    given->text = text;
-    if (large) given->memory = std::make_shared<cypher::MemoryShare>(nullptr);
-    const graph::GraphView view = graph_.view();
-    return LaneStatement(setting, given, prepare(*setting, *given, view).value(), view.catalog().version(), "");
+    parts->statement.text = text;
+    if (large) parts->statement.memory = std::make_shared<cypher::MemoryShare>(nullptr);
+    EXPECT_TRUE(parts->runner.plan(graph_.view()).value());
+    return LaneStatement({parts, &parts->runner}, "");
   }
 
   graph::TestGraph graph_;

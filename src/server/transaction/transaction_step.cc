@@ -6,7 +6,6 @@
 
 #include "replication/commit/commit_errors.h"
 #include "replication/commit/write_limits.h"
-#include "server/statement/admission.h"
 #include "server/statement/refusals.h"
 #include "server/statement/requester.h"
 
@@ -209,7 +208,7 @@ void ClientTransaction::Step::started(Status status) {
 
 void ClientTransaction::Step::answer(Status status) {
   if (status.ok()) return opened();
-  record(status);
+  runner_.audit(status);
   ClientTransaction& tx = *transaction_;
   // Destroy the result together with the graph that it reads.
   if (result_ != nullptr) tx.results_[tx.next_result_++] = std::move(result_);
@@ -232,7 +231,7 @@ void ClientTransaction::Step::opened() {
   const int64_t number = tx.next_result_++;
   if (statement_->server_calls != nullptr) statement_->server_calls->forbid_interruptions();
   result_->keep_charge(std::move(statement_->memory));
-  record({});
+  runner_.is_audited_change() ? runner_.audit_with_commit(tx.entries_) : runner_.audit({});
   if (tx.history_ != nullptr && prepared_->mode() != cypher::QueryMode::kExplain && !only_calls_server() && !repeated_)
     tx.history_->add(statement_, *result_, took_);
   if (is_keyed()) {
@@ -243,15 +242,6 @@ void ClientTransaction::Step::opened() {
   tx.results_[number] = std::move(result_);
   tx.set_idle(true);
   done_(number);
-}
-
-void ClientTransaction::Step::record(const Status& status) {
-  const std::optional<AuditEvent> event = audited_as(services_.audit, prepared_.get());
-  if (!event) return;
-  AuditEntry entry = audit_entry(*event, setting_, *statement_, status);
-  if (status.ok() && is_change(*event)) return transaction_->entries_.add(std::move(entry));
-  if (is_change(*event)) trace_change(entry);
-  if (services_.audit != nullptr) services_.audit->write(entry);
 }
 
 // ---- reservations ----

@@ -41,7 +41,6 @@ class ClientTransaction::Step final : public StatementStart, public std::enable_
   Result<bool> run_write(RunOn role);
   void answer(Status status);
   void opened();
-  void record(const Status& status);
 
   bool takes_part_in_reservations() const;
   Status claim();
