@@ -135,10 +135,10 @@ class ReplicaHandle final : public Replica {
     if (!running) return done(running.error());
     running->clients().read(std::move(request), std::move(done));
   }
-  std::optional<WorkTicket> issue_ticket(WorkLength length) override {
+  std::optional<WorkTicket> issue_ticket(Work work) override {
     const Running running(*life_);
     if (!running) return WorkTicket();
-    return running->transfer().work().issue(length);
+    return running->transfer().work().issue(work);
   }
   void autocommit(std::shared_ptr<ClientWrite> write, CommitCallback done) override {
     const Running running(*life_);

@@ -133,7 +133,7 @@ class Replica {
 
   // A planned handover waits until the ticket is destroyed. Returns nullopt while a handover pauses new work: ask again
   // soon. Any thread.
-  virtual std::optional<WorkTicket> issue_ticket(WorkLength length) = 0;
+  virtual std::optional<WorkTicket> issue_ticket(Work work) = 0;
 
   // Leader only: kNotLeader names the leader's Bolt address.
   virtual void autocommit(std::shared_ptr<ClientWrite> write, CommitCallback done) = 0;

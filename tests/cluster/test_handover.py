@@ -1,5 +1,7 @@
 """Planned handovers and stops while clients are at work. The simulator's workload `handovers` has more statements."""
 
+import contextlib
+import threading
 import urllib.error
 import urllib.request
 from concurrent.futures import ThreadPoolExecutor
@@ -62,6 +64,111 @@ def test_a_forgotten_transaction_does_not_prevent_a_transfer(cluster):
         with pytest.raises(neo4j.exceptions.Neo4jError, match="idle while") as raised:
             forgotten.commit()
     assert raised.value.is_retryable() and batches(leader) == 0
+
+
+def nested_read(driver, tx, pause):
+    tx.run("CREATE (:Batch {nested: 'read'})").consume()
+    driver.execute_query("MATCH (r:Release) RETURN r", database_="default")
+
+
+def nested_write(driver, tx, pause):
+    tx.run("CREATE (:Batch {writes: true})").consume()
+    driver.execute_query("CREATE (:Log)", database_="default")
+    pause(0.05)
+
+
+def load_and_save(driver, tx, pause):
+    tx.run("MATCH (s:Setting) RETURN s").consume()
+    pause(0.4)
+    tx.run("CREATE (:Batch)").consume()
+
+
+def late_start(driver, tx, pause):
+    pause(0.5)
+    tx.run("CREATE (:Batch {late: true})").consume()
+
+
+def only_reads(driver, tx, pause):
+    before = tx.run("MATCH (b:Batch) RETURN count(b)").value()
+    pause(1)
+    assert tx.run("MATCH (b:Batch) RETURN count(b)").value() == before
+
+
+@contextlib.contextmanager
+def working_clients(driver, server):
+    """Twenty clients whose transactions are never retried. Each commits before and after the block."""
+    kinds = [nested_read, nested_write, load_and_save, late_start, only_reads] * 4
+    stop, commits = threading.Event(), [0] * len(kinds)
+
+    def work(number):
+        while not stop.wait(0.02):
+            with driver.session(database="default") as session, session.begin_transaction() as tx:
+                kinds[number](driver, tx, stop.wait)
+            commits[number] += 1
+
+    def await_commits():
+        seen = list(commits)
+        wait_for(lambda: any(c.done() for c in clients) or all(map(int.__gt__, commits, seen)), "all clients commit")
+
+    with ThreadPoolExecutor(len(kinds)) as pool:
+        clients = [pool.submit(work, number) for number in range(len(kinds))]
+        try:
+            await_commits()
+            yield
+            await_commits()
+        finally:
+            stop.set()
+        for client in clients:
+            client.result()
+    assert batches(server) == sum(n for n, kind in zip(commits, kinds, strict=True) if kind is not only_reads)
+
+
+@pytest.mark.parametrize("route", ["routing", "leader", "successor", "other"])
+def test_a_transfer_fails_no_working_client(cluster, route):
+    cluster.wait_serving()
+    leader, (successor, other) = cluster.leader(), cluster.followers()
+    leader.write("CREATE (b:Batch:Log {nested: 1, writes: 1, late: 1}) DELETE b")
+    target = {"routing": cluster, "leader": leader, "successor": successor, "other": other}[route]
+    with target.driver() as driver, working_clients(driver, other):
+        transfer(leader, successor)
+
+
+@pytest.mark.parametrize("cause", [transfer, prefer])
+def test_reads_hold_up_no_handover_and_finish_on_their_own_version(cluster, cause):
+    cluster.wait_serving()
+    leader, (successor, other) = cluster.leader(), cluster.followers()
+    endless, count = "CALL apoc.util.sleep(600000) RETURN 1", "MATCH (b:Batch) RETURN count(b)"
+    reports = "SHOW TRANSACTIONS YIELD transactionId AS id, currentQuery WHERE currentQuery STARTS WITH 'CALL apoc'"
+    with ThreadPoolExecutor() as pool, leader.driver() as driver, driver.session(database="default") as session:
+        reader = session.begin_transaction()
+        assert reader.run(count).value() == [0]
+        pool.submit(driver.execute_query, endless)
+        (report,) = wait_for(lambda: leader.query(reports), "the report runs")
+        try:
+            cause(leader, successor)
+            wait_for(lambda: other.raft_status()["lead"] == successor.node_id, "the successor leads", 60)
+            assert leader.query(reports) == [report]
+        finally:
+            leader.query("TERMINATE TRANSACTION $id", {"id": report["id"]})
+        other.write("CREATE (:Batch)")
+        assert reader.run(count).value() == [0]
+        with pytest.raises(neo4j.exceptions.Neo4jError) as raised:
+            reader.run("CREATE (:Batch)").consume()
+    assert raised.value.is_retryable() and batches(other) == 1
+
+
+def test_a_stop_waits_for_a_client_that_works_through_its_rows(cluster):
+    cluster.wait_serving()
+    leader, other = cluster.leader(), cluster.followers()[0]
+    writes = "UNWIND range(1, 2100) AS i CALL (i) { CREATE (:Batch) } IN TRANSACTIONS OF 100 ROWS RETURN i"
+    with leader.driver() as driver, driver.session() as one, driver.session() as two:
+        results = [one.run("UNWIND range(1, 2100) AS i RETURN i"), two.run(writes)]
+        assert [result.peek()["i"] for result in results] == [1, 1]
+        leader.process.terminate()
+        silent = "SHOW TRANSACTIONS YIELD elapsedTime WHERE elapsedTime.seconds >= 7 RETURN count(*) AS n"
+        wait_for(lambda: leader.query(silent) == [{"n": 2}], "both clients have been silent for longer than 5 s")
+        assert [len(result.value()) for result in results] == [2100, 2100]
+    assert leader.process.wait(60) == 0 and batches(other) == 2100
 
 
 def test_a_waiting_consumer_holds_up_neither_a_transfer_nor_a_stop(cluster):

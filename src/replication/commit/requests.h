@@ -128,7 +128,7 @@ class ExplicitTransaction {
   virtual void use(graph::DatabaseNo database) = 0;
   virtual Position read_position() const = 0;
   Author author;                           // set before the commit
-  virtual bool outlived_term() const = 0;  // true: leadership changed; every further call should fail kLeadershipLost
+  virtual bool outlived_term() const = 0;  // true: leadership changed, so only confirmed reads can go on
 
   // ---- reservations
   Requester requester;  // set before the first of these calls

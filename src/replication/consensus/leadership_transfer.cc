@@ -217,14 +217,14 @@ Status LeadershipTransfer::start(Transfer transfer) {
     };
   }
   Transfer& started = transfer_.emplace(std::move(transfer));
-  started.begun = clock_.monotonic();
+  started.begun = started.had_writers_at = clock_.monotonic();
   if (started.urgency >= Urgency::kFault) {
     work_->pause_now();
     enter(Phase::kNewWorkIsPaused,
           started.urgency == Urgency::kHung ? env::Duration(0) : kLastTransactions + board_.latency().request());
   } else {
     await_present_work(started);
-    if (!work_->is_idle())
+    if (work_->has_writers())
       env::trace(env::TraceLevel::kInfo, "replica", "{}; the handover waits for running work", started.reason);
   }
   advance();
@@ -250,10 +250,18 @@ void LeadershipTransfer::advance_wait(Transfer& transfer) {
   if (transfer.phase == Phase::kPresentWorkEnds && work_->is_paused()) {
     // Work that began during the wait is likely to take as long as the awaited work.
     const env::Duration extra = optional ? env::Duration(0) : std::min(2 * waited, kLastLongTransactions);
+    work_->pause_now();  // also if an earlier reader begins to write
     enter(Phase::kNewWorkIsPaused, kLastTransactions + extra + board_.latency().request());
   }
-  if (transfer.phase == Phase::kNewWorkIsPaused && work_->is_idle()) return drain(transfer);
-  if (clock_.monotonic() < transfer.deadline) return;
+  const env::Duration now = clock_.monotonic();
+  if (work_->has_writers()) {
+    transfer.had_writers_at = now;
+  } else if (transfer.phase == Phase::kNewWorkIsPaused) {
+    const env::Duration grace_ends = transfer.had_writers_at + RunningWork::kGraceForReaders;
+    if (work_->is_idle() || now >= std::min(grace_ends + board_.latency().request(), transfer.deadline))
+      return drain(transfer);
+  }
+  if (now < transfer.deadline) return;
   if (transfer.urgency >= Urgency::kFault) return drain(transfer);
   if (!optional && waited < kLongestRequestAtStop) return await_present_work(transfer);
   if (transfer.urgency == Urgency::kStop) {

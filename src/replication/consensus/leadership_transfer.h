@@ -20,8 +20,8 @@ namespace graft::replication {
 //
 // Every planned transfer waits for running work by the same rule. First the present work ends, while new work is
 // admitted as usual. Then new work is paused for a short time, so that the work that began meanwhile can end too. If
-// that time is too short, the pause ends and the wait starts again. Once no work is left, the lane drains, Raft hands
-// over, and the transfer ends when another member leads.
+// that time is too short, the pause ends and the wait starts again. Once no writer is left, and readers have had a
+// moment, the lane drains, Raft hands over, and the transfer ends when another member leads.
 class LeadershipTransfer {
  public:
   struct Options {
@@ -68,6 +68,7 @@ class LeadershipTransfer {
     std::function<void(Status)> done;
     Phase phase = Phase::kPresentWorkEnds;
     env::Duration begun{0}, deadline{0};  // of the transfer, and of the phase
+    env::Duration had_writers_at{0};
   };
   raft::MemberId best_successor() const;
   bool gives_way_to(Urgency urgency) const;

@@ -1,19 +1,34 @@
 #pragma once
 
 // Counts the clients' work that a change of leader would cut off, so that a planned handover can wait for that work.
-// A writing statement or transaction holds one ticket from its start to its answer. Thread-safe.
+// A writing statement, and a transaction in the mode WRITE, holds one ticket until its answer. Thread-safe.
+//
+// A pause holds new work back only when no clearly longer work is running. Short writes therefore go on beside a long
+// one, and so does a call that an application makes inside an open transaction, which could not end without that call.
 
 #include <cstdint>
+#include <map>
 #include <memory>
 #include <optional>
-#include <set>
+#include <unordered_map>
 
 #include "base/mutex.h"
+#include "env/clock.h"
 
 namespace graft::replication {
 
-// kShort: one write that is expected to fit on the lane.
-enum class WorkLength : uint8_t { kShort, kLong };
+enum class WorkLength : uint8_t {
+  kReadOnly,  // a transaction that has written nothing so far
+  kShort,     // one write that is expected to fit on the lane
+  kLong,
+};
+
+struct Work {
+  WorkLength length = WorkLength::kLong;
+  // Identifies transactions that begin alike; 0: none. If such transactions have written before, their measured
+  // duration replaces `length`.
+  uint64_t kind = 0;
+};
 
 class RunningWork;
 
@@ -23,8 +38,10 @@ class WorkTicket {
   WorkTicket(WorkTicket&&) noexcept = default;
   WorkTicket& operator=(WorkTicket other) noexcept;
   ~WorkTicket();
-  // Whether a handover has waited so long that the work should be ended if its client is silent.
+  // Whether a handover has waited so long for this work that the work should be ended if its client is silent.
   bool is_overdue() const;
+  void note_write();                       // the transaction is no longer kReadOnly
+  void note_duration(env::Duration took);  // call when the transaction has committed
 
  private:
   friend class RunningWork;
@@ -34,25 +51,30 @@ class WorkTicket {
 
 class RunningWork : public std::enable_shared_from_this<RunningWork> {
  public:
-  // Returns nullopt while new work of this length is paused.
-  std::optional<WorkTicket> issue(WorkLength length);
+  // The time that a handover gives a transaction that has only read, and may be about to write.
+  static constexpr env::Duration kGraceForReaders = std::chrono::milliseconds(200);
 
-  // Pauses new long work from the moment at which all present tickets have been returned. Short work is paused too once
-  // no long work is left.
+  // Returns nullopt while such work is paused.
+  std::optional<WorkTicket> issue(Work work);
+
+  // Begins the pause at the moment at which all present writers have returned their tickets.
   void pause_after_present_work();
   void pause_now();
   void resume();
   void set_overdue();  // until resume()
   bool is_paused() const;
+  bool has_writers() const;  // including transactions that are expected to write
   bool is_idle() const;
 
  private:
   friend class WorkTicket;
-  bool pauses_long_work() const ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
+  env::Duration expected_duration(const Work& work) const ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);  // 0: a reader
+  env::Duration longest_up_to(uint64_t last_ticket) const ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
+  bool pauses() const ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
 
   mutable Mutex mutex_;
-  std::set<uint64_t> short_ ABSL_GUARDED_BY(mutex_);
-  std::set<uint64_t> long_ ABSL_GUARDED_BY(mutex_);
+  std::map<uint64_t, Work> open_ ABSL_GUARDED_BY(mutex_);                          // by the ticket's number
+  std::unordered_map<uint64_t, env::Duration> durations_ ABSL_GUARDED_BY(mutex_);  // moving averages, by Work::kind
   uint64_t newest_ ABSL_GUARDED_BY(mutex_) = 0;
   std::optional<uint64_t> last_awaited_ ABSL_GUARDED_BY(mutex_);
   bool overdue_ ABSL_GUARDED_BY(mutex_) = false;

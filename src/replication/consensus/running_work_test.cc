@@ -7,22 +7,58 @@ namespace {
 
 TEST(RunningWork, PausesLongWorkAfterThePresentWorkAndShortWorkLast) {
   const auto work = std::make_shared<RunningWork>();
-  std::optional<WorkTicket> present = work->issue(WorkLength::kShort);
+  std::optional<WorkTicket> present = work->issue({WorkLength::kShort});
   work->pause_after_present_work();
-  std::optional<WorkTicket> later = work->issue(WorkLength::kLong);
+  std::optional<WorkTicket> later = work->issue({WorkLength::kLong});
   EXPECT_TRUE(later.has_value());
   EXPECT_FALSE(work->is_paused());
 
   present.reset();
-  EXPECT_FALSE(work->issue(WorkLength::kLong).has_value());
-  EXPECT_TRUE(work->issue(WorkLength::kShort).has_value());
+  EXPECT_FALSE(work->issue({WorkLength::kLong}).has_value());
+  EXPECT_TRUE(work->issue({WorkLength::kShort}).has_value());
   EXPECT_FALSE(work->is_idle());
 
   later.reset();
-  EXPECT_FALSE(work->issue(WorkLength::kShort).has_value());
+  EXPECT_FALSE(work->issue({WorkLength::kShort}).has_value());
   EXPECT_TRUE(work->is_idle());
   work->resume();
-  EXPECT_TRUE(work->issue(WorkLength::kLong).has_value());
+  EXPECT_TRUE(work->issue({WorkLength::kLong}).has_value());
+}
+
+WorkTicket issued(RunningWork& work, Work wanted) {
+  std::optional<WorkTicket> ticket = work.issue(wanted);
+  EXPECT_TRUE(ticket.has_value());
+  return std::move(ticket).value_or(WorkTicket());
+}
+
+TEST(RunningWork, AdmitsTheCallsInsideAnOpenTransaction) {
+  const auto work = std::make_shared<RunningWork>();
+  const Work outer{WorkLength::kLong, 1}, inner_write{WorkLength::kLong, 2}, inner_read{WorkLength::kReadOnly, 3};
+  issued(*work, outer).note_duration(std::chrono::milliseconds(20));
+  issued(*work, inner_write).note_duration(std::chrono::milliseconds(5));
+  WorkTicket open = issued(*work, outer);
+  work->pause_now();
+  EXPECT_FALSE(work->issue(outer).has_value());
+  EXPECT_TRUE(work->issue(inner_write).has_value());
+  EXPECT_TRUE(work->issue(inner_read).has_value());
+  open = {};
+  EXPECT_FALSE(work->issue(inner_write).has_value());
+}
+
+TEST(RunningWork, CountsAReaderAsAWriterOnlyIfItsKindWrites) {
+  const auto work = std::make_shared<RunningWork>();
+  const Work load{WorkLength::kReadOnly, 1};
+  WorkTicket open = issued(*work, load);
+  EXPECT_FALSE(work->has_writers());
+  open.note_write();
+  EXPECT_TRUE(work->has_writers());
+  open.note_duration(std::chrono::seconds(1));
+
+  open = issued(*work, load);
+  EXPECT_TRUE(work->has_writers());
+  open.note_duration(std::chrono::seconds(25));
+  open = issued(*work, load);
+  EXPECT_FALSE(work->has_writers());
 }
 
 }  // namespace

@@ -76,6 +76,12 @@ std::string BoltChannel::next_message() {
   return message;
 }
 
+void BoltChannel::put_back(std::string message) {
+  GRAFT_CHECK(io_.is_current() && !is_reset(message));
+  queued_bytes_ += message.size();
+  queue_.push_front(std::move(message));
+}
+
 // ---- bytes out ----
 
 void BoltChannel::succeed(const graph::Map& metadata) {

@@ -42,6 +42,7 @@ class BoltChannel {
 
   bool has_message() const { return !queue_.empty(); }
   std::string next_message();
+  void put_back(std::string message);  // any message but a RESET
   const std::deque<std::string>& queued() const { return queue_; }
   // Number of queued RESETs. Messages ahead of a RESET must be ignored.
   size_t resets_waiting() const { return resets_waiting_; }

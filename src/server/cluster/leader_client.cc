@@ -211,12 +211,13 @@ void LeaderClient::take_answer(Result<std::string> message) {
     return on_reply_(*message);
   }
   Answer answer{std::move(*message), Answer::Then::kOpen};
+  has_more_ = is_fetch(request) && has_more(answer.message);
   if (!is_reply(answer.message, ReplyTag::kSuccess)) {
     answer.then = Answer::Then::kFailed;
   } else if (in_transaction_) {
     if (is_request(request, "COMMIT") || is_request(request, "ROLLBACK")) answer.then = Answer::Then::kOver;
   } else if (is_fetch(request)) {
-    if (!has_more(answer.message)) answer.then = Answer::Then::kOver;
+    if (!has_more_) answer.then = Answer::Then::kOver;
   }
   if (answer.then == Answer::Then::kOver) clean_ = true;
   finish(std::move(answer));

@@ -63,6 +63,7 @@ class LeaderClient : public std::enable_shared_from_this<LeaderClient> {
   // Ends the open result or transaction. A request in flight gets its reply soon.
   void reset();
   void pause_reading(bool pause);
+  bool has_unread_rows() const { return !clean_ && has_more_; }
   // Call periodically. Gives up on a leader that has gone silent.
   void sweep(env::Duration now);
 
@@ -95,7 +96,8 @@ class LeaderClient : public std::enable_shared_from_this<LeaderClient> {
   uint64_t attempt_ = 0;  // replies to an earlier attempt are dropped
   bool reads_only_ = false;
   Answered done_;
-  bool begins_ = false;  // it is sent again if it had no effect
+  bool has_more_ = false;  // the last answer has left a result open
+  bool begins_ = false;    // it is sent again if it had no effect
   env::Duration deadline_{0};
   bool in_transaction_ = false;  // since BEGIN
 };

@@ -264,7 +264,8 @@ Error Session::client_error(const Error& symptom) const {
   if (keyed_ && symptom.code == ErrorCode::kUnknownOutcome &&
       services_.replica.status().format >= graph::kFormatWithReceipts)
     return retryable_with_key(symptom);
-  const Error cause = failure_cause(symptom, services_.replica, entry_.get());
+  Error cause = failure_cause(symptom, services_.replica, entry_.get());
+  if (statement_ != nullptr && is_retryable(cause.code)) cause = statement_->abort_error(std::move(cause));
   // Much data is checked in the background, without anybody's rights.
   return login_.setting().read_access() != nullptr ? graph::without_stored_values(cause) : cause;
 }
@@ -319,8 +320,12 @@ void Session::on_closed(const Error&) {
 }
 
 bool Session::is_silent_for(env::Duration time) const {
-  return (waits_for() == Wait::kNothing || waits_for() == Wait::kClient) &&
-         services_.clock.monotonic() - std::max(last_request_, last_at_work_) > time;
+  if (waits_for() != Wait::kNothing && waits_for() != Wait::kClient) return false;
+  const bool has_unread_rows = (state_ == State::kStreaming && !statement_->over()) ||
+                               (transaction_ != nullptr && transaction_->has_unread_rows()) ||
+                               (state_ == State::kOnLeader && routing_.leader()->has_unread_rows());
+  const env::Duration last_active = std::max({last_request_, last_at_work_, services_.last_paused->load()});
+  return !has_unread_rows && services_.clock.monotonic() - last_active > time;
 }
 
 void Session::sweep(env::Duration now) {
@@ -337,8 +342,7 @@ void Session::sweep(env::Duration now) {
                      std::chrono::duration_cast<std::chrono::seconds>(limit).count())});
   }
   if (waits_for() != Wait::kNothing && waits_for() != Wait::kClient) last_at_work_ = now;
-  if (((statement_ != nullptr && statement_->holds_up_handover()) ||
-       (transaction_ != nullptr && transaction_->holds_up_handover())) &&
+  if (transaction_ != nullptr && transaction_->holds_up_handover() &&
       is_silent_for(replication::kLongestSilenceAtStop)) {
     end_work({ErrorCode::kLeadershipLost,
               "The transaction was rolled back, because it was idle while the leader was handing over. Try again."});

@@ -72,7 +72,8 @@ class Session final : public env::ConnectionHandler, public RequestFlow {
   // Call periodically. Sends a keep-alive to a long-waiting client, closes a connection that has not logged in in time,
   // and ends an idle transaction.
   void sweep(env::Duration now);
-  bool is_silent_for(env::Duration time) const;  // the client has sent no request, and awaits no work of the server
+  // The client has sent no request, awaits no work of the server, and has no result to work through.
+  bool is_silent_for(env::Duration time) const;
   void close() { end(false); }
   // A request or a transaction is under way, or the client is choosing a version. Neo4j's Python driver does not retry
   // if that choice meets a closed socket.

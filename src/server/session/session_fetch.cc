@@ -97,7 +97,8 @@ void Session::end_fetch() {
   meter_.fetched(now - last_request_, result.rows_told(), result.exhausted() ? entry_.get() : nullptr);
   if (!result.exhausted()) return channel_.succeed({{"has_more", graph::Value::boolean(true)}});
   graph::Map metadata =
-      summary(result, (transaction_ != nullptr ? transaction_->database() : statement_->database()).name(), now - meter_.begun(), notifications_, channel_.version(), *entry_);
+      summary(result, (transaction_ != nullptr ? transaction_->database() : statement_->database()).name(),
+              now - meter_.begun(), notifications_, channel_.version(), *entry_);
   if (transaction_ == nullptr) {
     metadata.emplace_back("bookmark", graph::Value::string(statement_->bookmark()));
     statement_ = nullptr;

@@ -23,10 +23,7 @@ bool begins_something(std::string_view message) {  // RUN, BEGIN
 }  // namespace
 
 SessionRouting::SessionRouting(Session& session)
-    : session_(session),
-      services_(session.services_),
-      channel_(session.channel_),
-      may_forward_(!session.forwarded_ && services_.server_side_routing) {}
+    : session_(session), services_(session.services_), channel_(session.channel_) {}
 
 void SessionRouting::drop_work() {
   forget_kept_request();
@@ -39,7 +36,10 @@ void SessionRouting::close() {
 }
 
 void SessionRouting::keep_for_leader(std::string_view message) {
-  if (!may_forward_ || session_.state_ != Session::State::kReady || !begins_something(message)) return;
+  if (!services_.server_side_routing || !begins_something(message)) return;
+  if (answered_begin_.empty() &&
+      (session_.state_ != Session::State::kReady || (session_.forwarded_ && !is_request(message, "BEGIN"))))
+    return;
   arrived_at_leader_ = services_.replica.leader_hint() == services_.replica.self();
   if (arrived_at_leader_ && message.size() > kSentAtOnce &&
       (message.size() > kKeptOnLeaderBytes || services_.replica.status().members.size() == 1))
@@ -51,12 +51,16 @@ void SessionRouting::keep_for_leader(std::string_view message) {
 void SessionRouting::forget_kept_request() {
   wipe(&for_leader_);
   for_leader_.shrink_to_fit();
+  answered_begin_ = std::string();
+  has_restarted_ = false;
 }
 
 // A client that routes is normally told to ask for a new table instead. But that error would fail an auto-commit
 // statement after a handover. And a member that is away may have sent the client here, not knowing who leads, and would
 // do so again (replication/members/routes.h).
 bool SessionRouting::may_forward_write() const {
+  // A member that forwards a client looks for the leader itself, but only until the BEGIN is answered.
+  if (session_.forwarded_ && !has_restarted_) return false;
   return !for_leader_.empty() && (!routes_itself_ || services_.replica.routes_may_be_stale());
 }
 
@@ -104,6 +108,23 @@ void SessionRouting::resume_deferred_begin() {
   session_.handle(std::exchange(deferred_begin_, {}));
 }
 
+void SessionRouting::keep_begin() {
+  has_restarted_ ? forget_kept_request() : answered_begin_.swap(for_leader_);  // once, so that the restarts end
+}
+
+bool SessionRouting::try_restart_transaction(const Error& error) {
+  if (answered_begin_.empty() || for_leader_.empty() || channel_.resets_waiting() > 0 ||
+      (error.code != ErrorCode::kNotLeader && error.code != ErrorCode::kLeadershipLost))
+    return false;
+  std::string begin = std::exchange(answered_begin_, {});
+  channel_.put_back(std::exchange(for_leader_, {}));
+  session_.drop_work();
+  session_.state_ = Session::State::kReady;
+  deferred_begin_ = std::move(begin);
+  has_restarted_ = true;
+  return true;
+}
+
 // A member whose disk hangs, or that is cut off, would keep a read waiting for as long as the fault lasts.
 void SessionRouting::redirect_late_read(env::Duration waited) {
   if (waited < kLateReadAfter + services_.replica.latency().request()) return;
@@ -113,7 +134,7 @@ void SessionRouting::redirect_late_read(env::Duration waited) {
   // If the commits are merely late on the link, the forwarded request would be several times later still.
   const bool leader_is_sooner =
       status.raft.commit > status.raft.applied || own == nullptr || !own->fit || waited > 5 * kLateReadAfter;
-  if (status.leader != 0 && !for_leader_.empty()) {
+  if (status.leader != 0 && !for_leader_.empty() && !session_.forwarded_) {
     if (!leader_is_sooner) return;
     session_.give_up_wait();
     begin_on_leader();

@@ -40,6 +40,11 @@ class SessionRouting {
   bool has_deferred_begin() const { return !deferred_begin_.empty(); }
   void resume_deferred_begin();
 
+  // A transaction that has begun on the leader can move to the next leader until its first statement is answered.
+  void keep_begin();
+  // Returns true if the BEGIN and that statement are going to be handled again, instead of failing with the error.
+  bool try_restart_transaction(const Error& error);
+
   LeaderClient* leader() const { return leader_.get(); }  // null: nothing has been forwarded under this login
   void drop_work();
   void log_off() { leader_ = nullptr; }
@@ -54,12 +59,13 @@ class SessionRouting {
   Session& session_;
   SessionServices& services_;
   BoltChannel& channel_;
-  const bool may_forward_;
   bool routes_itself_ = false;      // the client asks for routing tables
   std::string for_leader_;          // the kept request
   bool arrived_at_leader_ = false;  // this member led when that request arrived
   bool reads_only_ = false;         // that request has the access mode READ
   std::string deferred_begin_;      // a BEGIN that was answered here, and goes to the leader with the next request
+  std::string answered_begin_;      // see keep_begin(); the kept request is then the first RUN
+  bool has_restarted_ = false;      // the present transaction
   std::shared_ptr<LeaderClient> leader_;
 };
 

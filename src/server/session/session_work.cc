@@ -82,13 +82,19 @@ void Session::run_autocommit(RunRequest& request) {
 }
 
 void Session::run_in_transaction(RunRequest& request) {
-  if (const auto over = transaction_->over()) return fail(*over);
-  transaction_->run(std::make_shared<Statement>(statement_from(request, entry_)), meter_, [this](const Result<int64_t>& qid) {
-    entry_->note_memory(transaction_->memory_bytes());
-    login_.note_rights(transaction_->rights());
-    if (!qid.ok()) return refuse(qid.error());
-    answer_run(*transaction_->result(*qid), transaction_->database(), *qid);
-  });
+  if (const auto over = transaction_->over()) {
+    if (!routing_.try_restart_transaction(*over)) fail(*over);
+    return;
+  }
+  transaction_->run(std::make_shared<Statement>(statement_from(request, entry_)), meter_,
+                    [this](const Result<int64_t>& qid) {
+                      entry_->note_memory(transaction_->memory_bytes());
+                      login_.note_rights(transaction_->rights());
+                      if (!qid.ok() && routing_.try_restart_transaction(qid.error())) return;
+                      routing_.forget_kept_request();
+                      if (!qid.ok()) return refuse(qid.error());
+                      answer_run(*transaction_->result(*qid), transaction_->database(), *qid);
+                    });
 }
 
 void Session::answer_run(const StatementResult& result, const DatabaseChoice& database, std::optional<int64_t> qid) {
@@ -130,11 +136,11 @@ void Session::handle_begin(BeginRequest& request) {
     if (!transaction.ok())
       return routing_.should_forward_after(transaction.error()) ? routing_.begin_on_leader()
                                                                 : refuse(transaction.error());
-    // The forwarding member looks for the new leader if the BEGIN fails, but not if a later statement does.
-    if (writes && forwarded_ && !(*transaction)->may_write()) return fail(not_leader_error(services_.replica));
     if (writes && routing_.knows_leader_elsewhere())
       return routing_.begin_on_leader();  // it has been elected meanwhile
-    routing_.forget_kept_request();
+    // The forwarding member looks for the new leader if the BEGIN fails, but not if a later statement does.
+    if (writes && forwarded_ && !(*transaction)->may_write()) return fail(not_leader_error(services_.replica));
+    (*transaction)->may_write() ? routing_.keep_begin() : routing_.forget_kept_request();
     transaction_ = std::move(transaction).value();
     entry_ = enter_registry(transaction_->extra());
     entry_->note_database(transaction_->database().record, false);
@@ -160,6 +166,7 @@ void Session::handle_begin(BeginRequest& request) {
 
 // From here on nobody else can end the transaction: its outcome must be reported.
 void Session::handle_commit() {
+  routing_.forget_kept_request();
   // Whoever terminated it may have been answered on another io role before this one has got the message.
   if (entry_->terminated()) end_work({ErrorCode::kTransactionTerminated, Canceller::kTerminatedMessage});
   if (const auto over = transaction_->over()) return fail(*over);

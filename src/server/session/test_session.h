@@ -162,8 +162,8 @@ class FakeReplica final : public replication::Replica {
   void hand_over_because(std::string) override {}
   void leave(std::function<void()>) override {}
   bool is_leaving() const override { return false; }
-  std::optional<replication::WorkTicket> issue_ticket(replication::WorkLength length) override {
-    return running_work->issue(length);
+  std::optional<replication::WorkTicket> issue_ticket(replication::Work work) override {
+    return running_work->issue(work);
   }
   void stop(std::function<void()>) override {}
 

@@ -2,6 +2,7 @@
 
 // The inputs of a statement: the client's request, the user it runs as, and the server's services.
 
+#include <atomic>
 #include <memory>
 #include <string>
 #include <utility>
@@ -86,6 +87,8 @@ struct SharedServices {
   std::shared_ptr<StatementStatistics> statistics;      // null: none are kept
   std::shared_ptr<const replication::Quarantine> quarantine = std::make_shared<replication::Quarantine>();
   std::shared_ptr<OrphanWatch> orphans = nullptr;  // null: there is no authentication
+  // When a handover last held a request back. That request's application may have another transaction open meanwhile.
+  std::shared_ptr<std::atomic<env::Duration>> last_paused = std::make_shared<std::atomic<env::Duration>>();
 };
 
 // What the statements of one io role use.

@@ -14,7 +14,7 @@ class StatementMeter {
  public:
   explicit StatementMeter(const StatementServices& services) : services_(services) {}
 
-  std::shared_ptr<StatementRun> begin();  // for StatementRunner; returns null if measuring is off
+  std::shared_ptr<StatementRun> begin();          // for StatementRunner; returns null if measuring is off
   env::Duration begun() const { return begun_; }  // the monotonic time of that call
   void answered(int64_t result, env::Duration took);
   void fetches(int64_t result);  // call at PULL or DISCARD

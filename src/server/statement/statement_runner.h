@@ -1,8 +1,8 @@
 #pragma once
 
 // Plans, admits, contains, executes, measures and audits one statement, without knowing a connection. Each statement of
-// a client, a trigger or a job has one runner. StatementStart takes a client's statement through the steps, and waits or
-// changes roles between them. run_whole() takes the same steps at once.
+// a client, a trigger or a job has one runner. StatementStart takes a client's statement through the steps, and waits
+// or changes roles between them. run_whole() takes the same steps at once.
 
 #include <absl/functional/function_ref.h>
 

@@ -51,9 +51,8 @@ Result<StartAction> StatementStart::attempt(RunOn role) {
   if (const StartAction action = next_action(facts); action != StartAction::kRun)
     return action == StartAction::kRefuse ? Result<StartAction>(admitted.error()) : action;
 
-  before_run();
-  const Result<bool> begun =
-      runner_.contained([&] { return run(std::move(view), facts); });
+  if (!before_run(role)) return StartAction::kAwaitLeadership;
+  const Result<bool> begun = runner_.contained([&] { return run(std::move(view), facts); });
   if (pending_call() != nullptr) return StartAction::kCallServer;
   if (wants_commit(started_)) return StartAction::kAwaitCommit;
   if (!begun.ok()) return begun.error();
@@ -101,8 +100,7 @@ Status StatementStart::plan_and_admit(const Footing& footing, StartFacts* facts,
   if (footing.cut_off && !prepared_->asks_member_only()) return Error(*footing.cut_off);
   if (effects.needs_graph()) GRAFT_TRY(refuse_if(footing.behind, Refusal::kByOwnVersion, check_own_version(used)));
   const bool closed = database.record.stopped || database.record.read_only || database.record.copying;
-  GRAFT_TRY(refuse_if(closed || database.homeless, Refusal::kByRecords,
-                      runner_.admit(request_.mode)));
+  GRAFT_TRY(refuse_if(closed || database.homeless, Refusal::kByRecords, runner_.admit(request_.mode)));
   if (!request_.idempotency_key.empty()) GRAFT_TRY(admit_with_key(*prepared_, !footing.writes_in_place));
   *view = std::move(seen);
   return {};

@@ -1,8 +1,8 @@
 #pragma once
 
-// Starts every statement, in both auto-commit and explicit transactions: chooses the database, takes the statement through
-// its StatementRunner, and waits or changes roles as start_action.h decides. This class creates the result of a read or EXPLAIN.
-// Each kind of transaction has a subclass, which runs writes.
+// Starts every statement, in both auto-commit and explicit transactions: chooses the database, takes the statement
+// through its StatementRunner, and waits or changes roles as start_action.h decides. This class creates the result of a
+// read or EXPLAIN. Each kind of transaction has a subclass, which runs writes.
 //
 // Runs on the io role, except for attempt() and its callees. Pending tasks and waits keep the object alive.
 
@@ -79,7 +79,8 @@ class StatementStart {
   virtual PastVersions::View view_for_read(PastVersions::View planned) { return planned; }
   // Sets result_ if the statement has run before under its idempotency key.
   virtual Status repeat_answer() { return {}; }
-  virtual void before_run() {}
+  // Returns false if a handover holds the statement back; await_leadership() then follows.
+  virtual bool before_run(RunOn /*role*/) { return true; }
   // Called last. result_ is set for a read, and not for a write. Returns false if the statement needs a worker.
   virtual Result<bool> run_in_transaction(RunOn /*role*/) { return true; }
 

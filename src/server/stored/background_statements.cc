@@ -201,8 +201,8 @@ void BackgroundStatements::start_runs(const Database& database, std::vector<std:
       const auto first = first_places->find(options.name);
       if (first != first_places->end() && first->second < options.place) continue;
     }
-    auto ticket = sessions_->services().replica.issue_ticket(is_job ? replication::WorkLength::kLong
-                                                                    : replication::WorkLength::kShort);
+    auto ticket = sessions_->services().replica.issue_ticket(
+        {is_job ? replication::WorkLength::kLong : replication::WorkLength::kShort});
     if (!ticket) continue;  // a planned handover has begun, and the next leader will start this run
     tracked->ticket = std::move(*ticket);
     ++running[stored.kind];

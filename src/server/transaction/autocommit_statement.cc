@@ -106,8 +106,8 @@ void AutocommitStatement::started(Status status) {
 }
 
 bool AutocommitStatement::begin_leader_work(WorkLength length) {
-  if (setting_.is_stored || leader_work_.try_begin(length)) return true;  // a job's scheduler holds the ticket
-  leader_work_.begin_later(length, [self = shared_from_this()] { self->restart({}); });
+  if (setting_.is_stored || leader_work_.try_begin({length})) return true;  // a job's scheduler holds the ticket
+  leader_work_.begin_later([self = shared_from_this()] { self->restart({}); });
   return false;
 }
 
@@ -147,7 +147,8 @@ Error AutocommitStatement::reported_error(Error error) const {
     return {ErrorCode::kUnknownOutcome, "The leader has changed while the statement ran. " + remains};
   if (error.code == ErrorCode::kConflict)
     return {ErrorCode::kUnknownOutcome, "The statement has lost a conflict with another writer. " + remains};
-  absl::StrReplaceAll({{"rolled back", "interrupted"}}, &error.message);
+  if (is_retryable(error.code)) error.code = ErrorCode::kUnknownOutcome;
+  absl::StrReplaceAll({{"rolled back", "interrupted"}, {" Try again.", ""}}, &error.message);
   if (!absl::StrContains(error.message, "Transactions committed"))
     error.message += (error.message.ends_with('.') ? " " : ". ") + remains;
   return error;

@@ -45,7 +45,6 @@ class AutocommitStatement final : public StatementStart, public std::enable_shar
   std::string bookmark() const;
   // Whether a part of the statement may have taken effect. The statement must then be neither run again nor forwarded.
   bool has_had_effect() const { return has_had_effect_; }
-  bool holds_up_handover() const { return leader_work_.is_overdue(); }
   uint64_t memory_bytes() const { return result_ == nullptr ? 0 : result_->memory_bytes(); }
 
   // Aborts the statement between fetches and frees its resources. over() then returns the reason.

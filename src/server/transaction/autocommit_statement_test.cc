@@ -25,7 +25,8 @@ class StatementTest : public SessionTest {
     auto running = std::make_shared<AutocommitStatement>(*client_, StatementSetting{services_, {}, "ada"},
                                                          std::move(statement), std::move(extra));
     StatementMeter meter(*services_);
-    running->run(meter, [this](const Status& status) { done_.push_back(status.ok() ? "done" : status.error().message); });
+    running->run(meter,
+                 [this](const Status& status) { done_.push_back(status.ok() ? "done" : status.error().message); });
     settle();
     return running;
   }

@@ -51,8 +51,6 @@ void ClientTransaction::begin(Begun done) {
 }
 
 void ClientTransaction::begin_write(Begun done) {
-  if (constexpr auto kLength = replication::WorkLength::kLong; !leader_work_.try_begin(kLength))
-    return leader_work_.begin_later(kLength, [self = shared_from_this(), done] { self->begin_write(done); });
   using Writer = std::unique_ptr<replication::ExplicitTransaction>;
   auto then = [self = shared_from_this(), done = std::move(done)](Result<Writer> writer) {
     if (!writer.ok()) self->leader_work_.end();
@@ -126,8 +124,9 @@ void ClientTransaction::confirm(Status outcome, std::function<void(Status)> done
     self->confirmed_position_ = *position;
     done(outcome);
   };
-  services_.replica.confirm(*graph_->writer,
-                            flow_.callback<replication::Position>(RequestFlow::Wait::kVersion, std::move(then)));
+  auto resume = flow_.callback<replication::Position>(RequestFlow::Wait::kVersion, std::move(then));
+  graph_->confirmation != nullptr ? graph_->confirmation->await(std::move(resume))
+                                  : services_.replica.confirm(*graph_->writer, std::move(resume));
 }
 
 // Begins anew in the setting's database, on the same version.
@@ -169,7 +168,8 @@ void ClientTransaction::begin_again(StatementStart::Done done) {
 
 // ---- statements ----
 
-void ClientTransaction::run(std::shared_ptr<Statement> statement, StatementMeter& meter, std::function<void(Result<int64_t>)> done) {
+void ClientTransaction::run(std::shared_ptr<Statement> statement, StatementMeter& meter,
+                            std::function<void(Result<int64_t>)> done) {
   entry_ = statement->entry;
   set_idle(false);
   if (results_.size() >= kMaxOpenResults) return done(too_many_results());
@@ -216,7 +216,7 @@ void ClientTransaction::produce(std::shared_ptr<StatementResult> result, size_t 
 std::function<void(Result<replication::Position>)> ClientTransaction::recorded(
     std::function<void(Result<replication::Position>)> done) {
   return [self = shared_from_this(), done = std::move(done)](Result<replication::Position> position) {
-    self->leader_work_.end();
+    self->leader_work_.end(position.ok());
     if (self->entries_.empty()) return done(std::move(position));
     const Status status = position.ok() ? Status() : Status(position.error());
     auto then = [done, position](const Status&) { done(position); };
@@ -291,7 +291,8 @@ void ClientTransaction::end(Error why) {
 
 std::optional<Error> ClientTransaction::over() const {
   if (over_) return over_;
-  if (graph_->writer != nullptr && graph_->writer->outlived_term()) return leadership_lost();
+  const bool needs_leadership = writes_ || (!graph_->confirmed && graph_->confirmation == nullptr);
+  if (needs_leadership && graph_->writer != nullptr && graph_->writer->outlived_term()) return leadership_lost();
   return std::nullopt;
 }
 

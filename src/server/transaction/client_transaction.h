@@ -16,6 +16,7 @@
 #include "server/statement/keyed_transaction.h"
 #include "server/statement/leader_work.h"
 #include "server/statement/statement_start.h"
+#include "server/transaction/read_confirmation.h"
 #include "server/transaction/transaction_history.h"
 #include "server/transaction/unrecorded_reads.h"
 
@@ -44,6 +45,7 @@ class ClientTransaction : public std::enable_shared_from_this<ClientTransaction>
   int64_t last_result() const { return next_result_ - 1; }
   // False if there are no rows to fetch and no error to report.
   bool has_results() const { return over_ || !results_.empty(); }
+  bool has_unread_rows() const { return !over_ && !results_.empty(); }
   // Calls back when roughly the given number of further rows or bytes is buffered, or the result ends.
   void produce(std::shared_ptr<StatementResult> result, size_t rows, size_t bytes, std::function<void(Status)> done);
   // The client is being sent rows. It is not silent as long as it keeps fetching.
@@ -71,9 +73,10 @@ class ClientTransaction : public std::enable_shared_from_this<ClientTransaction>
   struct Graph {
     std::unique_ptr<replication::ExplicitTransaction> writer;  // on the leader, access mode WRITE
     std::shared_ptr<const graph::GraphView> reader;            // otherwise: a pinned version
-    PastVersions::View past;     // read in place of either, once a statement has needed it
-    UnrecordedReads unrecorded;  // of the writer
-    bool confirmed = false;      // the version that the writer reads
+    PastVersions::View past;                         // read in place of either, once a statement has needed it
+    UnrecordedReads unrecorded;                      // of the writer
+    bool confirmed = false;                          // the version that the writer reads
+    std::shared_ptr<ReadConfirmation> confirmation;  // null: not requested ahead
     const graph::GraphView& present() const { return writer != nullptr ? writer->graph().view() : *reader; }
   };
 
@@ -100,7 +103,8 @@ class ClientTransaction : public std::enable_shared_from_this<ClientTransaction>
   const TransactionExtra extra_;
   const TimeLimit limit_;
   env::Duration deadline_{0};
-  LeaderWork leader_work_{flow_, services_};  // while the transaction may write
+  LeaderWork leader_work_{flow_, services_};  // from the first statement of a transaction that may write
+  bool writes_ = false;                       // a statement has begun that writes, or that gets a receipt
 
   std::shared_ptr<Graph> graph_ = std::make_shared<Graph>();
   replication::Position position_;

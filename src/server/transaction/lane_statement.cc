@@ -5,9 +5,7 @@
 namespace graft::server {
 
 LaneStatement::LaneStatement(std::shared_ptr<StatementRunner> runner, std::string idempotency_key)
-    : runner_(std::move(runner)),
-      idempotency_key_(std::move(idempotency_key)),
-      rows_(setting_->new_share()) {}
+    : runner_(std::move(runner)), idempotency_key_(std::move(idempotency_key)), rows_(setting_->new_share()) {}
 
 Result<replication::ClientWrite::Outcome> LaneStatement::run(graph::GraphTransaction& transaction, Budget budget) {
   return runner_->contained(

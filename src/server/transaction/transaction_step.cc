@@ -129,6 +129,26 @@ void ClientTransaction::Step::renew_version(Freshness needed, Done done) {
   });
 }
 
+// Only the first statement can wait for a handover, since the transaction can then still move to the next leader.
+bool ClientTransaction::Step::try_begin_leader_work() {
+  using enum replication::WorkLength;
+  ClientTransaction& tx = *transaction_;
+  if (!tx.may_write()) return true;
+  const bool writes =
+      is_keyed() || (prepared_->type() != cypher::QueryType::kRead && prepared_->mode() != cypher::QueryMode::kExplain);
+  const uint64_t kind = (prepared_->fingerprint() + 2 * uint64_t{tx.database().number()}) | 1;
+  if (is_first() && !tx.leader_work_.try_begin({writes ? kLong : kReadOnly, kind})) return false;
+  if (writes && !std::exchange(tx.writes_, true) && !is_first()) tx.leader_work_.note_write();
+  return true;
+}
+
+void ClientTransaction::Step::await_leadership(Done done) {
+  transaction_->leader_work_.begin_later([self = shared_from_this(), done = std::move(done)] {
+    const replication::Replica& replica = self->services_.replica;
+    done(replica.leader_hint() == replica.self() ? Status() : Status(not_leader_error(replica)));
+  });
+}
+
 // ---- running ----
 
 PastVersions::View ClientTransaction::Step::view_for_read(PastVersions::View planned) {
@@ -247,14 +267,16 @@ void ClientTransaction::Step::opened() {
 // ---- reservations ----
 
 bool ClientTransaction::Step::takes_part_in_reservations() const {
-  return transaction_->may_write() && prepared_->mode() != cypher::QueryMode::kExplain && !only_calls_server();
+  return transaction_->may_write() && !transaction_->graph_->writer->outlived_term() &&
+         prepared_->mode() != cypher::QueryMode::kExplain && !only_calls_server();
 }
 
-void ClientTransaction::Step::before_run() {
+bool ClientTransaction::Step::before_run(RunOn role) {
   ClientTransaction& tx = *transaction_;
+  if (!try_begin_leader_work()) return false;
   if (!takes_part_in_reservations()) {
     may_recall_ = false;  // the transaction may have begun again, after this member has handed over its leadership
-    return;
+    return true;
   }
   replication::ExplicitTransaction& writer = *tx.graph_->writer;
   if (tx.commit_canceller_ == nullptr) {
@@ -264,6 +286,9 @@ void ClientTransaction::Step::before_run() {
     may_recall_ = true;
   }
   writer.begin_statement(tag_of(tx.setting_, *statement_, prepared_, static_cast<uint64_t>(tx.next_result_) + 1));
+  if (role == RunOn::kWorker && !tx.writes_ && !tx.graph_->confirmed && tx.graph_->confirmation == nullptr)
+    tx.graph_->confirmation = ReadConfirmation::request(services_.replica, writer);
+  return true;
 }
 
 Status ClientTransaction::Step::claim() {

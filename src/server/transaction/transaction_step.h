@@ -24,12 +24,13 @@ class ClientTransaction::Step final : public StatementStart, public std::enable_
   Result<PastVersions::View> past() override;
   PastVersions::View view_for_read(PastVersions::View planned) override;
   Status repeat_answer() override;
-  void before_run() override;
+  bool before_run(RunOn role) override;
   Result<bool> run_in_transaction(RunOn role) override;
   std::shared_ptr<StatementStart> keep_alive() override { return shared_from_this(); }
   void release_version(StartAction wait) override;
   void call_server() override;
   void renew_version(Freshness needed, Done done) override;
+  void await_leadership(Done done) override;
   void started(Status status) override;
 
   bool is_first() const { return transaction_->next_result_ == 0; }
@@ -37,6 +38,7 @@ class ClientTransaction::Step final : public StatementStart, public std::enable_
   bool only_calls_server() const {
     return prepared_->is_server_call() && prepared_->type() == cypher::QueryType::kRead;
   }
+  bool try_begin_leader_work();
   void take_time_and_sources();
   Result<bool> run_write(RunOn role);
   void answer(Status status);
