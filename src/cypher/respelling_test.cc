@@ -195,6 +195,35 @@ TEST(Respelling, OfOnePatternAsSeveralClauses) {
   }
 }
 
+// No index serves the join, so a plan that reads the label again after each write does 50 times the work.
+TEST(Respelling, OfAJoinBesideWrites) {
+  InProcessDatabase database;
+  ASSERT_TRUE(database.run("UNWIND range(0, 999) AS i CREATE (:Member {id: i, name: 'n' + i})").ok());
+  const auto profile = [&](const std::string& text) {
+    database.begin();
+    Result<QueryAnswer> answer =
+        database.run("PROFILE UNWIND [i IN range(1, 50) | {name: 'n' + i}] AS row " + text + " RETURN u.id");
+    database.rollback();
+    return answer;
+  };
+  const Result<QueryAnswer> wanted = profile("MATCH (u:Member {name: row.name}) SET u.seen = true");
+  for (const char* match : {"MATCH (u:Member {name: row.name})", "MATCH (u:Member) WHERE row.name = u.name",
+                            "OPTIONAL MATCH (u:Member {name: row.name})", "MERGE (u:Member {name: row.name})"}) {
+    for (const char* write : {" SET u.seen = true", " SET u:Seen", " CREATE (u)-[:WROTE]->(:Note)",
+                              " WITH u CALL apoc.create.addLabels(u, ['Seen']) YIELD node",
+                              " WITH u CALL apoc.create.setProperty(u, 'seen', true) YIELD node"}) {
+      const std::string clauses = std::string(match) + write;
+      for (const std::string& text : {clauses, "CALL (row) { " + clauses + " RETURN u }"}) {
+        SCOPED_TRACE(text);
+        const Result<QueryAnswer> given = profile(text);
+        ASSERT_TRUE(wanted.ok() && given.ok());
+        EXPECT_EQ(rows_of(*given, false), rows_of(*wanted, false));
+        expect_similar_work(*given, *wanted);
+      }
+    }
+  }
+}
+
 // Not those with several clients, with much data, or whose answers depend on the clock, on chance or on their own text.
 bool can_be_respelled(const ScriptCase& c) {
   static const re2::RE2 kUnfit(R"(^:[^p]|(?i:rand|uuid|timestamp|timezone|(date|time)(\.\w+)?\(\)|\.realtime|)"
