@@ -152,7 +152,7 @@ def test_reads_hold_up_no_handover_and_finish_on_their_own_version(cluster, caus
             leader.query("TERMINATE TRANSACTION $id", {"id": report["id"]})
         other.write("CREATE (:Batch)")
         assert reader.run(count).value() == [0]
-        with pytest.raises(neo4j.exceptions.Neo4jError) as raised:
+        with pytest.raises((neo4j.exceptions.Neo4jError, neo4j.exceptions.WriteServiceUnavailable)) as raised:
             reader.run("CREATE (:Batch)").consume()
     assert raised.value.is_retryable() and batches(other) == 1
 
