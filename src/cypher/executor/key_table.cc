@@ -4,6 +4,7 @@
 
 #include "cypher/expression/batch.h"
 #include "cypher/functions/operators.h"
+#include "graph/read/property_reader.h"
 
 namespace graft::cypher {
 
@@ -34,25 +35,45 @@ bool KeyTable::has_room(const QueryContext& context, uint64_t entries) {
 void KeyTable::add_all() {
   const graph::GraphView& view = context_.view();
   const bool any = label_or_type_ == graph::kNoToken;
+  std::vector<uint64_t> ids(kBatchRows);
   if (entity_ == graph::EntityKind::kNode) {
     if (!any) entities_.reserve(std::min<uint64_t>(view.everything().node_count(label_or_type_), kMostReservedKeys));
     const auto cursor = any ? view.scan_nodes() : view.scan_nodes(label_or_type_);
-    std::vector<graph::NodeId> ids(kBatchRows);
-    while (const size_t n = cursor->next(ids)) {
-      for (size_t i = 0; i < n; ++i) add(ids[i]);
-    }
+    while (const size_t n = cursor->next(ids)) add_batch(std::span(ids).first(n));
     return;
   }
   const auto cursor = any ? view.scan_relationships() : view.scan_relationships(label_or_type_);
   std::vector<graph::RelationshipCursor::Item> items(kBatchRows);
   while (const size_t n = cursor->next(items)) {
-    for (size_t i = 0; i < n; ++i) add(items[i].id);
+    for (size_t i = 0; i < n; ++i) ids[i] = items[i].id;
+    add_batch(std::span(ids).first(n));
   }
 }
 
-void KeyTable::add(uint64_t id) {
+void KeyTable::add_batch(std::span<const uint64_t> ids) {
+  std::vector<std::optional<uint64_t>> hashes(ids.size(), uint64_t{0});
+  std::vector<uint64_t> words(ids.size());
+  for (const graph::PropertyKeyId key : keys_) {
+    std::vector<uint8_t> nulls;
+    // The strings may point into a transaction's pages, since nothing is written before they are hashed.
+    const auto type = graph::PropertyReader(context_.view(), entity_, key, true).read(ids, words.data(), &nulls);
+    if (type == graph::ValueType::kNull) {
+      for (const uint64_t id : ids) add(id, hash_of_entity(id));
+      return;
+    }
+    for (size_t i = 0; i < ids.size(); ++i) {
+      std::optional<uint64_t>& hash = hashes[i];
+      if (!nulls.empty() && nulls[i] != 0) hash.reset();
+      if (!hash) continue;
+      hash = combine(*hash, type == graph::ValueType::kString ? graph::Value::string(graph::word_string(words[i]))
+                                                              : graph::Value::from_word(type, words[i]));
+    }
+  }
+  for (size_t i = 0; i < ids.size(); ++i) add(ids[i], hashes[i]);
+}
+
+void KeyTable::add(uint64_t id, std::optional<uint64_t> hash) {
   context_.tick();
-  const std::optional<uint64_t> hash = hash_of_entity(id);
   if (!hash) return;
   auto& ids = entities_[*hash];
   if (!ids.empty() && ids.back() == id) return;
@@ -95,7 +116,7 @@ bool KeyTable::catch_up() {
     context_.tick();
     if (change.kind == Kind::kLabels && depends_on_ends) return false;
     const bool may_match = change.kind == Kind::kLabels || std::ranges::count(keys_, change.key) > 0;
-    if (change.entity == entity_ && may_match && is_member(change.id)) add(change.id);
+    if (change.entity == entity_ && may_match && is_member(change.id)) add(change.id, hash_of_entity(change.id));
   }
   return true;
 }

@@ -32,7 +32,8 @@ class KeyTable {
 
  private:
   void add_all();
-  void add(uint64_t id);
+  void add_batch(std::span<const uint64_t> ids);
+  void add(uint64_t id, std::optional<uint64_t> hash);
   bool is_member(uint64_t id) const;
   std::optional<uint64_t> hash_of_entity(uint64_t id) const;  // nullopt if the entity lacks a key property
   uint64_t combine(uint64_t hash, const graph::Value& value) const;
