@@ -73,7 +73,7 @@ target_sources(graft_server PRIVATE ${CMAKE_CURRENT_BINARY_DIR}/openapi.cc)
 include(${CMAKE_SOURCE_DIR}/cmake/Parquet.cmake)
 graft_layer(tools DEPS server tables cypher replication graph raft storage env base LIBS graft_parquet z zstd re2 expat
   UNITS "cold backup/* client/target client/tugraph_usage formats/export_manifest formats/json_object import/*plan
-              import/*_schema import/folder_tables import/related_sources import/table_import relational/*_schema
+              import/*_schema import/folder_tables import/file_mapper import/table_import relational/*_schema
               relational/key_names relational/mapping* relational/sql_tables"
         "core follow/*"
         "core **")

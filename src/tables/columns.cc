@@ -13,7 +13,6 @@
 #include "tables/bad_input.h"
 #include "tables/header_field.h"
 #include "tables/progress.h"
-#include "tables/role_guess.h"
 
 namespace graft::tools {
 
@@ -103,20 +102,18 @@ Result<SourceColumn> parse_header_field(const std::string& text, ImportSource* s
   return column;
 }
 
-// LABEL or LABEL.PROPERTY
 void set_end_space(const std::string& where, SourceColumn* end) {
-  const size_t dot = where.find('.');
-  end->space = where.substr(0, dot);
-  end->name = dot == std::string::npos ? "" : where.substr(dot + 1);
+  const EndNodes nodes = EndNodes::parse(where);
+  end->space = nodes.label;
+  end->name = nodes.key;
 }
 
-void infer_roles(ImportSource* source, bool needs_ids) {
+void infer_roles(ImportSource* source, RoleGuess* roles) {
   if (!source->nodes()) {
-    guess_end_columns(source);
+    guess_end_columns(source, roles);
     for (SourceColumn& column : source->columns)
-      if (column.is_end())
-        set_end_space(column.name.find('.') == std::string::npos ? "" : std::string(column.name), &column);
-  } else if (SourceColumn* id = guess_id_column(source, needs_ids)) {
+      if (column.is_end()) set_end_space(column.name.find('.') == std::string::npos ? "" : column.name, &column);
+  } else if (SourceColumn* id = guess_id_column(source, roles)) {
     id->role = ColumnRole::kId;
     if (!source->names.empty()) id->space = source->names.front();
   }
@@ -190,7 +187,7 @@ Result<SourceColumn> schema_field_column(const graph::LabelSchema& schema, const
 
 }  // namespace
 
-Status columns_from_header(ImportSource* source, bool needs_ids) {
+Status columns_from_header(ImportSource* source, RoleGuess* roles) {
   if (is_whole_graph_of_apoc(source->header))
     return bad_input("this is APOC's one table of nodes and relationships: give it with --from");
   source->plain = std::ranges::none_of(source->header, [&](const std::string& text) {
@@ -205,7 +202,7 @@ Status columns_from_header(ImportSource* source, bool needs_ids) {
     GRAFT_TRY_ASSIGN(source->columns.emplace_back(), parse_header_field(field, source));
   }
   keep_unnamed_column(source);
-  if (source->plain) infer_roles(source, needs_ids);
+  if (source->plain) infer_roles(source, roles);
   GRAFT_TRY(check_source_columns(*source));
   for (size_t i = 0; i < source->columns.size(); ++i) {
     SourceColumn& column = source->columns[i];

@@ -2,12 +2,12 @@
 
 // From ImportSource::header to ImportSource::columns. Errors do not name the file.
 
-#include "tables/source.h"
+#include "tables/role_guess.h"
 
 namespace graft::tools {
 
-// Neo4j's forms, or plain names; it needs the sample. needs_ids: relationships will refer to nodes.
-Status columns_from_header(ImportSource* source, bool needs_ids);
+// Neo4j's forms, or plain names; it needs the sample.
+Status columns_from_header(ImportSource* source, RoleGuess* roles);
 // TuGraph's column names, by the typed schemas of the catalog.
 Status columns_from_schema(ImportSource* source, const graph::Catalog& catalog);
 

@@ -91,7 +91,8 @@ class CsvProcedureRows final : public cypher::ProcedureRows {
       source_.text.skip_lines = static_cast<uint64_t>(lines.as_integer());
     if (const auto ends = items_of(part_of(options_, "ends")); ends.size() == 2)
       source_.end_columns = {std::string(text_of(ends[0])), std::string(text_of(ends[1]))};
-    return reader_.find_columns(source_, false);
+    roles_ = {};
+    return reader_.find_columns(source_, &roles_);
   }
 
   Status find_kind_and_columns() {
@@ -100,7 +101,7 @@ class CsvProcedureRows final : public cypher::ProcedureRows {
     const bool edge_list = source_.text.blank_runs && !source_.header.empty() &&
                            (source_.text.comment_lines != 0 ||
                             canonical_integer(source_.sample.first_row.empty() ? "" : source_.sample.first_row[0]));
-    if (text("kind") == "relationships" || edge_list || (found.ok() && !source_.guess.by_position)) return found;
+    if (text("kind") == "relationships" || edge_list || (found.ok() && !roles_.ends.by_position)) return found;
     return find_columns(graph::EntityKind::kNode);
   }
 
@@ -133,7 +134,7 @@ class CsvProcedureRows final : public cypher::ProcedureRows {
       return bad_input("the delimiter must consist of whole characters");
     // The caller needs the columns to settle a doubt about the ends, so that doubt is no error here.
     const Status ends =
-        source_.plain && !source_.nodes() ? reader_.review_ends(source_, IdSpace(), IdSpace()) : Status();
+        source_.plain && !source_.nodes() ? reader_.review_ends(source_, &roles_, IdSpace(), IdSpace()) : Status();
     // The importer remembers an id without a name for its next file. The page can only find a stored one.
     const bool has_id = std::ranges::count(source_.columns, "id", &SourceColumn::name) != 0;
     for (SourceColumn& column : source_.columns)
@@ -228,6 +229,7 @@ class CsvProcedureRows final : public cypher::ProcedureRows {
                        [this](const std::string& line) { warnings_.push_back(Value::string(escape_controls(line))); },
                        false};
   ImportSource source_;
+  RoleGuess roles_;
   std::unique_ptr<RowParser> parser_;
   std::map<std::string, size_t> places_;  // the column of each property
   IdSpace ids_;

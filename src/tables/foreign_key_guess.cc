@@ -14,11 +14,8 @@ namespace {
 // Side 0 is the start, and side 1 is the end.
 class ForeignKeyReview {
  public:
-  ForeignKeyReview(const ImportSource& source, const IdSpace& starts, const IdSpace& ends)
-      : source_(source),
-        nodes_{source.start_nodes, source.end_nodes},
-        ids_{&starts, &ends},
-        chosen_{source.guess.start_name, source.guess.end_name} {
+  ForeignKeyReview(const ImportSource& source, const RoleGuess& roles, const IdSpace& starts, const IdSpace& ends)
+      : source_(source), roles_(roles), ids_{&starts, &ends} {
     for (size_t i = 0; i < source.columns.size(); ++i) {
       const SourceColumn& column = source.columns[i];
       if (column.stored()) columns_.push_back({column.name, &source.sample.columns[i]});
@@ -30,7 +27,7 @@ class ForeignKeyReview {
   // Returns the start and the end, or nothing if the present choice stands.
   Result<std::vector<std::string>> run() const {
     const std::vector<std::string>& given = source_.end_columns;
-    const std::array<std::string, 2>& own = source_.own_keys;
+    const std::array<std::string, 2>& own = roles_.own_keys;
     std::vector<std::string> ends;
     if (given.size() == 2 && absl::EqualsIgnoreCase(given[0], chosen_[0]) &&
         absl::EqualsIgnoreCase(given[1], chosen_[1])) {
@@ -39,7 +36,7 @@ class ForeignKeyReview {
       return bad_input("--ends {} names a column that the file does not have", absl::StrJoin(given, ","));
     } else if (own[0].empty() && own[1].empty()) {
       GRAFT_TRY(check_bare_id());
-    } else if (source_.guess.by_position || nodes_[0] != nodes_[1] || (chosen_[0] != own[0] && chosen_[1] != own[1])) {
+    } else if (roles_.ends.by_position || nodes_[0] != nodes_[1] || (chosen_[0] != own[0] && chosen_[1] != own[1])) {
       const size_t own_side =
           own[0].empty() || (chosen_[1] == own[1] && chosen_[0] != own[0] && columns_.size() == 2) ? 1 : 0;
       ends.assign(2, own[own_side]);
@@ -57,9 +54,7 @@ class ForeignKeyReview {
   bool may_hold_ids(const Column& column, size_t side) const {
     if (column.sample->empty() || (source_.create_nodes && suggests_reference(column.name)))
       return suggests_reference(column.name);
-    const auto is_id = [&](const std::string& text) {
-      return ids_[side]->find_end(id_key(graph::Value::string(text))) != graph::kNoId;
-    };
+    const auto is_id = [&](const std::string& text) { return ids_[side]->has_end(text); };
     return 2 * std::ranges::count_if(*column.sample, is_id) >= std::ssize(*column.sample);
   }
 
@@ -69,7 +64,7 @@ class ForeignKeyReview {
   }
 
   bool names_other_nodes(const std::string& name, size_t side) const {
-    return !is_named_for(name, side) && std::ranges::any_of(source_.all_labels, [&](const std::string& label) {
+    return !is_named_for(name, side) && std::ranges::any_of(roles_.all_labels, [&](const std::string& label) {
       return is_named_after(name, {label, ""});
     });
   }
@@ -85,7 +80,7 @@ class ForeignKeyReview {
 
   // The row's own node is at the other side.
   Result<std::string> find_foreign_key(size_t side) const {
-    const std::string& own = source_.own_keys[1 - side];
+    const std::string& own = roles_.own_keys[1 - side];
     std::vector<std::string> named, fitting, both;
     for (const Column& column : columns_) {
       if (column.name == own) continue;
@@ -116,7 +111,7 @@ class ForeignKeyReview {
   }
 
   Status check_given_ends() const {
-    const std::array<std::string, 2>& own = source_.own_keys;
+    const std::array<std::string, 2>& own = roles_.own_keys;
     for (const size_t side : {0U, 1U}) {
       if (own[side].empty() && chosen_[side] == own[1 - side])
         return bad_input(
@@ -127,7 +122,7 @@ class ForeignKeyReview {
         continue;
       for (const Column& column : columns_)
         if (std::ranges::count(chosen_, column.name) == 0 && may_hold_ids(column, side) &&
-            !suggests_measure(column.name) && (is_named_for(column.name, side) || source_.has_several_keys))
+            !suggests_measure(column.name) && (is_named_for(column.name, side) || roles_.has_several_keys))
           return bad_input(
               "--ends makes '{}' refer to {}, but '{}' may be meant: give each --relationships its own --ends, after "
               "it",
@@ -138,7 +133,7 @@ class ForeignKeyReview {
 
   // A table's nodes may have been imported earlier. Its column "id" then comes first, whichever end those nodes are.
   Status check_bare_id() const {
-    if (!source_.guess.by_position || source_.header_kind == ImportSource::Header::kNone ||
+    if (!roles_.ends.by_position || source_.header_kind == ImportSource::Header::kNone ||
         nodes_[0].label == nodes_[1].label)
       return {};
     for (const size_t side : {0U, 1U}) {
@@ -153,27 +148,29 @@ class ForeignKeyReview {
   }
 
   const ImportSource& source_;
-  const std::array<EndNodes, 2> nodes_;
+  const RoleGuess& roles_;
+  const std::array<EndNodes, 2>& nodes_ = roles_.nodes;
   const std::array<const IdSpace*, 2> ids_;
-  const std::array<std::string, 2> chosen_;
+  const std::array<std::string, 2>& chosen_ = roles_.ends.names;
   std::vector<Column> columns_;
 };
 
 }  // namespace
 
-Result<bool> review_foreign_key(ImportSource* source, const IdSpace& starts, const IdSpace& ends) {
-  GRAFT_TRY_ASSIGN(auto columns, ForeignKeyReview(*source, starts, ends).run());
+Result<bool> review_foreign_key(const ImportSource& source, RoleGuess* roles, const IdSpace& starts,
+                                const IdSpace& ends) {
+  GRAFT_TRY_ASSIGN(auto columns, ForeignKeyReview(source, *roles, starts, ends).run());
   if (columns.empty()) return false;
-  source->end_columns = std::move(columns);
+  roles->end_columns = std::move(columns);
   return true;
 }
 
-std::string settle_copied_columns(ImportSource* source) {
+std::string drop_or_warn_about_copied_columns(ImportSource* source) {
   std::vector<std::string> copied;
   for (SourceColumn& column : source->columns) {
     if (!column.stored()) continue;
-    if (source->keys_only && source->supplies_nodes) column.role = SourceColumn::Role::kIgnore;
-    else if (source->supplies_nodes) copied.push_back(column.name);
+    if (source->keys_only) column.role = SourceColumn::Role::kIgnore;
+    else copied.push_back(column.name);
   }
   if (copied.empty()) return "";
   return fmt::format(

@@ -18,6 +18,7 @@ class IdSpace {
   graph::NodeId find(const graph::Value& key) const;  // kNoId: none
   // Also finds 2 by "2.0", which pandas writes once a column has had a gap.
   graph::NodeId find_end(const graph::Value& key) const;
+  bool has_end(std::string_view text) const { return find_end(id_key(graph::Value::string(text))) != graph::kNoId; }
   void set(const graph::Value& key, graph::NodeId node);
 
  private:

@@ -58,15 +58,18 @@ bool holds_whole_numbers(const std::vector<std::string>& values) {
                              [](const std::string& v) { return canonical_integer(without_blanks(v)).has_value(); });
 }
 
+bool has_repeated_value(std::vector<std::string> values) {
+  std::ranges::sort(values);
+  return std::ranges::adjacent_find(values) != values.end();
+}
+
 // Whether the names speak against the first two columns as the ends.
 bool doubts_first_columns(const ImportSource& source, const std::vector<NameHint>& hints) {
   if (hints[0].own_id || hints[0].property || hints[1].property || hints[1].own_id) return true;
   if ((hints[0].certain && hints[0].end) || (hints[1].certain && hints[1].start)) return true;
   // A join table with a key of its own: friendship_id, person_id, friend_id.
-  std::vector<std::string> keys = source.sample.columns[hints[0].column];
-  std::ranges::sort(keys);
   return std::count_if(hints.begin() + 1, hints.end(), std::mem_fn(&NameHint::id)) >= 2 &&
-         std::ranges::adjacent_find(keys) == keys.end();
+         !has_repeated_value(source.sample.columns[hints[0].column]);
 }
 
 // Returns the columns that are named after `nodes` and not after `others`. Prefers columns whose names also say "id".
@@ -81,13 +84,14 @@ std::vector<NameHint> columns_of_nodes(const ImportSource& source, std::vector<N
 }
 
 // The columns after the first two that nothing in the names sets apart from ends.
-std::vector<size_t> later_candidates(const ImportSource& source, const std::vector<NameHint>& hints) {
+std::vector<size_t> later_candidates(const ImportSource& source, const RoleGuess& roles,
+                                     const std::vector<NameHint>& hints) {
   const auto name = [&](size_t i) -> const std::string& { return source.columns[hints[i].column].name; };
   const auto akin = [&](size_t i) { return are_akin(name(0), name(i)); };
   const bool paired = akin(1) || (name(0).starts_with("a.") && name(1).starts_with("b."));  // Kuzu's names
   std::vector<size_t> later;
   for (size_t i = 2; i < hints.size(); ++i) {
-    const bool of_nodes = is_named_after(name(i), source.start_nodes) || is_named_after(name(i), source.end_nodes);
+    const bool of_nodes = is_named_after(name(i), roles.nodes[0]) || is_named_after(name(i), roles.nodes[1]);
     const bool measure = suggests_measure(name(i));
     if (of_nodes || (!measure && !hints[i].own_id && (!paired || hints[i].id || akin(i))))
       later.push_back(hints[i].column);
@@ -98,39 +102,35 @@ std::vector<size_t> later_candidates(const ImportSource& source, const std::vect
 // In the lists of SNAP, KONECT and NetworkX, weights and times follow the ends, and may equal ids. A table of another
 // origin may begin with a key of its own instead, which never repeats.
 bool is_weighted_edge_list(const ImportSource& source, size_t first, size_t second) {
-  if (source.header_kind != ImportSource::Header::kNone || source.format != TableFormat::kCsv ||
-      !source.end_columns.empty())
-    return false;
-  std::vector<std::string> starts = source.sample.columns[first];
-  std::ranges::sort(starts);
+  if (source.header_kind != ImportSource::Header::kNone || source.format != TableFormat::kCsv) return false;
+  const std::vector<std::string>& starts = source.sample.columns[first];
   return holds_whole_numbers(starts) && holds_whole_numbers(source.sample.columns[second]) &&
-         (source.text.blank_runs || source.text.comment_lines != 0 ||
-          std::ranges::adjacent_find(starts) != starts.end());
+         (source.text.blank_runs || source.text.comment_lines != 0 || has_repeated_value(starts));
 }
 
-ColumnPair choose_ends(ImportSource* source) {
-  if (const auto& given = source->end_columns; given.size() == 2)
-    if (const ColumnPair pair = properties_called(*source, given[0], given[1])) return pair;
-  const std::vector<NameHint> hints = hints_of_properties(*source);
+ColumnPair choose_ends(const ImportSource& source, RoleGuess* roles) {
+  if (const auto& given = roles->end_columns; given.size() == 2)
+    if (const ColumnPair pair = properties_called(source, given[0], given[1])) return pair;
+  const std::vector<NameHint> hints = hints_of_properties(source);
   if (hints.size() < 2) return std::nullopt;
   const size_t first = hints[0].column, second = hints[1].column;
-  if (hints.size() > 2 && is_weighted_edge_list(*source, first, second)) {
-    source->guess = {.by_position = true, .weighted_list = true};
+  if (hints.size() > 2 && roles->end_columns.empty() && is_weighted_edge_list(source, first, second)) {
+    roles->ends = {.by_position = true, .weighted_list = true};
     return std::pair(first, second);
   }
   bool certain = false;
   ColumnPair named = hinted_ends(hints, &certain);
   for (const auto& [start, end] : kEndColumnNames) {
-    if (const ColumnPair pair = properties_called(*source, start, end)) {
+    if (const ColumnPair pair = properties_called(source, start, end)) {
       named = pair;
       certain = true;
     }
   }
-  const bool doubted = doubts_first_columns(*source, hints);
-  EndGuess& guess = source->guess;
-  const auto starts = columns_of_nodes(*source, hints, source->start_nodes, source->end_nodes);
-  const auto ends = columns_of_nodes(*source, hints, source->end_nodes, source->start_nodes);
-  const bool alike = source->start_nodes == source->end_nodes;
+  const bool doubted = doubts_first_columns(source, hints);
+  EndGuess& guess = roles->ends;
+  const auto starts = columns_of_nodes(source, hints, roles->nodes[0], roles->nodes[1]);
+  const auto ends = columns_of_nodes(source, hints, roles->nodes[1], roles->nodes[0]);
+  const bool alike = roles->nodes[0] == roles->nodes[1];
   if (alike && !named && starts.size() == 2 && starts[0].id) return std::pair(starts[0].column, starts[1].column);
   if (!alike && starts.size() == 1 && ends.size() == 1) {
     if (!named || !certain) return std::pair(starts[0].column, ends[0].column);
@@ -139,7 +139,7 @@ ColumnPair choose_ends(ImportSource* source) {
   }
   if (named) {
     // person_id, company_id, from, to: the last two may be years.
-    const bool bare = !hint_of_name(source->columns[named->first].name, 0).id;
+    const bool bare = !hint_of_name(source.columns[named->first].name, 0).id;
     if (bare && hints[0].id && hints[1].id && std::min(named->first, named->second) > second)
       guess.rivals = {first, second};
     if (certain || doubted || std::max(named->first, named->second) == second) return named;
@@ -147,9 +147,9 @@ ColumnPair choose_ends(ImportSource* source) {
   } else if (doubted) {
     for (size_t i = 2; i < hints.size(); ++i) guess.others.push_back(hints[i].column);
   }
-  if (!source->end_columns.empty() && hints.size() > 2) return std::nullopt;  // the names given may be misspelt
+  if (!roles->end_columns.empty() && hints.size() > 2) return std::nullopt;  // the names given may be misspelt
   guess.by_position = true;
-  guess.later = later_candidates(*source, hints);
+  guess.later = later_candidates(source, *roles, hints);
   for (const size_t rival : guess.rivals) std::erase(guess.later, rival);  // the rivals' values may settle the guess
   const auto is_only = [](const std::vector<NameHint>& found, size_t column) {
     return found.size() == 1 && found[0].column == column;
@@ -175,14 +175,14 @@ void keep_unnamed_column(ImportSource* source) {
   source->columns.front() = {.name = name};
 }
 
-SourceColumn* guess_id_column(ImportSource* source, bool needs_ids) {
+SourceColumn* guess_id_column(ImportSource* source, RoleGuess* roles) {
   for (const char* name : {"~id", "id"})
     if (const auto id = property_called(*source, name)) return &source->columns[*id];
-  if (const auto id = property_called(*source, source->wanted_id);
+  if (const auto id = property_called(*source, roles->wanted_id);
       id && source->sample.columns[*id].size() == source->sample.rows)
     return &source->columns[*id];
   const std::vector<NameHint> hints = hints_of_properties(*source);
-  if (!needs_ids || hints.empty()) return nullptr;
+  if (!roles->needs_ids || hints.empty()) return nullptr;
   SourceColumn* const first = &source->columns[hints[0].column];
   // Numbers in another first column, such as a rank, could pass for the ids that relationships have.
   const EndNodes own{source->names.empty() ? "" : source->names.front(), ""};
@@ -198,52 +198,47 @@ SourceColumn* guess_id_column(ImportSource* source, bool needs_ids) {
   const bool says_id = hints[0].id || hints[0].own_id || is_named_after(first->name, own);
   if (says_id && !suggests_row_number(first->name)) return first;
   for (const NameHint& hint : std::span(hints).subspan(1)) {
-    std::vector<std::string> values = source->sample.columns[hint.column];
-    std::ranges::sort(values);
-    const bool unique = values.size() == source->sample.rows && std::ranges::adjacent_find(values) == values.end();
-    if (hint.id && unique && holds_whole_numbers(values) && source->rival_id.empty())
-      source->rival_id = source->columns[hint.column].name;
+    const std::vector<std::string>& values = source->sample.columns[hint.column];
+    const bool unique = values.size() == source->sample.rows && !has_repeated_value(values);
+    if (hint.id && unique && holds_whole_numbers(values) && roles->rival_id.empty())
+      roles->rival_id = source->columns[hint.column].name;
   }
   return first;
 }
 
-void guess_end_columns(ImportSource* source) {
-  source->guess = {};
-  const ColumnPair ends = choose_ends(source);
+void guess_end_columns(ImportSource* source, RoleGuess* roles) {
+  roles->ends = {};
+  const ColumnPair ends = choose_ends(*source, roles);
   if (!ends) return;
   for (const size_t end : {ends->first, ends->second})
-    if (!source->guess.by_position && absl::EqualsIgnoreCase(source->columns[end].name, "id"))
-      source->optional_ends = true;
-  source->guess.start_name = source->columns[ends->first].name;
-  source->guess.end_name = source->columns[ends->second].name;
+    if (!roles->ends.by_position && absl::EqualsIgnoreCase(source->columns[end].name, "id"))
+      source->mapping.optional_ends = true;
+  roles->ends.names = {source->columns[ends->first].name, source->columns[ends->second].name};
   source->columns[ends->first].role = SourceColumn::Role::kStart;
   source->columns[ends->second].role = SourceColumn::Role::kEnd;
 }
 
-Result<bool> review_end_columns(ImportSource* source, const IdSpace& starts, const IdSpace& ends) {
-  const size_t start = places_of_ends(*source).first, end = places_of_ends(*source).second;
-  const std::vector<std::string>& header = source->header;
-  const auto is_id = [](const std::string& text, const IdSpace& space) {
-    return space.find_end(id_key(graph::Value::string(text))) != graph::kNoId;
-  };
-  const std::vector<std::string>&start_values = source->sample.columns[start],
-        &end_values = source->sample.columns[end];
+Result<bool> review_end_columns(const ImportSource& source, RoleGuess* roles, const IdSpace& starts,
+                                const IdSpace& ends) {
+  const size_t start = places_of_ends(source).first, end = places_of_ends(source).second;
+  const std::vector<std::string>& header = source.header;
+  const std::vector<std::string>&start_values = source.sample.columns[start], &end_values = source.sample.columns[end];
   const bool whole_starts = holds_whole_numbers(start_values), whole_ends = holds_whole_numbers(end_values);
   const auto could_become_id = [&](const std::string& value) {
-    if (!source->create_nodes) return false;
+    if (!source.create_nodes) return false;
     if (canonical_integer(without_blanks(value))) return whole_starts || whole_ends;
     const FieldShape shape = shape_of(value);
     return (shape == FieldShape::kText || shape == FieldShape::kCode) && !(whole_starts && whole_ends);
   };
   const auto recurs = [&](const std::string& name) {
-    return source->create_nodes && std::ranges::count(start_values, name) + std::ranges::count(end_values, name) != 0;
+    return source.create_nodes && std::ranges::count(start_values, name) + std::ranges::count(end_values, name) != 0;
   };
   const auto count_ids = [&](size_t column, const IdSpace& space) {
-    const auto found = [&](const std::string& value) { return is_id(value, space) || could_become_id(value); };
-    return static_cast<size_t>(std::ranges::count_if(source->sample.columns[column], found));
+    const auto found = [&](const std::string& value) { return space.has_end(value) || could_become_id(value); };
+    return static_cast<size_t>(std::ranges::count_if(source.sample.columns[column], found));
   };
   const auto holds_ids = [&](size_t column, const IdSpace& space) {
-    return 2 * count_ids(column, space) > source->sample.rows;
+    return 2 * count_ids(column, space) > source.sample.rows;
   };
   const auto fits_as_well = [&](size_t column, size_t chosen, const IdSpace& space) {
     return holds_ids(column, space) && count_ids(column, space) >= count_ids(chosen, space);
@@ -254,10 +249,10 @@ Result<bool> review_end_columns(ImportSource* source, const IdSpace& starts, con
         "columns with --ends START,END",
         header[start], header[end], header[other]);
   };
-  const EndGuess& guess = source->guess;
+  const EndGuess& guess = roles->ends;
   const bool names_are_ids =
-      (is_id(header[start], starts) && is_id(header[end], ends)) || recurs(header[start]) || recurs(header[end]);
-  if (guess.by_position && source->doubts_header() && names_are_ids)
+      (starts.has_end(header[start]) && ends.has_end(header[end])) || recurs(header[start]) || recurs(header[end]);
+  if (guess.by_position && source.doubts_header() && names_are_ids)
     return bad_input(
         "'{}' and '{}' in the first row are ids of nodes: add a header, or give --no-header. If the header "
         "is right, give --trust-header",
@@ -268,15 +263,15 @@ Result<bool> review_end_columns(ImportSource* source, const IdSpace& starts, con
     if (fits_as_well(other, start, starts) || fits_as_well(other, end, ends)) return ambiguous(other);
   if (guess.rivals.empty() || !holds_ids(guess.rivals[0], starts) || !holds_ids(guess.rivals[1], ends)) return false;
   if (holds_ids(start, starts) && holds_ids(end, ends)) return ambiguous(guess.rivals[0]);
-  source->end_columns = {source->columns[guess.rivals[0]].name, source->columns[guess.rivals[1]].name};
+  roles->end_columns = {source.columns[guess.rivals[0]].name, source.columns[guess.rivals[1]].name};
   return true;
 }
 
-std::string doubt_header_of_edges(const ImportSource& source) {
-  if (source.guess.weighted_list && source.text.comment_lines == 0)
+std::string doubt_header_of_edges(const ImportSource& source, const EndGuess& guess) {
+  if (guess.weighted_list && source.text.comment_lines == 0)
     return "its first two columns are read as the ends. If others are meant, give --ends, as in --ends "
            "column2,column3.";
-  if (!source.create_nodes || !source.guess.by_position || !source.doubts_header()) return "";
+  if (!source.create_nodes || !guess.by_position || !source.doubts_header()) return "";
   const auto [start, end] = places_of_ends(source);
   for (const size_t column : {start, end})
     if (holds_whole_numbers(source.sample.columns[column]) || hint_of_name(source.header[column], column).id) return "";

@@ -59,9 +59,9 @@ Value key_of_fields(const ImportSource& source, const TableRow& row, const std::
 }  // namespace
 
 void append_row_keys(const ImportSource& source, const TableRow& row, std::vector<Value>* keys) {
-  for (const SourceKey& key : source.keys)
+  for (const SourceKey& key : source.mapping.keys)
     if (key.name.kind == IndexName::Kind::kColumns) keys->push_back(key_of_fields(source, row, key.columns));
-  for (const SourceReference& reference : source.references) {
+  for (const SourceReference& reference : source.mapping.references) {
     Value& key = keys->emplace_back(key_of_fields(source, row, reference.columns));
     if (key.is_null() || reference.matched_columns.empty()) continue;
     const Value matched = key_of_fields(source, row, reference.matched_columns);

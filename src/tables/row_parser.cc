@@ -109,7 +109,7 @@ Result<Value> RowParser::convert(const Field& field, ColumnType type) const {
     if (text == "NUL" && (declared->type != "STRING" || (is_string && declared->optional))) return Value();
     if (declared->type == "POINT" && text.starts_with("01")) return Value::string(text);  // fit_field reads it
   }
-  const bool empty_is_null = source_.ignore_empty_strings || (column.is_end() && source_.optional_ends);
+  const bool empty_is_null = source_.ignore_empty_strings || (column.is_end() && source_.mapping.optional_ends);
   if (empty_is_null && text.empty() && (is_string || field.value == nullptr)) return Value();
   if (column.role == SourceColumn::Role::kId && source_.plain && type.element == ValueType::kInteger)
     if (const auto integer = integer_with_point(without_blanks(text))) return Value::integer(*integer);
@@ -146,7 +146,7 @@ Status RowParser::parse_column(const Field& field, ImportBatch* batch, Parts* pa
   }
   if (column.role == kLabel || column.role == kType) return parse_names(field, parts);
   GRAFT_TRY_ASSIGN(Value value, convert(field, column.type));
-  if (value.is_null() && column.is_end() && source_.optional_ends) return {};
+  if (value.is_null() && column.is_end() && source_.mapping.optional_ends) return {};
   if (value.is_null())
     return column.role != kProperty || (column.field && !column.field->optional) ? bad_input("it is empty") : Status();
   if (column.type.element == ValueType::kPoint && source_.header_kind != ImportSource::Header::kExported)
@@ -222,7 +222,7 @@ ImportBatch RowParser::parse(std::unique_ptr<TableBlock> block) const {
       batch.rows.pop_back();
       continue;
     }
-    if (source_.optional_ends && (parts.start.is_null() || parts.end.is_null())) {
+    if (source_.mapping.optional_ends && (parts.start.is_null() || parts.end.is_null())) {
       ++batch.without_end;
       batch.rows.pop_back();
       continue;
@@ -234,8 +234,8 @@ ImportBatch RowParser::parse(std::unique_ptr<TableBlock> block) const {
       if (row.names == batch.names.size()) batch.names.push_back(std::move(parts.names));
     }
     row.first_key = static_cast<uint32_t>(batch.row_keys.size());
-    if (source_.mapped) append_row_keys(source_, in, &batch.row_keys);
-    if (source_.nodes() || source_.mapped) continue;
+    if (source_.mapping.of_table) append_row_keys(source_, in, &batch.row_keys);
+    if (source_.nodes() || source_.mapping.of_table) continue;
     batch.row_keys.push_back(std::move(parts.start));
     batch.row_keys.push_back(std::move(parts.end));
   }

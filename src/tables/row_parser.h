@@ -35,7 +35,7 @@ struct ImportBatch {
   std::vector<graph::Value> values;             // none is null
   std::vector<uint32_t> value_keys;             // for each value its place in `keys`
   std::map<uint32_t, BadRow> bad;               // by place
-  uint64_t without_end = 0;                     // rows that are left out because of ImportSource::optional_ends
+  uint64_t without_end = 0;                     // rows that are left out because of KeyMapping::optional_ends
   bool text_starts = false, text_ends = false;  // whether any end was a string in a format that has types
   std::vector<graph::Value> row_keys;           // each relationship's start and end; for mapped nodes, see row_keys.h
 

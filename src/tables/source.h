@@ -3,7 +3,6 @@
 // Describes the input of an import.
 
 #include <algorithm>
-#include <array>
 #include <functional>
 #include <map>
 #include <memory>
@@ -39,20 +38,15 @@ struct RowSample {
   std::vector<std::vector<std::string>> columns;  // their fields that are not empty
 };
 
-// What is uncertain about the ends of a plain header. Columns are given by their places.
-struct EndGuess {
-  bool by_position = false;
-  bool weighted_list = false;  // there is no header, and further columns follow two of whole numbers
-  std::vector<size_t> rivals;  // none, or another start and end that the names suggest
-  std::vector<size_t> others;  // if the names speak against the ends and suggest no better: the remaining columns
-  std::vector<size_t> later;   // if position alone decides: the columns whose names could as well be those of ends
-  std::string start_name, end_name;  // of the chosen columns
-};
-
 // The nodes at one end of relationships, as far as they are known.
 struct EndNodes {
   std::string label, key;
   bool operator==(const EndNodes&) const = default;
+
+  static EndNodes parse(const std::string& text) {  // LABEL or LABEL.PROPERTY
+    const size_t dot = text.find('.');
+    return {text.substr(0, dot), dot == std::string::npos ? "" : text.substr(dot + 1)};
+  }
 };
 
 // Identifies the index that finds nodes by one key.
@@ -80,6 +74,14 @@ struct SourceReference {
   bool required = false;            // a dangling key makes a bad row instead of a warning
   bool lenient = false;             // the text "2.0" also finds the key 2
   std::string title, parent_title;  // for messages
+};
+
+// Tells the linker how a source's rows connect. Mapping files, headers and guesses all end in this form.
+struct KeyMapping {
+  std::vector<SourceKey> keys;
+  std::vector<SourceReference> references;  // of relationships: the start and the end
+  bool of_table = false;       // the keys and references list their columns; otherwise the columns' roles tell them
+  bool optional_ends = false;  // the rows are nodes with a foreign key, so an empty end means no relationship
 };
 
 // Files with the same columns, or a table of a database.
@@ -119,22 +121,11 @@ struct ImportSource {
   // Determined before the rows are read.
   std::vector<std::string> header;
   RowSample sample;
-  std::string wanted_id;  // of nodes: the property by which relationships will refer to them, if they name one
-  EndNodes start_nodes, end_nodes;
-  EndGuess guess;
-  bool supplies_nodes = false, has_several_keys = false;  // other options read nodes, or relationships, from this file
-  std::array<std::string, 2> own_keys;  // for the start and the end: the key, if this file supplies those nodes
-  std::set<std::string> all_labels;     // of the import's node files
-  bool optional_ends = false;           // the rows are nodes with a foreign key, so an empty end means no relationship
-  std::string rival_id;  // of nodes whose id is the first column for want of a better: another that may be it
   std::vector<SourceColumn> columns;
   bool plain = false;    // the header has no :ID, :START_ID or :END_ID: roles and types are inferred
   bool of_apoc = false;  // it is laid out as by APOC's bulkImport, which gives lists no type
+  KeyMapping mapping;
 
-  bool mapped = false;  // a mapping has set the columns and the keys
-  // Mappings, headers and guesses all end in these two lists. Relationships refer to their start and then to their end.
-  std::vector<SourceKey> keys;
-  std::vector<SourceReference> references;
   // For TableFormat::kDatabase, where `paths` has the table's name.
   std::function<Result<std::unique_ptr<TableReader>>()> open_rows;
   uint64_t estimated_rows = 0;

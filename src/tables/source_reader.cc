@@ -3,7 +3,6 @@
 #include "tables/bad_input.h"
 #include "tables/columns.h"
 #include "tables/foreign_key_guess.h"
-#include "tables/role_guess.h"
 #include "tables/type_guess.h"
 
 namespace graft::tools {
@@ -45,7 +44,7 @@ Result<std::unique_ptr<TableReader>> SourceReader::open_after_header(ImportSourc
   return reader;
 }
 
-Status SourceReader::find_columns(ImportSource& source, bool needs_ids) {
+Status SourceReader::find_columns(ImportSource& source, RoleGuess* roles) {
   const std::string& path = source.paths.front();
   const bool delimiter_given = !source.text.delimiter.empty(), csv = source.format == TableFormat::kCsv;
   source.text.comments = source.header_kind <= ImportSource::Header::kNone;
@@ -67,7 +66,8 @@ Status SourceReader::find_columns(ImportSource& source, bool needs_ids) {
     GRAFT_TRY(with_place(path, check_delimiter(source, reader->header(), delimiter_given)));
   if (csv && !source.trust_header && !delimiter_given && may_be_divided_by_blanks(source, reader->header()))
     warn_(fmt::format("{} is read as one column. If blanks divide its columns, give --delimiter space.", path));
-  GRAFT_TRY(with_place(path, columns_from_header(&source, needs_ids)));
+  roles->end_columns = source.end_columns;
+  GRAFT_TRY(with_place(path, columns_from_header(&source, roles)));
   return check_readable(source, *reader);
 }
 
@@ -101,15 +101,16 @@ Status SourceReader::infer_types(ImportSource& source) {
   return {};
 }
 
-Status SourceReader::review_ends(ImportSource& source, const IdSpace& starts, const IdSpace& ends) {
+Status SourceReader::review_ends(ImportSource& source, RoleGuess* roles, const IdSpace& starts, const IdSpace& ends) {
   const std::string& path = source.paths.front();
-  Result<bool> changed = review_foreign_key(&source, starts, ends);
-  if (changed.ok() && !*changed) changed = review_end_columns(&source, starts, ends);
+  Result<bool> changed = review_foreign_key(source, roles, starts, ends);
+  if (changed.ok() && !*changed) changed = review_end_columns(source, roles, starts, ends);
   if (!changed.ok()) return with_place(path, changed.error());
-  if (*changed) GRAFT_TRY(with_place(path, columns_from_header(&source, true)));
+  if (*changed) GRAFT_TRY(with_place(path, columns_from_header(&source, roles)));
   const Result<std::string> shared = &starts == &ends ? review_shared_ids(source) : std::string();
   if (!shared.ok()) return with_place(path, shared.error());
-  for (const std::string& doubt : {doubt_header_of_edges(source), *shared, settle_copied_columns(&source)})
+  const std::string copies = roles->supplies_nodes ? drop_or_warn_about_copied_columns(&source) : "";
+  for (const std::string& doubt : {doubt_header_of_edges(source, roles->ends), *shared, copies})
     if (!doubt.empty()) warn_(fmt::format("{}: {}", path, doubt));
   return {};
 }

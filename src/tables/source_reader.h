@@ -3,9 +3,8 @@
 #include <functional>
 
 #include "env/ordered_tasks.h"
-#include "tables/id_space.h"
 #include "tables/progress.h"
-#include "tables/source.h"
+#include "tables/role_guess.h"
 
 namespace graft::tools {
 
@@ -22,9 +21,9 @@ class SourceReader {
                OpenOther open_other = nullptr)
       : files_(files), pool_(pool), warn_(std::move(warn)), shows_progress_(shows_progress), open_other_(open_other) {}
 
-  Status find_columns(ImportSource& source, bool needs_ids);
+  Status find_columns(ImportSource& source, RoleGuess* roles);
   // Only for relationships with a plain header.
-  Status review_ends(ImportSource& source, const IdSpace& starts, const IdSpace& ends);
+  Status review_ends(ImportSource& source, RoleGuess* roles, const IdSpace& starts, const IdSpace& ends);
   Status infer_types(ImportSource& source);
   template <class Parse, class Use>
   Status read(ImportSource& source, const std::string& path, const std::string& title, Parse parse, Use use);

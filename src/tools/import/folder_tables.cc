@@ -71,7 +71,8 @@ class FolderTables final : public TableSet {
     AtOnceRunner runner;
     SourceReader reader(files, runner, [&](const std::string& text) { table.warning = text; }, false, open_typed_table);
     for (ImportSource& source : plan.sources) {
-      GRAFT_TRY(reader.find_columns(source, false));
+      RoleGuess roles;
+      GRAFT_TRY(reader.find_columns(source, &roles));
       if (!source.plain)
         return bad_input(
             "{} has the header of a graph's file, but its folder has no export.json: finish the export, or give the "

@@ -1,16 +1,15 @@
 #include "tools/import/importer.h"
 
 #include <algorithm>
-#include <set>
 #include <utility>
 
 #include "graph/value/cypher_text.h"
 #include "tables/bad_input.h"
 #include "tables/columns.h"
 #include "tables/progress.h"
+#include "tools/import/file_mapper.h"
 #include "tools/import/graph_rows.h"
 #include "tools/import/missing_nodes.h"
-#include "tools/import/related_sources.h"
 
 namespace graft::tools {
 namespace {
@@ -19,19 +18,6 @@ constexpr size_t kLongestReason = 1000;
 
 void print_line(std::FILE* stream, const std::string& text) {
   if (stream != nullptr) fmt::print(stream, "{}\n", escape_controls(text));
-}
-
-// The property by which all relationships refer to these nodes, as in R:P.title:P.title; or empty.
-std::string only_key_of_ends(const ImportPlan& plan, const ImportSource& nodes) {
-  std::set<std::string> keys;
-  for (const ImportSource& source : plan.sources) {
-    if (source.nodes() || nodes.names.empty()) continue;
-    for (const std::string& where : {source.start, source.end}) {
-      if (where.empty() || where == nodes.names.front()) return "";
-      if (where.starts_with(nodes.names.front() + '.')) keys.insert(where.substr(nodes.names.front().size() + 1));
-    }
-  }
-  return keys.size() == 1 ? *keys.begin() : "";
 }
 
 }  // namespace
@@ -46,12 +32,11 @@ Result<std::unique_ptr<TableReader>> open_typed_table(env::FileSystem& files, co
 }
 
 Result<Importer::Counts> Importer::run(ImportPlan plan) {
-  planner_.emplace(sink_, linker_.emplace(sink_, std::bind_front(&Importer::add_links, this)));
+  linker_.emplace(sink_, std::bind_front(&Importer::add_links, this));
   const Status done = run_steps(plan);
   const Status closed = bad_rows_ ? bad_rows_->close() : Status();
   GRAFT_TRY(done);
   GRAFT_TRY(closed);
-  planner_.reset();
   linker_.reset();  // frees the memory for the sink
   plan = {};        // ends the snapshot of a source database
   GRAFT_TRY(sink_.finish());
@@ -66,15 +51,12 @@ Status Importer::run_steps(ImportPlan& plan) {
   for (bool nodes : {true, false})
     for (ImportSource& source : plan.sources)
       if (source.nodes() == nodes) sources.push_back(&source);
-  for (ImportSource* source : sources) {
-    if (source->mapped) continue;
-    if (source->nodes()) source->wanted_id = only_key_of_ends(plan, *source);
-    GRAFT_TRY(find_columns(*source, plan.sources, !sources.back()->nodes()));
-    GRAFT_TRY(source->nodes() ? planner_->plan_key(*source) : planner_->plan_references(*source, false));
-  }
+  FileMapper mapper(files_, reader_, sink_, *linker_, plan.sources);
+  for (ImportSource* source : sources) GRAFT_TRY(mapper.propose(*source));
   GRAFT_TRY(check_named_columns(plan.sources));
   for (const ImportSource* source : sources) linker_->expect(*source);
   for (ImportSource* source : sources) {
+    GRAFT_TRY(mapper.confirm(*source));
     GRAFT_TRY(load(*source));
     GRAFT_TRY(linker_->finish(*source));
   }
@@ -82,32 +64,8 @@ Status Importer::run_steps(ImportPlan& plan) {
   return {};
 }
 
-Status Importer::find_columns(ImportSource& source, const std::vector<ImportSource>& all, bool needs_ids) {
-  source.start_nodes = planner_->describe(source.start);
-  source.end_nodes = planner_->describe(source.end);
-  if (!source.nodes()) note_related_sources(files_, all, &source);
-  if (source.header_kind == ImportSource::Header::kConfigured) {
-    GRAFT_TRY_ASSIGN(const auto catalog, sink_.catalog());
-    return with_place(source.paths.front(), columns_from_schema(&source, *catalog));
-  }
-  GRAFT_TRY(reader_.find_columns(source, needs_ids));
-  return source.nodes() ? prefer_referenced_id(reader_, all, &source) : Status();
-}
-
-Status Importer::settle_guesses(ImportSource& source) {
-  if (source.plain && !source.nodes() && !source.mapped) {
-    GRAFT_TRY(planner_->plan_references(source, true));
-    const std::vector<SourceReference>& ends = source.references;
-    GRAFT_TRY(reader_.review_ends(source, linker_->index(ends[0].key).ids, linker_->index(ends[1].key).ids));
-  }
-  GRAFT_TRY(reader_.infer_types(source));
-  if (source.plain)
-    print_line(options_.reports, fmt::format("{}: read as {}", source.paths.front(), describe_columns(source)));
-  return {};
-}
-
 Status Importer::create_missing_nodes(ImportSource& source) {
-  const IndexName &starts = source.references[0].key, &ends = source.references[1].key;
+  const IndexName &starts = source.mapping.references[0].key, &ends = source.mapping.references[1].key;
   MissingNodes of_starts(linker_->index(starts)), of_others(linker_->index(ends));
   MissingNodes& of_ends = starts == ends ? of_starts : of_others;
   bool stopped = false;  // at the bad row that will end the import
@@ -141,12 +99,11 @@ Status Importer::create_missing_nodes(ImportSource& source) {
 }
 
 Status Importer::load(ImportSource& source) {
-  GRAFT_TRY(settle_guesses(source));
+  GRAFT_TRY(reader_.infer_types(source));
+  if (source.plain)
+    print_line(options_.reports, fmt::format("{}: read as {}", source.paths.front(), describe_columns(source)));
   source.sample = {};
-  if (!source.nodes() && !source.mapped) {
-    GRAFT_TRY(planner_->plan_references(source, true));
-    if (source.create_nodes) GRAFT_TRY(create_missing_nodes(source));
-  }
+  if (source.create_nodes && !source.nodes() && !source.mapping.of_table) GRAFT_TRY(create_missing_nodes(source));
   const uint64_t& count = source.nodes() ? counts_.nodes : counts_.relationships;
   for (const std::string& path : source.paths) {
     const RowParser parser(source, path);
@@ -178,10 +135,12 @@ Status Importer::load_graph(GraphSource& graph, ImportSource options) {
   options.columns = {{.role = SourceColumn::Role::kId}};
   const auto use = [&](ImportBatch batch) { return add(options, path, linker_->find_ends(options, std::move(batch))); };
   options.entity = graph::EntityKind::kNode;
-  GRAFT_TRY(planner_->plan_key(options));
+  options.mapping = {.keys = {SourceKey()}};  // all nodes share the id space without a name
+  linker_->expect(options);
   GRAFT_TRY(rows.read(options.entity, use));
+  GRAFT_TRY(linker_->finish(options));
   options.entity = graph::EntityKind::kRelationship;
-  options.references.assign(2, {.key = std::exchange(options.keys, {}).front().name, .required = true});
+  options.mapping = {.references = {{.required = true}, {.required = true}}};
   return rows.read(options.entity, use);
 }
 
@@ -192,8 +151,9 @@ Status Importer::add(const ImportSource& source, const std::string& path, Import
     std::erase_if(batch.rows, [&](const ImportBatch::Row& row) { return row.place > batch.bad.begin()->first; });
   const size_t all = batch.rows.size() + batch.bad.size();
   if (!batch.rows.empty())
-    GRAFT_TRY(with_place(path, source.nodes() ? linker_->add_nodes(source.keys, &batch, options_.continue_on_error)
-                                              : sink_.add(source.entity, &batch, options_.continue_on_error)));
+    GRAFT_TRY(with_place(path, source.nodes()
+                                   ? linker_->add_nodes(source.mapping.keys, &batch, options_.continue_on_error)
+                                   : sink_.add(source.entity, &batch, options_.continue_on_error)));
   (source.nodes() ? counts_.nodes : counts_.relationships) += all - batch.bad.size();
   if (source.nodes()) GRAFT_TRY(linker_->link_nodes(source, batch));
   return report_bad_rows(source, path, batch);
@@ -207,7 +167,7 @@ Status Importer::reject_repeated_keys(const ImportSource& source, const std::str
   if (id->type.element == graph::ValueType::kString) index.texts = true;
   auto malformed = std::exchange(batch->bad, {});
   reject_duplicate_ids(*id, &index.ids, batch);
-  if (source.mapped && !batch->bad.empty() && std::exchange(doubted_key_, &source) != &source) {
+  if (source.mapping.of_table && !batch->bad.empty() && std::exchange(doubted_key_, &source) != &source) {
     const ImportBatch::BadRow& row = batch->bad.begin()->second;
     const Error doubt = bad_input(
         "{}:{}: {}. If that column is not the table's key, change or empty \"key\" in the file of --write-mapping, and "
@@ -233,7 +193,7 @@ Status Importer::report_bad_rows(const ImportSource& source, const std::string& 
       Error error = bad_input("{}:{}: {}", path, row.line, abbreviated(row.reason, kLongestReason));
       error.message += sink_.online() ? "\nThe rows before it are in the database." : "\nNothing was imported.";
       error.message += " Correct the row, or skip such rows with --continue-on-error.";
-      if (source.mapped && source.column(SourceColumn::Role::kId) != nullptr)
+      if (source.mapping.of_table && source.column(SourceColumn::Role::kId) != nullptr)
         error.message += "\nIf the table's key or a type is wrong, edit the file of --write-mapping instead.";
       if (row.lacks_node && source.header_kind <= ImportSource::Header::kNone && !source.create_nodes &&
           source.column(SourceColumn::Role::kStart) != nullptr)

@@ -5,7 +5,7 @@
 
 #include "tables/source_reader.h"
 #include "tools/formats/table_files.h"
-#include "tools/import/key_plan.h"
+#include "tools/import/key_linker.h"
 
 namespace graft::tools {
 
@@ -37,8 +37,6 @@ class Importer {
 
  private:
   Status run_steps(ImportPlan& plan);
-  Status find_columns(ImportSource& source, const std::vector<ImportSource>& all, bool needs_ids);
-  Status settle_guesses(ImportSource& source);
   Status create_missing_nodes(ImportSource& source);
   Status load(ImportSource& source);
   Status load_graph(GraphSource& graph, ImportSource options);
@@ -53,7 +51,6 @@ class Importer {
   ImportSink& sink_;
   const Options options_;
   std::optional<KeyLinker> linker_;
-  std::optional<KeyPlanner> planner_;
   std::optional<OutputFile> bad_rows_;
   Counts counts_;
   const ImportSource* doubted_key_ = nullptr;  // the last source whose repeated key has been reported

@@ -26,7 +26,7 @@ bool is_column_key(const SourceKey& key) { return key.name.kind == IndexName::Ki
 }  // namespace
 
 void KeyLinker::expect(const ImportSource& source) {
-  for (const SourceKey& key : source.keys) ++indexes_[key.name].unfinished_sources;
+  for (const SourceKey& key : source.mapping.keys) ++indexes_[key.name].unfinished_sources;
 }
 
 Status KeyLinker::add_nodes(const std::vector<SourceKey>& keys, ImportBatch* batch, bool continue_on_error) {
@@ -65,8 +65,8 @@ Status KeyLinker::add_nodes(const std::vector<SourceKey>& keys, ImportBatch* bat
 }
 
 Status KeyLinker::link_nodes(const ImportSource& source, const ImportBatch& batch) {
-  auto offset = static_cast<size_t>(std::ranges::count_if(source.keys, is_column_key));
-  for (const SourceReference& reference : source.references) {
+  auto offset = static_cast<size_t>(std::ranges::count_if(source.mapping.keys, is_column_key));
+  for (const SourceReference& reference : source.mapping.references) {
     Waiting waiting{&source, &reference};
     waiting.rows.reserve(batch.rows.size());
     for (const ImportBatch::Row& row : batch.rows)
@@ -80,7 +80,7 @@ Status KeyLinker::link_nodes(const ImportSource& source, const ImportBatch& batc
 }
 
 Status KeyLinker::finish(const ImportSource& source) {
-  for (const SourceKey& key : source.keys) {
+  for (const SourceKey& key : source.mapping.keys) {
     if (--indexes_.at(key.name).unfinished_sources != 0 || !waiting_.contains(key.name)) continue;
     std::deque<Waiting>& queue = waiting_[key.name];
     uint64_t total = 0;
@@ -122,8 +122,8 @@ Status KeyLinker::link(const Waiting& waiting) {
 // The lookups have a loop of their own, so that their cache misses overlap.
 ImportBatch KeyLinker::find_ends(const ImportSource& source, ImportBatch batch) const {
   if (source.nodes()) return batch;
-  GRAFT_CHECK(source.keys.empty() && source.references.size() == 2);
-  const SourceReference &start = source.references[0], &end = source.references[1];
+  GRAFT_CHECK(source.mapping.keys.empty() && source.mapping.references.size() == 2);
+  const SourceReference &start = source.mapping.references[0], &end = source.mapping.references[1];
   const Index &starts = indexes_.at(start.key), &ends = indexes_.at(end.key);
   bool dangling = false;
   for (ImportBatch::Row& row : batch.rows) {
@@ -138,7 +138,8 @@ ImportBatch KeyLinker::find_ends(const ImportSource& source, ImportBatch batch) 
 void KeyLinker::drop_dangling(const ImportSource& source, ImportBatch* batch) {
   if (batch->row_keys.empty()) return;
   for (const size_t side : {0U, 1U}) {
-    Tally* const tally = source.references[side].required ? nullptr : &tally_of(source.references[side]);
+    Tally* const tally =
+        source.mapping.references[side].required ? nullptr : &tally_of(source.mapping.references[side]);
     for (const ImportBatch::Row& row : batch->rows) {
       if ((side == 0 ? row.start : row.end) != graph::kNoId) continue;
       const graph::Value& key = batch->row_keys[row.first_key + side];

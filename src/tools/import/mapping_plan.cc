@@ -27,7 +27,7 @@ void apply_mapped_columns(const MappedTable& mapped, ImportSource* source) {
     if (source->format != TableFormat::kDatabase && mapped.key == ColumnNames{column.name}) {
       column.role = SourceColumn::Role::kId;
       column.space = mapped.table;
-      source->keys.push_back({.name = {.owner = column.space}});
+      source->mapping.keys.push_back({.name = {.owner = column.space}});
     }
     column.name = mapped.property(column.name);
   }
@@ -61,7 +61,7 @@ class MappingPlanner {
     if (const std::string& warning = tables_.schema().table(mapped.table)->warning; !warning.empty())
       plan_.warnings.push_back(fmt::format("{}: {}", mapped.table, warning));
     for (ImportSource& source : tables_.sources(mapped.table)) {
-      source.mapped = true;
+      source.mapping.of_table = true;
       source.entity = mapped.is_join_table ? graph::EntityKind::kRelationship : graph::EntityKind::kNode;
       source.names = {mapped.name};
       GRAFT_TRY(add_keys(mapped, &source));
@@ -75,17 +75,17 @@ class MappingPlanner {
   Status add_keys(const MappedTable& mapped, ImportSource* source) {
     for (const auto& [key, type, reverse] : mapped.foreign_keys) {
       GRAFT_TRY_ASSIGN(auto columns, places_of_key(*source, key.columns));
-      source->references.push_back({.key = {IndexName::Kind::kColumns, key.parent, key.parent_columns},
-                                    .columns = std::move(columns),
-                                    .type = type,
-                                    .reverse = reverse,
-                                    .title = qualified_columns(mapped.table, key.columns),
-                                    .parent_title = qualified_columns(key.parent, key.parent_columns)});
+      source->mapping.references.push_back({.key = {IndexName::Kind::kColumns, key.parent, key.parent_columns},
+                                            .columns = std::move(columns),
+                                            .type = type,
+                                            .reverse = reverse,
+                                            .title = qualified_columns(mapped.table, key.columns),
+                                            .parent_title = qualified_columns(key.parent, key.parent_columns)});
     }
     if (mapped.is_join_table) return {};
     for (const ColumnNames& names : referenced_[mapped.table]) {
       GRAFT_TRY_ASSIGN(auto columns, places_of_key(*source, names));
-      source->keys.push_back({{IndexName::Kind::kColumns, mapped.table, names}, std::move(columns)});
+      source->mapping.keys.push_back({{IndexName::Kind::kColumns, mapped.table, names}, std::move(columns)});
     }
     return {};
   }

@@ -17,8 +17,9 @@ class SelectBuilder {
   SelectBuilder(SqlDialect dialect, const RelationalTable& table, const MappedTable& mapped, ImportSource* source)
       : dialect_(dialect), table_(table), mapped_(mapped), source_(*source) {
     std::set<size_t> in_keys;
-    for (const SourceKey& key : source_.keys) in_keys.insert(key.columns.begin(), key.columns.end());
-    for (const SourceReference& key : source_.references) in_keys.insert(key.columns.begin(), key.columns.end());
+    for (const SourceKey& key : source_.mapping.keys) in_keys.insert(key.columns.begin(), key.columns.end());
+    for (const SourceReference& key : source_.mapping.references)
+      in_keys.insert(key.columns.begin(), key.columns.end());
     for (size_t i = 0; i < table.columns.size(); ++i) {
       const RelationalColumn& column = table.columns[i];
       const bool stored = source_.columns[i].stored();
@@ -113,7 +114,8 @@ class SqlTables final : public TableSet {
     SelectBuilder builder(dialect_, table, mapped, source);
     for (size_t i = 0; i < mapped.foreign_keys.size(); ++i) {
       const ForeignKey& key = mapped.foreign_keys[i].key;
-      builder.add_reference(key, *schema_.table(key.parent), *mapping.nodes_of(key.parent), &source->references[i]);
+      builder.add_reference(key, *schema_.table(key.parent), *mapping.nodes_of(key.parent),
+                            &source->mapping.references[i]);
     }
     // The trial finds a missing privilege before anything is stored. In PostgreSQL it also locks the table against
     // TRUNCATE, which ignores snapshots.

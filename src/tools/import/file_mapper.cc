@@ -1,0 +1,209 @@
+#include "tools/import/file_mapper.h"
+
+#include <absl/strings/match.h>
+
+#include <algorithm>
+
+#include "graph/value/cypher_text.h"
+#include "tables/bad_input.h"
+#include "tables/columns.h"
+#include "tables/key_words.h"
+
+namespace graft::tools {
+
+Status FileMapper::propose(ImportSource& source) {
+  if (source.mapping.of_table) return {};
+  RoleGuess& roles = guesses_[&source];
+  if (source.nodes()) {
+    roles.needs_ids = !std::ranges::all_of(all_, &ImportSource::nodes);
+    roles.wanted_id = only_key_of_ends(source);
+  } else {
+    roles.nodes = {describe(source.start), describe(source.end)};
+    note_related_sources(source, &roles);
+    source.mapping.optional_ends = roles.supplies_nodes;
+  }
+  if (source.header_kind == ImportSource::Header::kConfigured) {
+    GRAFT_TRY_ASSIGN(const auto catalog, sink_.catalog());
+    GRAFT_TRY(with_place(source.paths.front(), columns_from_schema(&source, *catalog)));
+  } else {
+    GRAFT_TRY(reader_.find_columns(source, &roles));
+    if (source.nodes()) GRAFT_TRY(prefer_referenced_id(&source, &roles));
+  }
+  return source.nodes() ? plan_key(source, roles) : plan_references(source, false);
+}
+
+Status FileMapper::confirm(ImportSource& source) {
+  if (source.mapping.of_table || source.nodes()) return {};
+  GRAFT_TRY(plan_references(source, true));
+  if (!source.plain) return {};
+  const std::vector<SourceReference>& ends = source.mapping.references;
+  GRAFT_TRY(reader_.review_ends(source, &guesses_.at(&source), linker_.index(ends[0].key).ids,
+                                linker_.index(ends[1].key).ids));
+  return plan_references(source, true);  // other columns may have become the ends
+}
+
+// The property by which all relationships refer to these nodes, as in R:P.title:P.title; or empty.
+std::string FileMapper::only_key_of_ends(const ImportSource& nodes) const {
+  std::set<std::string> keys;
+  for (const ImportSource& source : all_) {
+    if (source.nodes() || nodes.names.empty()) continue;
+    for (const std::string& where : {source.start, source.end}) {
+      if (where.empty() || where == nodes.names.front()) return "";
+      if (where.starts_with(nodes.names.front() + '.')) keys.insert(where.substr(nodes.names.front().size() + 1));
+    }
+  }
+  return keys.size() == 1 ? *keys.begin() : "";
+}
+
+void FileMapper::note_related_sources(const ImportSource& relationships, RoleGuess* roles) const {
+  const auto real = [&](const std::string& path) {
+    const Result<std::string> resolved = files_.real_path(path);
+    return resolved.ok() ? *resolved : path;
+  };
+  const std::string& path = relationships.paths.front();
+  const auto is_same_file = [&](const std::string& other) {
+    return other.ends_with(path.substr(path.rfind('/') + 1)) && real(other) == real(path);
+  };
+  for (const ImportSource& other : all_) {
+    if (other.nodes()) roles->all_labels.insert(other.names.begin(), other.names.end());
+    if (&other == &relationships || std::ranges::none_of(other.paths, is_same_file)) continue;
+    if (!other.nodes()) {
+      roles->has_several_keys = true;
+      continue;
+    }
+    roles->supplies_nodes = true;
+    const SourceColumn* id = other.column(SourceColumn::Role::kId);
+    for (const size_t side : {0U, 1U}) {
+      const EndNodes& end = roles->nodes[side];
+      if (id != nullptr && (other.names.empty() ? end.label.empty() : std::ranges::count(other.names, end.label) != 0))
+        roles->own_keys[side] = end.key.empty() ? id->name : end.key;
+    }
+  }
+}
+
+// Makes a column such as shelf_id the id of the nodes Shelf, if another file's relationships have such a column.
+Status FileMapper::prefer_referenced_id(ImportSource* nodes, RoleGuess* roles) {
+  if (!nodes->plain || nodes->names.empty() || !roles->wanted_id.empty()) return {};
+  const std::string& label = nodes->names.front();
+  const auto id = std::ranges::find_if(nodes->columns, [&](const SourceColumn& column) {
+    return absl::EndsWithIgnoreCase(column.name, "id") && is_named_after(column.name, {label, ""});
+  });
+  if (id == nodes->columns.end() || id->role != SourceColumn::Role::kProperty) return {};
+  for (const ImportSource& other : all_) {
+    if (other.nodes() || other.paths == nodes->paths ||
+        (!other.start.empty() && other.start != label && other.end != label))
+      continue;
+    ImportSource unread = other;
+    const auto table = reader_.open(unread, other.paths.front());  // errors are reported when that file has its turn
+    const auto refers = [&](const std::string& name) { return absl::EndsWithIgnoreCase(name, id->name); };
+    if (!table.ok() || std::ranges::none_of((*table)->header(), refers)) continue;
+    roles->wanted_id = id->name;
+    return columns_from_header(nodes, roles);
+  }
+  return {};
+}
+
+Status FileMapper::make_unique(const std::string& label, const std::string& key) {
+  return sink_.change_schema(fmt::format("CREATE CONSTRAINT FOR (n:{}) REQUIRE n.{} IS UNIQUE",
+                                         graph::quoted_name(label), graph::quoted_name(key)));
+}
+
+Status FileMapper::plan_key(ImportSource& source, const RoleGuess& roles) {
+  const SourceColumn* id = source.column(SourceColumn::Role::kId);
+  if (id == nullptr) return {};
+  const std::string label = source.names.empty() ? "" : source.names.front();
+  const auto [found, is_new] = spaces_.try_emplace(id->space);
+  Space& space = found->second;
+  source.mapping.keys.push_back({.name = {.owner = id->space}});
+  KeyLinker::Index& index = linker_.index(source.mapping.keys.back().name);
+  if (is_new) index.nodes = {label, id->stored() ? id->name : "id"};
+  if (!roles.rival_id.empty()) space.rival = roles.rival_id;
+  if (!id->stored() || label.empty() || !space.stored_as.emplace(label, id->name).second) return {};
+  if (sink_.online()) return sink_.find_nodes(label, id->name, &index.ids);
+  return source.plain ? make_unique(label, id->name) : Status();
+}
+
+Status FileMapper::plan_references(ImportSource& source, bool nodes_are_stored) {
+  source.mapping.references.clear();
+  for (const SourceColumn::Role role : {SourceColumn::Role::kStart, SourceColumn::Role::kEnd}) {
+    GRAFT_TRY_ASSIGN(const IndexName key, find(source, *source.column(role)));
+    source.mapping.references.push_back({.key = key, .required = true, .lenient = true});
+    // A running database is asked for its old and new nodes at once. Offline, nodes are indexed as they are added.
+    if (linker_.has_index(key) || (sink_.online() && !nodes_are_stored)) continue;
+    GRAFT_CHECK(key.kind == IndexName::Kind::kProperty);
+    KeyLinker::Index& index = linker_.index(key);
+    index.nodes = {key.owner, key.parts.front()};
+    if (!key.owner.empty()) GRAFT_TRY(sink_.find_nodes(key.owner, key.parts.front(), &index.ids));
+  }
+  return {};
+}
+
+EndNodes FileMapper::describe(const std::string& where) const {
+  if (where.find('.') != std::string::npos) return EndNodes::parse(where);
+  const auto space = where.empty() && spaces_.size() == 1 ? spaces_.begin() : spaces_.find(where);
+  if (space == spaces_.end() || space->second.stored_as.empty()) return {where, ""};
+  return linker_.index({.owner = space->first}).nodes;
+}
+
+bool FileMapper::files_have(const std::string& label, const std::string& key) const {
+  return std::ranges::any_of(all_, [&](const ImportSource& source) {
+    const auto is_key = [&](const SourceColumn& column) { return column.stored() && column.name == key; };
+    return source.nodes() &&
+           (std::ranges::count(source.names, label) != 0 || source.column(SourceColumn::Role::kLabel) != nullptr) &&
+           std::ranges::any_of(source.columns, is_key);
+  });
+}
+
+IndexName FileMapper::by_property(const std::string& label, const std::string& key) {
+  by_property_.emplace(label, key);
+  return {IndexName::Kind::kProperty, label, {key}};
+}
+
+Result<IndexName> FileMapper::find(const ImportSource& source, const SourceColumn& end) {
+  const std::string& path = source.paths.front();
+  for (auto& [name, space] : spaces_) {
+    const bool alike =
+        end.space.empty() ? spaces_.size() == 1 : source.start.empty() && absl::EqualsIgnoreCase(name, end.space);
+    if (spaces_.contains(end.space) ? name != end.space : !alike) continue;
+    if (end.name.empty() && !space.rival.empty())
+      return bad_input(
+          "{0} may refer to the nodes' first column or to '{1}': say which, as in TYPE:{2}.{1}:{2}.{1}={0}", path,
+          space.rival, name.empty() ? "LABEL" : name);
+    const auto by_name = [&](const auto& stored) { return stored.second == end.name; };
+    if (end.name.empty() || std::ranges::any_of(space.stored_as, by_name)) return IndexName{.owner = name};
+    if (files_have(name, end.name)) return by_property(name, end.name);
+    if (space.stored_as.empty()) return IndexName{.owner = name};
+    if (!sink_.online())
+      return bad_input("{} refers to {}.{}, but the node files have no such column: their id is '{}'", path, name,
+                       end.name, space.stored_as.begin()->second);
+  }
+  return find_outside_spaces(source, end);
+}
+
+Result<IndexName> FileMapper::find_outside_spaces(const ImportSource& source, const SourceColumn& end) {
+  const std::string &path = source.paths.front(), key = end.name.empty() ? "id" : end.name;
+  const auto is_labelled = [](const auto& entry) { return !entry.first.empty(); };
+  if (end.space.empty()) {
+    if (source.create_nodes && spaces_.empty() && std::ranges::none_of(by_property_, is_labelled))
+      return by_property("", key);
+  } else if (files_have(end.space, key) || (sink_.online() && !source.create_nodes)) {
+    return by_property(end.space, key);
+  } else if (source.create_nodes && !source.start.empty()) {  // in a header, a.id need not name a label
+    if (!sink_.online() && !by_property_.contains({end.space, key})) GRAFT_TRY(make_unique(end.space, key));
+    return by_property(end.space, key);
+  }
+  std::string known;
+  for (const auto& [name, space] : spaces_) known += fmt::format("{}'{}'", known.empty() ? "" : ", ", name);
+  if (!source.create_nodes && known.empty() && !sink_.online())
+    return bad_input("{} refers to nodes: give them with --nodes, or make them from its ends with --create-nodes",
+                     path);
+  if (!source.create_nodes && !end.space.empty())
+    return bad_input(
+        "{} refers to the ids of '{}', but the node files have those of {}. To make such nodes from its "
+        "ends, give --create-nodes",
+        path, end.space, known);
+  return bad_input("{0}: name the labels of its ends: --relationships {1}:START_LABEL:END_LABEL={0}", path,
+                   source.names.empty() ? "TYPE" : source.names.front());
+}
+
+}  // namespace graft::tools
