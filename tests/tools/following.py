@@ -18,7 +18,7 @@ MARKS = itertools.count(1)
 
 
 def mapped_part(query: Callable[[str], list[dict[str, Any]]]) -> list[str]:
-    """Describes the graph without the position, and without the users' additions, which are all called `own`."""
+    """Describes the graph without the program's records and without the users' additions, which are all called `own`."""
 
     def entity(name: str) -> str:
         return f"COLLECT {{ UNWIND keys({name}) AS k WITH k WHERE k <> 'own' RETURN [k, {name}[k]] ORDER BY k }}"
@@ -27,7 +27,7 @@ def mapped_part(query: Callable[[str], list[dict[str, Any]]]) -> list[str]:
         return f"[l IN labels({name}) WHERE l <> 'own'] + {entity(name)}"
 
     statement = f"""MATCH (n:!_GraftFollow) RETURN {node("n")} AS line UNION ALL
-                    MATCH (a)-[r:!own]->(b) RETURN [{node("a")}, type(r), {entity("r")}, {node("b")}] AS line"""
+                    MATCH (a)-[r:!own&!_GraftKept]->(b) RETURN [{node("a")}, type(r), {entity("r")}, {node("b")}] AS line"""
     return sorted(repr(row["line"]) for row in query(statement))
 
 

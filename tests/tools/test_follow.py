@@ -1,5 +1,6 @@
 """A graph follows PostgreSQL, or the program stops and names the remedy."""
 
+import functools
 import pathlib
 import re
 import shutil
@@ -47,6 +48,7 @@ def follower(postgres, graph, tmp_path):
         with Follower(postgres, graph.bolt_uri, driver, tmp_path) as program:
             yield program
         program.source = postgres.uri()
+        wait_for(lambda: postgres.run("SELECT 1 FROM pg_locks WHERE locktype = 'advisory'") == "", "the lock is free")
         program.start(mode="--unfollow").ends_with(0)
         assert postgres.run(OBJECTS) == "" and program.values("MATCH (p:_GraftFollow) RETURN p") == []
         assert program.values("SHOW INDEXES YIELD name WHERE name STARTS WITH 'graft_follow'") == []
@@ -128,6 +130,104 @@ def test_a_rename_does_not_change_the_choice_of_the_options(follower, options):
     assert "put the new name into the options" in follower.ends_with(1)
     follower.start(options.format("users") + " --resync").catch_up()
     assert follower.values(people) == before
+
+
+def test_the_users_additions_move_to_another_partition(follower, check):
+    follower.postgres.run("""
+    CREATE TABLE jobs (id int, done bool, name text, PRIMARY KEY (id, done)) PARTITION BY LIST (done);
+    CREATE TABLE todo PARTITION OF jobs FOR VALUES IN (false); CREATE TABLE past PARTITION OF jobs DEFAULT;
+    CREATE TABLE logs (id int PRIMARY KEY, name text) PARTITION BY RANGE (id);
+    CREATE TABLE low PARTITION OF logs FOR VALUES FROM (0) TO (10); CREATE TABLE high PARTITION OF logs DEFAULT;
+    ALTER TABLE low REPLICA IDENTITY FULL;
+    INSERT INTO jobs SELECT generate_series(1, 4), false; INSERT INTO logs VALUES (5, 'a'), (6, 'b'), (17, NULL)""")
+    follower.start().catch_up()
+    follower.query("MATCH (n:jobs|logs), (m:mark) SET n.own = n.id CREATE (n)-[:own]->(m)")
+    check("""BEGIN; UPDATE jobs SET done = true, name = 'x' WHERE id < 3; UPDATE logs SET id = 15 WHERE id = 5;
+             DELETE FROM jobs WHERE id = 3; INSERT INTO jobs VALUES (9, true);
+             DELETE FROM logs WHERE id = 6; INSERT INTO logs VALUES (16, 'c');
+             DELETE FROM logs WHERE id = 17; INSERT INTO logs VALUES (7);
+             DELETE FROM jobs WHERE id = 4; COMMIT; INSERT INTO jobs VALUES (4, true)""")
+    assert follower.values("MATCH (n)-[:own]->() RETURN [n.id, n.own] ORDER BY n.id") == [[1, 1], [2, 2], [15, 5]]
+
+
+def test_the_users_properties_return_with_a_foreign_key(follower, check):
+    follower.start().catch_up()
+    follower.query("MATCH (o)-[r:BUYER]->() SET r.own = o.id")
+    check("ALTER TABLE orders DROP CONSTRAINT orders_buyer_fkey")
+    follower.stop()
+    follower.start().catch_up("UPDATE orders SET id = id + 6, buyer = 1")
+    check("ALTER TABLE orders RENAME buyer TO who; ALTER TABLE orders ADD FOREIGN KEY (who) REFERENCES people")
+    assert follower.values("MATCH (o:orders)-[r]->() RETURN properties(r) ORDER BY o.id") == [{"own": 1}, {}]
+
+
+def test_a_join_table_becomes_nodes_and_back(follower, check):
+    to_nodes = "ALTER TABLE likes DROP CONSTRAINT likes_item_fkey"
+    to_join = "ALTER TABLE likes ADD FOREIGN KEY (item) REFERENCES orders"
+    follower.start().catch_up("INSERT INTO likes VALUES ('a', 2)")
+    follower.query("MATCH ()-[l:LIKES]->(o) SET l.own = o.id")
+    check(to_nodes)
+    assert follower.values("MATCH (l:likes) RETURN l.own ORDER BY l.item") == [1, 2]
+    follower.query("MATCH (l:likes), (m:mark) CREATE (m)-[:own]->(l)")
+    follower.postgres.run(to_join)
+    assert "cannot take over all that users have added" in follower.ends_with(1)
+    assert follower.values("MATCH ()-[r:own]->() DELETE r RETURN count(*)") == [2]
+    follower.start()
+    check()
+    assert follower.values("MATCH ()-[l:LIKES]->(o) RETURN l.own ORDER BY o.id") == [1, 2]
+    check("DROP TABLE orders CASCADE")
+    assert follower.values("MATCH (l:likes) RETURN l.own ORDER BY l.item") == [1, 2]
+
+
+def test_a_renamed_schema_is_not_copied_if_it_was_skipped(follower):
+    create = "CREATE SCHEMA hidden; CREATE TABLE hidden.pins (id int PRIMARY KEY); INSERT INTO hidden.pins VALUES (1)"
+    follower.postgres.run(f"DROP SCHEMA other; {create}")
+    follower.start("--skip-schema hidden").catch_up()
+    follower.catch_up(f"DROP SCHEMA hidden CASCADE; {create}")
+    follower.postgres.run("ALTER SCHEMA hidden RENAME TO other")
+    assert "the schema other was skipped under another name" in follower.ends_with(1)
+    follower.start("--skip-schema other --resync").catch_up()
+    assert follower.values("MATCH (n:pins) RETURN n") == []
+
+
+def test_a_namesake_in_another_schema_changes_no_label(follower):
+    follower.postgres.run("ALTER TABLE orders SET SCHEMA other; ALTER TABLE likes SET SCHEMA other")
+    follower.start().catch_up()
+    for script in (
+        "CREATE TABLE orders (id int PRIMARY KEY); INSERT INTO orders VALUES (9); CREATE VIEW likes AS SELECT 1",
+        "DROP VIEW likes",
+    ):
+        follower.catch_up(script)
+        assert follower.values("MATCH ()-[:LIKES]->(o:orders), (p:`public.orders`) RETURN o.id, p.id") == [1, 9]
+
+
+def test_a_transaction_that_writes_to_a_new_table_arrives_whole(follower):
+    follower.start().catch_up()
+    for table in ("one", "two"):
+        follower.catch_up()  # the stream describes `mark` now, so the next change comes without a hint at the catalog
+        follower.postgres.run(f"""BEGIN; CREATE TABLE {table} (id int PRIMARY KEY); INSERT INTO {table} VALUES (1);
+                                  UPDATE mark SET n = -1; COMMIT""")
+        statement = f"MATCH (:mark {{n: -1}}) RETURN COUNT {{ (:{table}) }}"
+        assert wait_for(functools.partial(follower.values, statement), "the transaction arrives", 90) == [1]
+
+
+def test_a_commit_is_not_applied_before_its_new_table_is_visible(follower, postgres):
+    def set_standbys(names):
+        postgres.run(f"ALTER SYSTEM SET synchronous_standby_names = '{names}'; SELECT pg_reload_conf()")
+
+    script = "CREATE TABLE late (id int PRIMARY KEY); INSERT INTO late VALUES (1); UPDATE mark SET n = -1"
+    follower.start().catch_up()
+    try:
+        set_standbys("absent")
+        postgres.run("CHECKPOINT")  # the checkpointer is the process that puts this setting into effect
+        writer = subprocess.Popen([*postgres.psql, "-c", script])
+        waiting = "SELECT now() FROM pg_stat_activity WHERE wait_event = 'SyncRep'"
+        since = wait_for(lambda: postgres.run(waiting) or (writer.poll() is not None and "epoch"), "the commit waits")
+        asked = f"SELECT 1 FROM pg_stat_activity WHERE query ~ 'txid_current_snapsho[t]' AND query_start > '{since}'"
+        follower.wait_until(lambda: writer.poll() is not None or postgres.run(asked))
+    finally:
+        set_standbys("")
+    assert writer.wait(60) == 0
+    assert wait_for(lambda: follower.values("MATCH (:mark {n: -1}) RETURN COUNT { (:late) }"), "it arrives", 90) == [1]
 
 
 def test_a_load_gives_way_to_a_migration(follower, graph):

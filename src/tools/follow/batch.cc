@@ -40,6 +40,17 @@ Status fill_unchanged_values(const Fold& fold, std::string_view key, Spool& spoo
   return {};
 }
 
+// Returns the rest of the key. If the whole key chooses the partition, returns the other columns, whose old values only
+// REPLICA IDENTITY FULL sends.
+Places trait_columns(const FollowedTable& table, const ColumnNames& partition_columns) {
+  Places places;
+  for (size_t i = 0; i < table.columns.size() && !partition_columns.empty(); ++i) {
+    if (i == table.identity.size() && !places.empty()) break;
+    if (!includes_columns(partition_columns, {table.columns[i].source.name})) places.push_back(i);
+  }
+  return places;
+}
+
 }  // namespace
 
 RowDecoder::RowDecoder(const Model& model) : model_(model) {
@@ -52,6 +63,7 @@ bool RowDecoder::describe(const StreamMessage& message) {
   for (Layout& layout : layouts_.at(message.relation)) {
     const FollowedTable& table = model_.tables[layout.table];
     layout = {layout.table, message.columns.size()};
+    layout.traits = trait_columns(table, model_.catalog.tables.at(table.oid).partition_columns);
     for (const FollowedColumn& column : table.columns) {
       const auto found = std::ranges::find(message.columns, column.source.name, &RelationColumn::name);
       if (found == message.columns.end() || (layout.cells.size() < table.identity.size() && !found->in_identity))
@@ -75,6 +87,14 @@ graph::Value RowDecoder::convert(const FollowedTable& table, size_t column, cons
     warn(fmt::format("{}: values such as '{}' are {}.", field.title, excerpt(cell.text),
                      loss == SqlLoss::kRounded ? "rounded to a float" : "kept as text"));
   return value;
+}
+
+// The result is empty if the row has no value to be recognised by.
+std::string RowDecoder::traits_of(const Layout& layout, const std::vector<TupleCell>& row) {
+  graph::List values;
+  for (const size_t place : layout.traits)
+    values.push_back(convert(model_.tables[layout.table], place, row[layout.cells[place]]));
+  return std::ranges::all_of(values, &graph::Value::is_null) ? "" : encode_values(values);
 }
 
 Status RowDecoder::add_change(const StreamMessage& message, Batch* batch) {
@@ -105,14 +125,21 @@ Status RowDecoder::add_change(const StreamMessage& message, const Layout& layout
                                                                              : "";
   Fold& fold = batch->tables[layout.table];
   ++batch->changes;
+  const Departure last = layout.traits.empty() ? Departure() : std::exchange(batch->departures[layout.table], {});
   if (key.empty()) {
-    if (!old_key.empty()) fold.remove(old_key, batch->transactions);
+    if (old_key.empty()) return {};
+    fold.remove(old_key, batch->transactions);
+    if (std::string traits = traits_of(layout, old_row); !traits.empty())
+      batch->departures[layout.table] = {batch->transactions, message.relation, old_key, std::move(traits)};
     return {};
   }
   GRAFT_TRY(fill_unchanged_values(fold, old_key, batch->values, &values));
   GRAFT_TRY_ASSIGN(const uint64_t handle, batch->values.add(values));
-  if (old_key.empty()) fold.insert(key, handle, batch->transactions);
-  else fold.update(old_key, key, handle);
+  if (!old_key.empty()) fold.update(old_key, key, handle);
+  else if (last.transaction == batch->transactions && last.relation != message.relation &&
+           last.traits == traits_of(layout, new_row))
+    fold.insert_moved(last.key, key, handle, batch->transactions);
+  else fold.insert(key, handle, batch->transactions);
   return {};
 }
 

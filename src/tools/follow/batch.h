@@ -7,6 +7,12 @@
 
 namespace graft::tools::follow {
 
+// PostgreSQL sends a row's move to another partition as a deletion that an insertion follows directly.
+struct Departure {
+  uint32_t transaction = 0, relation = 0;
+  std::string key, traits;  // the traits are the encoded values by which the row is recognised
+};
+
 // The net changes of consecutive transactions.
 struct Batch {
   explicit Batch(std::string scratch) : values(std::move(scratch)) {}
@@ -15,6 +21,8 @@ struct Batch {
   Spool values;
   size_t changes = 0;
   uint32_t transactions = 0;  // including an open one
+  std::vector<uint32_t> xids;
+  std::map<size_t, Departure> departures;  // of the partitioned tables whose last change is a deletion
 };
 
 // Converts the stream's rows as an import would, and adds them to a batch.
@@ -31,10 +39,12 @@ class RowDecoder {
   // Partitions can order their columns differently.
   struct Layout {
     size_t table = 0, width = 0;
-    Places cells;  // for each column, its place in the stream's rows
+    Places cells;   // for each column, its place in the stream's rows
+    Places traits;  // the columns that tell a moved row from a new one; none without partitions
   };
 
   graph::Value convert(const FollowedTable& table, size_t column, const TupleCell& cell);
+  std::string traits_of(const Layout& layout, const std::vector<TupleCell>& row);
   Status add_change(const StreamMessage& message, const Layout& layout, Batch* batch);
 
   const Model& model_;

@@ -1,5 +1,8 @@
 #include "tools/follow/catalog.h"
 
+#include <absl/strings/str_split.h>
+
+#include "env/posix/terminal.h"
 #include "tools/relational/postgres_schema.h"
 #include "tools/relational/sql_tables.h"
 
@@ -31,10 +34,20 @@ constexpr const char* kFingerprints = R"({0}
     ), ';' ORDER BY t.oid), 0)
     FROM tables t GROUP BY root)";
 
+constexpr const char* kStamp = R"(
+    SELECT sum(hashtextextended(xmin::text, 0)), txid_current_snapshot(),
+      current_setting('synchronous_standby_names')
+        ILIKE ANY (ARRAY['%*%', '%' || current_setting('application_name') || '%'])
+    FROM (SELECT xmin FROM pg_class WHERE oid >= 16384 AND relpersistence <> 't'
+          UNION ALL SELECT xmin FROM pg_constraint WHERE contype = 'f' UNION ALL SELECT xmin FROM pg_namespace
+          UNION ALL SELECT xmin FROM pg_enum UNION ALL SELECT xmin FROM pg_publication_rel) c)";
+
 constexpr const char* kRoots = R"({}
     SELECT t.oid, name, row_security_active(t.oid),
       relkind = 'p' AND current_setting('server_version_num')::int >= 130000
-        AND EXISTS (SELECT FROM pg_index WHERE indrelid = t.oid AND indisprimary AND indimmediate), attname
+        AND EXISTS (SELECT FROM pg_index WHERE indrelid = t.oid AND indisprimary AND indimmediate), attname,
+      (t.oid, attname) IN (SELECT pg_partition_root(partrelid)::oid, k.attname FROM pg_partitioned_table
+                           JOIN pg_attribute k ON k.attrelid = partrelid AND k.attnum = ANY (partattrs::int2[]))
     FROM tables t LEFT JOIN pg_attribute ON attrelid = t.oid AND attnum > 0 AND NOT attisdropped
       AND has_column_privilege(t.oid, attnum, 'SELECT') AND has_schema_privilege(relnamespace, 'USAGE')
     WHERE root = t.oid)";
@@ -59,13 +72,14 @@ constexpr const char* kPublicationIsComplete = R"(
     FROM pg_publication p WHERE pubname = '{}')";
 
 Status read_replicated_tables(env::SqlConnection& connection, Catalog* catalog) {
-  GRAFT_TRY_ASSIGN(const auto roots, query_texts<5>(connection, fmt::format(kRoots, kUserTables)));
-  for (const auto& [oid, name, has_row_security, publishes_root, column] : roots) {
+  GRAFT_TRY_ASSIGN(const auto roots, query_texts<6>(connection, fmt::format(kRoots, kUserTables)));
+  for (const auto& [oid, name, has_row_security, publishes_root, column, partitions] : roots) {
     ReplicatedTable& table = catalog->tables[oid];
     table.sql_name = name;
     table.has_row_security = has_row_security == "t";
     table.publishes_root = publishes_root == "t";
     table.readable.push_back(column);
+    if (partitions == "t") table.partition_columns.push_back(column);
   }
   GRAFT_TRY_ASSIGN(const auto rows,
                    query_texts<7>(connection, fmt::format(kLeaves, kUserTables, catalog->publication)));
@@ -79,7 +93,27 @@ Status read_replicated_tables(env::SqlConnection& connection, Catalog* catalog) 
   return {};
 }
 
+// A snapshot reads "xmin:xmax:running,running". The stream's ids have only 32 bits, and wrap around.
+bool sees_all(const std::string& snapshot, const std::vector<uint32_t>& xids) {
+  std::vector<uint32_t> ids;
+  for (const auto id : absl::StrSplit(snapshot, absl::ByAnyChar(":,"), absl::SkipEmpty()))
+    ids.push_back(static_cast<uint32_t>(canonical_integer({id.data(), id.size()}).value_or(0)));
+  return std::ranges::all_of(xids, [&](uint32_t xid) {
+    return static_cast<int32_t>(xid - ids.at(1)) < 0 && std::find(ids.begin() + 2, ids.end(), xid) == ids.end();
+  });
+}
+
 }  // namespace
+
+Result<std::string> read_catalog_stamp(env::SqlConnection& connection, const std::vector<uint32_t>& xids) {
+  for (int delay_ms = 1;; delay_ms = std::min(2 * delay_ms, 200)) {
+    GRAFT_TRY_ASSIGN(const auto rows, query_texts<3>(connection, kStamp));
+    const auto& [stamp, snapshot, is_standby] = rows.at(0);
+    // If this program counts as a synchronous standby, a commit may become visible only after the graph has it.
+    if (is_standby == "t" || sees_all(snapshot, xids)) return stamp;
+    env::pause_for(std::chrono::milliseconds(delay_ms));
+  }
+}
 
 Result<Fingerprints> read_fingerprints(env::SqlConnection& connection, const std::string& publication) {
   GRAFT_TRY_ASSIGN(const auto rows, query_texts<3>(connection, fmt::format(kFingerprints, kUserTables, publication)));
@@ -94,6 +128,8 @@ Result<Catalog> read_catalog(env::SqlConnection& connection, const std::string& 
   GRAFT_TRY_ASSIGN(catalog.fingerprints, read_fingerprints(connection, publication));
   GRAFT_TRY_ASSIGN(catalog.schema, read_postgres_schema(connection));
   GRAFT_TRY(read_replicated_tables(connection, &catalog));
+  GRAFT_TRY_ASSIGN(const auto schemas, query_texts<2>(connection, "SELECT nspname, oid FROM pg_namespace"));
+  for (const auto& [name, oid] : schemas) catalog.schema_oids[name] = oid;
   GRAFT_TRY_ASSIGN(const auto complete, query_texts<1>(connection, fmt::format(kPublicationIsComplete, publication)));
   GRAFT_TRY_ASSIGN(const auto session,
                    query_texts<2>(connection, "SELECT scale(0::money::numeric), quote_ident(current_user)"));

@@ -24,6 +24,7 @@ struct ReplicatedTable {
   // New partitions inherit a primary key as their replica identity, so publishing the root cannot harm them.
   bool publishes_root = false;
   ColumnNames readable;
+  ColumnNames partition_columns;  // of all levels
 };
 
 // Many changes of the schema alter rows without sending them, so the catalog is polled.
@@ -36,7 +37,8 @@ using Fingerprints = std::map<std::string, Fingerprint>;  // by the tables' obje
 
 struct Catalog {
   RelationalSchema schema;
-  std::map<std::string, ReplicatedTable> tables;  // by object id; without views
+  std::map<std::string, ReplicatedTable> tables;   // by object id; without views
+  std::map<std::string, std::string> schema_oids;  // by name
   Fingerprints fingerprints;
   std::string publication;
   std::string user;  // quoted for SQL
@@ -44,6 +46,10 @@ struct Catalog {
   size_t money_scale = 2;
 };
 
+// Returns a value that is far cheaper than the fingerprints, and changes with the set of tables, partitions,
+// constraints and enum values. First waits until the transactions `xids` are visible, because PostgreSQL can stream a
+// commit earlier.
+Result<std::string> read_catalog_stamp(env::SqlConnection& connection, const std::vector<uint32_t>& xids);
 Result<Fingerprints> read_fingerprints(env::SqlConnection& connection, const std::string& publication);
 Result<Catalog> read_catalog(env::SqlConnection& connection, const std::string& publication);
 

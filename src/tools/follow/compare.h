@@ -21,7 +21,6 @@ class Comparison {
   // After a rollback, a further call reuses the differences. The server would not make other writers wait for a
   // transaction that pauses to read the source.
   Status repair(const RunStatement& run);
-  void forget_difference(const FollowedTable& table) { differences_.erase(&table); }
 
  private:
   Status write(const FollowedTable& table, const TableDifference& difference, const RunStatement& run);

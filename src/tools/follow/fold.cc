@@ -46,6 +46,13 @@ void Fold::remove(std::string_view key, uint32_t transaction) {
   entry(key).second = {kNoRow, row, transaction};
 }
 
+void Fold::insert_moved(std::string_view old_key, std::string_view key, uint64_t values, uint32_t transaction) {
+  GRAFT_CHECK(entry(old_key).second.deleted_in == transaction);
+  if (entry(key).second.deleted_in == transaction) return insert(key, values, transaction);
+  insert(old_key, values, transaction);
+  update(old_key, key, values);
+}
+
 std::optional<uint64_t> Fold::last_values(std::string_view key) const {
   const auto found = keys_.find(key);
   if (found == keys_.end() || found->second.live == kNoRow) return std::nullopt;

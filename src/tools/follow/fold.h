@@ -28,6 +28,8 @@ class Fold {
   void insert(std::string_view key, uint64_t values, uint32_t transaction);
   void update(std::string_view old_key, std::string_view key, uint64_t values);
   void remove(std::string_view key, uint32_t transaction);
+  // Turns this transaction's deletion of `old_key` into a change of the key, unless insert() would revive another row.
+  void insert_moved(std::string_view old_key, std::string_view key, uint64_t values, uint32_t transaction);
 
   std::optional<uint64_t> last_values(std::string_view key) const;
   const std::deque<FoldedRow>& rows() const { return rows_; }

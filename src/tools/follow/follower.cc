@@ -6,6 +6,7 @@
 #include "env/posix/clock.h"
 #include "env/posix/random.h"
 #include "env/posix/terminal.h"
+#include "tools/follow/additions.h"
 #include "tools/follow/compare.h"
 #include "tools/follow/continuity.h"
 #include "tools/follow/indexes.h"
@@ -136,8 +137,9 @@ class Follower {
     return position.slot.empty() ? Status() : check_continuity(source, position);
   }
 
-  Result<Model> read_model(Source& source, const PositionStore& store) {
-    GRAFT_TRY_ASSIGN(const Catalog catalog, read_catalog(source.connection(), source.name()));
+  Result<Model> read_model(Source& source, PositionStore& store) {
+    GRAFT_TRY_ASSIGN(Catalog catalog, read_catalog(source.connection(), source.name()));
+    keep_table_labels(store.position().footprint, &catalog.schema);
     // Later, a table or a column that an option names may have been dropped.
     if (store.position().options != options_checksum(options_.mapping))
       GRAFT_TRY(check_mapping_options(catalog.schema, options_.mapping));
@@ -146,6 +148,7 @@ class Follower {
     Result<Model> model = make_model(catalog, options_.mapping, followed);
     GRAFT_TRY(trim_publication(source.connection(), catalog, model.ok() ? &*model : nullptr));
     if (!model.ok()) return model;
+    if (store.exists() && !options_.resync) GRAFT_TRY(remember_skipped(store, *model));
     for (const std::string& warning : model->warnings) warn_once(warning);
     for (const std::string& line : describe_mapping(model->mapping))
       if (printed_.insert(line).second) report(line);
@@ -156,10 +159,18 @@ class Follower {
     return model;
   }
 
-  Position position_without_slot(const Model& model) const {
+  // A skipped schema or table can be created anew without causing a comparison, and be renamed afterwards.
+  Status remember_skipped(PositionStore& store, const Model& model) const {
+    Position next = store.position();
+    next.skipped = skipped_ids(model, options_.mapping, next.skipped);
+    if (next.skipped == store.position().skipped) return {};
+    return store.replace(std::move(next), [](const RunStatement&) { return Status(); });
+  }
+
+  Position position_without_slot(const Model& model, const PositionStore& store) const {
     return {.source = identity_,
             .options = options_checksum(options_.mapping),
-            .skipped = skipped_ids(model, options_.mapping),
+            .skipped = skipped_ids(model, options_.mapping, options_.resync ? "" : store.position().skipped),
             .footprint = footprint_of(model)};
   }
 
@@ -171,9 +182,10 @@ class Follower {
       if (!options_.resync) {
         GRAFT_TRY(check_selection_is_kept(store.position().footprint, store.position().skipped, *model));
         GRAFT_TRY(check_new_parts_are_empty(store.position().footprint, footprint_of(*model), graph_));
+        GRAFT_TRY(Additions(store.position().footprint, *model, options_.scratch).check(graph_));
       }
       if (!store.exists())
-        GRAFT_TRY(store.replace(position_without_slot(*model), [](const RunStatement&) { return Status(); }));
+        GRAFT_TRY(store.replace(position_without_slot(*model, store), [](const RunStatement&) { return Status(); }));
       has_position_ = has_followed_ = true;
       if (statement.empty()) return {};
       GRAFT_TRY(source.connection().execute(statement));
@@ -187,13 +199,19 @@ class Follower {
     const Position before = store.position();
     if (!before.slot.empty() && (!source.owns_slot(before.slot) || before.source != identity_))
       warn_about_foreign_slot(before.slot);
-    Position next = position_without_slot(model);
+    Position next = position_without_slot(model, store);
     GRAFT_TRY(drop_old_constraints(graph_, before.footprint, next.footprint));
     GRAFT_TRY(update_indexes(graph_, model, false));
     GRAFT_TRY_ASSIGN(const Snapshot snapshot, source.create_slot(random_name(), model));
     LockWatch watch;
     GRAFT_TRY(watch.start(source.login(), *snapshot.reader));
-    const auto reshape = [&](const RunStatement& run) {
+    // The snapshot may include transactions that also wrote to a table that is newer than the model.
+    GRAFT_TRY_ASSIGN(const Model current, read_model(source, store));
+    if (current.signature() != model.signature())
+      return try_again("the schema changed while the slot was being created");
+    Additions additions(before.footprint, model, options_.scratch);
+    const auto reshape = [&](const RunStatement& run) -> Status {
+      GRAFT_TRY(additions.save(run));
       return change_footprint(before.footprint, next.footprint, run);
     };
     Comparison comparison(model, *snapshot.reader, options_.scratch);
@@ -207,14 +225,10 @@ class Follower {
     next.signature = model.signature();
     next.checkpoint = {snapshot.lsn};
     GRAFT_TRY(store.replace(next, [&](const RunStatement& run) -> Status {
-      if (is_first_load) return {};
+      if (is_first_load) return additions.restore(run);
       GRAFT_TRY(reshape(run));
-      // Each attempt gives new ids to the relationships of a renamed type.
-      for (const FollowedTable& table : model.tables)
-        for (const OwnedPart& old : before.footprint)
-          if (table.is_join() && !old.is_nodes() && old.oid == table.oid && old.name != table.mapped.name)
-            comparison.forget_difference(table);
-      return comparison.repair(run);
+      GRAFT_TRY(comparison.repair(run));
+      return additions.restore(run);
     }));
     options_.resync = false;
     return source.drop_slots_except(snapshot.slot);

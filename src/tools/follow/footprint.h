@@ -2,6 +2,8 @@
 
 // The labels, types and properties that the follower owns. Everything else in the graph belongs to the users.
 
+#include <array>
+
 #include "tools/follow/statements.h"
 
 namespace graft::tools::follow {
@@ -12,23 +14,32 @@ struct OwnedPart {
   std::string table, oid;                         // a foreign key has no table, and its columns' numbers follow the oid
   std::vector<std::string> key;                   // the properties of the uniqueness constraint
   std::map<std::string, std::string> properties;  // with the numbers of their columns
+  std::string table_label;                        // RelationalTable::label, from which labels and types are derived
+  // For the start and the end of a join table: the node's key properties, with the numbers of the join table's columns.
+  std::array<std::map<std::string, std::string>, 2> end_keys;
 
   bool is_nodes() const { return start.empty(); }
-  std::string pattern() const;  // binds `n`
+  bool is_foreign_key() const { return table.empty(); }
+  std::string pattern(const char* start_variable = "", const char* end_variable = "") const;  // binds `n`
 };
 using Footprint = std::vector<OwnedPart>;
 
 Footprint footprint_of(const Model& model);
+const OwnedPart* find_part(const Footprint& footprint,
+                           const OwnedPart& wanted);  // by its pattern; null if there is none
 std::string encode_footprint(const Footprint& footprint);
 Result<Footprint> decode_footprint(std::string_view bytes);
 
 // Fails if users have data in a part or a property that only `after` has, because a comparison would delete that data.
 Status check_new_parts_are_empty(const Footprint& before, const Footprint& after, Client& graph);
 // Options choose tables and columns by name. Fails if a rename would therefore delete the nodes of a table that still
-// exists, or copy a table or a column that was skipped. `skipped` is an earlier result of skipped_ids().
+// exists, or copy a schema, a table or a column that was skipped. `skipped` is an earlier result of skipped_ids().
 Status check_selection_is_kept(const Footprint& before, const std::string& skipped, const Model& model);
-std::string skipped_ids(const Model& model, const MappingOptions& options);
-// Follows renamed tables and columns with their labels, types and properties, and removes the parts that `after` lacks.
+std::string skipped_ids(const Model& model, const MappingOptions& options, const std::string& skipped);
+// An import adds the schema to the labels of tables that share a name. A followed table keeps its label instead when
+// such a namesake comes or goes.
+void keep_table_labels(const Footprint& before, RelationalSchema* schema);
+// Follows renamed tables and columns with their labels and properties, and removes the parts that `after` lacks.
 Status change_footprint(Footprint before, const Footprint& after, const RunStatement& run);
 
 }  // namespace graft::tools::follow

@@ -121,7 +121,8 @@ Error refusal(const Problems& problems) {
 
 }  // namespace
 
-std::string Model::signature(const Fingerprints& fingerprints) const {
+std::string Model::signature() const {
+  const Fingerprints& fingerprints = catalog.fingerprints;
   std::string text = mapping_text(mapping);
   for (const FollowedTable& table : tables)
     text += ' ' + (fingerprints.contains(table.oid) ? fingerprints.at(table.oid).of_rows : "");

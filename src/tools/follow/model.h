@@ -46,8 +46,7 @@ struct Model {
   std::vector<std::string> warnings;
 
   // The stream alone keeps the graph equal to the source for as long as this value stays the same.
-  std::string signature(const Fingerprints& fingerprints) const;
-  std::string signature() const { return signature(catalog.fingerprints); }
+  std::string signature() const;
 };
 
 // `followed` has the object ids and the names of the tables that are already in the graph. If there are any, and no

@@ -59,7 +59,10 @@ void read_payload(ByteReader& in, StreamMessage* message) {
   using enum StreamMessage::Kind;
   message->kind = static_cast<StreamMessage::Kind>(in.u8());
   switch (message->kind) {
-    case kBegin: message->commit = {read_big_endian(in, 8), read_time_us(in)}; break;
+    case kBegin:
+      message->commit = {read_big_endian(in, 8), read_time_us(in)};
+      message->xid = static_cast<uint32_t>(read_big_endian(in, 4));
+      break;
     case kCommit:
       in.u8();  // flags
       message->commit.lsn = read_big_endian(in, 8);

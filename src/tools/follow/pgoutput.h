@@ -53,6 +53,7 @@ struct StreamMessage {
   Lsn end = 0;          // of a keepalive or a commit: all commits before this position have been sent
   bool wants_reply = false;
   SourceCommit commit;  // of a begin or a commit
+  uint32_t xid = 0;     // of a begin
   uint32_t relation = 0;
   std::vector<RelationColumn> columns;
   std::vector<TupleCell> old_row, new_row;  // an update has no old row if its replica identity is unchanged

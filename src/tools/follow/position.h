@@ -15,7 +15,7 @@ struct Position {
   std::string options;    // a checksum of the user's mapping and options
   std::string slot;       // empty during the first load
   std::string signature;  // of the model
-  std::string skipped;    // the ids of the skipped tables and columns, separated by spaces
+  std::string skipped;    // the ids of the skipped schemas, tables and columns, separated by spaces
   Footprint footprint;
   Checkpoint checkpoint;
 };

@@ -158,8 +158,7 @@ Status Source::lock_tables(env::SqlConnection& reader, const Model& model) {
           fmt::format(
               "SELECT oid FROM pg_class WHERE oid = ANY ('{{{}}}') AND relfilenode <> pg_relation_filenode(oid)",
               absl::StrJoin(leaves, ","))));
-  GRAFT_TRY_ASSIGN(const Fingerprints now, read_fingerprints(*connection_, name_));
-  if (rewritten.empty() && model.signature(now) == model.signature()) return {};
+  if (rewritten.empty()) return {};
   return try_again("a table was altered while the slot was being created");
 }
 

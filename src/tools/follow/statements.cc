@@ -3,6 +3,7 @@
 #include <absl/strings/str_join.h>
 #include <fmt/core.h>
 
+#include <numeric>
 #include <utility>
 
 #include "graph/value/cypher_text.h"
@@ -90,10 +91,16 @@ std::string match_ends(const Model& model, const FollowedTable& join) {
   return fmt::format("MATCH ({}) MATCH ({}) ", end("a", join.links[0]), end("b", join.links[1]));
 }
 
+std::string match_nodes(const FollowedTable& table, const Places& columns) {
+  Places fields(columns.size());
+  std::iota(fields.begin(), fields.end(), 0);
+  return fmt::format("MATCH ({}) ", entity_pattern("n", table, columns, row_terms(fields)));
+}
+
 std::string match_row(const Model& model, const FollowedTable& table) {
   if (table.is_join())
     return fmt::format("{}MATCH (a)-[{}]->(b) ", match_ends(model, table), entity_pattern("n", table));
-  return fmt::format("MATCH ({}) ", entity_pattern("n", table, table.identity, row_terms(table.identity)));
+  return match_nodes(table, table.identity);
 }
 
 std::string create_row(const Model& model, const FollowedTable& table) {

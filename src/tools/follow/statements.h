@@ -56,6 +56,9 @@ graph::Value changed_properties(const FollowedTable& table, const graph::List& v
 std::vector<std::string> property_terms(const char* variable, const FollowedTable& table, const Places& places);
 Places stored_places(const FollowedTable& table);
 
+// Binds `n` to the nodes that have the first values of `r` in these columns.
+std::string match_nodes(const FollowedTable& table, const Places& columns);
+
 // The following statements expect the table's columns, or at least its identity, at the start of `r`.
 // Binds a node to `n`, or a join table's relationship to `n` and its ends to `a` and `b`.
 std::string match_row(const Model& model, const FollowedTable& table);

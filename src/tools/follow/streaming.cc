@@ -46,6 +46,7 @@ class Streamer {
         if (message.commit.lsn < received_.lsn) return try_again("PostgreSQL has sent a transaction twice");
         in_transaction_ = true;
         ++batch_->transactions;
+        batch_->xids.push_back(message.xid);
         if (batch_->changes != 0) break;
         batch_begun_ = clock_.monotonic();
         clock_offset_ = std::min(clock_offset_, batch_begun_ - std::chrono::microseconds(message.sent_us));
@@ -79,16 +80,30 @@ class Streamer {
     // Storing an empty batch lets PostgreSQL discard the log of other tables and databases.
     if (batch_->changes == 0)
       return received_.lsn > store_.position().checkpoint.lsn && now - stored_at_ > kIdleCheckpointInterval;
-    return paused || batch_->changes >= kBatchChanges || batch_->values.has_spilled() ||
-           now - batch_begun_ > (delay_ > kBacklogBatchAge ? kBacklogBatchAge : kBatchAge);
+    if (batch_->changes >= kBatchChanges || batch_->values.has_spilled()) return true;
+    if (now < next_stamp_) return false;
+    return paused || now - batch_begun_ > (delay_ > kBacklogBatchAge ? kBacklogBatchAge : kBatchAge);
   }
 
   Status do_due_work(bool paused) {
     const env::Duration now = clock_.monotonic();
     const bool due = is_batch_due(now, paused);
+    if (due && batch_->changes != 0) GRAFT_TRY(check_stamp());
     if ((due && doubts_catalog_) || now >= next_catalog_check_) GRAFT_TRY(check_catalog());
     if (due && !interruption_) GRAFT_TRY(store_batch());
     return now >= next_report_ ? report_lag() : Status();
+  }
+
+  // The stream lacks the rows of a table that is not published yet, so the batch might hold only a part of a
+  // transaction.
+  Status check_stamp() {
+    const env::Duration begun = clock_.monotonic();
+    GRAFT_TRY_ASSIGN(const std::string stamp, read_catalog_stamp(source_.connection(), batch_->xids));
+    if (std::exchange(stamp_, stamp) != stamp) doubts_catalog_ = true;
+    fastest_stamp_ = std::min(fastest_stamp_, clock_.monotonic() - begun);
+    // A large catalog makes the batches larger instead of keeping PostgreSQL busy.
+    next_stamp_ = clock_.monotonic() + std::min<env::Duration>(3 * fastest_stamp_, kBacklogBatchAge);
+    return {};
   }
 
   Status check_catalog() {
@@ -165,6 +180,8 @@ class Streamer {
   Fingerprints fingerprints_ = model_.catalog.fingerprints;
   bool doubts_catalog_ = false;  // the batch may depend on a change of the schema
   env::Duration next_catalog_check_{}, fastest_check_ = env::Duration::max();
+  std::string stamp_;
+  env::Duration next_stamp_{}, fastest_stamp_ = env::Duration::max();
 
   env::Duration next_report_{}, lag_{};
   uint64_t applied_ = 0;
