@@ -8,9 +8,8 @@ from concurrent.futures import ThreadPoolExecutor
 
 import pytest
 from following import MARK_TABLE, Follower, mapped_part
-from neo4j.exceptions import IncompleteCommit
 from postgres import PROGRAMS, running_postgres
-from transfer import Cluster
+from transfer import Cluster, wait_for
 
 pytestmark = pytest.mark.skipif(PROGRAMS is None, reason="PostgreSQL is not installed: run `make setup`")
 
@@ -116,8 +115,8 @@ class Workload:
 def watching_transfers(follower):
     def watch():
         while not done.wait(0.03):
-            with contextlib.suppress(IncompleteCommit):  # the leader was killed
-                assert follower.values(total) == [0]
+            # The driver gives up on a commit at a killed leader, and on an election that outlasts its retries.
+            assert wait_for(lambda: follower.values(total), "the graph answers", 120) == [0]
 
     total = "MATCH (c:cash) OPTIONAL MATCH (r:receipts) RETURN min(c.amount) + sum(r.amount)"
     done = threading.Event()
@@ -135,7 +134,7 @@ def inject(fault, follower, cluster):
         follower.process.kill()
         follower.start()
     elif fault == "leader":
-        leader = cluster.leader()
+        leader = cluster.leader(90)
         leader.kill()
         leader.start()
     elif fault == "postgres":
@@ -149,7 +148,9 @@ def inject(fault, follower, cluster):
 @pytest.mark.parametrize("seed", [1, *(pytest.param(seed, marks=pytest.mark.slow) for seed in range(2, 10))])
 def test_the_graph_equals_a_fresh_import(seed, online_server, tmp_path):
     workload = Workload(seed)
-    with running_postgres(wal_level="logical") as postgres, Cluster(tmp_path) as cluster, cluster.driver() as driver:
+    # In a slow run, autovacuum would change the order of the rows, and with that order the course of the seed.
+    source = running_postgres(wal_level="logical", autovacuum="off")
+    with source as postgres, Cluster(tmp_path) as cluster, cluster.driver() as driver:
         postgres.replace(MARK_TABLE + BANK + workload.definitions + workload.references + workload.transactions(20))
         uri = "neo4j://" + ",".join(server.bolt_uri.removeprefix("bolt://") for server in cluster.alive())
         with Follower(postgres, uri, driver, tmp_path).start() as follower:
@@ -161,4 +162,5 @@ def test_the_graph_equals_a_fresh_import(seed, online_server, tmp_path):
                     postgres.run(workload.transactions(20))
                     inject(fault, follower, cluster)
                     follower.catch_up(workload.transactions(20))
-                    assert mapped_part(follower.query) == follower.fresh_import(online_server), fault
+                    followed = wait_for(lambda: mapped_part(follower.query), "the graph answers", 120)
+                    assert followed == follower.fresh_import(online_server), f"{fault}\n{follower.output()}"
