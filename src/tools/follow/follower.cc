@@ -24,6 +24,8 @@ std::string random_name() { return fmt::format("{:016x}", env::KernelRandom().ne
 
 // A copy of the graph gets another name, and therefore cannot consume the original's slot.
 Result<std::string> follower_name(Client& graph) {
+  // A member answers dbms.info() by itself, even before it has replayed its log. Reading the graph makes it catch up.
+  GRAFT_TRY(stored_slot(graph));
   GRAFT_TRY_ASSIGN(const auto cluster, graph.rows("CALL dbms.info() YIELD id"));
   GRAFT_TRY_ASSIGN(const auto database, graph.rows("CALL db.info() YIELD name"));
   return fmt::format("graft_{:016x}", checksum64(to_text(cluster.at(0)[0]) + to_text(database.at(0)[0])));
