@@ -149,8 +149,9 @@ class PosixFile final : public File {
   }
 
   void prefetch(uint64_t offset, uint64_t n) override {
-    // Linux silently cuts a request that exceeds the device's read-ahead and its largest transfer.
-    constexpr size_t kLongestRequest = 256 << 10;
+    // Linux silently cuts a request that exceeds the device's read-ahead and its largest transfer. The usual
+    // read-ahead is 128 KiB.
+    constexpr size_t kLongestRequest = 128 << 10;
     const std::span<char> range = mapped_from_page_start(offset, n);
     for (size_t at = 0; at < range.size(); at += kLongestRequest)
       ::madvise(&range[at], std::min(kLongestRequest, range.size() - at), MADV_WILLNEED);
