@@ -14,6 +14,7 @@
 #include "cypher/planner/planner.h"
 #include "cypher/procedures/registry.h"
 #include "cypher/procedures/stored_routines.h"
+#include "cypher/runtime/frees_space.h"
 #include "cypher/semantic/analyzer.h"
 #include "cypher/semantic/notifications.h"
 #include "cypher/server_command.h"
@@ -37,6 +38,14 @@ std::optional<env::Duration> wait_of(const Statement& statement) {
 std::optional<UsedDatabase> copy_source_of(const Statement& statement) {
   if (statement.command == nullptr || statement.command->kind != CommandKind::kDatabase) return std::nullopt;
   return static_cast<const DatabaseCommand&>(*statement.command).source;
+}
+
+bool is_dropping_command(const Statement& statement) {
+  if (statement.command == nullptr) return false;
+  const CommandKind kind = statement.command->kind;
+  if (kind != CommandKind::kDatabase) return kind == CommandKind::kDropIndex;
+  const DatabaseVerb verb = static_cast<const DatabaseCommand&>(*statement.command).verb;
+  return verb == DatabaseVerb::kDrop || verb == DatabaseVerb::kPurge;
 }
 
 class Prepared final : public PreparedQuery {
@@ -63,6 +72,7 @@ class Prepared final : public PreparedQuery {
         copy_source_(copy_source_of(statement)),
         wait_(wait_of(statement)) {
     fingerprint_ = statement_fingerprint(text);
+    only_frees_space = is_dropping_command(statement) || (standalone_call_ && effects_.has(kFreesSpace));
     shape_.hash = checksum64(shape);
     shape_.text = std::move(shape);
     GRAFT_CHECK(planned_.type == QueryType::kRead || effects_.writes());
@@ -137,6 +147,7 @@ class Prepared final : public PreparedQuery {
 
   std::shared_ptr<const ProcedureRegistry> registry;  // owns the stored procedures and functions that the plan calls
   std::optional<Error> deferred_error;                // see Engine::make_placeholder
+  bool only_frees_space = false;
 
  private:
   static constexpr size_t kMaxTextBytes = 2048;     // more than a crash report shows
@@ -430,5 +441,7 @@ std::unique_ptr<QueryEngine> QueryEngine::create(std::shared_ptr<const Procedure
                                                  PlannerOptions options, MemoryPool* plans) {
   return std::make_unique<Engine>(std::move(procedures), options, plans);
 }
+
+bool only_frees_space(const PreparedQuery& query) { return static_cast<const Prepared&>(query).only_frees_space; }
 
 }  // namespace graft::cypher

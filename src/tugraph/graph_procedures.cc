@@ -5,6 +5,7 @@
 #include "cypher/access/database_editor.h"
 #include "cypher/procedures/builtin.h"
 #include "cypher/procedures/database_options.h"
+#include "cypher/runtime/frees_space.h"
 
 namespace graft::cypher {
 
@@ -89,11 +90,11 @@ std::unique_ptr<ProcedureRows> get_graph_info(const ProcedureCall& call) {
 
 void add_graph_procedures(ProcedureRegistry& registry) {
   const auto changes = [&](std::string name, std::vector<ProcedureInput> inputs, std::string description,
-                           void (*change)(const ProcedureCall&)) {
+                           void (*change)(const ProcedureCall&), Effects effects = {Effect::kChangesDatabases}) {
     registry.add({.name = std::move(name),
                   .inputs = std::move(inputs),
                   .mode = ProcedureMode::kWrite,
-                  .effects = {Effect::kChangesDatabases},
+                  .effects = effects,
                   .description = std::move(description),
                   .call = [change](const ProcedureCall& call) {
                     change(call);
@@ -105,7 +106,8 @@ void add_graph_procedures(ProcedureRegistry& registry) {
           {name, {"description", "STRING", Value::string("")}, {"max_size_GB", "INTEGER", Value::integer(0)}},
           "Creates an empty database. A size of 0 is no limit.", create_graph);
   changes("dbms.graph.deleteGraph", {name}, "Drops a database, with its aliases and the privileges on it.",
-          [](const ProcedureCall& call) { DatabaseEditor(call.query).drop(graph_argument(call), false, true); });
+          [](const ProcedureCall& call) { DatabaseEditor(call.query).drop(graph_argument(call), false, true); },
+          {Effect::kChangesDatabases, kFreesSpace});
   changes("dbms.graph.modGraph", {name, {"config", "MAP", {}}}, "Changes a database's description or max_size_GB.",
           modify_graph);
   const std::vector<ProcedureOutput> outputs = {{"graph_name", "STRING"}, {"configuration", "MAP"}};

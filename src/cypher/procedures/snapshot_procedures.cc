@@ -11,6 +11,7 @@
 #include "cypher/procedures/builtin.h"
 #include "cypher/procedures/database_options.h"
 #include "cypher/procedures/warnings.h"
+#include "cypher/runtime/frees_space.h"
 #include "graph/history/event_values.h"
 #include "graph/history/history_table.h"
 #include "graph/read/stored_format.h"
@@ -186,7 +187,7 @@ void add_snapshot_procedures(ProcedureRegistry& registry) {
   registry.add({.name = "db.snapshot.drop",
                 .inputs = {name},
                 .mode = ProcedureMode::kWrite,
-                .effects = {Effect::kReadsGraph, Effect::kChangesDatabases},
+                .effects = {Effect::kReadsGraph, Effect::kChangesDatabases, kFreesSpace},
                 .description = "Drops a snapshot, and frees what only it holds.",
                 .call = drop_snapshot});
   registry.add({.name = "db.snapshot.restore",

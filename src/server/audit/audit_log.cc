@@ -9,6 +9,7 @@
 
 #include "env/disk_space.h"
 #include "env/trace.h"
+#include "server/audit/audited.h"
 #include "server/audit/iso_time.h"
 
 namespace graft::server {
@@ -17,6 +18,8 @@ namespace {
 constexpr env::Duration kPatience = std::chrono::seconds(3), kPatienceOfLogins = std::chrono::milliseconds(100),
                         kRetryInterval = std::chrono::seconds(1), kSyncInterval = std::chrono::seconds(1);
 constexpr size_t kMaxWaitingBytes = 4 << 20;
+// Logins and reads cannot fill this additional space, which is for the lines of changes.
+constexpr size_t kWaitingBytesOfChanges = 1 << 20;
 constexpr size_t kMaxTextBytes = 16 << 10;  // of a statement
 // Per second. Unauthenticated clients must not flood the files and rotate out important entries.
 constexpr uint32_t kMaxRefusals = 10;
@@ -85,10 +88,12 @@ std::string AuditLog::line_of(const AuditEntry& entry, uint64_t unlisted) const 
 }
 
 void AuditLog::add(const AuditEntry& entry, std::function<void()> done) {
+  const bool is_change_made = is_change(entry.event) && entry.result == "ok";
+  const size_t max_bytes = kMaxWaitingBytes + (is_change_made ? kWaitingBytesOfChanges : 0);
   bool post = false;
   {
     MutexLock lock(mutex_);
-    if (is_one_refusal_too_many(entry) || next_.lines.size() > kMaxWaitingBytes) {
+    if (is_one_refusal_too_many(entry) || next_.lines.size() > max_bytes) {
       ++unlisted_;
     } else {
       next_.lines += line_of(entry, std::exchange(unlisted_, 0));
@@ -124,7 +129,7 @@ void AuditLog::flush() {
   }
   Status status = batch.lines.empty() ? Status() : file_.append(batch.lines);
   if (status.ok() && batch.durable) status = file_.sync();
-  note_problem(status.ok() ? "" : status.error().message);
+  note_problem(status.ok() ? "" : status.error().message, env::lacks_room(status));
   for (const auto& done : batch.waiting) done();
   if (!status.ok()) return retry_later(std::move(batch.lines));
   if (!batch.durable) sync_later();
@@ -163,9 +168,10 @@ std::function<void()> AuditLog::answer_in_time(AuditEvent event, std::function<v
 }
 
 // An empty string clears the problem.
-void AuditLog::note_problem(const std::string& problem) {
+void AuditLog::note_problem(const std::string& problem, bool lacks_room) {
   {
     MutexLock lock(mutex_);
+    lacks_room_ = lacks_room;
     if (std::exchange(problem_, problem).empty() == problem.empty()) return;
   }
   if (problem.empty()) return env::trace(env::TraceLevel::kInfo, "audit", "the audit log is written again");
@@ -173,9 +179,10 @@ void AuditLog::note_problem(const std::string& problem) {
              "the audit log cannot be written, changes of users, members and schema are refused: {}", problem);
 }
 
-Status AuditLog::check_writable() const {
+Status AuditLog::check_writable(bool frees_space) const {
   MutexLock lock(mutex_);
   if (problem_.empty()) return {};
+  if (frees_space && lacks_room_ && next_.lines.size() < kMaxWaitingBytes + kWaitingBytesOfChanges) return {};
   return Error{ErrorCode::kUnavailable,
                fmt::format("Changes of users, members and schema are refused while the audit log cannot be written: {}",
                            problem_)};

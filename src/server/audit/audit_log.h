@@ -69,8 +69,9 @@ class AuditLog {
   // after 100 ms for a login; for other events, after 3 s or on a disk failure.
   void write(const AuditEntry& entry, std::function<void()> done) { add(entry, std::move(done)); }
 
-  // kUnavailable: audited changes are currently refused.
-  Status check_writable() const;
+  // kUnavailable: audited changes are currently refused. A change that frees space is not refused for a full disk, as
+  // long as its line can wait in memory.
+  Status check_writable(bool frees_space = false) const;
 
  private:
   using Waiting = std::vector<std::function<void()>>;
@@ -85,7 +86,7 @@ class AuditLog {
   void retry_later(std::string lines);
   void sync_later();
   std::function<void()> answer_in_time(AuditEvent event, std::function<void()> done);
-  void note_problem(const std::string& problem);
+  void note_problem(const std::string& problem, bool lacks_room = false);
   std::string line_of(const AuditEntry& entry, uint64_t unlisted) const;
 
   const Options options_;
@@ -100,8 +101,9 @@ class AuditLog {
   mutable Mutex mutex_;
   Batch next_ ABSL_GUARDED_BY(mutex_);
   bool flush_posted_ ABSL_GUARDED_BY(mutex_) = false;
-  std::string problem_ ABSL_GUARDED_BY(mutex_);    // empty: none
-  uint64_t unlisted_ ABSL_GUARDED_BY(mutex_) = 0;  // entries dropped since the last line
+  std::string problem_ ABSL_GUARDED_BY(mutex_);      // empty: none
+  bool lacks_room_ ABSL_GUARDED_BY(mutex_) = false;  // the problem is a full disk
+  uint64_t unlisted_ ABSL_GUARDED_BY(mutex_) = 0;    // entries dropped since the last line
   env::Duration refusals_since_ ABSL_GUARDED_BY(mutex_){0};
   uint32_t refusals_ ABSL_GUARDED_BY(mutex_) = 0;  // refused logins in that one-second window
 };

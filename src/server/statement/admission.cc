@@ -2,6 +2,7 @@
 
 #include <fmt/format.h>
 
+#include "cypher/runtime/frees_space.h"
 #include "server/audit/audited.h"
 #include "server/statement/containment.h"
 #include "server/statement/refusals.h"
@@ -58,7 +59,7 @@ Status admit(const StatementSetting& setting, const Statement& statement, const 
   const AuditLog* audit = setting.services->audit;
   if (audit == nullptr) return {};
   const std::optional<AuditEvent> event = audited_as(audit, &query);
-  return event && is_change(*event) ? audit->check_writable() : Status();
+  return event && is_change(*event) ? audit->check_writable(cypher::only_frees_space(query)) : Status();
 }
 
 Status admit_to_tenant(const StatementSetting& setting, Statement* statement) {
