@@ -83,6 +83,7 @@ uint64_t VersionCheckpoint::clean_slot(uint64_t slot) { return slot_in_file(slot
 uint64_t VersionCheckpoint::enqueue_page(uint64_t slot, PageNo no) {
   uint64_t n = heap_length(slot);
   Pending p{file_slot(file_.allocate(n, placement_), n), PageHeader::of(slot), n, tables_[table_].id, no, {}};
+  file_.sizes().note_written_page(p.slot, n);
   pending_bytes_ += n + sizeof(ExtentHeader);
   pending_.push_back(std::move(p));
   return pending_.back().slot;
@@ -94,6 +95,7 @@ uint64_t VersionCheckpoint::enqueue_node(const Frame& f) {
   while (root_of_[table_] != 0 && slots > 1 && f.image[slots - 1] == 0) --slots;
   const uint64_t n = slots * sizeof(uint64_t);
   Pending p{file_slot(file_.allocate(n, placement_), n), f.node, n, tables_[table_].id, f.first, {}};
+  file_.sizes().note_written_node(p.slot, {f.image.data(), slots}, f.depth);
   p.node.assign(reinterpret_cast<const char*>(f.image.data()), n);
   pending_bytes_ += n + sizeof(ExtentHeader);
   pending_.push_back(std::move(p));

@@ -290,7 +290,7 @@ TEST(Damage, IsNamedAndNeverBelieved) {
       continue;
     }
     Store& store = **opened;
-    Model found = read_all(store.applied().reader());
+    Model found = read_all(store.applied().reader(), true);
     if (found == model) continue;                           // the damage hit unused or empty space
     if (store.durable_meta().applied_index == 0) continue;  // it hit the newest superblock: the previous one, intact
     ++detected;

@@ -151,8 +151,8 @@ void Fork::retire_tree(uint64_t slot, const Place& place) {
 
 // The node that *slot names, copied first unless this fork owns it.
 uint64_t* Fork::own_node(uint64_t* slot, const Place& place) {
-  if (owns(*slot)) return reinterpret_cast<uint64_t*>(PageHeader::of(*slot)->bytes());
-  PageHeader* node = make(kNodeBytes, kNodeBytes);
+  if (owns(*slot)) return SizeCache::reset(PageHeader::of(*slot));
+  PageHeader* node = make(kNodeBytes, SizeCache::kNodeCapacity);
   const char* old = file_->resolve(*slot);
   const uint64_t stored = old == nullptr ? 0 : slot_length_field(*slot);  // null: absent, or damaged and reported
   if (old != nullptr) std::memcpy(node->bytes(), old, stored);
@@ -160,7 +160,7 @@ uint64_t* Fork::own_node(uint64_t* slot, const Place& place) {
   bytes_copied_ += stored;
   retire(*slot, place);
   *slot = heap_slot(node, kNodeBytes);
-  return reinterpret_cast<uint64_t*>(node->bytes());
+  return SizeCache::reset(node);
 }
 
 // The slot of the page, or of the node `level` levels above it, in nodes that this fork owns.

@@ -37,6 +37,7 @@
 #include "storage/page_file_format.h"
 #include "storage/page_map.h"
 #include "storage/read_ahead.h"
+#include "storage/size_cache.h"
 #include "storage/store.h"
 #include "storage/version_set.h"
 
@@ -75,6 +76,8 @@ class PageFile final : public FileMap, public ExtentSink {
   Status check(uint64_t file_slot) const;
 
   void notice_evictions();  // see Store
+  bool is_in_memory(uint64_t file_slot) const { return !is_missing(extent_range(file_slot)); }
+  SizeCache& sizes() const { return sizes_; }
 
   // Checkpoint thread only, in this order: rebuild until done; any number of allocate, write, sync; then commit.
   bool rebuilt() const { return rebuilt_; }
@@ -186,6 +189,7 @@ class PageFile final : public FileMap, public ExtentSink {
   uint64_t waiting_gain_ = 0;  // about the bytes that the next checkpoint will free
   ExtentAllocator allocator_;
 
+  mutable SizeCache sizes_{*this};
   mutable ReadAhead read_ahead_;
   uint64_t looked_at_ = 0;                           // the position of forget_evicted() in the file
   std::atomic<uint64_t> round_ = 0;                  // the calls of notice_evictions()

@@ -20,7 +20,7 @@ void PageFile::extent_unseen(uint64_t file_slot, VersionNo applied) {
 
 // Estimates the space gained by freeing an extent. In a segment being vacated, the extent may be the last one in use.
 uint64_t PageFile::gain_of(uint64_t file_slot) const {
-  return allocator_.is_vacated(slot_address(file_slot)) ? kSegmentBytes : slot_length_field(file_slot);
+  return allocator_.is_vacated(slot_address(file_slot)) ? kSegmentBytes : disk_bytes_for(slot_length_field(file_slot));
 }
 
 void PageFile::forget_verified(uint64_t offset) {
@@ -41,6 +41,7 @@ uint64_t PageFile::allocate(uint64_t length, Placement placement) {
 }
 
 void PageFile::give_back_unwritten(uint64_t file_slot, uint64_t length) {
+  sizes_.forget(file_slot);
   std::lock_guard lock(mutex_);
   allocator_.free(slot_address(file_slot) - sizeof(ExtentHeader), sizeof(ExtentHeader) + length);
 }

@@ -19,7 +19,7 @@ class PageHeap {
   PageHeader* allocate(VersionNo born, uint64_t length, uint64_t capacity);
   void free(PageHeader* page);
 
-  // Tracks the bytes a checkpoint still has to write: a page is dirty while no extent holds its `used` bytes.
+  // Tracks the disk space that a checkpoint still needs: a page is dirty while no extent holds its `used` bytes.
   void note_append(PageHeader* page, uint64_t old_used);
   void publish_disk(PageHeader* page, uint64_t file_slot, uint64_t length);
 

@@ -1,6 +1,7 @@
 #include "storage/page_map.h"
 
 #include "storage/page_file_format.h"
+#include "storage/sizes.h"
 
 namespace graft::storage {
 
@@ -30,18 +31,11 @@ bool visit_tree(const FileMap& file, const TableRoot& table, uint64_t slot, uint
   return true;
 }
 
-uint64_t tree_bytes(const FileMap& file, uint64_t slot, uint32_t depth) {
-  if (depth == 0) return file.length(slot);
-  uint64_t bytes = 0;
-  for (uint64_t i = 0; i < stored_slots(slot); ++i) bytes += tree_bytes(file, file.child(slot, i), depth - 1);
-  return bytes;
-}
-
 }  // namespace
 
 uint64_t PageReader::table_bytes(TableId id) const {
-  const TableRoot* t = root_->find(id);
-  return t == nullptr ? 0 : tree_bytes(*file_, t->slot, t->depth);
+  CountBudget unlimited;
+  return table_size(*this, id, &unlimited).data_bytes;
 }
 
 void PageReader::for_each_page(TableId id, PageNo from, const std::function<bool(PageNo, PageView)>& visit) const {

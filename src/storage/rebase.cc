@@ -118,13 +118,13 @@ class StoreImpl::Rebase {
     if (!own && as_theirs) return theirs.slot;
     if (level) fork_.retire(theirs.slot, place);
     if (!own) return make_node(merged);
-    std::memcpy(PageHeader::of(ours)->bytes(), merged.data(), kNodeBytes);
+    std::memcpy(SizeCache::reset(PageHeader::of(ours)), merged.data(), kNodeBytes);
     return ours;
   }
 
   uint64_t make_node(const std::array<uint64_t, kFanout>& children) {
-    PageHeader* node = fork_.make(kNodeBytes, kNodeBytes);
-    std::memcpy(node->bytes(), children.data(), kNodeBytes);
+    PageHeader* node = fork_.make(kNodeBytes, SizeCache::kNodeCapacity);
+    std::memcpy(SizeCache::reset(node), children.data(), kNodeBytes);
     return heap_slot(node, kNodeBytes);
   }
 

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "base/check.h"
+#include "storage/size_cache.h"
 #include "storage/store.h"
 #include "storage/version_set.h"
 
@@ -13,7 +14,7 @@ namespace {
 struct PartWalk {
   const FileMap& file;
   const Version& version;
-  RootNo root, holders_end;
+  RootNo root;
   PageNo from;
   const std::function<bool(PageNo, uint64_t slot)>& page;
   const std::function<bool(PageNo, const Link&)>& link;
@@ -21,7 +22,7 @@ struct PartWalk {
   bool visit(uint64_t slot, const Place& place) const {
     if (slot == 0 || last_page_of(place) < from) return true;
     if (place.first >= from) {
-      if (const auto holder = other_holder(file, version, root, place, slot, holders_end))
+      if (const auto holder = other_holder(file, version, root, place, slot, root))
         return link(place.first, {*holder, place.level});
     }
     if (place.level == 0) return page(place.first, slot);
@@ -31,6 +32,16 @@ struct PartWalk {
     return true;
   }
 };
+
+uint64_t exclusive_disk_bytes(const FileMap& file, const Version& version, RootNo root, uint64_t slot,
+                              const Place& place) {
+  if (slot == 0 || other_holder(file, version, root, place, slot, ~RootNo{0})) return 0;
+  const uint64_t written_node = place.level != 0 ? extent_of(slot) : 0;  // may be shorter than the node in memory
+  uint64_t bytes = disk_bytes_for(file.length(written_node != 0 ? written_node : slot));
+  for (uint64_t i = 0; place.level != 0 && i < stored_slots(slot); ++i)
+    bytes += exclusive_disk_bytes(file, version, root, file.child(slot, i), child_of(place, i));
+  return bytes;
+}
 
 }  // namespace
 
@@ -42,13 +53,8 @@ std::vector<RootNo> VersionRef::family() const {
 
 uint64_t VersionRef::exclusive_bytes() const {
   uint64_t bytes = 0;
-  const std::function page = [&](PageNo, uint64_t slot) {
-    bytes += file_->length(slot);
-    return true;
-  };
-  const std::function link = [](PageNo, const Link&) { return true; };
   for (const TableRoot& t : version_->root_of(root_).list())
-    PartWalk{*file_, *version_, root_, ~RootNo{0}, 0, page, link}.visit(t.slot, {t.id, 0, t.depth});
+    bytes += exclusive_disk_bytes(*file_, *version_, root_, t.slot, {t.id, 0, t.depth});
   return bytes;
 }
 
@@ -60,7 +66,7 @@ void VersionRef::for_each_part(TableId table, PageNo from, const std::function<b
     const PageView view = file_->view_in_table(slot, t->slot, t->depth * kFanoutBits, no);
     return view.data() == nullptr || page(no, view);  // damaged pages read as absent
   };
-  PartWalk{*file_, *version_, root_, root_, from, read, link}.visit(t->slot, {table, 0, t->depth});
+  PartWalk{*file_, *version_, root_, from, read, link}.visit(t->slot, {table, 0, t->depth});
 }
 
 void Fork::join(RootNo other) {

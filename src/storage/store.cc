@@ -22,6 +22,18 @@ Result<std::unique_ptr<Store>> Store::open(env::FileSystem& fs, const std::strin
 
 bool is_damaged(const VersionRef& version) { return StoreImpl::is_damaged(version); }
 
+uint64_t checkpoint_bytes(const VersionRef& version) { return StoreImpl::checkpoint_bytes(version); }
+
+TreeSize table_size(const PageReader& pages, TableId table, CountBudget* budget) {
+  return StoreImpl::table_size(pages, table, budget);
+}
+
+TreeSize StoreImpl::table_size(const PageReader& pages, TableId table, CountBudget* budget) {
+  const TableRoot* top = pages.root_->find(table);
+  if (top == nullptr) return {};
+  return static_cast<const PageFile*>(pages.file_)->sizes().count(top->slot, top->depth, budget);
+}
+
 StoreImpl::StoreImpl(std::unique_ptr<PageFile> file, const StoreOptions& options)
     : file_(std::move(file)), versions_(heap_, *file_, *file_, options.retained_budget_bytes) {
   Root first;

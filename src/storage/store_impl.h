@@ -46,6 +46,9 @@ class StoreImpl final : public Store {
   static Status check_extents(const VersionRef& version);  // see extent_check.h
   static void rebase(Fork& fork, VersionRef head);         // see rebase.h
   static bool is_damaged(const VersionRef& version) { return static_cast<const PageFile*>(version.file_)->failed(); }
+  // See sizes.h.
+  static TreeSize table_size(const PageReader& pages, TableId table, CountBudget* budget);
+  static uint64_t checkpoint_bytes(const VersionRef& version) { return version.version_->set->heap().dirty_bytes(); }
 
  private:
   class Rebase;

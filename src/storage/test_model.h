@@ -33,16 +33,22 @@ inline std::unique_ptr<Store> open_store(MemoryFileSystem& fs, StoreOptions opti
   return store.ok() ? std::move(store).value() : nullptr;
 }
 
-inline Model read_all(const PageReader& reader) {
+inline Model read_all(const PageReader& reader, bool may_be_damaged = false) {
   Model m;
   for (TableId t : reader.tables()) {
     TableReader table = reader.table(t);
+    uint64_t bytes = 0;
     reader.for_each_page(t, 0, [&](PageNo no, PageView page) {
+      bytes += page.size();
       m[{t, no}] = std::string(page);
       EXPECT_EQ(table.page(no), page);
       EXPECT_EQ(table.peek(table.entry(no)), page.data());
       return true;
     });
+    // Damaged pages read as absent, but still count.
+    if (!may_be_damaged) {
+      EXPECT_EQ(reader.table_bytes(t), bytes) << "a cached size is stale";
+    }
   }
   return m;
 }
@@ -69,6 +75,7 @@ inline void mutate(std::mt19937_64& rng, Fork& fork, Model& model) {
   PageNo no = (rng() % 40) * kScale[rng() % 5];
   auto key = std::make_pair(table, no);
   std::string bytes(rng() % 300, static_cast<char>('a' + rng() % 26));
+  if (bytes.size() % 16 == 0) fork.reader().table_bytes(table);  // caches sizes that the change has to reset
   switch (rng() % 12) {
     case 0:
     case 1:

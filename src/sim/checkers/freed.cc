@@ -11,8 +11,10 @@ std::optional<std::string> leftover_of(const Machine& machine) {
   const Result<replication::AppliedState> state = machine.replica->applied_state();
   if (!state.ok()) return state.error().message;
   if (const std::optional<storage::RootNo> root = state->version.root_after(0)) return fmt::format("root {}", *root);
-  if (const uint64_t bytes = state->version.exclusive_bytes(); bytes > kBytesOfEmptyStore)
-    return fmt::format("{} bytes of pages", bytes);
+  const storage::PageReader pages = state->version.reader();
+  uint64_t bytes = 0;
+  for (const storage::TableId table : pages.tables()) bytes += pages.table_bytes(table);
+  if (bytes > kBytesOfEmptyStore) return fmt::format("{} bytes of pages", bytes);
   const replication::MemoryBudget& memory = *machine.memory;
   for (const auto& [name, pool] : memory.by_name()) {
     const bool follows_data =
