@@ -232,6 +232,33 @@ TEST_F(ColdClusterTest, LaggingFollowersDelayBulkWritesFirstAndCauseNoElection) 
   EXPECT_EQ(first.replica().status().raft.term, term);
 }
 
+TEST(BackPressure, OnlyTheDatabaseThatCausesThePressureLosesItsBulkWrites) {
+  using std::chrono::seconds;
+  BackPressure pressure;
+  pressure.charge_load(1, seconds(1));
+  pressure.charge_load(2, 2 * kSmallWriteCost);
+  pressure.set(BackPressure::Level::kBulkWaits, seconds(1));
+  EXPECT_FALSE(pressure.admits_bulk(1));
+  EXPECT_TRUE(pressure.admits_bulk(2) && pressure.admits_bulk(3));
+  pressure.charge_load(3, seconds(1));
+  EXPECT_FALSE(pressure.admits_bulk(3));
+
+  for (int second = 2; second < 1000; ++second) {
+    pressure.set(BackPressure::Level::kRateLimited, seconds(second));
+    ASSERT_TRUE(pressure.admits_bulk(2));
+    pressure.charge_load(2, 2 * kSmallWriteCost);
+    pressure.charge_bulk(2, 2 * kSmallWriteCost);
+    ASSERT_FALSE(pressure.admits_bulk(1) || pressure.admits_bulk(2));
+    ASSERT_TRUE(pressure.admits_small(2));
+  }
+
+  for (int second = 1000; second < 1020; ++second) pressure.set(BackPressure::Level::kNone, seconds(second));
+  pressure.charge_load(2, seconds(1));
+  pressure.set(BackPressure::Level::kBulkWaits, seconds(1020));
+  EXPECT_TRUE(pressure.admits_bulk(1));
+  EXPECT_FALSE(pressure.admits_bulk(2));
+}
+
 TEST(BackPressure, EachDatabasePaysForItsOwnSmallWrites) {
   BackPressure pressure;
   pressure.set(BackPressure::Level::kRateLimited, std::chrono::seconds(1));

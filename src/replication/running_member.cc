@@ -304,13 +304,15 @@ void RunningMember::poll_background() {
     chain_.store()->notice_evictions();
     measure();
     eraser_.poll();
+    size_counter_.poll(chain_.store());
   });
 }
 
 // Background role.
 void RunningMember::measure() {
   const storage::StoreStats stats = chain_.store()->stats();
-  context_.room.look(stats.dirty_bytes - std::min(stats.dirty_bytes, stats.spare_file_bytes));
+  // The gaps in the page file do not count as room, because each gap takes pages of only one size class.
+  context_.room.look(stats.dirty_bytes);
   const auto show = [](prometheus::Gauge& gauge, uint64_t bytes) { gauge.Set(static_cast<double>(bytes)); };
   MemberMetrics& metrics = *context_.options.metrics;
   show(metrics.pages_in_memory, stats.heap_page_bytes);
@@ -321,8 +323,7 @@ void RunningMember::measure() {
   if (const std::optional<DiskRoom::Level> level = context_.room.level()) {
     show(metrics.disk_free, level->free);
     show(metrics.disk_needed, level->needed);
-    const uint64_t usable = level->free + stats.spare_file_bytes - std::min(stats.spare_file_bytes, stats.dirty_bytes);
-    context_.board.set_spare_bytes(usable - std::min(usable, level->needed));
+    context_.board.set_spare_bytes(level->free - std::min(level->free, level->needed));
   }
 }
 

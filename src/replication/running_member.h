@@ -15,6 +15,7 @@
 #include "replication/consensus/membership_changes.h"
 #include "replication/consensus/outcome_inquiry.h"
 #include "replication/consensus/room_watch.h"
+#include "replication/disk/size_counter.h"
 #include "replication/health/cluster_monitor.h"
 #include "replication/maintenance/scheduler.h"
 #include "replication/recovery/checkpointer.h"
@@ -154,6 +155,7 @@ class RunningMember final : public ApplierHost, public RaftDriverHost, public Sn
                       context_.files.file_system(), context_.clock, context_.background, context_.log},
                      context_.options.directory};
   Scrubber scrubber_;
+  SizeCounter size_counter_{context_.background};
   FlowControl flow_;
   WriteAdmission admission_;
   LeadershipTransfer transfer_;

@@ -67,7 +67,7 @@ void put_database(GraphMutations& transaction, const DatabaseRecord& database) {
 
 Status open_with_content(GraphMutations& transaction, DatabaseRecord database, const GraphView& content) {
   if (const std::optional<uint64_t> limit = database.options.max_bytes;
-      limit && graph_bytes(content.reader()) + catalog_bytes(content.reader()) > *limit) {
+      limit && graph_size(content.reader(), kCountOnLane).data_bytes + catalog_bytes(content.reader()) > *limit) {
     return Error{ErrorCode::kDatabaseFull,
                  fmt::format("The data is larger than the maxSize of the database '{}', so nothing has changed. Raise "
                              "the limit in OPTIONS, or with ALTER DATABASE.",

@@ -12,7 +12,6 @@ namespace graft::replication {
 namespace {
 
 using graph::catalog_bytes;
-using graph::graph_bytes;
 
 // A deletion with a receipt still counts, or clients that use idempotency keys could not free space.
 bool only_removes(const CommitAdmission::Write& write) {
@@ -25,7 +24,7 @@ bool only_removes(const CommitAdmission::Write& write) {
 
 }  // namespace
 
-Status CommitAdmission::admit(const graph::GraphView& records, const Write& write) {
+Status CommitAdmission::admit(const graph::GraphView& records, const Write& write, uint64_t checkpoint_bytes) {
   if (write.replaces_graph) bounds_.erase(write.database);
   else if (const auto bound = bounds_.find(write.database); bound != bounds_.end()) bound->second += write.growth;
   const graph::WriteCounters& counters = write.counters;
@@ -38,26 +37,22 @@ Status CommitAdmission::admit(const graph::GraphView& records, const Write& writ
   const std::optional<graph::DatabaseRecord> database = graph::database_by_number(records, write.database);
   if (!database) return graph::dropped_database();
   if (write.origin == Origin::kClient) GRAFT_TRY(graph::check_writable(*database));
-  GRAFT_TRY(check_room(write));
+  GRAFT_TRY(check_room(write, checkpoint_bytes));
   if (write.after == nullptr || only_removes(write)) return {};
   return check_size(*database, *write.after, counters.catalog_bytes);
 }
 
-Status CommitAdmission::check_room(const Write& write) const {
-  constexpr uint64_t kCommandBytes = 1 << 10, kMeasuredBytes = 1 << 20;
-  const uint64_t bytes = 2 * write.log_bytes;  // in the log, and in the page file
-  Status room = board_.check_room();
-  if (room.ok() && write.log_bytes > kMeasuredBytes) {
-    if (const std::optional<std::string> lack = room_.lacks(bytes)) room = no_room_error(*lack);
-  }
-  if (room.ok() || !only_removes(write)) return room;
-  // Dropping a graph, an index or the history costs next to nothing. Deleting entities copies pages first, and may use
-  // half of the space that is held back from other writes.
+Status CommitAdmission::check_room(const Write& write, uint64_t checkpoint_bytes) const {
+  constexpr uint64_t kCommandBytes = 1 << 10;
+  const bool removes = only_removes(write);
+  // Dropping a graph, an index or the history costs next to nothing. Deleting entities copies pages first.
   const graph::WriteCounters& c = write.counters;
   const bool deletes = c.nodes_deleted + c.relationships_deleted + c.properties_removed + c.labels_removed != 0;
-  if (write.log_bytes <= kCommandBytes && (write.replaces_graph || !deletes)) return {};
-  const std::optional<DiskRoom::Level> level = room_.level();
-  return level && level->free >= level->needed / 2 + bytes + write.growth ? Status() : room;
+  if (removes && write.log_bytes <= kCommandBytes && (write.replaces_graph || !deletes)) return {};
+  if (!removes || !room_.level()) GRAFT_TRY(board_.check_room());
+  // The changes go to the log, and into a record of the history that may not have been made yet.
+  const std::optional<std::string> lack = room_.lacks_for_commit(checkpoint_bytes + 2 * write.log_bytes, removes);
+  return lack ? Status(no_room_error(*lack)) : Status();
 }
 
 Status CommitAdmission::check_size(const graph::DatabaseRecord& database, const storage::Fork& fork,
@@ -66,11 +61,12 @@ Status CommitAdmission::check_size(const graph::DatabaseRecord& database, const 
   if (!limit) return {};
   if (const auto bound = bounds_.find(fork.root()); bound != bounds_.end() && bound->second <= *limit) return {};
   const storage::PageReader base = fork.base_version().reader_of(fork.root());
+  const storage::TreeSize size = graph::graph_size(fork.reader(), graph::kCountOnLane);
   // The catalog's pages are written only when the fork is finished, so add their growth separately.
-  const uint64_t grown = graph_bytes(fork.reader()) + new_catalog_bytes;
+  const uint64_t grown = size.data_bytes + new_catalog_bytes;
   const uint64_t bytes = grown + catalog_bytes(base);
-  bounds_[fork.root()] = bytes;
-  if (bytes <= *limit || grown < graph_bytes(base)) return {};
+  if (size.complete) bounds_[fork.root()] = bytes;
+  if (bytes <= *limit || grown < graph::graph_size(base, graph::kCountOnLane).data_bytes) return {};
   return Error{ErrorCode::kDatabaseFull,
                fmt::format("The database '{0}' is full: with this transaction it would have {1}, and its maxSize is "
                            "{2}. Delete data, or raise the limit with ALTER DATABASE `{0}` SET OPTION maxSize.",

@@ -32,12 +32,12 @@ class CommitAdmission {
 
   CommitAdmission(const StatusBoard& board, const DiskRoom& room) : board_(board), room_(room) {}
 
-  // records: a view with the current system records.
-  Status admit(const graph::GraphView& records, const Write& write);
+  // records: a view with the current system records. checkpoint_bytes: of the next checkpoint, with this write's pages.
+  Status admit(const graph::GraphView& records, const Write& write, uint64_t checkpoint_bytes);
   void forget_sizes() { bounds_.clear(); }  // call when a new leadership begins
 
  private:
-  Status check_room(const Write& write) const;
+  Status check_room(const Write& write, uint64_t checkpoint_bytes) const;
   Status check_size(const graph::DatabaseRecord& database, const storage::Fork& fork, uint64_t new_catalog_bytes);
 
   const StatusBoard& board_;

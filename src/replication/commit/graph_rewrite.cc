@@ -28,7 +28,7 @@ Error rewrite_overtaken(const std::string& by) {
 // The copy takes space in the page file, and in the log until a checkpoint. A member that is away catches up later.
 Status check_room_for_rewrite(const graph::GraphView& source, const ReplicaStatus& status) {
   constexpr uint64_t kLogBytes = 64 << 20;
-  const uint64_t pages = graph::graph_bytes(source.reader()), needed = pages + std::min(pages, kLogBytes);
+  const uint64_t pages = graph::graph_size(source.reader()).disk_bytes, needed = pages + std::min(pages, kLogBytes);
   for (const MemberSpeed& member : status.speeds) {
     if (member.profile.spare_bytes >= needed || status.absence(member.id) != nullptr) continue;
     return Error{

@@ -10,6 +10,7 @@
 #include "graph/read/stored_format.h"
 #include "replication/commit/commit_errors.h"
 #include "replication/commit/write_limits.h"
+#include "storage/sizes.h"
 
 namespace graft::replication {
 namespace {
@@ -152,7 +153,7 @@ std::shared_ptr<LaneJob> Lane::take(bool begins_batch) {
   MutexLock lock(mutex_);
   while (queue_.size() != 0) {
     const LaneJob& job = *queue_.front();
-    if (job.bulk ? pressure_.admits_bulk()
+    if (job.bulk ? pressure_.admits_bulk(job.database)
                  : job.origin == LaneJob::Origin::kCluster || pressure_.admits_small(job.database))
       break;
     delayed_.push_back(queue_.pop());
@@ -167,9 +168,15 @@ bool Lane::delay_if_bulk(const std::shared_ptr<LaneJob>& job, graph::ReplayCost 
   MutexLock lock(mutex_);
   job->bulk = job->yields && cost > kSmallWriteCost;
   if (!job->bulk) pressure_.charge_small(job->database, cost);
-  if (!job->bulk || pressure_.admits_bulk()) return false;
+  if (!job->bulk || pressure_.admits_bulk(job->database)) return false;
   delayed_.push_back(job);
   return true;
+}
+
+void Lane::charge_load(const LaneJob& job, graph::ReplayCost cost, uint64_t page_bytes) {
+  MutexLock lock(mutex_);
+  pressure_.charge_load(job.database, cost + page_bytes * kCostOfPageByte);
+  if (job.bulk) pressure_.charge_bulk(job.database, cost);
 }
 
 void Lane::request_sums() {
@@ -284,7 +291,8 @@ std::unique_ptr<storage::Fork> Lane::take_ready(const Chain::Batch& batch, const
   Status admitted =
       admission_.admit(graph::GraphView(batch.head),
                        job->for_admission({job->origin, job->database, ready->counters, ready->change_set.size(),
-                                           replaces_graph, ready->fork.get(), ready->fork->bytes_made()}));
+                                           replaces_graph, ready->fork.get(), ready->fork->bytes_made()}),
+                       storage::checkpoint_bytes(batch.head));
   if (!admitted.ok()) {
     made->ran.push_back(Ran{job, std::move(admitted).error()});
     return std::move(ready->fork);
@@ -293,6 +301,8 @@ std::unique_ptr<storage::Fork> Lane::take_ready(const Chain::Batch& batch, const
     MutexLock lock(mutex_);
     pressure_.charge_small(job->database, ready->cost);
   }
+  charge_load(*job, std::max<graph::ReplayCost>(ready->cost, ready->change_set.size() * graph::kCostOfByte),
+              ready->fork->bytes_made());
   for (graph::WriteSet& written : ready->write_sets)
     batch.leadership->recent_writes.add(std::move(written), job->database);
   if (job->reservation != nullptr) job->reservation->release(true);
@@ -357,7 +367,8 @@ void Lane::run_job(const Chain::Batch& batch, ForkWriter& writer, std::shared_pt
     done = admission_.admit(
         transaction.view(),
         job->for_admission({job->origin, job->database, transaction.counters(), transaction.change_bytes(),
-                            transaction.write_set().has_written_everything(), &writer.fork(), growth}));
+                            transaction.write_set().has_written_everything(), &writer.fork(), growth}),
+        storage::checkpoint_bytes(batch.head));
     found_closed = !done.ok() && !is_open(transaction.view(), job->database);
     const auto& history = history_options_.of(transaction.view(), job->database);
     if (done.ok() && job->origin == LaneJob::Origin::kClient && history && history->capture != graph::Enrichment::kOff)
@@ -375,6 +386,8 @@ void Lane::run_job(const Chain::Batch& batch, ForkWriter& writer, std::shared_pt
   }
   std::vector<graph::DatabaseNo> altered;
   if (transaction.has_changes()) {
+    charge_load(*job, std::max(transaction.replay_cost(), cost_before) - cost_before,
+                std::max(writer.fork().bytes_made(), made_before) - made_before);
     job->counters = transaction.counters();
     std::string change_set = transaction.take_change_set(header_for(batch, *job, transaction.view()));
     if (change_set.size() > max_transaction_bytes_) {

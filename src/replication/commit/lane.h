@@ -134,6 +134,7 @@ class Lane {
   env::Duration clock_error() const;
   void prefetch_and_submit(std::shared_ptr<LaneJob> job, bool first);
   bool delay_if_bulk(const std::shared_ptr<LaneJob>& job, graph::ReplayCost cost);
+  void charge_load(const LaneJob& job, graph::ReplayCost cost, uint64_t page_bytes);
   void run_again(std::vector<Ran> ran);
   void run_batch(bool dispatched);
   std::string encode(const Chain::Batch& batch, Envelope envelope);

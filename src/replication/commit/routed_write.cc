@@ -8,6 +8,7 @@
 #include "replication/commit/large_commit.h"
 #include "replication/commit/shadow_commit.h"
 #include "replication/commit/write_limits.h"
+#include "storage/sizes.h"
 
 namespace graft::replication {
 namespace {
@@ -283,7 +284,8 @@ class ClientWork::RoutedWrite : public std::enable_shared_from_this<RoutedWrite>
                 .database = database_,
                 .counters = graph.counters(),
                 .log_bytes = graph.is_huge() ? 0 : graph.change_bytes(),
-                .after = graph.is_huge() ? &graph.fork() : nullptr});
+                .after = graph.is_huge() ? &graph.fork() : nullptr},
+               storage::checkpoint_bytes(graph.fork().base_version()));
   }
 
   // Empty for a huge transaction.

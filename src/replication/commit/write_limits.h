@@ -44,6 +44,8 @@ inline constexpr graph::ReplayCost kSmallWriteCost = std::chrono::milliseconds(2
 // A rate-limited database waits this many times the cost of its small writes. That allows about 1,500 changes a second,
 // which a cloud's default volume can serve from an empty cache.
 inline constexpr int kRateLimitFactor = 50;
+// The weight of a changed page's byte in a database's load: the time in which such a volume writes that byte.
+inline constexpr graph::ReplayCost kCostOfPageByte{8};
 
 // ---- while pages are missing from memory (write_prefetch.h)
 

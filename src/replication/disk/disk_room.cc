@@ -56,7 +56,8 @@ void DiskRoom::judge(const env::DiskSpace& space, uint64_t checkpoint_bytes) {
     MutexLock lock(mutex_);
     was_short = short_;
     free_ = space.free;
-    needed_ = std::min(kMinFree, space.total / 20) + checkpoint_bytes;
+    minimum_ = std::min(kMinFree, space.total / 20);
+    needed_ = minimum_ + checkpoint_bytes;
     bool failed_lately = ran_out_at_ && clock_.monotonic() - *ran_out_at_ < kBelieveFailure;
     short_ = failed_lately || free_ < (was_short ? needed_ + needed_ / 4 : needed_);
     is_short = short_;
@@ -76,6 +77,13 @@ void DiskRoom::took(uint64_t bytes) {
   if (short_ || free_ >= needed_) return;
   short_ = true;
   say_short(describe());
+}
+
+void DiskRoom::checkpoint_wrote(uint64_t bytes) {
+  MutexLock lock(mutex_);
+  if (free_ == ~uint64_t{0}) return;  // not measured yet
+  free_ -= std::min(free_, bytes);
+  needed_ -= std::min(needed_ - minimum_, bytes);
 }
 
 void DiskRoom::say_short(const std::string& text) {
@@ -191,6 +199,21 @@ std::optional<std::string> DiskRoom::lacks(uint64_t bytes) const {
   if (free_ >= bytes && free_ - bytes >= needed_) return std::nullopt;
   return fmt::format("the disk of {} has {} free, {} are needed", directory_, readable_bytes(free_),
                      readable_bytes(bytes + needed_));
+}
+
+std::optional<std::string> DiskRoom::lacks_for_commit(uint64_t bytes, bool only_deletes) const {
+  MutexLock lock(mutex_);
+  const uint64_t needed = bytes + minimum_ - minimum_ / (only_deletes ? 2 : 4);
+  if (free_ >= needed) return std::nullopt;
+  return fmt::format("the disk of {} has {} free, {} are needed", directory_, readable_bytes(free_),
+                     readable_bytes(needed));
+}
+
+bool DiskRoom::would_exhaust_reserve(uint64_t bytes) const {
+  const std::optional<Level> now = level();
+  if (!now || now->free > reserve_bytes_ || bytes <= now->free) return false;
+  MutexLock lock(reserve_mutex_);
+  return !reserved_;
 }
 
 }  // namespace graft::replication

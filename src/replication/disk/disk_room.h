@@ -34,12 +34,14 @@ class DiskRoom {
   DiskRoom(env::FileSystem& fs, env::DiskMeter* disk, const env::Clock& clock, std::string directory,
            uint64_t reserve_bytes);
 
-  // Measures the disk; call periodically, on one role. checkpoint_bytes: by how much the next checkpoint will grow the
+  // Measures the disk; call periodically, on one role. checkpoint_bytes: by how much the next checkpoint may grow the
   // page file.
   void look(uint64_t checkpoint_bytes);
   // This many bytes go to the log now, and to the page file with the next checkpoint. Counted until the next
   // measurement. Any role.
   void took(uint64_t bytes);
+  // A checkpoint has written this many bytes. Counted until the next measurement. Any role.
+  void checkpoint_wrote(uint64_t bytes);
   // A write has found the disk full. Any role.
   void ran_out();
 
@@ -55,6 +57,11 @@ class DiskRoom {
   bool tight() const;
   // A human-readable reason why this many more bytes do not fit, or nullopt if they do.
   std::optional<std::string> lacks(uint64_t bytes) const;
+  // The same for a commit. bytes: its log entry and the whole next checkpoint. A commit may use a quarter of the
+  // minimum, so that a filling disk ends in a shortage() that the cluster acts on. A deletion may use half.
+  std::optional<std::string> lacks_for_commit(uint64_t bytes, bool only_deletes) const;
+  // Whether writing this many bytes would use up the released reserve and still not succeed. On the role of look().
+  bool would_exhaust_reserve(uint64_t bytes) const;
 
  private:
   void judge(const env::DiskSpace& space, uint64_t checkpoint_bytes);
@@ -71,13 +78,14 @@ class DiskRoom {
   const std::string directory_;
   const uint64_t reserve_bytes_;
 
-  Mutex reserve_mutex_;  // guards the file `reserve`; held during disk I/O
+  mutable Mutex reserve_mutex_;  // guards the file `reserve`; held during disk I/O
   bool reserved_ ABSL_GUARDED_BY(reserve_mutex_) = false;
   bool may_hold_room_ ABSL_GUARDED_BY(reserve_mutex_) = true;  // the file may exist from an earlier run
 
   mutable Mutex mutex_;
   uint64_t free_ ABSL_GUARDED_BY(mutex_) = ~uint64_t{0};
   uint64_t needed_ ABSL_GUARDED_BY(mutex_) = 0;
+  uint64_t minimum_ ABSL_GUARDED_BY(mutex_) = 0;  // the part of needed_ that is not for the checkpoint
   bool short_ ABSL_GUARDED_BY(mutex_) = false;
   std::optional<env::Duration> ran_out_at_ ABSL_GUARDED_BY(mutex_);
 

@@ -74,6 +74,16 @@ TEST_F(DiskRoomTest, CountsWhatIsWrittenBetweenTwoLooks) {
   EXPECT_EQ(*room_.shortage(), "the disk of " + directory_ + " has 81 MB free, 83 MB are needed");
 }
 
+TEST_F(DiskRoomTest, ACommitNeedsRoomForTheWholeCheckpoint) {
+  disk_.free = 100 * kMegabyte;
+  room_.look(0);
+  EXPECT_FALSE(room_.lacks_for_commit(52 * kMegabyte, false));
+  EXPECT_TRUE(room_.lacks_for_commit(53 * kMegabyte, false));
+  EXPECT_FALSE(room_.lacks_for_commit(68 * kMegabyte, true));
+  room_.checkpoint_wrote(kMegabyte);
+  EXPECT_TRUE(room_.lacks_for_commit(68 * kMegabyte, true));
+}
+
 TEST_F(DiskRoomTest, ReserveIsGivenUpWhenThereIsNoneAndTakenAgain) {
   room_.look(0);
   EXPECT_EQ(reserve(), 100'000u);

@@ -6,7 +6,7 @@
 
 namespace graft::replication {
 
-Checkpointer::Checkpointer(CheckpointOptions options, Chain& chain, raft::LogFile& log, const DiskRoom& room,
+Checkpointer::Checkpointer(CheckpointOptions options, Chain& chain, raft::LogFile& log, DiskRoom& room,
                            env::RoleHandle role, const env::Clock& clock, std::function<void(raft::LogIndex)> durable,
                            std::function<void()> released, std::function<void(Error)> failed)
     : options_(options),
@@ -30,9 +30,15 @@ void Checkpointer::check() {
   if (checkpoint_ || has_stopped()) return;
   Chain::Standing now = chain_.standing();
   if (store_ != now.store) store_ = nullptr;  // the files of a replaced store stay for as long as it is referenced
-  // Frees the pages of dropped tables, a slice at a time. Commits do not help with that while the store is cold.
-  now.store->collect_garbage(room_.tight() || now.store->is_cold() ? kTightFactor * kCollectPages : kCollectPages);
+  if (!collecting_) collect_garbage();
   if (due(now)) begin(std::move(now));
+}
+
+// Frees the pages of dropped tables, a slice at a time.
+void Checkpointer::collect_garbage() {
+  const env::Duration begun = clock_.monotonic();
+  collecting_ = !has_stopped() && chain_.store()->collect_garbage(kCollectPages);
+  if (collecting_) role_.post_after(pause_after(clock_.monotonic() - begun), [this] { collect_garbage(); });
 }
 
 bool Checkpointer::due(const Chain::Standing& now) {
@@ -48,12 +54,16 @@ bool Checkpointer::due(const Chain::Standing& now) {
   if (!releasing_ && (moved_ || (idle && now.store->checkpoint_frees_space()))) return true;
   if (now.applied.index <= now.store->durable_meta().applied_index) return false;
   if (hurries()) return !releasing_;  // a checkpoint would interrupt what frees the memory
+  const uint64_t dirty = now.store->stats().dirty_bytes;
+  // The space that is held back for the checkpoint is an upper bound, so writing the checkpoint may end the shortage.
+  const std::optional<DiskRoom::Level> level = room_.level();
+  if (is_short && level && level->free > dirty && level->free + dirty > level->needed) return true;
   const uint64_t factor = room_.tight() ? kTightFactor : 1;
-  return log_bytes - log_bytes_at_last_ >= options_.log_bytes / factor ||
-         now.store->stats().dirty_bytes >= options_.dirty_bytes / factor || time - last_at_ >= options_.interval;
+  return log_bytes - log_bytes_at_last_ >= options_.log_bytes / factor || dirty >= options_.dirty_bytes / factor ||
+         time - last_at_ >= options_.interval;
 }
 
-// DiskRoom counts the gaps in the page file as usable, so runs need space beyond its estimate.
+// Runs are padded to whole blocks and fill no gaps, so they are only for a disk with plenty of room.
 storage::Placement Checkpointer::placement() const {
   const uint64_t dirty = store_->stats().dirty_bytes;
   const bool has_room = !room_.tight() && !room_.shortage() && !room_.lacks(2 * dirty);
@@ -80,6 +90,22 @@ void Checkpointer::begin(Chain::Standing now) {
   role_.post([this] { step(); });
 }
 
+// The log needs the reserve for the commands that free space. The checkpoint goes on if it may fit into the file's
+// gaps.
+bool Checkpointer::would_exhaust_reserve() {
+  const storage::StoreStats stats = store_->stats();
+  return room_.would_exhaust_reserve(stats.dirty_bytes - std::min(stats.dirty_bytes, stats.spare_file_bytes));
+}
+
+void Checkpointer::give_up(const std::string& why) {
+  env::trace(env::TraceLevel::kWarning, "checkpoint", "given up, and tried again soon: {}", why);
+  checkpoint_.reset();
+  version_ = {};
+  not_before_ = clock_.monotonic() + kAgainWithoutRoom;
+  // After a start, the gaps are unknown until this call. The store reports any damage itself.
+  static_cast<void>(store_->prepare_checkpoints());
+}
+
 void Checkpointer::step() {
   GRAFT_CHECK(role_.is_current());
   if (!checkpoint_) return;
@@ -89,17 +115,13 @@ void Checkpointer::step() {
     std::exchange(stopping_, nullptr)();
     return;
   }
+  if (would_exhaust_reserve()) return give_up("the disk has no space for the changed pages");
   env::Duration begun = clock_.monotonic();
   const uint64_t written_before = checkpoint_->bytes_written();
   Result<bool> done = checkpoint_->step(kStepBytes);
   options_.metrics->checkpoint_bytes.Increment(static_cast<double>(checkpoint_->bytes_written() - written_before));
-  if (env::lacks_room(done.ok() ? Status() : Status(done.error()))) {
-    env::trace(env::TraceLevel::kWarning, "checkpoint", "given up, and tried again soon: {}", done.error().message);
-    checkpoint_.reset();
-    version_ = {};
-    not_before_ = clock_.monotonic() + kAgainWithoutRoom;
-    return;
-  }
+  room_.checkpoint_wrote(checkpoint_->bytes_written() - written_before);
+  if (env::lacks_room(done.ok() ? Status() : Status(done.error()))) return give_up(done.error().message);
   if (!done.ok()) {
     checkpoint_.reset();
     failed_once_ = true;
@@ -156,7 +178,9 @@ void Checkpointer::compact() {
       return;
     }
     if (!std::exchange(moved_, true)) env::trace(env::TraceLevel::kDebug, "checkpoint", "moving pages together");
-    done = store->stats().dirty_bytes >= options_.dirty_bytes / 4;
+    // The moved pages have to fit on the disk before their former extents become free.
+    const uint64_t free = room_.level().value_or(DiskRoom::Level{.free = UINT64_MAX}).free;
+    done = store->stats().dirty_bytes >= std::min(options_.dirty_bytes, free) / 4;
   }
   chain_.cancel_release();
   released_();
@@ -173,7 +197,8 @@ void Checkpointer::stop(uint64_t finish_within_bytes, std::function<void()> done
     }
     const auto [store, point, leadership, is_ahead] = chain_.standing();
     bool wanted = !failed_once_ && finish_within_bytes != 0 && point.index > store->durable_meta().applied_index &&
-                  store->stats().dirty_bytes <= finish_within_bytes;
+                  store->stats().dirty_bytes <= finish_within_bytes &&
+                  !room_.would_exhaust_reserve(store->stats().dirty_bytes);
     failed_once_ = true;  // none after this one
     if (wanted) {
       storage::CheckpointMeta meta{point.index, point.term, encode_checkpoint_extra(point.mark)};

@@ -36,7 +36,7 @@ class Checkpointer {
     return std::max<env::Duration>(step, std::chrono::milliseconds(2));
   }
   static constexpr size_t kReleasePages = 256;
-  static constexpr size_t kCollectPages = 512;
+  static constexpr size_t kCollectPages = 2048;
   // When the disk is nearly full, checkpoints come this much earlier: they free older log.
   static constexpr uint64_t kTightFactor = 16;
   // After this share of the interval without a commit, a member makes the checkpoints that only free space.
@@ -44,7 +44,7 @@ class Checkpointer {
   static constexpr env::Duration kAgainWithoutRoom = std::chrono::seconds(2);
 
   // durable: a checkpoint of this log index is on disk. released: pages were freed, and the lane may resume.
-  Checkpointer(CheckpointOptions options, Chain& chain, raft::LogFile& log, const DiskRoom& room, env::RoleHandle role,
+  Checkpointer(CheckpointOptions options, Chain& chain, raft::LogFile& log, DiskRoom& room, env::RoleHandle role,
                const env::Clock& clock, std::function<void(raft::LogIndex)> durable, std::function<void()> released,
                std::function<void(Error)> failed);
 
@@ -65,6 +65,9 @@ class Checkpointer {
  private:
   bool hurries() const { return options_.memory != nullptr && options_.memory->pages_must_go(); }
   void check();
+  void collect_garbage();
+  bool would_exhaust_reserve();
+  void give_up(const std::string& why);
   void begin(Chain::Standing now);
   storage::Placement placement() const;
   void step();
@@ -77,7 +80,7 @@ class Checkpointer {
   const CheckpointOptions options_;
   Chain& chain_;
   raft::LogFile& log_;
-  const DiskRoom& room_;
+  DiskRoom& room_;
   env::RoleHandle role_;
   const env::Clock& clock_;
   std::function<void(raft::LogIndex)> durable_;
@@ -87,8 +90,9 @@ class Checkpointer {
   std::shared_ptr<storage::Store> store_;  // of the checkpoint in progress
   storage::VersionRef version_;            // its version, pinned
   std::unique_ptr<storage::Checkpoint> checkpoint_;
-  bool releasing_ = false;  // or compacting
-  bool moved_ = false;      // compaction has made pages dirty
+  bool collecting_ = false;  // the next slice of garbage is posted
+  bool releasing_ = false;   // or compacting
+  bool moved_ = false;       // compaction has made pages dirty
   raft::LogIndex idle_index_ = 0;
   env::Duration idle_since_{0};
   bool failed_once_ = false;

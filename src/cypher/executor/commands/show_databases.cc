@@ -66,9 +66,10 @@ void add_usage(QueryContext& context, graph::DatabaseNo database, bool with_size
   uint64_t all = 0, of_graph = 0;
   for (const storage::TableId table : pages.tables()) {
     context.check();
-    const uint64_t bytes = pages.table_bytes(table);
-    all += bytes;
-    if (graph::is_graph_table(table)) of_graph += bytes;
+    storage::CountBudget unlimited;
+    const storage::TreeSize size = storage::table_size(pages, table, &unlimited);
+    all += size.disk_bytes;
+    if (graph::is_graph_table(table)) of_graph += size.data_bytes;
   }
   add("currentSize", of_graph + graph::catalog_bytes(pages));
   add("sizeOnDisk", all);
