@@ -213,10 +213,11 @@ class ReplicaHandle final : public Replica {
     if (!running) return done(running.error());
     running->transfer().request(to, "an administrator has asked for a transfer", std::move(done));
   }
-  void erase_deleted(std::unique_ptr<ExplicitTransaction> transaction, std::function<void(Status)> done) override {
+  void erase_deleted(std::unique_ptr<ExplicitTransaction> transaction, bool confirmed,
+                     std::function<void(Status)> done) override {
     const Running running(*life_);
     if (!running) return done(running.error());
-    running->clients().erase_deleted(std::move(transaction), std::move(done));
+    running->clients().erase_deleted(std::move(transaction), confirmed, std::move(done));
   }
   void hand_over_because(std::string reason) override {
     const Running running(*life_);

@@ -115,7 +115,8 @@ class Replica {
 
   // Rewrites the database of a transaction that has just begun, and orders all members to wipe their files
   // (commit/graph_rewrite.h). Their progress shows in MemberProfile::erasure.
-  virtual void erase_deleted(std::unique_ptr<ExplicitTransaction> transaction, std::function<void(Status)> done) = 0;
+  virtual void erase_deleted(std::unique_ptr<ExplicitTransaction> transaction, bool confirmed,
+                             std::function<void(Status)> done) = 0;
 
   // The newest applied version and its position. Empty: there is nothing to read yet. Any thread.
   virtual ReadVersion applied() const = 0;

@@ -39,8 +39,11 @@ def follow(db, row, servers):
         for folder in folders.split(", "):
             shutil.rmtree(pathlib.Path(servers[int(node)].config["directory"], folder), ignore_errors=True)
         wait_for(lambda: row not in open_rows(db), "the folder has left the report")
+    elif place == "copy":
+        db.at(name).each("MATCH (s:Secret) DELETE s", "CALL db.erasure.run(0, true)")
     else:
-        delete_and_erase({"copy": db.at(name), "database": db, "free space": db}[place])
+        assert place in ("database", "free space"), row
+        delete_and_erase(db)
 
 
 def follow_until_clean(databases, servers):

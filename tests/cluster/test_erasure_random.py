@@ -68,6 +68,10 @@ class Operator:
     def erase_without_deleting(self, db):
         db.plain("CALL db.erasure.run(0)")
 
+    def erase_in_a_copy(self, db):
+        if db is not self.sales:
+            self.erase_without_deleting(db)
+
     def remedy(self, _):
         if rows := [row for row in open_rows(self.sales) if row[0] not in ("member", "folder")]:
             follow(self.sales, self.random.choice(rows), self.cluster.servers)
@@ -92,7 +96,7 @@ class Operator:
         list(self.steps(self.erase_without_deleting, self.heal))
         assert files_with_marker(self.cluster.directory)
         delete_and_erase(self.sales)
-        for _ in self.steps(*[self.remedy] * 8, self.random.choice([self.heal, self.write])):
+        for _ in self.steps(*[self.remedy] * 8, self.erase_in_a_copy, self.random.choice([self.heal, self.write])):
             self.search_if_only_members_are_left()
         for attempt in itertools.count():
             if self.search_if_only_members_are_left():

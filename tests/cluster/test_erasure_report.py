@@ -65,8 +65,42 @@ def test_a_database_and_its_copy_do_not_list_each_other_for_ever(db):
     assert listed(db) == listed(trial) == []
     trial.each("CREATE ({n: 1})", "MATCH (n) SET n.n = 2", "CALL db.erasure.run(0)")
     assert listed(trial) == [("copy", db.database)]
-    db.each("CREATE (:New)", "CALL db.erasure.run(0)")
+    db.each("CREATE (:New)", "CALL db.erasure.run(0, true)")
     assert listed(db) == listed(trial) == []
+
+
+def test_a_nightly_erasure_in_a_copy_confirms_nothing(server: Server, db: Graph) -> None:
+    db.plain("CREATE (:Other {n: 1})")
+    trial = new_database(db, f"AS COPY OF {db.database}")
+    for _ in range(3):
+        delete_and_erase(db)
+        trial.plain("CALL db.erasure.run(0)")
+        assert listed(db) == [("copy", trial.database)]
+    trial.plain("CALL db.snapshot.create('later')")
+    delete_and_erase(trial)  # the two databases are equal again, which needs no confirmation
+    assert listed(db) == [("snapshot", f"{trial.database}@later")]
+    assert_becomes_clean(server, db, trial)
+
+
+JOB = "CALL apoc.periodic.repeat('forget', 'RETURN $m', 3600, {params: {m: $m}})"
+
+
+def test_parameters_are_listed_until_an_erasure_has_removed_them(server: Server, db: Graph) -> None:
+    db.plain(JOB, m=MARKER)
+    delete_and_erase(db)
+    assert listed(db) == [("parameters", "job 'forget'")]
+    db.plain("CALL apoc.periodic.cancel('forget')")
+    assert listed(db) == [("parameters", "of a former job or trigger")]
+    delete_and_erase(db)
+    assert_becomes_clean(server, db)
+
+
+def test_a_snapshot_with_a_removed_job_is_listed(server: Server, db: Graph) -> None:
+    delete_and_erase(db)
+    db.plain(JOB, m=MARKER)
+    db.each("CALL db.snapshot.create('s')", "CALL apoc.periodic.cancel('forget')", "CALL db.erasure.run(0)")
+    assert listed(db) == [("snapshot", f"{db.database}@s")]
+    assert_becomes_clean(server, db)
 
 
 def test_a_snapshot_that_is_restored_or_dropped_stays_in_the_report(server, db):

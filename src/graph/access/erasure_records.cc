@@ -12,6 +12,7 @@ constexpr std::string_view kErasurePrefix = "cluster/erasure/";
 
 std::string erasure_key(DatabaseNo database) { return std::string(kErasurePrefix) + std::to_string(database); }
 std::string erasure_scope_key(DatabaseNo database) { return "cluster/erasure-scope/" + std::to_string(database); }
+std::string erasure_open_key(DatabaseNo database) { return "cluster/erasure-open/" + std::to_string(database); }
 
 std::pair<DatabaseNo, Erasure> decode_erasure(const GraphView& records, std::string_view record) {
   ByteReader in(record);
@@ -19,6 +20,12 @@ std::pair<DatabaseNo, Erasure> decode_erasure(const GraphView& records, std::str
   Erasure erasure;
   erasure.time_ms = erasure.begun_ms = erasure.required_ms = in.u64();
   while (in.ok() && !in.done()) erasure.holders.insert(in.u32());
+
+  const std::string open_record = records.system_record(erasure_open_key(database));
+  if (ByteReader open(open_record); open.u64() == erasure.time_ms && open.ok()) {
+    erasure.kept_parameters = open.u8() != 0;
+    while (open.ok() && !open.done()) erasure.unconfirmed_ms.insert(open.varint());
+  }
 
   const std::string scope_record = records.system_record(erasure_scope_key(database));
   ByteReader scope(scope_record);
@@ -71,6 +78,13 @@ void put_erasure(DatabaseNo database, const Erasure& erasure,
   out.u64(erasure.time_ms);
   for (const DatabaseNo holder : erasure.holders) out.u32(holder);
   set(erasure_key(database), record);
+
+  std::string open_record;
+  ByteWriter open(&open_record);
+  open.u64(erasure.time_ms);
+  open.u8(erasure.kept_parameters ? 1 : 0);
+  for (const uint64_t begun_ms : erasure.unconfirmed_ms) open.varint(begun_ms);
+  set(erasure_open_key(database), open_record);
   if (!erasure.tx) return;
 
   std::string scope_record;

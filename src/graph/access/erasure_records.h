@@ -4,6 +4,7 @@
 //
 //   cluster/erasure/N        orders every member to wipe its files
 //   cluster/erasure-scope/N  says which data the erasure concerns; programs of format 5 ignore this record
+//   cluster/erasure-open/N   says what the erasure has not reached; older programs ignore this record
 
 #include <cstdint>
 #include <map>
@@ -35,8 +36,15 @@ struct Erasure {
   // The commit times of tx - 1, tx - 2 and so on, as far back as no event follows. Cursors there have missed nothing.
   std::vector<uint64_t> current_cursors_us;
 
+  // ---- what the erasure has not reached
+  bool kept_parameters = false;  // of a trigger or an unfinished job
+  // The begun_ms of later erasures in relatives that may not have deleted the values first. Such an erasure clears
+  // neither its database nor the copies and snapshots that inherit its time.
+  std::set<uint64_t> unconfirmed_ms;
+
   bool concerns(const Origin& origin) const {
-    return origin.erased_ms < required_ms && origin.lineage.may_overlap(lineage);
+    return (origin.erased_ms < required_ms || unconfirmed_ms.contains(origin.erased_ms)) &&
+           origin.lineage.may_overlap(lineage);
   }
 };
 
@@ -44,7 +52,7 @@ std::optional<Erasure> last_erasure(const GraphView& records, DatabaseNo databas
 std::map<DatabaseNo, Erasure> last_erasures(const GraphView& records);
 uint64_t newest_erasure(const GraphView& records);  // the time_ms of the cluster's latest erasure, or 0
 
-// Stores both records through `set`.
+// Stores the records through `set`.
 void put_erasure(DatabaseNo database, const Erasure& erasure,
                  absl::FunctionRef<void(std::string_view key, std::string_view value)> set);
 

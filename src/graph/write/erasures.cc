@@ -7,6 +7,7 @@
 #include "graph/history/history_writer.h"
 #include "graph/read/stored_format.h"
 #include "graph/write/change_reader.h"
+#include "graph/write/erasure_evidence.h"
 #include "graph/write/kept_changes.h"
 #include "graph/write/stored_progress.h"
 
@@ -56,10 +57,31 @@ Lineage lineage_with_earlier_contents(const GraphView& view) {
 // A copy that is unchanged since its own erasure, and has the same data as `source`, holds nothing else.
 bool is_erased_twin(const GraphView& records, DatabaseNo copy, const GraphView& source) {
   const storage::PageReader pages = records.version().reader_of(copy);
-  const Sums theirs = read_meta(pages).sums, ours = source.meta().sums;
   return last_erasure(records, copy).value_or(Erasure()).tx == read_history_state(pages).last_tx &&
-         theirs.nodes == ours.nodes && theirs.properties == ours.properties &&
-         theirs.relationships == ours.relationships;
+         has_same_values(GraphView(records.version().in(copy)), source);
+}
+
+// The history has no event for a stored statement that has come and gone, so the relatives themselves are examined.
+// A confirmed erasure examines only those that were made from this database since `previous`. Otherwise two copies
+// with different triggers would list each other without end.
+bool relative_keeps_removed_statement(const GraphView& source, const Erasure& previous, bool confirmed) {
+  const Erasure of_all_relatives{.lineage = previous.lineage, .required_ms = UINT64_MAX};
+  return std::ranges::any_of(possible_holders(source, of_all_relatives), [&](DatabaseNo root) {
+    const Origin origin = origin_of(source, root);
+    return root != source.database() && !previous.concerns(origin) &&
+           (!confirmed || origin.erased_ms == previous.begun_ms) &&
+           has_other_statements(GraphView(source.version().in(root)), source);
+  });
+}
+
+// Keeps only the times that some root still has, so that nightly erasures do not let the record grow.
+void add_unconfirmed(const GraphView& records, uint64_t begun_ms, Erasure* erasure) {
+  std::set<uint64_t> times{begun_ms};
+  for (const DatabaseNo root : possible_holders(records, *erasure)) {
+    const uint64_t erased_ms = origin_of(records, root).erased_ms;
+    if (erasure->unconfirmed_ms.contains(erased_ms)) times.insert(erased_ms);
+  }
+  erasure->unconfirmed_ms = std::move(times);
 }
 
 // In format 5 the exchange takes a txId of its own, and the whole history goes.
@@ -80,13 +102,15 @@ Status erase_history(GraphTransaction& transaction, Erasure* erasure) {
 
 }  // namespace
 
-Erasure plan_erasure(const GraphView& source, uint64_t now_ms) {
+Erasure plan_erasure(const GraphView& source, bool confirmed, uint64_t now_ms) {
   const Erasure previous = last_erasure(source, source.database()).value_or(Erasure());
   Erasure erasure;
   erasure.lineage = lineage_with_earlier_contents(source);
   if (previous.time_ms != 0) erasure.lineage.add(previous.lineage);
   erasure.begun_ms = std::max(now_ms, newest_erasure(source) + 1);
-  const bool repeats = previous.tx && has_only_created_since(source, *previous.tx);
+  const bool repeats = previous.tx && has_only_created_since(source, *previous.tx) &&
+                       !relative_keeps_removed_statement(source, previous, confirmed);
+  erasure.kept_parameters = keeps_parameters(source);
   erasure.required_ms = repeats ? previous.required_ms : erasure.begun_ms;
   erasure.tx = read_history_state(source.reader()).last_tx;
   erasure.current_cursors_us = times_of_current_cursors(source, previous);
@@ -98,15 +122,28 @@ GraphExchange exchange_for_erasure(const GraphView& records) {
                                                                      : GraphExchange::kRestore;
 }
 
-Status order_erasure(GraphTransaction& transaction, const GraphView& source, Erasure planned, uint64_t now_ms) {
+Status order_erasure(GraphTransaction& transaction, const GraphView& source, Erasure planned, bool confirmed,
+                     uint64_t now_ms) {
   GRAFT_TRY(erase_history(transaction, &planned));
   const GraphView& records = transaction.view();
   const DatabaseNo database = records.database();
   const auto set = [&](std::string_view key, std::string_view value) { transaction.set_system_record(key, value); };
-  // The members wipe all their free space, which also serves the erasures of other databases.
+  const Origin origin = origin_of(records, database);
   for (auto& [other, erasure] : last_erasures(records)) {
-    const auto is_wiped = [&](DatabaseNo root) { return root == database || !root_exists(records, root); };
-    if (std::erase_if(erasure.holders, is_wiped) != 0) put_erasure(other, erasure, set);
+    if (other == database) {
+      if (planned.required_ms == erasure.required_ms) planned.unconfirmed_ms.merge(erasure.unconfirmed_ms);
+      continue;
+    }
+    // An erasure that has overtaken this one could not know of this one's values.
+    if (erasure.begun_ms > planned.begun_ms && planned.required_ms == planned.begun_ms)
+      planned.unconfirmed_ms.insert(erasure.begun_ms);
+    const bool stays_listed = !confirmed && erasure.concerns(origin) && !is_evidently_clean(records, source, erasure);
+    if (stays_listed) add_unconfirmed(records, planned.begun_ms, &erasure);
+    // The members wipe all their free space, which also serves the erasures of other databases.
+    const auto is_wiped = [&](DatabaseNo root) {
+      return (root == database && !stays_listed) || !root_exists(records, root);
+    };
+    if (std::erase_if(erasure.holders, is_wiped) != 0 || stays_listed) put_erasure(other, erasure, set);
   }
 
   KeptChanges changes(transaction);
@@ -114,7 +151,7 @@ Status order_erasure(GraphTransaction& transaction, const GraphView& source, Era
   for (const KeptGraph& shadow : all_kept(records, KeptGraph::Kind::kShadow)) {
     if (shadow.owner == database) changes.forget(shadow);
   }
-  changes.put_origin(database, {origin_of(records, database).lineage, planned.begun_ms});
+  changes.put_origin(database, {origin.lineage, planned.begun_ms});
   for (const DatabaseNo root : possible_holders(records, planned)) {
     if (root == database) continue;
     if (!may_write_format(records, kFormatWithOrigins)) planned.holders.insert(root);

@@ -1,6 +1,7 @@
 #pragma once
 
-// The first and the last step of an erasure's rewrite (ADR 0031).
+// The first and the last step of an erasure's rewrite (ADR 0031). An erasure is `confirmed` if its caller states that
+// the values which related databases have erased are deleted in this database too.
 
 #include <cstdint>
 
@@ -10,12 +11,13 @@
 namespace graft::graph {
 
 // Describes an erasure of the values that were removed up to `source`. May read the database's whole history.
-Erasure plan_erasure(const GraphView& source, uint64_t now_ms);
+Erasure plan_erasure(const GraphView& source, bool confirmed, uint64_t now_ms);
 
 // How the rewritten graph replaces the database in the cluster's format.
 GraphExchange exchange_for_erasure(const GraphView& records);
 
 // Call in the commit that makes that exchange. Erases the history, and orders all members to wipe their files.
-Status order_erasure(GraphTransaction& transaction, const GraphView& source, Erasure planned, uint64_t now_ms);
+Status order_erasure(GraphTransaction& transaction, const GraphView& source, Erasure planned, bool confirmed,
+                     uint64_t now_ms);
 
 }  // namespace graft::graph

@@ -49,7 +49,8 @@ class ClientWork {
   void renew(ExplicitTransaction& transaction, TransactionCallback done);
   void commit(std::unique_ptr<ExplicitTransaction> transaction, std::shared_ptr<ClientWrite> again,
               CommitCallback done);
-  void erase_deleted(std::unique_ptr<ExplicitTransaction> transaction, std::function<void(Status)> done);
+  void erase_deleted(std::unique_ptr<ExplicitTransaction> transaction, bool confirmed,
+                     std::function<void(Status)> done);
   std::vector<WriteWait> write_waits() const { return reservations_->waits(); }
   void await_schema(std::vector<graph::SchemaTask> tasks, env::Duration timeout, std::function<void(Status)> done);
 

@@ -88,7 +88,7 @@ Result<std::string> changes_for_shadow(std::string_view change_set) {
 
 Status GraphRewrite::begin() {
   GRAFT_TRY(check_room_for_rewrite(source(), deps_.board.status()));
-  erasure_ = graph::plan_erasure(source(), now_ms());
+  erasure_ = graph::plan_erasure(source(), confirmed_, now_ms());
   origin_ = LaneJob::Origin::kBackground;
   read_set_ = {};
   await_triggers(kTriggerPolls);
@@ -181,7 +181,7 @@ Result<LaneJob::Next> GraphRewrite::exchange(graph::GraphTransaction& transactio
     return LaneJob::Next::kHandedOn;
   }
   GRAFT_TRY(exchange_shadow(transaction, graph::exchange_for_erasure(transaction.view())));
-  GRAFT_TRY(graph::order_erasure(transaction, source(), erasure_, now_ms()));
+  GRAFT_TRY(graph::order_erasure(transaction, source(), erasure_, confirmed_, now_ms()));
   return LaneJob::Next::kFinish;
 }
 

@@ -16,7 +16,10 @@ namespace graft::replication {
 // place. Fails with kQueryMemory if the store cancels the pin of the source, in which case a repetition may succeed.
 class GraphRewrite final : public ShadowCommit {
  public:
-  using ShadowCommit::ShadowCommit;
+  // confirmed: see graph/write/erasures.h.
+  GraphRewrite(Dependencies dependencies, std::unique_ptr<ForkTransaction> transaction, bool confirmed,
+               JobCallback done)
+      : ShadowCommit(std::move(dependencies), std::move(transaction), std::move(done)), confirmed_(confirmed) {}
 
  private:
   Status begin() override;
@@ -29,6 +32,7 @@ class GraphRewrite final : public ShadowCommit {
   Status collect_later_changes();
   Result<LaneJob::Next> exchange(graph::GraphTransaction& transaction);
 
+  const bool confirmed_;
   graph::Erasure erasure_;
   graph::CopyPosition copied_;
   LaterChanges later_{deps_.log, deps_.chain, transaction_->base_point()};

@@ -369,12 +369,13 @@ SteppedCommit::Dependencies ClientWork::for_steps() {
   return {lane_, chain_, log_, board_, prefetch_, worker_, routes_, limits_.large_bytes / kPartsAtThreshold};
 }
 
-void ClientWork::erase_deleted(std::unique_ptr<ExplicitTransaction> transaction, std::function<void(Status)> done) {
+void ClientWork::erase_deleted(std::unique_ptr<ExplicitTransaction> transaction, bool confirmed,
+                               std::function<void(Status)> done) {
   std::unique_ptr<ForkTransaction> fork(static_cast<ForkTransaction*>(transaction.release()));
   auto ended = [done = std::move(done)](const Result<raft::LogIndex>& index, const graph::WriteCounters&) {
     done(index.ok() ? Status() : Status(index.error()));
   };
-  std::make_shared<GraphRewrite>(for_steps(), std::move(fork), std::move(ended))->start();
+  std::make_shared<GraphRewrite>(for_steps(), std::move(fork), confirmed, std::move(ended))->start();
 }
 
 void ClientWork::autocommit(std::shared_ptr<ClientWrite> write, CommitCallback done) {

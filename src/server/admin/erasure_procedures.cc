@@ -18,6 +18,7 @@ struct ErasureCall {
   StatementSetting setting;
   replication::Requester requester;
   env::Duration patience;
+  bool confirmed;
   ServerCallHandler::Done done;
 
   void begin(int attempt) const {
@@ -39,12 +40,13 @@ struct ErasureCall {
     transaction->use(setting.database->number());
     transaction->author = author_of(setting, {});
     transaction->requester = requester;
-    setting.services->replica.erase_deleted(std::move(transaction), [*this, attempt](const Status& rewritten) {
-      if (rewritten.ok())
-        return setting.services->worker.post([*this] { poll(setting.services->clock.monotonic() + patience); });
-      if (rewritten.error().code != ErrorCode::kQueryMemory || attempt == kAttempts) return done(rewritten.error());
-      setting.services->worker.post_after(std::chrono::seconds(1), [*this, attempt] { begin(attempt + 1); });
-    });
+    setting.services->replica.erase_deleted(
+        std::move(transaction), confirmed, [*this, attempt](const Status& rewritten) {
+          if (rewritten.ok())
+            return setting.services->worker.post([*this] { poll(setting.services->clock.monotonic() + patience); });
+          if (rewritten.error().code != ErrorCode::kQueryMemory || attempt == kAttempts) return done(rewritten.error());
+          setting.services->worker.post_after(std::chrono::seconds(1), [*this, attempt] { begin(attempt + 1); });
+        });
   }
 
   // Keeps the client waiting until all members that are present have finished, or until the deadline. The members go on
@@ -78,7 +80,9 @@ void run_erasure(const StatementSetting& setting, const cypher::ServerCall& call
   if (const Status writable = graph::check_writable(setting.database->record); !writable.ok())
     return done(writable.error());
   const std::chrono::seconds patience(std::clamp<int64_t>(call.arguments[0].as_integer(), 0, 86'400));
-  ErasureCall{setting, requester_of(setting, statement, statement.canceller, {}), patience, std::move(done)}.begin(1);
+  ErasureCall{setting, requester_of(setting, statement, statement.canceller, {}), patience,
+              call.arguments[1].as_boolean(), std::move(done)}
+      .begin(1);
 }
 
 }  // namespace
@@ -86,7 +90,7 @@ void run_erasure(const StatementSetting& setting, const cypher::ServerCall& call
 void add_erasure_procedures(cypher::ProcedureRegistry& registry, const replication::Replica& replica) {
   cypher::ProcedureInfo run{
       .name = "db.erasure.run",
-      .inputs = {{"waitSeconds", "INTEGER", Value::integer(300)}},
+      .inputs = {{"waitSeconds", "INTEGER", Value::integer(300)}, {"confirmDeleted", "BOOLEAN", Value::boolean(false)}},
       .outputs = erasure_outputs(),
       .mode = cypher::ProcedureMode::kDbms,
       .effects = {cypher::Effect::kReadsGraph, cypher::Effect::kErasesHistory},

@@ -4,6 +4,7 @@
 
 #include "graph/access/erasure_records.h"
 #include "graph/access/kept_graphs.h"
+#include "graph/catalog/stored_statement.h"
 
 namespace graft::server {
 namespace {
@@ -36,7 +37,8 @@ ErasurePlace place_of_database(const graph::GraphView& view, const graph::Databa
                       : graph::check_writable(database).ok() ? ""
                                                              : "Make the database online and writable. ";
   return {"copy", database.name,
-          fmt::format("{}Delete the data there too, and call db.erasure.run() in that database.", first)};
+          fmt::format("{}Delete the data there too, and confirm that with db.erasure.run(300, true) in that database.",
+                      first)};
 }
 
 ErasurePlace place_of_root(const graph::GraphView& view, graph::DatabaseNo root) {
@@ -49,6 +51,17 @@ ErasurePlace place_of_root(const graph::GraphView& view, graph::DatabaseNo root)
   if (const auto owner = graph::database_by_number(view, kept->owner))
     return {"snapshot", owner->name + "@" + kept->name, "Drop it with db.snapshot.drop, and erase again."};
   return place_of_root(view, kept->owner);  // the snapshot of a dropped database goes with that database
+}
+
+// The parameters that the erasure has kept stay in the files even after their statement has finished or was removed.
+void add_kept_parameters(const graph::GraphView& view, std::vector<ErasurePlace>* places) {
+  std::set<std::string> titles;
+  for (const graph::StoredStatementPtr& statement : view.catalog_data().stored_statements()) {
+    if (!statement->parameters.empty()) titles.insert(statement->title());
+  }
+  for (const std::string& title : titles)
+    places->push_back({"parameters", title, "If its parameters hold the data, remove it, and erase again."});
+  if (titles.empty()) places->push_back({"parameters", "of a former job or trigger", "Erase again."});
 }
 
 }  // namespace
@@ -71,6 +84,7 @@ std::vector<std::vector<graph::Value>> erasure_report(const graph::GraphView& vi
       place.remedy += " It is listed because no record shows that its data is unrelated.";
     places.push_back(std::move(place));
   }
+  if (erasure->kept_parameters) add_kept_parameters(view, &places);
   if (graph::has_freed_holder(view, *erasure))
     places.push_back(
         {"free space", "of a removed snapshot or database", "Erase again, in this or any other database."});
