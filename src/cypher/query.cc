@@ -14,7 +14,6 @@
 #include "cypher/planner/planner.h"
 #include "cypher/procedures/registry.h"
 #include "cypher/procedures/stored_routines.h"
-#include "cypher/runtime/frees_space.h"
 #include "cypher/semantic/analyzer.h"
 #include "cypher/semantic/notifications.h"
 #include "cypher/server_command.h"
@@ -72,7 +71,7 @@ class Prepared final : public PreparedQuery {
         copy_source_(copy_source_of(statement)),
         wait_(wait_of(statement)) {
     fingerprint_ = statement_fingerprint(text);
-    only_frees_space = is_dropping_command(statement) || (standalone_call_ && effects_.has(kFreesSpace));
+    only_frees_space = is_dropping_command(statement) || (standalone_call_ && effects_.has(Effect::kFreesSpace));
     shape_.hash = checksum64(shape);
     shape_.text = std::move(shape);
     GRAFT_CHECK(planned_.type == QueryType::kRead || effects_.writes());

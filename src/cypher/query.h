@@ -108,6 +108,10 @@ class PreparedQuery {
 // The plan's operators from the top, each a map of operator, details and depth, without the statement's values.
 graph::Value plan_outline(const PreparedQuery& query);
 
+// Whether the whole statement is one command, or one call, that only drops stored data. Such a statement runs even
+// while the audit log has no space.
+bool only_frees_space(const PreparedQuery& query);
+
 // Holds the plan cache, the functions and the procedures. One per database process; thread-safe.
 class QueryEngine {
  public:

@@ -65,7 +65,7 @@ class VersionRef {
   Sum128 sum_over_roots(const std::function<Sum128(RootNo, PageReader)>& term) const;
   // The roots that may share pages with this one, and itself, ascending. Empty: it has never shared any.
   std::vector<RootNo> family() const;
-  // The lengths of the pages that no other root has, added up. Reads map nodes, not the pages.
+  // The disk space of the pages and map nodes that no other root has. Reads map nodes, not the pages.
   uint64_t exclusive_bytes() const;
   // A table's pages from `from` on, ascending, until a visitor returns false. Ranges that a lower-numbered root has too
   // go to `link` instead, so Fork::link can give them to a receiver that has been sent those roots.
@@ -189,7 +189,7 @@ struct StoreOptions {
 struct StoreStats {
   uint64_t heap_page_bytes = 0;  // pages held in memory
   uint64_t retained_bytes = 0;   // of these, kept only for pins of old versions
-  uint64_t dirty_bytes = 0;      // changed since the last durable checkpoint
+  uint64_t dirty_bytes = 0;      // the disk space for the pages changed since the last durable checkpoint
   uint64_t file_bytes = 0;
   uint64_t free_file_bytes = 0;
   uint64_t spare_file_bytes = 0;  // of the free ones, those that take disk space

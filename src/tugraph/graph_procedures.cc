@@ -5,7 +5,6 @@
 #include "cypher/access/database_editor.h"
 #include "cypher/procedures/builtin.h"
 #include "cypher/procedures/database_options.h"
-#include "cypher/runtime/frees_space.h"
 
 namespace graft::cypher {
 
@@ -107,7 +106,7 @@ void add_graph_procedures(ProcedureRegistry& registry) {
           "Creates an empty database. A size of 0 is no limit.", create_graph);
   changes("dbms.graph.deleteGraph", {name}, "Drops a database, with its aliases and the privileges on it.",
           [](const ProcedureCall& call) { DatabaseEditor(call.query).drop(graph_argument(call), false, true); },
-          {Effect::kChangesDatabases, kFreesSpace});
+          {Effect::kChangesDatabases, Effect::kFreesSpace});
   changes("dbms.graph.modGraph", {name, {"config", "MAP", {}}}, "Changes a database's description or max_size_GB.",
           modify_graph);
   const std::vector<ProcedureOutput> outputs = {{"graph_name", "STRING"}, {"configuration", "MAP"}};

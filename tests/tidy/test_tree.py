@@ -110,14 +110,7 @@ ROOMS = {
 LIBRARIES = {"apoc", "gds", "tugraph", "libraries"}
 
 # What other layers may include of a layer, where that is not all of it.
-FRONT_DOORS = {
-    "cypher": {
-        "cypher/query.h",
-        "cypher/procedures/restore.h",
-        "cypher/runtime/frees_space.h",
-        "cypher/runtime/spill_space.h",
-    }
-}
+FRONT_DOORS = {"cypher": {"cypher/query.h", "cypher/procedures/restore.h", "cypher/runtime/spill_space.h"}}
 
 # Only src/env/ may use these: everything else goes through the five doors.
 DOOR_ONLY = re.compile(

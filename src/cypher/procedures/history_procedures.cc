@@ -7,7 +7,6 @@
 #include "cypher/access/database_editor.h"
 #include "cypher/procedures/builtin.h"
 #include "cypher/procedures/history_time.h"
-#include "cypher/runtime/frees_space.h"
 #include "cypher/runtime/query_context.h"
 #include "graph/access/access_rights.h"
 #include "graph/catalog/catalog_data.h"
@@ -214,7 +213,7 @@ void add_history_procedures(ProcedureRegistry& registry) {
                        history_window);
   registry.add({.name = "db.history.purge",
                 .mode = ProcedureMode::kWrite,
-                .effects = {Effect::kReadsGraph, Effect::kErasesHistory, kFreesSpace},
+                .effects = {Effect::kReadsGraph, Effect::kErasesHistory, Effect::kFreesSpace},
                 .admin = true,
                 .description = "Forgets the whole history: the past can no longer be read, undone or streamed.",
                 .call = purge_history});

@@ -11,7 +11,6 @@
 #include "cypher/procedures/builtin.h"
 #include "cypher/procedures/database_options.h"
 #include "cypher/procedures/warnings.h"
-#include "cypher/runtime/frees_space.h"
 #include "graph/history/event_values.h"
 #include "graph/history/history_table.h"
 #include "graph/read/stored_format.h"
@@ -187,7 +186,7 @@ void add_snapshot_procedures(ProcedureRegistry& registry) {
   registry.add({.name = "db.snapshot.drop",
                 .inputs = {name},
                 .mode = ProcedureMode::kWrite,
-                .effects = {Effect::kReadsGraph, Effect::kChangesDatabases, kFreesSpace},
+                .effects = {Effect::kReadsGraph, Effect::kChangesDatabases, Effect::kFreesSpace},
                 .description = "Drops a snapshot, and frees what only it holds.",
                 .call = drop_snapshot});
   registry.add({.name = "db.snapshot.restore",

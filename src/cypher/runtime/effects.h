@@ -32,6 +32,7 @@ enum class Effect : uint8_t {
   kSearchesText,    // in the full-text index that the procedure's first argument names
   kLoadsFiles,
   kCommitsBatches,  // CALL { } IN TRANSACTIONS
+  kFreesSpace,      // the procedure only drops stored data: see only_frees_space()
 };
 
 class Effects {

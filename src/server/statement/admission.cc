@@ -2,7 +2,6 @@
 
 #include <fmt/format.h>
 
-#include "cypher/runtime/frees_space.h"
 #include "server/audit/audited.h"
 #include "server/statement/containment.h"
 #include "server/statement/refusals.h"
