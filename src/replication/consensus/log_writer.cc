@@ -57,17 +57,17 @@ Status LogWriter::write_batch() {
 // Measured, so that even the first election on a slow disk knows how long to wait for votes.
 Status LogWriter::keep_vote(const raft::HardState& hard_state) {
   if (vote_.kept() == VoteFile::Vote{hard_state.term, hard_state.vote}) return {};
-  board_.begin_fsync();
+  board_.meter().begin_fsync();
   Status kept = vote_.keep(hard_state.term, hard_state.vote);
-  board_.end_fsync(2);  // the file and its directory
+  board_.meter().end_fsync(2);  // the file and its directory
   return kept;
 }
 
 Status LogWriter::sync() {
   const env::Duration begun = clock_.monotonic();
-  board_.begin_fsync();
+  board_.meter().begin_fsync();
   Status synced = log_.sync();
-  board_.end_fsync(1);
+  board_.meter().end_fsync(1);
   const env::Duration took = clock_.monotonic() - begun;
   metrics_.log_sync.Observe(std::chrono::duration<double>(took).count());
   if (took > kSlowLogSync) {

@@ -84,7 +84,7 @@ ReplicaStatus StatusBoard::status() const {
   }
   describe_others(now, &status);
   status.speeds = compare_speeds(now);
-  status.failover_allowance = latency_.failover();
+  status.failover_allowance = latency().failover();
   status.ready = is_ready();
   status.starting = is_starting(now);
   status.advertised = advertised_;
@@ -252,7 +252,7 @@ raft::MemberId StatusBoard::present_leader(env::Duration now) const {
 
 // The leader of the newest term that any member has contact with, or one whose messages still arrive here.
 raft::MemberId StatusBoard::reported_leader(env::Duration now) const {
-  if (now - had_leader_at_ < kElectionTime + latency_.retransmission()) return 0;
+  if (now - had_leader_at_ < kElectionTime + latency().retransmission()) return 0;
   MemberReport newest;
   if (peer(leader_).presence.is_heard(Direction::kIncoming, now)) newest = {raft_.term, leader_};
   for (const auto& [id, other] : peers_) {
@@ -287,7 +287,7 @@ void StatusBoard::wait_for_leader(env::Duration timeout, std::function<void(Stat
   {
     MutexLock lock(mutex_);
     if (reachable_leader() == 0 && !halted_) {
-      waiters_.push_back(Waiter{clock_.monotonic() + timeout + latency_.failover(), std::move(done)});
+      waiters_.push_back(Waiter{clock_.monotonic() + timeout + latency().failover(), std::move(done)});
       return;
     }
     if (halted_) outcome = stopped_serving(reason_);
@@ -418,7 +418,7 @@ void StatusBoard::set_leader(raft::MemberId leader) {
     MutexLock lock(mutex_);
     leader_ = leader;
     if (leader != 0 && leader != last_leader_ && std::exchange(last_leader_, leader) != 0)
-      stale_routes_until_ = clock_.monotonic() + kStaleRoutesTime + latency_.request();
+      stale_routes_until_ = clock_.monotonic() + kStaleRoutesTime + latency().request();
   }
   settle_waiters();
 }

@@ -14,7 +14,7 @@
 #include "base/result.h"
 #include "env/clock.h"
 #include "raft/raft_node.h"
-#include "replication/members/latency.h"
+#include "replication/members/latency_meter.h"
 #include "replication/members/member_records.h"
 #include "replication/members/presence.h"
 
@@ -128,7 +128,8 @@ class StatusBoard {
   // just changed.
   bool routes_may_be_stale() const;
   bool is_leaving() const;
-  QuorumLatency latency() const;  // as of the last tick
+  LatencyMeter& meter() { return meter_; }
+  QuorumLatency latency() const { return meter_.quorum(); }  // as of the last tick
   // Also for a member that the applied records do not list yet.
   MemberSpeed speed(raft::MemberId id) const;
   // The latest time since 1970 that the clocks of a majority of the voters have reached, so a minority of wrong clocks
@@ -170,9 +171,6 @@ class StatusBoard {
   // For this long the member reports priority 0, so that leadership does not return to an impaired member.
   void decline_leadership(env::Duration time);
   void set_lagging(raft::MemberId id, bool lagging);
-  // Around each durable write of the log role, which consists of `count` fsyncs.
-  void begin_fsync();
-  void end_fsync(int count);
 
   // ---- from other members
   void on_frame(raft::MemberId from, raft::LogIndex applied);
@@ -190,7 +188,6 @@ class StatusBoard {
     MemberReport report;  // holds while its pongs are heard
     env::Duration reported_at{0};
     bool filled = false;  // it has applied something
-    LatencyEstimate round_trip;
   };
   const Peer& peer(raft::MemberId id) const ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
   void describe_others(env::Duration now, ReplicaStatus* status) const ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
@@ -210,6 +207,7 @@ class StatusBoard {
 
   const raft::MemberId self_;
   const env::Clock& clock_;
+  LatencyMeter meter_{clock_};
 
   mutable Mutex mutex_;
   ReplicaState state_ ABSL_GUARDED_BY(mutex_) = ReplicaState::kStarting;
@@ -230,12 +228,8 @@ class StatusBoard {
   bool leaving_ ABSL_GUARDED_BY(mutex_) = false;
   raft::MemberId last_leader_ ABSL_GUARDED_BY(mutex_) = 0;
   env::Duration stale_routes_until_ ABSL_GUARDED_BY(mutex_){0};
-  MemberProfile profile_ ABSL_GUARDED_BY(mutex_);  // without the fsync time
+  MemberProfile profile_ ABSL_GUARDED_BY(mutex_);  // without the measured times
   env::Duration declines_until_ ABSL_GUARDED_BY(mutex_){0};
-  LatencyEstimate fsync_ ABSL_GUARDED_BY(mutex_);
-  std::optional<env::Duration> fsync_begun_ ABSL_GUARDED_BY(mutex_);
-  env::Duration fsync_ended_ ABSL_GUARDED_BY(mutex_){0};
-  QuorumLatency latency_ ABSL_GUARDED_BY(mutex_);
   std::set<raft::MemberId> lagging_ ABSL_GUARDED_BY(mutex_);
   std::map<raft::MemberId, Peer> peers_ ABSL_GUARDED_BY(mutex_);
   std::vector<Waiter> waiters_ ABSL_GUARDED_BY(mutex_);

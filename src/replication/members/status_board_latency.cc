@@ -1,4 +1,4 @@
-// The part of StatusBoard that keeps measured latencies, and compares the members' speeds.
+// The part of StatusBoard that keeps this member's profile, and compares the members' speeds.
 
 #include <algorithm>
 #include <utility>
@@ -10,34 +10,17 @@
 namespace graft::replication {
 namespace {
 
-using Durations = absl::InlinedVector<env::Duration, 8>;
-
-constexpr env::Duration kFsyncIsRecent = std::chrono::seconds(10);
-// An fsync that has not returned after this time is reported with its age.
-constexpr env::Duration kFsyncHangs = std::chrono::seconds(1);
 // Shorter than Presence::kAwayAfter, because a driver that connects to a vanished machine waits for 30 s.
 constexpr env::Duration kPongIsOverdue = std::chrono::milliseconds(600);
 constexpr env::Duration kSlowDiskMargin = std::chrono::milliseconds(200);
 // Exceeds any round trip on earth, since a member in a distant region is a good reader for the clients there.
 constexpr env::Duration kSlowLinkMargin = std::chrono::milliseconds(600);
 
-// The `count`-th smallest time, or the largest if there are fewer.
-env::Duration time_of_quickest(Durations times, size_t count) {
-  if (times.empty() || count == 0) return env::Duration(0);
-  std::ranges::sort(times);
-  return times[std::min(count, times.size()) - 1];
-}
-
 }  // namespace
 
 const MemberSpeed* ReplicaStatus::speed(raft::MemberId id) const {
   const auto found = std::ranges::find(speeds, id, &MemberSpeed::id);
   return found == speeds.end() ? nullptr : &*found;
-}
-
-QuorumLatency StatusBoard::latency() const {
-  MutexLock lock(mutex_);
-  return latency_;
 }
 
 MemberSpeed StatusBoard::speed(raft::MemberId id) const {
@@ -48,10 +31,7 @@ MemberSpeed StatusBoard::speed(raft::MemberId id) const {
 MemberProfile StatusBoard::own_profile(env::Duration now) const {
   MemberProfile profile = profile_;
   if (now < declines_until_) profile.leader_priority = 0;
-  if (fsync_.is_known()) profile.fsync = fsync_.typical();
-  if (fsync_begun_ && now - *fsync_begun_ > std::max(kFsyncHangs, 3 * fsync_.high()))
-    profile.fsync = std::min(now - *fsync_begun_, LatencyEstimate::kLongest);
-  profile.fsync_is_recent = fsync_begun_ || now - fsync_ended_ < kFsyncIsRecent;
+  meter_.describe(now, &profile);
   return profile;
 }
 
@@ -70,8 +50,9 @@ MemberSpeed StatusBoard::speed_of(raft::MemberId id, env::Duration now) const {
     speed.profile.fsync = speed.profile.commit_time = std::nullopt;
     return speed;
   }
-  if (other.round_trip.is_known()) speed.round_trip = other.round_trip.typical();
-  const bool is_overdue = speed.pong_silence > kPongIsOverdue + 3 * other.round_trip.high();
+  const LatencyEstimate round_trip = meter_.round_trip(id);
+  if (round_trip.is_known()) speed.round_trip = round_trip.typical();
+  const bool is_overdue = speed.pong_silence > kPongIsOverdue + 3 * round_trip.high();
   speed.fit = !is_overdue && other.report.serves && other.report.ready && !speed.slow;
   return speed;
 }
@@ -98,9 +79,8 @@ std::vector<MemberSpeed> StatusBoard::compare_speeds(env::Duration now) const {
   return speeds;
 }
 
-// Only the quickest majority counts, so that one far member does not delay the failover of two near ones.
 void StatusBoard::update_latency(env::Duration now) {
-  Durations round_trips, fsyncs, commits;
+  absl::InlinedVector<LatencyMeter::Voter, 8> others;
   size_t voters = 0;
   bool has_vote = false;
   for (const Member& member : cluster_.members) {
@@ -109,17 +89,9 @@ void StatusBoard::update_latency(env::Duration now) {
     has_vote = has_vote || member.id == self_;
     const Peer& other = peer(member.id);
     if (member.id == self_ || other.presence.is_away(now)) continue;
-    round_trips.push_back(other.round_trip.high());
-    // Ignore a hanging disk: timeouts should detect that fault instead of adapting to it.
-    const env::Duration fsync = other.report.profile.fsync.value_or(env::Duration(0));
-    if (fsync < LatencyEstimate::kLongest) fsyncs.push_back(fsync);
-    commits.push_back(other.round_trip.typical() + other.report.profile.recent_fsync());
+    others.push_back({member.id, &other.report.profile});
   }
-  const size_t needed = voters / 2 + (has_vote ? 0 : 1);
-  latency_.round_trip = std::max(time_of_quickest(round_trips, needed), peer(leader_).round_trip.high());
-  latency_.fsync = std::max(time_of_quickest(fsyncs, needed), fsync_.high());
-  latency_.commit = std::max(time_of_quickest(commits, needed), own_profile(now).recent_fsync());
-  profile_.commit_time = commits.size() >= needed ? std::optional(latency_.commit) : std::nullopt;
+  meter_.update_quorum(others, voters / 2 + (has_vote ? 0 : 1), leader_, now);
 }
 
 void StatusBoard::set_placement(std::string zone, uint32_t leader_priority) {
@@ -155,24 +127,10 @@ void StatusBoard::set_lagging(raft::MemberId id, bool lagging) {
   else lagging_.erase(id);
 }
 
-void StatusBoard::begin_fsync() {
-  MutexLock lock(mutex_);
-  fsync_begun_ = clock_.monotonic();
-}
-
-void StatusBoard::end_fsync(int count) {
-  MutexLock lock(mutex_);
-  GRAFT_CHECK(fsync_begun_.has_value());
-  fsync_ended_ = clock_.monotonic();
-  const env::Duration each = (fsync_ended_ - *std::exchange(fsync_begun_, std::nullopt)) / count;
-  for (int i = 0; i < count; ++i) fsync_.add(each);
-}
-
 void StatusBoard::on_round_trip(raft::MemberId id, const LatencyEstimate& estimate) {
+  meter_.set_round_trip(id, estimate);
   MutexLock lock(mutex_);
-  Peer& other = peers_[id];
-  other.round_trip = estimate;
-  other.presence.set_round_trip(estimate.high());
+  peers_[id].presence.set_round_trip(estimate.high());
 }
 
 }  // namespace graft::replication
