@@ -17,6 +17,20 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} does not answer."
 
+      - alert: GraftMemberCrashed
+        expr: graft_recent_crashes > 0
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} has crashed within the last hour, and has started again."
+          description: Its log has a crash report, unless the process was killed or the machine failed. See docs/crashes.md.
+
+      - alert: GraftCriticalProblem
+        expr: max by (job, kind) (graft_problems{kind=~"fenced|audit_log"}) > 0
+        labels: {severity: critical}
+        annotations:
+          summary: "The cluster has the problem {{ $labels.kind }}."
+          description: lgraph_server -d status on any member gives the cause and the remedy.
+
       - alert: GraftMemberUnreachable
         expr: graft_member_reachable == 0
         for: 1m

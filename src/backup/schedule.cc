@@ -32,12 +32,13 @@ auto& add_metric(auto builder, prometheus::Registry& metrics, const char* name, 
 }  // namespace
 
 Schedule::Schedule(Options options, replication::Replica& replica, env::TaskRunner& role, const env::Clock& clock,
-                   env::Random& random, prometheus::Registry& metrics)
+                   env::Random& random, prometheus::Registry& metrics, replication::Problems& problems)
     : options_(std::move(options)),
       replica_(replica),
       role_(role),
       clock_(clock),
       random_(random),
+      problems_(problems),
       last_success_(add_metric(prometheus::BuildGauge(), metrics, "graft_backup_last_success_timestamp_seconds",
                                "The time of the newest backup that this member took or found as the leader; 0: none.")),
       failures_(add_metric(prometheus::BuildCounter(), metrics, "graft_backup_failures_total",
@@ -80,6 +81,7 @@ void Schedule::note_backup(env::Duration time) {
 }
 
 void Schedule::note_failure(const std::string& reason) {
+  problems_.raise(replication::ProblemKind::kBackup, "scheduled backups or the archiving of the log fail", reason);
   {
     MutexLock lock(mutex_);
     if (std::exchange(health_.failure, reason).empty()) health_.failing_since = clock_.wall();
@@ -95,7 +97,10 @@ void Schedule::tick() {
     MutexLock lock(mutex_);
     health_.leads = is_serving_leader(status);
   }
-  if (!is_serving_leader(status)) return end_tick({});
+  if (!is_serving_leader(status)) {
+    problems_.clear(replication::ProblemKind::kBackupRetention);
+    return end_tick({});
+  }
   if (known_in_ == term && clock_.wall() < known_.due) return end_tick(keep_up());
   const Result<std::vector<ClusterFiles>> clusters = list_clusters(*repository_);
   if (!clusters.ok()) return end_tick(clusters.error());
@@ -113,6 +118,7 @@ void Schedule::end_tick(const Status& done) {
   if (options_.archive) replica_.set_archived(done.ok() ? known_.archived : replication::kNoArchive);
   const env::Duration pause = done.ok() ? kScheduleTick : std::min(kRetryInterval, options_.interval);
   if (done.ok()) {
+    problems_.clear(replication::ProblemKind::kBackup);
     MutexLock lock(mutex_);
     health_.failure.clear();
   } else {
@@ -153,7 +159,12 @@ void Schedule::remove_old_backups(const std::string& cluster) {
   if (!removed.ok())
     env::trace(env::TraceLevel::kWarning, "backup", "old backups were not removed: {}", removed.error().message);
   const bool failed = !removed.ok() && removed.error().code != ErrorCode::kConflict;
-  if (failed) failures_.Increment();
+  if (failed) {
+    failures_.Increment();
+    problems_.raise(replication::ProblemKind::kBackupRetention, "old backups are not removed", removed.error().message);
+  } else {
+    problems_.clear(replication::ProblemKind::kBackupRetention);
+  }
   MutexLock lock(mutex_);
   health_.retention_failure = failed ? removed.error().message : "";
 }

@@ -24,7 +24,7 @@ class Schedule {
 
   // role: a dedicated runner, since it blocks on I/O. Stop it before this object is destroyed.
   Schedule(Options options, replication::Replica& replica, env::TaskRunner& role, const env::Clock& clock,
-           env::Random& random, prometheus::Registry& metrics);
+           env::Random& random, prometheus::Registry& metrics, replication::Problems& problems);
 
   Status start(env::FileSystem& fs);    // kInvalidArgument: the location is malformed, or lacks credentials
   void cancel() { cancelled_ = true; }  // any thread: the work in progress ends soon
@@ -65,6 +65,7 @@ class Schedule {
   env::TaskRunner& role_;
   const env::Clock& clock_;
   env::Random& random_;
+  replication::Problems& problems_;
   prometheus::Gauge& last_success_;
   prometheus::Counter& failures_;
   std::atomic<bool> cancelled_{false};

@@ -107,6 +107,7 @@ class ReplicaHandle final : public Replica {
   ReplicaStatus status() const override { return life_->core()->status(); }
   std::vector<MemberHealth> health() const override { return life_->core()->monitor().health(); }
   std::vector<ClusterEvent> events() const override { return life_->core()->monitor().events(); }
+  ClusterProblems problems() const override { return life_->core()->monitor().problems(); }
   raft::MemberId leader_hint() const override { return life_->core()->board().leader_hint(); }
   bool routes_may_be_stale() const override { return life_->core()->board().routes_may_be_stale(); }
   QuorumLatency latency() const override { return life_->core()->board().latency(); }

@@ -21,8 +21,8 @@
 #include "replication/commit/requests.h"
 #include "replication/commit/write_limits.h"
 #include "replication/consensus/running_work.h"
+#include "replication/health/cluster_problems.h"
 #include "replication/health/history.h"
-#include "replication/health/member_health.h"
 #include "replication/health/quarantine.h"
 #include "replication/maintenance/maintenance_job.h"
 #include "replication/members/member_metrics.h"
@@ -68,6 +68,7 @@ struct ReplicaOptions {
   std::shared_ptr<MemberMetrics> metrics = std::make_shared<MemberMetrics>();
   std::shared_ptr<MemoryBudget> memory = std::make_shared<MemoryBudget>();
   std::shared_ptr<Quarantine> quarantine = std::make_shared<Quarantine>();
+  std::shared_ptr<Problems> problems;  // null: only the replica raises problems
   // The server runs stored statements through these two. Both may be null.
   std::shared_ptr<CommitHook> commit_hook;
   std::shared_ptr<MaintenanceJob> server_job;
@@ -106,6 +107,7 @@ class Replica {
   virtual ReplicaStatus status() const = 0;
   virtual std::vector<MemberHealth> health() const = 0;  // sorted by id
   virtual std::vector<ClusterEvent> events() const = 0;  // oldest first
+  virtual ClusterProblems problems() const = 0;
   virtual raft::MemberId leader_hint() const = 0;
   virtual bool routes_may_be_stale() const = 0;  // see StatusBoard
   virtual QuorumLatency latency() const = 0;

@@ -27,7 +27,7 @@ ReplicaCore::ReplicaCore(const ReplicaOptions& options, const Roles& roles, env:
       fs_(fs),
       transport_(transport),
       inheritance_(std::move(inheritance)),
-      board_(options.self.id, clock),
+      board_(options.self.id, clock, options.problems),
       room_(fs, options.disk, clock, options.directory, options.disk_reserve_bytes) {
   board_.set_advertised(options.self.id, options.advertised);
   board_.set_placement(options.zone, options.leader_priority);
@@ -76,7 +76,7 @@ void ReplicaCore::make_monitor() {
   options.quarantine = options_.quarantine;
   options.cluster_id = files_->identity().cluster_id;
   options.filling = [this] { return snapshots_->receiving(); };
-  options.warning = [job = options_.server_job] { return job == nullptr ? std::string() : job->warning(); };
+  options.fence = [this] { return fence_->certificate(); };
   monitor_ = std::make_unique<ClusterMonitor>(std::move(options), board_, *directory_, fs_, clock_, role(roles_.raft),
                                               role(roles_.background));
 }
@@ -337,6 +337,7 @@ void ReplicaCore::on_peer_report(raft::MemberId from, std::string_view bytes) {
 }
 
 std::string ReplicaCore::offered_fence() const {
+  if (!fence_->late_offer().empty()) return fence_->late_offer();
   const storage::VersionRef version = running() ? running()->clients().applied().version : storage::VersionRef();
   return version ? graph::GraphView(version).system_record(kFenceCertificateKey) : std::string();
 }
@@ -344,7 +345,7 @@ std::string ReplicaCore::offered_fence() const {
 void ReplicaCore::on_peer_connected(raft::MemberId id) { contested_since_.erase(id); }
 
 void ReplicaCore::on_peer_unreachable(raft::MemberId id, Direction direction, const Error& reason) {
-  board_.on_connection_failed(id, direction, env::printable(reason.message));
+  board_.on_connection_failed(id, direction, fence_->explain_absence(id, env::printable(reason.message)));
   if (running_) running_->on_unreachable(id);
 }
 
@@ -354,7 +355,7 @@ void ReplicaCore::on_connect_failed(raft::MemberId id) {
 }
 
 void ReplicaCore::on_peer_refused(raft::MemberId id, const Refusal& refusal) {
-  board_.on_connection_failed(id, Direction::kOutgoing, env::printable(refusal.text));
+  board_.on_connection_failed(id, Direction::kOutgoing, fence_->explain_absence(id, env::printable(refusal.text)));
   if (refusal.code == RefusalCode::kRemoved) {
     halt(ReplicaState::kRemoved, refusal.text);
   } else if (refusal.code == RefusalCode::kSecondProcess) {

@@ -10,6 +10,8 @@
 
 #include "env/task_runner.h"
 #include "replication/members/memory_budget.h"
+#include "replication/members/problems.h"
+#include "server/statement/tenants.h"
 
 namespace graft::server {
 
@@ -22,6 +24,8 @@ class MemoryWatch {
     // The process's memory without mapped files. Null: only charges count, as in the simulator.
     std::function<uint64_t()> anonymous_bytes;
     std::function<void()> drop_caches;
+    Tenants& tenants;
+    replication::Problems& problems;
   };
   // Stop the watch and worker roles before destroying this object.
   explicit MemoryWatch(Services services) : services_(std::move(services)), uncharged_(&services_.budget.other) {}
@@ -30,9 +34,11 @@ class MemoryWatch {
 
  private:
   void look();
+  void report_shortage(bool under_pressure);
 
   const Services services_;
   env::MemoryShare uncharged_;
+  int looks_until_clear_ = 0;
   bool was_tight_ = false;
   std::atomic<bool> freeing_{false};
 };

@@ -24,6 +24,7 @@ class PosixServer {
 
   // Preflight checks, made before anything is written. `running` skips the check that the ports are free.
   Status probe(bool running = false);
+  void report_crash() { server_.report_crash(); }
   // `first_password` becomes the default user's password if this start founds the cluster.
   Status start(std::string_view first_password);
   std::string status() const { return server_.status(); }  // any thread, after start

@@ -129,6 +129,9 @@ Status serve(const ParsedConfig& parsed, bool temporary, env::Launch* launch, Ex
   if (!keys_are_safe) env::trace(env::TraceLevel::kWarning, "server", "core files would have private keys in them");
   if (config.disable_auth)
     env::trace(env::TraceLevel::kWarning, "config", "disable_auth is true: everybody who connects is an administrator");
+  // A clean stop removes the pid file. Unlike a signal handler, this sign also reveals the OOM killer and a power cut.
+  if (const Result<bool> left = env::PosixFileSystem().exists(pid_path(config)); left.ok() && *left)
+    server.report_crash();
   GRAFT_TRY(server.start(from_environment("GRAFT_PASSWORD", kDefaultPassword)));
   prepare_crash_announcer(config);
   GRAFT_TRY_ASSIGN(pid_file, env::claim_pid_file(pid_path(config)));

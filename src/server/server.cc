@@ -11,6 +11,7 @@
 #include "graph/access/password.h"
 #include "libraries/libraries.h"
 #include "replication/recovery/page_file_in_use.h"
+#include "server/admin/activity_procedures.h"
 #include "server/admin/dbms_procedures.h"
 #include "server/admin/erasure_procedures.h"
 #include "server/admin/export_support.h"
@@ -35,6 +36,8 @@ namespace {
 constexpr env::Duration kReplicaStopTime = std::chrono::seconds(20);
 constexpr env::Duration kDrainTime = replication::kLongestSilenceAtStop;    // for open transactions
 constexpr env::Duration kLastAnswersTime = std::chrono::milliseconds(500);  // for the errors of unfinished requests
+
+constexpr env::Duration kCrashIsShownFor = std::chrono::minutes(15);
 
 constexpr uint64_t kLogKeptForArchive = 256 << 20;
 
@@ -125,8 +128,15 @@ Server::~Server() {
   replica_.reset();
 }
 
+void Server::report_crash() {
+  problems_->raise(replication::ProblemKind::kCrash,
+                   "the member has started again after its process ended unexpectedly");
+  roles_.watch.post_after(kCrashIsShownFor, [this] { problems_->clear(replication::ProblemKind::kCrash); });
+}
+
 Status Server::start(replication::ReplicaOptions options) {
   options.disk = &doors_.disk;
+  options.problems = problems_;
   memory_ = options.memory;
   quarantine_ = options.quarantine;
   tenants_ = std::make_shared<Tenants>(roles_.worker, platform_.max_workers, &memory_->statements);
@@ -137,7 +147,7 @@ Status Server::start(replication::ReplicaOptions options) {
   const auto before_triggers = std::make_shared<BeforeTriggers>(owner_sessions_);
   options.commit_hook = before_triggers;
   options.server_job = std::make_shared<BackgroundStatements>(owner_sessions_, before_triggers, roles_.background,
-                                                              options.metrics->registry);
+                                                              options.metrics->registry, problems_);
   const bool has_old_exports = may_have_exported(doors_.files, config_);
   GRAFT_TRY_ASSIGN(replica_, replication::Replica::start(options, roles_, doors_.clock, doors_.random, doors_.files,
                                                          doors_.members));
@@ -171,6 +181,10 @@ Status Server::start(replication::ReplicaOptions options) {
   cypher::allow_exports(*registry, export_services({config_, doors_.files, *export_files_, doors_.disk, options.metrics,
                                                     services.transactions, audit_log(), has_old_exports}));
   GRAFT_TRY(start_backups(options.metrics->registry));
+  ActivityHistory& activity = activity_.emplace(ActivityHistory::Sources{
+      doors_.clock, roles_.watch, *replica_, memory_->process, options.metrics, services.metrics});
+  activity.start();
+  add_activity_procedures(*registry, activity, *backup_schedule_);
   services.backups = backup_sessions_.get();
   if (!config_.import_directory.empty()) services.imports = &imports_;
   GRAFT_TRY_ASSIGN(import_hosts_.allowed, env::AllowedHosts::parse(config_.import_hosts));
@@ -192,7 +206,8 @@ Status Server::start(replication::ReplicaOptions options) {
                               [this] { return bolt_->connections(); },
                               certificates_,
                               spill_,
-                              *quarantine_};
+                              *quarantine_,
+                              doors_.clock};
   const Site& site = site_.emplace(Site::Sources{config_, *replica_, metrics}, Page(doors_.files, config_.web));
   GRAFT_TRY_ASSIGN(bolt_, BoltServer::start(session_services(services, session_options(authenticator)), doors_.bolt,
                                             {config_.host, config_.bolt_port}, tls.get()));
@@ -211,6 +226,7 @@ SharedServices Server::shared_services() {
   services.limits.memory_bytes = uint64_t{config_.query_memory_mb} << 20;
   services.limits.request_pool = &memory_->requests;
   services.process_memory = &memory_->process;
+  services.problems = problems_;
   services.tenants = tenants_;
   services.quarantine = quarantine_;
   services.limits.transaction_timeout = std::chrono::milliseconds(config_.transaction_timeout_ms);
@@ -301,10 +317,7 @@ void Server::drain_clients(env::Duration deadline, const std::function<void()>& 
   is_replaced ? bolt_->await_expired_routes(await_balancers) : await_balancers();
 }
 
-std::string Server::status() const {
-  return status_report(*replica_) + backup_report(backup_schedule_->report()) +
-         certificate_lines(certificates_.warnings()) + warning_line(quarantine_->warning());
-}
+std::string Server::status() const { return status_report(*replica_) + backup_report(backup_schedule_->report()); }
 
 Status Server::check_page_origin(std::string_view origin, std::string_view host) const {
   return config_.disable_auth ? check_origin(origin, host, page_hosts(config_, replica_->status())) : Status();
@@ -315,8 +328,8 @@ Status Server::start_backups(prometheus::Registry& metrics) {
   backup_sessions_->expire_on(roles_.load);
   const backup::Schedule::Options options{config_.backup_to, std::chrono::seconds(config_.backup_interval_s),
                                           config_.backup_keep, config_.backup_archive, config_.backup_key_file};
-  backup_schedule_ =
-      std::make_unique<backup::Schedule>(options, *replica_, roles_.backup, doors_.clock, doors_.random, metrics);
+  backup_schedule_ = std::make_unique<backup::Schedule>(options, *replica_, roles_.backup, doors_.clock, doors_.random,
+                                                        metrics, *problems_);
   return backup_schedule_->start(doors_.files);
 }
 
@@ -326,6 +339,7 @@ Status Server::start_audit_log() {
                   uint64_t{config_.audit_log_file_mb} << 20, config_.audit_log_files};
   options.member = config_.bolt_raft_node_id;
   options.statements = config_.audit_log_statements;
+  options.problems = problems_.get();
   AuditLog& log = audit_log_.emplace(doors_.files, doors_.clock, roles_.audit, roles_.watch, options);
   const Status status = log.start({AuditEvent::kStart, "", "", given_keys(config_), "ok"});
   if (status.ok()) return {};
@@ -402,7 +416,8 @@ void Server::watch_memory(std::shared_ptr<PastVersions> past) {
     if (memory_->plans.used() > memory_->plans.limit() / 4) engine_->clear_plans();
   };
   memory_watch_
-      .emplace(MemoryWatch::Services{*memory_, roles_.watch, roles_.worker, platform_.anonymous_bytes, drop_caches})
+      .emplace(MemoryWatch::Services{*memory_, roles_.watch, roles_.worker, platform_.anonymous_bytes, drop_caches,
+                                     *tenants_, *problems_})
       .start();
 }
 

@@ -19,6 +19,7 @@
 #include "env/file_loader.h"
 #include "env/processors.h"
 #include "replication/replica.h"
+#include "server/admin/activity_history.h"
 #include "server/admin/certificate_watch.h"
 #include "server/admin/information.h"
 #include "server/admin/statement_files.h"
@@ -95,6 +96,8 @@ class Server {
   Server(const Server&) = delete;
   Server& operator=(const Server&) = delete;
 
+  // Tells operators that the previous process did not stop cleanly. Call before start().
+  void report_crash();
   // Recovers the data and listens on all ports. Call once. After an error, destroy the server.
   Status start(replication::ReplicaOptions options);
   // Hands over leadership while clients are still served, and then ends their connections. Any thread, once, after a
@@ -129,6 +132,8 @@ class Server {
   const ServerDoors doors_;
   const ServerRoles roles_;
   const ServerPlatform platform_;
+  const std::shared_ptr<replication::Problems> problems_ =
+      std::make_shared<replication::Problems>(config_.bolt_raft_node_id, doors_.clock);
   env::Processors processors_;
   std::deque<env::Processors> fewer_processors_;         // for databases with queryThreads
   std::shared_ptr<replication::MemoryBudget> memory_;    // shared with the replica
@@ -148,7 +153,7 @@ class Server {
       doors_.files,
       {config_.temp_directory.empty() ? config_.directory + "/temp" : config_.temp_directory,
        uint64_t{config_.temp_limit_mb} << 20, config_.test_spill_rows, &doors_.disk, &roles_.worker}};
-  CertificateWatch certificates_{config_, doors_.clock};
+  CertificateWatch certificates_{config_, doors_.clock, *problems_};
   std::optional<Information> information_;
   const std::shared_ptr<OwnerSessions> owner_sessions_ = std::make_shared<OwnerSessions>();
   std::unique_ptr<replication::Replica> replica_;
@@ -156,6 +161,7 @@ class Server {
   std::unique_ptr<cypher::QueryEngine> engine_;
   std::unique_ptr<backup::Sessions> backup_sessions_;
   std::unique_ptr<backup::Schedule> backup_schedule_;
+  std::optional<ActivityHistory> activity_;
   std::optional<AuditLog> audit_log_;
   std::optional<Authenticator> authenticator_;
   std::optional<TokenVerifier> token_verifier_;

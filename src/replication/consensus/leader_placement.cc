@@ -82,6 +82,7 @@ std::optional<Advice> LeaderPlacement::observe(env::Duration now, const ReplicaS
   const MemberSpeed *own = status.speed(status.self), *other = status.speed(successor);
   std::optional<Advice> advice;
   if (own != nullptr && other != nullptr) advice = compare_with_successor(*own, *other, now < loaded_until_);
+  wants_move_ = advice.has_value();
   if (advice && now - content_at_ < kHoldTime) return std::nullopt;
   content_at_ = now;
   return advice;

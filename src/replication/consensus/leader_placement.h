@@ -38,6 +38,7 @@ class LeaderPlacement {
   // this member's Raft messages.
   std::optional<Advice> observe(env::Duration now, const ReplicaStatus& status, raft::MemberId successor,
                                 uint64_t sent_bytes);
+  bool wants_move() const { return wants_move_; }  // as of the last observation, also between two pieces of advice
 
  private:
   bool entries_are_blocked(env::Duration now, const ReplicaStatus& status);
@@ -46,6 +47,7 @@ class LeaderPlacement {
   env::Duration content_at_{0};   // the last time at which there was no reason for a transfer
   env::Duration progress_at_{0};  // the last time at which the commit index advanced or no entry was pending
   env::Duration loaded_until_{0};
+  bool wants_move_ = false;
   raft::LogIndex commit_ = 0;
   uint64_t sent_bytes_ = 0;
 };

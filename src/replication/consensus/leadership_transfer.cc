@@ -17,6 +17,7 @@ constexpr env::Duration kLastLongTransactions = std::chrono::seconds(10);
 constexpr env::Duration kLeavePollInterval = std::chrono::milliseconds(10);
 constexpr env::Duration kPlacementInterval = std::chrono::milliseconds(100);
 constexpr env::Duration kPlacementAfterWork = std::chrono::seconds(15);  // after kGaveUpWaiting
+constexpr env::Duration kReportedWait = std::chrono::seconds(3);
 constexpr env::Duration kDrainTimeout = std::chrono::seconds(1);
 constexpr env::Duration kDrainToHandOver = std::chrono::milliseconds(100);  // a hung lane never drains
 constexpr env::Duration kTransferTimeout = std::chrono::seconds(2);
@@ -105,10 +106,19 @@ void LeadershipTransfer::give_way(env::Duration lag) {
 
 void LeadershipTransfer::on_tick(const raft::RaftStatus& status) {
   advance();
+  report_blockage();
   if (status.role != raft::Role::kLeader) return log_stall_.clear();
   place_leader();
   if (!log_stall_.observe(clock_.monotonic(), status, successors_fsync_)) return;
   handover_.because(fmt::format("the disk of {} has not written the Raft log for a second", options_.directory));
+}
+
+void LeadershipTransfer::report_blockage() {
+  if (!driver_.leads() || !placement_.wants_move()) postponed_reason_.clear();
+  const bool waits = transfer_ && transfer_->had_writers_at - transfer_->begun >= kReportedWait;
+  const std::string& reason = waits ? transfer_->reason : postponed_reason_;
+  board_.problems().set(ProblemKind::kHandoverBlocked,
+                        reason.empty() ? "" : reason + ", but running writes hold up the handover");
 }
 
 void LeadershipTransfer::place_leader() {
@@ -131,9 +141,10 @@ void LeadershipTransfer::place_leader() {
   const bool for_speed = advice->kind != Kind::kPriority;
   if (for_speed && now < next_move_for_speed_) return;
   // Writes pause during a transfer, so a transfer that fails is not repeated soon.
-  const auto ended = [this, for_speed](const Status& moved) {
+  const auto ended = [this, for_speed, reason = advice->reason](const Status& moved) {
     const env::Duration end = clock_.monotonic();
     if (!moved.ok() && moved.error().code == kGaveUpWaiting) {
+      postponed_reason_ = reason;
       next_optional_move_ = end + kPlacementAfterWork;
       return;
     }

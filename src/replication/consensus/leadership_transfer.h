@@ -82,6 +82,7 @@ class LeadershipTransfer {
   void advance();
   void enter(Phase phase, env::Duration timeout);
   void place_leader();
+  void report_blockage();
   void end(Status status);
 
   const Options options_;
@@ -102,7 +103,8 @@ class LeadershipTransfer {
   LeaderPlacement placement_;
   env::Duration next_placement_{0}, next_move_for_speed_{0}, next_optional_move_{0};
   env::Duration successors_fsync_{0};
-  bool has_left_ = false;  // a stop has had its wait
+  std::string postponed_reason_;  // of an optional transfer that has given up, while that transfer is still wanted
+  bool has_left_ = false;         // a stop has had its wait
   std::optional<env::Duration> gave_way_at_;
 };
 

@@ -31,8 +31,20 @@ void RoomWatch::on_tick(const raft::RaftStatus& status) {
                     [](const Result<std::string>&) {});
   }
   hold_back(status, !refusal);
-  board_.set_no_room(refusal.value_or(""));
+  board_.problems().set(ProblemKind::kNoSpace, refusal ? no_room_error(*refusal).message : "");
+  report_disk(shortage);
   answer_stuck_writes(refusal, now);
+}
+
+// The warning begins at the threshold of the alert GraftDiskNearlyFull. It ends at a higher one, so it does not flap.
+void RoomWatch::report_disk(const std::optional<std::string>& shortage) {
+  Problems& problems = board_.problems();
+  problems.set(ProblemKind::kDiskFull, shortage.value_or(""));
+  const std::optional<DiskRoom::Level> level = room_.level();
+  const uint64_t margin = problems.has(ProblemKind::kDiskNearlyFull) ? 5 : 4;
+  if (shortage || !level || level->free / margin >= level->needed) return problems.clear(ProblemKind::kDiskNearlyFull);
+  problems.raise(ProblemKind::kDiskNearlyFull, fmt::format("the disk has {} free, and takes no writes below {}",
+                                                           readable_bytes(level->free), readable_bytes(level->needed)));
 }
 
 // Commits that were proposed before the disks filled stay in the log's queue. While a majority has space they go

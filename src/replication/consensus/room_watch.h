@@ -43,6 +43,7 @@ class RoomWatch {
  private:
   std::optional<std::string> lead(const std::optional<std::string>& shortage, env::Duration now);
   void answer_stuck_writes(const std::optional<std::string>& refusal, env::Duration now);
+  void report_disk(const std::optional<std::string>& shortage);
   void hold_back(const raft::RaftStatus& status, bool possible);
 
   const Options options_;

@@ -77,13 +77,12 @@ void ClusterMonitor::start() {
 }
 
 std::vector<MemberHealth> ClusterMonitor::health() const {
-  const std::string warning = options_.quarantine->warning();
   MutexLock lock(mutex_);
-  std::vector<MemberHealth> health = health_;
-  for (MemberHealth& member : health) {
-    if (member.reason.empty()) member.reason = warning;
-  }
-  return health;
+  return health_;
+}
+
+ClusterProblems ClusterMonitor::problems() const {
+  return cluster_problems(board_.status(), health(), board_.problems().list(), clock_.wall());
 }
 
 std::vector<ClusterEvent> ClusterMonitor::events() const {
@@ -114,6 +113,9 @@ void ClusterMonitor::look() {
   if (!status.cluster_id.empty()) cluster_id_ = status.cluster_id;
   commit_ = std::max(commit_, status.raft.commit);
   publish_quarantine();
+  board_.problems().set(ProblemKind::kQuarantine, options_.quarantine->warning());
+  for (ClusterEvent& change : problem_events_.observe(board_.problems().list(), clock_.wall()))
+    record(std::move(change));
   report_self(status);
   if (status.state != ReplicaState::kServing || options_.filling()) leaders_.on_out_of_service(clock_.monotonic());
   if (is_attentive()) {
@@ -134,12 +136,11 @@ void ClusterMonitor::report_self(const ReplicaStatus& status) {
     health = Health::kFilling;
     reason = "it receives a snapshot";
   }
-  if (health == Health::kUp && reason.empty()) reason = options_.warning();
   if (health != self_report_.health && (status.state == ReplicaState::kFailed || health == Health::kHealing))
     record(event(event_kind::kFailed, options_.self, "stopped serving", reason));
   self_report_ = {health,       status.raft.term,   self_report_.history_checksum, std::move(reason), status.leader,
                   status.ready, status.is_cut_off()};
-  self_report_.fence = board_.fence_certificate();
+  self_report_.fence = options_.fence();
   HealthTracker& tracker = watched_[options_.self].tracker;
   tracker.on_report(self_report_);
   tracker.on_applied(status.raft.applied, commit_, clock_.monotonic());
@@ -163,6 +164,8 @@ void ClusterMonitor::judge_members(const ReplicaStatus& status) {
     health.round_trip = speed.round_trip;
     if (speed.slow && health.reason.empty() && watched.shown.health != Health::kLagging)
       health.reason = "its disk or its links are much slower than those of the other members";
+    if ((health.health == Health::kUp || health.health == Health::kLagging) && !health.reason.empty())
+      health.degraded_since = watched.shown.degraded_since.value_or(wall);
     if (!health.last_seen) health.since = history_.away_since(member.id).value_or(health.since);
     if (member.id != options_.self && status.state != ReplicaState::kRemoved)
       trace_health_change(watched.shown, health);
@@ -309,6 +312,7 @@ std::string ClusterMonitor::self_report() const {
   report.profile = board_.speed(options_.self).profile;
   report.profile.may_doubt = board_.in_doubt();
   if (!options_.quarantine->empty()) report.quarantine = encode_quarantine(options_.quarantine->entries());
+  report.problems = board_.problems().list();
   if (board_.is_leaving()) {
     report.ready = false;
     report.cut_off = true;  // older programs keep a member in their routing tables unless it is cut off

@@ -11,10 +11,12 @@
 #include <string>
 #include <vector>
 
+#include "replication/health/cluster_problems.h"
 #include "replication/health/history.h"
 #include "replication/health/history_file.h"
 #include "replication/health/leader_watch.h"
 #include "replication/health/member_health.h"
+#include "replication/health/problem_events.h"
 #include "replication/health/quarantine.h"
 #include "replication/peers/peer_directory.h"
 
@@ -27,9 +29,9 @@ class ClusterMonitor {
     env::Duration election_timeout{0};
     std::string directory;
     std::shared_ptr<Quarantine> quarantine;
-    std::string cluster_id;                // empty: not known yet
-    std::function<bool()> filling;         // whether a snapshot is being received
-    std::function<std::string()> warning;  // of a member that is up; may return an empty text
+    std::string cluster_id;              // empty: not known yet
+    std::function<bool()> filling;       // whether a snapshot is being received
+    std::function<std::string()> fence;  // see SelfReport
   };
   // Reads the files of the history and the quarantine. Any thread.
   ClusterMonitor(Options options, StatusBoard& board, const PeerDirectory& directory, env::FileSystem& fs,
@@ -41,6 +43,7 @@ class ClusterMonitor {
   // ---- any role; at most a tenth of a second old
   std::vector<MemberHealth> health() const;  // sorted by id
   std::vector<ClusterEvent> events() const;  // oldest first
+  ClusterProblems problems() const;
 
   // ---- from and for other members
   void on_peer_applied(raft::MemberId id, raft::LogIndex applied);
@@ -85,6 +88,7 @@ class ClusterMonitor {
   HistoryFile file_, quarantine_file_;
   std::vector<QuarantineEntry> quarantined_;  // as last published
   LeaderWatch leaders_;
+  ProblemEvents problem_events_{options_.self};
   std::string cluster_id_;
   History history_;
   bool history_changed_ = true;

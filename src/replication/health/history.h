@@ -24,6 +24,9 @@ inline constexpr char kBack[] = "back";  // duration: of the absence
 inline constexpr char kStarted[] = "started";
 inline constexpr char kFailed[] = "failed";
 inline constexpr char kQuarantine[] = "quarantine";  // a statement has crashed the member
+inline constexpr char kCrashed[] = "crashed";        // recorded at the next start
+inline constexpr char kProblem[] = "problem";
+inline constexpr char kResolved[] = "resolved";  // duration: of the problem
 inline constexpr char kMembership[] = "membership";
 inline constexpr char kSnapshot[] = "snapshot";  // duration: of the transfer
 }  // namespace event_kind

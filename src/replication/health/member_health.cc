@@ -57,6 +57,7 @@ std::string encode_self_report(const SelfReport& report) {
   out.varint(report.profile.spare_bytes);
   out.bytes(report.fence);
   out.u8(report.profile.may_doubt ? 1 : 0);
+  out.bytes(encode_problems(report.problems));
   return bytes;
 }
 
@@ -80,6 +81,7 @@ SelfReport decode_self_report(std::string_view bytes) {
     report.fence = in.bytes();
     report.profile.may_doubt = in.u8() != 0;
   }
+  if (!in.done()) report.problems = decode_problems(in.bytes());
   if (!in.ok() || report.health > Health::kFailed) return {};
   return report;
 }
@@ -121,6 +123,7 @@ MemberHealth HealthTracker::judge(const Presence& presence, raft::LogIndex commi
     if (out.reason.empty()) out.reason = "it is more than 3 s behind in applying the log";
     began = wall - kLaggingAfter;
   }
+  if (out.health != Health::kAway) out.problems = report_.problems;
   if (std::exchange(health_, out.health) != out.health) since_ = began;
   out.since = since_;
   return out;

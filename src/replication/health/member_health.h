@@ -10,6 +10,7 @@
 #include "env/clock.h"
 #include "replication/members/member.h"
 #include "replication/members/presence.h"
+#include "replication/members/problems.h"
 
 namespace graft::replication {
 
@@ -28,7 +29,9 @@ struct MemberHealth {
   raft::LogIndex applied = 0;              // when it was last seen
   std::optional<uint64_t> lag;             // committed entries that it has not applied; nullopt: not known
   MemberProfile profile;
-  std::optional<env::Duration> round_trip;  // from the observing member
+  std::optional<env::Duration> round_trip;           // from the observing member
+  std::optional<env::Duration> degraded_since = {};  // wall clock: since when a member that serves has had a `reason`
+  std::vector<Problem> problems = {};  // as reported; empty for the observer, and for a member that is away
 };
 
 // The status that a member reports in each pong.
@@ -40,10 +43,11 @@ struct SelfReport {
   raft::MemberId leader = 0;  // see MemberReport
   bool ready = true;
   bool cut_off = false;
-  std::optional<env::Duration> wall;  // its clock when it sent the report
-  MemberProfile profile;              // sent only together with `wall`
-  std::string quarantine = {};        // likewise; see encode_quarantine. Empty: there are no entries
-  std::string fence = {};             // likewise; the certificate by which the member is fenced, if it is
+  std::optional<env::Duration> wall;   // its clock when it sent the report
+  MemberProfile profile;               // sent only together with `wall`
+  std::string quarantine = {};         // likewise; see encode_quarantine. Empty: there are no entries
+  std::string fence = {};              // likewise; the certificate by which the member is fenced, if it is
+  std::vector<Problem> problems = {};  // likewise
 };
 std::string encode_self_report(const SelfReport& report);
 // What an older program leaves out has its default, as has all of a malformed report.

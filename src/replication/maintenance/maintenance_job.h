@@ -49,8 +49,6 @@ class MaintenanceJob {
   // Called only on the leader. Returns the time until the next call, which comes at a tick of Raft.
   virtual env::Duration poll(const MaintenanceRound& round) = 0;
   virtual void on_leadership_lost() {}
-  // A sentence for health reports, which need no login. Empty if all is well. Any thread.
-  virtual std::string warning() const { return {}; }
 };
 
 }  // namespace graft::replication

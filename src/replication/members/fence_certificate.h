@@ -14,6 +14,8 @@ namespace graft::replication {
 
 // The system record in which the new cluster keeps the certificate.
 inline constexpr std::string_view kFenceCertificateKey = "cluster/fence";
+// The file in the promoted member's directory that has the certificate instead, if the fence was added later.
+inline constexpr std::string_view kLateFenceFile = "late-fence";
 
 std::string make_fence_certificate(const env::KeyPair& key, raft::MemberId promoted, std::string_view cluster_id);
 // The id and incarnation of the signer, or nullopt if the certificate is invalid or for another cluster. The caller

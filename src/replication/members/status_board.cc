@@ -73,8 +73,11 @@ ReplicaStatus StatusBoard::status() const {
   ReplicaStatus status;
   status.self = self_;
   status.state = state_;
-  status.fenced = !fence_reason_.empty();
-  status.reason = reason_ + (status.fenced && !reason_.empty() ? "; " : "") + fence_reason_;
+  status.reason = reason_;
+  if (const Status fence = check_not_fenced(); !fence.ok()) {
+    status.fenced = true;
+    status.reason += (reason_.empty() ? "" : "; ") + fence.error().message;
+  }
   status.raft = raft_;
   status.members = cluster_.members;
   status.leader = present_leader(now);
@@ -222,23 +225,6 @@ Error StatusBoard::starting_error() const {
   return serving.ok() ? Error{ErrorCode::kUnavailable, "the database is starting"} : serving.error();
 }
 
-Status StatusBoard::check_room() const {
-  MutexLock lock(mutex_);
-  if (no_room_.empty()) return {};
-  return no_room_error(no_room_);
-}
-
-Status StatusBoard::check_not_fenced() const {
-  MutexLock lock(mutex_);
-  if (fence_reason_.empty()) return {};
-  return Error{ErrorCode::kUnavailable, fence_reason_};
-}
-
-std::string StatusBoard::fence_certificate() const {
-  MutexLock lock(mutex_);
-  return fence_certificate_;
-}
-
 // ---- the leader
 
 raft::MemberId StatusBoard::leader() const {
@@ -351,6 +337,9 @@ bool StatusBoard::halt(ReplicaState state, const std::string& reason) {
     leader_ = 0;
     waiters.swap(waiters_);
   }
+  // Only a leader has these problems, and the ticks that would clear them end here.
+  for (const ProblemKind kind : {ProblemKind::kNoSpace, ProblemKind::kHandoverBlocked, ProblemKind::kStoredStatement})
+    problems_->clear(kind);
   env::trace(env::TraceLevel::kError, "replica", "node {} stops serving: {}", self_, reason);
   for (const Waiter& waiter : waiters) waiter.done(stopped_serving(reason));
   return true;
@@ -385,18 +374,6 @@ void StatusBoard::end_doubt() {
   MutexLock lock(mutex_);
   in_doubt_ = differs_ = false;
   if (!halted_) reason_.clear();
-}
-
-void StatusBoard::set_fence(std::string certificate, std::string reason) {
-  GRAFT_CHECK(certificate.empty() == reason.empty());
-  MutexLock lock(mutex_);
-  fence_certificate_ = std::move(certificate);
-  fence_reason_ = std::move(reason);
-}
-
-void StatusBoard::set_no_room(std::string why) {
-  MutexLock lock(mutex_);
-  no_room_ = std::move(why);
 }
 
 void StatusBoard::set_advertised(raft::MemberId id, const std::string& address) {

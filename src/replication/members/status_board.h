@@ -5,6 +5,7 @@
 #include <cstdint>
 #include <functional>
 #include <map>
+#include <memory>
 #include <optional>
 #include <set>
 #include <string>
@@ -17,6 +18,7 @@
 #include "replication/members/latency_meter.h"
 #include "replication/members/member_records.h"
 #include "replication/members/presence.h"
+#include "replication/members/problems.h"
 
 namespace graft::replication {
 
@@ -104,8 +106,13 @@ class StatusBoard {
   // Within this time a majority elects a leader, and the others' reports stop naming the last one.
   static constexpr env::Duration kElectionTime = std::chrono::seconds(1);
 
-  StatusBoard(raft::MemberId self, const env::Clock& clock)
-      : self_(self), clock_(clock), had_leader_at_(clock.monotonic()) {}
+  // `problems` is null unless other components share the member's problems.
+  StatusBoard(raft::MemberId self, const env::Clock& clock, std::shared_ptr<Problems> problems = nullptr)
+      : self_(self),
+        clock_(clock),
+        problems_(problems ? std::move(problems) : std::make_shared<Problems>(self, clock)),
+        had_leader_at_(clock.monotonic()) {}
+  Problems& problems() { return *problems_; }
   raft::MemberId self() const { return self_; }
 
   ReplicaStatus status() const;  // without the bounds of the log
@@ -119,9 +126,8 @@ class StatusBoard {
   // Returns kUnavailable, with the reason, when not serving.
   Status check_serving() const;
   Error starting_error() const;  // before anything runs
-  Status check_room() const;
-  Status check_not_fenced() const;
-  std::string fence_certificate() const;  // empty: this member is not fenced
+  Status check_room() const { return problems_->check(ProblemKind::kNoSpace); }
+  Status check_not_fenced() const { return problems_->check(ProblemKind::kFenced); }
   Presence presence(raft::MemberId id) const;
   bool misses_member() const;  // some member is away
   // Drivers may hold routing tables that name a follower as the writer: a member is away or stops, or the leader has
@@ -156,8 +162,6 @@ class StatusBoard {
   // The member cannot vouch for what it has applied. differs: its state is not the leader's.
   void begin_doubt(const std::string& reason, bool differs);
   void end_doubt();
-  void set_fence(std::string certificate, std::string reason);         // both empty: the fence is lifted
-  void set_no_room(std::string why);                                   // empty: client writes are accepted
   void set_advertised(raft::MemberId id, const std::string& address);  // empty: none
   void set_raft(const raft::RaftStatus& status);
   void set_leader(raft::MemberId leader);
@@ -207,6 +211,7 @@ class StatusBoard {
 
   const raft::MemberId self_;
   const env::Clock& clock_;
+  const std::shared_ptr<Problems> problems_;
   LatencyMeter meter_{clock_};
 
   mutable Mutex mutex_;
@@ -215,9 +220,6 @@ class StatusBoard {
   bool halted_ ABSL_GUARDED_BY(mutex_) = false;
   bool in_doubt_ ABSL_GUARDED_BY(mutex_) = false;
   bool differs_ ABSL_GUARDED_BY(mutex_) = false;
-  std::string no_room_ ABSL_GUARDED_BY(mutex_);
-  std::string fence_certificate_ ABSL_GUARDED_BY(mutex_);
-  std::string fence_reason_ ABSL_GUARDED_BY(mutex_);
   ClusterView cluster_ ABSL_GUARDED_BY(mutex_);
   AdvertisedAddresses advertised_ ABSL_GUARDED_BY(mutex_);
   raft::RaftStatus raft_ ABSL_GUARDED_BY(mutex_);

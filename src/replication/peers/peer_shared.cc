@@ -49,11 +49,13 @@ Status PeerShared::greet(FrameConnection& connection, Purpose purpose, const Mem
   GRAFT_CHECK(raft_role.is_current());
   const std::string key = connection.peer_key();
   if (!to.incarnation.empty() && key != to.incarnation) {
-    return Error{ErrorCode::kUnavailable,
-                 fmt::format("the node at {} shows the key {}, not that of node {}: another node listens there, or the "
-                             "data directory was emptied or exchanged; then remove the node (CALL "
-                             "db.bolt.removeRaftNode({})) and add it under a new id",
-                             connection.peer(), key, to.id, to.id)};
+    return Error{
+        ErrorCode::kUnavailable,
+        fmt::format(
+            "the node at {} shows the key {}, not that of node {}: another node listens there, or the "
+            "data directory was emptied or exchanged; then remove the node (CALL "
+            "db.bolt.removeRaftNode({})) and add it under a new id, unless it was promoted to replace this cluster",
+            connection.peer(), key, to.id, to.id)};
   }
   const Hello hello{.purpose = purpose,
                     .cluster_id = to.incarnation.empty() ? std::string() : options.cluster_id,

@@ -16,6 +16,8 @@ Fence::Fence(const Identity& identity, const PeerDirectory& peers, StatusBoard& 
       fs_(fs),
       path_(directory + "/fenced"),
       background_(std::move(background)) {
+  if (const auto offer = fs_.read_file(fmt::format("{}/{}", directory, kLateFenceFile)); offer.ok())
+    late_offer_ = *offer;
   if (const Result<bool> exists = fs_.exists(path_); exists.ok() && !*exists) return;
   const Result<std::string> stored = fs_.read_file(path_);
   const std::optional<Member> signer = stored.ok() ? signer_of_fence(*stored, identity_.cluster_id) : std::nullopt;
@@ -34,26 +36,45 @@ void Fence::on_certificate(std::string_view certificate) {
 void Fence::raise(raft::MemberId promoted, std::string_view certificate) {
   GRAFT_CHECK(promoted_ == 0);
   promoted_ = promoted;
-  std::string reason = fmt::format(
-      "this cluster is fenced and refuses writes, because node {0} was promoted to replace it. Use the new cluster, or "
-      "keep this one with CALL db.bolt.removeRaftNode({0})",
-      promoted);
-  env::trace(env::TraceLevel::kError, "fence", "{}", reason);
-  board_.set_fence(std::string(certificate), std::move(reason));
+  set_certificate(certificate);
+  board_.problems().raise(ProblemKind::kFenced,
+                          fmt::format("this cluster is fenced and serves only direct reads in the mode READ, because "
+                                      "node {} was promoted to replace it",
+                                      promoted),
+                          {}, std::to_string(promoted));
+  board_.on_connection_failed(promoted, Direction::kOutgoing, explain_absence(promoted, {}));
+  env::trace(env::TraceLevel::kError, "fence", "{}", board_.check_not_fenced().error().message);
+}
+
+std::string Fence::certificate() const {
+  MutexLock lock(mutex_);
+  return certificate_;
+}
+
+void Fence::set_certificate(std::string_view certificate) {
+  MutexLock lock(mutex_);
+  certificate_ = certificate;
+}
+
+std::string Fence::explain_absence(raft::MemberId id, const std::string& reason) const {
+  return id == promoted_ ? "it was promoted, and belongs to the new cluster" : reason;
 }
 
 void Fence::on_members_changed() {
+  // The problem outlives a core, and so may have been raised by this object's predecessor.
+  for (const raft::MemberId id : board_.cluster().removed)
+    board_.problems().clear(ProblemKind::kFenced, std::to_string(id));
   if (promoted_ == 0 || !board_.is_removed(promoted_)) return;
   env::trace(env::TraceLevel::kWarning, "fence", "the fence is lifted, because node {} was removed", promoted_);
   promoted_ = 0;
-  board_.set_fence({}, {});
+  set_certificate({});
   background_.post([this] { store(); });
 }
 
 void Fence::store() {
   GRAFT_CHECK(background_.is_current());
   if (board_.halted()) return;  // the directory may belong to another core by now
-  const std::string certificate = board_.fence_certificate();
+  const std::string certificate = this->certificate();
   const Status stored = certificate.empty() ? fs_.remove_tree(path_) : env::replace_file(fs_, path_, certificate);
   if (stored.ok()) return;
   env::trace_limited(env::TraceLevel::kWarning, "fence", "the fence's state is not stored yet: {}",

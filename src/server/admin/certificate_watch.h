@@ -9,13 +9,15 @@
 #include "base/mutex.h"
 #include "env/clock.h"
 #include "env/posix/certificate.h"
+#include "replication/members/problems.h"
 #include "server/config/config.h"
 
 namespace graft::server {
 
 struct CertificateWarning {
-  bool invalid = false;  // true: the certificate is invalid now; false: it expires soon
-  std::string text;      // the message, including the remedy
+  bool invalid = false;    // true: the certificate is invalid now; false: it expires soon
+  std::string text;        // the message, including the remedy
+  std::string key, state;  // "server_cert", "expires at ..."
   bool operator==(const CertificateWarning&) const = default;
 };
 std::vector<CertificateWarning> certificate_warnings(const Config& config, const env::TlsValidity& validity,
@@ -24,18 +26,19 @@ std::vector<CertificateWarning> certificate_warnings(const Config& config, const
 // Tracks the certificates in use, which differ from the files on disk after a failed reload. Thread-safe.
 class CertificateWatch {
  public:
-  // `config` and `clock` must outlive this object.
-  CertificateWatch(const Config& config, const env::Clock& clock) : config_(config), clock_(clock) {}
+  // The arguments must outlive this object.
+  CertificateWatch(const Config& config, const env::Clock& clock, replication::Problems& problems)
+      : config_(config), clock_(clock), problems_(problems) {}
 
-  // Call periodically. Logs the warnings when they change, and once a day.
+  // Call periodically. Raises the warnings as problems. Logs them when they change, and once a day.
   void note(const std::optional<env::TlsValidity>& validity);
 
   std::optional<env::TlsValidity> validity() const;  // nullopt without TLS
-  std::vector<CertificateWarning> warnings() const;
 
  private:
   const Config& config_;
   const env::Clock& clock_;
+  replication::Problems& problems_;
   mutable Mutex mutex_;
   std::optional<env::TlsValidity> validity_ ABSL_GUARDED_BY(mutex_);
   std::vector<CertificateWarning> warnings_ ABSL_GUARDED_BY(mutex_);

@@ -40,6 +40,20 @@ std::string cluster_lines(const replication::ReplicaStatus& status) {
          report_line("format", fmt::format("{}{}", status.format, status.format_held ? ", held" : ""));
 }
 
+// A member that does not serve may have outdated news of the other members.
+std::string problem_lines(const std::vector<replication::Problem>& problems, const replication::ReplicaStatus& status) {
+  std::string lines;
+  for (const replication::Problem& problem : problems) {
+    if (status.state != replication::ReplicaState::kServing && problem.member != 0 && problem.member != status.self)
+      continue;
+    const std::string place = problem.member == 0 ? "" : fmt::format(" on node {}", problem.member);
+    lines += report_line(problem.severity(), fmt::format("{}{} since {}: {}", problem.kind, place,
+                                                         env::utc_time_text(problem.since), problem.detailed_cause()));
+    lines += report_line("remedy", problem.remedy());
+  }
+  return lines;
+}
+
 // Describes what the next start would do with the directory.
 Result<std::string> start_plan(const Config& config, env::FileSystem& fs) {
   const size_t listed = config.bolt_raft_init_peers.size();
@@ -87,7 +101,7 @@ std::string warning_lines(const ParsedConfig& parsed) {
 Status check_ready(const replication::Replica& replica) {
   const replication::ReplicaStatus status = replica.status();
   const replication::ReadVersion applied = replica.applied();
-  if (status.state != replication::ReplicaState::kServing || !applied.version || applied.doubtful)
+  if (status.state != replication::ReplicaState::kServing || !applied.version || applied.doubtful || status.fenced)
     return Error{ErrorCode::kUnavailable, status.reason.empty() ? "there is nothing to read yet" : status.reason};
   if (status.ready) return {};
   if (replica.is_leaving()) return Error{ErrorCode::kUnavailable, "this node is stopping"};
@@ -110,11 +124,14 @@ std::string status_report(const replication::Replica& replica) {
   const Status ready = check_ready(replica);
   const replication::ReplicaStatus status = replica.status();
   const bool serving = status.state == replication::ReplicaState::kServing;
-  const char* const otherwise = serving ? "not ready" : state_text(status.state);
+  const char* const otherwise = !serving ? state_text(status.state) : status.fenced ? "fenced" : "not ready";
   std::string report = report_line("state", ready.ok() ? "ready" : otherwise);
   if (serving && !ready.ok() && ready.error().message != status.reason)
     report += report_line("reason", ready.error().message);
   if (!status.reason.empty()) report += report_line("reason", status.reason);
+  const replication::ClusterProblems problems = replica.problems();
+  if (serving) report += report_line("health", problems.headline);
+  report += problem_lines(problems.list, status);
   report += report_line("node", std::to_string(replica.self()));
   if (serving) report += cluster_lines(status);
   return report +
@@ -122,8 +139,6 @@ std::string status_report(const replication::Replica& replica) {
 }
 
 std::string backup_report(std::string_view health) { return health.empty() ? "" : report_line("backups", health); }
-
-std::string warning_line(std::string_view warning) { return warning.empty() ? "" : report_line("warning", warning); }
 
 bool reports_ready(std::string_view report) { return report.starts_with(report_line("state", "ready")); }
 

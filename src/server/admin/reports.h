@@ -21,14 +21,13 @@ Status check_current(const replication::Replica& replica);
 // Lines "name: value", for people and scripts. Any thread.
 std::string status_report(const replication::Replica& replica);
 std::string backup_report(std::string_view health);  // its line for backup::Schedule::report, if there is one
-std::string warning_line(std::string_view warning);  // empty for an empty warning
 bool reports_ready(std::string_view report);
 
 // Reports what a server would do with this configuration, and any risks. Writes nothing. Fails if the server would
 // reject its data directory.
 Result<std::string> config_report(const ParsedConfig& parsed, env::FileSystem& fs);
 
-// Further lines for both reports.
+// Further lines for that report.
 std::string certificate_lines(const std::vector<CertificateWarning>& warnings);
 
 }  // namespace graft::server

@@ -173,6 +173,13 @@ void AuditLog::note_problem(const std::string& problem, bool lacks_room) {
     MutexLock lock(mutex_);
     lacks_room_ = lacks_room;
     if (std::exchange(problem_, problem).empty() == problem.empty()) return;
+    if (options_.problems != nullptr && problem.empty()) {
+      options_.problems->clear(replication::ProblemKind::kAuditLog);
+    } else if (options_.problems != nullptr) {
+      options_.problems->raise(
+          replication::ProblemKind::kAuditLog,
+          "changes of users, members and schema are refused, because the audit log cannot be written", problem);
+    }
   }
   if (problem.empty()) return env::trace(env::TraceLevel::kInfo, "audit", "the audit log is written again");
   env::trace(env::TraceLevel::kError, "audit",

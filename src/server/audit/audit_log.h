@@ -16,6 +16,7 @@
 #include "base/result.h"
 #include "env/clock.h"
 #include "env/task_runner.h"
+#include "replication/members/problems.h"
 #include "server/audit/audit_file.h"
 
 namespace graft::server {
@@ -51,7 +52,8 @@ class AuditLog {
   struct Options {
     AuditFile::Options file;
     uint64_t member = 0;
-    bool statements = false;  // record every statement
+    bool statements = false;                    // record every statement
+    replication::Problems* problems = nullptr;  // learns of write failures, unless null
   };
   // writer: a dedicated runner, since it blocks on disk I/O. timers: a different runner.
   AuditLog(env::FileSystem& files, const env::Clock& clock, env::TaskRunner& writer, env::TaskRunner& timers,

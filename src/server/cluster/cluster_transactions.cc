@@ -1,12 +1,11 @@
 #include "server/cluster/cluster_transactions.h"
 
 #include <algorithm>
-#include <map>
 #include <utility>
 
 #include <fmt/format.h>
 
-#include "server/cluster/member_clients.h"
+#include "server/cluster/member_survey.h"
 #include "server/statement/server_call.h"
 
 namespace graft::server {
@@ -37,42 +36,6 @@ std::vector<cypher::ProcedureOutput> transaction_outputs(std::string_view proced
           {"elapsed_ms", "INTEGER"}, {"memory_bytes", "INTEGER"},  {"error", "STRING"}};
 }
 
-using RowsByMember = std::map<raft::MemberId, MemberClients::Rows>;
-
-ServerCallHandler::Rows transaction_rows(const RowsByMember& answers, const cypher::ProcedureInfo& procedure) {
-  ServerCallHandler::Rows all;
-  for (const auto& [member, rows] : answers) {
-    const Value id = Value::integer(static_cast<int64_t>(member));
-    for (const Value& row : rows) {
-      std::vector<Value>& values = all.emplace_back();
-      for (const auto& [column, type] : procedure.outputs) {
-        const Value* value = column == "node_id" ? &id : row.find(column);
-        values.push_back(value == nullptr ? Value() : *value);
-      }
-    }
-  }
-  return all;
-}
-
-// A member that cannot be queried gets a row that says why.
-void list_transactions(MemberClients& clients, const std::vector<replication::MemberHealth>& members,
-                       const std::function<void(Result<RowsByMember>)>& done) {
-  if (members.empty()) return done(RowsByMember());
-  const auto answers = std::make_shared<RowsByMember>();
-  for (const replication::MemberHealth& health : members) {
-    auto take = [answers, done, id = health.member.id, all = members.size()](Result<MemberClients::Rows> rows) {
-      (*answers)[id] = rows.ok() ? std::move(*rows)
-                                 : MemberClients::Rows{Value::map({{"error", Value::string(rows.error().message)}})};
-      if (answers->size() == all) done(std::move(*answers));
-    };
-    if (health.health == replication::Health::kAway) {
-      take(Error{ErrorCode::kUnavailable, "it is away"});
-    } else {
-      clients.collect(health.member.id, kListOnMember, {{"own", Value::string(kListOnMember)}}, std::move(take));
-    }
-  }
-}
-
 void terminate_transaction(MemberClients& clients, int64_t node_id, const Value& transaction,
                            const std::function<void(Result<RowsByMember>)>& done) {
   const auto member = static_cast<raft::MemberId>(node_id);
@@ -91,10 +54,11 @@ void run_transaction_procedure(const StatementSetting& setting, const cypher::Se
     return done(
         Error{ErrorCode::kProcedureCallFailed, call.procedure->name + " needs the login of a connected client."});
   const auto answered = [done = std::move(done), procedure = call.procedure](const Result<RowsByMember>& answers) {
-    answers.ok() ? done(transaction_rows(*answers, *procedure)) : done(answers.error());
+    answers.ok() ? done(rows_of_members(*answers, *procedure)) : done(answers.error());
   };
   if (call.procedure->name == kListTransactions)
-    return list_transactions(*clients, setting.services->replica.health(), answered);
+    return ask_all_members(*clients, setting.services->replica.health(), kListOnMember,
+                           {{"own", Value::string(kListOnMember)}}, answered);
   terminate_transaction(*clients, call.arguments[0].as_integer(), call.arguments[1], answered);
 }
 

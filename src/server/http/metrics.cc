@@ -81,6 +81,41 @@ void add_raft(const replication::ReplicaStatus& status, Families* out) {
   add_member_speeds(status.speeds, out);
 }
 
+void add_problems(const replication::ClusterProblems& problems, Families* out) {
+  constexpr auto kType = prometheus::MetricType::Gauge;
+  gauge(out, "graft_writes_accepted", "1 while the cluster accepts writes, as far as this member knows.",
+        problems.writes_accepted);
+  Samples counts, starts;
+  for (const replication::ProblemTraits& kind : replication::problem_kinds()) {
+    const auto count = std::ranges::count(problems.list, kind.name, &replication::Problem::kind);
+    counts.push_back(sample_of(kType, static_cast<double>(count)));
+    counts.back().label = {{"kind", kind.name}};
+  }
+  for (const replication::Problem& problem : problems.list) {
+    starts.push_back(sample_of(kType, std::chrono::duration<double>(problem.since).count()));
+    starts.back().label = {{"kind", problem.kind},
+                           {"member", problem.member == 0 ? "" : std::to_string(problem.member)},
+                           {"severity", problem.severity()},
+                           {"subject", problem.subject}};
+  }
+  out->push_back({"graft_problems", "The cluster's present problems of each kind.", kType, std::move(counts)});
+  out->push_back(
+      {"graft_problem_start_timestamp_seconds", "When each present problem began.", kType, std::move(starts)});
+}
+
+// A counter would begin at zero after each crash, so the count comes from the stored events.
+void add_crashes(const MetricSources& sources, Families* out) {
+  const env::Duration from = sources.clock.wall() - std::chrono::hours(1);
+  const auto is_recent_crash = [&](const replication::ClusterEvent& event) {
+    return event.kind == replication::event_kind::kCrashed && event.member == sources.replica.self() &&
+           event.time > from;
+  };
+  gauge(out, "graft_recent_crashes", "How often this member has started after a crash within the last hour.",
+        std::ranges::count_if(sources.replica.events(), is_recent_crash));
+  gauge(out, "process_start_time_seconds", "When this process started, in seconds since 1970.",
+        std::chrono::duration<double>(sources.started).count());
+}
+
 void add_statements(const MetricSources& sources, Families* out) {
   gauge(out, "graft_bolt_connections", "Open Bolt connections.", sources.bolt_connections());
   gauge(out, "graft_transactions", "Transactions and statements under way.", sources.transactions.all().size());
@@ -140,6 +175,8 @@ std::string metrics_text(const MetricSources& sources) {
   gauge(&families, "graft_build_info", "The version of this program.", 1);
   families.back().metric.front().label = {{"version", std::string(kVersion)}};
   add_raft(sources.replica.status(), &families);
+  add_problems(sources.replica.problems(), &families);
+  add_crashes(sources, &families);
   add_statements(sources, &families);
   add_memory(sources.memory, &families);
   const replication::ReadVersion applied = sources.replica.applied();

@@ -26,6 +26,8 @@ struct MetricSources {
   const CertificateWatch& certificates;
   const cypher::SpillSpace& spill;
   const replication::Quarantine& quarantine;
+  const env::Clock& clock;
+  env::Duration started = clock.wall();
 };
 
 // In Prometheus' text form, version 0.0.4. Io role.

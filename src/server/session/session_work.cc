@@ -186,6 +186,8 @@ void Session::handle_commit() {
 
 // All databases have the same table. Its name for the home database is the one that the driver then sends.
 void Session::handle_route(const RouteRequest& request, bool caught_up) {
+  // A driver that gets no table asks its next address, and so finds the cluster that has replaced this one.
+  if (const Status fence = services_.check_not_fenced(); !fence.ok()) return fail(fence.error());
   const replication::ReadVersion applied = services_.replica.applied();
   if (const Status status = login_.impersonate(request.impersonated_user); !status.ok()) return fail(status.error());
   const auto answer_for = [&](std::string_view database) {

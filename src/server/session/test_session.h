@@ -109,6 +109,7 @@ class FakeReplica final : public replication::Replica {
   }
   std::vector<replication::MemberHealth> health() const override { return {}; }
   std::vector<replication::ClusterEvent> events() const override { return {}; }
+  replication::ClusterProblems problems() const override { return {}; }
   raft::MemberId leader_hint() const override { return leader; }
   bool routes_may_be_stale() const override { return false; }
   void erase_deleted(std::unique_ptr<replication::ExplicitTransaction>, std::function<void(Status)>) override {}

@@ -50,6 +50,25 @@ void ClientMetrics::answered_in(graph::DatabaseNo database) {
   counter->Increment();
 }
 
+prometheus::ClientMetric::Histogram ClientMetrics::statement_times() const {
+  prometheus::ClientMetric::Histogram all = statements_[0]->Collect().histogram;
+  for (size_t kind = 1; kind < statements_.size(); ++kind) {
+    const prometheus::ClientMetric::Histogram more = statements_[kind]->Collect().histogram;
+    all.sample_count += more.sample_count;
+    all.sample_sum += more.sample_sum;
+    for (size_t i = 0; i < all.bucket.size(); ++i) all.bucket[i].cumulative_count += more.bucket[i].cumulative_count;
+  }
+  return all;
+}
+
+double ClientMetrics::failure_count() const {
+  double count = 0;
+  for (const prometheus::MetricFamily& family : failures_.Collect()) {
+    for (const prometheus::ClientMetric& code : family.metric) count += code.counter.value;
+  }
+  return count;
+}
+
 void ClientMetrics::forwarded() {
   forwarded_.Increment();
   env::trace(env::TraceLevel::kDebug, replication::kRouteComponent, "forwarded");

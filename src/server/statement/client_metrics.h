@@ -29,6 +29,8 @@ class ClientMetrics {
   void forwarded();             // a statement or transaction went on to the leader
   void failed(ErrorCode code);  // an error was returned to a client
 
+  prometheus::ClientMetric::Histogram statement_times() const;  // of all kinds together
+  double failure_count() const;
   const prometheus::Collectable& registry() const { return registry_; }
 
  private:

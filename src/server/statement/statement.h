@@ -89,6 +89,9 @@ struct SharedServices {
   std::shared_ptr<OrphanWatch> orphans = nullptr;  // null: there is no authentication
   // When a handover last held a request back. That request's application may have another transaction open meanwhile.
   std::shared_ptr<std::atomic<env::Duration>> last_paused = std::make_shared<std::atomic<env::Duration>>();
+  std::shared_ptr<const replication::Problems> problems = nullptr;
+
+  Status check_not_fenced() const { return problems ? problems->check(replication::ProblemKind::kFenced) : Status(); }
 };
 
 // What the statements of one io role use.

@@ -98,6 +98,9 @@ Status StatementStart::plan_and_admit(const Footing& footing, StartFacts* facts,
   if (!planned) return {};
   // Questions about this member are answered, so that an administrator can diagnose an outage.
   if (footing.cut_off && !prepared_->asks_member_only()) return Error(*footing.cut_off);
+  // The mode WRITE promises the latest data, which a fenced cluster lacks. A change of members can lift the fence.
+  if (request_.mode == AccessMode::kWrite && !effects.only({Effect::kAsksMember, Effect::kChangesMembers}))
+    GRAFT_TRY(services_.check_not_fenced());
   if (effects.needs_graph()) GRAFT_TRY(refuse_if(footing.behind, Refusal::kByOwnVersion, check_own_version(used)));
   const bool closed = database.record.stopped || database.record.read_only || database.record.copying;
   GRAFT_TRY(refuse_if(closed || database.homeless, Refusal::kByRecords, runner_.admit(request_.mode)));

@@ -73,6 +73,7 @@ std::vector<const Tenant*> Tenants::causes_of_refusals() {
   }
   bool common = false;
   for (env::MemoryPool* pool = memory_; pool != nullptr; pool = pool->parent()) common |= pool->has_refused();
+  if (common) hit_shared_limit_ = true;
   if (common && largest != nullptr && std::ranges::count(causes, largest) == 0) causes.push_back(largest);
   return causes;
 }

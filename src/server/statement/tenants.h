@@ -74,6 +74,8 @@ class Tenants {
   // The tenants that should release memory because of charges refused since the last call: each tenant that hit its own
   // limit and, if a shared limit was hit, the largest tenant. Only one caller may use this method.
   std::vector<const Tenant*> causes_of_refusals();
+  // Whether causes_of_refusals() has found a shared limit hit since the last call of this method. Any thread.
+  bool has_hit_shared_limit() { return hit_shared_limit_.exchange(false); }
 
   // Drops all queued and future tasks. Call after the workers have stopped.
   void close();
@@ -94,6 +96,7 @@ class Tenants {
   Tenant administration_;
   std::array<std::atomic<Tenant*>, kBuckets> buckets_{};  // a hash table with prepend-only lists, read without a lock
   uint64_t refusals_ = 0;                                 // as of the last causes_of_refusals()
+  std::atomic<bool> hit_shared_limit_{false};
 
   Mutex mutex_;
   std::deque<Tenant> tenants_ ABSL_GUARDED_BY(mutex_);

@@ -51,21 +51,24 @@ std::map<std::string, int64_t> first_places_of_jobs(const graph::GraphView& view
 
 BackgroundStatements::BackgroundStatements(std::shared_ptr<OwnerSessions> sessions,
                                            std::shared_ptr<BeforeTriggers> before_triggers, env::TaskRunner& background,
-                                           prometheus::Registry& metrics)
+                                           prometheus::Registry& metrics,
+                                           std::shared_ptr<replication::Problems> problems)
     : sessions_(std::move(sessions)),
       before_triggers_(std::move(before_triggers)),
       background_(background),
+      problems_(std::move(problems)),
       failing_(prometheus::BuildGauge()
                    .Name("graft_stored_statements_failing")
                    .Help("On the leader: triggers and jobs whose last run failed, or that are far behind.")
                    .Register(metrics)
                    .Add({})) {}
 
-std::string BackgroundStatements::warning() const {
-  const auto count = static_cast<uint64_t>(failing_.Value());
-  if (count == 0) return {};
-  return fmt::format("{} failing or far behind: see the leader's log, apoc.trigger.list() and apoc.periodic.list()",
-                     count == 1 ? "a trigger or job is" : fmt::format("{} triggers or jobs are", count));
+void BackgroundStatements::report_failing(size_t count) {
+  failing_.Set(static_cast<double>(count));
+  if (count == 0) return problems_->clear(replication::ProblemKind::kStoredStatement);
+  problems_->raise(replication::ProblemKind::kStoredStatement,
+                   fmt::format("{} failing or far behind",
+                               count == 1 ? "a trigger or job is" : fmt::format("{} triggers or jobs are", count)));
 }
 
 void BackgroundStatements::release_roots() {
@@ -80,7 +83,7 @@ void BackgroundStatements::on_leadership_lost() {
     }
   }
   release_roots();
-  failing_.Set(0);
+  report_failing(0);
 }
 
 // Called for a database that may have changed.
@@ -120,7 +123,7 @@ env::Duration BackgroundStatements::poll(const replication::MaintenanceRound& ro
   const BeforeTriggers::Outcomes outcomes = before_triggers_->take_outcomes(failing_.Value() > 0);
   const env::Duration begun = now();
   env::Duration wait = kStoredPollInterval;
-  double failing = 0;
+  size_t failing = 0;
   for (const auto& [number, database] : databases_) {
     std::vector<std::shared_ptr<Tracked>> due;
     for (const auto& [revision, tracked] : database.by_revision) {
@@ -140,7 +143,7 @@ env::Duration BackgroundStatements::poll(const replication::MaintenanceRound& ro
     start_runs(database, std::move(due), graph::GraphView(round.version.in(number)));
     wait = env::Duration(0);
   }
-  failing_.Set(failing);
+  report_failing(failing);
   return wait;
 }
 

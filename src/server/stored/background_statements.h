@@ -17,13 +17,13 @@ class BackgroundStatements final : public replication::MaintenanceJob,
                                    public std::enable_shared_from_this<BackgroundStatements> {
  public:
   BackgroundStatements(std::shared_ptr<OwnerSessions> sessions, std::shared_ptr<BeforeTriggers> before_triggers,
-                       env::TaskRunner& background, prometheus::Registry& metrics);
+                       env::TaskRunner& background, prometheus::Registry& metrics,
+                       std::shared_ptr<replication::Problems> problems);
   ~BackgroundStatements() override { release_roots(); }
 
   Needs needs() const override { return {.format = graph::kFormatWithStoredStatements}; }
   env::Duration poll(const replication::MaintenanceRound& round) override;
   void on_leadership_lost() override;
-  std::string warning() const override;
 
  private:
   static constexpr size_t kMaxCommitsOfRun = 10'000;
@@ -46,6 +46,7 @@ class BackgroundStatements final : public replication::MaintenanceJob,
   };
 
   void release_roots();
+  void report_failing(size_t count);
   void follow(const graph::GraphView& view);
   bool check(const std::shared_ptr<Tracked>& tracked, const replication::MaintenanceRound& round);
   void start_runs(const Database& database, std::vector<std::shared_ptr<Tracked>> due, const graph::GraphView& view);
@@ -59,6 +60,7 @@ class BackgroundStatements final : public replication::MaintenanceJob,
   const std::shared_ptr<OwnerSessions> sessions_;
   const std::shared_ptr<BeforeTriggers> before_triggers_;
   env::TaskRunner& background_;
+  const std::shared_ptr<replication::Problems> problems_;
   prometheus::Gauge& failing_;
   storage::RootMap seen_roots_;
   std::map<graph::DatabaseNo, Database> databases_;  // those that have triggers or jobs
