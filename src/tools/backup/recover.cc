@@ -28,7 +28,7 @@ namespace {
 bool belongs_to_member(const std::string& name) {
   constexpr std::string_view kNames[] = {"clean-stop",     "fenced",  "members", "identity",
                                          "identity-to-be", "log",     "peers",   "start",
-                                         "store",          "vectors", "vote"};
+                                         "store",          "vectors", "vote",    replication::kLateFenceFile};
   return (name.starts_with("key-") && name.ends_with(".pem")) || std::ranges::count(kNames, name) != 0;
 }
 
@@ -74,6 +74,7 @@ class Recovery {
                                                           : lock.error();
     GRAFT_TRY_ASSIGN(const bool built, choose_aside());
     GRAFT_TRY_ASSIGN(const auto note, replication::read_seed_note(fs_, directory_));
+    if (options_.fence && !built && ((note && !note->id.empty()) || member_count(directory_) == 1)) return add_fence();
     if (!built || !note || !note->id.empty()) {
       GRAFT_TRY(check_member(note && !note->id.empty()));
       GRAFT_TRY(build_seed());
@@ -87,16 +88,45 @@ class Recovery {
   Error refusal(std::string_view reason) const {
     return {ErrorCode::kInvalidArgument, fmt::format("cannot recover {}: {}", directory_, reason)};
   }
+  std::string aside_path(int n) const { return fmt::format("{}/before-recovery-{}", directory_, n); }
   std::string staging() const { return aside_ + "/new"; }
 
   // Picks the first directory that no finished recovery has used. True: it has a seed from an earlier attempt.
   Result<bool> choose_aside() {
     for (int n = 1;; ++n) {
-      aside_ = fmt::format("{}/before-recovery-{}", directory_, n);
+      aside_ = aside_path(n);
       GRAFT_TRY_ASSIGN(const bool used, fs_.exists(aside_ + "/identity"));
       GRAFT_TRY_ASSIGN(const bool built, fs_.exists(staging() + "/seed"));
       if (built || !used) return built;
     }
+  }
+
+  size_t member_count(const std::string& directory) const {  // 0: unknown
+    return replication::DataDirectory::inspect(fs_, directory).member_list().size();
+  }
+
+  // A cluster of one has nobody to fence, so --fence means the cluster that an earlier recovery has replaced.
+  Result<std::string> add_fence() {
+    if (options_.before != 0) return refusal("its cluster has no other members. Give --before and --fence separately");
+    std::string former;
+    for (int n = 1; aside_path(n) != aside_; ++n) {
+      if (member_count(aside_path(n)) != 1) former = aside_path(n);
+    }
+    if (former.empty()) {
+      return refusal(
+          "its cluster has no other members, and no folder before-recovery-N has the key for a former cluster. Leave "
+          "out --fence, and keep any former members down");
+    }
+    const replication::Identity identity = survivor(former);
+    const Result<env::KeyPair> key = replication::DataDirectory::inspect(fs_, former).key(identity.incarnation);
+    if (!key.ok() || identity.cluster_id.empty())
+      return refusal(fmt::format("the identity or the key in {} cannot be read. Keep the former members down", former));
+    GRAFT_TRY(env::replace_file(fs_, fmt::format("{}/{}", directory_, replication::kLateFenceFile),
+                                replication::make_fence_certificate(*key, identity.id, identity.cluster_id)));
+    return fmt::format(
+        "Added a fence for the former cluster, with the key in {}. The data is unchanged.\n"
+        "Start the server. Former members will refuse writes once they reach this member at its former address.\n",
+        former);
   }
 
   Status check_member(bool is_seed) const {
@@ -112,8 +142,8 @@ class Recovery {
   }
 
   // Only a fence needs the identity, so a damaged one does not prevent a recovery.
-  replication::Identity survivor() const {
-    const auto identity = replication::DataDirectory::inspect(fs_, directory_).identity();
+  replication::Identity survivor(const std::string& directory) const {
+    const auto identity = replication::DataDirectory::inspect(fs_, directory).identity();
     return identity.ok() ? identity->value_or(replication::Identity()) : replication::Identity();
   }
 
@@ -127,7 +157,7 @@ class Recovery {
   }
 
   Status build_seed() {
-    const replication::Identity identity = survivor();
+    const replication::Identity identity = survivor(directory_);
     GRAFT_TRY_ASSIGN(const std::optional<env::KeyPair> key, key_for_fence(identity));
     GRAFT_TRY_ASSIGN(const auto generations, replication::StoreGenerations::open(fs_, directory_ + "/store"));
     GRAFT_TRY_ASSIGN(const auto store, storage::Store::open(fs_, generations.current(), {}));
