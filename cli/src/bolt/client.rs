@@ -121,7 +121,7 @@ impl Client {
         if self.connection.is_some() {
             return Ok(());
         }
-        let mut reason = None;
+        let (mut reason, mut fenced) = (None, None);
         for address in self.addresses() {
             match self.connect_by(&address, mode) {
                 Ok(connection) => {
@@ -129,8 +129,14 @@ impl Client {
                     return Ok(());
                 }
                 Err(failure) if failure.is_login() || matches!(failure, Failure::Interrupted) => return Err(failure),
+                Err(failure) if failure.is_fenced() => fenced = fenced.or(Some(address)),
                 Err(failure) => reason = reason.or(Some(failure)),
             }
+        }
+        // A fenced member gives no routing table, but an operator has to see its health and may lift the fence.
+        if let Some(address) = fenced {
+            self.connection = Some(Connection::open(&address, &self.login, false)?);
+            return Ok(());
         }
         Err(reason.unwrap_or_else(|| Failure::Connection("no address to connect to".to_owned())))
     }

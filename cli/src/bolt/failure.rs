@@ -90,6 +90,10 @@ impl Failure {
         matches!(self, Failure::Server(failure) if failure.code.ends_with(".DatabaseUnavailable") && !failure.is_closed_database())
     }
 
+    pub fn is_fenced(&self) -> bool {
+        self.is_unavailable() && self.to_string().contains("this cluster is fenced")
+    }
+
     pub fn is_unknown_database(&self) -> bool {
         matches!(self, Failure::Server(failure) if failure.code.ends_with(".DatabaseNotFound"))
     }

@@ -15,7 +15,7 @@ use super::text::printable;
 const USUAL_WIDTH: usize = 80;
 
 /// Escapes text and wraps it between words to the terminal's width. `used`: columns already taken in the first line.
-fn wrap(text: &str, mut used: usize, look: Look) -> String {
+pub fn wrap(text: &str, mut used: usize, look: Look) -> String {
     let text = printable(text);
     let Some(width) = look.width else { return text };
     let mut out = String::new();

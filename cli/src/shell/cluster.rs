@@ -7,20 +7,25 @@ use crate::bolt::connection::{Connection, Login};
 use crate::bolt::failure::Failure;
 use crate::bolt::target::Address;
 use crate::bolt::value::Value;
+use crate::print::message::wrap;
+use crate::print::text::cell;
 use crate::print::output::{Format, Printer};
-use crate::style::{Look, DIM};
+use crate::style::{Look, BOLD, DIM, RED, YELLOW};
 use crate::terminal::Keys;
 
 use super::session::Session;
 
-const COLUMNS: [&str; 11] =
-    ["member", "address", "role", "health", "since", "applied", "lag", "reason", "zone", "round_trip_ms", "fsync_ms"];
+const COLUMNS: [&str; 13] =
+    ["member", "address", "role", "health", "since", "applied", "lag", "reason", "zone", "round_trip_ms", "fsync_ms", "problems", "headline"];
 /// Without YIELD, because an older server lacks the last columns. Columns keep their positions in all releases.
 const QUESTION: &str = "CALL db.bolt.listRaftHealth()";
 /// The positions of COLUMNS in the answer. The address takes two: host and port.
-const POSITIONS: [usize; 12] = [0, 1, 2, 5, 6, 7, 10, 11, 12, 14, 16, 17];
+const POSITIONS: [usize; 14] = [0, 1, 2, 5, 6, 7, 10, 11, 12, 14, 16, 17, 18, 20];
 /// The live view splits COLUMNS into two tables, because one table would be too wide for most terminals.
 const LIVE_TABLES: [&[usize]; 2] = [&[0, 1, 2, 3, 4, 5, 6, 7], &[0, 8, 9, 10]];
+/// Tables show these two of COLUMNS as lines of text.
+const PROBLEMS: usize = 11;
+const HEADLINE: usize = 12;
 const REFRESH_MS: u16 = 1000;
 
 /// Keeps its connection between refreshes, and turns to another member when that fails.
@@ -72,14 +77,41 @@ fn select<T: Clone>(row: &[T], positions: &[usize]) -> Vec<T> {
     positions.iter().map(|&at| row[at].clone()).collect()
 }
 
+/// Writes the headline and the cluster's problems. An older server sends neither.
+fn write_problems(rows: &[Vec<Value>], look: Look, out: &mut impl Write) -> io::Result<()> {
+    let Some(headline) = rows.first().and_then(|row| row[HEADLINE].as_text()) else { return Ok(()) };
+    writeln!(out, "{}", look.paint(BOLD, &wrap(headline, 0, look)))?;
+    let mut problems = Vec::new();
+    for problem in rows.iter().flat_map(|row| row[PROBLEMS].items()) {
+        if !problems.contains(&problem) {
+            problems.push(problem); // a problem of the whole cluster is in every row
+        }
+    }
+    problems.sort_by_key(|problem| problem.get("severity").and_then(Value::as_text) != Some("critical"));
+    for problem in problems {
+        let field = |key| problem.get(key).map(cell).unwrap_or_default();
+        let member = problem.get("node_id").and_then(Value::as_integer);
+        let place = member.map(|id| format!(" on member {id}")).unwrap_or_default();
+        let (colour, label) = if field("severity") == "critical" { (RED, "critical: ") } else { (YELLOW, "warning: ") };
+        let text = format!("{}{place} since {}: {}. {}.", field("kind"), field("since"), field("cause"), field("remedy"));
+        writeln!(out, "{}{}", look.paint(colour, label), wrap(&text, label.len(), look))?;
+    }
+    Ok(())
+}
+
 /// Prints the status once or, in the interactive shell, every second until a key is pressed.
 pub fn show(session: &Session) -> Result<(), Failure> {
     let columns = COLUMNS.map(str::to_owned);
     let client = session.client.another();
     let mut watch = Watch { login: client.login().clone(), known: client.addresses(), connection: None };
     watch.login.connect_ms = u64::from(REFRESH_MS);
-    if !session.interactive || !io::stdout().is_terminal() || session.format != Format::Table {
+    if session.format != Format::Table {
         return Ok(session.printer().take(&columns, watch.look()?)?);
+    }
+    if !session.interactive || !io::stdout().is_terminal() {
+        let rows = watch.look()?;
+        session.printer().take(&columns[..PROBLEMS], rows.iter().map(|row| row[..PROBLEMS].to_vec()).collect())?;
+        return Ok(write_problems(&rows, Look::of(&io::stdout()), &mut io::stdout())?);
     }
     let keys = Keys::new()?;
     let mut lines = 0;
@@ -93,6 +125,7 @@ pub fn show(session: &Session) -> Result<(), Failure> {
                     Printer::new(Format::Table, look, &mut text).take(&select(&columns, table), cells)?;
                     writeln!(text)?;
                 }
+                write_problems(&rows, look, &mut text)?;
             }
             Err(failure) => writeln!(text, "{failure}")?,
         }

@@ -28,7 +28,7 @@ Ctrl-C stops the running statement, Ctrl-D leaves the shell.
   :use DATABASE@MOMENT          reads its past: sales@41, sales@-PT10M
   :format FORMAT                table, csv, spreadsheet, json or plain
   :schema                       lists labels, types, properties, indexes and constraints
-  :cluster                      shows the members: roles, log positions, lag
+  :cluster                      shows the members: roles, log positions, lag, problems
   :exit
 ";
 
