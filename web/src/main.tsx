@@ -9,6 +9,7 @@ import './styles/login.css';
 import './styles/query.css';
 import './styles/explore.css';
 import './styles/cluster.css';
+import './styles/monitoring.css';
 import './styles/database.css';
 import './styles/history.css';
 import './styles/performance.css';

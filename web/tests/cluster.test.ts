@@ -1,4 +1,5 @@
 import { describe, expect, it } from 'vitest';
+import { columnsOf, merged } from '../src/cluster/activity';
 import { factsOf, verdictOf } from '../src/cluster/facts';
 import { absences, lastPause, leaderlessSince, reigns } from '../src/cluster/history';
 import type { ClusterState, Member } from '../src/cluster/source';
@@ -15,6 +16,7 @@ const member = (id: number, more: Partial<Member> = {}): Member => ({
 });
 const look = (at: number, leader: number | null, ...members: Member[]): ClusterState => ({
   events: [],
+  problems: [],
   at,
   here: 1,
   leader,
@@ -39,9 +41,15 @@ describe('the verdict', () => {
     expect(title(look(0, 1, member(1), member(2, { health: 'lagging' })))).toBe('Member 2 has been lagging for 38 s');
     expect(title(look(0, 1, member(1)))).toBe('This server works alone');
   });
-  it('passes on the warning of a member that is up', () => {
-    const state = look(0, 1, member(1, { reason: '1 statement is refused after a crash' }), member(2), member(3));
-    expect(verdictOf(state)).toMatchObject({ tone: 'warn', text: '1 statement is refused after a crash.' });
+  it('says whether writes work beside a problem', () => {
+    const problem = { kind: 'any', critical: false, stopsWrites: false, since: 0, cause: 'no room', remedy: '' };
+    const state = look(0, 1, member(1), member(2), member(3));
+    expect(title({ ...state, problems: [problem] })).toBe('Writes work, but the cluster has 1 problem');
+    expect(verdictOf({ ...state, problems: [{ ...problem, stopsWrites: true }] })).toEqual({
+      tone: 'bad',
+      title: 'Writes are refused',
+      text: 'No room.',
+    });
   });
   it('counts voters only', () => {
     expect(factsOf([member(1), member(2), member(3), member(4, { voter: false, ...away })])).toMatchObject({
@@ -50,6 +58,22 @@ describe('the verdict', () => {
       spare: 1,
     });
   });
+});
+
+it('keeps an hour of samples, with gaps where a member was silent', () => {
+  const row = (id: number, seconds: number, x: number) => ({
+    node_id: id,
+    time: new Date(seconds * 1000).toISOString(),
+    x,
+  });
+  const first = merged(new Map(), [row(1, 0, 9), row(1, 3600, 1), row(2, 3600, 2)], 3_600_000);
+  const samples = merged(first, [row(1, 3600, 1), row(1, 3610, 3), { node_id: 2, error: 'it is away' }], 3_610_000);
+  expect(samples.size).toBe(3);
+  expect(columnsOf(samples, [1, 2], 'x', 3_600_000, 3_610_000)).toEqual([
+    [3_600_000, 3_605_000, 3_610_000],
+    [1, null, 3],
+    [2, null, null],
+  ]);
 });
 
 describe('history', () => {

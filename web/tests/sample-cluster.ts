@@ -120,6 +120,7 @@ export class Sample {
       return { summary: { plan: profile, type: /CREATE|MERGE|DELETE|CALL db.bolt/.test(text) ? 'w' : 'r' } };
     if (text.startsWith('SHOW HOME DATABASE')) return table(['name'], [['default']]);
     if (text.includes('listRaftHealth')) return records(this.health(member));
+    if (/listActivity|listBackupStatus|apoc\.(trigger|periodic)\.list/.test(text)) return table([], []);
     if (text.includes('listRaftEvents')) {
       const summary = 'node 2 was elected after node 1 stopped answering';
       return records([

@@ -240,6 +240,11 @@ describe.skipIf(!ready)('three members', () => {
       servers.launch(1);
       await page.getByRole('link', { name: 'Cluster' }).click();
       await page.getByText('Member 1 is back').first().waitFor();
+      await page.getByRole('heading', { name: 'Writes work, but the cluster has' }).waitFor();
+      await page.locator('.problems').getByText('its process ended unexpectedly').waitFor();
+      await page.getByRole('img', { name: /^Memory: member 1 \d.*member 2 \d.*member 3 \d/ }).waitFor();
+      await page.getByText('No backups are scheduled').waitFor();
+      await servers.restart(1);
       await page.getByRole('heading', { name: 'All three members are well' }).waitFor();
 
       servers.launch(4);

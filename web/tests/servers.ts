@@ -95,6 +95,11 @@ export class Servers {
     this.processes[id] = spawn(program, ['-c', file, '-d', 'run'], { stdio: 'ignore' });
   }
 
+  async restart(id: number) {
+    await new Promise((resolve) => this.processes[id].once('exit', resolve).kill('SIGTERM'));
+    this.launch(id);
+  }
+
   kill(id: number) {
     this.processes[id]?.kill('SIGKILL');
   }

@@ -10,8 +10,9 @@ describe.skipIf(!ready)('a failing trigger', () => {
 
   it('is shown until the trigger is removed', patient, async () => {
     await at.page.getByRole('navigation').getByRole('link', { name: 'Cluster' }).click();
-    const warning = at.page.getByText('trigger or job is failing').first();
+    const warning = at.page.locator('.problems li', { hasText: 'trigger or job is failing' });
     expect(await warning.innerText()).toContain('apoc.trigger.list()');
+    await at.page.locator('.background-work li', { hasText: 'broken' }).waitFor();
     await at.ask("CALL apoc.trigger.remove('broken')");
     await warning.waitFor({ state: 'detached' });
   });

@@ -1,5 +1,5 @@
 // The cluster's state in numbers and as a sentence.
-import { duration, list, number, sentence } from '../ui/text';
+import { duration, list, number, plural, sentence } from '../ui/text';
 import type { ClusterState, Member } from './source';
 
 export const alive = (member: Member) => member.health !== 'away' && member.health !== 'failed';
@@ -76,18 +76,20 @@ const spareText = (facts: Facts): string => {
 
 const lasted = (state: ClusterState, member: Member) => duration(Math.max(1000, state.at - (member.since ?? state.at)));
 
-// A member that is up gives a reason only to warn, such as of a quarantined statement.
-const warningOf = (state: ClusterState) => state.members.find((m) => m.health === 'up' && m.reason)?.reason;
+// Without a leader writes wait rather than fail, which has a verdict of its own.
+const refusalOf = (state: ClusterState) =>
+  state.problems.find((problem) => problem.stopsWrites && problem.kind !== 'no_leader');
+const toneOf = (state: ClusterState) => (state.problems.some((problem) => problem.critical) ? 'bad' : 'warn');
 
 export const verdictOf = (state: ClusterState): Verdict => {
   const facts = factsOf(state.members);
-  const fenced = state.members.find((member) => member.health === 'fenced');
-  if (fenced) return { tone: 'bad', title: 'Writes are refused', text: sentence(fenced.reason) };
+  const refusal = refusalOf(state);
+  if (refusal) return { tone: 'bad', title: 'Writes are refused', text: sentence(refusal.cause) };
   if (state.leader === null || facts.spare < 0) return withoutLeader(state, facts);
   const [first, ...more] = facts.away;
   if (first) {
     if (first.health === 'failed') {
-      const text = `${sentence(first.reason)} The others go on.`;
+      const text = `${sentence(first.reason)} Reads and writes go on at the others.`;
       return { tone: 'warn', title: `Member ${first.id} has stopped serving`, text };
     }
     return {
@@ -106,11 +108,13 @@ export const verdictOf = (state: ClusterState): Verdict => {
     return {
       tone: 'warn',
       title: `Member ${slow.id} has been lagging for ${lasted(state, slow)}`,
-      text: `${sentence(slow.reason)} Reads there see older data. Look at its disk and its load.`,
+      text: `${sentence(slow.reason)} Writes go on, but reads there see older data. Look at its disk and its load.`,
     };
   }
-  const warning = warningOf(state);
-  if (warning) return { tone: 'warn', title: 'The cluster needs attention', text: sentence(warning) };
+  if (state.problems.length) {
+    const title = `Writes work, but the cluster has ${plural(state.problems.length, 'problem')}`;
+    return { tone: toneOf(state), title, text: `Member ${state.leader} leads.` };
+  }
   const busy = state.members.find((member) => member.health === 'filling' || member.health === 'healing');
   if (busy) {
     const what = busy.health === 'filling' ? 'is being filled' : 'is healing: the leader fills it anew';
@@ -133,6 +137,7 @@ export const verdictOf = (state: ClusterState): Verdict => {
 // The text of the status bar at the bottom of every page.
 export const shortVerdict = (state: ClusterState): { tone: Verdict['tone']; text: string } => {
   const facts = factsOf(state.members);
+  if (refusalOf(state)) return { tone: 'bad', text: 'Writes are refused' };
   if (state.leader === null) return { tone: 'bad', text: 'No leader, writes wait' };
   if (facts.away.length)
     return {
@@ -141,6 +146,7 @@ export const shortVerdict = (state: ClusterState): { tone: Verdict['tone']; text
     };
   const slow = state.members.find((member) => member.health === 'lagging');
   if (slow) return { tone: 'warn', text: `Member ${slow.id} lags` };
-  if (warningOf(state)) return { tone: 'warn', text: 'The cluster needs attention' };
+  if (state.problems.length)
+    return { tone: toneOf(state), text: `Member ${state.leader} leads; ${plural(state.problems.length, 'problem')}` };
   return { tone: 'ok', text: `Member ${state.leader} leads` };
 };

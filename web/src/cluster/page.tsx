@@ -1,11 +1,14 @@
-// The cluster page: a one-sentence status, each member's progress, events, and running statements.
+// The cluster page: a one-sentence status, problems, each member's progress and load, events, and running work.
 import { session } from '../app/session';
 import { Button } from '../ui/controls';
 import { duration, number } from '../ui/text';
+import { BackgroundWork } from './background';
+import { Charts } from './charts';
 import { addMember, help } from './dialogs';
 import { factsOf, verdictOf } from './facts';
 import { lastPause, leaderlessSince } from './history';
 import { Members } from './members';
+import { Problems } from './problems';
 import { RunningNow } from './running';
 import type { ClusterState } from './source';
 import { cluster, lost } from './state';
@@ -76,12 +79,15 @@ export const ClusterPage = () => {
           </Button>
         )}
       </header>
+      <Problems state={state} />
       <Facts state={state} />
       <Members state={state} />
+      {admin && <Charts state={state} />}
       <div class="two">
         <Timeline state={state} />
         <RunningNow />
       </div>
+      <BackgroundWork leader={state.leader} admin={admin} />
     </main>
   );
 };

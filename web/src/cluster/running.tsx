@@ -1,6 +1,5 @@
 // Statements that run on all members, with a way to end them.
 import { signal } from '@preact/signals';
-import { useEffect } from 'preact/hooks';
 import { connections, session } from '../app/session';
 import { system } from '../bolt/connections';
 import { readFailure } from '../bolt/errors';
@@ -8,6 +7,7 @@ import { Cypher } from '../cypher/highlight';
 import { oneLine } from '../cypher/tokens';
 import { Button } from '../ui/controls';
 import { toast } from '../ui/overlay';
+import { usePolling } from '../ui/polling';
 import { aboutMembers, duration } from '../ui/text';
 
 interface Running {
@@ -24,7 +24,7 @@ const gaps = signal<string[]>([]); // omissions from the list, with reasons
 const interval = 1500;
 
 const question = 'CALL db.bolt.listTransactions()';
-const ownQuestion = /^CALL db\.bolt\.list\w+\(\)$/; // of this page, here or in another browser
+const ownQuestion = /^CALL db\.bolt\.list\w+\([$\w, ]*\)$/; // of this page, here or in another browser
 
 const refresh = async () => {
   try {
@@ -80,19 +80,7 @@ const Item = ({ statement }: { statement: Running }) => (
 );
 
 export const RunningNow = () => {
-  useEffect(() => {
-    let ended = false;
-    let timer = 0;
-    const look = async () => {
-      if (!document.hidden) await refresh();
-      if (!ended) timer = window.setTimeout(look, interval);
-    };
-    void look();
-    return () => {
-      ended = true;
-      clearTimeout(timer);
-    };
-  }, []);
+  usePolling(refresh, interval, []);
   return (
     <section aria-labelledby="running">
       <h2 id="running">Running now</h2>

@@ -29,6 +29,15 @@ export interface ClusterEvent {
   summary: string;
   detail: string;
 }
+export interface Problem {
+  kind: string;
+  id?: number; // of the member; none for a problem of the whole cluster
+  critical: boolean;
+  stopsWrites: boolean;
+  since: number;
+  cause: string;
+  remedy: string;
+}
 export interface ClusterState {
   at: number;
   here: number; // the member that this page talks to
@@ -37,11 +46,12 @@ export interface ClusterState {
   commit: number;
   members: Member[]; // by id
   events: ClusterEvent[]; // oldest first
+  problems: Problem[]; // the most severe first
 }
 
 const patience = { home: 5000, others: 1500 }; // ms for an answer
 
-const time = (value: unknown) => Date.parse(String(value));
+export const time = (value: unknown) => Date.parse(String(value));
 const optional = (value: unknown) => (value === null || value === undefined ? undefined : Number(value));
 
 const memberOf = (row: Parameters): Member => ({
@@ -70,6 +80,23 @@ const eventOf = (row: Parameters): ClusterEvent => ({
   detail: aboutMembers(row.detail),
 });
 
+// Every row repeats the problems of the whole cluster. Older members send no problems.
+const problemsOf = (health: Parameters[]): Problem[] =>
+  health
+    .flatMap((row) =>
+      ((row.problems ?? []) as Parameters[]).filter((problem) => problem.node_id !== null || row.is_self),
+    )
+    .map((problem) => ({
+      kind: String(problem.kind),
+      id: optional(problem.node_id),
+      critical: problem.severity === 'critical',
+      stopsWrites: Boolean(problem.stops_writes),
+      since: time(problem.since),
+      cause: aboutMembers(problem.cause),
+      remedy: String(problem.remedy),
+    }))
+    .sort((a, b) => Number(b.stopsWrites) - Number(a.stopsWrites) || Number(b.critical) - Number(a.critical));
+
 const stateOf = (health: Parameters[], events: Parameters[]): ClusterState => {
   const self = health.find((row) => row.is_self);
   if (!self) throw new Error('This server is no member of a cluster');
@@ -82,6 +109,7 @@ const stateOf = (health: Parameters[], events: Parameters[]): ClusterState => {
     commit: Math.max(...members.map((member) => (member.applied ?? 0) + (member.lag ?? 0))),
     members,
     events: events.map(eventOf),
+    problems: problemsOf(health),
   };
 };
 

@@ -14,6 +14,9 @@ const kinds: Record<string, string> = {
   snapshot: 'Snapshot',
   away: 'Away',
   quarantine: 'Crash',
+  crashed: 'Crash',
+  problem: 'Problem',
+  resolved: 'Resolved',
 };
 
 const Events = ({ state }: { state: ClusterState }) => {
