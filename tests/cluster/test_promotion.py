@@ -4,14 +4,16 @@ import json
 import pathlib
 import re
 import shutil
+import subprocess
 import urllib.error
 import urllib.request
 
 import neo4j
 import pytest
 from backups import commit, create, tool
-from harness import Server, wait_for
+from harness import BUILD, Server, wait_for
 from kept import Graph, new_database
+from test_problems import assert_cleared, assert_shown, shell, wait_event
 
 CREATE = "UNWIND range(1, $n) AS i CREATE (a:Customer)-[r:PAYS]->(a) RETURN elementId(a) AS node, elementId(r) AS rel"
 
@@ -84,6 +86,11 @@ def test_the_printed_steps_lead_back_to_three_voters(cluster, standby):
         assert server.wait_serving().write("MATCH (c:Customer) RETURN count(c) AS n") == [{"n": 1030}]
 
 
+def wait_leader_known(server):
+    wait_for(lambda: any(row["is_leader"] for row in server.raft_nodes()), "a leader", 60, 0.1)
+    return server
+
+
 def assert_fenced(servers):
     for server in servers:
         wait_for(lambda server=server: own_health(server)["health"] == "fenced", f"node {server.node_id} is fenced")
@@ -91,11 +98,20 @@ def assert_fenced(servers):
         assert http_status(server, "/health/current") == http_status(server, "/health/leader") == 503
         wait_for(pathlib.Path(server.config["directory"], "fenced").exists, "the fence is stored")
         wait_for(lambda server=server: "this cluster is fenced" in server.console(), "the log says so")
-        with Graph(server.wait_serving()) as db:
-            assert db.nodes() >= 1020
-            for statement, explicit in ("CREATE ()", False), ("CREATE ()", True), ("CREATE DATABASE more", False):
-                with db.refused("Unavailable", "removeRaftNode(4)"):
-                    db.write(statement, explicit)
+        count = "MATCH (n) RETURN count(n) >= 1020 AS all"
+        wait_for(lambda server=server, count=count: server.query(count) == [{"all": True}], "a direct read")
+        for statement in count, "CREATE ()", "CREATE DATABASE more":
+            with pytest.raises(neo4j.exceptions.DatabaseUnavailable, match=r"removeRaftNode\(4\)"):
+                wait_leader_known(server).write(statement)
+            with (
+                server.driver() as driver,
+                driver.session() as session,
+                pytest.raises(neo4j.exceptions.DatabaseUnavailable, match="fenced"),
+            ):
+                session.begin_transaction().run(statement).consume()
+        status = server.command("-d", "status")
+        assert status.returncode == 1 and status.stdout.split()[:2] == ["state:", "fenced"]
+        assert "under a new id" not in status.stdout
 
 
 def test_only_a_fence_stops_the_former_members_until_an_operator_decides(cluster, standby, tmp_path):
@@ -129,6 +145,40 @@ def test_only_a_fence_stops_the_former_members_until_an_operator_decides(cluster
         wait_for(lambda server=server: http_status(server, "/health/current") == 200, "the fence is lifted")
         server.wait_serving().write("CREATE (:Kept)")
     wait_for(lambda: not list(cluster.directory.glob("*/data/fenced")), "no member keeps the fence")
+
+
+@pytest.mark.parametrize("started", [pytest.param(False, marks=pytest.mark.slow), True])
+def test_a_forgotten_fence_is_added_and_sends_applications_to_the_new_cluster(cluster, standby, started):
+    cluster.leader().write("ALTER DATABASE default SET OPTION txLogEnrichment 'FULL'")
+    for server in cluster.alive():
+        server.kill()
+    data = pathlib.Path(standby.config["directory"])
+    tool("recover", data)
+    if started:
+        standby.start().wait_serving()
+        wait_for((data / "members").exists, "the new cluster is stored")
+        standby.stop()
+    (data / "before-recovery-1").rename(data / "away")
+    refused = subprocess.run(
+        [BUILD / "bin/lgraph_backup", "recover", data, "--fence"], capture_output=True, text=True, check=False
+    )
+    assert refused.returncode != 0 and "no folder before-recovery-N" in refused.stderr
+    (data / "away").rename(data / "before-recovery-1")
+    assert "Added a fence" in tool("recover", data, "--fence").stdout
+    standby.start().wait_serving().write("CREATE (:New)")
+    former = [server.start() for server in voters_of(cluster)]
+    for server in former:
+        assert_shown(server, "fenced", None, "critical", accepted=False)
+        wait_event(server, f"node {server.node_id} is fenced")
+    with cluster.driver(first=former[0]) as driver:
+        driver.execute_query("CREATE (:New)")
+        for routing in "rw":
+            assert len(driver.execute_query("MATCH (n:New) RETURN n", routing_=routing).records) == 2
+    wait_for(lambda: former[0].query("CALL db.cdc.current()"), "the lost commits can be read", interval=0.2)
+    assert "1020" in shell(former[0], "MATCH (n) RETURN count(n)")
+    shell(former[0], "CALL db.bolt.removeRaftNode(4)")
+    for server in former:
+        assert_cleared(server, "fenced")
 
 
 def test_the_time_is_printed_when_the_log_is_empty(standalone):

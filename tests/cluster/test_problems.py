@@ -1,0 +1,301 @@
+"""Each kind of problem is raised and cleared, and is looked for in every place on every member.
+
+The fence is in test_promotion.py, and the page in web/tests/server.test.ts.
+"""
+
+import concurrent.futures
+import contextlib
+import json
+import os
+import pathlib
+import re
+import shutil
+import signal
+import subprocess
+import threading
+from collections.abc import Callable, Iterator
+
+import neo4j
+import pytest
+from harness import AUTH, BUILD, SHELL, Cluster, Server, wait_for
+from test_certificates import Issued
+from test_disks import small_disk  # noqa: F401 (a fixture)
+from test_monitoring import samples
+
+HEALTH = "CALL db.bolt.listRaftHealth()"
+SECRET = "acme"  # in names that only administrators may see
+Mount = Callable[[pathlib.Path | str], pathlib.Path]
+# A case configures the cluster and yields, causes its problem and yields the member concerned, and applies the remedy.
+Case = Iterator[Server | None]
+
+
+def shell(server: Server, statement: str) -> str:
+    uri = server.bolt_uri.replace("bolt:", "neo4j:")
+    command = [SHELL, "--uri", uri, "--format", "table", statement]
+    environment = os.environ | {"GRAFT_PASSWORD": AUTH[1]}
+    return subprocess.run(command, env=environment, capture_output=True, text=True, timeout=90, check=True).stdout
+
+
+def listed(server: Server, kind: str) -> list[dict]:
+    return [problem for row in server.query(HEALTH) for problem in row["problems"] if problem["kind"] == kind]
+
+
+def assert_shown(server: Server, kind: str, node_id: int | None, severity: str, accepted: bool) -> None:
+    def wait(condition: Callable[[], object], place: str) -> object:
+        return wait_for(condition, f"{kind} in {place} of node {server.node_id}", 60, 0.2)
+
+    problem = wait(lambda: [p for p in listed(server, kind) if p["node_id"] == node_id], "the health")[0]
+    assert (problem["severity"], problem["stops_writes"]) == (severity, not accepted)
+    assert problem["cause"] and problem["remedy"] and problem["since"].year > 2020
+    wait(lambda: server.query(HEALTH)[0]["writes_accepted"] == accepted, "the headline")
+    place = f" on (node|member) {node_id}" if node_id else ""
+    text = re.compile(
+        f"writes are {'accepted' if accepted else 'refused'}.*"
+        f"{severity}: +{kind}{place} since .*{re.escape(problem['remedy'])}",
+        re.DOTALL,
+    )
+    wait(lambda: text.search(server.command("-d", "status").stdout), "the status")
+    wait(lambda: text.search(shell(server, ":cluster")), "the shell")
+    labels = f'kind="{kind}",member="{node_id or ""}",severity="{severity}"'
+    wait(lambda: labels in str(now := samples(server)) and now["graft_writes_accepted"] == accepted, "the metrics")
+
+
+def assert_cleared(server: Server, kind: str) -> None:
+    def is_cleared() -> bool:
+        if samples(server)[f'graft_problems{{kind="{kind}"}}'] or listed(server, kind):
+            return False
+        texts = server.command("-d", "status").stdout, shell(server, ":cluster")
+        return all("writes are accepted" in text and not re.search(f" {kind} (on|since) ", text) for text in texts)
+
+    wait_for(is_cleared, f"node {server.node_id} no longer shows {kind}", 90, 0.2)
+
+
+def configure(*servers: Server, **keys: object) -> None:
+    for server in servers:
+        server.config |= keys
+        server.write_config()
+
+
+@contextlib.contextmanager
+def filled(disk: pathlib.Path, left_mb: int) -> Iterator[None]:
+    with open(disk / "filler", "wb") as file:
+        os.posix_fallocate(file.fileno(), 0, shutil.disk_usage(disk).free - (left_mb << 20))
+    yield
+    (disk / "filler").unlink()
+
+
+def one_disk(left_mb: int) -> Callable[[Cluster, Mount], Case]:
+    def case(cluster: Cluster, mount: Mount) -> Case:
+        disk = mount(cluster.servers[1].config["directory"])
+        yield
+        with filled(disk, left_mb):
+            yield cluster.servers[1]
+
+    return case
+
+
+def all_disks(cluster: Cluster, mount: Mount) -> Case:
+    disk = mount(cluster.directory / "disk")
+    for server in cluster.servers.values():
+        configure(server, directory=str(disk / str(server.node_id)))
+    yield
+    with filled(disk, 5):
+        yield None
+
+
+def audit_disk(cluster: Cluster, mount: Mount) -> Case:
+    server, disk = cluster.servers[1], mount(cluster.directory / SECRET)
+    configure(server, audit_log_dir=str(disk), audit_log_statements=True)
+    yield
+    with filled(disk, 1), open(disk / "rest", "wb", buffering=0) as rest:
+        rest.write(bytes(2 << 20))
+        server.query(f"RETURN 1 AS {'x' * 9000}")
+        yield server
+
+
+def greedy_statements(cluster: Cluster, _: Mount) -> Case:
+    server, done = cluster.servers[1], threading.Event()
+    configure(server, total_query_memory_mb=16, query_memory_mb=1000, temp_limit_mb=0)
+    yield
+
+    def repeat() -> None:
+        while not done.is_set():
+            with pytest.raises(neo4j.exceptions.Neo4jError, match="total_query_memory_mb"):
+                server.query("UNWIND range(1, 1000000) AS i RETURN collect([i, toString(i)])")
+            done.wait(5)
+
+    with concurrent.futures.ThreadPoolExecutor() as pool:
+        running = pool.submit(repeat)
+        try:
+            yield server
+        finally:
+            done.set()
+        running.result()
+
+
+def blocked_repository(cluster: Cluster, _: Mount) -> Case:
+    blocker = cluster.directory / SECRET
+    blocker.touch()
+    configure(*cluster.servers.values(), backup_to=str(blocker / "backups"), backup_interval_s=1)
+    yield
+    yield cluster.leader()
+    blocker.unlink()
+    status = "CALL db.bolt.listBackupStatus()"
+    wait_for(lambda: "the last at" in str(cluster.followers()[0].query(status)), "a backup", 60, 0.2)
+
+
+def damaged_foreign_backup(cluster: Cluster, _: Mount) -> Case:
+    folder = cluster.directory / SECRET
+    configure(*cluster.servers.values(), backup_to=str(folder), backup_interval_s=1, backup_keep=100)
+    yield
+    own = cluster.leader().raft_status()["clusterId"]
+    wait_for(lambda: "the last at" in cluster.leader().command("-d", "status").stdout, "a backup", 60, 0.2)
+    foreign = pathlib.Path(str(min(folder.glob(f"backups/*{own}*"))).replace(own, own[::-1]))
+    foreign.write_text("damaged")
+    yield cluster.leader()
+    foreign.unlink()
+
+
+def certificate_that_ends(days: int) -> Callable[[Cluster, Mount], Case]:
+    def case(cluster: Cluster, _: Mount) -> Case:
+        configure(cluster.servers[1], **Issued(cluster.directory, SECRET, ends=days).keys)
+        yield
+        yield cluster.servers[1]
+        Issued(cluster.directory, SECRET)
+
+    return case
+
+
+def fatal_signal(cluster: Cluster, _: Mount) -> Case:
+    yield
+    server = cluster.followers()[0]
+    before = samples(server)
+    server.signal(signal.SIGSEGV)
+    server.process.wait(60)
+    yield server.start().wait_serving()
+    now = samples(server)
+    assert (before["graft_recent_crashes"], now["graft_recent_crashes"]) == (0, 1)
+    assert now["process_start_time_seconds"] > before["process_start_time_seconds"]
+    server.stop()
+    server.start().wait_serving()
+
+
+def crashing_statement(cluster: Cluster, _: Mount) -> Case:
+    for server in cluster.servers.values():
+        server.program = BUILD / "bin/faulty_lgraph_server"
+    yield
+    server = cluster.followers()[0]
+    with pytest.raises(neo4j.exceptions.DriverError):
+        server.query("RETURN graft.test.fault('null', '', 0)")
+    server.process.wait(60)
+    server.start().wait_serving()
+    yield None
+    server.query("CALL dbms.quarantine.clear()")
+
+
+def failing_job(cluster: Cluster, _: Mount) -> Case:
+    yield
+    leader = cluster.leader()
+    wait_for(lambda: leader.raft_status()["format"] >= 6, "the format with jobs")
+    leader.write("CALL apoc.periodic.repeat($name, 'UNWIND [0] AS i CREATE ({x: 1 / i})', 1)", {"name": SECRET})
+    yield leader
+    leader.write("CALL apoc.periodic.cancel($name)", {"name": SECRET})
+
+
+def writer_before_a_better_leader(cluster: Cluster, _: Mount) -> Case:
+    yield
+    leader, better = cluster.leader(), cluster.followers()[0]
+    better.stop()
+    configure(better, leader_priority=2)
+    with leader.driver() as driver, driver.session() as session, session.begin_transaction() as transaction:
+        transaction.run("CREATE ()").consume()
+        better.start().wait_serving()
+        yield leader
+
+
+def stopped(count: int) -> Callable[[Cluster, Mount], Case]:
+    def case(cluster: Cluster, _: Mount) -> Case:
+        yield
+        servers = cluster.followers()[:count]
+        for server in servers:
+            server.stop()
+        yield servers[0] if count == 1 else None
+        for server in servers:
+            server.start()
+
+    return case
+
+
+# By kind: the case, the severity, whether writes go on, and a part of the event's summary.
+KINDS = {
+    "disk_nearly_full": (one_disk(25), "warning", True, "has a nearly full disk"),
+    "disk_full": (one_disk(5), "critical", True, "has a full disk"),
+    "no_space": (all_disks, "critical", False, "refuses writes"),
+    "audit_log": (audit_disk, "critical", True, "cannot write its audit log"),
+    "memory": (greedy_statements, "warning", True, "is short of memory"),
+    "backup": (blocked_repository, "critical", True, "cannot take backups"),
+    "backup_retention": (damaged_foreign_backup, "warning", True, "cannot remove old backups"),
+    "certificate_expires": (certificate_that_ends(2), "warning", True, "expires soon"),
+    "certificate_invalid": (certificate_that_ends(-1), "critical", True, "has an invalid certificate"),
+    "crash": (fatal_signal, "warning", True, "has crashed"),
+    "quarantine": (crashing_statement, "critical", True, "crashed in a statement"),
+    "stored_statement": (failing_job, "warning", True, "has a failing trigger or job"),
+    "handover_blocked": (writer_before_a_better_leader, "warning", True, "cannot hand over"),
+    "away": (stopped(1), "warning", True, "stopped answering"),
+    "no_leader": (stopped(2), "critical", False, "has no leader"),
+}
+
+
+def wait_event(server: Server, summary: str) -> dict:
+    question = "CALL db.bolt.listRaftEvents() YIELD event, summary WHERE summary CONTAINS $summary"
+    return wait_for(lambda: server.query(question, {"summary": summary}), summary, 60, 0.2)[0]
+
+
+@pytest.mark.parametrize("kind", KINDS)
+def test_a_problem_is_shown_everywhere_until_it_ends(kind: str, tmp_path: pathlib.Path, small_disk: Mount) -> None:  # noqa: F811
+    make_case, severity, accepted, summary = KINDS[kind]
+    cluster = Cluster(tmp_path, disable_auth=True)  # saves hashing a password for each look
+    case = make_case(cluster, small_disk)
+    next(case)
+    with cluster, contextlib.closing(case):
+        for server in cluster.alive():
+            server.wait_serving()
+        concerned = next(case)
+        for server in cluster.alive():
+            assert_shown(server, kind, concerned and concerned.node_id, severity, accepted)
+            event = wait_event(server, summary)
+            assert SECRET not in str(server.query("CALL db.bolt.listRaftEvents()")) + json.dumps(samples(server))
+        next(case, None)
+        for server in cluster.alive():
+            assert_cleared(server, kind)
+            if event["event"] == "problem":
+                wait_event(server, f"resolved: {event['summary']}")
+
+
+def test_only_administrators_see_details_and_activity(tmp_path: pathlib.Path) -> None:
+    (tmp_path / SECRET).touch()
+    with Server.standalone(tmp_path, backup_to=str(tmp_path / SECRET / "backups")) as server:
+        server.wait_serving().write("CREATE USER ada SET PASSWORD 'long enough' CHANGE NOT REQUIRED")
+        wait_for(lambda: SECRET in str(listed(server, "backup")), "the failure", interval=0.2)
+        with server.driver(("ada", "long enough")) as driver, driver.session(database="system") as session:
+            health = str(session.run(HEALTH).data())
+            assert "scheduled backups" in health and SECRET not in health
+            for call in "listActivity()", "listActivity(60, true)", "listBackupStatus()", "listBackupStatus(true)":
+                with pytest.raises(neo4j.exceptions.Forbidden):
+                    session.run(f"CALL db.bolt.{call}").consume()
+
+
+def test_any_member_lists_the_activity_of_all(cluster: Cluster) -> None:
+    leader, (asked, lost) = cluster.leader(), cluster.followers()
+    with pytest.raises(neo4j.exceptions.ClientError):
+        leader.query("RETURN nothing")
+    lost.kill()
+
+    def most(column: str) -> float:
+        rows = asked.query("CALL db.bolt.listActivity()")
+        return max((row[column] or 0 for row in rows if row["node_id"] == leader.node_id), default=0)
+
+    for column in "statements_per_s", "errors_per_s", "mean_ms", "p99_ms", "memory_bytes", "disk_free_bytes":
+        wait_for(lambda column=column: most(column) > 0, column, 60, 0.5)
+    assert lost.node_id in [row["node_id"] for row in asked.query("CALL db.bolt.listActivity()") if row["error"]]
+    assert leader.query("CALL db.bolt.listActivity(-1, true)") == []
