@@ -38,9 +38,12 @@ constexpr const char* kCrashLoopAdvice =
     "The lines above have the cause. If only this member fails, replace it (docs/operations.md). If all members crash "
     "while they apply the log, use lgraph_backup to restore an earlier moment or to recover (docs/backup.md).";
 
-int complain(const std::string& message) {
+// EX_CONFIG of sysexits.h. The systemd unit names this code in RestartPreventExitStatus.
+constexpr int kHopelessStart = 78;
+
+int complain(const std::string& message, int exit_code = 1) {
   std::fprintf(stderr, "lgraph_server: %s\n", escape_controls_in_lines(message).c_str());
-  return 1;
+  return exit_code;
 }
 
 std::string_view from_environment(const char* name, std::string_view fallback = {}) {
@@ -258,7 +261,11 @@ int run_program(const std::vector<std::string>& arguments, ExtendRegistry extend
     default: break;
   }
   const Result<ParsedConfig> parsed = load(*line);
-  if (!parsed.ok()) return complain(parsed.error().message);
+  // Scripts rely on the exit code 1, so a service manager has to ask for kHopelessStart.
+  const std::string start_record(line->command == Command::kRun ? from_environment("GRAFT_START_RECORD") : "");
+  if (!parsed.ok()) return complain(parsed.error().message, start_record.empty() ? 1 : kHopelessStart);
+  if (const Status recorded = start_record.empty() ? Status() : env::record_start(start_record); !recorded.ok())
+    return complain(fmt::format("{}. {}", recorded.error().message, kCrashLoopAdvice), kHopelessStart);
   return run_command(line->command, *parsed, extend);
 }
 

@@ -74,6 +74,21 @@ uint64_t processor_quota(const std::string& groups, const std::string& own) {
   return least;
 }
 
+uint64_t oom_kill_count() {
+  std::vector<std::filesystem::path> folders = group_folders("/sys/fs/cgroup", "/proc/self/cgroup", "memory");
+  std::sort(folders.rbegin(), folders.rend());  // puts each group before its ancestors
+  for (const std::filesystem::path& folder : folders) {
+    for (const char* file : {"memory.events", "memory.oom_control"}) {
+      std::ifstream in(folder / file);
+      uint64_t count = 0;
+      for (std::string name; in >> name >> count;) {
+        if (name == "oom_kill") return count;
+      }
+    }
+  }
+  return 0;
+}
+
 uint64_t anonymous_bytes() { return kilobytes_in("/proc/self/status", "RssAnon:").value_or(0); }
 
 uint64_t available_memory_bytes() {

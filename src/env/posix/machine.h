@@ -14,6 +14,10 @@ uint64_t memory_bytes(const std::string& groups = "/sys/fs/cgroup", const std::s
 // The lowest CPU quota of those groups, rounded up to whole processors. UINT64_MAX: there is none.
 uint64_t processor_quota(const std::string& groups = "/sys/fs/cgroup", const std::string& own = "/proc/self/cgroup");
 
+// How many processes the kernel has killed for lack of memory in this process's innermost memory control group.
+// Returns 0 if the system does not tell.
+uint64_t oom_kill_count();
+
 // The memory that this process holds, without mapped files. 0: the system does not tell.
 uint64_t anonymous_bytes();
 

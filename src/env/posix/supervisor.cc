@@ -1,5 +1,6 @@
 #include "env/posix/supervisor.h"
 
+#include <fcntl.h>
 #include <signal.h>
 #include <sys/mman.h>
 #include <sys/prctl.h>
@@ -16,6 +17,7 @@
 #include <fmt/format.h>
 
 #include "env/posix/clock.h"
+#include "env/posix/machine.h"
 
 namespace graft::env {
 namespace {
@@ -24,11 +26,13 @@ constexpr int kMaxFailedStarts = 5;
 // A start has failed if the server ends before it has served for this long.
 constexpr Duration kStableUptime = std::chrono::minutes(1);
 constexpr Duration kFirstRestartPause = std::chrono::milliseconds(500);
+constexpr timespec kOomSampleInterval{30, 0};
 
-// Shared memory between the supervisor and its current child.
+// Shared memory between the supervisor and its current child, or the content of the file of record_start().
 struct SupervisedState {
   std::atomic<Duration> serving_since{Duration::max()};
   std::atomic<bool> stop_requested{false}, crashed_in_statement{false};
+  int failed_starts = 0;
 };
 
 SupervisedState* supervised = nullptr;
@@ -65,20 +69,42 @@ sigset_t supervisor_signals() {
   return set;
 }
 
-// Passes requests to stop on to the child. Returns the child's wait status.
-int await_child(pid_t child) {
+// Passes requests to stop on to the child. Returns whether the child has failed, rather than been ended on purpose.
+bool await_child(pid_t child, uint64_t oom_kills_before, const CrashReportOptions& log) {
   const sigset_t signals = supervisor_signals();
+  uint64_t latest_oom_kills = oom_kills_before;
   int status = 0;
   while (::waitpid(child, &status, WNOHANG) == 0) {
-    const int number = ::sigwaitinfo(&signals, nullptr);
+    const int number = ::sigtimedwait(&signals, nullptr, &kOomSampleInterval);
+    // Old kills concern other processes. The baseline lags by one sample, because a large process takes time to die.
+    if (number < 0 && errno == EAGAIN) oom_kills_before = std::exchange(latest_oom_kills, oom_kill_count());
     if (number != SIGTERM && number != SIGINT) continue;
     supervised->stop_requested = true;
     ::kill(child, SIGTERM);
   }
-  return status;
+  if (!WIFSIGNALED(status)) return WEXITSTATUS(status) != 0;
+  if (WTERMSIG(status) != SIGKILL) return true;
+  const bool out_of_memory = oom_kill_count() > oom_kills_before;
+  write_crash_line(log, out_of_memory
+                            ? "the server was killed by SIGKILL, and its control group reports an out-of-memory "
+                              "kill. Lower memory_limit_mb, or provide more memory"
+                            : "the server was killed by SIGKILL, and stays down until -d start. If nobody sent "
+                              "that signal, look for an out-of-memory kill in the kernel's log");
+  return out_of_memory;
 }
 
-bool is_failure(int status) { return WIFSIGNALED(status) ? WTERMSIG(status) != SIGKILL : WEXITSTATUS(status) != 0; }
+// Call once after each server has ended. Returns an error if no further server is to start.
+Status count_failed_start() {
+  const Duration serving_since = supervised->serving_since.exchange(Duration::max());
+  const bool was_stable = serving_since < PosixClock().monotonic() - kStableUptime;
+  // A statement's crash must not count, or a client could exhaust the attempts.
+  const bool start_succeeded = supervised->crashed_in_statement.exchange(false) || was_stable;
+  supervised->failed_starts = start_succeeded ? 0 : supervised->failed_starts + 1;
+  if (supervised->failed_starts < kMaxFailedStarts) return {};
+  return Error{ErrorCode::kUnavailable,
+               fmt::format("the server has failed {} times in a row soon after its start, and is not started again",
+                           kMaxFailedStarts)};
+}
 
 // Returns false if an operator has started another server since the crash.
 bool hold_pid_file(const std::string& path) {
@@ -95,21 +121,14 @@ bool hold_pid_file(const std::string& path) {
 }
 
 // Returns when the next server is to start, or ends the supervisor.
-void prepare_restart(const SupervisorOptions& options, int* failed_starts) {
-  const Duration serving_since = supervised->serving_since.exchange(Duration::max());
-  const bool was_stable = serving_since < PosixClock().monotonic() - kStableUptime;
-  // A statement's crash must not count, or a client could exhaust the attempts.
-  const bool start_succeeded = supervised->crashed_in_statement.exchange(false) || was_stable;
-  *failed_starts = start_succeeded ? 0 : *failed_starts + 1;
-  if (*failed_starts == kMaxFailedStarts) {
-    write_crash_line(
-        options.log,
-        fmt::format("the server has failed {} times in a row soon after its start, and is not started again. {}",
-                    kMaxFailedStarts, options.advice));
+void prepare_restart(const SupervisorOptions& options) {
+  if (const Status counted = count_failed_start(); !counted.ok()) {
+    write_crash_line(options.log, fmt::format("{}. {}", counted.error().message, options.advice));
     ::_exit(1);
   }
   if (!hold_pid_file(options.pid_file)) ::_exit(0);
-  const Duration pause = *failed_starts < 2 ? Duration(0) : kFirstRestartPause * (1 << (*failed_starts - 2));
+  const int failed_starts = supervised->failed_starts;
+  const Duration pause = failed_starts < 2 ? Duration(0) : kFirstRestartPause * (1 << (failed_starts - 2));
   write_crash_line(options.log, fmt::format("the server has ended unexpectedly, and is started again in {} ms",
                                             pause / std::chrono::milliseconds(1)));
   if (pause > Duration(0) && wait_for_signal(pause) == Signal::kStop) ::_exit(0);
@@ -129,8 +148,8 @@ void supervise(const SupervisorOptions& options, Launch& launch) {
   const ProcessTitle title;
   title.set("graft-restarter");
   const pid_t supervisor = ::getpid();
-  int failed_starts = 0;
   for (bool first = true;; first = false) {
+    const uint64_t oom_kills = oom_kill_count();
     const pid_t child = ::fork();
     if (child == 0) {
       ::prctl(PR_SET_PDEATHSIG, SIGKILL);
@@ -139,11 +158,32 @@ void supervise(const SupervisorOptions& options, Launch& launch) {
     }
     if (child < 0) write_crash_line(options.log, fmt::format("the server cannot be started: {}", std::strerror(errno)));
     launch.close();
-    const bool failed = child < 0 || is_failure(await_child(child));
+    const bool failed = child < 0 || await_child(child, oom_kills, options.log);
     if (!failed || supervised->stop_requested) ::_exit(0);
     if (first && supervised->serving_since.load() == Duration::max()) ::_exit(1);
-    prepare_restart(options, &failed_starts);
+    prepare_restart(options);
   }
+}
+
+Status record_start(const std::string& path) {
+  GRAFT_CHECK(supervised == nullptr);
+  const int file = ::open(path.c_str(), O_RDWR | O_CREAT | O_CLOEXEC | O_NOFOLLOW, 0600);
+  if (file < 0) return {};
+  constexpr off_t kBytes = sizeof(SupervisedState);
+  const bool is_first = ::lseek(file, 0, SEEK_END) < kBytes;
+  void* const shared = ::posix_fallocate(file, 0, kBytes) == 0
+                           ? ::mmap(nullptr, kBytes, PROT_READ | PROT_WRITE, MAP_SHARED, file, 0)
+                           : MAP_FAILED;
+  ::close(file);
+  if (shared == MAP_FAILED) return {};
+  supervised = static_cast<SupervisedState*>(shared);
+  if (is_first || supervised->stop_requested) {
+    supervised = new (shared) SupervisedState;
+    return {};
+  }
+  Status counted = count_failed_start();
+  supervised->stop_requested = !counted.ok();  // the operator's next start gets new attempts
+  return counted;
 }
 
 Result<std::unique_ptr<PidFile>> claim_pid_file(const std::string& path) {

@@ -5,6 +5,7 @@
 //
 // The pid file names the server while the server serves, and the supervisor from a crash until the next server serves.
 // SIGTERM to either process stops both cleanly, and SIGKILL to either process ends both at once.
+// Only a server that the kernel has killed for lack of memory is restarted after SIGKILL.
 
 #include <cstdint>
 #include <memory>
@@ -24,6 +25,11 @@ struct SupervisorOptions {
 // Turns the calling process into the supervisor, and returns only in its children. Call before any thread exists, and
 // after any change of user. The first child reports to `launch`, and is not restarted unless it has served.
 void supervise(const SupervisorOptions& options, Launch& launch);
+
+// Applies the supervisor's limit of failed starts to a server that systemd restarts. The file at `path` carries the
+// count from one process to the next, and must not outlive a reboot. An error means that the server should give up.
+// If the file cannot be written, there is no limit. Call instead of supervise(), before any thread exists.
+Status record_start(const std::string& path);
 
 // Creates the pid file, or takes it over from the supervisor. Call when the server begins to serve.
 Result<std::unique_ptr<PidFile>> claim_pid_file(const std::string& path);
