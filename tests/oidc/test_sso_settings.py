@@ -61,6 +61,16 @@ def test_a_provider_can_demand_a_role_and_claims(provider):
             assert error.code == UNAUTHORIZED and "required_claims" in error.message
 
 
+def test_scopes_are_separated_by_spaces(provider):
+    required = {"scp": "login", "scope": ["graph", "all of it"], "team": "red"}
+    good = {"scp": "login read", "scope": "openid graph", "team": "red"}
+    with Server.standalone(oidc=[provider.settings(required_claims=required)]) as server:
+        for right in ({}, {"scp": ["read", "login"]}, {"scope": "all of it"}):
+            assert whoami(server.wait_serving(), provider.token("readers", **good | right))[1] == ["PUBLIC", "reader"]
+        for wrong in ({"scp": "logins read"}, {"scope": "all"}, {"team": "not red"}):
+            assert "required_claims" in failure(server, provider.token("readers", **good | wrong)).message
+
+
 def test_the_names_in_a_path_may_contain_dots(provider):
     claims = {"username": "kubernetes.io.pod.name", "groups": "resource_access.graft.example.com.roles"}
     access = {"graft": {"roles": ["admins"]}, "graft.example.com": {"roles": ["readers"]}}

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <set>
 
+#include <absl/strings/str_split.h>
 #include <nlohmann/json.hpp>
 
 #include "base/check.h"
@@ -76,6 +77,13 @@ bool is_unverified(const nlohmann::json& claims, const std::string& name) {
 std::vector<std::string> verified_values(const nlohmann::json& claims, const std::string& name) {
   if (is_unverified(claims, name)) return {};
   const nlohmann::json* claim = find_claim(claims, name);
+  if (claim != nullptr && claim->is_string() && (name == "scope" || name == "scp")) {
+    // OAuth separates scopes by spaces (RFC 6749, section 3.3). A configuration may also name the whole text.
+    const std::string text = claim->get<std::string>();
+    std::vector<std::string> scopes = absl::StrSplit(text, ' ', absl::SkipEmpty());
+    scopes.push_back(text);
+    return scopes;
+  }
   return claim != nullptr && claim->is_boolean() ? std::vector{claim->dump()} : claim_texts(claims, name);
 }
 
