@@ -5,6 +5,7 @@
 #include <utility>
 #include <variant>
 
+#include <absl/strings/str_replace.h>
 #include <fmt/format.h>
 
 #include "backup/container_identity.h"
@@ -67,7 +68,8 @@ std::string_view sts_remedy(long status, std::string_view code) {
 
 std::string_view agent_remedy(long status, std::string_view code) {
   if (is_transient_refusal(status, code)) return {};
-  return "check the pod identity association of the service account, and the role's trust policy";
+  return "check the pod identity association of the service account, the role's trust policy, and the token in "
+         "AWS_CONTAINER_AUTHORIZATION_TOKEN_FILE";
 }
 
 std::string_view s3_remedy(long status, std::string_view code) {
@@ -95,6 +97,10 @@ S3Failure s3_failure(const Result<env::AwsClient::Response>& response, decltype(
   for (const char* element : {"Code", "Message"}) {
     if (const std::string part = refusal.text(path + element); !part.empty()) text += ", " + env::printable(part);
   }
+  // EKS's agent and some proxies explain a refusal in plain text.
+  const std::string_view first_line = std::string_view(response->body).substr(0, response->body.find_first_of("\r\n"));
+  if (code.empty() && !first_line.empty() && !first_line.starts_with('<'))
+    text += fmt::format(", \"{}\"", env::printable(first_line));
   if (const std::string_view remedy = remedy_for(response->status, code); !remedy.empty())
     text += fmt::format(" ({})", remedy);
   // STS also gives this answer while it briefly cannot fetch the keys of the token's issuer.
@@ -171,7 +177,9 @@ class S3Store final : public ObjectStore {
   std::optional<S3Failure> assume_role(const ContainerIdentity& identity) {
     const Result<std::string> token = identity.authorization(fs_);
     if (!token.ok()) return S3Failure{token.error()};
-    const auto response = client_.get_from_agent({"GET", identity.url, {}, kFirstStallTimeout}, *token);
+    auto response = client_.get_from_agent({"GET", identity.url, {}, kFirstStallTimeout}, *token);
+    // A refusal is quoted in logs, and may repeat the token.
+    if (response.ok() && response->status != 200) absl::StrReplaceAll({{*token, "(token)"}}, &response->body);
     if (!response.ok() || response->status != 200) return s3_failure(response, agent_remedy);
     return use_role(parse_container_credentials(response->body));
   }

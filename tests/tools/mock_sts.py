@@ -51,7 +51,7 @@ class MockSts(http.server.HTTPServer):
         self.requests.append(request)
         if self.failures:
             status, code = self.failures.pop(0)
-            return status, element("ErrorResponse/Error/Code", code)
+            return status, code if as_agent else element("ErrorResponse/Error/Code", code)
         key, secret, token = (f"{name}{len(self.requests)}" for name in ("ASIA", "secret/+", "session=="))
         self.s3.keys[key] = (secret, token)
         expiry = datetime.datetime.now(datetime.UTC) + datetime.timedelta(seconds=self.lifetime_s)

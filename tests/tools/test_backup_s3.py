@@ -329,6 +329,11 @@ def test_a_pod_identity_is_fetched_as_by_amazons_library_and_renewed(s3, agent, 
     assert restored(REPOSITORY) == content(source)
 
 
+def test_an_agents_refusal_is_quoted_without_the_token(agent):
+    agent.failures = [(400, "The token first.web+token has expired\n")]
+    assert 'HTTP 400, "The token (token) has expired" (check' in tool("list", REPOSITORY, fails=True).stderr
+
+
 def test_failures_of_a_pod_identity_name_their_cause(agent, tmp_path):
     def refusal(**variables):
         text = tool("list", REPOSITORY, environment=variables, fails=True).stderr
