@@ -153,3 +153,16 @@ def test_the_manuals_examples_pass_twice(tmp_path):
     command = [sys.executable, "-m", "pytest", "-p", "graft.pytest_plugin", "-W", "error", "--disable-plugin-autoload"]
     done = subprocess.run(command, cwd=tmp_path, check=False, **CAPTURE)
     assert done.returncode == 0 and "6 passed" in done.stdout, done.stdout + done.stderr
+
+
+def test_the_wheels_script_does_not_start_itself(tmp_path, monkeypatch):
+    script = tmp_path / "lgraph_server"
+    script.touch()
+    started = []
+    monkeypatch.setenv("GRAFT_BIN", str(tmp_path))
+    monkeypatch.setattr(sys, "argv", [str(script)])
+    monkeypatch.setattr(os, "execv", lambda path, _: started.append(path))
+    with monkeypatch.context() as patch:
+        patch.setattr(signal, "signal", lambda *_: None)
+        graft.programs.main()
+    assert started == [ROOT / "python/graft/bundle/bin/lgraph_server"]
