@@ -141,6 +141,10 @@ Status Server::start(replication::ReplicaOptions options) {
   quarantine_ = options.quarantine;
   tenants_ = std::make_shared<Tenants>(roles_.worker, platform_.max_workers, &memory_->statements);
   options.accept_client = [this](std::shared_ptr<env::Connection> connection) {
+    if (connection->peer().starts_with(kForwardedHttpPrefix)) {
+      HttpServer* const http = http_clients_;
+      return http == nullptr ? nullptr : http->accept_forwarded(std::move(connection));
+    }
     BoltServer* const clients = clients_;
     return clients == nullptr ? nullptr : clients->accept(std::move(connection), true);
   };
@@ -213,6 +217,7 @@ Status Server::start(replication::ReplicaOptions options) {
                                             {config_.host, config_.bolt_port}, tls.get()));
   clients_ = bolt_.get();
   GRAFT_TRY_ASSIGN(http_, HttpServer::start(doors_.http, http_services(site), {config_.host, config_.port}, tls.get()));
+  http_clients_ = http_.get();
   watch_for_stalls();
   watch_memory(services.past);
   roles_.load.post([this] { load_pages(); });
@@ -303,7 +308,9 @@ void Server::drain_clients(env::Duration deadline, const std::function<void()>& 
     return std::max(end - doors_.clock.monotonic(), env::Duration(0));
   };
   const auto drain = [this, is_replaced, time_until, deadline, done] {
-    bolt_->drain(kDrainTime, is_replaced ? std::max(kDrainTime, time_until(deadline)) : kDrainTime, done);
+    const env::Duration timeout = is_replaced ? std::max(kDrainTime, time_until(deadline)) : kDrainTime;
+    const env::Duration end = doors_.clock.monotonic() + timeout;
+    bolt_->drain(kDrainTime, timeout, [this, end, done] { http_forwarder_->drain(end, done); });
   };
   const env::Duration now = doors_.clock.monotonic();
   const env::Duration notice =
@@ -370,11 +377,12 @@ std::shared_ptr<cypher::VectorIndexes> Server::make_vector_indexes() {
 
 HttpServices Server::http_services(const Site& site) {
   const env::Address address{own_member(config_).ip, config_.port};
+  http_forwarder_ = std::make_shared<HttpForwarder>(roles_.io, doors_.clock, *replica_);
   QueryApi& query_api = query_api_.emplace(
       roles_.io, roles_.worker, doors_.clock, doors_.random, &memory_->requests, address.to_string(),
       [this](std::shared_ptr<env::Connection> connection) { return bolt_->accept(connection); },
       [this](std::string_view origin, std::string_view host) { return check_page_origin(origin, host); },
-      config_.ssl_auth != "false");
+      config_.ssl_auth != "false", http_forwarder_);
   return {roles_.io, doors_.clock, &memory_->requests,
           [&site](const env::HttpReader& request) { return site.answer(request); },
           [this, &query_api](const env::HttpReader& request, HttpReply& reply) {

@@ -172,9 +172,11 @@ class Server {
   std::atomic<BoltServer*> clients_{nullptr};  // bolt_ once it is serving, for forwarded clients
   HealthPolls health_polls_;
   std::optional<Site> site_;
+  std::shared_ptr<HttpForwarder> http_forwarder_;
   std::optional<QueryApi> query_api_;
   std::unique_ptr<HttpServer> http_;
-  bool closing_connections_ = false;  // first io role only
+  std::atomic<HttpServer*> http_clients_{nullptr};  // http_ once it is serving, for forwarded requests
+  bool closing_connections_ = false;                // first io role only
 };
 
 }  // namespace graft::server

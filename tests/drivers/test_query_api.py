@@ -194,6 +194,17 @@ def test_the_name_in_the_path_is_decoded(standalone):
         assert code(ask(standalone, count, database=name)[2]) == "ClientError.Database.DatabaseNotFound", name
 
 
+def test_typed_json_of_version_1_2(standalone):
+    uuid = {"$type": "UUID", "_value": "01234567-89ab-4def-8123-456789abcdef"}
+    body = {"statement": "RETURN $u = uuid(toString($u)), $u, vector([1], 1, INT8)", "parameters": {"u": uuid}}
+    status, headers, answer = ask(standalone, body, form=TYPED + ".v1.2")
+    assert (status, headers["Content-Type"]) == (202, TYPED + ".v1.2"), answer
+    [[is_uuid, returned, vector]] = answer["data"]["values"]
+    assert is_uuid["_value"] is True and returned["_value"] == uuid["_value"] and vector["$type"] == "Vector"
+    uuid["_value"] = "0123"
+    assert ask(standalone, body, form=TYPED + ".v1.2")[0] == 400
+
+
 def test_transactions(standalone):
     status, headers, begun = ask(standalone, {"statement": "CREATE (:Tx) RETURN 1"}, "/tx")
     path = "/tx/" + begun["transaction"]["id"]

@@ -53,10 +53,12 @@ std::string length_of(const HttpAnswer& answer) { return fmt::format("Content-Le
 }  // namespace
 
 HttpConnection::HttpConnection(std::shared_ptr<env::Connection> connection,
-                               std::shared_ptr<const HttpServices> services, std::function<void()> closed)
+                               std::shared_ptr<const HttpServices> services, std::function<void()> closed,
+                               bool forwarded)
     : connection_(std::move(connection)),
       services_(std::move(services)),
       closed_(std::move(closed)),
+      forwarded_(forwarded),
       active_(services_->clock.monotonic()),
       body_memory_(services_->memory) {}
 
@@ -191,6 +193,8 @@ void HttpConnection::answered() {
 void HttpConnection::end_connection(bool at_once) {
   GRAFT_CHECK(services_->io.is_current());
   over_ = true;
+  // A stream between members drops undelivered bytes when it closes, so the member that reads the response closes it.
+  if (forwarded_ && !at_once) return;
   at_once ? connection_->abort() : connection_->close();
 }
 

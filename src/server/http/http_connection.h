@@ -18,7 +18,7 @@ class HttpConnection final : public env::ConnectionHandler,
                              public std::enable_shared_from_this<HttpConnection> {
  public:
   HttpConnection(std::shared_ptr<env::Connection> connection, std::shared_ptr<const HttpServices> services,
-                 std::function<void()> closed);
+                 std::function<void()> closed, bool forwarded = false);
 
   void on_data(std::string_view bytes) override;
   void on_sent() override;
@@ -36,7 +36,8 @@ class HttpConnection final : public env::ConnectionHandler,
   void write(std::string piece) override;
   void end() override;
   size_t unsent_bytes() const override { return connection_->unsent_bytes(); }
-  std::string peer() const override { return connection_->peer(); }
+  std::string peer() const override { return connection_->peer().substr(forwarded_ ? kForwardedHttpPrefix.size() : 0); }
+  bool is_forwarded() const override { return forwarded_; }
 
   void serve();
   void start_answer();
@@ -48,6 +49,7 @@ class HttpConnection final : public env::ConnectionHandler,
   const std::shared_ptr<env::Connection> connection_;
   const std::shared_ptr<const HttpServices> services_;
   const std::function<void()> closed_;
+  const bool forwarded_;
   env::Duration active_;  // time of the last request or response
   env::HttpReader reader_;
   std::string in_;

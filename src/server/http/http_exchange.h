@@ -26,6 +26,10 @@ struct HttpAnswer {
 inline constexpr std::string_view kCorsHeaders =
     "Access-Control-Allow-Origin: *\r\nAccess-Control-Expose-Headers: neo4j-cluster-affinity, Location\r\n";
 
+// A member puts this prefix before the client's address to declare that a forwarded connection carries HTTP. An older
+// member expects Bolt nevertheless, and closes the connection.
+inline constexpr std::string_view kForwardedHttpPrefix = "http/";
+
 // Sends the response to the client. Outlives the responder.
 class HttpReply {
  public:
@@ -38,7 +42,8 @@ class HttpReply {
   virtual void end() = 0;
   virtual void abort() = 0;  // the client sees a truncated response
   virtual size_t unsent_bytes() const = 0;
-  virtual std::string peer() const = 0;  // "address:port"
+  virtual std::string peer() const = 0;   // "address:port"
+  virtual bool is_forwarded() const = 0;  // the request has come through another member
 };
 
 // Runs work for one connection. If it throws or runs out of memory, aborts that connection and returns false.

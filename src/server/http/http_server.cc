@@ -28,7 +28,7 @@ struct HttpServer::Shared : std::enable_shared_from_this<Shared> {
   uint64_t next_number = 1;
   bool stopped = false;
 
-  std::shared_ptr<env::ConnectionHandler> accept(std::shared_ptr<env::Connection> connection) {
+  std::shared_ptr<env::ConnectionHandler> accept(std::shared_ptr<env::Connection> connection, bool forwarded) {
     GRAFT_CHECK(services->io.is_current());
     if (connections.size() >= kMaxConnections && !end_idlest()) {
       connection->abort();
@@ -38,7 +38,7 @@ struct HttpServer::Shared : std::enable_shared_from_this<Shared> {
     auto closed = [weak = weak_from_this(), number] {
       if (auto alive = weak.lock()) alive->connections.erase(number);
     };
-    auto handler = std::make_shared<HttpConnection>(std::move(connection), services, std::move(closed));
+    auto handler = std::make_shared<HttpConnection>(std::move(connection), services, std::move(closed), forwarded);
     connections.emplace(number, handler);
     return handler;
   }
@@ -87,7 +87,7 @@ Result<std::unique_ptr<HttpServer>> HttpServer::start(env::Transport& transport,
   auto shared = std::make_shared<Shared>(std::move(services));
   GRAFT_TRY_ASSIGN(shared->listener,
                    transport.listen(address, tls, [shared](std::shared_ptr<env::Connection> connection) {
-                     return shared->accept(std::move(connection));
+                     return shared->accept(std::move(connection), false);
                    }));
   shared->sweep_later();
   env::trace(env::TraceLevel::kInfo, "http", "listening on {}{}", shared->listener->address().to_string(),
@@ -98,6 +98,10 @@ Result<std::unique_ptr<HttpServer>> HttpServer::start(env::Transport& transport,
 }
 
 HttpServer::~HttpServer() { shared_->stop(); }
+
+std::shared_ptr<env::ConnectionHandler> HttpServer::accept_forwarded(std::shared_ptr<env::Connection> connection) {
+  return shared_->stopped ? nullptr : shared_->accept(std::move(connection), true);
+}
 
 void HttpServer::stop() {
   shared_->services->io.post([shared = shared_] { shared->stop(); });

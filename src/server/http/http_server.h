@@ -32,6 +32,9 @@ class HttpServer {
                                                    const env::Address& address, const env::TlsFiles* tls);
   ~HttpServer();  // after the io role has ended
 
+  // Serves a connection from another member's HttpForwarder. Returns null to refuse the connection. Io role.
+  std::shared_ptr<env::ConnectionHandler> accept_forwarded(std::shared_ptr<env::Connection> connection);
+
   // Stops accepting connections and closes the open ones. Any thread; the rest happens on the io role.
   void stop();
 

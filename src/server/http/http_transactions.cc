@@ -25,9 +25,7 @@ Result<std::shared_ptr<HttpTransaction>> HttpTransactions::add(std::string user,
     }
   }
   auto made = std::make_shared<HttpTransaction>();
-  while (made->id.empty() || open_.contains(made->id))
-    made->id = numbered ? std::to_string(1 + random_.next() % INT32_MAX)
-                        : fmt::format("{:016x}{:016x}", random_.next(), random_.next());
+  while (made->id.empty() || open_.contains(made->id)) made->id = new_transaction_id(random_, numbered, members_());
   made->user = std::move(user);
   made->login = std::move(login);
   made->database = std::move(database);
@@ -47,7 +45,8 @@ Result<std::shared_ptr<HttpTransaction>> HttpTransactions::take(const std::strin
   if (!theirs) {
     return Error{ErrorCode::kTransactionNotFound,
                  fmt::format("There is no transaction '{}' here. It may have been rolled back because nothing was done "
-                             "in it for {} s, or another member has it.",
+                             "in it for {} s. If a member of an older version began it, send its requests "
+                             "to that member.",
                              id, std::chrono::duration_cast<std::chrono::seconds>(kLongestIdle).count())};
   }
   if (std::exchange(found->second->busy, true))

@@ -2,6 +2,7 @@
 
 // The transactions that HTTP clients keep open from one request to the next. Io role.
 
+#include <functional>
 #include <map>
 #include <memory>
 #include <string>
@@ -11,6 +12,7 @@
 #include "env/random.h"
 #include "env/task_runner.h"
 #include "server/bolt/local_client.h"
+#include "server/http/transaction_ids.h"
 
 namespace graft::server {
 
@@ -32,11 +34,12 @@ class HttpTransactions : public std::enable_shared_from_this<HttpTransactions> {
   // The last places are reserved for users who have only a few transactions open.
   static constexpr size_t kReserved = 100, kFew = 10;
 
-  HttpTransactions(env::TaskRunner& io, const env::Clock& clock, env::Random& random)
-      : io_(io), clock_(clock), random_(random) {}
+  HttpTransactions(env::TaskRunner& io, const env::Clock& clock, env::Random& random,
+                   std::function<MemberIds()> members)
+      : io_(io), clock_(clock), random_(random), members_(std::move(members)) {}
 
   // Creates a transaction, marked busy. kOverloaded: too many are open.
-  // numbered: its id is an integer of 31 bits, as clients of the transactional API expect.
+  // numbered: see new_transaction_id.
   Result<std::shared_ptr<HttpTransaction>> add(std::string user, std::string login, std::string database,
                                                std::unique_ptr<LocalBoltClient> client, bool numbered = false);
   // Marks it busy. kTransactionNotFound: unknown, or owned by another client. kRequestInvalid: already busy.
@@ -53,6 +56,7 @@ class HttpTransactions : public std::enable_shared_from_this<HttpTransactions> {
   env::TaskRunner& io_;
   const env::Clock& clock_;
   env::Random& random_;
+  const std::function<MemberIds()> members_;
   std::map<std::string, std::shared_ptr<HttpTransaction>> open_;
   bool expiring_ = false;  // a task is posted
 };

@@ -53,6 +53,10 @@ std::optional<Value> value_of_text(std::string_view type, const std::string& tex
   if (type == "Float" && absl::SimpleAtod(text, &number)) return Value::floating(number);
   if (type == "Base64" && absl::Base64Unescape(text, &bytes)) return Value::bytes(bytes);
   if (type == "Point") return point_of(text);
+  if (type == "UUID") {
+    const Value uuid = graph::parse_uuid(text);
+    return uuid.is_null() ? std::nullopt : std::optional(uuid);
+  }
   for (const auto& [name, temporal] : kTemporalTypes) {
     if (name != type) continue;
     Result<Value> value = cypher::temporal_from_text(temporal, text);

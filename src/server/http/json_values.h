@@ -13,7 +13,7 @@
 
 namespace graft::server {
 
-// kTypedWithVectors is version 1.1 of the typed form. In the others a vector is written as a list.
+// kTypedWithVectors is versions 1.1 and 1.2 of the typed form. In the others a vector is written as a list.
 // kTransactional is the plain form with bytes, times and points as the transactional API writes them.
 enum class JsonForm : uint8_t { kPlain, kTyped, kTypedWithVectors, kTransactional };
 

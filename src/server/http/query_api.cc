@@ -85,6 +85,8 @@ constexpr std::string_view kQueryMediaTypes[] = {
     "application/vnd.neo4j.query.v1.0+jsonl",
     "application/vnd.neo4j.query.v1.1",
     "application/vnd.neo4j.query.v1.1+jsonl",
+    "application/vnd.neo4j.query.v1.2",
+    "application/vnd.neo4j.query.v1.2+jsonl",
 };
 
 // header: Accept, or Content-Type, which reads as a list of one.
@@ -94,7 +96,9 @@ std::optional<ResponseFormat> read_format(std::string_view header, bool transact
   if (!type) return std::nullopt;
   if (transactional) return ResponseFormat{JsonForm::kTransactional, false, std::string(*type)};
   const auto has = [&type](std::string_view part) { return type->find(part) != std::string_view::npos; };
-  const JsonForm form = has(".v1.1") ? JsonForm::kTypedWithVectors : has("/vnd.") ? JsonForm::kTyped : JsonForm::kPlain;
+  const JsonForm form = has(".v1.1") || has(".v1.2") ? JsonForm::kTypedWithVectors
+                        : has("/vnd.")               ? JsonForm::kTyped
+                                                     : JsonForm::kPlain;
   return ResponseFormat{form, type->ends_with("jsonl"), std::string(*type)};
 }
 
@@ -116,18 +120,20 @@ HttpAnswer preflight(std::string_view methods) {
 
 QueryApi::QueryApi(env::TaskRunner& io, env::TaskRunner& worker, const env::Clock& clock, env::Random& random,
                    cypher::MemoryPool* memory, const std::string& address, LocalBoltClient::Accept accept,
-                   env::OriginCheck check_origin, bool uses_tls)
+                   env::OriginCheck check_origin, bool uses_tls, std::shared_ptr<HttpForwarder> forwarder)
     : services_{io,
                 worker,
                 clock,
                 memory,
                 std::move(accept),
-                std::make_shared<HttpTransactions>(io, clock, random),
+                std::make_shared<HttpTransactions>(
+                    io, clock, random, [forwarder] { return forwarder ? forwarder->members() : MemberIds(); }),
                 std::make_shared<RunningRequests>(),
                 absl::Base64Escape(address)},
       check_origin_(std::move(check_origin)),
       address_(address),
-      uses_tls_(uses_tls) {}
+      uses_tls_(uses_tls),
+      forwarder_(std::move(forwarder)) {}
 
 // Clients follow the links in a response, so the links must lead through the same proxy as the request.
 std::string QueryApi::database_url(const env::HttpReader& request) const {
@@ -147,7 +153,9 @@ std::shared_ptr<HttpResponder> QueryApi::respond(const env::HttpReader& request,
     reply.send(answer);
     return std::make_shared<Answered>();
   };
-  if (const Status allowed = check_origin_(request.header("Origin"), request.header("Host")); !allowed.ok())
+  // The member that the client has reached checks the origin, because the client uses the name of that member.
+  if (const Status allowed = check_origin_(request.header("Origin"), request.header("Host"));
+      !allowed.ok() && !reply.is_forwarded())
     return answer_with(refusal(403, allowed.error().message, ""));
   if (request.method() == "OPTIONS") return answer_with(preflight(api->methods));
   const bool deletes = request.method() == "DELETE" && api->route.kind == QueryRoute::Kind::kContinue;
@@ -179,7 +187,20 @@ std::shared_ptr<HttpResponder> QueryApi::respond(const env::HttpReader& request,
     head.time_limit_ms = request.header("Max-Execution-Time");
     head.database_url = database_url(request);
   }
+  return run_or_forward(std::move(head), request, reply);
+}
+
+std::shared_ptr<HttpResponder> QueryApi::run_or_forward(QueryHead head, const env::HttpReader& request,
+                                                        HttpReply& reply) const {
+  std::optional<uint64_t> owner;
+  if (forwarder_ != nullptr && !reply.is_forwarded() && !head.route.transaction.empty())
+    owner = remote_owner(head.route.transaction, head.is_transactional(), forwarder_->members());
+  const bool commits = head.route.kind == QueryRoute::Kind::kCommit;
   auto exchange = std::make_shared<QueryExchange>(services_, std::move(head), reply);
+  if (owner) {
+    const auto fail = [exchange](const Error& error) { exchange->fail(error); };
+    return forwarder_->forward({*owner, commits, services_.requests, fail}, request, reply);
+  }
   exchange->start();
   return exchange;
 }

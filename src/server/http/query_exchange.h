@@ -55,6 +55,8 @@ class QueryExchange final : public HttpResponder, public std::enable_shared_from
   QueryExchange(const QueryApiServices& services, QueryHead head, HttpReply& reply);
   ~QueryExchange() override;
   void start();  // once, after make_shared
+  // Answers with an error. May be called instead of start().
+  void fail(const Error& error) { fail(neo4j_status(error.code), error.message); }
 
   void on_body(Result<std::string> body) override;
   void on_sent() override;
@@ -96,7 +98,6 @@ class QueryExchange final : public HttpResponder, public std::enable_shared_from
   bool take_answer(const BoltReply& answer);
   void finish();
   void fail(std::string_view code, const std::string& message);
-  void fail(const Error& error) { fail(neo4j_status(error.code), error.message); }
   void close_with(int status, const std::string& more_headers);
   std::string headers() const;
   int usual_status() const;
