@@ -113,7 +113,7 @@ class ReplicaCore final : public std::enable_shared_from_this<ReplicaCore>,
   void halt(ReplicaState state, const std::string& reason);
   bool heal(const Error& error, Damage damage);
   // Other members know a newer state of this member than its files hold.
-  void on_outdated(const std::string& reason);
+  void on_outdated(const std::string& reason) override;
   // Another process speaks for this member, or it was removed.
   void leave_to_other(ReplicaState state, const std::string& reason);
   void on_second_process(raft::MemberId heard_by, const std::string& text);

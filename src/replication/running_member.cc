@@ -8,6 +8,7 @@
 #include "base/newer_format.h"
 #include "env/printable.h"
 #include "env/trace.h"
+#include "raft/heartbeat.h"
 #include "replication/maintenance/analysis_job.h"
 #include "replication/maintenance/expiry_job.h"
 #include "replication/maintenance/format_upgrade_job.h"
@@ -366,8 +367,19 @@ void RunningMember::on_message(raft::MemberId from, const std::string& message) 
   if (message.size() <= kMaxSmallMessage) {  // votes, acknowledgements, heartbeats, offers of a snapshot
     const Result<raft::MessageInfo> info = raft::inspect_message(message);
     if (!info.ok() || info->from != from || take_snapshot_offer(from, *info)) return;
+    if (info->term >= driver_.state().term) detect_lost_entries(from, raft::heartbeat_commit(message));
   }
   driver_.step(message);
+}
+
+// A lost end of the log looks like a torn write, so only the leader knows that the entries were acknowledged. A refusal
+// by the leader could come too late, because the heartbeats arrive on another connection.
+void RunningMember::detect_lost_entries(raft::MemberId leader, raft::LogIndex acknowledged) {
+  if (acknowledged <= driver_.commit_index()) return;
+  const raft::RaftStatus status = driver_.status();
+  if (acknowledged <= status.last_index) return;
+  host_.on_outdated(fmt::format("the log ends at entry {}, but this node has acknowledged entry {} to node {}",
+                                status.last_index, acknowledged, leader));
 }
 
 void RunningMember::on_process_gone(raft::MemberId id) {

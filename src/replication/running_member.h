@@ -56,6 +56,8 @@ class MemberHost {  // called on the raft role
   virtual Status on_pages_received() = 0;
   // The state is not the leader's, or an entry cannot be applied. False: the member cannot heal.
   virtual bool heal_state(const Error& error) = 0;
+  // The member has forgotten a promise, and has to be reinstated.
+  virtual void on_outdated(const std::string& reason) = 0;
 };
 
 class RunningMember final : public ApplierHost, public RaftDriverHost, public SnapshotHost {
@@ -130,6 +132,7 @@ class RunningMember final : public ApplierHost, public RaftDriverHost, public Sn
   void poll_background();
   void measure();
   void charge_pages();
+  void detect_lost_entries(raft::MemberId leader, raft::LogIndex acknowledged);
   bool take_snapshot_offer(raft::MemberId from, const raft::MessageInfo& info);
   void compact_log(raft::LogIndex durable);
   std::function<void(Error)> failure_callback();

@@ -2,6 +2,7 @@
 
 import pathlib
 import shutil
+import signal
 
 import pytest
 from harness import Cluster, wait_for
@@ -46,6 +47,24 @@ def damage(path):
             byte = file.read(1)
             file.seek(at)
             file.write(bytes([byte[0] ^ 4]))
+
+
+def test_a_follower_that_has_lost_the_end_of_its_log(cluster):
+    """In most rounds, the follower dies before it has reported the lost entry as applied."""
+    for total in (1, 2):
+        leader, (server, other) = cluster.leader(), cluster.followers()
+        text = f"the entry of round {total}"
+        with leader.driver() as driver:
+            other.signal(signal.SIGSTOP)
+            driver.execute_query("MERGE (:big {text: $text})", text=text)
+            server.kill()
+            other.signal(signal.SIGCONT)
+        wait_for(lambda s=other, n=total: len(s.query("MATCH (b:big) RETURN b")) == n, "two members keep the entry")
+        segment = max(pathlib.Path(server.config["directory"]).glob("log/log-*"))
+        content = segment.read_bytes()
+        segment.write_bytes(content[: content.index(text.encode())].ljust(len(content), b"\0"))
+        server.start()
+        healed(cluster, server, total)
 
 
 def test_damaged_pages_a_lost_log_and_a_lost_store(cluster):
