@@ -23,7 +23,8 @@ void prepare_crash_announcer(const Config& config) {
   const Status prepared =
       env::prepare_crash_notice({.record_file = replication::crash_record_path(config.directory),
                                  .arguments = {"graft-announcer", std::string(kAnnounceCrashFlag), config.directory},
-                                 .environment = {fmt::format("{}={}", kAnnouncerSecret, config.cluster_secret)}});
+                                 .environment = {fmt::format("{}={}", kAnnouncerSecret, config.cluster_secret)},
+                                 .member_port = config.bolt_raft_port});
   if (prepared.ok()) return;
   env::trace(env::TraceLevel::kWarning, "server", "a statement that crashes this member will not be quarantined: {}",
              prepared.error().message);

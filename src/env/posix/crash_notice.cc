@@ -2,14 +2,17 @@
 
 #include <dirent.h>
 #include <fcntl.h>
+#include <netinet/in.h>
 #include <signal.h>
 #include <spawn.h>
+#include <sys/socket.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
 #include <atomic>
 #include <cerrno>
 #include <charconv>
+#include <cstddef>
 #include <cstring>
 #include <tuple>
 
@@ -27,20 +30,45 @@ struct PreparedNotice {
 
 std::atomic<const PreparedNotice*> prepared_notice{nullptr};  // never destroyed: a signal may come during exit
 
-// The handler of fatal signals blocks every thread but the first that enters it. A frozen member acknowledges nothing
-// from damaged memory, and sends no heartbeats that would delay the election.
-void freeze_other_threads() {
-  const int tasks = ::open("/proc/self/task", O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+// Visits the numbered entries of a folder of /proc, without allocating.
+template <class Visit>
+void for_each_number_in(const char* path, const Visit& visit) {
+  const int folder = ::open(path, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
   alignas(dirent64) char entries[4096];
-  for (ssize_t size = 0; (size = ::getdents64(tasks, entries, sizeof entries)) > 0;) {
+  for (ssize_t size = 0; (size = ::getdents64(folder, entries, sizeof entries)) > 0;) {
     for (ssize_t at = 0; at < size;) {
       const auto* const entry = reinterpret_cast<const dirent64*>(entries + at);
-      pid_t thread = 0;
-      std::from_chars(entry->d_name, entry->d_name + std::strlen(entry->d_name), thread);
-      if (thread > 0 && thread != ::gettid()) ::tgkill(::getpid(), thread, SIGTRAP);
+      int number = -1;
+      std::from_chars(entry->d_name, entry->d_name + std::strlen(entry->d_name), number);
+      if (number >= 0) visit(number);
       at += entry->d_reclen;
     }
   }
+  ::close(folder);
+}
+
+// The handler of fatal signals blocks every thread but the first that enters it. A frozen member acknowledges nothing
+// from damaged memory, and sends no heartbeats that would delay the election.
+void freeze_other_threads() {
+  for_each_number_in("/proc/self/task", [](pid_t thread) {
+    if (thread != ::gettid()) ::tgkill(::getpid(), thread, SIGTRAP);
+  });
+}
+
+// The kernel would accept calls for a frozen member, so two members that crash together would wait for each other.
+// Established connections stay open, because they may carry a forwarded client that must not retry yet.
+void stop_listening_on(uint16_t port) {
+  for_each_number_in("/proc/self/fd", [port](int socket) {
+    int listens = 0;
+    socklen_t size = sizeof listens;
+    if (::getsockopt(socket, SOL_SOCKET, SO_ACCEPTCONN, &listens, &size) != 0 || listens == 0) return;
+    static_assert(offsetof(sockaddr_in, sin_port) == offsetof(sockaddr_in6, sin6_port));
+    sockaddr_in6 address{};
+    size = sizeof address;
+    if (::getsockname(socket, reinterpret_cast<sockaddr*>(&address), &size) == 0 && address.sin6_family != AF_UNIX &&
+        ntohs(address.sin6_port) == port)
+      ::shutdown(socket, SHUT_RDWR);
+  });
 }
 
 }  // namespace
@@ -64,6 +92,7 @@ void give_crash_notice(const StatementIdentity& statement) {
   const PreparedNotice* const notice = prepared_notice;
   if (notice == nullptr) return;
   freeze_other_threads();
+  stop_listening_on(notice->options.member_port);
   const CrashRecord record = CrashRecord::of(statement, PosixClock().wall());
   if (::pwrite(notice->record, &record, sizeof record, 0) < 0) return;
   pid_t announcer = 0;

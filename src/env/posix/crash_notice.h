@@ -21,6 +21,7 @@ struct CrashNoticeOptions {
   std::string record_file;               // allocated at once, because the disk may be full at the crash
   std::vector<std::string> arguments;    // of the announcer, beginning with the program's name
   std::vector<std::string> environment;  // "NAME=value", in addition to this process's environment
+  uint16_t member_port = 0;              // where the other members' announcers call this process
 };
 
 // Call once, from the main thread, after report_fatal_signals. Keeps a record that the file already has.
