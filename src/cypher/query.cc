@@ -14,6 +14,7 @@
 #include "cypher/planner/planner.h"
 #include "cypher/procedures/registry.h"
 #include "cypher/procedures/stored_routines.h"
+#include "cypher/runtime/quarantine_check.h"
 #include "cypher/semantic/analyzer.h"
 #include "cypher/semantic/notifications.h"
 #include "cypher/server_command.h"
@@ -311,13 +312,14 @@ class Engine final : public QueryEngine, public NestedStatements {
         !used.ok())
       throw_error(used.error().code, used.error().message);
     return start_nested_execution({query, prepared.plan_for(context.view())}, prepared.mode(), prepared.language(),
-                                  context, std::move(parameters));
+                                  context, std::move(parameters), prepared.fingerprint());
   }
 
   std::shared_ptr<const PreparedQuery> prepare_nested(QueryContext& context, std::string_view text) override {
     std::shared_ptr<const PreparedQuery> query = find_prepared(text, context.view());
     if (query == nullptr) {
       context.refuse_briefly();
+      const NestedMark mark(context.options(), statement_fingerprint(text));
       auto made = prepare(text, context.view(), nullptr);  // the caller's WorkMeter applies its limits
       context.check();
       if (const auto* error = std::get_if<QueryError>(&made)) throw_error(error->code, error->message);

@@ -178,7 +178,7 @@ Status Server::start(replication::ReplicaOptions options) {
   SharedServices services = shared_services();
   services.registry = registry.get();
   services.information = &information_.emplace(config_, doors_.clock, *replica_, services.transactions, *tenants_,
-                                               *vector_indexes_, services.statistics);
+                                               *vector_indexes_, services.statistics, *quarantine_);
   add_statement_procedures(*registry, services.statistics);
   add_dbms_procedures(*registry, config_, services.transactions, services.connections);
   add_pools_procedure(*registry, *memory_, *tenants_);

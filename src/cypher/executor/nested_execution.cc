@@ -3,6 +3,7 @@
 #include <absl/cleanup/cleanup.h>
 
 #include "cypher/executor/executor.h"
+#include "cypher/runtime/quarantine_check.h"
 
 namespace graft::cypher {
 namespace {
@@ -10,9 +11,10 @@ namespace {
 class NestedExecution final : public NestedStatement {
  public:
   NestedExecution(std::shared_ptr<const Plan> plan, QueryMode mode, LanguageVersion language, QueryContext& context,
-                  graph::Map parameters)
+                  graph::Map parameters, uint64_t fingerprint)
       : executor_(std::move(plan), context),
         parameters_(std::move(parameters)),
+        fingerprint_(fingerprint),
         language_(language),
         nesting_(context.options().nesting + 1),
         ended_(mode == QueryMode::kExplain) {
@@ -40,6 +42,7 @@ class NestedExecution final : public NestedStatement {
  private:
   // The caller goes on between two pulls, with its own parameters.
   void pull() {
+    const NestedMark mark(executor_.context().options(), fingerprint_);
     const auto swap = [this] { executor_.context().swap_inputs(&parameters_, &language_, &nesting_); };
     swap();
     const absl::Cleanup back = swap;
@@ -50,6 +53,7 @@ class NestedExecution final : public NestedStatement {
 
   Executor executor_;
   graph::Map parameters_;
+  const uint64_t fingerprint_;
   LanguageVersion language_;
   int nesting_;
   bool ended_;
@@ -63,8 +67,9 @@ class NestedExecution final : public NestedStatement {
 
 std::unique_ptr<NestedStatement> start_nested_execution(std::shared_ptr<const Plan> plan, QueryMode mode,
                                                         LanguageVersion language, QueryContext& context,
-                                                        graph::Map parameters) {
-  return std::make_unique<NestedExecution>(std::move(plan), mode, language, context, std::move(parameters));
+                                                        graph::Map parameters, uint64_t fingerprint) {
+  return std::make_unique<NestedExecution>(std::move(plan), mode, language, context, std::move(parameters),
+                                           fingerprint);
 }
 
 }  // namespace graft::cypher

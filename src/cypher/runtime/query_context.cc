@@ -6,6 +6,7 @@
 #include <absl/container/flat_hash_map.h>
 
 #include "base/mutex.h"
+#include "cypher/runtime/quarantine_check.h"
 #include "env/memory_shortage.h"
 #include "graph/history/deleted_entities.h"
 #include "graph/read/lost_pin.h"
@@ -149,6 +150,7 @@ void QueryContext::check() {
     throw_timeout();
   }
   if (view_ != nullptr && view_->pin_cancelled()) throw_error(graph::lost_pin(*view_));
+  throw_if_quarantined(options_);
 }
 
 void QueryContext::throw_timeout() const {

@@ -7,11 +7,51 @@
 #include "base/checksum.h"
 #include "base/codec.h"
 #include "env/crash_record.h"
+#include "env/crashed_statements.h"
 
 namespace graft::replication {
 namespace {
 
 std::string_view as_recorded(std::string_view name) { return name.substr(0, env::CrashRecord::kMaxNameBytes); }
+
+bool same_shape_and_user(const QuarantineEntry& a, const QuarantineEntry& b) {
+  return a.fingerprint == b.fingerprint && a.user == b.user;
+}
+
+// Whether `wide` is an entry for all databases that accounts for the crash of `narrow`.
+bool subsumes(const QuarantineEntry& wide, const QuarantineEntry& narrow) {
+  return same_shape_and_user(wide, narrow) && wide.database.empty() && !narrow.database.empty() &&
+         narrow.crashed_at <= wide.crashed_at;
+}
+
+void keep_later_entry(const QuarantineEntry& entry, std::vector<QuarantineEntry>* entries) {
+  const auto known = std::ranges::find_if(*entries, [&](const QuarantineEntry& other) {
+    return same_shape_and_user(other, entry) && other.database == entry.database;
+  });
+  if (known == entries->end()) entries->push_back(entry);
+  else if (*known < entry) *known = entry;
+}
+
+// Crashes in two databases yield an entry for all databases, which every member derives alike. The subsumed entries
+// stay, because they tell which triggers and jobs have crashed, and are cleared together with the wide entry.
+void widen_repeated_crashes(std::vector<QuarantineEntry>* entries) {
+  std::vector<QuarantineEntry> active;
+  for (QuarantineEntry& entry : *entries) {
+    if (std::ranges::any_of(*entries, [&](const auto& wide) { return wide.cleared && subsumes(wide, entry); }))
+      entry.cleared = true;
+    if (!entry.cleared) active.push_back(entry);
+  }
+  for (QuarantineEntry entry : active) {
+    if (std::ranges::count_if(active, [&](const auto& other) { return same_shape_and_user(other, entry); }) < 2)
+      continue;
+    entry.database.clear();
+    keep_later_entry(entry, entries);
+  }
+}
+
+bool is_in_force(const QuarantineEntry& entry, const std::vector<QuarantineEntry>& all) {
+  return !entry.cleared && std::ranges::none_of(all, [&](const auto& wide) { return subsumes(wide, entry); });
+}
 
 }  // namespace
 
@@ -21,8 +61,8 @@ std::optional<QuarantineEntry> Quarantine::find(uint64_t fingerprint, std::strin
                                                 std::string_view database) const {
   MutexLock lock(mutex_);
   for (const QuarantineEntry& entry : entries_) {
-    if (entry.fingerprint == fingerprint && !entry.cleared && entry.user == as_recorded(user) &&
-        (entry.database.empty() || entry.database == as_recorded(database)))
+    if (entry.fingerprint == fingerprint && entry.user == as_recorded(user) &&
+        (entry.database.empty() || entry.database == as_recorded(database)) && is_in_force(entry, entries_))
       return entry;
   }
   return std::nullopt;
@@ -34,8 +74,9 @@ std::vector<QuarantineEntry> Quarantine::entries() const {
 }
 
 std::vector<QuarantineEntry> Quarantine::in_force() const {
-  std::vector<QuarantineEntry> found = entries();
-  std::erase_if(found, [](const QuarantineEntry& entry) { return entry.cleared; });
+  const std::vector<QuarantineEntry> all = entries();
+  std::vector<QuarantineEntry> found = all;
+  std::erase_if(found, [&](const QuarantineEntry& entry) { return !is_in_force(entry, all); });
   return found;
 }
 
@@ -55,12 +96,10 @@ void Quarantine::merge(const std::vector<QuarantineEntry>& entries, env::Duratio
   std::erase_if(entries_, is_outdated);
   for (const QuarantineEntry& entry : entries) {
     if (is_outdated(entry)) continue;
-    const auto known = std::ranges::find_if(entries_, [&](const QuarantineEntry& other) {
-      return other.fingerprint == entry.fingerprint && other.user == entry.user && other.database == entry.database;
-    });
-    if (known == entries_.end()) entries_.push_back(entry);
-    else if (*known < entry) *known = entry;
+    env::CrashedStatements::add(entry.fingerprint);
+    keep_later_entry(entry, &entries_);
   }
+  widen_repeated_crashes(&entries_);
   std::ranges::sort(entries_, [](const QuarantineEntry& a, const QuarantineEntry& b) {
     return a.crashed_at != b.crashed_at ? a.crashed_at < b.crashed_at : a < b;
   });

@@ -32,6 +32,29 @@ TEST(Quarantine, AClearanceOverridesItsCrashButNoLaterCrash) {
   EXPECT_TRUE(quarantine.find(7, "ann", "shop"));
 }
 
+TEST(Quarantine, CrashesInTwoDatabasesCoverAllUntilTheyAreCleared) {
+  QuarantineEntry second = crash_of(7, kCrashTime + std::chrono::seconds(1));
+  second.database = "mail";
+  Quarantine quarantine, reversed;
+  quarantine.merge({crash_of(7), second}, kCrashTime);
+  reversed.merge({second}, kCrashTime);
+  reversed.merge({crash_of(7)}, kCrashTime);
+  EXPECT_EQ(quarantine.entries(), reversed.entries());
+  EXPECT_TRUE(quarantine.find(7, "ann", "x"));
+  EXPECT_FALSE(quarantine.find(7, "bo", "x"));
+
+  std::vector<QuarantineEntry> listed = quarantine.in_force();
+  ASSERT_EQ(listed.size(), 1U);
+  listed[0].cleared = true;
+  quarantine.merge(listed, kCrashTime);
+  quarantine.merge(reversed.entries(), kCrashTime);
+  EXPECT_TRUE(quarantine.in_force().empty());
+
+  quarantine.merge({crash_of(7, kCrashTime + std::chrono::seconds(2))}, kCrashTime);
+  EXPECT_TRUE(quarantine.find(7, "ann", "shop"));
+  EXPECT_FALSE(quarantine.find(7, "ann", "mail"));
+}
+
 TEST(Quarantine, KeepsTheNewestEntries) {
   Quarantine quarantine;
   for (int i = 0; i < 100; ++i) quarantine.merge({crash_of(i, kCrashTime - env::Duration(i))}, kCrashTime);

@@ -11,6 +11,7 @@
 #include "graph/access/access_rights.h"
 #include "graph/value/calendar.h"
 #include "server/audit/iso_time.h"
+#include "server/statement/quarantine_error.h"
 
 namespace graft::server {
 namespace {
@@ -199,6 +200,12 @@ std::vector<Map> Information::settings(const cypher::ProcedureContext& caller) {
   std::sort(rows.begin(), rows.end(),
             [](const Map& a, const Map& b) { return a[0].second.as_string() < b[0].second.as_string(); });
   return rows;
+}
+
+Status Information::check_quarantine(const env::StatementIdentity& statement) const {
+  if (quarantine_.empty()) return {};
+  const auto entry = quarantine_.find(statement.fingerprint, statement.user, statement.database);
+  return entry ? quarantine_error(*entry, clock_.wall()) : Status();
 }
 
 }  // namespace graft::server

@@ -6,6 +6,7 @@
 #include <memory>
 
 #include "cypher/query.h"
+#include "cypher/runtime/quarantine_check.h"
 #include "env/clock.h"
 #include "replication/replica.h"
 #include "server/config/config.h"
@@ -15,18 +16,20 @@
 
 namespace graft::server {
 
-class Information final : public cypher::ServerInformation {
+class Information final : public cypher::ServerInformation, public cypher::QuarantineCheck {
  public:
   Information(const Config& config, const env::Clock& clock, const replication::Replica& replica,
               std::shared_ptr<TransactionRegistry> transactions, const Tenants& tenants,
-              const cypher::VectorIndexes& vector_indexes, std::shared_ptr<const StatementStatistics> statistics)
+              const cypher::VectorIndexes& vector_indexes, std::shared_ptr<const StatementStatistics> statistics,
+              const replication::Quarantine& quarantine)
       : config_(config),
         clock_(clock),
         replica_(replica),
         transactions_(std::move(transactions)),
         tenants_(tenants),
         vector_indexes_(vector_indexes),
-        statistics_(std::move(statistics)) {}
+        statistics_(std::move(statistics)),
+        quarantine_(quarantine) {}
 
   void warn(uint64_t transaction_number, cypher::Notification warning) override {
     if (const auto transaction = transactions_->find(transaction_number)) transaction->warn(std::move(warning));
@@ -42,6 +45,7 @@ class Information final : public cypher::ServerInformation {
   std::optional<IndexUse> index_use(graph::DatabaseNo database, graph::IndexId index) override {
     return statistics_ == nullptr ? std::nullopt : std::optional(statistics_->index_use(database, index));
   }
+  Status check_quarantine(const env::StatementIdentity& statement) const override;
 
  private:
   graph::Map describe(const RunningTransaction& transaction, const replication::WriteWait& wait) const;
@@ -53,6 +57,7 @@ class Information final : public cypher::ServerInformation {
   const Tenants& tenants_;
   const cypher::VectorIndexes& vector_indexes_;
   const std::shared_ptr<const StatementStatistics> statistics_;  // null: none are kept
+  const replication::Quarantine& quarantine_;
 };
 
 }  // namespace graft::server

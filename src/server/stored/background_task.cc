@@ -1,5 +1,9 @@
 #include "server/stored/background_task.h"
 
+#include "env/crash_record.h"
+#include "env/crashed_statements.h"
+#include "server/statement/quarantine_error.h"
+
 namespace graft::server {
 namespace {
 
@@ -33,6 +37,19 @@ bool BackgroundTask::is_current(const graph::GraphView& view) const {
 
 bool BackgroundTask::may_proceed(const graph::GraphView& view, const graph::StoredProgress& progress) const {
   return is_current(view) && (!stored->runs_in_background() || graph::is_scheduled(view, *stored, progress));
+}
+
+Status BackgroundTask::check_own_crash(const graph::GraphView& view) const {
+  const std::optional<graph::DatabaseRecord> record = graph::database_of(view);
+  if (!record) return {};
+  constexpr size_t kRecorded = env::CrashRecord::kMaxNameBytes;
+  const uint64_t fingerprint = cypher::statement_fingerprint(stored->text);
+  for (const replication::QuarantineEntry& entry : sessions->services().quarantine->entries()) {
+    if (!entry.cleared && env::share_outermost_statement(entry.fingerprint, fingerprint) &&
+        entry.client == stored->title().substr(0, kRecorded) && entry.database == record->name.substr(0, kRecorded))
+      return quarantine_error(entry, sessions->services().clock.wall());
+  }
+  return {};
 }
 
 Result<uint64_t> BackgroundTask::cluster_time_ms() const {
@@ -95,6 +112,8 @@ void BackgroundTask::record_outcome(const Status& outcome, Done done) const {
   auto change = [task = *this, outcome](graph::GraphTransaction& transaction, graph::StoredProgress* progress) {
     progress->error = outcome.ok() ? "" : outcome.error().message;
     if (!outcome.ok() && outcome.error().code == ErrorCode::kQuarantined) {
+      // After another client's crash, the run is tried again until the quarantine has ended.
+      if (task.check_own_crash(transaction.view()).ok()) return Status();
       // The quarantine expires, and the statement would then crash the next leader.
       graph::StoredStatement crashed = *task.stored;
       crashed.state = graph::StoredStatement::State::kCrashed;

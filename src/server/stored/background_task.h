@@ -18,6 +18,8 @@ struct BackgroundTask {
   bool is_current(const graph::GraphView& view) const;
   // Whether the task is current, and its statement is neither finished nor paused by a restore.
   bool may_proceed(const graph::GraphView& view, const graph::StoredProgress& progress) const;
+  // Fails with kQuarantined if a run of this very trigger or job has caused an entry of the quarantine.
+  Status check_own_crash(const graph::GraphView& view) const;
   Result<uint64_t> cluster_time_ms() const;
   Result<StatementSetting> owners_setting(const graph::GraphView& view) const;
   std::shared_ptr<RunningTransaction> enter_registry(const StatementSetting& setting) const;  // for SHOW TRANSACTIONS

@@ -1,6 +1,5 @@
 #include "server/stored/batched_job.h"
 
-#include "server/statement/containment.h"
 #include "server/statement/statement_meter.h"
 #include "server/transaction/autocommit_statement.h"
 
@@ -40,7 +39,7 @@ class BatchedJobRun final : public RequestFlow {
     GRAFT_TRY_ASSIGN(const uint64_t now_ms, task_.cluster_time_ms());
     is_due_ = graph::is_scheduled(view, job, *progress) && graph::time_until_due_ms(job, *progress, now_ms) == 0;
     if (!is_due_ || !std::exchange(progress->in_batches, true)) return {};
-    if (!services_.quarantine->empty()) GRAFT_TRY(check_quarantine(setting_, cypher::statement_fingerprint(job.text)));
+    GRAFT_TRY(task_.check_own_crash(view));
     return Error{ErrorCode::kProcedureCallFailed,
                  "The run was interrupted, for example by a change of the leader. The batches that it has committed "
                  "remain. apoc.periodic.resume runs the statement again from its beginning."};
