@@ -229,6 +229,7 @@ Status LeadershipTransfer::start(Transfer transfer) {
   }
   Transfer& started = transfer_.emplace(std::move(transfer));
   started.begun = started.had_writers_at = clock_.monotonic();
+  work_->set_time(started.begun);
   if (started.urgency >= Urgency::kFault) {
     work_->pause_now();
     enter(Phase::kNewWorkIsPaused,
@@ -255,16 +256,19 @@ void LeadershipTransfer::await_present_work(Transfer& transfer) {
 }
 
 void LeadershipTransfer::advance_wait(Transfer& transfer) {
-  const env::Duration waited = clock_.monotonic() - transfer.begun;
+  const env::Duration now = clock_.monotonic(), waited = now - transfer.begun;
+  work_->set_time(now);
   const bool optional = transfer.urgency == Urgency::kOptional;
   if (transfer.urgency == Urgency::kRequested && waited >= kLongestSilenceAtStop) work_->set_overdue();
   if (transfer.phase == Phase::kPresentWorkEnds && work_->is_paused()) {
-    // Work that began during the wait is likely to take as long as the awaited work.
-    const env::Duration extra = optional ? env::Duration(0) : std::min(2 * waited, kLastLongTransactions);
+    // Work that began during the wait is likely to take as long as the awaited work. A transaction that takes
+    // far longer than usual may be waiting for a call that the pause holds back.
+    const env::Duration extra =
+        optional ? env::Duration(0) : std::min({2 * waited, 4 * work_->longest_writer(), kLastLongTransactions});
+    transfer.had_writers_at = now;
     work_->pause_now();  // also if an earlier reader begins to write
     enter(Phase::kNewWorkIsPaused, kLastTransactions + extra + board_.latency().request());
   }
-  const env::Duration now = clock_.monotonic();
   if (work_->has_writers()) {
     transfer.had_writers_at = now;
   } else if (transfer.phase == Phase::kNewWorkIsPaused) {

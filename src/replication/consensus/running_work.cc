@@ -8,6 +8,8 @@
 namespace graft::replication {
 namespace {
 
+// Before the pause nobody is held up, so a new transaction gets this long to show whether it writes.
+constexpr env::Duration kTimeToFirstWrite = std::chrono::seconds(2);
 constexpr size_t kMaxKindsOfWork = 4096;
 // These two only rank work below and above every measured transaction.
 constexpr env::Duration kShortestWork = std::chrono::microseconds(1), kLongestWork = std::chrono::hours(24);
@@ -44,11 +46,7 @@ void WorkTicket::note_duration(env::Duration took) {
   const Work& work = issuer_->open_.at(number_);
   GRAFT_CHECK(work.kind != 0);
   auto& durations = issuer_->durations_;
-  if (work.length == WorkLength::kReadOnly) {
-    // A report may begin like a writer. Many writers find that they have nothing to write, but those end soon.
-    if (took > RunningWork::kGraceForReaders + 2 * issuer_->expected_duration(work)) durations.erase(work.kind);
-    return;
-  }
+  if (work.length == WorkLength::kReadOnly) return;
   if (durations.size() >= kMaxKindsOfWork) durations.clear();
   took = std::max(took, 2 * kShortestWork);
   env::Duration& average = durations.try_emplace(work.kind, took).first->second;
@@ -66,7 +64,12 @@ std::optional<WorkTicket> RunningWork::issue(Work work) {
 }
 
 env::Duration RunningWork::expected_duration(const Work& work) const {
-  if (const auto measured = durations_.find(work.kind); measured != durations_.end()) return measured->second;
+  if (const auto measured = durations_.find(work.kind); measured != durations_.end()) {
+    // A report may begin like a writer, but a writer would have ended by now.
+    const bool is_report =
+        work.length == WorkLength::kReadOnly && now_ - work.begun > kGraceForReaders + 2 * measured->second;
+    return is_report ? env::Duration(0) : measured->second;
+  }
   if (work.length == WorkLength::kReadOnly) return env::Duration(0);
   return work.length == WorkLength::kShort ? kShortestWork : kLongestWork;
 }
@@ -78,7 +81,17 @@ env::Duration RunningWork::longest_up_to(uint64_t last_ticket) const {
   return longest;
 }
 
-bool RunningWork::pauses() const { return last_awaited_ && longest_up_to(*last_awaited_) == env::Duration(0); }
+bool RunningWork::pauses() const {
+  if (!last_awaited_) return false;
+  return std::all_of(open_.begin(), open_.upper_bound(*last_awaited_),
+                     [now = now_](const auto& ticket) { return now - ticket.second.begun >= kTimeToFirstWrite; }) &&
+         longest_up_to(*last_awaited_) == env::Duration(0);
+}
+
+void RunningWork::set_time(env::Duration now) {
+  const MutexLock lock(mutex_);
+  now_ = now;
+}
 
 void RunningWork::pause_after_present_work() {
   const MutexLock lock(mutex_);
@@ -106,9 +119,9 @@ bool RunningWork::is_paused() const {
   return pauses();
 }
 
-bool RunningWork::has_writers() const {
+env::Duration RunningWork::longest_writer() const {
   const MutexLock lock(mutex_);
-  return longest_up_to(newest_) > env::Duration(0);
+  return longest_up_to(newest_);
 }
 
 bool RunningWork::is_idle() const {

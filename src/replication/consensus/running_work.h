@@ -28,6 +28,7 @@ struct Work {
   // Identifies transactions that begin alike; 0: none. If such transactions have written before, their measured
   // duration replaces `length`.
   uint64_t kind = 0;
+  env::Duration begun{0};  // monotonic; needed only with a kind
 };
 
 class RunningWork;
@@ -57,13 +58,17 @@ class RunningWork : public std::enable_shared_from_this<RunningWork> {
   // Returns nullopt while such work is paused.
   std::optional<WorkTicket> issue(Work work);
 
-  // Begins the pause at the moment at which all present writers have returned their tickets.
+  // Begins the pause once all present writers have returned their tickets, and the present readers are no longer new.
   void pause_after_present_work();
   void pause_now();
   void resume();
-  void set_overdue();  // until resume()
+  void set_overdue();                // until resume()
+  void set_time(env::Duration now);  // call periodically during a handover
   bool is_paused() const;
-  bool has_writers() const;  // including transactions that are expected to write
+  env::Duration longest_writer() const;  // by expected durations
+  bool has_writers() const {
+    return longest_writer() > env::Duration(0);
+  }  // including transactions that are expected to write
   bool is_idle() const;
 
  private:
@@ -77,6 +82,7 @@ class RunningWork : public std::enable_shared_from_this<RunningWork> {
   std::unordered_map<uint64_t, env::Duration> durations_ ABSL_GUARDED_BY(mutex_);  // moving averages, by Work::kind
   uint64_t newest_ ABSL_GUARDED_BY(mutex_) = 0;
   std::optional<uint64_t> last_awaited_ ABSL_GUARDED_BY(mutex_);
+  env::Duration now_ ABSL_GUARDED_BY(mutex_){0};
   bool overdue_ ABSL_GUARDED_BY(mutex_) = false;
 };
 

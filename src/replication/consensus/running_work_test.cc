@@ -56,8 +56,7 @@ TEST(RunningWork, CountsAReaderAsAWriterOnlyIfItsKindWrites) {
 
   open = issued(*work, load);
   EXPECT_TRUE(work->has_writers());
-  open.note_duration(std::chrono::seconds(25));
-  open = issued(*work, load);
+  work->set_time(std::chrono::seconds(3));
   EXPECT_FALSE(work->has_writers());
 }
 

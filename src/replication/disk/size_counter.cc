@@ -7,7 +7,10 @@ namespace graft::replication {
 
 void SizeCounter::poll(const std::shared_ptr<storage::Store>& store) {
   GRAFT_CHECK(role_.is_current());
-  if (store_.lock() == store) return;
+  // A checkpoint beside a count may write nodes whose sizes are not known yet. Counting again finds those nodes.
+  constexpr int kPollsBetweenCounts = 200;
+  if (store_.lock() == store && (next_ || ++polls_ < kPollsBetweenCounts)) return;
+  polls_ = 0;
   store_ = store;
   if (!std::exchange(next_, storage::RootNo{0}).has_value()) count_slice();
 }

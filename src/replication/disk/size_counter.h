@@ -24,6 +24,7 @@ class SizeCounter {
 
   env::RoleHandle role_;
   std::weak_ptr<storage::Store> store_;
+  int polls_ = 0;
   std::optional<storage::RootNo> next_;  // set exactly while a slice is running or posted
 };
 

@@ -61,7 +61,7 @@ void SessionRouting::forget_kept_request() {
 bool SessionRouting::may_forward_write() const {
   // A member that forwards a client looks for the leader itself, but only until the BEGIN is answered.
   if (session_.forwarded_ && !has_restarted_) return false;
-  return !for_leader_.empty() && (!routes_itself_ || services_.replica.routes_may_be_stale());
+  return !for_leader_.empty() && (!routes_itself_ || has_restarted_ || services_.replica.routes_may_be_stale());
 }
 
 bool SessionRouting::knows_leader_elsewhere() const {

@@ -112,7 +112,7 @@ class FakeReplica final : public replication::Replica {
   replication::ClusterProblems problems() const override { return {}; }
   raft::MemberId leader_hint() const override { return leader; }
   bool routes_may_be_stale() const override { return false; }
-  void erase_deleted(std::unique_ptr<replication::ExplicitTransaction>, std::function<void(Status)>) override {}
+  void erase_deleted(std::unique_ptr<replication::ExplicitTransaction>, bool, std::function<void(Status)>) override {}
   replication::QuorumLatency latency() const override { return {}; }
   std::optional<env::Duration> cluster_time() const override { return std::nullopt; }
   void wait_for_leader(env::Duration, std::function<void(Status)> done) override {

@@ -20,9 +20,9 @@ class LeaderWork {
   bool try_begin(replication::Work work) {
     const MutexLock lock(mutex_);
     if (ticket_) return true;
+    if (work.kind != 0) work.begun = services_.clock.monotonic();
     ticket_ = services_.replica.issue_ticket(wanted_ = work);
     if (!ticket_) *services_.last_paused = services_.clock.monotonic();
-    else if (work.kind != 0) begun_ = services_.clock.monotonic();
     return ticket_.has_value();
   }
   // Repeats the last try_begin(), and calls `then` once a ticket is held. Another member probably leads by then. `then`
@@ -38,7 +38,7 @@ class LeaderWork {
   }
   void end(bool transaction_has_committed = false) {
     const MutexLock lock(mutex_);
-    if (ticket_ && transaction_has_committed) ticket_->note_duration(services_.clock.monotonic() - begun_);
+    if (ticket_ && transaction_has_committed) ticket_->note_duration(services_.clock.monotonic() - wanted_.begun);
     ticket_.reset();
   }
   bool is_overdue() const {
@@ -54,7 +54,6 @@ class LeaderWork {
   replication::Work wanted_;
   mutable Mutex mutex_;
   std::optional<replication::WorkTicket> ticket_ ABSL_GUARDED_BY(mutex_);
-  env::Duration begun_ ABSL_GUARDED_BY(mutex_){0};
 };
 
 }  // namespace graft::server
