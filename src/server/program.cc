@@ -120,6 +120,8 @@ Status serve(const ParsedConfig& parsed, bool temporary, env::Launch* launch, Ex
   if (Status usable = server.probe(); !usable.ok()) {
     // After a restart, no terminal waits for this error.
     if (launch != nullptr) env::write_crash_line(crash_log, usable.error().message);
+    // A busy port usually becomes free by itself, so systemd should keep trying.
+    if (launch == nullptr && server.probe(true).ok()) env::tell_supervisor(env::ServerEvent::kStopRequested);
     return usable;
   }
   GRAFT_TRY(env::trace_setup(trace));

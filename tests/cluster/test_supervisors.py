@@ -4,6 +4,7 @@ import os
 import pathlib
 import re
 import signal
+import socket
 import subprocess
 
 import neo4j
@@ -56,6 +57,13 @@ def test_five_failed_starts_are_hopeless(tmp_path: pathlib.Path, monkeypatch: py
     server = Server.standalone(tmp_path)
     (tmp_path / "data").write_text("not a directory")
     assert [server.command("-d", "run").returncode for _ in range(7)] == [1] * 5 + [HOPELESS, 1]
+
+
+def test_a_busy_port_is_not_hopeless(tmp_path, monkeypatch):
+    monkeypatch.setenv(VARIABLE, str(tmp_path / "starts"))
+    server = Server.standalone(tmp_path)
+    with socket.create_server((server.host, server.config["port"])):
+        assert [server.command("-d", "run").returncode for _ in range(7)] == [1] * 7
 
 
 @pytest.mark.parametrize("end", ["stop", "statement", "kill"])
