@@ -259,7 +259,7 @@ void LeadershipTransfer::advance_wait(Transfer& transfer) {
   const env::Duration now = clock_.monotonic(), waited = now - transfer.begun;
   work_->set_time(now);
   const bool optional = transfer.urgency == Urgency::kOptional;
-  if (transfer.urgency == Urgency::kRequested && waited >= kLongestSilenceAtStop) work_->set_overdue();
+  if (!optional && waited >= kLongestSilenceAtStop) work_->set_overdue();
   if (transfer.phase == Phase::kPresentWorkEnds && work_->is_paused()) {
     // Work that began during the wait is likely to take as long as the awaited work. A transaction that takes
     // far longer than usual may be waiting for a call that the pause holds back.

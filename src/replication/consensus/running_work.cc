@@ -37,16 +37,16 @@ bool WorkTicket::is_overdue() const {
 void WorkTicket::note_write() {
   if (issuer_ == nullptr) return;
   const MutexLock lock(issuer_->mutex_);
-  issuer_->open_.at(number_).length = WorkLength::kLong;
+  if (Work& work = issuer_->open_.at(number_); work.kind != 0) work.length = WorkLength::kLong;
 }
 
 void WorkTicket::note_duration(env::Duration took) {
   if (issuer_ == nullptr) return;
   const MutexLock lock(issuer_->mutex_);
   const Work& work = issuer_->open_.at(number_);
-  GRAFT_CHECK(work.kind != 0);
   auto& durations = issuer_->durations_;
   if (work.length == WorkLength::kReadOnly) return;
+  GRAFT_CHECK(work.kind != 0);
   if (durations.size() >= kMaxKindsOfWork) durations.clear();
   took = std::max(took, 2 * kShortestWork);
   env::Duration& average = durations.try_emplace(work.kind, took).first->second;
@@ -57,7 +57,16 @@ std::optional<WorkTicket> RunningWork::issue(Work work) {
   WorkTicket ticket;
   const MutexLock lock(mutex_);
   // With this factor, all kinds of work end within about three times the duration of the longest kind.
-  if (pauses() && expected_duration(work) * 3 / 2 >= longest_up_to(newest_)) return std::nullopt;
+  if (pauses() && expected_duration(work) * 3 / 2 >= longest_up_to(newest_)) {
+    // A stalled writer of the same kind may be waiting for this very read. As a last resort, the read starts without a
+    // kind, so that the handover does not wait for its transaction even if a write follows.
+    const auto is_stalled = [&work, due = now_ - kGraceForReaders - 2 * expected_duration(work)](const auto& ticket) {
+      return ticket.second.kind == work.kind && ticket.second.length == WorkLength::kLong && ticket.second.begun < due;
+    };
+    if (!overdue_ || work.length != WorkLength::kReadOnly || std::ranges::none_of(open_, is_stalled))
+      return std::nullopt;
+    work.kind = 0;
+  }
   ticket.number_ = open_.emplace_hint(open_.end(), ++newest_, work)->first;
   ticket.issuer_ = shared_from_this();
   return ticket;
@@ -67,7 +76,7 @@ env::Duration RunningWork::expected_duration(const Work& work) const {
   if (const auto measured = durations_.find(work.kind); measured != durations_.end()) {
     // A report may begin like a writer, but a writer would have ended by now.
     const bool is_report =
-        work.length == WorkLength::kReadOnly && now_ - work.begun > kGraceForReaders + 2 * measured->second;
+        work.length == WorkLength::kReadOnly && now_ - work.begun > kGraceForReaders + 4 * measured->second;
     return is_report ? env::Duration(0) : measured->second;
   }
   if (work.length == WorkLength::kReadOnly) return env::Duration(0);

@@ -45,6 +45,21 @@ TEST(RunningWork, AdmitsTheCallsInsideAnOpenTransaction) {
   EXPECT_FALSE(work->issue(inner_write).has_value());
 }
 
+TEST(RunningWork, AdmitsAReadThatBeginsLikeItsStalledCallerAsALastResort) {
+  const auto work = std::make_shared<RunningWork>();
+  issued(*work, {WorkLength::kLong, 1}).note_duration(std::chrono::milliseconds(20));
+  WorkTicket outer = issued(*work, {WorkLength::kLong, 1});
+  const Work inner{WorkLength::kReadOnly, 1, std::chrono::seconds(6)};
+  work->pause_now();
+  work->set_time(inner.begun);
+  EXPECT_FALSE(work->issue(inner).has_value());
+  work->set_overdue();
+  WorkTicket admitted = issued(*work, inner);
+  admitted.note_write();
+  outer = {};
+  EXPECT_FALSE(work->has_writers());
+}
+
 TEST(RunningWork, CountsAReaderAsAWriterOnlyIfItsKindWrites) {
   const auto work = std::make_shared<RunningWork>();
   const Work load{WorkLength::kReadOnly, 1};
@@ -56,7 +71,7 @@ TEST(RunningWork, CountsAReaderAsAWriterOnlyIfItsKindWrites) {
 
   open = issued(*work, load);
   EXPECT_TRUE(work->has_writers());
-  work->set_time(std::chrono::seconds(3));
+  work->set_time(std::chrono::seconds(5));
   EXPECT_FALSE(work->has_writers());
 }
 
