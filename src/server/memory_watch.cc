@@ -30,7 +30,9 @@ void MemoryWatch::report_shortage(bool under_pressure) {
         statements_refused
             ? "statements were refused memory, because total_query_memory_mb or memory_limit_mb was reached"
             : "the process needs more than 90% of memory_limit_mb");
-  } else if (looks_until_clear_ > 0 && --looks_until_clear_ == 0) {
+  } else if (looks_until_clear_ > 0) {
+    --looks_until_clear_;
+  } else {
     services_.problems.clear(replication::ProblemKind::kMemory);
   }
 }
