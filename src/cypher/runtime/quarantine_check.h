@@ -4,22 +4,15 @@
 
 #include "cypher/runtime/query_context.h"
 #include "env/crashed_statements.h"
-#include "env/running_statement.h"
+#include "env/quarantine_check.h"
 
 namespace graft::cypher {
-
-// The ServerInformation of a server with a quarantine also implements this interface. Thread-safe.
-class QuarantineCheck {
- public:
-  virtual ~QuarantineCheck() = default;
-  virtual Status check_quarantine(const env::StatementIdentity& statement) const = 0;
-};
 
 // Throws kQuarantined if the calling thread's statement, or the outermost statement around it, is quarantined.
 inline void throw_if_quarantined(const ExecutionOptions& options) {
   const env::StatementIdentity* const running = env::RunningStatement::current();
   if (running == nullptr || !env::CrashedStatements::may_contain(running->fingerprint)) return;
-  const auto* const server = dynamic_cast<const QuarantineCheck*>(options.server);
+  const auto* const server = dynamic_cast<const env::QuarantineCheck*>(options.server);
   if (server == nullptr) return;
   unwrap(server->check_quarantine(*running));
   if (running->fingerprint == options.fingerprint) return;

@@ -6,8 +6,8 @@
 #include <memory>
 
 #include "cypher/query.h"
-#include "cypher/runtime/quarantine_check.h"
 #include "env/clock.h"
+#include "env/quarantine_check.h"
 #include "replication/replica.h"
 #include "server/config/config.h"
 #include "server/statement/statement.h"
@@ -16,7 +16,7 @@
 
 namespace graft::server {
 
-class Information final : public cypher::ServerInformation, public cypher::QuarantineCheck {
+class Information final : public cypher::ServerInformation, public env::QuarantineCheck {
  public:
   Information(const Config& config, const env::Clock& clock, const replication::Replica& replica,
               std::shared_ptr<TransactionRegistry> transactions, const Tenants& tenants,
