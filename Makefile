@@ -1,7 +1,7 @@
 # The commands for daily use. `make cluster` and `make test` need no other step.
 .PHONY: all setup configure build server cluster clean-cluster test test-full unit test-sanitizers differential bench soak clean
 .PHONY: programs install uninstall deb dist test-packaging test-slow test-upgrade bench-loops fuzz endurance test-distance
-.PHONY: test-machine test-arm64 bench-standard bench-venv check check-programs
+.PHONY: test-machine test-arm64 bench-standard bench-venv check check-programs docs
 
 # scripts/toolchain links Python, Rust or Node.js into this folder if the machine has no suitable version.
 export PATH := $(CURDIR)/build/toolchain:$(PATH)
@@ -40,7 +40,7 @@ programs: configure
 	  { echo "The browser page could not be built: see above. WITHOUT_PAGE=1 accepts a server without it." >&2; exit 1; }
 	@python3 packaging/notices.py build/THIRD-PARTY-NOTICES
 
-# docs/install.md. Under sudo it builds nothing, since root seldom has Rust: run `make programs` first.
+# docs/start/install.md. Under sudo it builds nothing, since root seldom has Rust: run `make programs` first.
 # The names of the functions stay in the programs, for crash reports.
 install: $(if $(SUDO_USER),,programs)
 	cmake --install build --prefix $(PREFIX)
@@ -59,6 +59,11 @@ dist: programs
 	@scripts/setup --cluster
 	rm -rf build/dist
 	packaging/dist/build build/bin build/dist
+
+# The manual as a site with navigation and search, which works without a network or a web server.
+docs:
+	@rm -rf build/docs
+	@scripts/docs/build . build/docs
 
 # Three members on 127.0.0.2-4, until Ctrl-C. Keeps its data. The first run shows a client and kills the leader.
 cluster:

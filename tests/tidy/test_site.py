@@ -1,0 +1,66 @@
+"""The site of `make docs` has navigation and search, needs no network, and has no dead link."""
+
+import re
+import subprocess
+from pathlib import Path
+from urllib.parse import unquote, urlsplit
+
+import pytest
+
+ROOT = Path(__file__).resolve().parents[2]
+SAMPLE = {
+    "README.md": "# Manual\n\n## Start\n\n- [Guide](start/guide.md)\n- [Library](library/README.md)\n",
+    "start/guide.md": "# Guide\n\nSee the [news](../../CHANGELOG.md#graft-10s-news) and [rules](../../rules.yml).\n",
+    "library/README.md": "# Library\n",
+    "library/calls.md": "# Calls\n\nA quorum.\n",
+    "../CHANGELOG.md": "# Changelog\n\n## Graft 1.0's news\n",
+    "../rules.yml": "groups: []\n",
+}
+
+
+def write_manual(source: Path, pages: dict[str, str]) -> Path:
+    for name, text in pages.items():
+        path = source / "docs" / name
+        path.parent.mkdir(parents=True, exist_ok=True)
+        path.write_text(text)
+    return source
+
+
+def build(source: Path, site: Path) -> subprocess.CompletedProcess[str]:
+    return subprocess.run([ROOT / "scripts/docs/build", source, site], capture_output=True, text=True, check=False)
+
+
+def check_site(source: Path, site: Path) -> None:
+    done = build(source, site)
+    assert done.returncode == 0, done.stderr
+    pages = {path.resolve(): path.read_text() for path in site.rglob("*.html")}
+    for path, html in pages.items():
+        for tag, address in set(re.findall(r'<(\w+) [^>]*?\b(?:href|src)="([^"]*)"', html)):
+            url = urlsplit(address)
+            if url.netloc:
+                assert tag == "a", f"{path} loads {address} from the network"
+                continue
+            target = (path.parent / unquote(url.path)).resolve() if url.path else path
+            assert target.is_file(), f"{path}: {address}"
+            assert not url.fragment or f'id="{url.fragment}"' in pages[target], f"{path}: {address}"
+    navigation = (site / "search.html").read_text()
+    for page in (source / "docs").rglob("*.md"):
+        assert f'href="{page.relative_to(source).with_suffix(".html")}"' in navigation
+    assert '"quorum"' in (site / "searchindex.js").read_text()
+
+
+def test_a_small_manual(tmp_path: Path) -> None:
+    check_site(write_manual(tmp_path / "source", SAMPLE), tmp_path / "site")
+
+
+def test_dead_links_and_unlisted_pages_fail_the_build(tmp_path: Path) -> None:
+    faults = {"start/unlisted.md": "# Unlisted\n\n[a](gone.md) [b](guide.md#nowhere) [c](../../gone.yml)\n"}
+    done = build(write_manual(tmp_path / "source", SAMPLE | faults), tmp_path / "site")
+    assert done.returncode != 0
+    for complaint in ("gone.md", "nowhere", "gone.yml", "toc.not_included"):
+        assert complaint in done.stderr
+
+
+@pytest.mark.slow
+def test_the_whole_manual(tmp_path: Path) -> None:
+    check_site(ROOT, tmp_path)
