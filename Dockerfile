@@ -1,4 +1,4 @@
-# docs/install.md tells how to use the image. tests/packaging runs the steps after the compilation.
+# docs/start/install.md tells how to use the image. tests/packaging runs the steps after the compilation.
 FROM rust:1-bookworm AS build
 COPY --from=node:24-bookworm-slim /usr/local/ /usr/local/
 WORKDIR /graft

@@ -1,4 +1,4 @@
-# Alert rules for Prometheus: add this file to rule_files. docs/operations.md says what to do about each.
+# Alert rules for Prometheus: add this file to rule_files. docs/operate/troubleshooting.md says what to do about each.
 groups:
   - name: graft
     rules:
@@ -22,7 +22,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "{{ $labels.instance }} has crashed within the last hour, and has started again."
-          description: Its log has a crash report, unless the process was killed or the machine failed. See docs/crashes.md.
+          description: Its log has a crash report, unless the process was killed or the machine failed. See docs/operate/crashes.md.
 
       - alert: GraftCriticalProblem
         expr: max by (job, kind) (graft_problems{kind=~"fenced|audit_log"}) > 0
@@ -66,7 +66,7 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: A statement has crashed a member, and all members refuse that statement.
-          description: CALL dbms.quarantine.list() names the user and the client. See docs/crashes.md.
+          description: CALL dbms.quarantine.list() names the user and the client. See docs/operate/crashes.md.
 
       - alert: GraftStoredStatementFailing
         expr: max by (job) (graft_stored_statements_failing) > 0
@@ -81,7 +81,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "Statements have failed on {{ $labels.instance }} because of a bug in Graft."
-          description: The lines of the component "bug" in that member's log have the statements. See docs/crashes.md.
+          description: The lines of the component "bug" in that member's log have the statements. See docs/operate/crashes.md.
 
       - alert: GraftWritesRefused
         expr: graft_disk_free_bytes < graft_disk_needed_bytes

@@ -1,4 +1,4 @@
-"""`make cluster`: three nodes on this machine, a client that survives the leader's death; then the cluster stays up
+"""`make cluster`: three members on this machine, a client that survives the leader's death; then the cluster stays up
 until Ctrl-C. GRAFT_SAMPLE_GRAPH may name a folder with the graph to load: nodes.csv has an integer on each line, and
 edges.csv two with a comma between them."""
 
@@ -52,7 +52,7 @@ def client_example(cluster, driver):
     for server in cluster.servers.values():
         with server.driver() as member, member.session(bookmarks=bookmarks, default_access_mode="READ") as session:
             say(
-                f"  node {server.node_id} reads: "
+                f"  member {server.node_id} reads: "
                 f"{session.run('MATCH (n:person) RETURN n.id AS id, n.count AS count').data()}"
             )
 
@@ -87,7 +87,7 @@ def load(driver):
 
 def kill_the_leader(cluster, driver):
     leader = cluster.leader()
-    say(f"\nA client writes continuously; now kill -9 the leader, node {leader.node_id} ...")
+    say(f"\nA client writes continuously; now kill -9 the leader, member {leader.node_id} ...")
     gaps, stop, done, unknown = [], threading.Event(), [], []
 
     def write():
@@ -123,7 +123,7 @@ def kill_the_leader(cluster, driver):
         f"{in_commit if unknown else ', no error'}; "
         f"longest pause {max(gaps) * 1000:.0f} ms"
     )
-    say(f"  node {leader.node_id} starts again and catches up:")
+    say(f"  member {leader.node_id} starts again and catches up:")
     leader.start()
     wait_for(lambda: leader.raft_status()["applied"] >= cluster.leader().raft_status()["commit"], "it has caught up")
     members(cluster)
@@ -139,7 +139,7 @@ def show_kept(cluster):
 
 def say_how_to_go_on(cluster):
     first = next(iter(cluster.servers.values()))
-    say("\nConnect with any Neo4j driver, or open a node's page in a browser:")
+    say("\nConnect with any Neo4j driver, or open a member's page in a browser:")
     for server in cluster.servers.values():
         say(
             f"  neo4j://{server.host}:{server.config['bolt_port']}   http://{server.host}:{server.config['port']}/   "
@@ -151,14 +151,14 @@ def say_how_to_go_on(cluster):
     )
     say("\nThe cluster runs until Ctrl-C and keeps its data. To query it from another terminal:")
     say(f"  GRAFT_PASSWORD={AUTH[1]} {os.path.relpath(SHELL, ROOT)} --uri neo4j://{first.host}")
-    say("docs/tutorial.md goes on from here.")
+    say("docs/start/tutorial.md goes on from here.")
 
 
 def main():
     logging.getLogger("neo4j").setLevel(logging.CRITICAL)  # the driver's retries are not of interest here
     kept = (HOME / "node1" / "data" / "identity").exists()
     cluster = Cluster(HOME, 3, *PORTS)
-    say(f"Starting three nodes; configuration, data and logs are in {HOME}/node1, node2, node3.")
+    say(f"Starting three members; configuration, data and logs are in {HOME}/node1, node2, node3.")
     try:
         cluster.start().wait_serving()
         members(cluster)
@@ -176,10 +176,10 @@ def main():
     except KeyboardInterrupt:
         pass
     finally:
-        for number in (signal.SIGINT, signal.SIGTERM):  # a second Ctrl-C must not leave the nodes running
+        for number in (signal.SIGINT, signal.SIGTERM):  # a second Ctrl-C must not leave the members running
             signal.signal(number, signal.SIG_IGN)
         with contextlib.suppress(BrokenPipeError):  # Ctrl-C also ends the `tee` behind it
-            say("Stopping the nodes.")
+            say("Stopping the members.")
         for server in cluster.servers.values():
             if server.running():
                 server.stop()

@@ -19,7 +19,7 @@ jobs:
     steps:
       - uses: actions/checkout@v5
       - run: cargo install --locked cargo-audit
-      # docs/adr/0004-raft-library-and-border.md says why this advisory of protobuf cannot be reached.
+      # docs/internals/adr/0004-raft-library-and-border.md says why this advisory of protobuf cannot be reached.
       - run: git ls-files '*Cargo.lock' | xargs -n 1 cargo audit --ignore RUSTSEC-2024-0437 --file
 
   page:

@@ -22,7 +22,7 @@ jobs:
       - run: apt-get update -qq && apt-get install -y -qq --no-install-recommends git make python3
       - run: scripts/setup --unit && cmake --preset dev && cmake --build build/dev
 
-  newcomer:  # an ordinary user with sudo, on the systems that docs/install.md names
+  newcomer:  # an ordinary user with sudo, on the systems that docs/start/install.md names
     strategy:
       fail-fast: false
       matrix:

@@ -1,4 +1,4 @@
-"""An operator who deletes a marker, erases it, and follows the remedies in the report (docs/erasure.md)."""
+"""An operator who deletes a marker, erases it, and follows the remedies in the report (docs/secure/erasure.md)."""
 
 import pathlib
 import shutil

@@ -1,4 +1,4 @@
-"""Every write commits on a busy graph, and those in its way wait without an error (docs/transactions.md)."""
+"""Every write commits on a busy graph, and those in its way wait without an error (docs/develop/transactions.md)."""
 
 import base64
 import concurrent.futures

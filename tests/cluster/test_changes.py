@@ -1,4 +1,4 @@
-"""Change streams on three members (docs/changes.md)."""
+"""Change streams on three members (docs/develop/changes.md)."""
 
 import concurrent.futures
 import itertools

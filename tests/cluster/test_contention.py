@@ -1,4 +1,4 @@
-"""A transaction waits only for the data that it uses, and needs no locking clause (docs/transactions.md).
+"""A transaction waits only for the data that it uses, and needs no locking clause (docs/develop/transactions.md).
 
 Reservations never lapse on these servers, so a needless wait would reach the transaction's timeout."""
 

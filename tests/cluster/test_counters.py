@@ -1,4 +1,5 @@
-"""Stored counters at their ends (docs/limits.md). src/graph/write/counter_limits_test.cc has the other counters."""
+"""Stored counters at their ends (docs/reference/limits.md). src/graph/write/counter_limits_test.cc has the other
+counters."""
 
 import pathlib
 

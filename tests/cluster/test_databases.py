@@ -1,4 +1,4 @@
-"""Several databases in one cluster (docs/databases.md)."""
+"""Several databases in one cluster (docs/develop/databases.md)."""
 
 import base64
 import concurrent.futures

@@ -1,4 +1,4 @@
-"""db.erasure.run: a marker in deleted values is searched for in all files (docs/erasure.md)."""
+"""db.erasure.run: a marker in deleted values is searched for in all files (docs/secure/erasure.md)."""
 
 import pathlib
 import tempfile

@@ -1,4 +1,4 @@
-"""The report of an erasure is true, and the erasure harms nothing else (docs/erasure.md)."""
+"""The report of an erasure is true, and the erasure harms nothing else (docs/secure/erasure.md)."""
 
 import pathlib
 import signal

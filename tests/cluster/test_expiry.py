@@ -1,4 +1,4 @@
-"""Expiry by an index option (docs/expiry.md). The simulator's workload `expiry` has wrong clocks."""
+"""Expiry by an index option (docs/develop/expiry.md). The simulator's workload `expiry` has wrong clocks."""
 
 import json
 import pathlib

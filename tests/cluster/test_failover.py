@@ -153,8 +153,8 @@ def test_members_are_restarted_one_after_another(cluster):
 def test_a_leader_that_falls_silent_is_given_up_by_its_clients(cluster):
     """As if its machine lost power: no connection is reset, nothing answers.
 
-    The session names its database, as docs/operations.md advises: otherwise this driver asks the resolver's first
-    address in each session, and waits there for its connection_timeout.
+    The session names its database, as docs/develop/connecting.md advises: otherwise this driver asks the resolver's
+    first address in each session, and waits there for its connection_timeout.
     """
     leader = cluster.leader()
     writer = Writer(cluster, "silent", database="default", initial_retry_delay=0.1, first=leader)

@@ -1,4 +1,5 @@
-"""A past state shows no data that is hidden today, or that is older than the retention window (docs/history.md)."""
+"""A past state shows no data that is hidden today, or that is older than the retention window
+(docs/develop/history.md)."""
 
 import itertools
 

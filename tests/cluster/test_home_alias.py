@@ -1,4 +1,4 @@
-"""A home database that is an alias (docs/databases.md)."""
+"""A home database that is an alias (docs/develop/databases.md)."""
 
 import neo4j
 import pytest

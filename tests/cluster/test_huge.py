@@ -1,4 +1,4 @@
-"""Transactions that outgrow their memory, and commit through a shadow (docs/adr/0028-shared-pages.md)."""
+"""Transactions that outgrow their memory, and commit through a shadow (docs/internals/adr/0028-shared-pages.md)."""
 
 import concurrent.futures
 import contextlib

@@ -1,4 +1,5 @@
-"""Idempotency keys (docs/transactions.md). tests/drivers/test_exactly_once.py has the drivers' own repetitions."""
+"""Idempotency keys (docs/develop/transactions.md). tests/drivers/test_exactly_once.py has the drivers' own
+repetitions."""
 
 import concurrent.futures
 import contextlib

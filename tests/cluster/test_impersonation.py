@@ -1,4 +1,4 @@
-"""Acting for another user, and logins that end (docs/users.md)."""
+"""Acting for another user, and logins that end (docs/secure/users.md)."""
 
 import base64
 import http.client

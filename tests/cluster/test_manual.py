@@ -3,7 +3,7 @@
 In a block of the language `console`, "node2$ COMMAND" runs on a terminal of the machine 192.0.2.2, and "$ COMMAND" on
 node1. The lines below it are its output, where "..." stands for any text; on a line by itself, for any lines. A command
 has to succeed unless its output shows a failure. "<!-- node2$ COMMAND -->" prepares something that the text assumes.
-Each page begins with the cluster of "Start three nodes".
+The pages of one entry of GUIDES run in order, on the cluster that the page SETUP starts.
 """
 
 import contextlib
@@ -16,7 +16,14 @@ import pytest
 from containers import Container, Network, require_containers
 from harness import BUILD, ROOT
 
-PAGES = ["operations.md", "upgrade.md", "backup.md", "import.md", "from-sql.md"]
+SETUP = "operate/setup.md"
+GUIDES = {
+    "operations": ["operate/members.md", "operate/restarts.md", "secure/checklist.md", "operate/monitoring.md"],
+    "upgrade": ["operate/upgrade.md"],
+    "backup": ["operate/backup.md", "operate/restore.md", "operate/disaster-recovery.md"],
+    "import": ["migrate/import.md", "reference/import-formats.md", "migrate/export.md"],
+    "from-sql": ["migrate/from-sql.md"],
+}
 STEP = re.compile(r"^(?:node(\d))?\$ (.*<<'?EOF'?\n(?s:.*?)\nEOF|(?:.*\\\n)*.*)\n((?:(?!(?:node\d)?\$ ).*\n)*)", re.M)
 # These only look. Like an operator, the test repeats them until the cluster has caught up.
 LOOKS = re.compile(r"-d status|listRaft|getRaft|:cluster|^curl |^grep |^tail ")
@@ -89,20 +96,26 @@ class Machines(contextlib.ExitStack):
             time.sleep(0.2)
 
 
-@pytest.mark.parametrize("page", PAGES)
-def test_it_works_as_written(page, tmp_path):
+@pytest.mark.parametrize("guide", GUIDES)
+def test_it_works_as_written(guide, tmp_path):
     require_containers()
-    text = (ROOT / "docs" / page).read_text()
-    assert any(steps(text))
-    if page != "operations.md":
-        text = (ROOT / "docs/operations.md").read_text().split("## Start three nodes")[1].split("\n## ")[0] + text
     with Machines(tmp_path) as machines:
-        for step in steps(text):
-            machines.follow(step)
+        for page in [SETUP, *GUIDES[guide]]:
+            text = (ROOT / "docs" / page).read_text()
+            assert any(steps(text)), page
+            for step in steps(text):
+                machines.follow(step)
 
 
-def test_no_command_of_operations_md_is_outside_the_blocks():
-    prose = re.sub(r"^```console\n.*?^```", "", (ROOT / "docs/operations.md").read_text(), flags=re.M | re.S)
+def test_every_page_with_commands_for_members_is_run():
+    docs = ROOT / "docs"
+    pages = {str(page.relative_to(docs)) for page in docs.rglob("*.md") if "\nnode1$ " in page.read_text()}
+    assert {SETUP} == pages.difference(*GUIDES.values())
+
+
+@pytest.mark.parametrize("page", [SETUP, *GUIDES["operations"]])
+def test_no_command_for_operators_is_outside_the_blocks(page):
+    prose = re.sub(r"^```console\n.*?^```", "", (ROOT / "docs" / page).read_text(), flags=re.M | re.S)
     assert not re.findall(r"^ *(?:\$ |lgraph_\w+ |CALL |SHOW |curl ).*", prose, re.M)
 
 

@@ -1,4 +1,4 @@
-"""Reading, undoing and copying the past, on three members (docs/history.md)."""
+"""Reading, undoing and copying the past, on three members (docs/develop/history.md)."""
 
 import concurrent.futures
 import itertools

@@ -1,4 +1,4 @@
-"""The promotion of a standby with `lgraph_backup recover` (docs/zones.md)."""
+"""The promotion of a standby with `lgraph_backup recover` (docs/operate/zones.md)."""
 
 import json
 import pathlib

@@ -1,4 +1,4 @@
-"""CREATE OR REPLACE DATABASE ... AS COPY OF, and copies that end early (docs/history.md)."""
+"""CREATE OR REPLACE DATABASE ... AS COPY OF, and copies that end early (docs/develop/history.md)."""
 
 import concurrent.futures
 import contextlib

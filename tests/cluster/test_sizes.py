@@ -1,4 +1,4 @@
-"""Sizes stand for real disk space, and a full disk has a way out (docs/operations.md, "Disks")."""
+"""Sizes stand for real disk space, and a full disk has a way out (docs/operate/memory-and-disks.md, "Disks")."""
 
 import pathlib
 import shutil

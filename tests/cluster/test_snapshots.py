@@ -1,4 +1,4 @@
-"""Copies that share their pages, named snapshots and restores in place (docs/copies.md)."""
+"""Copies that share their pages, named snapshots and restores in place (docs/develop/copies.md)."""
 
 import concurrent.futures
 import random

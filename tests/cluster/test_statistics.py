@@ -1,4 +1,4 @@
-"""Statement statistics, the slow log and index advice (docs/slow-statements.md)."""
+"""Statement statistics, the slow log and index advice (docs/operate/slow-statements.md)."""
 
 import neo4j
 import pytest

@@ -366,7 +366,7 @@ def test_routines_belong_to_a_database_and_run_as_the_caller(shared, leader, db)
 
 
 def test_the_manuals_examples(db):
-    blocks = re.findall(r"```cypher\n(.*?)```", (ROOT / "docs/stored-statements.md").read_text(), re.DOTALL)
+    blocks = re.findall(r"```cypher\n(.*?)```", (ROOT / "docs/develop/stored-statements.md").read_text(), re.DOTALL)
     assert len(blocks) == 3
     answers = [[db.plain(text) for text in block.split(";\n") if text][-1] for block in blocks]
     assert answers == [[[True]], [["close-orders", "active"]], [[1]]]

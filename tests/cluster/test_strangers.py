@@ -1,5 +1,5 @@
-"""The Raft port speaks to members only. The attacker here knows the protocol (docs/file-formats.md), the cluster id,
-all ids and addresses, and has a key of its own or a removed member's."""
+"""The Raft port speaks to members only. The attacker here knows the protocol (docs/internals/file-formats.md), the
+cluster id, all ids and addresses, and has a key of its own or a removed member's."""
 
 import contextlib
 import pathlib

@@ -1,4 +1,4 @@
-"""One tenant floods each resource in turn; another and the administrator go on working (docs/databases.md)."""
+"""One tenant floods each resource in turn; another and the administrator go on working (docs/develop/databases.md)."""
 
 import contextlib
 import os

@@ -1,4 +1,5 @@
-"""Moving from TuGraph (docs/from-tugraph.md): its dialect, its configuration, and features that need a cluster."""
+"""Moving from TuGraph (docs/migrate/from-tugraph.md): its dialect, its configuration, and features that need a
+cluster."""
 
 import datetime
 import json

@@ -1,4 +1,4 @@
-"""Runs a newcomer's commands from README.md, examples/README.md and docs/tutorial.md, against the cluster that
+"""Runs a newcomer's commands from README.md, examples/README.md and docs/start/tutorial.md, against the cluster that
 `make cluster` starts, on its addresses. They run in a copy of the tree with this build's programs. test_manual.py tells
 how to read a `console` block."""
 
@@ -7,6 +7,7 @@ import os
 import pty
 import re
 import select
+import shlex
 import shutil
 import signal
 import socket
@@ -17,10 +18,10 @@ import time
 import neo4j
 import pytest
 from harness import AUTH, BUILD, ROOT, wait_for
-from test_manual import LOOKS, as_shown, steps
+from test_manual import LOOKS, Step, as_shown, steps
 
 ADDRESSES = [(f"127.0.0.{host}", port) for host in (2, 3, 4) for port in (7687, 7688, 7070)]
-README, TUTORIAL = (ROOT / "README.md").read_text(), (ROOT / "docs/tutorial.md").read_text()
+README, TUTORIAL = (ROOT / "README.md").read_text(), (ROOT / "docs/start/tutorial.md").read_text()
 EXAMPLES = dict(re.findall(r"^\| (\w+)[^|]*\| `(.*)` \|$", (ROOT / "examples/README.md").read_text(), re.MULTILINE))
 TOOLS = {"Python": "python3", "JavaScript": "npm", "Go": "go", "Java": "mvn"}
 ENVIRONMENT = {name: value for name, value in os.environ.items() if not name.startswith("GRAFT_")}
@@ -84,7 +85,7 @@ class Terminal(contextlib.ExitStack):
         process = subprocess.Popen(
             ["bash", "-c", script], cwd=self.home, env=ENVIRONMENT, start_new_session=True, **streams
         )
-        if command.endswith("&"):
+        if " &\n" in command:
             self.callback(self.end_job, process.pid)
         output = b""
         while True:
@@ -102,7 +103,7 @@ class Terminal(contextlib.ExitStack):
     def follow(self, step):
         deadline = time.monotonic() + 60
         while not step.accepts(*(answer := self.run(step.command))):
-            if not (LOOKS.search(step.command) or step.command.startswith("cat ")) or time.monotonic() > deadline:
+            if not LOOKS.search(step.command) or time.monotonic() > deadline:
                 code, output = answer
                 pytest.fail(f"$ {step.command}\n{output}(exit status {code})\nThe document says:\n{step.output}", False)
             time.sleep(0.2)
@@ -135,7 +136,14 @@ def test_the_example(language, clone):
 
 
 def test_the_tutorial(clone):
-    follow(TUTORIAL, clone)
+    """Once all members are up, the commands run without pauses or repetitions, as if they were pasted together."""
+    variables, members, *rest = steps(TUTORIAL)
+    pasted = Step(1, "\n".join(step.command for step in rest), "".join(step.output for step in rest))
+    with Terminal(clone) as terminal:
+        terminal.follow(variables)
+        terminal.follow(members)
+        code, output = terminal.run(f"timeout --foreground 180 bash -ec {shlex.quote(pasted.command)}")
+    assert pasted.accepts(code, output), f"{output}(exit status {code})"
     (excerpt,) = PYTHON_BLOCK.findall(TUTORIAL)
     assert excerpt in (ROOT / "examples/python/orders.py").read_text()
 

@@ -1,4 +1,4 @@
-"""Dropped databases (docs/copies.md)."""
+"""Dropped databases (docs/develop/copies.md)."""
 
 import os
 import shutil

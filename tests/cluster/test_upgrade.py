@@ -141,7 +141,7 @@ def stopped_member(tmp_path_factory):
 
 
 def raise_format(path):
-    """docs/file-formats.md"""
+    """docs/internals/file-formats.md"""
     if path.parent.name == "data":
         body = f"graft {path.name} 9\nsomething new\n".encode()
         return path.write_bytes(body + f"checksum {xxhash.xxh3_64_hexdigest(body)}\n".encode())

@@ -1,5 +1,5 @@
-"""Differences from Neo4j that are intended or Neo4j's own bugs, each with its reason; docs/differential.md lists them
-too.
+"""Differences from Neo4j that are intended or Neo4j's own bugs, each with its reason; docs/migrate/neo4j-differences.md
+lists them too.
 
 EXPLAINED: (name, reason, test); the test is called with the query's text, the peer's answer and Graft's.
 OF_UNTYPED: the same with a type in front, for queries in which an expression of that type may have another one

@@ -1,4 +1,4 @@
-"""docs/configuration.md and docs/reference.md match the program's own tables."""
+"""docs/reference/configuration.md and docs/reference.md match the program's own tables."""
 
 import pathlib
 import re
@@ -10,8 +10,8 @@ from harness import PROGRAM, ROOT
 
 def test_configuration_page_is_the_programs():
     made = subprocess.run([PROGRAM, "--help-markdown"], capture_output=True, text=True, check=True).stdout
-    assert made == pathlib.Path(ROOT / "docs" / "configuration.md").read_text(), (
-        "run: lgraph_server --help-markdown > docs/configuration.md"
+    assert made == pathlib.Path(ROOT / "docs/reference/configuration.md").read_text(), (
+        "run: lgraph_server --help-markdown > docs/reference/configuration.md"
     )
 
 

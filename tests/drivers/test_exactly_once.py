@@ -112,5 +112,5 @@ def test_a_counter_equals_the_number_of_keys(language, tmp_path):
         assert cluster.leader().write("MATCH (c:Counter) RETURN c.value AS value") == [{"value": KEYS}]
         assert len(faults.killed) == len(KILLS)
         assert sum(b"bookmark" in answer for answer in faults.dropped) >= 3, "answers of successful commits were lost"
-        assert ("again" in lines) == needs_loop, "docs/transactions.md says which drivers need a loop"
+        assert ("again" in lines) == needs_loop, "docs/develop/transactions.md says which drivers need a loop"
         wait_for(lambda: len({s.raft_status()["stateSums"] for s in cluster.alive()}) == 1, "equal state sums")

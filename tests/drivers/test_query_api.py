@@ -15,7 +15,7 @@ from test_http import get
 
 PATIENCE = 30
 TYPED = "application/vnd.neo4j.query"
-DOCS = pathlib.Path(__file__).resolve().parents[2] / "docs" / "http.md"
+DOCS = pathlib.Path(__file__).resolve().parents[2] / "docs/develop/http.md"
 
 
 def login(user, password):

@@ -1,4 +1,4 @@
-"""What Graft promises to and against its clients: docs/verification.md names these tests."""
+"""What Graft promises to and against its clients: docs/internals/verification.md names these tests."""
 
 import contextlib
 import http.client

@@ -147,7 +147,9 @@ def test_a_cluster_runs_from_start_to_stop():
 
 def test_the_manuals_examples_pass_twice(tmp_path):
     """The second run of a test would see the data of the first, if they shared a database."""
-    blocks = re.findall(r"^```python\n(.*?)^```", (ROOT / "docs/install.md").read_text(), re.MULTILINE | re.DOTALL)
+    blocks = re.findall(
+        r"^```python\n(.*?)^```", (ROOT / "docs/start/install.md").read_text(), re.MULTILINE | re.DOTALL
+    )
     for name in ("test_a.py", "test_b.py"):
         (tmp_path / name).write_text("\n".join(blocks))
     command = [sys.executable, "-m", "pytest", "-p", "graft.pytest_plugin", "-W", "error", "--disable-plugin-autoload"]

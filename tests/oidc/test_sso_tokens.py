@@ -1,4 +1,5 @@
-"""Tests which tokens are accepted (docs/single-sign-on.md). Invalid tokens use the provider's keys or foreign keys."""
+"""Tests which tokens are accepted (docs/secure/single-sign-on.md). Invalid tokens use the provider's keys or foreign
+keys."""
 
 import hmac
 import json

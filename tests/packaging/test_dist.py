@@ -35,7 +35,7 @@ def unpacked(dist, tmp_path_factory):
 
 
 def manual_examples() -> str:
-    text = (ROOT / "docs/install.md").read_text()
+    text = (ROOT / "docs/start/install.md").read_text()
     return "\n".join(re.findall(r"^```python\n(.*?)^```", text, re.MULTILINE | re.DOTALL))
 
 

@@ -6,13 +6,23 @@ import re
 import subprocess
 
 ROOT = pathlib.Path(__file__).resolve().parents[2]
-GENERATED = {"build", "node_modules", "target", "dist"}
+GENERATED = {"build", "node_modules", "target", "__pycache__"}
+
+
+def files(root):
+    for folder, subfolders, names in os.walk(root):
+        subfolders[:] = [
+            name
+            for name in subfolders
+            if name not in GENERATED
+            and (name == ".github" or not name.startswith("."))
+            and pathlib.Path(folder, name) not in (root / "cluster", root / "web/dist")
+        ]
+        yield from (pathlib.Path(folder, name) for name in names)
 
 
 def documents(root):
-    for folder, subfolders, names in os.walk(root):
-        subfolders[:] = [name for name in subfolders if name not in GENERATED and not name.startswith(".")]
-        yield from (pathlib.Path(folder, name) for name in names if name.endswith(".md"))
+    return (path for path in files(root) if path.suffix == ".md")
 
 
 def prose(path):
@@ -51,19 +61,40 @@ def test_where_they_are_installed(tmp_path):
     for arguments in (["-G", "Ninja", "-B", "out"], ["--install", "out", "--prefix", tmp_path, "--component", "docs"]):
         subprocess.run(["cmake", *arguments], cwd=tmp_path, check=True, stdout=subprocess.DEVNULL)
     installed = (tmp_path / "share/doc/graft").resolve()
-    assert (installed / "docs/tutorial.md").exists()
+    assert (installed / "docs/start/tutorial.md").exists()
     assert not (dead := dead_links(installed)), "\n".join(dead)
 
 
 def test_each_index_lists_every_page():
-    for folder in (ROOT / "docs", ROOT / "docs/adr"):
-        pages = {path.name for path in folder.glob("*.md")}
-        assert pages - set(links(folder / "README.md")) == {"README.md"}
+    for page in set(documents(ROOT / "docs")) - {ROOT / "docs/README.md"}:
+        indexes = (folder / "README.md" for folder in page.parents)
+        index = next(path for path in indexes if path.exists() and path != page)
+        assert str(page.relative_to(index.parent)) in {link.partition("#")[0] for link in links(index)}, index
+
+
+def missing_pages(text):
+    named = re.findall(r"\b(docs/[\w/-]+\.(?:md|png))(?:#([\w-]+))?", re.sub(r"https?://\S+", "", text))
+    return [
+        f"{page}#{anchor}".rstrip("#")
+        for page, anchor in named
+        if not (ROOT / page).exists() or (anchor and anchor not in anchors(ROOT / page))
+    ]
+
+
+def test_messages_alerts_and_comments_name_only_pages_that_exist():
+    texts = ((path, path.read_text(errors="replace")) for path in files(ROOT) if path.is_file())
+    missing = [f"{path}: {page}" for path, text in texts if "docs/" in text for page in missing_pages(text)]
+    assert not missing, "\n".join(missing)
+
+
+def test_a_missing_page_is_noticed():
+    named = ["docs/" + name for name in ("README.md#operate", "README.md#nowhere", "start/nothing.md")]
+    assert missing_pages("See {}, {} ({}).".format(*named)) == named[1:]
 
 
 def test_the_page_of_errors_names_only_codes_that_the_server_has():
     known = "".join(path.read_text() for path in (ROOT / "src/base").glob("error*"))
-    codes = re.findall(r"^\| `(\w+\.\w+)`", (ROOT / "docs/errors.md").read_text(), re.MULTILINE)
+    codes = re.findall(r"^\| `(\w+\.\w+)`", (ROOT / "docs/reference/errors.md").read_text(), re.MULTILINE)
     assert codes and [code for code in codes if f'.{code}"' not in known] == []
 
 

@@ -1,4 +1,4 @@
-"""Every package gives a stopping server the time that docs/operations.md asks for."""
+"""Every package gives a stopping server the time that docs/operate/restarts.md asks for."""
 
 import re
 from pathlib import Path
@@ -11,9 +11,9 @@ STOP_TIMES = [
     ("packaging/debian/graft.service", r"^TimeoutStopSec=(\d+)$"),
     ("packaging/helm/graft/files/member.sh", r"GRACE_PERIOD_SECONDS - (\d+)"),
     ("packaging/helm/graft/values.yaml", r"The last (\d+) s are for the stop"),
-    ("docs/install.md", r"--stop-timeout (\d+)"),
-    ("docs/install.md", r"gives\s+up\s+(\d+)\s+seconds"),
-    ("docs/operations.md", r"docker stop -t (\d+)"),
+    ("docs/start/install.md", r"--stop-timeout (\d+)"),
+    ("docs/operate/kubernetes.md", r"gives\s+up\s+(\d+)\s+seconds"),
+    ("docs/operate/restarts.md", r"docker stop -t (\d+)"),
 ]
 
 
@@ -24,7 +24,7 @@ def seconds(path: str, pattern: str) -> int:
 
 
 def documented_stop_time() -> int:
-    return seconds("docs/operations.md", r"supervisor\s+wait\s+(\d+)\s+s")
+    return seconds("docs/operate/restarts.md", r"supervisor\s+wait\s+(\d+)\s+s")
 
 
 @pytest.mark.parametrize(("path", "pattern"), STOP_TIMES)

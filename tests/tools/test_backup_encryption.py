@@ -1,4 +1,4 @@
-"""Encrypted backups (docs/encryption.md)."""
+"""Encrypted backups (docs/secure/encryption.md)."""
 
 import json
 import os

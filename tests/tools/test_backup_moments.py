@@ -44,7 +44,7 @@ def refusal(repository, *options):
 
 
 def edit_manifest(file, **values):
-    """docs/file-formats.md. None removes a line. Returns the file, which `name` renames."""
+    """docs/internals/file-formats.md. None removes a line. Returns the file, which `name` renames."""
     values = {key.replace("_", "-"): value for key, value in values.items()}
     lines = [line.split(" ", 1) for line in file.read_text().splitlines()[:-1]]
     text = "".join(f"{key} {values.get(key, value)}\n" for key, value in lines if values.get(key, value) is not None)

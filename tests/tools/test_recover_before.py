@@ -1,4 +1,4 @@
-"""The way out of a log entry that no member can apply (docs/backup.md)."""
+"""The way out of a log entry that no member can apply (docs/operate/disaster-recovery.md)."""
 
 import pathlib
 import re
@@ -11,7 +11,7 @@ import xxhash
 from backups import tool
 from harness import Cluster, Server, wait_for
 
-SEGMENT_HEADER, RECORD_HEADER, ENTRY_HEADER = 72, 24, 18  # docs/file-formats.md
+SEGMENT_HEADER, RECORD_HEADER, ENTRY_HEADER = 72, 24, 18  # docs/internals/file-formats.md
 
 
 @pytest.fixture

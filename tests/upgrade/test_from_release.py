@@ -1,4 +1,4 @@
-"""From the last release to this build and back, with the commands of docs/upgrade.md."""
+"""From the last release to this build and back, with the commands of docs/operate/upgrade.md."""
 
 import os
 import re

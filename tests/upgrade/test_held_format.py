@@ -1,4 +1,4 @@
-"""While format 3 is held, nothing is kept or shared, and no transaction is huge (docs/copies.md)."""
+"""While format 3 is held, nothing is kept or shared, and no transaction is huge (docs/develop/copies.md)."""
 
 import pytest
 from harness import PROGRAM, TEST_KEYS, Server, wait_for

@@ -15,7 +15,7 @@ tls:
   secretName: ""   # a Secret with tls.crt and tls.key; empty: clients cannot encrypt
   required: false  # refuses plain connections
 
-# Further keys of lgraph.json: docs/configuration.md. The chart sets directory, ports and members.
+# Further keys of lgraph.json: docs/reference/configuration.md. The chart sets directory, ports and members.
 config: {}
 
 # Further variables, such as the keys for backups to S3: [{secretRef: {name: s3}}]
@@ -27,10 +27,11 @@ extraVolumes: []
 extraVolumeMounts: []
 
 storage:
-  size: 10Gi  # cannot be changed by an upgrade: see docs/install.md
+  size: 10Gi  # cannot be changed by an upgrade: see docs/operate/kubernetes.md
   className: ""
 
-# The server's memory budget is 70 % of the limit, unless config has memory_limit_mb: docs/operations.md#memory.
+# The server's memory budget is 70 % of the limit, unless config has memory_limit_mb:
+# docs/operate/memory-and-disks.md#memory.
 resources:
   requests: {cpu: 500m, memory: 2Gi}
   limits: {memory: 2Gi}
