@@ -1,7 +1,8 @@
 #pragma once
 
 // Settings and credentials from where Amazon's own tools take them: environment variables first, then a profile in the
-// shared credentials file and the config file. The network is never asked for them. docs/backup.md lists the settings.
+// shared credentials file and the config file. The network is never asked for them. docs/operate/s3.md lists the
+// settings.
 
 #include <functional>
 #include <map>

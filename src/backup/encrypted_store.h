@@ -1,7 +1,7 @@
 #pragma once
 
 // A repository is encrypted if it has files in keys/. All its files except the keys and the leases are then encrypted
-// (docs/encryption.md).
+// (docs/secure/encryption.md).
 
 #include <memory>
 #include <optional>

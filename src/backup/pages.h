@@ -1,6 +1,6 @@
 #pragma once
 
-// How pages are named and listed, between a member and a backup and in the repository. docs/file-formats.md
+// How pages are named and listed, between a member and a backup and in the repository. docs/internals/file-formats.md
 
 #include <functional>
 #include <optional>

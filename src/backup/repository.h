@@ -1,6 +1,6 @@
 #pragma once
 
-// Backups and archived log in an object store (docs/file-formats.md):
+// Backups and archived log in an object store (docs/internals/file-formats.md):
 //   backups/  a manifest for each backup, written last
 //   blobs/    page lists and packs, named by their content and shared between backups
 //   archive/  segments of the log

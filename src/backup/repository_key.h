@@ -1,7 +1,7 @@
 #pragma once
 
 // The random key of an encrypted repository. Each file in keys/ holds that key, encrypted with one passphrase
-// (docs/file-formats.md).
+// (docs/internals/file-formats.md).
 
 #include <optional>
 #include <string>

@@ -1,7 +1,7 @@
 #pragma once
 
-// Both ends of the backup protocol (docs/file-formats.md). The backup asks and the member answers, a few megabytes at a
-// time, so the member buffers nothing for a slow backup.
+// Both ends of the backup protocol (docs/internals/file-formats.md). The backup asks and the member answers, a few
+// megabytes at a time, so the member buffers nothing for a slow backup.
 
 #include <functional>
 #include <string>

@@ -11,7 +11,7 @@
 namespace graft::raft {
 
 // The segmented Raft log on disk: entries and hard states, and a checksum per record. append and sync
-// run on the log role; the readers may be called from any thread. Layout: docs/file-formats.md. Invariants:
+// run on the log role; the readers may be called from any thread. Layout: docs/internals/file-formats.md. Invariants:
 // log_file.cc.
 class LogFile {
  public:

@@ -1,6 +1,6 @@
 #pragma once
 
-// Records of a log segment, as bytes. See docs/file-formats.md, "Raft log".
+// Records of a log segment, as bytes. See docs/internals/file-formats.md, "Raft log".
 
 #include <cstdint>
 #include <optional>

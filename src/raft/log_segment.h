@@ -1,7 +1,7 @@
 #pragma once
 
 // One file of the Raft log: a header, then records. The newest segment may end in preallocated zeros. See
-// docs/file-formats.md, "Raft log".
+// docs/internals/file-formats.md, "Raft log".
 
 #include <cstdint>
 #include <memory>

@@ -2,8 +2,8 @@
 
 // The Raft core: TiKV's `raft` crate behind a C interface; this is its C++ side. Pure: input in, Ready out; no threads,
 // no clock, no files. Used by the raft role only, unless stated otherwise. A process may have any number of nodes.
-// docs/adr/0004-raft-library-and-border.md lists the crate's behaviour that this wrapper prevents. Source: Ongaro,
-// "Consensus: Bridging Theory and Practice"; the crate's documentation.
+// docs/internals/adr/0004-raft-library-and-border.md lists the crate's behaviour that this wrapper prevents. Source:
+// Ongaro, "Consensus: Bridging Theory and Practice"; the crate's documentation.
 
 #include <cstdint>
 #include <functional>

@@ -24,7 +24,7 @@ void write_content(const std::string& path, const std::string& bytes) {
 }
 
 // Offsets of the contents of all whole extents of a page file but root records, of tables from one on:
-// docs/file-formats.md.
+// docs/internals/file-formats.md.
 std::vector<size_t> extents_of(const std::string& bytes, storage::TableId first = 0) {
   std::vector<size_t> found;
   for (size_t at = 1 << 20; at + 32 < bytes.size(); at += 256) {

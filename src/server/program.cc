@@ -35,8 +35,9 @@ namespace {
 constexpr env::Duration kStopTime = replication::kLongestRequestAtStop + std::chrono::seconds(60);
 
 constexpr const char* kCrashLoopAdvice =
-    "The lines above have the cause. If only this member fails, replace it (docs/operations.md). If all members crash "
-    "while they apply the log, use lgraph_backup to restore an earlier moment or to recover (docs/backup.md).";
+    "The lines above have the cause. If only this member fails, replace it (docs/operate/members.md). If all members "
+    "crash while they apply the log, use lgraph_backup to restore an earlier moment or to recover "
+    "(docs/operate/disaster-recovery.md).";
 
 // EX_CONFIG of sysexits.h. The systemd unit names this code in RestartPreventExitStatus.
 constexpr int kHopelessStart = 78;

@@ -47,7 +47,7 @@ struct ServerDoors {
   env::Downloader* downloader = nullptr;  // needed if the configuration has import_hosts or oidc
 };
 
-// The server's task runners, described in docs/architecture.md. All must outlive the server.
+// The server's task runners, described in docs/internals/architecture.md. All must outlive the server.
 struct ServerRoles : replication::Roles {
   env::TaskRunner& members_io;
   env::TaskRunner& helper;

@@ -61,7 +61,8 @@ server::Config SimCluster::config(const Machine& own) const {
   config.bolt_raft_node_id = own.id;
   config.reservation_timeout_ms = ignores_reservations_ ? 0 : static_cast<uint32_t>(kReservationTimeout.count());
   std::vector<replication::Member>& peers = config.bolt_raft_init_peers;
-  // As docs/operations.md prescribes, a newcomer lists the current members, because the founders may all be removed.
+  // As docs/operate/members.md prescribes, a newcomer lists the current members, because the founders may all be
+  // removed.
   for (const auto& m : machines_) {
     const bool listed = std::ranges::find(peers, m->id, &replication::Member::id) != peers.end();
     if (((own.founder ? m->founder : m->member) || m.get() == &own) && !listed)

@@ -1,4 +1,4 @@
-// graft_sim: runs the whole cluster under one seed. See docs/simulation.md.
+// graft_sim: runs the whole cluster under one seed. See docs/internals/simulation.md.
 
 #include <unistd.h>
 #include <csignal>

@@ -1,6 +1,6 @@
 #pragma once
 
-// The page file's on-disk structures; docs/file-formats.md describes them.
+// The page file's on-disk structures; docs/internals/file-formats.md describes them.
 
 #include <cstdint>
 

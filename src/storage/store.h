@@ -1,6 +1,6 @@
 #pragma once
 
-// The public interface of the storage layer. See docs/architecture.md, "The one idea", and ADR 0005.
+// The public interface of the storage layer. See docs/internals/architecture.md, "The one idea", and ADR 0005.
 //
 //   applied ──fork──> Fork ──seal──> version ──append_head──> head ──advance_applied──> applied'
 //

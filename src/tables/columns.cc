@@ -50,7 +50,8 @@ Status apply_column_options(const std::string& text, SourceColumn* column, Impor
     if (id && key == "label" && !value.empty()) source->names.push_back(value);
     else if (id && key == "id-type" && parse_column_type(value)) column->type = *parse_column_type(value);
     else if (!set_vector_option(key, value, &column->type))
-      return bad_input("the header's option {{{}:{}}} is not supported: see docs/import.md", key, value);
+      return bad_input("the header's option {{{}:{}}} is not supported: see docs/reference/import-formats.md", key,
+                       value);
   }
   return {};
 }
@@ -92,8 +93,9 @@ Result<SourceColumn> parse_header_field(const std::string& text, ImportSource* s
   if (!field.role) {
     const std::optional<ColumnType> type = parse_column_type(field.word);
     if (!type)
-      return bad_input("column '{0}' has the unknown type '{1}': see docs/import.md, or write '{0}:string'",
-                       excerpt(text), excerpt(field.word));
+      return bad_input(
+          "column '{0}' has the unknown type '{1}': see docs/reference/import-formats.md, or write '{0}:string'",
+          excerpt(text), excerpt(field.word));
     column.type = *type;
   }
   if (column.is_end()) column.name.clear();

@@ -28,7 +28,8 @@ Status check_csv_options(const Value& options) {
     const std::string_view text = text_of(value);
     if (!known || text.size() > kLongestCsvOption || (value.type() == kInteger && value.as_integer() < 0) ||
         (key == "kind" && !text.empty() && text != "nodes" && text != "relationships"))
-      return bad_input("the option '{}' is unknown or has a wrong value: see docs/internals.md", excerpt(key));
+      return bad_input("the option '{}' is unknown or has a wrong value: see docs/internals/mechanisms.md",
+                       excerpt(key));
   }
   return {};
 }
@@ -113,7 +114,7 @@ class CsvProcedureRows final : public cypher::ProcedureRows {
       if (name.empty() || (!column.stored() && column.role != Role::kId)) continue;
       if (name == "decimalComma") column.parse = parse_decimal_comma;
       const auto type = parse_column_type(name == "decimalComma" ? "double" : name == "skip" ? "string" : name);
-      if (!type) return bad_input("there is no type '{}': see docs/import.md", excerpt(name));
+      if (!type) return bad_input("there is no type '{}': see docs/reference/import-formats.md", excerpt(name));
       column.type = *type;
       if (name == "skip") column.role = Role::kProperty;  // so that it need not be unique
     }

@@ -4,7 +4,8 @@
 
 namespace graft::tools {
 
-// Adds db.readCsv, with which the browser page reads a file by the importer's own code. docs/browser.md describes it.
+// Adds db.readCsv, with which the browser page reads a file by the importer's own code. docs/develop/browser.md
+// describes it.
 void add_csv_procedure(cypher::ProcedureRegistry& registry);
 
 }  // namespace graft::tools

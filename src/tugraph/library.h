@@ -1,6 +1,6 @@
 #pragma once
 
-// TuGraph's procedures and functions (docs/from-tugraph.md), in the registry's dialect.
+// TuGraph's procedures and functions (docs/migrate/from-tugraph.md), in the registry's dialect.
 
 #include <memory>
 

@@ -1,4 +1,4 @@
-// The pictures of docs/browser.md, of dist/ on three real members: npx vite-node tests/pictures.ts FOLDER
+// The pictures of docs/develop/browser.md, of dist/ on three real members: npx vite-node tests/pictures.ts FOLDER
 import fs from 'node:fs';
 import { open, run, serve, signIn, summary, visit, type Site } from './pages';
 import { Servers } from './servers';

@@ -3,7 +3,8 @@
 // The one search behind variable lengths, quantified patterns, shortestPath() and the selectors. All paths from a node
 // are listed depth first. Everything else begins breadth first, from both ends if both are known; where one path to an
 // end is enough and the walk found is a match, the search ends there. Otherwise a depth-first search goes back from the
-// end, along the distances, until a table of all paths turns out to be cheaper. See docs/adr/0019-path-search.md.
+// end, along the distances, until a table of all paths turns out to be cheaper. See
+// docs/internals/adr/0019-path-search.md.
 
 #include <cstdint>
 #include <optional>

@@ -9,7 +9,7 @@
 // separate the whole sequence from all other reads.
 //
 // This is the last pass over a plan, after every rewrite: it considers the operators that will run, not the clauses
-// they came from, so no rewrite can lose a barrier. See docs/adr/0012-barriers.md.
+// they came from, so no rewrite can lose a barrier. See docs/internals/adr/0012-barriers.md.
 
 #include <memory>
 

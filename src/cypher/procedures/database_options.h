@@ -1,6 +1,6 @@
 #pragma once
 
-// The options of a database as Cypher values: docs/databases.md.
+// The options of a database as Cypher values: docs/develop/databases.md.
 
 #include <string_view>
 

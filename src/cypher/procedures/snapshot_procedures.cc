@@ -1,4 +1,4 @@
-// db.snapshot.*: named states of a database (docs/copies.md).
+// db.snapshot.*: named states of a database (docs/develop/copies.md).
 
 #include <algorithm>
 

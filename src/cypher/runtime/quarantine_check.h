@@ -1,6 +1,6 @@
 #pragma once
 
-// Applies the server's quarantine to running and to nested statements (docs/adr/0032-containment.md).
+// Applies the server's quarantine to running and to nested statements (docs/internals/adr/0032-containment.md).
 
 #include "cypher/runtime/query_context.h"
 #include "env/crashed_statements.h"

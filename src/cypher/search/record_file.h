@@ -1,7 +1,7 @@
 #pragma once
 
 // A file that is written and read once from beginning to end, in checksummed frames of whole records, so that neither
-// side holds more than a frame. See "Vector index files" in docs/file-formats.md.
+// side holds more than a frame. See "Vector index files" in docs/internals/file-formats.md.
 
 #include <cstdint>
 #include <string>

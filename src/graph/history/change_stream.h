@@ -1,6 +1,6 @@
 #pragma once
 
-// Change data capture: reads the enriched events of the history table, starting at a cursor (docs/changes.md).
+// Change data capture: reads the enriched events of the history table, starting at a cursor (docs/develop/changes.md).
 
 #include <optional>
 #include <string>

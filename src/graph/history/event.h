@@ -1,6 +1,7 @@
 #pragma once
 
-// An event is the net change of one node or relationship in one commit. docs/file-formats.md has its encoding.
+// An event is the net change of one node or relationship in one commit. docs/internals/file-formats.md has its
+// encoding.
 
 #include <array>
 #include <cstdint>

@@ -3,7 +3,7 @@
 // The terms of a full-text index depend on the revision of Graft's analyzers, and on the versions of ICU and Snowball.
 // An index records both in its AnalysisVersion, and is rebuilt when that is outdated. The index keeps answering while
 // the new postings are built, in slices, in a successor with its own id and pages. The complete successor replaces the
-// index (docs/adr/0018-analysis-versions.md).
+// index (docs/internals/adr/0018-analysis-versions.md).
 
 #include <cstdint>
 #include <optional>

@@ -6,7 +6,7 @@
 //   a string  one n-gram for each character: the next kGramBytes bytes of the string, to which kEndOfText is appended
 //   a point   one term: its SRID and its position on the Z-order curve
 //
-// term_search.h reads the terms. docs/adr/0030-search-terms.md gives the reasons.
+// term_search.h reads the terms. docs/internals/adr/0030-search-terms.md gives the reasons.
 
 #include <cstdint>
 #include <string>

@@ -1,7 +1,7 @@
 #pragma once
 
-// The decoder of change sets (docs/file-formats.md). Safe on malformed input. Decoded changes contain views into the
-// change set, which must outlive them.
+// The decoder of change sets (docs/internals/file-formats.md). Safe on malformed input. Decoded changes contain views
+// into the change set, which must outlive them.
 
 #include <cstdint>
 #include <optional>

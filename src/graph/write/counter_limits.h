@@ -1,8 +1,8 @@
 #pragma once
 
-// Upper limits of stored counters and of ids that are never reused. pages/layout.h has more, and docs/limits.md lists
-// them all. The limits are checked when a transaction makes a change, before the Raft proposal, and never cause a
-// committed entry to be rejected.
+// Upper limits of stored counters and of ids that are never reused. pages/layout.h has more, and
+// docs/reference/limits.md lists them all. The limits are checked when a transaction makes a change, before the Raft
+// proposal, and never cause a committed entry to be rejected.
 
 #include <cstdint>
 #include <string_view>

@@ -1,7 +1,7 @@
 #pragma once
 
 // Time-to-live: deletes the nodes and relationships that have expired according to an index's expireAfter option, and
-// receipts older than the idempotency window (docs/expiry.md). Times are milliseconds since 1970.
+// receipts older than the idempotency window (docs/develop/expiry.md). Times are milliseconds since 1970.
 
 #include <cstdint>
 #include <optional>

@@ -9,7 +9,7 @@ namespace graft::replication {
 //
 // A member that may have forgotten what it promised resumes in a later term. Until it has applied an entry of such a
 // term, it votes only for candidates whose log is at least as up to date, and is itself a candidate only with such a
-// log. docs/adr/0014-one-vote-one-process.md
+// log. docs/internals/adr/0014-one-vote-one-process.md
 struct Promises {
   raft::Term term = 0;
   raft::LogEnd log;

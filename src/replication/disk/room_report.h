@@ -1,6 +1,7 @@
 #pragma once
 
-// A member's report to the leader on free space on its disk (call kRoom). See docs/file-formats.md, "Member protocol".
+// A member's report to the leader on free space on its disk (call kRoom). See docs/internals/file-formats.md, "Member
+// protocol".
 
 #include <cstdint>
 #include <string>

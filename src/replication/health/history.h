@@ -1,7 +1,8 @@
 #pragma once
 
 // The cluster's event history, for operators. It is not part of the replicated state, so it grows even without a
-// quorum: each member adds what it sees, and members merge their histories (docs/adr/0016-health-and-history.md).
+// quorum: each member adds what it sees, and members merge their histories
+// (docs/internals/adr/0016-health-and-history.md).
 
 #include <cstdint>
 #include <optional>

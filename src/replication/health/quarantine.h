@@ -1,7 +1,7 @@
 #pragma once
 
 // The statements that have recently crashed a member, and that all members therefore refuse
-// (docs/adr/0032-containment.md).
+// (docs/internals/adr/0032-containment.md).
 //
 // The list is not part of the replicated state, because the crash may have cost the quorum. Members send each other
 // their whole lists, and merging is commutative: a later crash replaces an earlier one, and a clearance overrides its

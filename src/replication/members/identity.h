@@ -20,7 +20,7 @@ struct Identity {
   Founders founders;        // stored before founding; empty for one that joins
   bool founded = false;     // has the founders' checkpoint: may vote
   bool registered = false;  // has joined: the cluster has bound our id to our incarnation
-  // The directory's incarnation from before members had keys. docs/adr/0013-members-and-keys.md
+  // The directory's incarnation from before members had keys. docs/internals/adr/0013-members-and-keys.md
   std::string former;
   bool has_key = true;  // false: the file is from that time
   bool operator==(const Identity&) const = default;

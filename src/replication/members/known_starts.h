@@ -3,7 +3,7 @@
 // Distinguishes a member's legitimate process from one on a copy of its data directory. Each start draws a random
 // number, and the directory keeps the numbers of its own starts. The other members remember the newest start that they
 // have accepted: a directory that lacks it is a copy, or an older state of the right one.
-// docs/adr/0014-one-vote-one-process.md
+// docs/internals/adr/0014-one-vote-one-process.md
 
 #include <cstdint>
 #include <map>

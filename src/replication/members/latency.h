@@ -1,7 +1,8 @@
 #pragma once
 
 // Measured round-trip and fsync times, from which a member derives its timeouts. A timeout only decides when to retry,
-// elect or reroute, so a wrong estimate costs time but breaks no guarantee (docs/adr/0029-measured-timeouts.md).
+// elect or reroute, so a wrong estimate costs time but breaks no guarantee
+// (docs/internals/adr/0029-measured-timeouts.md).
 
 #include <algorithm>
 #include <array>

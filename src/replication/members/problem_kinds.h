@@ -1,6 +1,6 @@
 #pragma once
 
-// The kinds of problems, with their declared properties. docs/health.md describes them for operators.
+// The kinds of problems, with their declared properties. docs/operate/health.md describes them for operators.
 
 #include <cstdint>
 #include <span>

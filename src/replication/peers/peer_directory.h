@@ -49,7 +49,7 @@ class PeerDirectory {
   void check_address(const Member& moved, std::function<void(Status)> done);
   // Answers a node that asks how to start, once this member has founded or joined.
   ProbeAnswer answer_probe(raft::MemberId asker, bool identified) const;
-  // For a cluster that predates member keys: all keys, once known. See docs/adr/0013-members-and-keys.md
+  // For a cluster that predates member keys: all keys, once known. See docs/internals/adr/0013-members-and-keys.md
   std::optional<Founders> keys_to_record() const;
 
   // As PeerTransport::call, at the member's address. False: there is no such other member, and done is not called.

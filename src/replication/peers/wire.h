@@ -1,8 +1,8 @@
 #pragma once
 
 // The protocol between members, over connections mutually authenticated by key (env::MemberTransport). A connection
-// carries frames: the first is a Hello, and the first answer a Welcome or a Refusal. docs/file-formats.md has the
-// layout.
+// carries frames: the first is a Hello, and the first answer a Welcome or a Refusal. docs/internals/file-formats.md has
+// the layout.
 
 #include <cstdint>
 #include <optional>

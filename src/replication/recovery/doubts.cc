@@ -28,7 +28,7 @@ void Doubts::on_apply_stopped(raft::LogIndex index, Error error) {
   if (error.code == ErrorCode::kCorruption) {  // an entry of a newer format only needs a newer program
     error.message += fmt::format(
         ". If no member can apply it, stop all members and run `lgraph_backup recover DIRECTORY --before {}` "
-        "(docs/backup.md)",
+        "(docs/operate/disaster-recovery.md)",
         index);
   }
   role_.post([this, index, error = std::move(error)]() mutable { begin(Doubt{index, std::move(error), true}); });

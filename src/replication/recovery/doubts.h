@@ -12,7 +12,7 @@ namespace graft::replication {
 // The member heals only when a majority of the voters has applied what it cannot: a healing member does not vote, so
 // many healing at once would deadlock. Until then the member votes and keeps its files. If an entry cannot be applied,
 // it still serves reads of the state before that entry; a diverged state is not shown to clients.
-// docs/adr/0007-healing.md. Raft role unless noted.
+// docs/internals/adr/0007-healing.md. Raft role unless noted.
 class Doubts {
  public:
   // heal: starts rebuilding this member; returns false if that is impossible.

@@ -11,7 +11,7 @@ namespace graft::replication {
 
 // The whole member's side of healing: offers a snapshot on request. Any member does so if the asker has kept its log.
 // Otherwise only the leader does, with everything the asker may have acknowledged. Raft role.
-// docs/adr/0007-healing.md says why that breaks no promise.
+// docs/internals/adr/0007-healing.md says why that breaks no promise.
 class HealOffers {
  public:
   HealOffers(RaftDriver& driver, const Chain& chain, AppliedWaiters& waiters, const StatusBoard& board,

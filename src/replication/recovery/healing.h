@@ -1,6 +1,6 @@
 #pragma once
 
-// How a member that can no longer vouch for its pages or its log recovers: docs/adr/0007-healing.md.
+// How a member that can no longer vouch for its pages or its log recovers: docs/internals/adr/0007-healing.md.
 //
 //   damage is found
 //     ─> a durable note in the data directory; the damaged files are moved aside        MemberFiles

@@ -8,7 +8,7 @@
 //     └───────────────────────────── one does not ───────────────────────────────┘
 //
 // Once a voter has answered the binding request, it ignores all other processes of this member. So the voters' combined
-// knowledge is then an upper bound on the member's promises. docs/adr/0014-one-vote-one-process.md
+// knowledge is then an upper bound on the member's promises. docs/internals/adr/0014-one-vote-one-process.md
 
 #include <map>
 #include <optional>

@@ -2,7 +2,7 @@
 
 // A seed is a data directory with a graph and its users, but without identity, members or log. A server that starts on
 // it founds a new cluster: alone, or with the other founders if each has the same seed. Restore, recover and import
-// make seeds. docs/adr/0015-backups.md
+// make seeds. docs/internals/adr/0015-backups.md
 
 #include <memory>
 #include <optional>

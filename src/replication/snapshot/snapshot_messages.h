@@ -1,6 +1,7 @@
 #pragma once
 
-// The messages between the sender and the receiver of a snapshot. See docs/file-formats.md, "Member protocol".
+// The messages between the sender and the receiver of a snapshot. See docs/internals/file-formats.md, "Member
+// protocol".
 
 #include <cstdint>
 #include <string>

@@ -7,7 +7,7 @@
 
 namespace graft::server {
 
-// db.erasure.run and db.erasure.status (docs/erasure.md).
+// db.erasure.run and db.erasure.status (docs/secure/erasure.md).
 void add_erasure_procedures(cypher::ProcedureRegistry& registry, const replication::Replica& replica);
 
 // After an erasure, drops the statistics and plans of this member, whose statements may quote erased values. *seen

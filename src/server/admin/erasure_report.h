@@ -7,8 +7,8 @@
 
 namespace graft::server {
 
-// The places that may hold values from before the last erasure in the view's database (docs/erasure.md). The columns
-// are place, name, erased and remedy. There are no rows before the database's first erasure.
+// The places that may hold values from before the last erasure in the view's database (docs/secure/erasure.md). The
+// columns are place, name, erased and remedy. There are no rows before the database's first erasure.
 std::vector<std::vector<graph::Value>> erasure_report(const graph::GraphView& view,
                                                       const replication::ReplicaStatus& status);
 

@@ -5,7 +5,7 @@
 // the reply and synced soon after.
 //
 // If the disk is full, broken or slow, the lines wait in memory, and problem() says why further changes have to be
-// refused. Reads and logins continue, so that an operator can investigate (docs/adr/0010-disks.md).
+// refused. Reads and logins continue, so that an operator can investigate (docs/internals/adr/0010-disks.md).
 
 #include <functional>
 #include <string>

@@ -1,7 +1,7 @@
 #pragma once
 
 // lgraph.json and its flags. config_keys.cc holds the one table of keys: parsing, flags, --help and
-// docs/configuration.md are made from it.
+// docs/reference/configuration.md are made from it.
 
 #include <cstdint>
 #include <string>
@@ -139,6 +139,6 @@ replication::Member own_member(const Config& config);
 std::string value_text(const ConfigKey& key, const Config& config);
 
 std::string config_help();      // the keys' part of --help
-std::string config_markdown();  // docs/configuration.md
+std::string config_markdown();  // docs/reference/configuration.md
 
 }  // namespace graft::server

@@ -8,7 +8,7 @@ namespace graft::server {
 
 namespace {
 
-// The keys under one heading of docs/configuration.md.
+// The keys under one heading of docs/reference/configuration.md.
 struct KeyGroup {
   const char* title;
   std::vector<ConfigKey> keys;
@@ -566,7 +566,7 @@ the server:
     lgraph_server -c lgraph.json --verbose 2 --check
 
 The server refuses an unknown key, and suggests the most similar known key.
-[TuGraph's other keys](from-tugraph.md#configuration) are ignored with a warning. The server also refuses to start with
+[TuGraph's other keys](../migrate/from-tugraph.md#configuration) are ignored with a warning. The server also refuses to start with
 an invalid value, a port that is in use, an unreadable certificate or an unusable directory. The server then names the
 key and the remedy, writes nothing, and exits with code 1 within a second.
 )";

@@ -1,6 +1,6 @@
 #pragma once
 
-// The key `oidc` of lgraph.json: the identity providers whose tokens are accepted (docs/single-sign-on.md).
+// The key `oidc` of lgraph.json: the identity providers whose tokens are accepted (docs/secure/single-sign-on.md).
 
 #include <map>
 #include <string>

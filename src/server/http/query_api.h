@@ -1,7 +1,7 @@
 #pragma once
 
 // Neo4j's two HTTP APIs: the Query API below /db/{database}/query/v2, and the older transactional API below
-// /db/{database}/tx. docs/http.md documents them; openapi.json is the machine-readable specification.
+// /db/{database}/tx. docs/develop/http.md documents them; openapi.json is the machine-readable specification.
 
 #include <memory>
 #include <string>

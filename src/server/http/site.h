@@ -1,7 +1,7 @@
 #pragma once
 
-// A member's HTTP endpoints: the browser page, the discovery document, its health and its metrics. docs/operations.md
-// and docs/browser.md describe them.
+// A member's HTTP endpoints: the browser page, the discovery document, its health and its metrics.
+// docs/operate/monitoring.md and docs/develop/browser.md describe them.
 
 #include "replication/replica.h"
 #include "server/config/config.h"

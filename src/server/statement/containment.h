@@ -1,6 +1,6 @@
 #pragma once
 
-// Keeps a bug that one statement meets from stopping the cluster (docs/adr/0032-containment.md).
+// Keeps a bug that one statement meets from stopping the cluster (docs/internals/adr/0032-containment.md).
 
 #include "server/statement/statement.h"
 

@@ -1,7 +1,7 @@
 #pragma once
 
-// Builds and caches past states of databases (docs/history.md). Building a state takes time proportional to all changes
-// since then. A state's pages are charged to its database's query memory. Thread-safe.
+// Builds and caches past states of databases (docs/develop/history.md). Building a state takes time proportional to all
+// changes since then. A state's pages are charged to its database's query memory. Thread-safe.
 
 #include <memory>
 #include <vector>

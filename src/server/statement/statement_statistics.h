@@ -1,7 +1,7 @@
 #pragma once
 
 // Cumulative statistics of the statements on this member since it started, grouped by database, user and shape. A shape
-// is a statement's text without its literals (docs/slow-statements.md).
+// is a statement's text without its literals (docs/operate/slow-statements.md).
 
 #include <array>
 #include <deque>

@@ -1,6 +1,6 @@
 #pragma once
 
-// Counts the changes of a commit from its change set alone (docs/file-formats.md).
+// Counts the changes of a commit from its change set alone (docs/internals/file-formats.md).
 
 #include <cstdint>
 #include <map>

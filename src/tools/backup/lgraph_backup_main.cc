@@ -1,4 +1,4 @@
-// lgraph_backup: backups, restores, and the recovery of a cluster that has lost its majority. docs/backup.md
+// lgraph_backup: backups, restores, and the recovery of a cluster that has lost its majority. docs/operate/backup.md
 
 #include <cstdio>
 

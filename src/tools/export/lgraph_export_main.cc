@@ -1,4 +1,4 @@
-// lgraph_export: writes one version of a running database to files. docs/import.md
+// lgraph_export: writes one version of a running database to files. docs/migrate/export.md
 
 #include <fmt/core.h>
 

@@ -1,6 +1,6 @@
 #pragma once
 
-// Keeps a graph equal to a PostgreSQL database. docs/follow.md has the promise and the design.
+// Keeps a graph equal to a PostgreSQL database. docs/migrate/follow.md has the promise and the design.
 
 #include "env/posix/sql/connection.h"
 #include "tools/client/client.h"

@@ -1,4 +1,5 @@
-// lgraph_import: loads files or a server's graph into a new data directory, or into a running database. docs/import.md
+// lgraph_import: loads files or a server's graph into a new data directory, or into a running database.
+// docs/migrate/import.md
 
 #include <absl/strings/ascii.h>
 #include <re2/re2.h>

@@ -117,8 +117,9 @@ Status TuGraphSource::plan_scan(TuGraphLabel* label, std::vector<std::string>* l
     scan.match = nodes ? fmt::format("MATCH (e) WHERE label(e) = {} RETURN ", name)
                        : fmt::format("MATCH (a)-[e]->(b) WHERE type(e) = {} RETURN ", name);
   if (const Status read = probe(scan.columns); !read.ok())
-    return bad_input("TuGraph does not send the label {} ({}): use its export, as docs/from-tugraph.md describes",
-                     label->name, read.error().message);
+    return bad_input(
+        "TuGraph does not send the label {} ({}): use its export, as docs/migrate/from-tugraph.md describes",
+        label->name, read.error().message);
   const bool sends_entities = std::ranges::none_of(label->schema.fields, is_sent_in_list);
   for (graph::SchemaField& field : label->schema.fields) {
     const std::string title = fmt::format("{}.{} ({})", label->name, field.name, field.type);

@@ -1,6 +1,6 @@
 #pragma once
 
-// Says which graph a set of tables becomes. docs/from-sql.md describes the file.
+// Says which graph a set of tables becomes. docs/migrate/from-sql.md describes the file.
 
 #include <map>
 
