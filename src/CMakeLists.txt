@@ -27,7 +27,7 @@ include(${CMAKE_SOURCE_DIR}/cmake/StopWords.cmake)
 graft_layer(graph DEPS storage env base
   LIBS graft_stop_words argon2 stemmer icuuc icui18n absl::flat_hash_map absl::flat_hash_set absl::btree absl::civil_time
     nlohmann_json::nlohmann_json
-  UNITS "loops read/property_reader read/view_expand read/view_scan" "core write/* history/*" "core **")
+  UNITS "loops read/property_reader read/view_expand read/view_scan" "core write/* write/*/* history/*" "core **")
 graft_layer(raft DEPS env base LIBS graft_raft_core)
 graft_layer(replication DEPS graph raft storage env base LIBS prometheus-cpp-core
   UNITS "cold health/* recovery/* snapshot/* members/bootstrap* members/identity members/known_starts"

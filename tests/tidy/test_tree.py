@@ -172,7 +172,14 @@ def test_only_tests_use_test_support():
 def room(path):
     """src/graph/read/view.h -> ("graph", "read")"""
     layer, *folders = path.parts[:-1]
+    if path.is_relative_to("graph/write"):  # its subfolders use the writer, and are used by the transaction
+        return layer, "write"
     return layer, "/".join(folders) or "."
+
+
+def test_the_parts_of_a_transaction_do_not_know_its_state():
+    parts = list(SRC.glob("graph/write/*/*"))
+    assert parts and not [path for path in parts if "transaction_state.h" in path.read_text()]
 
 
 def test_rooms_go_one_way():

@@ -70,6 +70,16 @@ void GraphMutations::restrict(std::shared_ptr<const ReadAccess> access) {
   if (access != nullptr) state_->restricted.emplace(state_->view.restricted(std::move(access)));
 }
 
+void GraphTransaction::act_for(std::shared_ptr<const AccessRights> rights) {
+  restrict(rights == nullptr ? nullptr : rights->read_access());
+  state_->privileges.act_for(std::move(rights));
+}
+
+Error GraphMutations::name_error() const {
+  if (const std::optional<Error>& refusal = state_->privileges.refused_name()) return *refusal;
+  return {ErrorCode::kInvalidArgument, "The graph has as many labels, relationship types or property keys as it can."};
+}
+
 bool GraphMutations::State::add_token(ChangeKind kind, uint32_t id, std::string_view name) {
   CatalogData& catalog = writer.edit_catalog();
   Meta& meta = writer.edit_meta();
@@ -84,7 +94,7 @@ bool GraphMutations::State::add_token(ChangeKind kind, uint32_t id, std::string_
   });
   using Kind = UndoRecord::Kind;
   remember({.kind = label ? Kind::kLabelToken : type ? Kind::kTypeToken : Kind::kKeyToken, .token = id});
-  if (recording) terms.write_name(label ? NameKind::kLabel : type ? NameKind::kType : NameKind::kPropertyKey, name);
+  if (is_checked()) terms.write_name(label ? NameKind::kLabel : type ? NameKind::kType : NameKind::kPropertyKey, name);
   return true;
 }
 
@@ -94,15 +104,15 @@ uint32_t GraphMutations::State::token(ChangeKind kind, std::string_view name) {
   bool label = kind == ChangeKind::kLabelToken, type = kind == ChangeKind::kTypeToken;
   const TokenTable& tokens = label ? catalog.label_tokens() : type ? catalog.type_tokens() : catalog.key_tokens();
   if (auto found = tokens.find(name)) return *found;
-  if (rights != nullptr) [[unlikely]] {
+  if (privileges.applies()) [[unlikely]] {
     const PrivilegeAction action = label  ? PrivilegeAction::kCreateLabel
                                    : type ? PrivilegeAction::kCreateType
                                           : PrivilegeAction::kCreatePropertyKey;
-    if (!may_name(action)) return kNoToken;
+    if (!privileges.may_name(action)) return kNoToken;
   }
   const char* what = label ? "label" : type ? "relationship type" : "property key";
   if (const Status fits = check_name_length(what, name); !fits.ok()) {
-    refused_name = fits.error();
+    privileges.refuse_name(fits.error());
     return kNoToken;
   }
   uint32_t id = label ? ids.label(name, &tokens) : type ? ids.type(name, &tokens) : ids.property_key(name, &tokens);
@@ -156,8 +166,8 @@ Result<NodeId> GraphMutations::create_node(std::span<const LabelId> labels, cons
   std::vector<LabelId> sorted(labels.begin(), labels.end());
   std::sort(sorted.begin(), sorted.end());
   sorted.erase(std::unique(sorted.begin(), sorted.end()), sorted.end());
-  if (state_->rights != nullptr) [[unlikely]]
-    GRAFT_TRY(state_->may_create(EntityKind::kNode, sorted, properties));
+  if (state_->privileges.applies()) [[unlikely]]
+    GRAFT_TRY(state_->privileges.may_create(EntityKind::kNode, sorted, properties));
   NodeId id = state_->node_id(sorted);
   GRAFT_TRY(state_->create_node(id, std::move(sorted), properties));
   return id;
@@ -165,8 +175,8 @@ Result<NodeId> GraphMutations::create_node(std::span<const LabelId> labels, cons
 
 Result<RelationshipId> GraphMutations::create_relationship(TypeId type, NodeId start, NodeId end,
                                                            const PropertyList& properties) {
-  if (state_->rights != nullptr) [[unlikely]]
-    GRAFT_TRY(state_->may_create(EntityKind::kRelationship, {&type, 1}, properties));
+  if (state_->privileges.applies()) [[unlikely]]
+    GRAFT_TRY(state_->privileges.may_create(EntityKind::kRelationship, {&type, 1}, properties));
   if (!state_->writer.catalog().type_tokens().has(type)) return state_->unknown_token("relationship type", kMaxTokens);
   RelationshipId id = state_->relationship_id(type);
   GRAFT_TRY(state_->create_relationship(id, type, start, end, properties));
@@ -174,14 +184,15 @@ Result<RelationshipId> GraphMutations::create_relationship(TypeId type, NodeId s
 }
 
 Status GraphMutations::restore_node(NodeId id, std::vector<LabelId> sorted_labels, const PropertyList& properties) {
-  if (state_->rights != nullptr) GRAFT_TRY(state_->may_create(EntityKind::kNode, sorted_labels, properties));
+  if (state_->privileges.applies())
+    GRAFT_TRY(state_->privileges.may_create(EntityKind::kNode, sorted_labels, properties));
   return state_->create_node(id, std::move(sorted_labels), properties);
 }
 
 Status GraphMutations::restore_relationship(RelationshipId id, const RelationshipRecord& record,
                                             const PropertyList& properties) {
-  if (state_->rights != nullptr)
-    GRAFT_TRY(state_->may_create(EntityKind::kRelationship, {&record.type, 1}, properties));
+  if (state_->privileges.applies())
+    GRAFT_TRY(state_->privileges.may_create(EntityKind::kRelationship, {&record.type, 1}, properties));
   return state_->create_relationship(id, record.type, record.start, record.end, properties);
 }
 
@@ -195,38 +206,38 @@ void GraphMutations::restore_name(NameKind kind, uint32_t id, std::string_view n
 void GraphMutations::reserve_ids() { state_->ids.advance_past(GraphView(state_->writer.graph(), nullptr)); }
 
 Status GraphMutations::set_node_property(NodeId id, PropertyKeyId key, const Value& value) {
-  if (state_->rights != nullptr) [[unlikely]]
-    GRAFT_TRY(state_->may_set(EntityKind::kNode, id, key));
+  if (state_->privileges.applies()) [[unlikely]]
+    GRAFT_TRY(state_->privileges.may_set(EntityKind::kNode, id, key));
   return state_->set_property(EntityKind::kNode, id, key, value, true);
 }
 
 Status GraphMutations::set_relationship_property(RelationshipId id, PropertyKeyId key, const Value& value) {
-  if (state_->rights != nullptr) [[unlikely]]
-    GRAFT_TRY(state_->may_set(EntityKind::kRelationship, id, key));
+  if (state_->privileges.applies()) [[unlikely]]
+    GRAFT_TRY(state_->privileges.may_set(EntityKind::kRelationship, id, key));
   return state_->set_property(EntityKind::kRelationship, id, key, value, true);
 }
 
 Status GraphMutations::add_label(NodeId id, LabelId label) {
-  if (state_->rights != nullptr) [[unlikely]]
-    GRAFT_TRY(state_->may_label(label, true));
+  if (state_->privileges.applies()) [[unlikely]]
+    GRAFT_TRY(state_->privileges.may_label(label, true));
   return state_->change_label(id, label, true);
 }
 
 Status GraphMutations::remove_label(NodeId id, LabelId label) {
-  if (state_->rights != nullptr) [[unlikely]]
-    GRAFT_TRY(state_->may_label(label, false));
+  if (state_->privileges.applies()) [[unlikely]]
+    GRAFT_TRY(state_->privileges.may_label(label, false));
   return state_->change_label(id, label, false);
 }
 
 Status GraphMutations::delete_node(NodeId id) {
-  if (state_->rights != nullptr) [[unlikely]]
-    GRAFT_TRY(state_->may_delete(EntityKind::kNode, id));
+  if (state_->privileges.applies()) [[unlikely]]
+    GRAFT_TRY(state_->privileges.may_delete(EntityKind::kNode, id));
   return state_->delete_node(id);
 }
 
 Status GraphMutations::delete_relationship(RelationshipId id) {
-  if (state_->rights != nullptr) [[unlikely]]
-    GRAFT_TRY(state_->may_delete(EntityKind::kRelationship, id));
+  if (state_->privileges.applies()) [[unlikely]]
+    GRAFT_TRY(state_->privileges.may_delete(EntityKind::kRelationship, id));
   return state_->delete_relationship(id);
 }
 
@@ -251,7 +262,7 @@ Status GraphMutations::detach_delete_node(NodeId id) {
 }
 
 Status GraphMutations::check_constraints() {
-  GRAFT_TRY(state_->check_names());
+  GRAFT_TRY(state_->privileges.check_names());
   return state_->check_pending();
 }
 
@@ -264,7 +275,7 @@ void GraphMutations::rollback_to(Savepoint savepoint) {
   GRAFT_CHECK(savepoint < state_->marks.size());
   State::Mark mark = state_->marks[savepoint];
   state_->marks.resize(savepoint + 1);
-  state_->refused_name.reset();
+  state_->privileges.forget_refused_name();
   state_->back_to(mark);
 }
 

@@ -39,7 +39,7 @@ Status check_degrees(const GraphWriter& writer, NodeId start, NodeId end) {
 }  // namespace
 
 Error GraphMutations::State::unknown_token(const char* what, uint32_t most) const {
-  if (refused_name) return *refused_name;
+  if (const std::optional<Error>& refusal = privileges.refused_name()) return *refusal;
   return {ErrorCode::kInvalidArgument, std::string("unknown ") + what + ", or one more than the " +
                                            std::to_string(most) +
                                            " that a database can have in its lifetime. At that limit, use existing "
@@ -66,7 +66,7 @@ void GraphMutations::State::put_property(PropertyKeyId key, const Value& value, 
 }
 
 void GraphMutations::State::label_terms(NodeId id, LabelSetId set) {
-  if (!recording) return;
+  if (!is_checked()) return;
   terms.write_entity(id, false);
   terms.write_labels(id);
   terms.write_any_node();
@@ -77,17 +77,17 @@ Status GraphMutations::State::create_node(NodeId id, std::vector<LabelId> labels
   if (reads() != nullptr) reads()->read_rules();
   for (LabelId label : labels)
     if (!writer.catalog().label_tokens().has(label)) return unknown_token("label", kMaxTokens);
-  if (recording && block_of(id) >= kMaxBlocks) return numbers_used_up("node", kMaxBlocks * kSlotsPerBlock);
+  if (is_checked() && block_of(id) >= kMaxBlocks) return numbers_used_up("node", kMaxBlocks * kSlotsPerBlock);
   if (id > kMaxEntityId || writer.node_exists(id))
     return Error{ErrorCode::kConflict, "node id " + std::to_string(id) + " is taken"};
   Mark mark = here();
-  GRAFT_TRY_ASSIGN(const LabelSetId set, writer.label_set_id(labels, recording));
+  GRAFT_TRY_ASSIGN(const LabelSetId set, writer.label_set_id(labels, is_checked()));
   writer.insert_node(id, set);
   terms.note_created(id, false);
   remember({.kind = UndoRecord::Kind::kCreatedNode, .id = id});
   PropertyList written;
   if (Status s = write_properties(EntityKind::kNode, id, properties, &written); !s.ok()) {
-    if (recording) back_to(mark);
+    if (is_checked()) back_to(mark);
     return s;
   }
   label_terms(id, set);
@@ -114,11 +114,11 @@ Status GraphMutations::State::create_relationship(RelationshipId id, TypeId type
   if (!writer.catalog().type_tokens().has(type)) return unknown_token("relationship type", kMaxTokens);
   for (NodeId node : {start, end})
     if (node > kMaxEntityId || !writer.node_exists(node)) return missing(EntityKind::kNode, node);
-  if (recording && block_of(id) >= kMaxBlocks) return numbers_used_up("relationship", kMaxBlocks * kSlotsPerBlock);
-  if (recording && writer.meta().relationship_count >= kMaxDegree) GRAFT_TRY(check_degrees(writer, start, end));
+  if (is_checked() && block_of(id) >= kMaxBlocks) return numbers_used_up("relationship", kMaxBlocks * kSlotsPerBlock);
+  if (is_checked() && writer.meta().relationship_count >= kMaxDegree) GRAFT_TRY(check_degrees(writer, start, end));
   if (id > kMaxEntityId || writer.relationship_exists(id))
     return Error{ErrorCode::kConflict, "relationship id " + std::to_string(id) + " is taken"};
-  if (recording) GRAFT_TRY(check_ends(type, start, end));
+  if (is_checked()) GRAFT_TRY(check_ends(type, start, end));
   Mark mark = here();
   if (!writer.insert_relationship(id, type, start, end))
     return Error{ErrorCode::kConflict, "relationship id " + std::to_string(id) + " is in a block of another type"};
@@ -126,10 +126,10 @@ Status GraphMutations::State::create_relationship(RelationshipId id, TypeId type
   remember({.kind = UndoRecord::Kind::kCreatedRelationship, .token = type, .id = id, .start = start, .end = end});
   PropertyList written;
   if (Status s = write_properties(EntityKind::kRelationship, id, properties, &written); !s.ok()) {
-    if (recording) back_to(mark);
+    if (is_checked()) back_to(mark);
     return s;
   }
-  if (recording) {
+  if (is_checked()) {
     terms.write_entity(id, true);
     terms.write_relationship(type, start, end);
     terms.write_type_membership(type);
@@ -154,7 +154,7 @@ Status GraphMutations::State::charge(ReplayCost cost) {
 }
 
 Status GraphMutations::State::charge_replaced(EntityKind kind, uint64_t id, PropertyKeyId key) {
-  return recording ? charge(kCostOfChange + writer.long_value_bytes(kind, id, key) * kCostOfByte) : Status();
+  return is_checked() ? charge(kCostOfChange + writer.long_value_bytes(kind, id, key) * kCostOfByte) : Status();
 }
 
 // Nulls are skipped; the last value of a repeated key wins.
@@ -162,9 +162,8 @@ Status GraphMutations::State::write_properties(EntityKind kind, uint64_t id, con
                                                PropertyList* written) {
   GRAFT_TRY(charge((1 + properties.size()) * kCostOfChange));  // and the new entity
   // A new entity's record needs no old values, unless the same commit may have deleted it before.
-  const bool captured = capturing;
-  capturing = captured && counters.nodes_deleted + counters.relationships_deleted != 0;
-  const absl::Cleanup resume = [&] { capturing = captured; };
+  const absl::Cleanup resume = [this, before = mode] { mode = before; };
+  if (!is_checked() && counters.nodes_deleted + counters.relationships_deleted == 0) mode = WriteMode::kReplay;
   written->reserve(properties.size());
   uint64_t keys_seen = 0;
   for (const auto& [key, value] : properties) {
@@ -182,7 +181,7 @@ Status GraphMutations::State::write_properties(EntityKind kind, uint64_t id, con
 Status GraphMutations::State::write_property(EntityKind kind, uint64_t id, PropertyKeyId key, Value* value,
                                              bool is_new) {
   if (!writer.catalog().key_tokens().has(key)) return unknown_token("property key", kMaxPropertyKeys);
-  if (recording) {
+  if (is_checked()) {
     GRAFT_TRY(check_value(kind, id, key, value));
   } else if (!value->is_null() && !is_storable(*value)) {
     return Error{ErrorCode::kCorruption, "a property value that cannot be stored"};
@@ -193,12 +192,12 @@ Status GraphMutations::State::write_property(EntityKind kind, uint64_t id, Prope
   // An equal value is still a change for the log: the version that this is replayed on may have another.
   if (!are_stored_alike(old, *value)) {
     GRAFT_TRY(charge_indexed_text(kind, id, key, *value));
-    if (recording && !value->is_null()) GRAFT_TRY(check_unique(kind, id, key, *value));
+    if (is_checked() && !value->is_null()) GRAFT_TRY(check_unique(kind, id, key, *value));
     writer.set_property(kind, id, key, old, *value);
   }
-  if (recording) terms.write_property(id, kind == EntityKind::kRelationship, key);
+  if (is_checked()) terms.write_property(id, kind == EntityKind::kRelationship, key);
   // For a concurrent increment, a counter that stops being a number is as good as removed.
-  if (recording && (value->is_null() || (old.is_number() && !value->is_number())))
+  if (is_checked() && (value->is_null() || (old.is_number() && !value->is_number())))
     terms.note_removed(id, kind == EntityKind::kRelationship, key);
   remember({.kind = UndoRecord::Kind::kProperty, .entity = kind, .token = key, .id = id}, old);
   return {};
@@ -242,15 +241,15 @@ Status GraphMutations::State::change_label(NodeId id, LabelId label, bool add) {
   bool has = at != labels.end() && *at == label;
   if (has == add) return {};
   if (add && !writer.catalog().label_tokens().has(label)) return unknown_token("label", kMaxTokens);
-  if (add && recording) GRAFT_TRY(check_new_label(id, label));
+  if (add && is_checked()) GRAFT_TRY(check_new_label(id, label));
   GRAFT_TRY(charge(kCostOfChange));
   GRAFT_TRY(charge_text_of_label(id, label));
   if (add) labels.insert(at, label);
   else labels.erase(at);
-  GRAFT_TRY_ASSIGN(const LabelSetId changed, writer.label_set_id(labels, recording));
+  GRAFT_TRY_ASSIGN(const LabelSetId changed, writer.label_set_id(labels, is_checked()));
   writer.set_labels(id, changed);
   remember({.kind = UndoRecord::Kind::kLabels, .token = old, .id = id});
-  if (recording) terms.write_label(id, label);
+  if (is_checked()) terms.write_label(id, label);
   touch(EntityKind::kNode, id);
   record(add ? ChangeKind::kAddLabel : ChangeKind::kRemoveLabel, [&](ByteWriter& w) {
     w.varint(id);
@@ -267,7 +266,7 @@ Status GraphMutations::State::remove_properties(EntityKind kind, uint64_t id) {
   for (PropertyKeyId key : keys) {
     Value old = writer.property(kind, id, key);
     writer.set_property(kind, id, key, old, Value());
-    if (recording) terms.write_property(id, kind == EntityKind::kRelationship, key);
+    if (is_checked()) terms.write_property(id, kind == EntityKind::kRelationship, key);
     remember({.kind = UndoRecord::Kind::kProperty, .entity = kind, .token = key, .id = id}, old);
   }
   return {};
@@ -286,7 +285,7 @@ Status GraphMutations::State::delete_node(NodeId id) {
   writer.erase_node(id);
   remember({.kind = UndoRecord::Kind::kDeletedNode, .token = set, .id = id});
   label_terms(id, set);
-  if (recording) add_pending({id, false, true});
+  if (is_checked()) add_pending({id, false, true});
   record(ChangeKind::kDeleteNode, [&](ByteWriter& w) { w.varint(id); });
   ++counters.nodes_deleted;
   return {};
@@ -301,7 +300,7 @@ Status GraphMutations::State::delete_relationship(RelationshipId id) {
   GRAFT_TRY(remove_properties(EntityKind::kRelationship, id));
   writer.erase_relationship(id, r.type, r.start, r.end);
   remember({.kind = UndoRecord::Kind::kDeletedRelationship, .token = r.type, .id = id, .start = r.start, .end = r.end});
-  if (recording) {
+  if (is_checked()) {
     terms.write_entity(id, true);
     terms.write_relationship(r.type, r.start, r.end);
     terms.write_type_membership(r.type);

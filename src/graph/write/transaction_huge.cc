@@ -85,7 +85,7 @@ void GraphMutations::State::become_huge() {
   writer.fork().spill_to(&huge->scratch);
   undo.spill_to(&huge->scratch);
   pending.spill_to(&huge->scratch);
-  events.spill_to(&huge->scratch);
+  history.spill_to(&huge->scratch, [disk = huge.get()] { return disk->status().ok(); });
   if (read_set != nullptr) read_set->read_whole_graph();
   terms.write_everything();
   given = nullptr;

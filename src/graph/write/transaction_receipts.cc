@@ -10,14 +10,14 @@ Status GraphMutations::State::add_receipt(Receipt receipt) {
   if (reads() != nullptr) reads()->read_receipt(id);
   if (ReceiptReader(writer.reader(), writer.meta()).find(receipt.id)) return receipt_conflict();
   insert_receipt(writer.fork(), writer.meta(), receipt);
-  if (recording) terms.write_receipt(id);
+  if (is_checked()) terms.write_receipt(id);
   record(ChangeKind::kAddReceipt, [&](ByteWriter& w) {
     w.raw(id);
     w.varint(receipt.time_ms);
     w.bytes(receipt.content);
   });
   if (receipt.time_ms != Receipt::kPermanent) ++counters.receipts_added;
-  if (recording) remember(UndoRecord::Kind::kAddedReceipt, std::make_shared<Receipt>(std::move(receipt)));
+  if (is_checked()) remember(UndoRecord::Kind::kAddedReceipt, std::make_shared<Receipt>(std::move(receipt)));
   return {};
 }
 
@@ -26,7 +26,7 @@ void GraphMutations::State::drop_receipt(const ReceiptId& id) {
   if (!receipt) return;
   erase_receipt(writer.fork(), writer.meta(), *receipt);
   record(ChangeKind::kDropReceipt, [&](ByteWriter& w) { w.raw({id.data(), id.size()}); });
-  if (recording) remember(UndoRecord::Kind::kDroppedReceipt, std::make_shared<Receipt>(*std::move(receipt)));
+  if (is_checked()) remember(UndoRecord::Kind::kDroppedReceipt, std::make_shared<Receipt>(*std::move(receipt)));
 }
 
 std::optional<Receipt> GraphMutations::receipt(const ReceiptId& id) const {

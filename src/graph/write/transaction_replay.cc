@@ -13,9 +13,9 @@ struct GraphMutations::State::Replayer {
   // With check, the changes become part of another commit, which gets a header of its own.
   Status operator()(const change::Header& c) const {
     if (s.applying_staged) return Error{ErrorCode::kCorruption, "change set: a header within parts"};
-    if (s.recording) return {};
-    s.replayed_header = c.header;
-    s.capturing = true;
+    if (s.is_checked()) return {};
+    s.history.set_replayed_header(c.header);
+    s.mode = WriteMode::kReplayWithHistory;
     return {};
   }
   Status operator()(const change::AddToken& c) const {
@@ -82,7 +82,7 @@ struct GraphMutations::State::Replayer {
     return {};
   }
   Status operator()(const change::EraseHistory& c) const {
-    if (s.recording) s.terms.write_history();
+    if (s.is_checked()) s.terms.write_history();
     s.remember({.kind = UndoRecord::Kind::kEraseHistory, .id = c.last});
     s.record(ChangeKind::kEraseHistory, [&](ByteWriter& w) { w.varint(c.last); });
     return {};
@@ -104,12 +104,12 @@ struct GraphMutations::State::Replayer {
   Status operator()(const change::ExchangeGraph& c) const { return s.exchange_graph(c); }
   Status operator()(const change::KeepGraph& c) const { return s.keep_graph(c); }
   Status operator()(const change::InShadow&) const {
-    if (s.recording) return Error{ErrorCode::kCorruption, "change set: a shadow's changes cannot be checked"};
-    s.capturing = false;
+    if (s.is_checked()) return Error{ErrorCode::kCorruption, "change set: a shadow's changes cannot be checked"};
+    s.mode = WriteMode::kReplay;
     return {};
   }
   Status operator()(const RecordPart& c) const {
-    if (s.recording || s.capturing) return Error{ErrorCode::kCorruption, "change set: a record outside a shadow"};
+    if (s.mode != WriteMode::kReplay) return Error{ErrorCode::kCorruption, "change set: a record outside a shadow"};
     return append_record_part(s.writer.fork(), c);
   }
   Status operator()(const change::StagePart& c) const {
@@ -133,18 +133,19 @@ Status GraphTransaction::replay(std::string_view change_set, bool check) {
   if (change_set.empty()) return {};
   GRAFT_CHECK(check || s.undo.end() == 0);
   State::Mark mark = s.here();
-  s.recording = check;
-  s.capturing = !check && has_history(s.writer.reader());
+  if (!check) s.mode = has_history(s.writer.reader()) ? WriteMode::kReplayWithHistory : WriteMode::kReplay;
   s.writer.note_writes_in(check ? &s.terms : nullptr);
   ChangeReader reader(change_set);
   Status status = s.replay_changes(&reader);
   if (status.ok()) status = reader.status();
   if (status.ok() && check) status = s.check_pending();
   if (!status.ok() && check) s.back_to(mark);
-  if (status.ok() && s.capturing) s.capture_replayed();
-  s.recording = true;
-  s.capturing = false;
-  s.replayed_header.reset();
+  if (status.ok() && s.mode == WriteMode::kReplayWithHistory) {
+    s.history.capture_replayed();
+    s.forget_undo_log();
+  }
+  s.mode = WriteMode::kChecked;
+  s.history.set_replayed_header(std::nullopt);
   s.writer.note_writes_in(&s.terms);
   if (status.ok()) return status;
   Error error = status.error();

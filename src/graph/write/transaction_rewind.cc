@@ -35,7 +35,8 @@ Status GraphMutations::State::rewind_schema(std::string_view encoded) {
     if (const IndexDefinition* index = writer.catalog().index(added.name)) GRAFT_TRY(apply_drop_index(index->id));
   for (IndexDefinition& index : reverted->removed.indexes) {
     // As with CREATE INDEX, only a small index is built at once. A large index stays unbuilt in the past version.
-    if (index.state == IndexState::kOnline && has_pages(index) && is_large(index.entity, index.labels_or_types))
+    if (index.state == IndexState::kOnline && has_pages(index) &&
+        index_builder.is_large(index.entity, index.labels_or_types))
       index.state = IndexState::kPopulating;
     if (index.kind == IndexKind::kFulltext) set_analysis(analysis_of(index), &index);
     GRAFT_TRY(apply_create_index(std::move(index)));
@@ -53,7 +54,7 @@ Status GraphMutations::State::rewind_schema(std::string_view encoded) {
 Status GraphTransaction::rewind(const GraphView& present, TxId tx, absl::FunctionRef<Status(uint64_t)> check) {
   State& s = *state_;
   GRAFT_CHECK(s.read_set == nullptr && s.changes.empty());
-  s.recording = false;
+  s.mode = WriteMode::kReplay;
   s.writer.note_writes_in(nullptr);
   HistoryCursor cursor(present.reader());
   GRAFT_CHECK(tx >= cursor.state().base_tx);

@@ -33,15 +33,15 @@ bool GraphMutations::State::has_changed_graph() const {
 }
 
 Status GraphMutations::State::exchange_graph(const change::ExchangeGraph& exchange) {
-  if (exchange.other == 0 || exchange.other == writer.fork().root() || (recording && has_changed_graph()))
+  if (exchange.other == 0 || exchange.other == writer.fork().root() || (is_checked() && has_changed_graph()))
     return Error{ErrorCode::kConflict, "the graph cannot be exchanged here"};
   auto exchanged = std::make_shared<ExchangedGraph>();
   exchanged->change = exchange;
   exchanged->before = writer.exchange_graph(exchange.other, exchanges_history(exchange.how));
   if (ends_history_window(exchange.how)) exchanged->window = end_window(writer.fork());
   remember(UndoRecord::Kind::kExchangedGraph, std::move(exchanged));
-  if (recording) terms.write_everything();
-  if (recording && !exchanges_history(exchange.how)) {
+  if (is_checked()) terms.write_everything();
+  if (is_checked() && !exchanges_history(exchange.how)) {
     ++counters.graphs_replaced;
     ids.advance_past(GraphView(writer.graph(), nullptr));  // the snapshot may be from before a replacement
   }
@@ -86,7 +86,7 @@ Status GraphMutations::copy_graph(DatabaseNo from, DatabaseNo to, bool whole) {
 }
 
 Status GraphMutations::exchange_graph(DatabaseNo other, GraphExchange how) {
-  if (state_->rights != nullptr) GRAFT_TRY(state_->may_delete_all(true));
+  if (state_->privileges.applies()) GRAFT_TRY(state_->privileges.may_delete_all(true));
   GRAFT_TRY(state_->check_may_replace_definitions());
   GRAFT_TRY(state_->exchange_graph({other, how}));
   return state_->check_may_replace_definitions();  // the other graph may bring back a definition that was removed

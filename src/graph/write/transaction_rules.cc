@@ -4,14 +4,9 @@
 
 #include <absl/algorithm/container.h>
 
-#include "graph/access/database_records.h"
 #include "graph/catalog/schema_check.h"
 #include "graph/pages/btree.h"
-#include "graph/read/equal_seek.h"
-#include "graph/read/pair_unique.h"
 #include "graph/read/restricted_reads.h"
-#include "graph/read/stored_format.h"
-#include "graph/value/value_order.h"
 #include "graph/write/counter_limits.h"
 #include "graph/write/transaction_state.h"
 
@@ -34,71 +29,11 @@ uint64_t bytes_with_items(const Value& value) {
   return bytes;
 }
 
-bool has_list_or_bytes(const IndexKey& key) {
-  size_t begin = 0;
-  return std::ranges::any_of(key.lengths, [&](size_t end) {
-    const int tag = static_cast<uint8_t>(key.bytes[std::exchange(begin, end)]);
-    return tag == order_rank(ValueType::kList) || tag == order_rank(ValueType::kBytes);
-  });
-}
-
-// Members replay the check of a constraint, so they may tighten it only when all of them know the rule. A database that
-// is being restored takes the entities of its backup, which may predate the rule.
-bool compares_bytes_with_lists(const GraphView& view) {
-  if (!may_write_format(view, kFormatWithBytesAsLists)) return false;
-  const std::optional<DatabaseRecord> database = database_of(view);
-  return !database || !database->copying;
-}
-
 }  // namespace
 
-uint64_t GraphMutations::State::other_with_equal_key(const IndexDefinition& index, const IndexKey& encoded, uint64_t id,
-                                                     PropertyKeyId key, const Value& value) const {
-  const GraphView all(writer.graph(), nullptr);  // no read set is needed, since a commit checks again
-  if (!has_list_or_bytes(encoded) || !compares_bytes_with_lists(all))
-    return writer.other_with_key(index, encoded.bytes, id);
-  std::vector<Value> values;
-  values.reserve(index.keys.size());
-  for (const PropertyKeyId k : index.keys) values.push_back(k == key ? value : writer.property(index.entity, id, k));
-  const std::unique_ptr<NodeCursor> equal = seek_equal(all, index.id, values, EmptyForms::kDifferent);
-  for (uint64_t other = kNoId; equal->next({&other, 1}) > 0;)
-    if (other != id) return other;
-  return kNoId;
-}
-
 void GraphMutations::State::touch(EntityKind kind, uint64_t id) {
-  if (!recording || !writer.catalog().lookup().checks_presence(kind)) return;
+  if (!is_checked() || !writer.catalog().lookup().checks_presence(kind)) return;
   add_pending({id, kind == EntityKind::kRelationship, false});
-}
-
-// twin: the other entity with the same values, when both exist.
-Error GraphMutations::State::duplicate(const IndexDefinition& index, uint64_t other, uint64_t twin) const {
-  const CatalogData& catalog = writer.catalog();
-  bool node = index.entity == EntityKind::kNode;
-  const RestrictedReads* reads = seen().restriction();
-  auto hidden = [&](uint64_t id) {
-    return id != kNoId && std::any_of(index.keys.begin(), index.keys.end(),
-                                      [&](PropertyKeyId key) { return !reads->sees_property(index.entity, id, key); });
-  };
-  const bool secret = reads != nullptr && (hidden(other) || hidden(twin));
-  std::string text = node ? "Node(" : "Relationship(";
-  if (secret) {
-    text = std::string(node ? "A node" : "A relationship") + " that you may not see in full already exists with the ";
-  } else if (twin == kNoId) {
-    text += std::to_string(other) + ") already exists with ";
-  } else {
-    text = "Both " + text + std::to_string(std::min(other, twin)) + (node ? ") and Node(" : ") and Relationship(") +
-           std::to_string(std::max(other, twin)) + ") have the ";
-  }
-  text += node ? "label `" + catalog.label_name(index.labels_or_types[0])
-               : "type `" + catalog.type_name(index.labels_or_types[0]);
-  text += index.keys.size() == 1 ? "` and property " : "` and properties ";
-  for (size_t i = 0; i < index.keys.size(); ++i) {
-    if (i > 0) text += ", ";
-    text += "`" + catalog.property_key_name(index.keys[i]) + "`";
-    if (!secret) text += " = " + to_text(writer.property(index.entity, other, index.keys[i]));
-  }
-  return {ErrorCode::kConstraintViolation, text};
 }
 
 Status GraphMutations::State::check_value(EntityKind kind, uint64_t id, PropertyKeyId key, Value* value) {
@@ -150,25 +85,13 @@ Status GraphMutations::State::check_unique(EntityKind kind, uint64_t id, Propert
     if (!has_tree(index)) continue;
     bool indexed = writer.index_key_with(index, id, key, value, &found);
     GRAFT_TRY(check_key_size(index, found));
-    GRAFT_TRY(check_pair_unique(index, id, value));
+    GRAFT_TRY(uniqueness.check_pair_unique(index, id, value));
     if (!indexed || !index.unique) continue;
     if (reads() != nullptr) reads()->read_index_value(index.id, found.bytes);
-    uint64_t other = other_with_equal_key(index, found, id, key, value);
-    if (other != kNoId) return duplicate(index, other);
+    uint64_t other = uniqueness.other_with_equal_key(index, found, id, key, value);
+    if (other != kNoId) return uniqueness.duplicate(index, other);
   }
   return {};
-}
-
-// Not recorded in the read set: a commit checks again.
-Status GraphMutations::State::check_pair_unique(const IndexDefinition& index, RelationshipId id,
-                                                const Value& value) const {
-  if (!is_pair_unique(index)) return {};
-  const RelationshipRecord ends = writer.relationship(id);
-  const RelationshipId other = find_in_pair(GraphView(writer.graph(), nullptr), index, ends.start, ends.end, value, id);
-  if (other == kNoId) return {};
-  Error error = duplicate(index, other);
-  error.message += " between the same two nodes";
-  return error;
 }
 
 // Checks the node's values against the rules of a label that it is about to get.
@@ -184,8 +107,8 @@ Status GraphMutations::State::check_new_label(NodeId id, LabelId label) {
     GRAFT_TRY(check_key_size(index, key));
     if (!indexed || !index.unique) continue;
     if (reads() != nullptr) reads()->read_index_value(index.id, key.bytes);
-    uint64_t other = other_with_equal_key(index, key, id);
-    if (other != kNoId) return duplicate(index, other);
+    uint64_t other = uniqueness.other_with_equal_key(index, key, id);
+    if (other != kNoId) return uniqueness.duplicate(index, other);
   }
   for (const ConstraintDefinition* on_label : catalog.lookup().constraints_on(EntityKind::kNode, label)) {
     const ConstraintDefinition& c = *on_label;

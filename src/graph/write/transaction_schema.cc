@@ -81,7 +81,7 @@ Status GraphMutations::State::apply_create_index(IndexDefinition definition) {
   if (definition.id >= kMaxIndexes) return numbers_used_up("index", kUsableIndexes);
   Mark mark = here();
   remember_catalog();
-  if (recording) terms.write_indexes();
+  if (is_checked()) terms.write_indexes();
   remember({.kind = UndoRecord::Kind::kCreatedIndex, .token = definition.id});
   CatalogData& catalog = writer.edit_catalog();
   auto& indexes = catalog.edit_indexes();
@@ -89,8 +89,8 @@ Status GraphMutations::State::apply_create_index(IndexDefinition definition) {
                  definition);
   writer.edit_meta().next_index = std::max(writer.meta().next_index, definition.id + 1);
   if (definition.state == IndexState::kOnline && has_pages(definition)) {
-    if (Status s = build_whole(definition); !s.ok()) {
-      if (recording) back_to(mark);
+    if (Status s = index_builder.build_whole(definition); !s.ok()) {
+      if (is_checked()) back_to(mark);
       return s;
     }
   }
@@ -102,13 +102,8 @@ Status GraphMutations::State::apply_create_index(IndexDefinition definition) {
 Status GraphMutations::State::apply_drop_index(IndexId id) {
   if (writer.catalog().index(id) == nullptr) return Error{ErrorCode::kIndexNotFound, "no index " + std::to_string(id)};
   remember_catalog();
-  if (recording) terms.write_dropped_index(id);
-  change_progress(id, 0);
-  drop_successor(*writer.catalog().index(id));
-  if (has_pages(*writer.catalog().index(id))) {
-    remember({.kind = UndoRecord::Kind::kDroppedIndex, .token = id});
-    writer.forget_index(id);
-  }
+  if (is_checked()) terms.write_dropped_index(id);
+  index_builder.drop_pages(*writer.catalog().index(id));
   CatalogData& catalog = writer.edit_catalog();
   std::erase_if(catalog.edit_indexes(), [&](const IndexDefinition& d) { return d.id == id; });
   record(ChangeKind::kDropIndex, [&](ByteWriter& w) { w.varint(id); });
@@ -127,13 +122,13 @@ Status GraphMutations::State::apply_create_constraint(ConstraintDefinition const
   }
   Mark mark = here();
   remember_catalog();
-  if (recording) terms.write_rules();
+  if (is_checked()) terms.write_rules();
   auto& constraints = writer.edit_catalog().edit_constraints();
   constraints.insert(
       std::find_if(constraints.begin(), constraints.end(), [&](const auto& c) { return c.name > constraint.name; }),
       constraint);
   bool by_index = constraint.kind == ConstraintKind::kUnique;
-  if (recording && !by_index && !constraint.validating) {
+  if (is_checked() && !by_index && !constraint.validating) {
     Result<uint64_t> checked = check_range({SchemaTask::Kind::kCheckConstraint, kNoToken, constraint.name}, 0, kNoId);
     if (!checked.ok()) {
       back_to(mark);
@@ -149,7 +144,7 @@ Status GraphMutations::State::apply_drop_constraint(std::string name) {
   if (writer.catalog().constraint(name) == nullptr)
     return Error{ErrorCode::kConstraintNotFound, "No constraint called `" + name + "`"};
   remember_catalog();
-  if (recording) terms.write_rules();
+  if (is_checked()) terms.write_rules();
   std::erase_if(writer.edit_catalog().edit_constraints(),
                 [&](const ConstraintDefinition& c) { return c.name == name; });
   record(ChangeKind::kDropConstraint, [&](ByteWriter& w) { w.bytes(name); });
@@ -201,13 +196,13 @@ Status GraphMutations::State::apply_create_schema(LabelSchema schema) {
   GRAFT_TRY(check_schema(schema, true));
   Mark mark = here();
   remember_catalog();
-  if (recording) terms.write_rules();
+  if (is_checked()) terms.write_rules();
   auto& schemas = writer.edit_catalog().edit_schemas();
   auto after = [&](const LabelSchema& s) {
     return std::pair(s.entity, s.label_or_type) > std::pair(schema.entity, schema.label_or_type);
   };
   schemas.insert(std::find_if(schemas.begin(), schemas.end(), after), schema);
-  if (recording && !schema.validating) {
+  if (is_checked() && !schema.validating) {
     Result<uint64_t> checked =
         check_range({SchemaTask::Kind::kCheckSchema, kNoToken, {}, schema.entity, schema.label_or_type}, 0, kNoId);
     if (!checked.ok()) {
@@ -222,7 +217,7 @@ Status GraphMutations::State::apply_create_schema(LabelSchema schema) {
 Status GraphMutations::State::apply_alter_schema(LabelSchema schema) {
   GRAFT_TRY(check_schema(schema, false));
   remember_catalog();
-  if (recording) terms.write_rules();
+  if (is_checked()) terms.write_rules();
   for (LabelSchema& s : writer.edit_catalog().edit_schemas())
     if (s.entity == schema.entity && s.label_or_type == schema.label_or_type) s = schema;
   record(ChangeKind::kAlterSchema, [&](ByteWriter& w) { encode_schema(schema, &w); });
@@ -231,7 +226,7 @@ Status GraphMutations::State::apply_alter_schema(LabelSchema schema) {
 
 void GraphMutations::State::apply_drop_schema(EntityKind entity, uint32_t label_or_type) {
   remember_catalog();
-  if (recording) terms.write_rules();
+  if (is_checked()) terms.write_rules();
   std::erase_if(writer.edit_catalog().edit_schemas(),
                 [&](const LabelSchema& s) { return s.entity == entity && s.label_or_type == label_or_type; });
   record(ChangeKind::kDropSchema, [&](ByteWriter& w) {
@@ -246,7 +241,7 @@ Status GraphMutations::State::drop_graph(bool with_schema) {
   if (!with_schema) writer.restore_catalog(dropped->graph.catalog);
   dropped->window = end_window(writer.fork());
   remember(UndoRecord::Kind::kDropAll, std::move(dropped));
-  if (recording) terms.write_everything();
+  if (is_checked()) terms.write_everything();
   else writer.release_dropped_graphs();  // a committed entry is never undone, and must not run out of generations
   record(with_schema ? ChangeKind::kDropAll : ChangeKind::kDropEntities, [](ByteWriter&) {});
   return {};
@@ -256,7 +251,7 @@ bool GraphMutations::State::write_system_record(std::string_view key, std::strin
   std::string old = writer.system_record(key);
   if (old == value) return false;
   writer.set_system_record(key, value);
-  if (recording) terms.write_system_records();
+  if (is_checked()) terms.write_system_records();
   remember(UndoRecord::Kind::kSystemRecord, std::make_shared<OldSystemRecord>(OldSystemRecord{std::string(key), old}));
   return true;
 }
@@ -271,8 +266,8 @@ void GraphMutations::State::set_system_record(std::string_view key, std::string_
 }
 
 Result<IndexId> GraphMutations::create_index(IndexDefinition definition) {
-  if (state_->rights != nullptr) [[unlikely]]
-    GRAFT_TRY(state_->may_schema(PrivilegeAction::kCreateIndex));
+  if (state_->privileges.applies()) [[unlikely]]
+    GRAFT_TRY(state_->privileges.may_schema(PrivilegeAction::kCreateIndex));
   if (state_->reads() != nullptr) {
     state_->reads()->read_indexes();
     state_->reads()->read_rules();
@@ -294,7 +289,7 @@ Result<IndexId> GraphMutations::create_index(IndexDefinition definition) {
     GRAFT_TRY(state_->check_format(kFormatWithVectorFilters, "A vector index with filter keys or several labels"));
   if (expire_after_ms(definition)) {
     GRAFT_TRY(state_->check_format(kFormatWithExpiry, "An index with expireAfter"));
-    if (state_->rights != nullptr) GRAFT_TRY(state_->may_expire(definition));
+    if (state_->privileges.applies()) GRAFT_TRY(state_->privileges.may_expire(definition));
   }
   if (definition.kind == IndexKind::kFulltext) {
     const AnalysisVersion cluster = cluster_analysis(GraphView(state_->writer.graph(), nullptr));
@@ -306,8 +301,9 @@ Result<IndexId> GraphMutations::create_index(IndexDefinition definition) {
     const bool allowed = may_write_format(GraphView(state_->writer.graph(), nullptr), kFormatWithSearchTerms);
     set_search_terms(allowed ? SearchTerms::kComplete : SearchTerms::kAbsent, &definition);
   }
-  if (has_pages(definition) && (state_->is_large(definition.entity, definition.labels_or_types) ||
-                                state_->entities_within_text(definition, 0, kNoId, kTextBuiltAtOnce) != kNoId))
+  if (has_pages(definition) &&
+      (state_->index_builder.is_large(definition.entity, definition.labels_or_types) ||
+       state_->index_builder.entities_within_text(definition, 0, kNoId, kTextBuiltAtOnce) != kNoId))
     definition.state = IndexState::kPopulating;
   IndexId id = definition.id;
   const bool checks_later = pair_unique && definition.state == IndexState::kPopulating;
@@ -317,8 +313,8 @@ Result<IndexId> GraphMutations::create_index(IndexDefinition definition) {
 }
 
 Status GraphMutations::drop_index(std::string_view name) {
-  if (state_->rights != nullptr) [[unlikely]]
-    GRAFT_TRY(state_->may_schema(PrivilegeAction::kDropIndex));
+  if (state_->privileges.applies()) [[unlikely]]
+    GRAFT_TRY(state_->privileges.may_schema(PrivilegeAction::kDropIndex));
   const CatalogData& catalog = state_->writer.catalog();
   const IndexDefinition* index = catalog.index(name);
   if (index == nullptr) return Error{ErrorCode::kIndexNotFound, "No index called `" + std::string(name) + "`"};
@@ -330,8 +326,8 @@ Status GraphMutations::drop_index(std::string_view name) {
 }
 
 Status GraphMutations::create_constraint(ConstraintDefinition constraint) {
-  if (state_->rights != nullptr) [[unlikely]]
-    GRAFT_TRY(state_->may_schema(PrivilegeAction::kCreateConstraint));
+  if (state_->privileges.applies()) [[unlikely]]
+    GRAFT_TRY(state_->privileges.may_schema(PrivilegeAction::kCreateConstraint));
   State& s = *state_;
   if (s.reads() != nullptr) {
     s.reads()->read_indexes();
@@ -348,7 +344,8 @@ Status GraphMutations::create_constraint(ConstraintDefinition constraint) {
       return Error{ErrorCode::kConstraintAlreadyExists,
                    "A constraint of this name or for the same thing exists: `" + c.name + "`"};
   State::Mark mark = s.here();
-  constraint.validating = constraint.validating || s.is_large(constraint.entity, {constraint.label_or_type});
+  constraint.validating =
+      constraint.validating || s.index_builder.is_large(constraint.entity, {constraint.label_or_type});
   if ((constraint.kind == ConstraintKind::kUnique || constraint.kind == ConstraintKind::kKey) &&
       constraint.backing_index == kNoToken) {
     IndexDefinition index;
@@ -365,7 +362,7 @@ Status GraphMutations::create_constraint(ConstraintDefinition constraint) {
     if (Status made = s.apply_create_index(std::move(index)); !made.ok()) {
       s.back_to(mark);
       if (made.error().code == ErrorCode::kConstraintViolation)
-        return s.creation_failed(constraint, made.error().message);
+        return creation_failed(s.writer.catalog(), constraint, made.error().message);
       return made;
     }
     --s.counters.indexes_added;
@@ -379,8 +376,8 @@ Status GraphMutations::create_constraint(ConstraintDefinition constraint) {
 }
 
 Status GraphMutations::drop_constraint(std::string_view name) {
-  if (state_->rights != nullptr) [[unlikely]]
-    GRAFT_TRY(state_->may_schema(PrivilegeAction::kDropConstraint));
+  if (state_->privileges.applies()) [[unlikely]]
+    GRAFT_TRY(state_->privileges.may_schema(PrivilegeAction::kDropConstraint));
   const ConstraintDefinition* found = state_->writer.catalog().constraint(name);
   if (found == nullptr)
     return Error{ErrorCode::kConstraintNotFound, "No constraint called `" + std::string(name) + "`"};
@@ -399,14 +396,14 @@ Status GraphMutations::drop_constraint(std::string_view name) {
 }
 
 Status GraphMutations::create_label_schema(LabelSchema schema) {
-  if (state_->rights != nullptr) [[unlikely]]
-    GRAFT_TRY(state_->may_schema(PrivilegeAction::kCreateConstraint));
+  if (state_->privileges.applies()) [[unlikely]]
+    GRAFT_TRY(state_->privileges.may_schema(PrivilegeAction::kCreateConstraint));
   State& s = *state_;
   GRAFT_TRY(s.check_field_format(schema));
   State::Mark mark = s.here();
   for (const SchemaField& field : schema.fields)
     if (property_key(field.name) == kNoToken) return name_error();
-  schema.validating = schema.validating || s.is_large(schema.entity, {schema.label_or_type});
+  schema.validating = schema.validating || s.index_builder.is_large(schema.entity, {schema.label_or_type});
   auto create = [&]() -> Status {
     if (schema.validating)
       s.counters.unfinished.push_back(
@@ -427,8 +424,8 @@ Status GraphMutations::create_label_schema(LabelSchema schema) {
 }
 
 Status GraphMutations::drop_label_schema(EntityKind entity, uint32_t label_or_type) {
-  if (state_->rights != nullptr) [[unlikely]]
-    GRAFT_TRY(state_->may_schema(PrivilegeAction::kDropConstraint));
+  if (state_->privileges.applies()) [[unlikely]]
+    GRAFT_TRY(state_->privileges.may_schema(PrivilegeAction::kDropConstraint));
   const CatalogData& catalog = state_->writer.catalog();
   if (catalog.schema(entity, label_or_type) == nullptr)
     return Error{ErrorCode::kLabelNotFound, "the label or type has no schema"};
@@ -439,8 +436,8 @@ Status GraphMutations::drop_label_schema(EntityKind entity, uint32_t label_or_ty
 }
 
 Status GraphMutations::alter_label_schema(LabelSchema schema) {
-  if (state_->rights != nullptr) [[unlikely]]
-    GRAFT_TRY(state_->may_schema(PrivilegeAction::kCreateConstraint));
+  if (state_->privileges.applies()) [[unlikely]]
+    GRAFT_TRY(state_->privileges.may_schema(PrivilegeAction::kCreateConstraint));
   for (const SchemaField& field : schema.fields)
     if (property_key(field.name) == kNoToken) return name_error();
   GRAFT_TRY(state_->check_field_format(schema));
@@ -448,14 +445,14 @@ Status GraphMutations::alter_label_schema(LabelSchema schema) {
 }
 
 Status GraphMutations::drop_all(const Dropping* dropping) {
-  if (state_->rights != nullptr) GRAFT_TRY(state_->may_delete_all(true));
+  if (state_->privileges.applies()) GRAFT_TRY(state_->privileges.may_delete_all(true));
   GRAFT_TRY(state_->check_drop_bypasses_no_trigger());
   GRAFT_TRY(state_->keep_before_drop(dropping));
   return state_->drop_graph(true);
 }
 
 Status GraphMutations::drop_entities(const Dropping* dropping) {
-  if (state_->rights != nullptr) GRAFT_TRY(state_->may_delete_all(false));
+  if (state_->privileges.applies()) GRAFT_TRY(state_->privileges.may_delete_all(false));
   GRAFT_TRY(state_->check_drop_bypasses_no_trigger());
   GRAFT_TRY(state_->keep_before_drop(dropping));
   // The definitions stay, but their progress is among the receipts, which go with the graph.

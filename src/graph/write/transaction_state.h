@@ -21,40 +21,26 @@
 #include "graph/history/history_writer.h"
 #include "graph/read/read_set.h"
 #include "graph/search/analysis_version.h"
+#include "graph/write/capture/history_capture.h"
 #include "graph/write/change_reader.h"
 #include "graph/write/given_ids.h"
+#include "graph/write/indexing/constraint_text.h"
+#include "graph/write/indexing/index_builder.h"
+#include "graph/write/indexing/uniqueness_check.h"
+#include "graph/write/privileges/privilege_check.h"
 #include "graph/write/staged_changes.h"
 #include "graph/write/transaction.h"
 #include "graph/write/undo_log.h"
+#include "graph/write/undo_objects.h"
+#include "graph/write/write_mode.h"
 #include "graph/write/writer.h"
 
 namespace graft::graph {
-
-struct ChangeTarget;
-
-// Objects of the undo log, beside the old catalog.
-struct DroppedGraph {
-  GraphWriter::Dropped graph;
-  std::string window;  // see end_window
-};
-struct ExchangedGraph {
-  change::ExchangeGraph change;
-  GraphWriter::Dropped before;
-  std::string window;
-};
-struct OldSystemRecord {
-  std::string key, value;
-};
 
 constexpr bool adds_to_catalog(ChangeKind kind) {
   using enum ChangeKind;
   return kind == kLabelToken || kind == kTypeToken || kind == kKeyToken || kind == kCreateIndex ||
          kind == kCreateConstraint || kind == kCreateSchema;
-}
-
-// The key constraint that enforces a schema's primary field.
-inline std::string primary_constraint(const CatalogData& catalog, LabelId label) {
-  return "primary_key_" + catalog.label_name(label);
 }
 
 struct GraphMutations::State {  // many methods: each kind of change is checked, applied, replayed and undone
@@ -73,18 +59,19 @@ struct GraphMutations::State {  // many methods: each kind of change is checked,
     bool relationship : 1, deleted : 1;
   };
 
+  bool is_checked() const { return mode == WriteMode::kChecked; }
   Mark here() const { return {undo.end(), change_bytes(), pending.end(), counters}; }
   void back_to(const Mark& mark);
   void undo_one(const UndoRecord& record);
   void remember(const UndoRecord& record, const Value& old_value = {}) {
-    if (recording || capturing) undo.push(record, old_value);
+    if (keeps_undo_log(mode)) undo.push(record, old_value);
   }
   void remember(UndoRecord::Kind kind, std::shared_ptr<const void> object) {
-    if (recording || capturing) undo.push(kind, std::move(object));
+    if (keeps_undo_log(mode)) undo.push(kind, std::move(object));
   }
   template <class F>
   void record(ChangeKind kind, F&& fill) {
-    if (!recording) return;
+    if (!is_checked()) return;
     const size_t begin = changes.size();
     ByteWriter w(&changes);
     w.u8(static_cast<uint8_t>(kind));
@@ -124,32 +111,14 @@ struct GraphMutations::State {  // many methods: each kind of change is checked,
   Status missing(EntityKind kind, uint64_t id) const;
   void label_terms(NodeId id, LabelSetId set);
 
-  // Authorization checks (transaction_rights.cc). Only if rights are set.
-  bool may_name(PrivilegeAction action);  // false: the next check fails
-  Status check_names();
-  Status may_create(EntityKind kind, std::span<const uint32_t> labels_or_type, const PropertyList& properties);
-  Status may_delete(EntityKind kind, uint64_t id);
-  Status may_set(EntityKind kind, uint64_t id, PropertyKeyId key);
-  Status may_label(LabelId label, bool add);
-  Status may_schema(PrivilegeAction action);
-  Status may_delete_all(bool with_schema);
-  Status may_expire(const IndexDefinition& index);
-  std::vector<std::string_view> names_of(EntityKind kind, std::span<const uint32_t> labels_or_type) const;
-
   // Rules (transaction_rules.cc).
   Status check_value(EntityKind kind, uint64_t id, PropertyKeyId key, Value* value);
   Status check_unique(EntityKind kind, uint64_t id, PropertyKeyId key, const Value& value);
-  Status check_pair_unique(const IndexDefinition& index, RelationshipId id, const Value& value) const;
   Status check_new_label(NodeId id, LabelId label);
   Status check_ends(TypeId type, NodeId start, NodeId end);
   Status check_present(EntityKind kind, uint64_t id);
   Status check_pending();
   void touch(EntityKind kind, uint64_t id);
-  // Returns another entity whose indexed values equal those of `id`, or kNoId. A byte array equals its list of numbers.
-  // `encoded` is the index key of `id`, whose property `key` counts as having `value`.
-  uint64_t other_with_equal_key(const IndexDefinition& index, const IndexKey& encoded, uint64_t id,
-                                PropertyKeyId key = kNoToken, const Value& value = {}) const;
-  Error duplicate(const IndexDefinition& index, uint64_t other, uint64_t twin = kNoId) const;
   Error still_connected(NodeId id) const;
 
   // Schema (transaction_schema.cc).
@@ -168,32 +137,16 @@ struct GraphMutations::State {  // many methods: each kind of change is checked,
                       const std::vector<PropertyKeyId>& keys) const;
 
   // Building indexes and validating existing data (transaction_build.cc).
-  // How many entities, starting at `from`, hold max_bytes of text for this index; max_entities if those hold less.
-  uint64_t entities_within_text(const IndexDefinition& index, uint64_t from, uint64_t max_entities,
-                                uint64_t max_bytes) const;
   // Counts the full-text work of a change before it is made. key: kNoToken for all properties.
   Status charge_indexed_text(EntityKind kind, uint64_t id, PropertyKeyId key = kNoToken, const Value& added = {});
   Status charge_text_of_label(NodeId id, LabelId label);  // that is added or removed
-  bool is_large(EntityKind entity, const std::vector<uint32_t>& labels_or_types) const;
-  Status index_existing(const IndexDefinition& index, uint64_t id);
-  Status build_range(const IndexDefinition& index, uint64_t max_entities, uint64_t* next);
-  Status build_whole(const IndexDefinition& index);
-  void fail_index(const IndexDefinition& index, const std::string& why);
-  void change_index(const IndexDefinition& changed);
-  void change_progress(IndexId index, uint64_t next);
+  Status rebuild_if_outdated(IndexId index);
+  Status begin_rebuild(IndexId index, IndexId successor, const AnalysisVersion& version);
   Result<bool> build_slice(IndexId index, uint64_t max_entities, std::string* failure);
   Status check_entity(const ConstraintDefinition& constraint, uint64_t id);
   Status check_entity(const LabelSchema& schema, uint64_t id);
   Result<uint64_t> check_range(const SchemaTask& task, uint64_t from, uint64_t max_entities);
   Status finish_check(const SchemaTask& task);
-  Error creation_failed(const ConstraintDefinition& constraint, const std::string& why) const;
-
-  // Replacing a full-text index by its successor (transaction_rebuild.cc).
-  Status rebuild_if_outdated(IndexId index);
-  Status begin_rebuild(IndexId index, IndexId successor, const AnalysisVersion& version);
-  void finish_rebuild(IndexId index, const IndexDefinition& successor);
-  void drop_successor(const IndexDefinition& index);
-  std::optional<IndexDefinition> maintained_index(IndexId id) const;  // one in the catalog, or the successor of one
 
   Status drop_graph(bool with_schema);  // false: names, indexes, constraints and schemas stay
   void set_system_record(std::string_view key, std::string_view value);
@@ -236,20 +189,6 @@ struct GraphMutations::State {  // many methods: each kind of change is checked,
   Status replay_changes(ChangeReader* reader);  // as far as it can read
 
   // The history (transaction_capture.cc, transaction_rewind.cc).
-  struct HeldCommit {
-    CommitEffects effects;
-    std::shared_ptr<const CatalogData> catalog_before;  // null: it does not change the schema
-    EventDraft events;
-    EntitySet entities;                      // that it has written, also those without an event
-    absl::flat_hash_set<EntityRef> stale;    // of those, the ones that others have written since
-    absl::flat_hash_set<NodeId> stale_ends;  // nodes whose labels or keys may have changed since
-    void note(const ChangeTarget& written, const CatalogData& catalog);
-    void note(const UndoLog& undo, const CatalogData& catalog);
-  };
-  bool draft_events(Enrichment mode, uint64_t max_bytes = UINT64_MAX);  // false: they take more
-  void capture(const CommitEffects& effects, const std::optional<DecodedHeader>& header);
-  void capture_replayed();
-  void refresh_held_events(Enrichment mode, const GraphView& head, const GraphView& after);
   void forget_undo_log();
   void forget_changes();
   void trim_history(bool purge);
@@ -288,15 +227,12 @@ struct GraphMutations::State {  // many methods: each kind of change is checked,
   std::vector<StagedId> forgotten_staged;
   bool applying_staged = false;
   ReplayCost max_cost = ReplayCost::max();
-  bool recording = true;                       // false: replay without check
-  std::shared_ptr<const AccessRights> rights;  // null: everything is allowed
-  std::optional<Error> refused_name;           // the statement wanted to create a name
-  bool capturing = false;                      // replay without check, but with an undo log
-  std::optional<DecodedHeader> replayed_header;
-  std::unique_ptr<HeldCommit> held;
-  EventDraft events;
-  std::optional<UndoLog::Position> drafted;  // `events` are those of the undo log up to here
-  std::string header_bytes, value_bytes;     // these only keep their buffers from one use to the next
+  WriteMode mode = WriteMode::kChecked;
+  PrivilegeCheck privileges{writer};
+  HistoryCapture history{writer, undo};
+  UniquenessCheck uniqueness{writer, restricted};
+  IndexBuilder index_builder{writer, undo, terms, mode, uniqueness};
+  std::string value_bytes;  // these only keep their buffers from one use to the next
   IndexKey checked_key;
 };
 

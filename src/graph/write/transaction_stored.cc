@@ -87,7 +87,7 @@ void GraphMutations::State::change_stored_statement(const StoredStatementPtr& st
   CatalogData::StoredStatements& all = writer.edit_catalog().edit_stored_statements();
   const bool existed = std::erase_if(all, [&](const auto& other) { return key(other) == key(statement); }) != 0;
   if (!drops) all.insert(std::ranges::lower_bound(all, key(statement), {}, key), statement);
-  if (!recording) return;
+  if (!is_checked()) return;
   const std::string bytes = encoded_definition(*statement);
   record(drops ? ChangeKind::kDropStoredStatement : ChangeKind::kPutStoredStatement,
          [&](ByteWriter& w) { w.raw(bytes); });
@@ -100,7 +100,7 @@ void GraphMutations::State::change_stored_statement(const StoredStatementPtr& st
 }
 
 Status GraphMutations::State::put_stored_statement(const StoredStatementPtr& statement) {
-  if (recording) {
+  if (is_checked()) {
     GRAFT_TRY(check_format(kFormatWithStoredStatements, "The " + statement->title()));
     GRAFT_TRY(check_room_for_definition(writer.catalog(), *statement, encoded_definition(*statement).size()));
   }
@@ -141,7 +141,9 @@ Status GraphMutations::State::check_drop_bypasses_no_trigger() const {
 }
 
 Status GraphMutations::State::check_may_replace_definitions() const {
-  if (writer.catalog().stored_statements().empty() || rights == nullptr || rights->administers_database()) return {};
+  if (writer.catalog().stored_statements().empty() || !privileges.applies() ||
+      privileges.rights()->administers_database())
+    return {};
   return Error{ErrorCode::kForbidden,
                "The graph has stored statements, so dropping or restoring all its data at once needs ALL DATABASE "
                "PRIVILEGES. Ask an administrator, or use DETACH DELETE."};
@@ -156,10 +158,10 @@ bool GraphMutations::awaits_triggers() const {
 }
 
 Status GraphMutations::check_before_triggers() {
-  return awaits_triggers() ? state_->check_names() : check_constraints();
+  return awaits_triggers() ? state_->privileges.check_names() : check_constraints();
 }
 
-const std::shared_ptr<const AccessRights>& GraphTransaction::rights() const { return state_->rights; }
+const std::shared_ptr<const AccessRights>& GraphTransaction::rights() const { return state_->privileges.rights(); }
 
 void GraphMutations::mark_as_undo(size_t position) {
   if (position < change_position()) state_->undone_ranges.emplace_back(position, change_position());
@@ -180,17 +182,17 @@ Status GraphTransaction::for_each_event(EventScope scope, uint64_t max_bytes,
   const auto exchange_logs = [&] {
     if (scope != EventScope::kBesideUndo || !has_undo()) return;
     std::swap(s.undo, beside);
-    s.drafted.reset();
+    s.history.invalidate_draft();
   };
   exchange_logs();
   const absl::Cleanup restore_log = exchange_logs;
-  if (!s.draft_events(Enrichment::kDiff, is_huge() ? UINT64_MAX : max_bytes)) {
+  if (!s.history.draft_events(Enrichment::kDiff, is_huge() ? UINT64_MAX : max_bytes)) {
     GRAFT_TRY(memory_status());
     return too_large_for_triggers();
   }
   Event event;
   bool wants_more = true;
-  s.events.for_each_event([&](std::string_view bytes) {
+  s.history.events().for_each_event([&](std::string_view bytes) {
     ByteReader in(bytes);
     EncodedEvent encoded;
     if (!wants_more || !read_event(&in, &encoded) || (wanted && !wanted->contains(encoded.entity()))) return;

@@ -7,7 +7,7 @@ namespace graft::graph {
 void GraphMutations::State::back_to(const Mark& mark) {
   writer.note_writes_in(nullptr);
   undo.pop_to(mark.undo, [&](const UndoRecord& record) { undo_one(record); });
-  drafted.reset();
+  history.invalidate_draft();
   while (!undone_ranges.empty() && undone_ranges.back().second > mark.undo) undone_ranges.pop_back();
   writer.note_writes_in(&terms);  // terms of undone changes stay: at worst others retry needlessly
   truncate_changes(mark.changes);
@@ -54,19 +54,7 @@ void GraphMutations::State::undo_one(const UndoRecord& r) {
     case Kind::kCatalog: writer.restore_catalog(undo.object_of<CatalogData>(r)); break;
     case Kind::kCreatedIndex: writer.forget_index(r.token); break;
     case Kind::kDroppedIndex: writer.remember_index(r.token); break;
-    case Kind::kIndexEntry: {
-      IndexKey key;
-      const IndexDefinition* index = writer.catalog().index(static_cast<IndexId>(r.token));
-      if (r.start != kNoToken) {
-        const std::optional<IndexDefinition> successor = index == nullptr ? maintained_index(r.token) : std::nullopt;
-        if (successor) index = &*successor;
-        auto property = static_cast<PropertyKeyId>(r.start);
-        writer.change_search_entry(*index, r.id, property, writer.property(index->entity, r.id, property), false);
-        break;
-      }
-      if (writer.index_key(*index, r.id, &key)) writer.change_index_entry(*index, key, r.id, false);
-      break;
-    }
+    case Kind::kIndexEntry: index_builder.undo_entry(r); break;
     case Kind::kIndexProgress: writer.set_index_progress(r.token, r.id); break;
     case Kind::kDropAll: {
       const auto dropped = undo.object_of<DroppedGraph>(r);

@@ -12,7 +12,7 @@ namespace graft::replication {
 
 // The one check that every commit, and every step of a commit, passes on the lane: its database exists, is online and
 // writable, stays within its maxSize, and the disks have room. Privileges are checked where the changes are made
-// (graph/write/transaction_rights.cc). Only the leader judges sizes, since the members' pages differ.
+// (graph/write/privileges). Only the leader judges sizes, since the members' pages differ.
 class CommitAdmission {
  public:
   enum class Origin : uint8_t {

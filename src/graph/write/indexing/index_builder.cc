@@ -1,0 +1,223 @@
+#include "graph/write/indexing/index_builder.h"
+
+#include <algorithm>
+
+#include "graph/read/block_sequence.h"
+#include "graph/read/pair_unique.h"
+#include "graph/search/search_terms.h"
+#include "graph/write/counter_limits.h"
+#include "graph/write/indexing/constraint_text.h"
+#include "graph/write/mutations.h"
+
+namespace graft::graph {
+namespace {
+
+Status too_much_text() { return Error{ErrorCode::kTimeout, "Indexing this much text would exceed the time limit"}; }
+
+}  // namespace
+
+bool IndexBuilder::is_large(EntityKind entity, const std::vector<uint32_t>& tokens) const {
+  bool nodes = entity == EntityKind::kNode;
+  const GraphView view = everything();
+  uint64_t all = nodes ? view.node_count() : view.relationship_count();
+  if (tokens.size() != 1) return all > GraphMutations::kBuiltAtOnce;  // the build visits them all
+  return (nodes ? view.node_count(tokens[0]) : view.relationship_count(tokens[0])) > GraphMutations::kBuiltAtOnce;
+}
+
+uint64_t IndexBuilder::entities_within_text(const IndexDefinition& index, uint64_t from, uint64_t max_entities,
+                                            uint64_t max_bytes) const {
+  if (!splits_text(index)) return max_entities;
+  const uint32_t token = index.labels_or_types.size() == 1 ? index.labels_or_types[0] : kNoToken;
+  uint64_t entities = 0, bytes = 0;
+  const Status all = walk_entities(everything(), index.entity, token, max_entities, &from, [&](uint64_t id) -> Status {
+    ++entities;
+    for (PropertyKeyId key : index.keys) bytes += writer_.property(index.entity, id, key).heap_bytes();
+    return bytes <= max_bytes ? Status() : too_much_text();
+  });
+  return all.ok() ? max_entities : entities;
+}
+
+// Adds the entity's entries to the index. Writes have left them to the build.
+Status IndexBuilder::index_existing(const IndexDefinition& index, uint64_t id) {
+  if (!writer_.covers(index, id)) return {};
+  const SearchTerms search_terms = search_terms_of(index);
+  const bool backfills = search_terms == SearchTerms::kBackfilling && index.state == IndexState::kOnline;
+  // An index that is built at once is undone as a whole.
+  auto added = [&](uint32_t key) {
+    if (index.state == IndexState::kPopulating || backfills)
+      remember({.kind = UndoRecord::Kind::kIndexEntry, .token = index.id, .id = id, .start = key});
+  };
+  if (has_search_pages(index) || backfills || search_terms == SearchTerms::kComplete) {
+    for (PropertyKeyId key : index.keys)
+      if (writer_.change_search_entry(index, id, key, writer_.property(index.entity, id, key), true)) added(key);
+  }
+  if (!has_tree(index) || backfills) return {};
+  IndexKey key;
+  if (!writer_.index_key(index, id, &key)) {
+    if (key.lengths.size() < index.keys.size()) return {};
+    return Error{ErrorCode::kConstraintViolation,
+                 "Property value is too large to index, please see index documentation for limitations. Index `" +
+                     index.name + "`: a key may have " + std::to_string(kMaxTreeKeyBytes - 8) + " bytes, entity " +
+                     std::to_string(id) + " has more"};
+  }
+  uint64_t other = index.unique ? uniqueness_.other_with_equal_key(index, key, id) : kNoId;
+  if (other != kNoId) return uniqueness_.duplicate(index, other, id);
+  if (is_pair_unique(index))
+    GRAFT_TRY(uniqueness_.check_pair_unique(index, id, writer_.property(index.entity, id, index.keys[0])));
+  writer_.change_index_entry(index, key, id, true);
+  added(kNoToken);
+  return {};
+}
+
+Status IndexBuilder::build_range(const IndexDefinition& index, uint64_t max_entities, uint64_t* next) {
+  uint32_t token = index.labels_or_types.size() == 1 ? index.labels_or_types[0] : kNoToken;
+  writer_.note_writes_in(nullptr);  // covered by the term for rules
+  Status status = walk_entities(everything(), index.entity, token, max_entities, next,
+                                [&](uint64_t id) { return index_existing(index, id); });
+  writer_.note_writes_in(mode_ == WriteMode::kChecked ? &terms_ : nullptr);
+  return status;
+}
+
+Status IndexBuilder::build_whole(const IndexDefinition& index) {
+  uint64_t next = 0;
+  return build_range(index, kNoId, &next);
+}
+
+// A change that does not concern readers of the catalog: the index serves them as before, or not yet.
+void IndexBuilder::change_index(const IndexDefinition& changed) {
+  remember_catalog();
+  CatalogData& catalog = writer_.edit_catalog();
+  for (IndexDefinition& d : catalog.edit_indexes())
+    if (d.id == changed.id) d = changed;
+}
+
+void IndexBuilder::change_progress(IndexId index, uint64_t next) {
+  uint64_t before = writer_.index_progress(index);
+  if (before == next) return;
+  remember({.kind = UndoRecord::Kind::kIndexProgress, .token = index, .id = before});
+  writer_.set_index_progress(index, next);
+}
+
+// The index of a constraint is removed with it, and with the schema if it backs that schema's primary key; any other
+// index stays, so that people can see why it failed.
+void IndexBuilder::fail_index(const IndexDefinition& index, const std::string& why) {
+  change_progress(index.id, 0);
+  remember({.kind = UndoRecord::Kind::kDroppedIndex, .token = index.id});
+  writer_.forget_index(index.id);
+  remember_catalog();
+  CatalogData& catalog = writer_.edit_catalog();
+  size_t owners = std::erase_if(catalog.edit_constraints(), [&](const ConstraintDefinition& c) {
+    if (c.backing_index != index.id) return false;
+    std::erase_if(catalog.edit_schemas(), [&](const LabelSchema& s) {
+      return s.entity == EntityKind::kNode && c.name == primary_constraint(catalog, s.label_or_type);
+    });
+    return true;
+  });
+  if (owners != 0) {
+    std::erase_if(catalog.edit_indexes(), [&](const IndexDefinition& d) { return d.id == index.id; });
+  } else {
+    for (IndexDefinition& d : catalog.edit_indexes()) {
+      if (d.id != index.id) continue;
+      d.state = IndexState::kFailed;
+      d.failure = why;
+    }
+  }
+}
+
+bool IndexBuilder::has_work(const IndexDefinition& listed) const {
+  const IndexDefinition index = successor_of(listed).value_or(listed);
+  return needs_backfill(everything(), index) || (index.state == IndexState::kPopulating && has_pages(index));
+}
+
+bool IndexBuilder::build_slice(const IndexDefinition& listed, uint64_t max_entities, std::string* failure) {
+  const IndexId id = listed.id;
+  IndexDefinition index = successor_of(listed).value_or(listed);
+  const bool backfills = needs_backfill(everything(), index);
+  if (backfills && search_terms_of(index) == SearchTerms::kAbsent) {
+    set_search_terms(SearchTerms::kBackfilling, &index);
+    change_index(index);
+  }
+  uint64_t next = writer_.index_progress(index.id);
+  Status status = build_range(index, max_entities, &next);
+  if (!status.ok()) {
+    std::string why = status.error().message;
+    for (const ConstraintDefinition& c : writer_.catalog().constraints())
+      if (c.backing_index == id) why = creation_failed(writer_.catalog(), c, why).message;
+    if (failure != nullptr) *failure = why;
+    fail_index(index, why);
+    return false;
+  }
+  change_progress(index.id, next == kNoId ? 0 : next);
+  if (next != kNoId) return true;
+  index.state = IndexState::kOnline;
+  if (backfills) set_search_terms(SearchTerms::kComplete, &index);
+  if (index.id == id) change_index(index);
+  else finish_rebuild(id, index);
+  return false;
+}
+
+Status IndexBuilder::begin_rebuild(IndexId id, IndexId successor, const AnalysisVersion& version) {
+  const IndexDefinition* found = writer_.catalog().index(id);
+  if (found == nullptr || found->kind != IndexKind::kFulltext || found->state != IndexState::kOnline)
+    return Error{ErrorCode::kIndexNotFound, "no online full-text index " + std::to_string(id)};
+  if (successor >= kMaxIndexes || maintained_index(successor)) return numbers_used_up("index", kUsableIndexes);
+  IndexDefinition index = *found;
+  drop_successor(index);
+  remember({.kind = UndoRecord::Kind::kCreatedIndex, .token = successor});
+  writer_.edit_meta().next_index = std::max(writer_.meta().next_index, successor + 1);
+  set_successor(successor, version, &index);
+  change_index(index);
+  return {};
+}
+
+void IndexBuilder::finish_rebuild(IndexId id, const IndexDefinition& successor) {
+  remember_catalog();
+  if (mode_ == WriteMode::kChecked) terms_.write_dropped_index(id);
+  remember({.kind = UndoRecord::Kind::kDroppedIndex, .token = id});
+  writer_.forget_index(id);
+  CatalogData& catalog = writer_.edit_catalog();
+  std::vector<IndexDefinition>& indexes = catalog.edit_indexes();
+  std::erase_if(indexes, [&](const IndexDefinition& d) { return d.id == id; });
+  indexes.insert(std::ranges::upper_bound(indexes, successor.id, {}, &IndexDefinition::id), successor);
+}
+
+// Drops the successor's pages. The caller changes or removes the index definition.
+void IndexBuilder::drop_successor(const IndexDefinition& index) {
+  const std::optional<IndexDefinition> successor = successor_of(index);
+  if (!successor) return;
+  change_progress(successor->id, 0);
+  remember({.kind = UndoRecord::Kind::kDroppedIndex, .token = successor->id});
+  writer_.forget_index(successor->id);
+}
+
+std::optional<IndexDefinition> IndexBuilder::maintained_index(IndexId id) const {
+  for (const IndexDefinition& index : writer_.catalog().indexes()) {
+    if (index.id == id) return index;
+    if (std::optional<IndexDefinition> successor = successor_of(index); successor && successor->id == id)
+      return successor;
+  }
+  return std::nullopt;
+}
+
+void IndexBuilder::drop_pages(const IndexDefinition& index) {
+  change_progress(index.id, 0);
+  drop_successor(index);
+  if (!has_pages(index)) return;
+  remember({.kind = UndoRecord::Kind::kDroppedIndex, .token = index.id});
+  writer_.forget_index(index.id);
+}
+
+void IndexBuilder::undo_entry(const UndoRecord& r) {
+  IndexKey key;
+  const IndexDefinition* index = writer_.catalog().index(static_cast<IndexId>(r.token));
+  if (r.start != kNoToken) {
+    const std::optional<IndexDefinition> successor = index == nullptr ? maintained_index(r.token) : std::nullopt;
+    if (successor) index = &*successor;
+    auto property = static_cast<PropertyKeyId>(r.start);
+    writer_.change_search_entry(*index, r.id, property, writer_.property(index->entity, r.id, property), false);
+    return;
+  }
+  if (writer_.index_key(*index, r.id, &key)) writer_.change_index_entry(*index, key, r.id, false);
+}
+
+}  // namespace graft::graph

@@ -1,0 +1,31 @@
+#pragma once
+
+#include <optional>
+
+#include "graph/write/writer.h"
+
+namespace graft::graph {
+
+// Whether an equal value may have another encoding, since a byte array equals its list of numbers.
+bool has_list_or_bytes(const IndexKey& key);
+
+// Finds and describes duplicates in unique indexes, for writes and for builds.
+class UniquenessCheck {
+ public:
+  // restricted: the user's view, if there is one. Errors quote no value that this view hides.
+  UniquenessCheck(const GraphWriter& writer, const std::optional<GraphView>& restricted)
+      : writer_(writer), restricted_(restricted) {}
+
+  // Returns another entity whose indexed values equal those of `id`, or kNoId. A byte array equals its list of numbers.
+  // `encoded` is the index key of `id`, whose property `key` counts as having `value`.
+  uint64_t other_with_equal_key(const IndexDefinition& index, const IndexKey& encoded, uint64_t id,
+                                PropertyKeyId key = kNoToken, const Value& value = {}) const;
+  Error duplicate(const IndexDefinition& index, uint64_t other, uint64_t twin = kNoId) const;
+  Status check_pair_unique(const IndexDefinition& index, RelationshipId id, const Value& value) const;
+
+ private:
+  const GraphWriter& writer_;
+  const std::optional<GraphView>& restricted_;
+};
+
+}  // namespace graft::graph
