@@ -4,6 +4,7 @@
 #include <cstring>
 
 #include "graph/pages/key_order.h"
+#include "graph/pages/short_leaf.h"
 #include "graph/pages/tree_changes.h"
 
 namespace graft::graph {
@@ -36,6 +37,7 @@ uint32_t TreeNode::lower_bound(std::string_view key) const {
   for (size_t at = kLineBytes; at < std::min(page_.size(), kOffsetLines * kLineBytes); at += kLineBytes)
     __builtin_prefetch(page_.data() + at);
   __builtin_prefetch(page_.data() + page_.size() / 2);
+  if (is_short_leaf(*this)) return ShortLeaf(*this).lower_bound(key);
   uint32_t low = 0, high = count();
   while (low < high) {
     uint32_t middle = (low + high) / 2;

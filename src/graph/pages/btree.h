@@ -9,6 +9,8 @@
 // offsets are relative to the first cell. In an inner node the value is the child's page number and the key a lower
 // bound of the child's keys; the first child's key counts as minus infinity. Nodes aim at 4 KiB; one that shrinks
 // below half of that is joined with a neighbour that has room.
+//
+// The leaves of a property index may have another form (short_leaf.h), so such a tree is read with an IndexCursor.
 
 #include <span>
 #include <string>
@@ -85,6 +87,10 @@ class TreeCursor {
   bool valid() const { return depth_ != 0; }
   std::string_view key() const { return levels_[depth_ - 1].node.key(levels_[depth_ - 1].index); }
   uint64_t value() const { return levels_[depth_ - 1].node.value(levels_[depth_ - 1].index); }
+
+ protected:
+  const TreeNode& leaf() const { return levels_[depth_ - 1].node; }
+  uint32_t place() const { return levels_[depth_ - 1].index; }
 
  private:
   static constexpr uint32_t kMaxDepth = 12;

@@ -9,6 +9,7 @@
 #include "base/check.h"
 #include "base/dcheck.h"
 #include "graph/pages/btree.h"
+#include "graph/pages/index_cursor.h"
 #include "graph/pages/key_order.h"
 
 namespace graft::graph {
@@ -40,11 +41,18 @@ class NodeCells {
     return {cells_.data() + offsets_[i], offsets_[i + 1] - offsets_[i] - value_bytes_};
   }
 
-  void add(std::string_view key, uint64_t value) {
+  void add(std::string_view key, uint64_t value = 0) {
     cells_.append(key).append(reinterpret_cast<const char*>(&value), value_bytes_);
     offsets_.push_back(cells_.size());
   }
+  void add(const ShortLeaf& leaf, uint32_t from, uint32_t to) {
+    const uint32_t first = count();
+    for (uint32_t i = from; i < to; ++i) offsets_.push_back(offsets_.back() + leaf.key_size(i));
+    cells_.resize(offsets_.back());
+    for (uint32_t i = from; i < to; ++i) leaf.copy_key(i, &cells_[offsets_[first + i - from]]);
+  }
   void add(const TreeNode& node, uint32_t from, uint32_t to) {
+    if (is_short_leaf(node)) return add(ShortLeaf(node), from, to);
     const uint16_t* offsets = node.offsets();
     const size_t shift = cells_.size() - offsets[from], first = offsets_.size();  // wraps, as does the addition
     cells_.append(node.cells() + offsets[from], offsets[to] - offsets[from]);
@@ -91,12 +99,32 @@ bool have_same_value(std::string_view a, std::string_view b) {
   return a.size() == b.size() && a.size() >= 8 && std::memcmp(a.data(), b.data(), a.size() - 8) == 0;
 }
 
+// Whether the changes leave the encoding of the leaf's other entries as it is, and need no split.
+bool keeps_encoding(const ShortLeaf& leaf, std::span<const TreeChange> changes) {
+  size_t entries = leaf.count(), bytes = leaf.bytes_of_values();
+  for (const TreeChange& change : changes) {
+    if (!change.add) continue;
+    bytes += value_of_entry(change.key).size();
+    if (!leaf.can_encode(change.key) || !leaf.header().has_room(++entries, bytes)) return false;
+  }
+  return true;
+}
+
+enum class LeafForm : uint8_t { kKeys, kKeysAndValues, kShort };
+
 class TreeMerge {
  public:
-  TreeMerge(storage::Fork& fork, storage::TableId table, bool values)
-      : fork_(fork), table_(table), value_bytes_(values ? 8 : 0), header_(read_tree_header(fork.reader(), table)) {}
+  TreeMerge(storage::Fork& fork, storage::TableId table, LeafForm form)
+      : fork_(fork),
+        table_(table),
+        value_bytes_(form == LeafForm::kKeysAndValues ? 8 : 0),
+        shortens_(form == LeafForm::kShort),
+        header_(read_tree_header(fork.reader(), table)) {}
 
   void run(std::span<TreeChange> changes) {
+    for (size_t i = 0; i < changes.size(); ++i)
+      GRAFT_CHECK(changes[i].key.size() <= kMaxTreeKeyBytes &&
+                  (i == 0 || key_below(changes[i - 1].key, changes[i].key)));
     const TreeHeader before = header_;
     if (header_.root == 0) {
       if (std::ranges::none_of(changes, &TreeChange::add)) return;
@@ -105,10 +133,16 @@ class TreeMerge {
     }
     std::vector<Sibling> siblings;
     if (!merge(header_.root, changes, &siblings)) header_.root = header_.height = 0;
-    while (!siblings.empty()) grow_root(&siblings);
-    shrink_root();
-    if (std::memcmp(&before, &header_, sizeof(header_)) != 0)
-      fork_.put(table_, 0, {reinterpret_cast<const char*>(&header_), sizeof(header_)});
+    finish(before, std::move(siblings));
+  }
+
+  // Rewrites the leaves with the keys from `first` to `last`. The tree must not be empty.
+  void repack(std::string_view first, std::string_view last) {
+    const TreeHeader before = header_;
+    std::vector<Sibling> siblings;
+    if (node(header_.root).leaf()) repack_leaves({&header_.root, 1}, &siblings);
+    else repack_children(header_.root, first, last, &siblings);
+    finish(before, std::move(siblings));
   }
 
  private:
@@ -117,6 +151,13 @@ class TreeMerge {
     storage::PageNo page;
     uint32_t after = 0;  // the parent's cell that this sibling follows
   };
+
+  void finish(const TreeHeader& before, std::vector<Sibling> siblings) {
+    while (!siblings.empty()) grow_root(&siblings);
+    shrink_root();
+    if (std::memcmp(&before, &header_, sizeof(header_)) != 0)
+      fork_.put(table_, 0, {reinterpret_cast<const char*>(&header_), sizeof(header_)});
+  }
 
   // A damaged page reads as absent: the store has failed then, and changes made from now on are discarded. An empty
   // leaf in its place lets the writer finish, and is the root of an empty tree too.
@@ -129,6 +170,7 @@ class TreeMerge {
   // Returns false if the node has become empty, and was therefore erased.
   bool merge(storage::PageNo page, std::span<TreeChange> changes, std::vector<Sibling>* siblings) {
     const TreeNode at = node(page);
+    if (is_short_leaf(at)) return merge_short_leaf(page, ShortLeaf(at), changes, siblings);
     return at.leaf() ? merge_leaf(page, at, changes, siblings) : merge_children(page, changes, siblings);
   }
 
@@ -145,7 +187,10 @@ class TreeMerge {
       change.done = change.add != exists;
       changed |= change.done || (exists && value_bytes_ != 0 && leaf.value(at) != change.value);
       appends &= at == leaf.count();
-      if (change.done) count(change, copied < leaf.count() ? leaf.key(copied) : std::string_view());
+      if (change.done) {
+        count(change, (copied < leaf.count() && have_same_value(change.key, leaf.key(copied))) ||
+                          (cells_.count() != 0 && have_same_value(change.key, cells_.key(cells_.count() - 1))));
+      }
       if (change.add) cells_.add(change.key, change.value);
     }
     if (!changed) return true;
@@ -153,10 +198,50 @@ class TreeMerge {
     return write(page, appends, siblings);
   }
 
-  // The key stands, or stood, between the last of cells_ and `next`.
-  void count(const TreeChange& change, std::string_view next) {
-    const bool shared = have_same_value(change.key, next) ||
-                        (cells_.count() != 0 && have_same_value(change.key, cells_.key(cells_.count() - 1)));
+  bool merge_short_leaf(storage::PageNo page, const ShortLeaf& leaf, std::span<TreeChange> changes,
+                        std::vector<Sibling>* siblings) {
+    if (!keeps_encoding(leaf, changes)) {
+      const bool appends = leaf.compare_start(leaf.count() - 1, changes.front().key) < 0;
+      cells_.reset(true, 0);
+      return !merge_entries(leaf, changes, &cells_) || write(page, appends, siblings);
+    }
+    short_leaf_.reset(leaf);
+    if (!merge_entries(leaf, changes, &short_leaf_)) return true;
+    if (short_leaf_.count() == 0) fork_.erase(table_, page);
+    else short_leaf_.write(fork_, table_, page);
+    return short_leaf_.count() != 0;
+  }
+
+  // Returns false if the changes have no effect.
+  template <class Cells>
+  bool merge_entries(const ShortLeaf& leaf, std::span<TreeChange> changes, Cells* out) {
+    uint32_t copied = 0, last_copied = leaf.count();
+    std::string_view last_added;
+    for (TreeChange& change : changes) {
+      const auto matches = [&](uint32_t i, std::string_view start) {
+        return i < leaf.count() && leaf.key_size(i) == change.key.size() && leaf.compare_start(i, start) == 0;
+      };
+      // Erased keys are often neighbours, and then need no search.
+      const bool is_next = !change.add && matches(copied, change.key);
+      const uint32_t at = is_next || copied == leaf.count() ? copied : leaf.lower_bound(change.key);
+      out->add(leaf, copied, at);
+      if (at != copied) last_copied = at - 1;
+      const bool exists = is_next || matches(at, change.key);
+      copied = exists ? at + 1 : at;
+      change.done = change.add != exists;
+      if (const std::string_view value = value_of_entry(change.key); change.done)
+        count(change, matches(copied, value) || matches(last_copied, value) || have_same_value(change.key, last_added));
+      if (!change.add) continue;
+      out->add(change.key);
+      last_added = change.key;
+      last_copied = leaf.count();
+    }
+    out->add(leaf, copied, leaf.count());
+    return std::ranges::any_of(changes, &TreeChange::done);
+  }
+
+  // shared: a neighbour in the leaf has the same value.
+  void count(const TreeChange& change, bool shared) {
     if (change.add) ++header_.entries;
     else --header_.entries;
     if (shared) return;
@@ -186,6 +271,40 @@ class TreeMerge {
       child = next;
     }
     if (!sparse.empty()) join_children(page, sparse, added, &removed);
+    return replace_children(page, added, removed, siblings);
+  }
+
+  // Moves the entries of these neighbours into the first of them, and into new siblings of that leaf.
+  void repack_leaves(std::span<const storage::PageNo> leaves, std::vector<Sibling>* siblings) {
+    cells_.reset(true, 0);
+    for (const storage::PageNo leaf : leaves) cells_.add(node(leaf), 0, node(leaf).count());
+    for (const storage::PageNo leaf : leaves.subspan(1)) fork_.erase(table_, leaf);
+    write(leaves.front(), true, siblings);
+  }
+
+  void repack_children(storage::PageNo page, std::string_view first, std::string_view last,
+                       std::vector<Sibling>* siblings) {
+    if (node(page).leaf()) return;  // damaged
+    const uint32_t from = node(page).child_for(first), to = node(page).child_for(last) + 1;
+    std::vector<storage::PageNo> children;
+    for (uint32_t i = from; i < to; ++i) children.push_back(node(page).value(i));
+    const bool has_leaves = std::ranges::all_of(children, [&](storage::PageNo child) { return node(child).leaf(); });
+    std::vector<Sibling> added;
+    std::vector<uint32_t> removed, sparse;
+    for (uint32_t i = from; i < to; ++i) {
+      const size_t first_added = added.size();
+      if (!has_leaves) repack_children(children[i - from], first, last, &added);
+      else if (i == from) repack_leaves(children, &added);
+      else removed.push_back(i);
+      if (!has_leaves && bytes_of(children[i - from]) < kSparseNodeBytes) sparse.push_back(i);
+      for (Sibling& sibling : std::span(added).subspan(first_added)) sibling.after = i;
+    }
+    if (!sparse.empty()) join_children(page, sparse, added, &removed);
+    replace_children(page, added, removed, siblings);
+  }
+
+  bool replace_children(storage::PageNo page, std::span<const Sibling> added, std::span<const uint32_t> removed,
+                        std::vector<Sibling>* siblings) {
     if (added.empty() && removed.empty()) return true;
     const TreeNode parent = node(page);
     cells_.reset(false, 8);
@@ -226,12 +345,19 @@ class TreeMerge {
     const storage::PageNo kept = parent.value(left), gone = parent.value(right);
     const TreeNode a = node(kept), b = node(gone);
     if (a.page().size() + b.page().size() > kJoinedNodeBytes || a.count() == 0 || b.count() == 0) return false;
+    if (is_short_leaf(a) && is_short_leaf(b) && !ShortLeaf(a).is_likely_to_fit_with(ShortLeaf(b))) return false;
     cells_.reset(a.leaf(), a.value_bytes());
     cells_.add(a, 0, a.count());
     if (!a.leaf()) cells_.add(parent.key(right), b.value(0));  // an inner node's first key says nothing
     cells_.add(b, a.leaf() ? 0 : 1, b.count());
-    if (cells_.page_bytes(0, cells_.count()) > kMaxNodeBytes) return false;
-    cells_.write(fork_, table_, kept, 0, cells_.count());
+    if (shortens_ && cells_.leaf()) {
+      const ShortLeafShape shape = fill_short_leaf(0, cells_.count());
+      if (shape.count() != cells_.count()) return false;
+      write_short_leaf(kept, 0, shape);
+    } else {
+      if (cells_.page_bytes(0, cells_.count()) > kMaxNodeBytes) return false;
+      cells_.write(fork_, table_, kept, 0, cells_.count());
+    }
     fork_.erase(table_, gone);
     return true;
   }
@@ -253,14 +379,20 @@ class TreeMerge {
     const uint32_t count = cells_.count();
     if (count == 0) fork_.erase(table_, page);
     for (uint32_t from = 0, to = 0; from < count; from = to) {
-      to = end_of_node(from, appends);
       if (from != 0) {
         page = header_.next_page++;
         const std::string_view first = cells_.key(from);
         siblings->push_back(
             {std::string(cells_.leaf() ? shortest_separator(cells_.key(from - 1), first) : first), page});
       }
-      cells_.write(fork_, table_, page, from, to);
+      if (shortens_ && cells_.leaf()) {
+        const ShortLeafShape shape = next_short_leaf(from, appends);
+        to = from + shape.count();
+        write_short_leaf(page, from, shape);
+      } else {
+        to = end_of_node(from, appends);
+        cells_.write(fork_, table_, page, from, to);
+      }
     }
     return count != 0;
   }
@@ -273,6 +405,29 @@ class TreeMerge {
     uint32_t to = from + kMinSplitCells;
     while (to + kMinSplitCells < count && cells_.page_bytes(from, to + 1) <= wanted) ++to;
     return to;
+  }
+
+  // Takes cells from `from` on, until the leaf is full or `end` is reached.
+  ShortLeafShape fill_short_leaf(uint32_t from, uint32_t end) const {
+    const uint32_t least = end - from < 2 * kMinSplitCells ? end - from : kMinSplitCells;
+    ShortLeafShape shape(cells_.key(from));
+    for (ShortLeafShape grown = shape; from + shape.count() < end; shape = grown) {
+      grown.add(cells_.key(from + shape.count()));
+      if (grown.count() > least && !grown.fits()) break;
+    }
+    return shape;
+  }
+
+  ShortLeafShape next_short_leaf(uint32_t from, bool appends) const {
+    const ShortLeafShape full = fill_short_leaf(from, cells_.count());
+    const uint32_t left = cells_.count() - from, leaves = (left + full.count() - 1) / full.count();
+    return appends || leaves == 1 ? full : fill_short_leaf(from, from + std::max(left / leaves, kMinSplitCells));
+  }
+
+  void write_short_leaf(storage::PageNo page, uint32_t from, const ShortLeafShape& shape) {
+    short_leaf_.reset(shape);
+    for (uint32_t i = 0; i < shape.count(); ++i) short_leaf_.add(cells_.key(from + i));
+    short_leaf_.write(fork_, table_, page);
   }
 
   void grow_root(std::vector<Sibling>* siblings) {
@@ -299,16 +454,40 @@ class TreeMerge {
   storage::Fork& fork_;
   const storage::TableId table_;
   const uint32_t value_bytes_;
+  const bool shortens_;
   TreeHeader header_;
+  ShortLeafWriter short_leaf_;
   NodeCells cells_;  // the cells of the node being written; one buffer suffices, as parents wait for children
 };
 
 }  // namespace
 
 void change_tree(storage::Fork& fork, storage::TableId table, bool values, std::span<TreeChange> changes) {
-  for (size_t i = 0; i < changes.size(); ++i)
-    GRAFT_CHECK(changes[i].key.size() <= kMaxTreeKeyBytes && (i == 0 || key_below(changes[i - 1].key, changes[i].key)));
-  if (!changes.empty()) TreeMerge(fork, table, values).run(changes);
+  if (!changes.empty()) TreeMerge(fork, table, values ? LeafForm::kKeysAndValues : LeafForm::kKeys).run(changes);
+}
+
+void change_short_tree(storage::Fork& fork, storage::TableId table, std::span<TreeChange> changes) {
+  for (const TreeChange& change : changes) GRAFT_CHECK(change.key.size() >= kEntryIdBytes);
+  if (!changes.empty()) TreeMerge(fork, table, LeafForm::kShort).run(changes);
+}
+
+std::string repack_short_tree(storage::Fork& fork, storage::TableId table, std::string_view from,
+                              uint64_t max_entries) {
+  constexpr size_t kMaxKeyBytesAtOnce = 1 << 20;
+  IndexCursor cursor(fork.reader(), table);
+  // The last leaf of the previous call may have room left.
+  const std::string first(cursor.seek_before(from) ? cursor.key() : from);
+  if (!cursor.seek(from)) return {};
+  bool more = true;
+  for (uint64_t entries = 1, bytes = 0; more && entries < max_entries && bytes < kMaxKeyBytesAtOnce; ++entries) {
+    bytes += cursor.key_size();
+    more = cursor.next();
+  }
+  if (!more && !cursor.seek_last()) return {};  // damaged, and reported by the store
+  const std::string last(cursor.key());
+  std::string next(cursor.next() ? cursor.key() : std::string_view());
+  TreeMerge(fork, table, LeafForm::kShort).repack(first, last);
+  return next;
 }
 
 }  // namespace graft::graph

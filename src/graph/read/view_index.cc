@@ -10,7 +10,7 @@
 #include "base/check.h"
 #include "base/work_meter.h"
 #include "graph/catalog/catalog_data.h"
-#include "graph/pages/btree.h"
+#include "graph/pages/index_cursor.h"
 #include "graph/pages/key_order.h"
 #include "graph/read/dense_ids.h"
 #include "graph/read/open_graph.h"
@@ -45,12 +45,6 @@ struct KeyRange {
   }
 };
 
-uint64_t id_of_entry(std::string_view entry) {
-  uint64_t id;
-  std::memcpy(&id, entry.data() + entry.size() - 8, 8);
-  return __builtin_bswap64(id);
-}
-
 // The entries of a range of keys, in their order. Seeks again for each batch: the tree may have changed.
 class IndexScan final : public NodeCursor {
  public:
@@ -73,17 +67,16 @@ class IndexScan final : public NodeCursor {
     if (done_ || n == out.size()) return n;
     if (pending_ != nullptr && one_value_) pending_->write_index_entries(index_, entries_.low);
     else if (pending_ != nullptr) pending_->write_index(index_);
-    TreeCursor cursor(view_.reader(), index_table(generation_, index_));
+    IndexCursor cursor(view_.reader(), index_table(generation_, index_));
     bool more = position(&cursor);
-    while (more && n < out.size() && inside(cursor.key())) {
-      const std::string_view key = cursor.key();
-      if (key.size() == kMaxTreeKeyBytes) [[unlikely]] {
+    while (more && n < out.size() && inside(cursor)) {
+      if (cursor.key_size() == kMaxTreeKeyBytes) [[unlikely]] {
         more = read_cut_entries(&cursor);
         n += take_waiting(out.subspan(n));
         continue;
       }
-      out[n++] = id_of_entry(key);
-      if (n == out.size()) last_ = key;
+      out[n++] = cursor.id();
+      if (n == out.size()) last_ = cursor.key();
       more = descending_ ? cursor.previous() : cursor.next();
     }
     done_ = n < out.size();
@@ -91,7 +84,7 @@ class IndexScan final : public NodeCursor {
   }
 
  private:
-  bool position(TreeCursor* cursor) {
+  bool position(IndexCursor* cursor) {
     if (!descending_) {
       if (last_.empty()) return cursor->seek(entries_.low);
       return cursor->seek(last_ + '\0');
@@ -99,17 +92,17 @@ class IndexScan final : public NodeCursor {
     if (!last_.empty()) return cursor->seek_before(last_);
     return entries_.high.empty() ? cursor->seek_last() : cursor->seek_before(entries_.high);
   }
-  bool inside(std::string_view key) const {
-    return descending_ ? key >= entries_.low : entries_.high.empty() || key < entries_.high;
+  bool inside(const IndexCursor& cursor) const {
+    return descending_ ? !cursor.is_below(entries_.low) : entries_.high.empty() || cursor.is_below(entries_.high);
   }
 
   // Moves past all entries with the cursor's cut key. Their whole keys decide which of them are in the range, and in
   // which order. Returns whether the tree has more entries.
-  bool read_cut_entries(TreeCursor* cursor) {
+  bool read_cut_entries(IndexCursor* cursor) {
     const std::string cut(cursor->key().substr(0, kMaxIndexedBytes));
     std::vector<std::pair<std::string, uint64_t>> group;
     bool more = true;
-    for (; more && cursor->key().starts_with(cut); more = descending_ ? cursor->previous() : cursor->next()) {
+    for (; more && cursor->starts_with(cut); more = descending_ ? cursor->previous() : cursor->next()) {
       WorkMeter::steps(kMaxIndexedBytes / 64);
       last_ = cursor->key();
       group.emplace_back("", id_of_entry(last_));
@@ -248,7 +241,7 @@ void GraphView::index_seeks(IndexId index, std::span<const Value> values, size_t
     storage::PageBatch batch(reader_);
     fetch_tree_paths(batch, index_table(meta_->generation, index), sought);
   }
-  TreeCursor cursor(reader_, index_table(meta_->generation, index));
+  IndexCursor cursor(reader_, index_table(meta_->generation, index));
   for (size_t i = 0; i < seeks.size(); ++i) {
     const std::string_view key = key_of(seeks[i]);
     auto& [begin, end] = matches[seeks[i].place];
@@ -258,9 +251,9 @@ void GraphView::index_seeks(IndexId index, std::span<const Value> values, size_t
     }
     begin = static_cast<uint32_t>(found.size());
     bool answered = true;
-    for (bool more = cursor.seek_ahead(key); answered && more && cursor.key().starts_with(key); more = cursor.next()) {
-      answered = found.size() - begin < most && cursor.key().size() < kMaxTreeKeyBytes;  // cut keys need sorting
-      found.push_back(id_of_entry(cursor.key()));
+    for (bool more = cursor.seek_ahead(key); answered && more && cursor.starts_with(key); more = cursor.next()) {
+      answered = found.size() - begin < most && cursor.key_size() < kMaxTreeKeyBytes;  // cut keys need sorting
+      found.push_back(cursor.id());
     }
     end = static_cast<uint32_t>(found.size());
     if (!answered) std::tie(begin, end) = std::pair(0, 1);

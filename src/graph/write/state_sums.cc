@@ -8,6 +8,7 @@
 #include "graph/history/history_table.h"
 #include "graph/pages/adjacency.h"
 #include "graph/pages/column.h"
+#include "graph/pages/index_cursor.h"
 #include "graph/search/analysis_version.h"
 #include "graph/search/fulltext.h"
 #include "graph/search/packed_reader.h"
@@ -82,7 +83,7 @@ Part adjacency_part(const GraphView& view, Direction direction, Sum128* sum) {
 }
 
 Part tree_part(const GraphView& view, const IndexDefinition& index, Sum128* sum) {
-  auto cursor = std::make_shared<TreeCursor>(view.reader(), index_table(view.meta().generation, index.id));
+  auto cursor = std::make_shared<IndexCursor>(view.reader(), index_table(view.meta().generation, index.id));
   return [id = index.id, listed = lists_terms(index), sum, cursor, begun = false](size_t most) mutable {
     for (; most > 0; --most) {
       if (!(begun ? cursor->next() : cursor->seek_first())) return true;

@@ -11,6 +11,7 @@
 #include "base/dcheck.h"
 #include "graph/pages/key_order.h"
 #include "graph/pages/tree_changes.h"
+#include "graph/read/stored_format.h"
 #include "graph/write/writer.h"
 
 namespace graft::graph {
@@ -169,7 +170,8 @@ void WriteBatch::write(IndexChanges* pending) {
     changes.push_back({.key = key_of(change), .add = change.add});
   }
   const storage::TableId table = index_table(graph_.meta.generation, pending->index);
-  change_tree(*graph_.fork, table, false, changes);
+  if (writer_.may_write(kFormatWithShortLeaves)) change_short_tree(*graph_.fork, table, changes);
+  else change_tree(*graph_.fork, table, false, changes);
   Sum128 sum;
   for (const TreeChange& change : changes) {
     if (!change.done) continue;

@@ -98,6 +98,8 @@ class GraphWriter {  // many methods: one change keeps all tables of a fork cons
   // Full text and vector indexes: adds or removes the entries for a property's value. False: nothing to do, as for a
   // value that cannot be indexed.
   bool change_search_entry(const IndexDefinition& index, uint64_t id, PropertyKeyId key, const Value& value, bool add);
+  // See repack_short_tree. Returns "" at once before format 7, and for an index that is gone or has no such tree.
+  std::string repack_index(IndexId index, std::string_view from, uint64_t max_entries);
   void forget_index(IndexId index);    // its entries leave the sums; its pages are dropped at the next flush
   void remember_index(IndexId index);  // undo of forget_index
   // Progress of building an index: the next entity to process. 0: not begun, or finished.

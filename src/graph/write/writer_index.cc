@@ -4,8 +4,9 @@
 #include <cstring>
 
 #include "graph/catalog/schema_lookup.h"
-#include "graph/pages/btree.h"
 #include "graph/pages/column.h"
+#include "graph/pages/index_cursor.h"
+#include "graph/pages/tree_changes.h"
 #include "graph/read/stored_format.h"
 #include "graph/search/search_terms.h"
 #include "graph/write/writer.h"
@@ -108,14 +109,10 @@ void GraphWriter::change_index_entry(const IndexDefinition& index, const IndexKe
 
 uint64_t GraphWriter::other_with_key(const IndexDefinition& index, std::string_view key, uint64_t id) const {
   graph_.pending->write_index_entries(index.id, key);
-  TreeCursor cursor(reader(), index_table(graph_.meta.generation, index.id));
+  IndexCursor cursor(reader(), index_table(graph_.meta.generation, index.id));
   for (bool more = cursor.seek(key); more; more = cursor.next()) {
-    std::string_view found = cursor.key();
-    if (found.size() != key.size() + 8 || found.substr(0, key.size()) != key) return kNoId;
-    uint64_t other;
-    std::memcpy(&other, found.data() + key.size(), 8);
-    other = __builtin_bswap64(other);
-    if (other != id) return other;
+    if (cursor.key_size() != key.size() + kEntryIdBytes || !cursor.starts_with(key)) return kNoId;
+    if (cursor.id() != id) return cursor.id();
   }
   return kNoId;
 }
@@ -150,6 +147,13 @@ void GraphWriter::update_label_indexes(NodeId id, LabelId label, bool added) {
     if (keeps_search_terms(*this, *index, id))
       change_search_entry(*index, id, index->keys[0], property(EntityKind::kNode, id, index->keys[0]), added);
   }
+}
+
+std::string GraphWriter::repack_index(IndexId index, std::string_view from, uint64_t max_entries) {
+  const IndexDefinition* definition = catalog().index(index);
+  if (definition == nullptr || !has_tree(*definition) || !may_write(kFormatWithShortLeaves)) return {};
+  batch_.write_index(index);
+  return repack_short_tree(fork(), index_table(graph_.meta.generation, index), from, max_entries);
 }
 
 void GraphWriter::forget_index(IndexId index) {
