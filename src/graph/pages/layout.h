@@ -18,6 +18,7 @@
 //   kHubTree*, kHubLeaf*      B+tree, leaf number        long adjacency lists: see adjacency.h
 //   kLabelCounts ...          counters
 //   kIndexProgress            index                      u64: the next entity to build, while the index is populated
+//   kSortedBuilds             index                      the runs of a large build: see sorted_build.h
 //   kNodeKeys, ...Keys        entity id >> 8             the keys that have a column page of that number
 //   kNodeKeyMasks, ...Masks   entity id >> 13            the same for 32 numbers: see column_keys.h
 //   columns (per key)         entity id >> 8             ColumnHeader and values of 256 slots: see column.h
@@ -68,6 +69,7 @@ enum class LocalTable : uint32_t {
   kRelationshipSparse,
   kReceiptIds,
   kReceipts,
+  kSortedBuilds,
   kFixedEnd = 32,
 };
 inline constexpr storage::TableId kMetaTable = 0;

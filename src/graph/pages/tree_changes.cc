@@ -11,6 +11,7 @@
 #include "graph/pages/btree.h"
 #include "graph/pages/index_cursor.h"
 #include "graph/pages/key_order.h"
+#include "graph/pages/sorted_build.h"
 
 namespace graft::graph {
 namespace {
@@ -240,11 +241,14 @@ class TreeMerge {
     return std::ranges::any_of(changes, &TreeChange::done);
   }
 
+  // A run is temporary, so its values are not counted, and its shrinking nodes are not joined.
+  bool is_in_run(const TreeChange& change) const { return shortens_ && is_run_key(change.key); }
+
   // shared: a neighbour in the leaf has the same value.
   void count(const TreeChange& change, bool shared) {
     if (change.add) ++header_.entries;
     else --header_.entries;
-    if (shared) return;
+    if (shared || is_in_run(change)) return;
     if (change.add) ++header_.distinct;
     else if (header_.distinct > 0) --header_.distinct;
   }
@@ -266,7 +270,8 @@ class TreeMerge {
       const storage::PageNo child_page = parent.value(child);
       const size_t bytes_before = bytes_of(child_page);
       if (!merge(child_page, own, &added)) removed.push_back(child);
-      else if (bytes_of(child_page) < std::min(bytes_before, kSparseNodeBytes)) sparse.push_back(child);
+      else if (!is_in_run(own.back()) && bytes_of(child_page) < std::min(bytes_before, kSparseNodeBytes))
+        sparse.push_back(child);
       for (size_t i = first_added; i < added.size(); ++i) added[i].after = child;
       child = next;
     }

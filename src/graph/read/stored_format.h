@@ -28,6 +28,7 @@ inline constexpr uint8_t kFormatWithSparedRecords = 4;
 inline constexpr uint8_t kFormatWithRowPages = 4;
 inline constexpr uint8_t kFormatWithPackedPages = 4;
 inline constexpr uint8_t kFormatWithShortLeaves = 7;
+inline constexpr uint8_t kFormatWithSortedBuilds = 7;
 inline constexpr uint8_t kFormatWithImpersonation = 4;
 inline constexpr uint8_t kFormatWithTenantLimits = 4;
 inline constexpr uint8_t kFormatWithReceipts = 4;

@@ -12,6 +12,7 @@
 #include "graph/catalog/catalog_data.h"
 #include "graph/pages/index_cursor.h"
 #include "graph/pages/key_order.h"
+#include "graph/pages/sorted_build.h"
 #include "graph/read/dense_ids.h"
 #include "graph/read/open_graph.h"
 #include "graph/read/read_set.h"
@@ -306,7 +307,10 @@ double GraphView::index_populated_percent(const IndexDefinition& index) const {
   if (index.state == IndexState::kOnline) return 100.0;
   const DenseIds ids(*this, index.entity);
   if (index.state == IndexState::kFailed || ids.size() == 0) return 0.0;
-  return 100.0 * static_cast<double>(ids.positions_below(index_progress(index.id))) / static_cast<double>(ids.size());
+  const SortedBuild build(reader_, *meta_, index.id);
+  if (build.is_merging()) return 50.0 + 49.9 * build.merged_share(index_entries(index.id));
+  return (build.exists() ? 50.0 : 100.0) * static_cast<double>(ids.positions_below(index_progress(index.id))) /
+         static_cast<double>(ids.size());
 }
 
 uint64_t GraphView::index_entries(IndexId index) const {

@@ -237,13 +237,16 @@ Status BulkLoader::build_indexes(const OnProgress& on_progress) {
   for (const GraphView view(store_.applied()); const IndexDefinition& index : view.catalog().indexes())
     if (has_pages(index)) total += indexes.emplace_back(index.id, entities_to_index(view, index)).second;
   for (auto& [index, left] : indexes) {
+    const auto entities = static_cast<double>(left);
     for (bool more = true; more;) {
       GraphTransaction transaction(store_.fork(store_.head()), ids, nullptr);
       std::string failure;
       GRAFT_TRY_ASSIGN(more, transaction.index_build_slice(index, kBulkIndexSlice, &failure));
       if (!failure.empty()) return Error{ErrorCode::kConstraintCreationFailed, failure};
       GRAFT_TRY(publish(transaction.release_fork()));
-      const uint64_t done = std::min(left, kBulkIndexSlice);
+      const GraphView view(store_.applied());
+      const double share = view.index_populated_percent(*view.catalog_data().index(index)) / 100;
+      const uint64_t done = left - std::min(left, static_cast<uint64_t>((1 - share) * entities));
       left -= done;
       on_progress(done, total);
     }

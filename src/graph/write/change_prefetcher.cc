@@ -11,6 +11,7 @@
 #include "graph/pages/degrees.h"
 #include "graph/pages/row.h"
 #include "graph/read/block_sequence.h"
+#include "graph/write/indexing/run_merge.h"
 #include "graph/write/writer.h"
 
 namespace graft::graph {
@@ -64,6 +65,10 @@ void ChangePrefetcher::add_staged(const StagedChanges& staged) {
 void ChangePrefetcher::add_index_slice(const change::BuildIndexSlice& slice) {
   const IndexDefinition* index = view_.catalog_data().index(slice.id);
   if (index == nullptr) return;
+  if (SortedBuild(view_.reader(), view_.meta(), slice.id).is_merging()) {
+    build_progress_[slice.id] += slice.max_entities;
+    return;
+  }
   const IndexId built = successor_of(*index).value_or(*index).id;
   uint64_t& next = build_progress_.try_emplace(slice.id, view_.index_progress(built)).first->second;
   if (next == kNoId) return;
@@ -89,6 +94,10 @@ uint64_t ChangePrefetcher::finish() {
     add_hub_keys(entity, target, &trees);
   }
   fetch_trees(std::move(trees));
+  for (auto& [index, progress] : build_progress_) {
+    if (SortedBuild(view_.reader(), view_.meta(), index).is_merging())
+      fetch_merge(view_, index, std::exchange(progress, 0), batch_);
+  }
   return batch_.stored_pages();
 }
 
@@ -157,8 +166,13 @@ void ChangePrefetcher::add_index_keys(EntityRef entity, const Target& target, Tr
       if (value.is_null() || !is_storable(value)) return;
       encode_index_key(value, &entry);
     }
+    const std::string run = index.state == IndexState::kPopulating
+                                ? SortedBuild(view_.reader(), view_.meta(), index.id).prefix_for(entry, entity.id())
+                                : std::string();
     entry.append(reinterpret_cast<const char*>(&big_endian_id), sizeof(big_endian_id));
-    (*keys)[index_table(view_.meta().generation, index.id)].push_back(entry.substr(0, kMaxTreeKeyBytes));
+    std::vector<std::string>& sought = (*keys)[index_table(view_.meta().generation, index.id)];
+    if (!run.empty()) sought.push_back(run + entry);
+    if (run.empty() || index.unique) sought.push_back(entry.substr(0, kMaxTreeKeyBytes));
   };
   for (const IndexDefinition* index : target.indexes) {
     if (has_tree(*index) && !target.is_created) add_entry(*index, false);

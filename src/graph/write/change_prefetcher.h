@@ -56,7 +56,7 @@ class ChangePrefetcher {
   const GraphView view_;
   storage::PageBatch batch_;
   std::map<EntityRef, Target> targets_;
-  std::map<IndexId, uint64_t> build_progress_;  // after the slices that have been added
+  std::map<IndexId, uint64_t> build_progress_;  // after the added slices: the next id, or a merge's entries
 };
 
 }  // namespace graft::graph

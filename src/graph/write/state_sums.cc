@@ -9,6 +9,7 @@
 #include "graph/pages/adjacency.h"
 #include "graph/pages/column.h"
 #include "graph/pages/index_cursor.h"
+#include "graph/pages/sorted_build.h"
 #include "graph/search/analysis_version.h"
 #include "graph/search/fulltext.h"
 #include "graph/search/packed_reader.h"
@@ -228,6 +229,7 @@ StateSumsRecount::StateSumsRecount(GraphView view, std::optional<uint64_t> turn)
         parts_.push_back(packed_text_part(view_, index, &sums_.indexes));
     }
     sums_.indexes += index_progress_item(index.id, view_.index_progress(index.id));
+    sums_.indexes += SortedBuild(view_.reader(), view_.meta(), index.id).sum_item(index.id);
     if (const std::optional<IndexDefinition> successor = successor_of(index)) {
       parts_.push_back(entries_part(view_, *successor, &sums_.indexes));
       sums_.indexes += index_progress_item(successor->id, view_.index_progress(successor->id));

@@ -55,6 +55,7 @@ void GraphMutations::State::undo_one(const UndoRecord& r) {
     case Kind::kCreatedIndex: writer.forget_index(r.token); break;
     case Kind::kDroppedIndex: writer.remember_index(r.token); break;
     case Kind::kIndexEntry: index_builder.undo_entry(r); break;
+    case Kind::kSortedBuild: index_builder.undo_sorted_step(r); break;
     case Kind::kIndexProgress: writer.set_index_progress(r.token, r.id); break;
     case Kind::kDropAll: {
       const auto dropped = undo.object_of<DroppedGraph>(r);

@@ -38,6 +38,7 @@ struct UndoRecord {
     kTrimHistory,   // token: 1 for a purge. Takes effect at the commit
     kEraseHistory,  // id: the last txId to erase. Takes effect at the commit
     kCatalog,       // this and the following kinds carry an object (UndoLog::object_of), indexed by `id`
+    kSortedBuild,
     kDropAll,
     kExchangedGraph,
     kAddedReceipt,

@@ -102,7 +102,7 @@ class GraphWriter {  // many methods: one change keeps all tables of a fork cons
   std::string repack_index(IndexId index, std::string_view from, uint64_t max_entries);
   void forget_index(IndexId index);    // its entries leave the sums; its pages are dropped at the next flush
   void remember_index(IndexId index);  // undo of forget_index
-  // Progress of building an index: the next entity to process. 0: not begun, or finished.
+  // Progress of building an index: the next entity to process. 0: not begun, or finished. kNoId: merging runs.
   uint64_t index_progress(IndexId index) const;
   void set_index_progress(IndexId index, uint64_t next);
 

@@ -9,6 +9,7 @@
 #include "graph/pages/tree_changes.h"
 #include "graph/read/stored_format.h"
 #include "graph/search/search_terms.h"
+#include "graph/write/indexing/run_merge.h"
 #include "graph/write/writer.h"
 
 namespace graft::graph {
@@ -103,7 +104,11 @@ bool GraphWriter::index_key(const IndexDefinition& index, uint64_t id, IndexKey*
 
 void GraphWriter::change_index_entry(const IndexDefinition& index, const IndexKey& key, uint64_t id, bool add) {
   cost_ += kCostOfChange;
-  batch_.change_index(index.id, key.bytes, key.lengths, id, add);
+  std::string run;
+  if (index.state == IndexState::kPopulating && passes_through_runs(index, key)) [[unlikely]]
+    run = SortedBuild(reader(), meta(), index.id).prefix_for(key.bytes, id);
+  if (run.empty()) batch_.change_index(index.id, key.bytes, key.lengths, id, add);
+  else batch_.change_index(index.id, run.append(key.bytes), {}, id, add);
   if (terms_ != nullptr) terms_->write_index_key(index.id, key.bytes, key.lengths);
 }
 

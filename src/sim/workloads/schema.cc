@@ -4,6 +4,8 @@
 
 #include <fmt/format.h>
 
+#include "graph/pages/index_cursor.h"
+#include "graph/pages/sorted_build.h"
 #include "graph/write/transaction.h"
 #include "sim/graph_helpers.h"
 
@@ -54,9 +56,24 @@ std::vector<NodeId> found_by(const GraphView& view, graph::IndexId index, const 
   return found;
 }
 
+// Whether the node's entry is in the place that the state of the index's build prescribes.
+bool has_index_entry(const GraphView& view, graph::IndexId index, const Value& value, NodeId node) {
+  std::string key;
+  graph::encode_index_key(value, &key);
+  key.insert(0, graph::SortedBuild(view.reader(), view.meta(), index).prefix_for(key, node));
+  graph::IndexCursor cursor(view.reader(), graph::index_table(view.meta().generation, index));
+  for (bool more = cursor.seek(key); more && cursor.starts_with(key); more = cursor.next())
+    if (cursor.id() == node) return true;
+  return false;
+}
+
 }  // namespace
 
-SchemaWorkload::SchemaWorkload(SimCluster& cluster, uint64_t seed) : Workload(cluster, seed, kSchemaClients) {}
+SchemaWorkload::SchemaWorkload(SimCluster& cluster, uint64_t seed) : Workload(cluster, seed, kSchemaClients) {
+  if (seed % 3 != 0) graph::sorted_build_limits = {.min_entities = 0, .run_bytes = 50, .fan_in = 2};
+}
+
+SchemaWorkload::~SchemaWorkload() { graph::sorted_build_limits = {}; }
 
 // Nodes with the same labels get neighbouring ids. So a build meets active items both early and late.
 std::vector<std::string> SchemaWorkload::set_up() const {
@@ -123,12 +140,15 @@ void SchemaWorkload::inspect(const GraphView& view, const std::string& where) {
     if (index.state == IndexState::kFailed)
       report().violation(fmt::format("{}: {} failed: {}", where, index.name, index.failure));
     const uint64_t progress = index.state == IndexState::kOnline ? graph::kNoId : view.index_progress(index.id);
+    const graph::SortedBuild build(view.reader(), view.meta(), index.id);
+    if (build.exists()) report().count(build.is_merging() ? "samples of merges" : "samples of runs");
     uint64_t entries = 0;
     for (NodeId node : items) {
       const Value value = view.node_property(node, index.keys[0]);
       if (value.is_null()) continue;
       const std::vector<NodeId> found = found_by(view, index.id, value);
-      const bool in = std::find(found.begin(), found.end(), node) != found.end();
+      const bool in = build.exists() ? has_index_entry(view, index.id, value, node)
+                                     : std::find(found.begin(), found.end(), node) != found.end();
       entries += in ? 1 : 0;
       if (!in && node < progress) report().violation(fmt::format("{}: {} lacks node {}", where, index.name, node));
       if (index.unique && index.state == IndexState::kOnline && found.size() != 1) {

@@ -12,6 +12,7 @@ namespace graft::sim {
 class SchemaWorkload final : public Workload {
  public:
   SchemaWorkload(SimCluster& cluster, uint64_t seed);
+  ~SchemaWorkload() override;
 
   std::vector<std::string> set_up() const override;
   bool has_large_set_up() const override { return true; }

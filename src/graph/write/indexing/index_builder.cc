@@ -2,8 +2,10 @@
 
 #include <algorithm>
 
+#include "graph/pages/short_leaf.h"
 #include "graph/read/block_sequence.h"
 #include "graph/read/pair_unique.h"
+#include "graph/read/stored_format.h"
 #include "graph/search/search_terms.h"
 #include "graph/write/counter_limits.h"
 #include "graph/write/indexing/constraint_text.h"
@@ -14,14 +16,23 @@ namespace {
 
 Status too_much_text() { return Error{ErrorCode::kTimeout, "Indexing this much text would exceed the time limit"}; }
 
+struct SortedBuildStep {  // an object of the undo log
+  IndexId index;
+  std::string page_before;
+  MergeSlice merged;
+};
+
 }  // namespace
 
-bool IndexBuilder::is_large(EntityKind entity, const std::vector<uint32_t>& tokens) const {
-  bool nodes = entity == EntityKind::kNode;
+uint64_t IndexBuilder::entities_to_visit(EntityKind entity, const std::vector<uint32_t>& tokens) const {
+  const bool nodes = entity == EntityKind::kNode;
   const GraphView view = everything();
-  uint64_t all = nodes ? view.node_count() : view.relationship_count();
-  if (tokens.size() != 1) return all > GraphMutations::kBuiltAtOnce;  // the build visits them all
-  return (nodes ? view.node_count(tokens[0]) : view.relationship_count(tokens[0])) > GraphMutations::kBuiltAtOnce;
+  if (tokens.size() != 1) return nodes ? view.node_count() : view.relationship_count();
+  return nodes ? view.node_count(tokens[0]) : view.relationship_count(tokens[0]);
+}
+
+bool IndexBuilder::is_large(EntityKind entity, const std::vector<uint32_t>& tokens) const {
+  return entities_to_visit(entity, tokens) > GraphMutations::kBuiltAtOnce;
 }
 
 uint64_t IndexBuilder::entities_within_text(const IndexDefinition& index, uint64_t from, uint64_t max_entities,
@@ -38,7 +49,7 @@ uint64_t IndexBuilder::entities_within_text(const IndexDefinition& index, uint64
 }
 
 // Adds the entity's entries to the index. Writes have left them to the build.
-Status IndexBuilder::index_existing(const IndexDefinition& index, uint64_t id) {
+Status IndexBuilder::index_existing(const IndexDefinition& index, uint64_t id, uint64_t* run_bytes) {
   if (!writer_.covers(index, id)) return {};
   const SearchTerms search_terms = search_terms_of(index);
   const bool backfills = search_terms == SearchTerms::kBackfilling && index.state == IndexState::kOnline;
@@ -52,7 +63,7 @@ Status IndexBuilder::index_existing(const IndexDefinition& index, uint64_t id) {
       if (writer_.change_search_entry(index, id, key, writer_.property(index.entity, id, key), true)) added(key);
   }
   if (!has_tree(index) || backfills) return {};
-  IndexKey key;
+  IndexKey& key = key_;
   if (!writer_.index_key(index, id, &key)) {
     if (key.lengths.size() < index.keys.size()) return {};
     return Error{ErrorCode::kConstraintViolation,
@@ -60,7 +71,9 @@ Status IndexBuilder::index_existing(const IndexDefinition& index, uint64_t id) {
                      index.name + "`: a key may have " + std::to_string(kMaxTreeKeyBytes - 8) + " bytes, entity " +
                      std::to_string(id) + " has more"};
   }
-  uint64_t other = index.unique ? uniqueness_.other_with_equal_key(index, key, id) : kNoId;
+  const bool enters_run = run_bytes != nullptr && passes_through_runs(index, key);
+  if (enters_run) *run_bytes += key.bytes.size() + kEntryIdBytes;
+  uint64_t other = index.unique && !enters_run ? uniqueness_.other_with_equal_key(index, key, id) : kNoId;
   if (other != kNoId) return uniqueness_.duplicate(index, other, id);
   if (is_pair_unique(index))
     GRAFT_TRY(uniqueness_.check_pair_unique(index, id, writer_.property(index.entity, id, index.keys[0])));
@@ -71,11 +84,62 @@ Status IndexBuilder::index_existing(const IndexDefinition& index, uint64_t id) {
 
 Status IndexBuilder::build_range(const IndexDefinition& index, uint64_t max_entities, uint64_t* next) {
   uint32_t token = index.labels_or_types.size() == 1 ? index.labels_or_types[0] : kNoToken;
+  const bool is_sorted = sorted_build(index.id).exists();
+  uint64_t run_bytes = 0;
   writer_.note_writes_in(nullptr);  // covered by the term for rules
-  Status status = walk_entities(everything(), index.entity, token, max_entities, next,
-                                [&](uint64_t id) { return index_existing(index, id); });
+  Status status = walk_entities(everything(), index.entity, token, max_entities, next, [&](uint64_t id) {
+    return index_existing(index, id, is_sorted ? &run_bytes : nullptr);
+  });
   writer_.note_writes_in(mode_ == WriteMode::kChecked ? &terms_ : nullptr);
+  if (status.ok() && is_sorted) change_sorted_build(index.id, sorted_build(index.id).after_scan(run_bytes, *next));
   return status;
+}
+
+// A build that has begun without runs also ends without them. The check of a pair-unique index needs all entries of a
+// value in their final place.
+bool IndexBuilder::begins_sorted_build(const IndexDefinition& index) const {
+  return index.state == IndexState::kPopulating && has_tree(index) && !is_pair_unique(index) &&
+         writer_.index_progress(index.id) == 0 && writer_.may_write(kFormatWithSortedBuilds) &&
+         entities_to_visit(index.entity, index.labels_or_types) > sorted_build_limits.min_entities;
+}
+
+void IndexBuilder::change_sorted_build(IndexId index, std::string_view page, MergeSlice merged) {
+  SortedBuildStep step{index, std::string(sorted_build(index).page()), std::move(merged)};
+  if (step.page_before == page) return;
+  step.merged.move(writer_.batch(), index, MergeSlice::Move::kToTarget);
+  put_sorted_build(writer_, index, page);
+  if (keeps_undo_log(mode_))
+    undo_.push(UndoRecord::Kind::kSortedBuild, std::make_shared<SortedBuildStep>(std::move(step)));
+}
+
+void IndexBuilder::undo_sorted_step(const UndoRecord& r) {
+  const auto step = undo_.object_of<SortedBuildStep>(r);
+  step->merged.move(writer_.batch(), step->index, MergeSlice::Move::kBack);
+  put_sorted_build(writer_, step->index, step->page_before);
+}
+
+Status IndexBuilder::merge_runs(const IndexDefinition& index, uint64_t max_entries) {
+  writer_.batch().write_index(index.id);
+  MergeSlice slice(everything(), index.id, max_entries);
+  if (index.unique && slice.is_final()) GRAFT_TRY(check_merged(index, slice));
+  writer_.add_cost(slice.size() * kCostOfChange);
+  const std::string_view last = slice.size() == 0 ? std::string_view() : slice.entry(slice.size() - 1);
+  const std::string page = sorted_build(index.id).after_merge(slice.size(), last, slice.ends_group());
+  change_sorted_build(index.id, page, std::move(slice));
+  return {};
+}
+
+// Equal values are neighbours, so only the slice's first entry can equal a final entry.
+Status IndexBuilder::check_merged(const IndexDefinition& index, const MergeSlice& slice) const {
+  for (size_t i = 0; i < slice.size(); ++i) {
+    const std::string_view value = value_of_entry(slice.entry(i));
+    const uint64_t id = id_of_entry(slice.entry(i));
+    uint64_t other = kNoId;
+    if (i == 0) other = writer_.other_with_key(index, value, id);
+    else if (value == value_of_entry(slice.entry(i - 1))) other = id_of_entry(slice.entry(i - 1));
+    if (other != kNoId) return uniqueness_.duplicate(index, other, id);
+  }
+  return {};
 }
 
 Status IndexBuilder::build_whole(const IndexDefinition& index) {
@@ -101,9 +165,7 @@ void IndexBuilder::change_progress(IndexId index, uint64_t next) {
 // The index of a constraint is removed with it, and with the schema if it backs that schema's primary key; any other
 // index stays, so that people can see why it failed.
 void IndexBuilder::fail_index(const IndexDefinition& index, const std::string& why) {
-  change_progress(index.id, 0);
-  remember({.kind = UndoRecord::Kind::kDroppedIndex, .token = index.id});
-  writer_.forget_index(index.id);
+  drop_pages(index);
   remember_catalog();
   CatalogData& catalog = writer_.edit_catalog();
   size_t owners = std::erase_if(catalog.edit_constraints(), [&](const ConstraintDefinition& c) {
@@ -138,7 +200,9 @@ bool IndexBuilder::build_slice(const IndexDefinition& listed, uint64_t max_entit
     change_index(index);
   }
   uint64_t next = writer_.index_progress(index.id);
-  Status status = build_range(index, max_entities, &next);
+  if (begins_sorted_build(index)) change_sorted_build(index.id, SortedBuild::first_page());
+  Status status =
+      sorted_build(index.id).is_merging() ? merge_runs(index, max_entities) : build_range(index, max_entities, &next);
   if (!status.ok()) {
     std::string why = status.error().message;
     for (const ConstraintDefinition& c : writer_.catalog().constraints())
@@ -147,8 +211,9 @@ bool IndexBuilder::build_slice(const IndexDefinition& listed, uint64_t max_entit
     fail_index(index, why);
     return false;
   }
-  change_progress(index.id, next == kNoId ? 0 : next);
-  if (next != kNoId) return true;
+  const bool has_more = next != kNoId || sorted_build(index.id).exists();
+  change_progress(index.id, has_more ? next : 0);
+  if (has_more) return true;
   index.state = IndexState::kOnline;
   if (backfills) set_search_terms(SearchTerms::kComplete, &index);
   if (index.id == id) change_index(index);
@@ -201,6 +266,7 @@ std::optional<IndexDefinition> IndexBuilder::maintained_index(IndexId id) const 
 
 void IndexBuilder::drop_pages(const IndexDefinition& index) {
   change_progress(index.id, 0);
+  change_sorted_build(index.id, {});
   drop_successor(index);
   if (!has_pages(index)) return;
   remember({.kind = UndoRecord::Kind::kDroppedIndex, .token = index.id});

@@ -5,6 +5,7 @@
 #include <vector>
 
 #include "graph/search/analysis_version.h"
+#include "graph/write/indexing/run_merge.h"
 #include "graph/write/indexing/uniqueness_check.h"
 #include "graph/write/undo_log.h"
 #include "graph/write/write_mode.h"
@@ -40,7 +41,8 @@ class IndexBuilder {
   // Also ends the index's build. The caller changes or removes the definition.
   void drop_pages(const IndexDefinition& index);
 
-  void undo_entry(const UndoRecord& r);  // of the kind kIndexEntry
+  void undo_entry(const UndoRecord& r);        // of the kind kIndexEntry
+  void undo_sorted_step(const UndoRecord& r);  // of the kind kSortedBuild
 
  private:
   GraphView everything() const { return {writer_.graph(), nullptr}; }
@@ -51,7 +53,15 @@ class IndexBuilder {
     if (keeps_undo_log(mode_)) undo_.push(UndoRecord::Kind::kCatalog, writer_.shared_catalog());
   }
 
-  Status index_existing(const IndexDefinition& index, uint64_t id);
+  SortedBuild sorted_build(IndexId index) const { return {writer_.reader(), writer_.meta(), index}; }
+  bool begins_sorted_build(const IndexDefinition& index) const;
+  void change_sorted_build(IndexId index, std::string_view page, MergeSlice merged = {});
+  Status merge_runs(const IndexDefinition& index, uint64_t max_entries);
+  Status check_merged(const IndexDefinition& index, const MergeSlice& slice) const;
+
+  uint64_t entities_to_visit(EntityKind entity, const std::vector<uint32_t>& tokens) const;
+  // run_bytes: null unless the build is sorted. Grows by the bytes that are added to the current run.
+  Status index_existing(const IndexDefinition& index, uint64_t id, uint64_t* run_bytes);
   Status build_range(const IndexDefinition& index, uint64_t max_entities, uint64_t* next);
   void fail_index(const IndexDefinition& index, const std::string& why);
   void change_index(const IndexDefinition& changed);
@@ -65,6 +75,7 @@ class IndexBuilder {
   WriteSet& terms_;
   const WriteMode& mode_;
   const UniquenessCheck& uniqueness_;
+  IndexKey key_;  // a reusable buffer
 };
 
 }  // namespace graft::graph
