@@ -39,3 +39,25 @@ function(graft_imported_library name archive)
   set_target_properties(${name} PROPERTIES IMPORTED_LOCATION ${archive} INTERFACE_LINK_LIBRARIES "${ARGN}")
   add_dependencies(${name} ${name}_build)
 endfunction()
+
+# graft_isolated_crate(<package> <folder> FUNCTIONS <names without "package_"...> [LIBS <libraries...>])
+# Builds a crate into the imported library <package>. Each crate has its own Rust runtime and allocator, so the crate is
+# linked into one object in which only its C interface stays visible.
+function(graft_isolated_crate package folder)
+  cmake_parse_arguments(PARSE_ARGV 2 arg "" "" "FUNCTIONS;LIBS")
+  set(crate ${CMAKE_BINARY_DIR}/crates/lib${package}.a)
+  set(object ${CMAKE_BINARY_DIR}/crates/${package}.o)
+  set(library ${CMAKE_BINARY_DIR}/lib${package}.a)
+  list(TRANSFORM arg_FUNCTIONS PREPEND --undefined=${package}_)
+  graft_crate(${package} ${folder} ${crate})
+  add_custom_command(
+    OUTPUT ${library}
+    COMMAND ${CMAKE_LINKER} --relocatable --gc-sections --force-group-allocation --strip-debug ${arg_FUNCTIONS}
+            -o ${object} ${crate}
+    COMMAND ${CMAKE_OBJCOPY} --wildcard --keep-global-symbol=${package}_* --strip-unneeded
+            --remove-section=.llvm* ${object}
+    COMMAND ${CMAKE_AR} rcs ${library} ${object}
+    DEPENDS ${crate}
+    VERBATIM)
+  graft_imported_library(${package} ${library} ${arg_LIBS} dl m)
+endfunction()

@@ -24,9 +24,10 @@ endif()
 graft_layer(testing DEPS env base LIBS gtest UNITS "warm **")  # all tests link it
 graft_layer(storage DEPS env base UNITS "core **")
 include(${CMAKE_SOURCE_DIR}/cmake/StopWords.cmake)
+graft_isolated_crate(graft_fsst src/graph/pages/fsst FUNCTIONS train new_encoder free_encoder encode decode)
 graft_layer(graph DEPS storage env base
   LIBS graft_stop_words argon2 stemmer icuuc icui18n absl::flat_hash_map absl::flat_hash_set absl::btree absl::civil_time
-    nlohmann_json::nlohmann_json
+    nlohmann_json::nlohmann_json graft_fsst
   UNITS "loops read/property_reader read/view_expand read/view_scan" "core write/* write/*/* history/*" "core **")
 graft_layer(raft DEPS env base LIBS graft_raft_core)
 graft_layer(replication DEPS graph raft storage env base LIBS prometheus-cpp-core
@@ -70,7 +71,8 @@ set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS ${openapi})
 file(READ ${openapi} OPENAPI)
 configure_file(server/http/openapi.cc.in ${CMAKE_CURRENT_BINARY_DIR}/openapi.cc @ONLY)
 target_sources(graft_server PRIVATE ${CMAKE_CURRENT_BINARY_DIR}/openapi.cc)
-include(${CMAKE_SOURCE_DIR}/cmake/Parquet.cmake)
+graft_isolated_crate(graft_parquet src/tools/formats/parquet
+  FUNCTIONS error open read free_reader create write finish free_writer LIBS zstd)
 graft_layer(tools DEPS server tables cypher replication graph raft storage env base LIBS graft_parquet z zstd re2 expat
   UNITS "cold backup/* client/target client/tugraph_usage formats/export_manifest formats/json_object import/*plan
               import/*_schema import/folder_tables import/file_mapper import/table_import relational/*_schema

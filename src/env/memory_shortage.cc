@@ -90,3 +90,6 @@ Expendable::Expendable(bool expendable) : outer_(std::exchange(is_expendable, ex
 Expendable::~Expendable() { is_expendable = outer_; }
 
 }  // namespace graft::env
+
+// For the allocator of the Rust crates (raft/core/src/allocator.rs). Returns 1 if the allocation should be retried.
+extern "C" int32_t graft_wait_for_memory() { return graft::env::wait_for_memory() ? 1 : 0; }

@@ -3,12 +3,9 @@
 #include <utility>
 
 #include "base/codec.h"
-#include "env/memory_shortage.h"
 #include "env/trace.h"
 #include "raft/core/raft_core.h"
 #include "raft/log_end.h"
-
-extern "C" int32_t graft_raft_wait_for_memory() { return graft::env::wait_for_memory() ? 1 : 0; }
 
 namespace graft::raft {
 namespace {

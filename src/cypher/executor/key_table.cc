@@ -55,8 +55,10 @@ void KeyTable::add_batch(std::span<const uint64_t> ids) {
   std::vector<uint64_t> words(ids.size());
   for (const graph::PropertyKeyId key : keys_) {
     std::vector<uint8_t> nulls;
+    TextArena texts;
     // The strings may point into a transaction's pages, since nothing is written before they are hashed.
-    const auto type = graph::PropertyReader(context_.view(), entity_, key, true).read(ids, words.data(), &nulls);
+    const auto type =
+        graph::PropertyReader(context_.view(), entity_, key, true).read(ids, words.data(), &nulls, &texts);
     if (type == graph::ValueType::kNull) {
       for (const uint64_t id : ids) add(id, hash_of_entity(id));
       return;

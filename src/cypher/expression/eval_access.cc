@@ -98,7 +98,7 @@ class Property final : public Evaluator {
     if (!reader_ || reader_source_ != source) reader_.emplace(context.view(), entity, key, context.reads_one_version());
     reader_source_ = source;
     uint64_t* const words = out->set_words(Column::Form::kIntegers, ids.size());
-    const ValueType type = reader_->read(ids, words, &out->nulls());
+    const ValueType type = reader_->read(ids, words, &out->nulls(), &out->texts());
     out->reinterpret(Column::form_of(type));
     return type != ValueType::kNull;
   }

@@ -12,7 +12,7 @@
 #include <utility>
 #include <vector>
 
-#include "cypher/runtime/text_arena.h"
+#include "base/text_arena.h"
 #include "graph/read/property_reader.h"
 #include "graph/value/value.h"
 

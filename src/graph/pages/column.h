@@ -5,6 +5,7 @@
 //   fixed:     ColumnHeader | 8 bytes x slots | exceptions: { slot:u16 length:u16 encoded value } ...
 //   packed:    ColumnHeader | PackedWords x slots
 //   variable:  ColumnHeader | cell offset:u16 x 256 | cells: { length:u16 encoded value } ...
+//   divided:   ColumnHeader of a variable page whose cells lie in parts: see column_parts.h
 //
 // A page is fixed when its first value fits a word (boolean, integer, float, date, local time, most date-times); a
 // value of another type goes to the exceptions, and when these are many the page becomes variable. A long value is a
@@ -21,6 +22,7 @@
 
 #include "graph/pages/layout.h"
 #include "graph/pages/sparse.h"
+#include "graph/pages/stored_value.h"
 #include "graph/value/value.h"
 #include "storage/store.h"
 
@@ -32,7 +34,9 @@ constexpr storage::PageNo column_page(uint64_t id) { return id >> kColumnSlotBit
 constexpr uint32_t column_slot(uint64_t id) { return static_cast<uint32_t>(id & (kColumnSlots - 1)); }
 
 struct ColumnHeader {
-  uint8_t variable = 0;
+  static constexpr uint8_t kDivided = 2;
+
+  uint8_t variable = 0;               // 0, 1 or kDivided
   ValueType type = ValueType::kNull;  // fixed: type of all values but the exceptions
   uint16_t slots = 0;                 // fixed: length of the array
   uint16_t valid_count = 0;
@@ -45,6 +49,10 @@ struct ColumnHeader {
   uint64_t minimum = 0, maximum = 0;  // packed: the first is the words' base
   uint64_t valid[kColumnSlots / 64] = {};
   bool test(uint32_t slot) const { return (valid[slot >> 6] >> (slot & 63)) & 1; }
+  bool is_divided() const { return variable == kDivided; }
+  uint64_t part_borders() const { return minimum; }  // divided: bit i is set if a part begins at slot 8 i
+  // The number of the table with which new values are compressed, or 0.
+  uint32_t symbol_table() const { return variable != 0 ? static_cast<uint32_t>(maximum) : 0; }
   // Of a slot's word or cell offset.
   uint32_t position(uint32_t slot) const {
     if (ranked == 0) return slot;
@@ -61,12 +69,17 @@ class ColumnReader {
  public:
   ColumnReader(const storage::PageReader& reader, uint32_t generation, EntityKind kind, PropertyKeyId key);
   Value get(uint64_t id);
+  StoredValue stored(uint64_t id);  // ready to decode; empty if the entity has no value
   bool has(uint64_t id);
+  // For an entity that has a value in a divided page with this header. Empty if the value is long.
+  std::string_view cell_in_part(const ColumnHeader* header, uint64_t id);
+  const SymbolTable* symbol_table(uint32_t number);  // null if damaged
   // Prefetches what get() will read for these ids, from the disk too. Looks at no more than kPrefetchIds.
   static constexpr size_t kPrefetchIds = 64;
   void prefetch(std::span<const uint64_t> ids) const;
 
  private:
+  void prefetch_parts(std::span<const uint64_t> ids) const;
   void prefetch_long_values(std::span<const uint64_t> ids) const;
   void prefetch_rows(std::span<const uint64_t> ids) const;
   void prefetch_sparse(std::span<const uint64_t> ids) const;
@@ -76,10 +89,13 @@ class ColumnReader {
   storage::PageReader reader_;
   storage::TableReader columns_;
   SparsePage sparse_;  // set once a column page was absent
-  storage::TableId long_table_, row_table_, sparse_table_;
-  PropertyKeyId key_;
+  ColumnId column_;
+  storage::TableId row_table_, sparse_table_;
   storage::PageNo page_no_ = ~storage::PageNo{0};
   storage::PageView page_;
+  uint64_t part_first_id_ = 0, part_end_id_ = 0;  // the entities of the part that was read last
+  storage::PageView part_;
+  const SymbolTable* symbols_ = nullptr;  // the table that was used last
 };
 
 }  // namespace graft::graph

@@ -14,7 +14,8 @@ inline constexpr uint16_t kLongCell = 0xffff;
 inline constexpr uint16_t kLongException = 0xffff;
 inline constexpr size_t kAlwaysInlineBytes = 48;  // 256 of them stay below 14 KiB
 inline constexpr size_t kMaxInlineBytes = 512;
-inline constexpr size_t kInlinePageBytes = 8192;  // longer values are inline only while the page is smaller than this
+// Before format 7, longer values are inline only while the page is smaller than this.
+inline constexpr size_t kInlinePageBytes = 8192;
 inline constexpr size_t kVariableCells = sizeof(ColumnHeader) + 2 * kColumnSlots;  // where the cells begin
 inline constexpr uint32_t kMaxExceptions = 16;
 
@@ -65,9 +66,10 @@ void for_each_exception(std::string_view page, F&& visit) {
   }
 }
 
-// The value of a slot that has one. Empty if it is long.
+// The value of a slot that has one. Empty if the value is long, or lies in a part.
 inline StoredValue column_cell(std::string_view page, uint32_t slot) {
   const ColumnHeader* h = header_of(page);
+  if (h->is_divided()) return {};
   if (h->variable != 0) {
     const uint16_t offset = cell_offset(h, slot);
     if (offset == kLongCell) return {};

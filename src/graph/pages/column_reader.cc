@@ -1,16 +1,17 @@
 #include "graph/pages/column_format.h"
 
+#include "graph/pages/column_parts.h"
 #include "graph/pages/row.h"
+#include "graph/pages/symbol_table.h"
 
 namespace graft::graph {
 
 ColumnReader::ColumnReader(const storage::PageReader& reader, uint32_t generation, EntityKind kind, PropertyKeyId key)
     : reader_(reader),
       columns_(reader.table(column_table(generation, kind, key))),
-      long_table_(long_value_table(generation, kind, key)),
+      column_{generation, kind, key},
       row_table_(row_table(generation, kind)),
-      sparse_table_(sparse_table(generation, kind)),
-      key_(key) {}
+      sparse_table_(sparse_table(generation, kind)) {}
 
 const ColumnHeader* ColumnReader::load(uint64_t id) {
   storage::PageNo no = column_page(id);
@@ -35,9 +36,10 @@ void ColumnReader::prefetch(std::span<const uint64_t> ids) const {
     entries[count++] = columns_.entry(no);
     last = no;
   }
-  bool any_absent = false;
+  bool any_absent = false, any_bare_header = false;
   for (size_t i = 0; i < count; ++i) {
     any_absent |= entries[i] == nullptr || *entries[i] == 0;
+    any_bare_header |= entries[i] != nullptr && storage::slot_length_field(*entries[i]) == sizeof(ColumnHeader);
     if (const char* const page = columns_.peek(entries[i]); page != nullptr) {
       __builtin_prefetch(page);
       // The cell lies here if the page is full of words. Checking that would mean waiting for the page's header.
@@ -49,7 +51,19 @@ void ColumnReader::prefetch(std::span<const uint64_t> ids) const {
     prefetch_rows(ids);
     prefetch_sparse(ids);
   }
+  if (any_bare_header) prefetch_parts(ids);
   prefetch_long_values(ids);
+}
+
+// Waits for the column pages, which have all been requested, because only they know the borders of their parts.
+void ColumnReader::prefetch_parts(std::span<const uint64_t> ids) const {
+  const storage::TableReader parts = reader_.table(column_.parts());
+  for (size_t i = 0; i < ids.size(); ++i) {
+    if (ids[i] > kMaxEntityId || (i > 0 && ids[i] / kSlotsPerBorder == ids[i - 1] / kSlotsPerBorder)) continue;
+    const ColumnHeader* const header = header_of(columns_.page(column_page(ids[i])));
+    if (header != nullptr && header->is_divided())
+      parts.fetch(parts.entry(part_page(column_, part_of(header, ids[i]).first_id)));
+  }
 }
 
 void ColumnReader::prefetch_rows(std::span<const uint64_t> ids) const {
@@ -76,7 +90,7 @@ void ColumnReader::prefetch_sparse(std::span<const uint64_t> ids) const {
 
 // Each is a page of its own. Those of consecutive ids lie together, and are read ahead.
 void ColumnReader::prefetch_long_values(std::span<const uint64_t> ids) const {
-  const storage::TableReader long_values = reader_.table(long_table_);
+  const storage::TableReader long_values = reader_.table(column_.long_values());
   if (long_values.empty()) return;
   for (size_t i = 0; i < ids.size(); ++i) {
     if (i == 0 || ids[i] - ids[i - 1] > 1) long_values.fetch(long_values.entry(ids[i]));
@@ -84,8 +98,8 @@ void ColumnReader::prefetch_long_values(std::span<const uint64_t> ids) const {
 }
 
 std::optional<std::string_view> ColumnReader::other_cell(uint64_t id) const {
-  if (const std::optional<std::string_view> cell = sparse_.find(id, key_)) return cell;
-  return find_in_row(reader_.page(row_table_, row_page(id)), id, key_);
+  if (const std::optional<std::string_view> cell = sparse_.find(id, column_.key)) return cell;
+  return find_in_row(reader_.page(row_table_, row_page(id)), id, column_.key);
 }
 
 bool ColumnReader::has(uint64_t id) {
@@ -93,21 +107,43 @@ bool ColumnReader::has(uint64_t id) {
   return h != nullptr ? h->test(column_slot(id)) : other_cell(id).has_value();
 }
 
-Value ColumnReader::get(uint64_t id) {
+std::string_view ColumnReader::cell_in_part(const ColumnHeader* header, uint64_t id) {
+  if (id < part_first_id_ || id >= part_end_id_) {
+    const PartRange range = part_of(header, id);
+    part_ = reader_.page(column_.parts(), part_page(column_, range.first_id));
+    part_first_id_ = range.first_id;
+    part_end_id_ = range.end_id;
+  }
+  return part_cell(part_, id - part_first_id_);
+}
+
+const SymbolTable* ColumnReader::symbol_table(uint32_t number) {
+  if (symbols_ == nullptr || symbols_->number != number) symbols_ = find_symbol_table(reader_, column_, number);
+  return symbols_;
+}
+
+// A part, long value or symbol table that is absent is damaged, and has been reported by the store.
+StoredValue ColumnReader::stored(uint64_t id) {
   const ColumnHeader* h = load(id);
-  const uint32_t slot = column_slot(id);
   StoredValue value;
   if (h != nullptr) {
-    if (!h->test(slot)) return Value();
-    if (h->variable == 0 && h->exceptions == 0) return Value::from_word(h->type, fixed_word(h, slot));
-    value = column_cell(page_, slot);
+    if (!h->test(column_slot(id))) return {};
+    value = h->is_divided() ? StoredValue{cell_in_part(h, id)} : column_cell(page_, column_slot(id));
   } else {
     const std::optional<std::string_view> cell = other_cell(id);
-    if (!cell) return Value();
+    if (!cell) return {};
     value.encoded = *cell;
   }
-  if (value.empty()) value.encoded = reader_.page(long_table_, id);  // absent: damaged, and reported by the store
-  return value.decode();
+  if (value.empty()) value.encoded = reader_.page(column_.long_values(), id);
+  if (!CompressedValue::is_one(value.encoded)) return value;
+  value.symbols = symbol_table(CompressedValue(value.encoded).table_number());
+  return value.symbols != nullptr ? value : StoredValue();
+}
+
+Value ColumnReader::get(uint64_t id) {
+  const ColumnHeader* h = load(id);
+  if (h == nullptr || h->variable != 0 || h->exceptions != 0) return stored(id).decode();
+  return h->test(column_slot(id)) ? Value::from_word(h->type, fixed_word(h, column_slot(id))) : Value();
 }
 
 }  // namespace graft::graph

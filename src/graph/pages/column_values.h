@@ -18,7 +18,7 @@ struct EncodedCell {
 };
 
 // The newest forms of values that the cluster's format allows.
-enum class ValueForms : uint8_t { kPlain, kPackedLists /* encode_stored() */, kDateTimeWords };
+enum class ValueForms : uint8_t { kPlain, kPackedLists /* encode_stored() */, kDateTimeWords, kCompactTexts };
 
 // Writes a plain column page (column.h) that does not exist yet, with the values and the cells of other slots.
 void write_column_page(storage::Fork& fork, uint32_t generation, EntityKind kind, PropertyKeyId key,

@@ -2,7 +2,9 @@
 
 #include "graph/pages/column_format.h"
 #include "graph/pages/column_packing.h"
+#include "graph/pages/column_parts.h"
 #include "graph/pages/column_values.h"
+#include "graph/pages/symbol_table.h"
 
 #include "base/check.h"
 #include "graph/value/date_time_word.h"
@@ -36,8 +38,9 @@ class ColumnWriter {
   ColumnWriter(storage::Fork& fork, uint32_t generation, EntityKind kind, PropertyKeyId key, uint64_t id,
                ValueForms forms)
       : fork_(fork),
-        table_(column_table(generation, kind, key)),
-        long_table_(long_value_table(generation, kind, key)),
+        column_{generation, kind, key},
+        table_(column_.pages()),
+        long_table_(column_.long_values()),
         id_(id),
         page_no_(column_page(id)),
         slot_(column_slot(id)),
@@ -48,7 +51,10 @@ class ColumnWriter {
     const bool was = h->test(slot_);
     const bool stray = was && h->exceptions != 0 && column_cell(page, slot_).type == ValueType::kNull;
     const uint32_t count = h->valid_count + (value.is_null() ? 0 : 1) - (was ? 1 : 0);  // afterwards
-    if (value.is_null() && !stray) {
+    symbol_table_ = h->symbol_table();
+    if (h->is_divided()) {
+      if (write_in_part(fork_, column_, *h, id_, value.is_null() ? std::string() : encode(value))) loosened_ = true;
+    } else if (value.is_null() && !stray) {
       if (was) remove(page);
     } else if (h->variable != 0) {
       write_variable(value, page, was);
@@ -64,12 +70,17 @@ class ColumnWriter {
   }
 
   void fill(const ColumnValues& values, const std::vector<EncodedCell>& cells) {
+    if (forms_ == ValueForms::kCompactTexts && page_no_ != 0 && !is_fixed(values.front().second)) {
+      const ColumnHeader* const previous = header_of(fork_.reader().page(table_, page_no_ - 1));
+      if (previous != nullptr) symbol_table_ = previous->symbol_table();  // PagePacker corrects a bad guess
+    }
     std::vector<Item> items;
     items.reserve(values.size() + cells.size());
     for (const auto& [id, value] : values) items.push_back(item_of(column_slot(id), value));
     for (const auto& [slot, encoded] : cells) {
-      items.push_back(encoded.empty() ? Item{slot, false, ValueType::kNull, 0, {}}
-                                      : item_of(slot, StoredValue{encoded}.decode()));
+      const bool stays_encoded = encoded.empty() || CompressedValue::is_one(encoded);
+      items.push_back(stays_encoded ? Item{slot, false, ValueType::kNull, 0, encoded}
+                                    : item_of(slot, StoredValue{encoded}.decode()));
     }
     build(items, items.front().fixed ? items.front().type : ValueType::kNull);
   }
@@ -83,11 +94,27 @@ class ColumnWriter {
     std::string encoded;  // variable page; empty: a long value in its own page
   };
 
-  Item item_of(uint32_t slot, const Value& value) const {
-    const bool fixed = is_fixed(value) && (forms_ == ValueForms::kDateTimeWords || !is_date_time(value.type()));
+  std::string encode(const Value& value) {
+    std::string encoded;
+    encode_stored(value, forms_ != ValueForms::kPlain, &encoded);
+    if (symbol_table_ != 0 && !compressor_) {
+      if (const SymbolTable* const symbols = find_symbol_table(fork_.reader(), column_, symbol_table_))
+        compressor_.emplace(*symbols);
+    }
+    if (compressor_) compressor_->try_compress(&encoded);
+    // Updates may bring other texts into a page that never fills up again. A sample of the texts that stay plain lets
+    // PagePacker look for a better table.
+    constexpr uint64_t kOneIn = 64;
+    if (forms_ == ValueForms::kCompactTexts && encoded.size() > kAlwaysInlineBytes)
+      loosened_ |= !compressible_bytes(encoded).empty() && checksum64(encoded, id_) % kOneIn == 0;
+    return encoded;
+  }
+
+  Item item_of(uint32_t slot, const Value& value) {
+    const bool fixed = is_fixed(value) && (forms_ >= ValueForms::kDateTimeWords || !is_date_time(value.type()));
     Item item{slot, fixed, value.type(), 0, {}};
     if (item.fixed) item.bits = value.word();
-    else encode_stored(value, forms_ != ValueForms::kPlain, &item.encoded);
+    else item.encoded = encode(value);
     return item;
   }
 
@@ -126,8 +153,8 @@ class ColumnWriter {
 
   void write_variable(const Value& value, storage::PageView page, bool was) {
     if (!was && header_of(page)->ranked != 0) return build(collect(page, value), ValueType::kNull);  // as above
-    std::string cell(2, '\0');
-    encode_stored(value, forms_ != ValueForms::kPlain, &cell);
+    std::string cell = encode(value);
+    cell.insert(0, 2, '\0');
     const std::string_view encoded = std::string_view(cell).substr(2);
     const auto length = static_cast<uint16_t>(encoded.size());  // not used for a long value
     std::memcpy(cell.data(), &length, 2);
@@ -141,8 +168,7 @@ class ColumnWriter {
       fork_.erase(long_table_, id_);
     }
     const size_t garbage = header_of(page)->garbage + (old.empty() ? 0 : 2 + old.size());
-    if (!is_long && (2 * garbage + kVariableCells > 2048 + page.size() || page.size() + encoded.size() > 0xfff0))
-      return rebuild(page, value);
+    if (!is_long && needs_rebuild(page.size() + encoded.size(), garbage)) return rebuild(page, value);
     if (is_long) fork_.put(long_table_, id_, encoded);
     else fork_.append(table_, page_no_, cell);
     char* p = fork_.edit(table_, page_no_);
@@ -195,7 +221,14 @@ class ColumnWriter {
     std::memcpy(&length, page.data() + offset, 2);
     return length;
   }
-  static bool fits(size_t bytes, size_t page_bytes) {
+  bool needs_rebuild(size_t page_bytes, size_t garbage) const {
+    // Compressed values seldom fit the cells that they replace, so their pages tolerate less garbage.
+    const size_t weight = symbol_table_ != 0 ? 4 : 2;
+    return weight * garbage + kVariableCells > 2048 + page_bytes ||
+           page_bytes > (forms_ == ValueForms::kCompactTexts ? kMaxGrownBytes : 0xfff0);
+  }
+  bool fits(size_t bytes, size_t page_bytes) const {
+    if (forms_ == ValueForms::kCompactTexts) return bytes <= kMaxInlineBytes;
     return bytes <= kAlwaysInlineBytes || (bytes <= kMaxInlineBytes && page_bytes + bytes <= kInlinePageBytes);
   }
 
@@ -295,6 +328,14 @@ class ColumnWriter {
   }
 
   void build_variable(const std::vector<Item>& items) {
+    if (forms_ != ValueForms::kCompactTexts) return build_variable_without_parts(items);
+    std::vector<EncodedCell> cells;
+    cells.reserve(items.size());
+    for (const Item& item : items) cells.push_back({item.slot, encoded_of(item)});
+    put_variable_column(fork_, column_, page_no_, symbol_table_, cells);
+  }
+
+  void build_variable_without_parts(const std::vector<Item>& items) {
     ColumnHeader header;
     header.variable = 1;
     uint16_t offsets[kColumnSlots] = {};
@@ -322,11 +363,14 @@ class ColumnWriter {
   }
 
   storage::Fork& fork_;
+  ColumnId column_;
   storage::TableId table_, long_table_;
   uint64_t id_;
   storage::PageNo page_no_;
   uint32_t slot_;
   ValueForms forms_;
+  uint32_t symbol_table_ = 0;
+  std::optional<ValueCompressor> compressor_;
   bool loosened_ = false;
 };
 

@@ -8,6 +8,7 @@
 #include "graph/pages/column_keys.h"
 #include "graph/pages/property_writer.h"
 #include "graph/pages/row.h"
+#include "graph/pages/symbol_table.h"
 
 namespace graft::graph {
 
@@ -21,12 +22,13 @@ class EntityCells {
   template <class F>
   void for_each(uint64_t id, const F& visit) {
     for_each_cell(id, [&](PropertyKeyId key, StoredValue value) {
-      if (value.empty()) value.encoded = reader_.page(long_value_table(generation_, kind_, key), id);
+      if (value.empty() || CompressedValue::is_one(value.encoded))
+        value = ColumnReader(reader_, generation_, kind_, key).stored(id);
       if (!value.empty()) visit(key, value);  // an empty value means damage, which the store reports
     });
   }
 
-  // Like for_each(), but passes long values as empty instead of reading them.
+  // Like for_each(), but reads no part, long value or symbol table, so the values cannot be decoded.
   template <class F>
   void for_each_cell(uint64_t id, const F& visit) {
     if (column_page(id) != page_no_) load(column_page(id));

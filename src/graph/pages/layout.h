@@ -22,6 +22,9 @@
 //   kNodeKeys, ...Keys        entity id >> 8             the keys that have a column page of that number
 //   kNodeKeyMasks, ...Masks   entity id >> 13            the same for 32 numbers: see column_keys.h
 //   columns (per key)         entity id >> 8             ColumnHeader and values of 256 slots: see column.h
+//   kColumnParts              see column_parts.h         the cells of a column page that has outgrown one page
+//   kSymbolTables             see symbol_table.h         the symbols with which a key's texts are compressed
+//   kRepackProgress           0                          see write/repack.h
 //   kNodeRows, ...Rows        entity id >> 3             8 entities' values of keys without a column page: see row.h
 //   kNodeSparse, ...Sparse    block                      what is left of nearly empty column pages: see sparse.h
 //   kReceiptIds, kReceipts    B+trees                    answers of transactions with a key: see receipt_table.h
@@ -70,6 +73,9 @@ enum class LocalTable : uint32_t {
   kReceiptIds,
   kReceipts,
   kSortedBuilds,
+  kRepackProgress,
+  kColumnParts,
+  kSymbolTables,
   kFixedEnd = 32,
 };
 inline constexpr storage::TableId kMetaTable = 0;
@@ -99,6 +105,19 @@ constexpr storage::TableId long_value_table(uint32_t generation, EntityKind kind
 constexpr storage::TableId index_table(uint32_t generation, IndexId index) {
   return (generation << kGenerationShift) | (kFirstIndexTable + index);
 }
+
+// The values of one property key on one kind of entity.
+struct ColumnId {
+  uint32_t generation;
+  EntityKind kind;
+  PropertyKeyId key;
+
+  uint64_t number() const { return uint64_t{key} * 2 + static_cast<uint64_t>(kind); }  // has at most 18 bits
+  storage::TableId pages() const { return column_table(generation, kind, key); }
+  storage::TableId long_values() const { return long_value_table(generation, kind, key); }
+  storage::TableId parts() const { return table_of(generation, LocalTable::kColumnParts); }
+  storage::TableId symbol_tables() const { return table_of(generation, LocalTable::kSymbolTables); }
+};
 
 constexpr uint64_t block_of(uint64_t id) { return id >> kSlotBits; }
 constexpr uint32_t slot_of(uint64_t id) { return static_cast<uint32_t>(id & (kSlotsPerBlock - 1)); }

@@ -8,6 +8,7 @@
 #include <set>
 #include <tuple>
 
+#include "graph/pages/column_values.h"
 #include "graph/pages/layout.h"
 #include "storage/store.h"
 
@@ -25,7 +26,7 @@ class PagePacker {
   // Views of the fork's pages become invalid.
   void pack(storage::Fork& fork, uint32_t generation);
 
-  bool date_time_words = false;  // the cluster's format allows fixed column pages of date-times
+  ValueForms forms = ValueForms::kPackedLists;
 
  private:
   std::map<std::tuple<EntityKind, storage::PageNo, PropertyKeyId>, bool> columns_;

@@ -69,7 +69,7 @@ void PropertyWriter::write_in_sparse(const SparsePage& page, uint64_t id, const 
 
 void PropertyWriter::pack(storage::PageNo no, bool thinned) {
   const storage::PageView page = column(no);
-  if (page.data() == nullptr) return;
+  if (page.data() == nullptr || header_of(page)->is_divided()) return;
   if (thinned && header_of(page)->valid_count <= kFewValues && move_to_sparse(no, page)) return;
   const std::string packed = packed_column(page);
   if (!packed.empty()) fork_.put(column_table(generation_, kind_, key_), no, packed);
@@ -176,9 +176,6 @@ std::vector<EncodedCell> PropertyWriter::take_from_sparse(storage::PageNo no) {
   return cells;
 }
 
-ValueForms PropertyWriter::value_forms() const {
-  if (packer_ == nullptr) return ValueForms::kPlain;
-  return packer_->date_time_words ? ValueForms::kDateTimeWords : ValueForms::kPackedLists;
-}
+ValueForms PropertyWriter::value_forms() const { return packer_ != nullptr ? packer_->forms : ValueForms::kPlain; }
 
 }  // namespace graft::graph

@@ -2,8 +2,11 @@
 
 #include <algorithm>
 
+#include <absl/container/fixed_array.h>
+
 #include "base/check.h"
 #include "graph/pages/column_format.h"
+#include "graph/pages/symbol_table.h"
 
 namespace graft::graph {
 namespace {
@@ -38,6 +41,13 @@ Value read_float_list(std::string_view numbers) {
   return Value::list(std::move(items));
 }
 
+Value decode_compressed(const CompressedValue& value, const SymbolTable* symbols) {
+  absl::FixedArray<char, 1024> buffer(value.plain_size() + CompressedValue::kSlack);
+  GRAFT_CHECK(symbols != nullptr && value.decompress(*symbols, buffer.data()));
+  const std::string_view plain(buffer.data(), value.plain_size());
+  return value.is_string() ? Value::string(plain) : StoredValue{plain}.decode();
+}
+
 }  // namespace
 
 void encode_stored(const Value& value, bool may_pack, std::string* out) {
@@ -52,6 +62,7 @@ void encode_stored(const Value& value, bool may_pack, std::string* out) {
 Value StoredValue::decode() const {
   if (encoded.empty()) return Value::from_word(type, bits);
   if (const std::optional<std::string_view> string = text()) return Value::string(*string);
+  if (CompressedValue::is_one(encoded)) return decode_compressed(CompressedValue(encoded), symbols);
   if (encoded[0] == kListOfFloat32) return read_float_list<float>(encoded.substr(1));
   if (encoded[0] == kListOfFloat64) return read_float_list<double>(encoded.substr(1));
   std::string_view bytes = encoded;

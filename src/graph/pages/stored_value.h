@@ -10,15 +10,18 @@
 
 namespace graft::graph {
 
+struct SymbolTable;
+
 // A value in its encoded form, or as the bits of a fixed-width type (column_format.h).
 struct StoredValue {
   std::string_view encoded;
   ValueType type = ValueType::kNull;  // the type of the value in `bits`
   uint64_t bits = 0;
+  const SymbolTable* symbols = nullptr;  // needed to decode a compressed value
 
   bool empty() const { return encoded.empty() && type == ValueType::kNull; }
   Value decode() const;  // null if empty
-  // The text if the value is a string. A string is encoded as its type, its length as a varint, and the text.
+  // The text if the value is a plain string, which is encoded as its type, its length as a varint, and the text.
   std::optional<std::string_view> text() const {
     if (encoded.empty() || encoded[0] != static_cast<char>(ValueType::kString)) return std::nullopt;
     size_t last = 1;

@@ -5,8 +5,10 @@
 #include <cstring>
 #include <utility>
 
-#include "graph/pages/column_format.h"
+#include "base/check.h"
+#include "graph/pages/column_parts.h"
 #include "graph/pages/row.h"
+#include "graph/pages/symbol_table.h"
 #include "graph/value/date_time_word.h"
 
 namespace graft::graph {
@@ -15,6 +17,9 @@ namespace {
 
 // Values for the lowest byte of Page::tag. kPacked is combined with a ValueType; the other values replace the type.
 constexpr uint64_t kNotFull = 0xff, kFullOfCells = 0xfe, kInRows = 0xfd, kInSparse = 0xfc, kPacked = 0x40;
+constexpr uint64_t kInParts = 0xfb;
+// Marks a word that still refers to a compressed cell. Decoding comes last, since a later value may prove unfit.
+constexpr uint64_t kCompressedWord = uint64_t{1} << 63;
 constexpr size_t kIdsPerPrefetch = 128;
 constexpr size_t kPrefetchedBytes = sizeof(ColumnHeader) + kColumnSlots * sizeof(uint64_t);
 constexpr size_t kMaxCachedPages = size_t{1} << 18;
@@ -27,31 +32,69 @@ constexpr uint64_t page_tag(uint64_t id, uint64_t type) { return (id & ~uint64_t
 
 constexpr bool is_packed_tag(uint64_t tag) { return (tag & 0xc0) == kPacked; }
 
-// Returns false unless the cell holds an inline string. A cell has its own length, then the encoded value: the type,
-// the text's length in one or two bytes, and the text.
-inline bool read_string(const ColumnHeader* header, uint32_t position, uint64_t* word) {
+// The encoded value in an undivided variable page. Empty if the value is long.
+inline std::string_view inline_cell(const ColumnHeader* header, uint32_t position) {
   const uint16_t offset = cell_offsets(header)[position];
-  if (offset == kLongCell) return false;
+  if (offset == kLongCell) return {};
   const char* const cell = reinterpret_cast<const char*>(header) + offset;
-  if (cell[2] != static_cast<char>(ValueType::kString)) return false;
   uint16_t length = 0;
   std::memcpy(&length, cell, sizeof(length));
-  const size_t head = (cell[3] & 0x80) != 0 ? 3 : 2;
-  *word = string_word({cell + sizeof(length) + head, length - head});
-  return true;
+  return {cell + sizeof(length), length};
 }
 
 }  // namespace
 
+// Returns false unless the cell holds a short string. A plain string has its type, its length in one or two bytes, and
+// the text.
+inline bool PropertyReader::read_string(std::string_view cell, uint64_t* word) {
+  if (cell.empty()) return false;
+  if (cell[0] == static_cast<char>(ValueType::kString)) [[likely]] {
+    cell.remove_prefix((cell[1] & 0x80) != 0 ? 3 : 2);
+    *word = string_word(cell);
+    return true;
+  }
+  if (!CompressedValue::is_one(cell)) return false;
+  const CompressedValue value(cell);
+  *word = string_word(cell) | kCompressedWord;
+  has_compressed_ = true;
+  return value.is_string() && value.plain_size() <= kMaxWordStringBytes;
+}
+
+bool PropertyReader::decompress(std::span<uint64_t> words, TextArena* texts) {
+  const SymbolTable* symbols = nullptr;
+  uint64_t last_cell = 0, last_text = 0;  // the rows of one entity follow one another, and share one text
+  for (uint64_t& word : words) {
+    if ((word & kCompressedWord) == 0) continue;
+    if (word != std::exchange(last_cell, word)) {
+      const CompressedValue value(word_string(word & ~kCompressedWord));
+      if (symbols == nullptr || symbols->number != value.table_number())
+        symbols = column().symbol_table(value.table_number());
+      if (symbols == nullptr) return false;
+      char* const text = texts->allocate(value.plain_size(), CompressedValue::kSlack);
+      GRAFT_CHECK(value.decompress(*symbols, text));
+      last_text = string_word({text, value.plain_size()});
+    }
+    word = last_text;
+  }
+  return true;
+}
+
+inline ColumnReader& PropertyReader::column() {
+  return column_ ? *column_ : column_.emplace(view_.reader(), view_.meta().generation, kind_, key_);
+}
+
 PropertyReader::PropertyReader(const GraphView& view, EntityKind kind, PropertyKeyId key, bool strings)
     : view_(view), kind_(kind), key_(key), strings_(strings), pages_(1) {}
 
-ValueType PropertyReader::read(std::span<const uint64_t> ids, uint64_t* words, std::vector<uint8_t>* nulls) {
+ValueType PropertyReader::read(std::span<const uint64_t> ids, uint64_t* words, std::vector<uint8_t>* nulls,
+                               TextArena* texts) {
   if (view_.restriction() != nullptr || key_ >= kMaxPropertyKeys) return ValueType::kNull;
   view_.record_property_reads(kind_, ids, key_);
   if (!view_.is_version()) pages_[0] = {};
   table_ = view_.reader().table(column_table(view_.meta().generation, kind_, key_));
   other_tables_.reset();
+  column_.reset();
+  has_compressed_ = false;
   misses_ = prefetched_ = 0;
   const bool scattered = pages_.size() > 1;
   const size_t step = scattered ? kIdsPerPrefetch : ids.size();
@@ -60,6 +103,7 @@ ValueType PropertyReader::read(std::span<const uint64_t> ids, uint64_t* words, s
     if (scattered) prefetch_cells(ids.subspan(begin, end - begin));
     if (!read_range(ids, begin, end, words, nulls)) return ValueType::kNull;
   }
+  if (has_compressed_ && (texts == nullptr || !decompress({words, ids.size()}, texts))) return ValueType::kNull;
   if (misses_ >= 32 && misses_ * 64 > ids.size() && view_.is_version()) grow_cache();
   return type_ == ValueType::kNull ? ValueType::kInteger : type_;
 }
@@ -99,7 +143,11 @@ void PropertyReader::prefetch_cells(std::span<const uint64_t> ids) const {
     if (static_cast<uint8_t>(page.tag) == kNotFull) __builtin_prefetch(page.header);
   });
   if (!strings) return;
-  each_known([](const Page& page, uint32_t slot) {
+  const ColumnId column{view_.meta().generation, kind_, key_};
+  const storage::TableReader parts = view_.reader().table(column.parts());
+  each_known([&](const Page& page, uint32_t slot) {
+    if (static_cast<uint8_t>(page.tag) == kInParts)
+      return parts.fetch(parts.entry(part_page(column, part_of(page.header, page.tag - kInParts + slot).first_id)));
     const bool has_cell =
         static_cast<uint8_t>(page.tag) == kFullOfCells && cell_offsets(page.header)[slot] != kLongCell;
     if (has_cell) __builtin_prefetch(reinterpret_cast<const char*>(page.header) + cell_offsets(page.header)[slot]);
@@ -134,7 +182,11 @@ bool PropertyReader::read_range(std::span<const uint64_t> ids, size_t begin, siz
       for (; i < end; ++i) {
         const Page& cached = pages[column_page(ids[i]) & mask];
         if (cached.tag != page_tag(ids[i], kFullOfCells)) break;
-        if (!read_string(cached.header, column_slot(ids[i]), &words[i])) return false;
+        if (!read_string(inline_cell(cached.header, column_slot(ids[i])), &words[i])) return false;
+      }
+    } else if (page.tag == page_tag(id, kInParts)) {
+      for (; in_page(); ++i) {
+        if (!accept(read_cell(header, ids[i], &words[i]), i)) return false;
       }
     } else if (page.tag == page_tag(id, kInRows)) {
       const storage::TableReader rows = other_tables().rows;
@@ -147,7 +199,7 @@ bool PropertyReader::read_range(std::span<const uint64_t> ids, size_t begin, siz
         if (!accept(read_encoded(sparse.find(ids[i], key_), &words[i]), i)) return false;
       }
     } else {
-      if (!accept(id > kMaxEntityId ? Cell::kNull : read_cell(header, column_slot(id), &words[i]), i)) return false;
+      if (!accept(id > kMaxEntityId ? Cell::kNull : read_cell(header, id, &words[i]), i)) return false;
       ++i;
     }
   }
@@ -195,6 +247,8 @@ void PropertyReader::load(std::span<const uint64_t> ids, size_t at, size_t place
     const SparsePage sparse = sparse_page(ids[at]);
     if (has_rows(other_tables().rows, no)) contents = sparse.count(no, key_) != 0 ? kInSparse : kInRows;
     else if (!sparse.entries().empty()) contents = kInSparse;
+  } else if (header->is_divided()) {
+    contents = kInParts;
   } else if (header->valid_count == kColumnSlots && header->width != 0) {
     contents = kPacked | static_cast<uint64_t>(header->type);
     packings_.resize(pages_.size());
@@ -212,17 +266,18 @@ inline bool PropertyReader::accepts(ValueType type) {
   return std::exchange(type_, type) == ValueType::kNull;
 }
 
-inline PropertyReader::Cell PropertyReader::read_cell(const ColumnHeader* header, uint32_t slot, uint64_t* word) {
+inline PropertyReader::Cell PropertyReader::read_cell(const ColumnHeader* header, uint64_t id, uint64_t* word) {
+  const uint32_t slot = column_slot(id);
   if (header == nullptr || !header->test(slot)) return Cell::kNull;
   if (header->variable == 0) {
     if (header->exceptions != 0 || !accepts(header->type)) return Cell::kUnfit;
     *word = fixed_word(header, slot);
     return Cell::kValue;
   }
-  if (read_string(header, header->position(slot), word))
-    return strings_ && accepts(ValueType::kString) ? Cell::kValue : Cell::kUnfit;
+  const std::string_view cell =
+      header->is_divided() ? column().cell_in_part(header, id) : inline_cell(header, header->position(slot));
+  if (read_string(cell, word)) return strings_ && accepts(ValueType::kString) ? Cell::kValue : Cell::kUnfit;
   // Earlier formats stored date-times in cells.
-  const std::string_view cell = column_cell({reinterpret_cast<const char*>(header), sizeof(*header)}, slot).encoded;
   return !cell.empty() && is_date_time(static_cast<ValueType>(cell[0])) ? read_encoded(cell, word) : Cell::kUnfit;
 }
 
@@ -235,12 +290,9 @@ const PropertyReader::OtherTables& PropertyReader::other_tables() {
 
 PropertyReader::Cell PropertyReader::read_encoded(std::optional<std::string_view> encoded, uint64_t* word) {
   if (!encoded) return Cell::kNull;
-  const StoredValue stored{*encoded};
-  if (const std::optional<std::string_view> text = stored.text()) {
-    *word = string_word(*text);
-    return strings_ && accepts(ValueType::kString) ? Cell::kValue : Cell::kUnfit;
-  }
-  const Value value = stored.decode();
+  if (read_string(*encoded, word)) return strings_ && accepts(ValueType::kString) ? Cell::kValue : Cell::kUnfit;
+  if (CompressedValue::is_one(*encoded)) return Cell::kUnfit;
+  const Value value = StoredValue{*encoded}.decode();
   *word = value.word();
   return is_fixed(value) && accepts(value.type()) ? Cell::kValue : Cell::kUnfit;
 }

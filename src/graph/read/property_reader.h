@@ -8,6 +8,7 @@
 #include <string_view>
 #include <vector>
 
+#include "base/text_arena.h"
 #include "graph/pages/column.h"
 #include "graph/read/view.h"
 
@@ -33,7 +34,9 @@ class PropertyReader {
   // Sets words[i] to the bits (column_format.h) or the string_word() of the value of ids[i]. If any value is null,
   // *nulls gets a flag for each id; otherwise it is left empty. Returns the common type of the non-null values. Returns
   // kNull if their types differ or do not fit into a word; the caller must then read the values from the view.
-  ValueType read(std::span<const uint64_t> ids, uint64_t* words, std::vector<uint8_t>* nulls);
+  // Compressed strings are decoded into `texts`, and do not fit without that arena.
+  ValueType read(std::span<const uint64_t> ids, uint64_t* words, std::vector<uint8_t>* nulls,
+                 TextArena* texts = nullptr);
   // Sets present[i] to whether ids[i] has the property, without reading values. Returns false in a restricted view.
   bool read_presence(std::span<const uint64_t> ids, uint64_t* present) const;
 
@@ -58,7 +61,10 @@ class PropertyReader {
   size_t read_packed(std::span<const uint64_t> ids, size_t place, uint64_t* words) const;
   PackedWords words_at(size_t place) const;
   void load(std::span<const uint64_t> ids, size_t at, size_t place);
-  Cell read_cell(const ColumnHeader* header, uint32_t slot, uint64_t* word);
+  Cell read_cell(const ColumnHeader* header, uint64_t id, uint64_t* word);
+  bool read_string(std::string_view cell, uint64_t* word);
+  bool decompress(std::span<uint64_t> words, TextArena* texts);
+  ColumnReader& column();
   const OtherTables& other_tables();
   SparsePage sparse_page(uint64_t id) { return SparsePage(other_tables().sparse.page(block_of(id))); }
   Cell read_encoded(std::optional<std::string_view> encoded, uint64_t* word);
@@ -73,6 +79,8 @@ class PropertyReader {
   std::vector<Packing> packings_;      // parallel to pages_, once packed pages have been read
   storage::TableReader table_;
   std::optional<OtherTables> other_tables_;  // set when the current call first needs those tables
+  std::optional<ColumnReader> column_;       // likewise, for parts and symbol tables
+  bool has_compressed_ = false;              // the current call has met a compressed string
   storage::PageNo loaded_last_ = 0;
   size_t consecutive_loads_ = 0;        // of pages that each follow the page loaded before
   size_t misses_ = 0, prefetched_ = 0;  // counted within the current call

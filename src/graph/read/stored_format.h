@@ -44,6 +44,7 @@ inline constexpr uint8_t kFormatWithDateTimeWords = 5;
 inline constexpr uint8_t kFormatWithBytesAsLists = 5;
 inline constexpr uint8_t kFormatWithLuceneTerms = 5;
 inline constexpr uint8_t kFormatWithStoredStatements = 6;
+inline constexpr uint8_t kFormatWithCompactTexts = 7;
 
 // A graph that has never belonged to a cluster, such as one being imported, has no older programs to wait for.
 inline uint8_t writable_format(const GraphView& view) {

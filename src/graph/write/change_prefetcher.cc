@@ -8,8 +8,10 @@
 #include "graph/pages/adjacency.h"
 #include "graph/pages/column.h"
 #include "graph/pages/column_keys.h"
+#include "graph/pages/column_parts.h"
 #include "graph/pages/degrees.h"
 #include "graph/pages/row.h"
+#include "graph/pages/symbol_table.h"
 #include "graph/read/block_sequence.h"
 #include "graph/write/indexing/run_merge.h"
 #include "graph/write/writer.h"
@@ -88,6 +90,8 @@ uint64_t ChangePrefetcher::finish() {
     add_contents(entity, target);
   }
   batch_.fetch();
+  for (const auto& [column, id] : std::exchange(cells_, {})) add_part_and_symbols(column, id);
+  batch_.fetch();
   TreeKeys trees;
   for (const auto& [entity, target] : targets) {
     add_index_keys(entity, target, &trees);
@@ -134,6 +138,7 @@ void ChangePrefetcher::add_contents(EntityRef entity, const Target& target) {
   const auto add_property = [&](PropertyKeyId key) {
     batch_.add(column_table(generation, entity.kind(), key), column_page(id));
     batch_.add(long_value_table(generation, entity.kind(), key), id);
+    cells_.emplace_back(ColumnId{generation, entity.kind(), key}, id);
   };
   batch_.add(row_table(generation, entity.kind()), row_page(id));
   batch_.add(sparse_table(generation, entity.kind()), block_of(id));
@@ -150,6 +155,14 @@ void ChangePrefetcher::add_contents(EntityRef entity, const Target& target) {
   batch_.add(table(LocalTable::kDegreesOut), degrees_page(start));
   batch_.add(table(LocalTable::kDegreesIn), degrees_page(end));
   for (const NodeId node : {start, end}) batch_.add(table(LocalTable::kNodes), block_of(node));
+}
+
+void ChangePrefetcher::add_part_and_symbols(const ColumnId& column, uint64_t id) {
+  const ColumnHeader* const header = header_of(view_.reader().page(column.pages(), column_page(id)));
+  if (header == nullptr) return;
+  if (header->is_divided()) batch_.add(column.parts(), part_page(column, part_of(header, id).first_id));
+  if (header->symbol_table() != 0)
+    batch_.add(column.symbol_tables(), symbol_table_page(column, header->symbol_table()));
 }
 
 void ChangePrefetcher::add_index_keys(EntityRef entity, const Target& target, TreeKeys* keys) const {

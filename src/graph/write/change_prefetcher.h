@@ -47,6 +47,7 @@ class ChangePrefetcher {
   void add_blocks(EntityRef entity, const Target& target);
   void complete(EntityRef entity, Target* target) const;
   void add_contents(EntityRef entity, const Target& target);
+  void add_part_and_symbols(const ColumnId& column, uint64_t id);
   void add_index_keys(EntityRef entity, const Target& target, TreeKeys* keys) const;
   void add_hub_keys(EntityRef entity, const Target& target, TreeKeys* keys) const;
   void fetch_trees(TreeKeys trees);
@@ -57,6 +58,7 @@ class ChangePrefetcher {
   storage::PageBatch batch_;
   std::map<EntityRef, Target> targets_;
   std::map<IndexId, uint64_t> build_progress_;  // after the added slices: the next id, or a merge's entries
+  std::vector<std::pair<ColumnId, uint64_t>> cells_;  // with entity ids; their column pages have been added
 };
 
 }  // namespace graft::graph

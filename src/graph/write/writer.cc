@@ -275,7 +275,7 @@ void GraphWriter::erase_relationship(RelationshipId id, TypeId type, NodeId star
 
 // Ids are given in their order, so no more values are likely to come to the column pages that end with this one.
 void GraphWriter::note_inserted(EntityKind kind, uint64_t id) {
-  if (column_slot(id) == kColumnSlots - 1 && may_pack()) packer_.note_columns(kind, column_page(id));
+  if (column_slot(id) == kColumnSlots - 1 && packer() != nullptr) packer_.note_columns(kind, column_page(id));
 }
 
 Result<GraphWriter::Dropped> GraphWriter::drop_all() {

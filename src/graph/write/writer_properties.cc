@@ -27,7 +27,8 @@ bool GraphWriter::has_property(EntityKind kind, uint64_t id, PropertyKeyId key) 
 }
 
 size_t GraphWriter::long_value_bytes(EntityKind kind, uint64_t id, PropertyKeyId key) const {
-  return reader().page(long_value_table(graph_.meta.generation, kind, key), id).size();
+  const storage::PageView value = reader().page(long_value_table(graph_.meta.generation, kind, key), id);
+  return CompressedValue::is_one(value) ? CompressedValue(value).plain_size() : value.size();
 }
 
 std::vector<PropertyKeyId> GraphWriter::property_keys(EntityKind kind, uint64_t id) const {

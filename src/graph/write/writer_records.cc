@@ -56,8 +56,9 @@ static_assert(kFormatWithPackedPages == kFormatWithRowPages);
 bool GraphWriter::may_pack() const { return may_write(kFormatWithPackedPages); }
 
 PagePacker* GraphWriter::packer() {
-  packer_.date_time_words = may_write(kFormatWithDateTimeWords);
-  return packer_.date_time_words || may_pack() ? &packer_ : nullptr;
+  if (may_write(kFormatWithCompactTexts)) packer_.forms = ValueForms::kCompactTexts;
+  else packer_.forms = may_write(kFormatWithDateTimeWords) ? ValueForms::kDateTimeWords : ValueForms::kPackedLists;
+  return may_pack() ? &packer_ : nullptr;
 }
 
 }  // namespace graft::graph

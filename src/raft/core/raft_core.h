@@ -181,10 +181,6 @@ graft_message* graft_message_parse(graft_slice bytes, graft_error* error);  // n
 void graft_message_inspect(const graft_message* message, graft_message_info* out);
 void graft_message_destroy(graft_message* message);
 
-// Implemented by the caller; called when an allocation in the crate fails. Waits briefly and returns 1 to retry, or
-// returns 0 to let the allocation fail.
-int32_t graft_raft_wait_for_memory(void);
-
 // For readers.
 void graft_entry_sink_put(graft_entry_sink* sink, const graft_entry* entry);
 void graft_snapshot_sink_put(graft_snapshot_sink* sink, const graft_snapshot* snapshot);

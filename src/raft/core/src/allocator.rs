@@ -3,7 +3,7 @@
 use std::alloc::{GlobalAlloc, Layout, System};
 
 extern "C" {
-    fn graft_raft_wait_for_memory() -> i32;
+    fn graft_wait_for_memory() -> i32;
 }
 
 struct Patient;
@@ -14,7 +14,7 @@ static PATIENT: Patient = Patient;
 unsafe fn insist(allocate: impl Fn() -> *mut u8) -> *mut u8 {
     loop {
         let memory = allocate();
-        if !memory.is_null() || graft_raft_wait_for_memory() == 0 {
+        if !memory.is_null() || graft_wait_for_memory() == 0 {
             return memory;
         }
     }

@@ -7,12 +7,13 @@
 #include <string_view>
 #include <vector>
 
-namespace graft::cypher {
+namespace graft {
 
 class TextArena {
  public:
-  char* allocate(size_t bytes) {
-    if (bytes > size_ - used_) add_block(bytes);
+  // The caller may overwrite `slack` further bytes, until the next allocation.
+  char* allocate(size_t bytes, size_t slack = 0) {
+    if (bytes + slack > size_ - used_) add_block(bytes + slack);
     used_ += bytes;
     return blocks_.empty() ? nullptr : blocks_.back().get() + used_ - bytes;
   }
@@ -45,4 +46,4 @@ class TextArena {
   size_t size_ = 0, used_ = 0;  // of the last block
 };
 
-}  // namespace graft::cypher
+}  // namespace graft
