@@ -14,6 +14,7 @@
 #include "replication/maintenance/format_upgrade_job.h"
 #include "replication/maintenance/history_trim_job.h"
 #include "replication/maintenance/purge_job.h"
+#include "replication/maintenance/repack_job.h"
 
 namespace graft::replication {
 namespace {
@@ -102,6 +103,7 @@ RunningMember::RunningMember(const MemberContext& context, const AppliedPoint& p
   maintenance_.add(std::make_shared<PurgeJob>(context.board, context.room, context.clock));
   maintenance_.add(std::make_shared<ExpiryJob>(chain_, lane_, context.board, context.clock, context.background,
                                                context.options.metrics->registry));
+  maintenance_.add(std::make_shared<RepackJob>(lane_, context.board, context.clock, context.background));
   if (context.options.server_job != nullptr) maintenance_.add(context.options.server_job);
   clients_.set_commit_hook(context.options.commit_hook);
 }

@@ -17,6 +17,7 @@ void add_statistics_procedures(ProcedureRegistry& registry);  // db.stats.retrie
 void add_cdc_procedures(ProcedureRegistry& registry);         // db.cdc.*
 void add_history_procedures(ProcedureRegistry& registry);     // db.history, db.undo
 void add_snapshot_procedures(ProcedureRegistry& registry);    // db.snapshot.*
+void add_repack_procedures(ProcedureRegistry& registry);      // db.repack.*
 // db.index.fulltext.*, db.index.vector.* ... indexes: speeds up vector search; null: every vector is compared.
 void add_search_procedures(ProcedureRegistry& registry, std::shared_ptr<VectorIndexes> indexes);
 // dbms.procedures, dbms.functions, dbms.components, db.ping. They read the registry, which must outlive their calls.

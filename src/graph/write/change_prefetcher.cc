@@ -14,6 +14,7 @@
 #include "graph/pages/symbol_table.h"
 #include "graph/read/block_sequence.h"
 #include "graph/write/indexing/run_merge.h"
+#include "graph/write/repack.h"
 #include "graph/write/writer.h"
 
 namespace graft::graph {
@@ -40,6 +41,8 @@ void ChangePrefetcher::add(const Change& change) {
     const bool is_indexed = view_.catalog_data().lookup().is_indexed(set->entity.kind(), set->key);
     target_for(set->entity)
         .values.emplace_back(set->key, is_indexed ? decode_changed_value(set->value).value_or(Value()) : Value());
+  } else if (const auto* repack = std::get_if<change::RepackSlice>(&change)) {
+    prefetch_repack_slice(view_, *repack, batch_);
   } else if (const auto* label = std::get_if<change::SetLabel>(&change)) {
     Target& target = target_for(EntityRef::node(label->id));
     target.is_relabelled = true;

@@ -84,6 +84,8 @@ Change ChangeReader::read(ChangeKind kind) {
     }
     case ChangeKind::kTrimHistory: return change::TrimHistory{below(2) == 1};
     case ChangeKind::kEraseHistory: return change::EraseHistory{in_.varint()};
+    case ChangeKind::kRepackSlice:
+      return change::RepackSlice{in_.varint(), token(), below(storage::kMaxPageNo), in_.varint(), in_.bytes()};
     case ChangeKind::kAddReceipt: {
       const change::AddReceipt receipt{receipt_id(), in_.varint(), in_.bytes()};
       if (receipt.content.empty() || receipt.content.size() > kMaxReceiptBytes) in_.fail();

@@ -63,6 +63,7 @@ enum class ChangeKind : uint8_t {
   kInShadow,
   kRecordPart,
   kEraseHistory,  // from format 6 on
+  kRepackSlice,   // from format 7 on
 };
 inline constexpr uint8_t kChangeSetFormat = 2;
 
@@ -104,6 +105,8 @@ struct CopyGraph { DatabaseNo from, to; bool whole; };
 struct ExchangeGraph { DatabaseNo other; GraphExchange how; };
 struct KeepGraph { std::string_view user; uint64_t time_ms, expires_ms; };  // before a DropAll
 struct InShadow {};  // the following changes produce no history record; RecordParts supply the record
+// See repack.h. `table` lacks its generation. The range counts a column's pages, or an index's entries from `key` on.
+struct RepackSlice { uint64_t started_ms; uint32_t table; uint64_t first, end; std::string_view key; };
 // clang-format on
 
 }  // namespace change
@@ -115,7 +118,7 @@ using Change =
                  change::DropSchema, change::RuleChecked, change::DropAll, change::SystemRecord, change::TrimHistory,
                  change::EraseHistory, change::AddReceipt, change::DropReceipt, change::StagePart, change::ApplyStaged,
                  change::DropStaged, change::CopyGraph, change::ExchangeGraph, change::KeepGraph, change::InShadow,
-                 RecordPart, change::PutStoredStatement, change::DropStoredStatement>;
+                 RecordPart, change::PutStoredStatement, change::DropStoredStatement, change::RepackSlice>;
 
 template <class... Kinds>
 bool is_one_of(const Change& change) {

@@ -9,7 +9,7 @@ namespace {
 bool may_commute(const Change& c) {
   return is_one_of<change::AddToken, change::CreateNode, change::CreateRelationship, change::Delete,
                    change::SetProperty, change::SetLabel, change::AddReceipt, change::DropReceipt, change::StagePart,
-                   change::ApplyStaged, change::DropStaged>(c);
+                   change::ApplyStaged, change::DropStaged, change::RepackSlice>(c);
 }
 
 bool may_change_index(const Change& c, const IndexDefinition& index) {

@@ -7,6 +7,7 @@
 #include "graph/read/property_reader.h"
 #include "graph/read/stored_format.h"
 #include "graph/read/stored_size.h"
+#include "graph/write/repack.h"
 #include "graph/write/test_model.h"
 
 namespace graft::graph {
@@ -189,6 +190,32 @@ TEST_F(CompactTexts, RandomChangesEqualAModelAndLeaveNoPageBehind) {
       for (const storage::TableId table : {id.pages(), id.parts(), id.long_values()})
         EXPECT_EQ(view.reader().table_bytes(table), 0u) << key;
     }
+  }
+}
+
+TEST_F(CompactTexts, RepackingShrinksOldPagesOnAllMembersBesideWrites) {
+  set_format(compact_, kFormatWithCompactTexts - 1);
+  create(1024, 256);
+  const uint64_t before = disk_bytes(compact_.view());
+  for (TestGraph* graph : {&compact_, &old_}) set_format(*graph, kFormatWithCompactTexts);
+  auto t = compact_.begin();
+  start_repack(*t, 1);
+  commit(std::move(t));
+  std::vector<double> percents;
+  for (bool more = true; more;) {
+    t = compact_.begin();
+    set(*t, below(1024), kMedium, value_for(kMedium));
+    more = repack_next_slice(*t).value();
+    commit(std::move(t));
+    percents.push_back(repack_status(old_.view()).value_or(RepackStatus{}).percent);
+  }
+  EXPECT_GT(percents.size(), size_t{kKeys} + 2);
+  EXPECT_TRUE(std::ranges::is_sorted(percents) && percents.back() == 100);
+  for (const GraphView& view : {compact_.view(), old_.view()}) {
+    expect_model(view);
+    EXPECT_TRUE(databases_being_repacked(view).empty());
+    EXPECT_LT(2 * disk_bytes(view), before);
+    EXPECT_EQ(recompute_state_sums(view).to_string(), state_sums(compact_.view()).to_string());
   }
 }
 

@@ -1,6 +1,7 @@
 // Applies encoded change sets. Safe on any bytes.
 
 #include "base/check.h"
+#include "graph/write/repack.h"
 #include "graph/write/transaction_state.h"
 
 namespace graft::graph {
@@ -85,6 +86,12 @@ struct GraphMutations::State::Replayer {
     if (s.is_checked()) s.terms.write_history();
     s.remember({.kind = UndoRecord::Kind::kEraseHistory, .id = c.last});
     s.record(ChangeKind::kEraseHistory, [&](ByteWriter& w) { w.varint(c.last); });
+    return {};
+  }
+
+  Status operator()(const change::RepackSlice& c) const {
+    apply_repack_slice(s.writer, c);
+    s.record(ChangeKind::kRepackSlice, [&](ByteWriter& w) { encode_repack_slice(c, w); });
     return {};
   }
 
