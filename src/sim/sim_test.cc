@@ -15,6 +15,7 @@
 #include "sim/workloads/expiry.h"
 #include "sim/workloads/handovers.h"
 #include "sim/workloads/keys.h"
+#include "sim/workloads/texts.h"
 
 namespace graft::sim {
 namespace {
@@ -55,7 +56,8 @@ TEST(AllWorkloads, HoldUnderFaultsAndTakeEveryRouteOfAWrite) {
     EXPECT_GT(total.counted(route_count_key(route)), 0u) << route;
   }
   for (const char* what : {KeysWorkload::kDropped, ExpiryWorkload::kExpired, ExpiryWorkload::kHubExpired,
-                           CrossingWorkload::kFailuresCompared, HandoversWorkload::kHandovers})
+                           CrossingWorkload::kFailuresCompared, HandoversWorkload::kHandovers,
+                           TextsWorkload::kCompressed, TextsWorkload::kDivided, TextsWorkload::kRepacked})
     EXPECT_GT(total.counted(what), 0u) << what;
 }
 

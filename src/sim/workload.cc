@@ -16,6 +16,7 @@
 #include "sim/workloads/schema.h"
 #include "sim/workloads/sessions.h"
 #include "sim/workloads/stored.h"
+#include "sim/workloads/texts.h"
 #include "sim/workloads/unique.h"
 
 namespace graft::sim {
@@ -87,9 +88,9 @@ std::optional<graph::GraphView> Workload::leaders_view(raft::LogIndex at_least) 
 }
 
 const std::vector<std::string>& workload_names() {
-  static const std::vector<std::string> kNames = {"bank",     "append", "unique",    "schema",  "bulk",   "databases",
-                                                  "history",  "busy",   "keys",      "expiry",  "copies", "crossing",
-                                                  "counters", "stored", "handovers", "sessions"};
+  static const std::vector<std::string> kNames = {"bank",     "append", "unique",    "schema",   "bulk",   "databases",
+                                                  "history",  "busy",   "keys",      "expiry",   "copies", "crossing",
+                                                  "counters", "stored", "handovers", "sessions", "texts"};
   return kNames;
 }
 
@@ -110,6 +111,7 @@ std::unique_ptr<Workload> make_workload(const std::string& name, SimCluster& clu
   if (name == "counters") return std::make_unique<CountersWorkload>(cluster, seed);
   if (name == "handovers") return std::make_unique<HandoversWorkload>(cluster, seed);
   if (name == "sessions") return std::make_unique<SessionsWorkload>(cluster, seed);
+  if (name == "texts") return std::make_unique<TextsWorkload>(cluster, seed);
   return nullptr;
 }
 

@@ -1,11 +1,13 @@
 """db.erasure.run: a marker in deleted values is searched for in all files (docs/secure/erasure.md)."""
 
+import collections
 import pathlib
 import tempfile
 
 from backups import create, tool
 from harness import Server, wait_for
 from kept import Graph, new_database, reader, steady, user_with
+from page_file import decompressed, symbol_tables
 from test_idempotency import wait_format
 from test_sharing import busy
 
@@ -16,13 +18,25 @@ SECRETS = (
 )
 KEYED = "MATCH (p:Person {id: 100}) SET p.long = $long, p.huge = $huge RETURN p.name"
 LONG = {"long": MARKER * 1000, "huge": MARKER * 100_000}
+COMPRESSIBLE = (
+    "UNWIND range(1, 600) AS i CREATE (:Letter {i: i, text: 'Dear ' + $who + ', this is letter number ' + i})"
+)
+# A compressed value could outlast its table, so a file is searched with every table that it has ever had.
+TABLES_SEEN = collections.defaultdict(set)
+
+
+def has_marker(path):
+    content = path.read_bytes()
+    if path.name == "pages.graft":
+        TABLES_SEEN[path] |= symbol_tables(content)
+    return MARKER.encode() in content or any(MARKER in decompressed(content, table) for table in TABLES_SEEN[path])
 
 
 def files_with_marker(directory):
     found = []
     for path in pathlib.Path(directory).rglob("*"):
         try:
-            found += [path.name] if path.is_file() and MARKER.encode() in path.read_bytes() else []
+            found += [path.name] if path.is_file() and has_marker(path) else []
         except FileNotFoundError:  # a running server has removed it
             continue
     return found
@@ -72,6 +86,27 @@ def test_deleted_values_leave_all_files_while_the_cluster_serves(tmp_path):
             follower.kill()
             with reader(follower.start().wait_serving()) as restarted:
                 wait_for(lambda: restarted.content() == before[0], "the wiped files hold the whole graph")
+
+
+def test_a_compressed_secret_is_found_before_the_erasure_and_not_afterwards(tmp_path):
+    def pieces_in_symbols():
+        return [s for table in symbol_tables(pages.read_bytes()) for s in table if len(s) >= 4 and s in MARKER]
+
+    with Server.standalone(tmp_path / "server") as server:
+        with Graph(wait_format(server.wait_serving())) as db:
+            db.admin("ALTER DATABASE `DB` SET OPTION history 0")
+            db.plain(COMPRESSIBLE, who=MARKER)
+            db.plain(COMPRESSIBLE, who="somebody who stays")
+        server.stop(), server.start().wait_serving()
+        [pages] = server.directory.rglob("pages.graft")
+        assert MARKER.encode() not in pages.read_bytes()
+        assert has_marker(pages) and pieces_in_symbols() and in_new_backup(server, tmp_path / "backups")
+        with Graph(server) as db:
+            db.plain("MATCH (l:Letter) WHERE l.text CONTAINS $marker DELETE l", marker=MARKER)
+            assert holders(db.plain("CALL db.erasure.run()")) == []
+            assert db.value("MATCH (l:Letter) WHERE l.text ENDS WITH 'number ' + l.i RETURN count(l)") == 600
+        assert symbol_tables(pages.read_bytes()) and pieces_in_symbols() == []
+        assert files_with_marker(server.directory) == in_new_backup(server, tmp_path / "backups") == []
 
 
 def test_an_erasure_names_the_places_that_it_cannot_reach(tmp_path):

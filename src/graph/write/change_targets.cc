@@ -2,6 +2,8 @@
 
 #include <absl/algorithm/container.h>
 
+#include "graph/write/repack.h"
+
 namespace graft::graph {
 namespace {
 
@@ -9,7 +11,7 @@ namespace {
 bool may_commute(const Change& c) {
   return is_one_of<change::AddToken, change::CreateNode, change::CreateRelationship, change::Delete,
                    change::SetProperty, change::SetLabel, change::AddReceipt, change::DropReceipt, change::StagePart,
-                   change::ApplyStaged, change::DropStaged, change::RepackSlice>(c);
+                   change::ApplyStaged, change::DropStaged>(c);
 }
 
 bool may_change_index(const Change& c, const IndexDefinition& index) {
@@ -80,6 +82,9 @@ std::optional<std::string> ChangeTargets::without_overwritten(std::string_view e
   ChangeReader reader(earlier);
   for (Change change; reader.next(&change);) {
     if (is_one_of<change::CopyGraph>(change)) continue;  // it concerns another root, which is taken from the head
+    // A slice is short but slow to apply. Without it, the fork keeps its earlier progress, and the slice is repeated.
+    if (const auto* slice = std::get_if<change::RepackSlice>(&change); slice != nullptr && !ends_repack(*slice))
+      continue;
     if (depends_on_order(change)) return std::nullopt;
     const std::optional<ChangeTarget> target = target_of(change);
     if (!target || !overwrites(*target)) left += reader.encoded();

@@ -169,9 +169,11 @@ Result<bool> repack_next_slice(GraphTransaction& transaction) {
   ByteWriter out(&change_set);
   encode_repack_slice(*slice, out);
   GRAFT_TRY(transaction.replay(change_set, true));
-  if (slice->table == kAfterAllTables) stop_repack(transaction, transaction.view().database());
-  return slice->table != kAfterAllTables;
+  if (ends_repack(*slice)) stop_repack(transaction, transaction.view().database());
+  return !ends_repack(*slice);
 }
+
+bool ends_repack(const RepackSlice& slice) { return slice.table == kAfterAllTables; }
 
 void prefetch_repack_slice(const GraphView& view, const RepackSlice& slice, storage::PageBatch& batch) {
   if (const std::optional<ColumnId> column = column_in_table(view.meta().generation, slice.table)) {

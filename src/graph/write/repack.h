@@ -40,6 +40,7 @@ std::optional<change::RepackSlice> next_repack_slice(const GraphView& view);
 // Adds the next slice to the transaction. Returns false if no further slice follows.
 Result<bool> repack_next_slice(GraphTransaction& transaction);
 
+bool ends_repack(const change::RepackSlice& slice);
 void prefetch_repack_slice(const GraphView& view, const change::RepackSlice& slice, storage::PageBatch& batch);
 void apply_repack_slice(GraphWriter& writer, const change::RepackSlice& slice);
 void encode_repack_slice(const change::RepackSlice& slice, ByteWriter& out);

@@ -16,10 +16,10 @@ namespace graft::sim {
 namespace {
 
 // System records that are not compared. The records of kept graphs are summarised with their roots, and even a failed
-// copy uses up a database number.
+// copy uses up a database number. A repacking ends without a client.
 constexpr std::string_view kOtherRecords[] = {"database-dropped/", "database-snapshot/", "database-shadow/",
                                               "database-kept/",    "database-origin/",   "database-counts",
-                                              "cluster/member/",   "cluster/removed/"};
+                                              "cluster/member/",   "cluster/removed/",   "cluster/repack/"};
 
 std::string graph_summary(const graph::GraphView& view) {
   const graph::CatalogData& catalog = view.catalog_data();
