@@ -57,7 +57,7 @@ class ChangePrefetcher {
   const GraphView view_;
   storage::PageBatch batch_;
   std::map<EntityRef, Target> targets_;
-  std::map<IndexId, uint64_t> build_progress_;  // after the added slices: the next id, or a merge's entries
+  std::map<IndexId, uint64_t> build_progress_;        // after the added slices: the next id, or a merge's entries
   std::vector<std::pair<ColumnId, uint64_t>> cells_;  // with entity ids; their column pages have been added
 };
 
