@@ -9,6 +9,11 @@ namespace graft::server {
 
 void append_message(std::string_view message, std::string* out) {
   constexpr size_t kLargestChunk = 0xFFFF;
+  // Growing chunk by chunk would copy a long message again. The margin takes the chunks' sizes and a short reply.
+  if (message.size() > kLargestChunk) {
+    const size_t needed = out->size() + message.size() + message.size() / 128;
+    if (needed > out->capacity()) out->reserve(std::max(needed, 2 * out->capacity()));
+  }
   while (!message.empty()) {
     const std::string_view chunk = message.substr(0, kLargestChunk);
     out->push_back(static_cast<char>(chunk.size() >> 8));
@@ -17,6 +22,12 @@ void append_message(std::string_view message, std::string* out) {
     message.remove_prefix(chunk.size());
   }
   out->append(kNoop);
+}
+
+void MessageReader::reuse(std::string buffer) {
+  if (buffer.capacity() <= message_.capacity()) return;
+  buffer.assign(message_);
+  message_.swap(buffer);
 }
 
 Status MessageReader::feed(std::string_view bytes, std::vector<std::string>* out) {

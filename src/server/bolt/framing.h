@@ -26,6 +26,8 @@ class MessageReader {
   // Consumes all of `bytes` and appends whole messages to *out. kRequestInvalid: a message exceeds the limit; the
   // caller must close the connection.
   Status feed(std::string_view bytes, std::vector<std::string>* out);
+  // Assembles the next message in the memory of `buffer`, unless the reader has a larger buffer already.
+  void reuse(std::string buffer);
   bool in_message() const { return !message_.empty() || chunk_left_ > 0; }
   size_t buffered() const { return message_.size(); }  // bytes of the incomplete message
 

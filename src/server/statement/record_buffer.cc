@@ -98,7 +98,11 @@ size_t RecordBuffer::take(size_t max_rows, size_t max_bytes, std::string* out, R
     ends_.pop_front();
     ++taken;
   }
-  if (out != nullptr) out->append(bytes_, begin_, end - begin_);
+  if (out != nullptr) {
+    const bool is_one_long_row = taken == 1 && begin_ == 0 && ends_.empty() && end > max_bytes;
+    if (is_one_long_row && out->empty()) out->swap(bytes_);
+    else out->append(bytes_, begin_, end - begin_);
+  }
   begin_ = end;
   if (ends_.empty()) clear_memory();
   return taken;

@@ -10,6 +10,8 @@ namespace {
 // A busy Graft sends a keep-alive every second, a busy Neo4j every minute.
 constexpr env::Duration kLongestServerSilence = std::chrono::seconds(20);
 constexpr int kSilencesOfNeo4j = 4;
+// A reply of this size, such as a pack of a backup, needs no new memory. Only the used part of the buffer is resident.
+constexpr size_t kReplyBufferBytes = size_t{6} << 20;
 
 // Bolt's mark, then 6.0 to 6.1, 5.0 to 5.8 and 4.3 to 4.4. The last range is proposed because only TuGraph repeats a
 // range in its answer. TuGraph must be recognised before the login, since it logs the password of a wrong user.
@@ -23,6 +25,9 @@ Result<std::unique_ptr<BoltConnection>> BoltConnection::open(const env::Address&
   std::unique_ptr<BoltConnection> self(new BoltConnection(address, std::move(socket)));
   GRAFT_TRY(self->shake_hands());
   self->reader_.set_limit(size_t{1} << 30);  // servers limit what they send
+  std::string buffer;
+  buffer.reserve(kReplyBufferBytes);
+  self->reader_.reuse(std::move(buffer));
   return self;
 }
 
@@ -101,6 +106,9 @@ Result<server::BoltReply> BoltConnection::read_reply(const RecordHandler& on_rec
 }
 
 Status BoltConnection::receive() {
+  for (std::string& reply : replies_) {
+    if (reply.capacity() <= 2 * kReplyBufferBytes) reader_.reuse(std::move(reply));
+  }
   replies_.clear();
   next_reply_ = 0;
   char buffer[64 << 10];
