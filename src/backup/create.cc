@@ -47,7 +47,7 @@ class BackupWriter {
   struct Fetched {
     Slice slice;  // without the names of the next two blobs
     Source::Listing listing;
-    std::optional<std::string> pack;
+    std::optional<Source::Pack> pack;
   };
 
   Status find_earlier() {
@@ -83,9 +83,8 @@ class BackupWriter {
   }
 
   // An interrupted backup leaves its blobs, and the next one need not send them again.
-  Result<std::string> add_blob(std::string_view content) {
-    if (std::string name = present_.empty() ? "" : blob_name(content); is_present(name)) return name;
-    return repository_.add_blob(content);
+  Status add_blob(const std::string& name, std::string_view content, FileVersion version) {
+    return is_present(name) ? Status() : repository_.add_blob(name, compressor_.compress(content, version));
   }
 
   // Makes new slices of the range.
@@ -105,11 +104,13 @@ class BackupWriter {
   }
 
   Status update(const Slice& slice, const PageKey& until) {
-    if (!has_blobs_of(slice)) return copy(slice.first, until);
+    // The slice may be another cluster's. This backup has to be readable by all programs that read its format.
+    const bool too_new = slice.has_pack_named_by_pages && manifest_.format < kFormatWithPacksNamedByPages;
+    if (too_new || !has_blobs_of(slice)) return copy(slice.first, until);
     GRAFT_TRY_ASSIGN(const Source::Listing listing, source_.list(slice.first, until, slice.list));
     if (listing.end != until) return copy(slice.first, until);
     if (listing.unchanged) return add(slice);
-    const Result<std::string> old_list = repository_.blob(slice.list);
+    const Result<std::string> old_list = repository_.page_list(slice.list);
     if (old_list.ok()) {
       GRAFT_TRY_ASSIGN(Fetched fetched, fetch(slice, *old_list, listing));
       return store(std::move(fetched));
@@ -136,7 +137,7 @@ class BackupWriter {
     slice.packed_bytes += bytes_of(missing);
     if (slice.packs.size() >= kMaxPacks || slice.packed_bytes > kMaxPackedFactor * slice.bytes)
       return fetch({.first = slice.first}, "", std::move(listing));
-    std::optional<std::string> pack;
+    std::optional<Source::Pack> pack;
     if (!missing.empty() || slice.packs.empty()) {  // in a pipe, each list follows one pack
       GRAFT_TRY_ASSIGN(pack, source_.pack(missing));
     }
@@ -145,11 +146,16 @@ class BackupWriter {
 
   Status store(Fetched fetched) {
     if (fetched.listing.list.empty()) return {};
+    Slice& slice = fetched.slice;
     if (fetched.pack) {
-      GRAFT_TRY_ASSIGN(fetched.slice.packs.emplace_back(), add_blob(*fetched.pack));
+      const Source::Pack& pack = *fetched.pack;
+      GRAFT_TRY(add_blob(pack.name, pack.content, pack.version));
+      slice.packs.push_back(pack.name);
+      slice.has_pack_named_by_pages |= pack.version == FileVersion::kPackNamedByPages;
     }
-    GRAFT_TRY_ASSIGN(fetched.slice.list, add_blob(fetched.listing.list));
-    return add(fetched.slice);
+    slice.list = blob_name(fetched.listing.list);
+    GRAFT_TRY(add_blob(slice.list, fetched.listing.list, FileVersion::kOriginal));
+    return add(slice);
   }
 
   Status add(const Slice& slice) {
@@ -162,6 +168,7 @@ class BackupWriter {
   Repository& repository_;
   const OnProgress& progress_;
   env::TaskRunner* const fetcher_;
+  FileCompressor compressor_;
   Manifest manifest_;
   const uint64_t total_;
   std::vector<Slice> earlier_;        // of the newest backup

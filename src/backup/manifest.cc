@@ -18,6 +18,9 @@ namespace graft::backup {
 namespace {
 
 constexpr std::string_view kManifestMagic = "graft backup 1";
+// Follows the packs of a slice if one of them is named by its pages. An older program takes this word for a missing
+// pack. So that program can still list and prune the repository, but builds no backup on packs that it cannot read.
+constexpr std::string_view kNamedByPagesMark = "pack-version-2";
 constexpr const char* kTimeInNames = "%E4Y%m%dT%H%M%E3SZ";
 
 std::string format_utc(const char* format, env::Duration time) {
@@ -45,6 +48,8 @@ bool parse_slice(const std::string& text, Slice* slice) {
   slice->first = stored_key(table, 0);
   slice->list = words[4];
   slice->packs.assign(words.begin() + 5, words.end());
+  slice->has_pack_named_by_pages = slice->packs.size() > 1 && slice->packs.back() == kNamedByPagesMark;
+  if (slice->has_pack_named_by_pages) slice->packs.pop_back();
   return env::parse_text_number(words[1], &slice->first.number) && env::parse_text_number(words[2], &slice->bytes) &&
          env::parse_text_number(words[3], &slice->packed_bytes);
 }
@@ -120,6 +125,7 @@ std::string encode_manifest(const Manifest& manifest) {
   for (const Slice& slice : manifest.slices) {
     lines.emplace_back("slice", fmt::format("{} {} {} {} {} {}", stored_table(slice.first), slice.first.number,
                                             slice.bytes, slice.packed_bytes, slice.list, fmt::join(slice.packs, " ")));
+    if (slice.has_pack_named_by_pages) lines.back().second.append(" ").append(kNamedByPagesMark);
   }
   return env::encode_checked_text(kManifestMagic, lines);
 }

@@ -32,6 +32,7 @@ struct Slice {
   std::vector<std::string> packs;  // blobs that together hold every listed page, and perhaps outdated ones
   uint64_t bytes = 0;              // of the listed pages
   uint64_t packed_bytes = 0;       // of the pages in the packs
+  bool has_pack_named_by_pages = false;
 };
 
 struct ListedDatabase {

@@ -42,6 +42,11 @@ std::string content_hash(std::string_view bytes) {
 
 std::string blob_name(std::string_view content) { return absl::BytesToHexString(content_hash(content)); }
 
+std::string pack_name(std::string_view page_hashes) {
+  // No blob begins with this overlong number, so the name differs from every name that is derived from content.
+  return blob_name(std::string(16, '\xFF').append(page_hashes));
+}
+
 void append_to_list(const PageKey& key, storage::PageView page, std::string* list) {
   ByteWriter out(list);
   write_key(key, &out);

@@ -1,7 +1,5 @@
 #include "backup/repository.h"
 
-#include <zstd.h>
-
 #include <algorithm>
 #include <deque>
 #include <unordered_map>
@@ -9,50 +7,12 @@
 #include <absl/strings/str_split.h>
 #include <fmt/format.h>
 
-#include "base/checksum.h"
-#include "base/newer_format.h"
 #include "env/checked_text.h"
 
 namespace graft::backup {
 namespace {
 
-constexpr std::string_view kCompressedMagic = "GRAFTBK1";
-constexpr int kZstdLevel = 1;
-constexpr uint64_t kMaxContentBytes = uint64_t{2} << 30;
 constexpr size_t kBlobNameLength = 32;
-
-std::string compress_file(std::string_view content) {
-  std::string frame(ZSTD_compressBound(content.size()), '\0');
-  const size_t size = ZSTD_compress(frame.data(), frame.size(), content.data(), content.size(), kZstdLevel);
-  GRAFT_CHECK(!ZSTD_isError(size));
-  frame.resize(size);
-  std::string file(kCompressedMagic);
-  ByteWriter(&file).u64(checksum64(frame));
-  return file + frame;
-}
-
-// The magic ends with the number of the format.
-Status check_compressed_magic(std::string_view magic) {
-  if (magic == kCompressedMagic) return {};
-  const bool ours = magic.starts_with(kCompressedMagic.substr(0, kCompressedMagic.size() - 1));
-  if (ours && magic.back() > kCompressedMagic.back() && magic.back() <= '9')
-    return newer_format("it", magic.back() - '0', kCompressedMagic.back() - '0');
-  return Error{ErrorCode::kCorruption, "unknown format"};
-}
-
-Result<std::string> decompress_file(std::string_view file) {
-  ByteReader in(file);
-  GRAFT_TRY(check_compressed_magic(in.raw(kCompressedMagic.size())));
-  const uint64_t checksum = in.u64();
-  const std::string_view frame = in.raw(in.remaining());
-  if (!in.ok() || checksum != checksum64(frame)) return Error{ErrorCode::kCorruption, "wrong checksum"};
-  const uint64_t size = ZSTD_getFrameContentSize(frame.data(), frame.size());
-  if (size > kMaxContentBytes) return Error{ErrorCode::kCorruption, "impossible size"};
-  std::string content(size, '\0');
-  if (ZSTD_decompress(content.data(), size, frame.data(), frame.size()) != size)
-    return Error{ErrorCode::kCorruption, "it cannot be decompressed"};
-  return content;
-}
 
 std::string manifest_file(const Moment& backup) { return "backups/" + backup_name(backup); }
 std::string blob_file(const std::string& name) { return "blobs/" + name; }
@@ -91,9 +51,9 @@ Error Repository::in_file(const std::string& name, const Error& error) const {
                                   error.code == ErrorCode::kCorruption ? " is damaged" : "", error.message)};
 }
 
-Result<std::string> Repository::read_compressed(const std::string& name) {
+Result<DecompressedFile> Repository::read_compressed(const std::string& name) {
   GRAFT_TRY_ASSIGN(const std::string file, store_.get(name));
-  Result<std::string> content = decompress_file(file);
+  Result<DecompressedFile> content = decompress_file(file);
   if (!content.ok()) return in_file(name, content.error());
   return content;
 }
@@ -135,31 +95,39 @@ Result<std::vector<std::string>> Repository::blobs() {
   return names;
 }
 
-Result<std::string> Repository::blob(const std::string& name) {
-  GRAFT_TRY_ASSIGN(std::string content, read_compressed(blob_file(name)));
-  if (blob_name(content) != name) return in_file(blob_file(name), {ErrorCode::kCorruption, "wrong content"});
-  return content;
+Result<std::string> Repository::page_list(const std::string& name) {
+  GRAFT_TRY_ASSIGN(DecompressedFile list, read_compressed(blob_file(name)));
+  if (list.version != FileVersion::kOriginal || blob_name(list.content) != name)
+    return in_file(blob_file(name), {ErrorCode::kCorruption, "wrong content"});
+  return std::move(list.content);
 }
 
-Result<std::string> Repository::add_blob(std::string_view content) {
-  std::string name = blob_name(content);
-  const std::string file = compress_file(content);
-  GRAFT_TRY(store_.put(blob_file(name), file));
-  added_blob_bytes_ += file.size();
-  return name;
+Status Repository::add_blob(const std::string& name, std::string_view compressed_file) {
+  GRAFT_TRY(store_.put(blob_file(name), compressed_file));
+  added_blob_bytes_ += compressed_file.size();
+  return {};
 }
 
 Status Repository::remove_blob(const std::string& name) { return store_.remove(blob_file(name)); }
 
 Status Repository::read_pages(const Slice& slice, const PageVisitor& visit) {
-  std::deque<std::string> packs;
+  std::deque<DecompressedFile> packs;
   std::unordered_map<std::string, storage::PageView> by_hash;
   for (const std::string& name : slice.packs) {
-    GRAFT_TRY_ASSIGN(packs.emplace_back(), blob(name));
-    GRAFT_TRY_ASSIGN(const std::vector<storage::PageView> pages, decode_pack(packs.back()));
-    for (const storage::PageView page : pages) by_hash.emplace(content_hash(page), page);
+    DecompressedFile& pack = packs.emplace_back();
+    GRAFT_TRY_ASSIGN(pack, read_compressed(blob_file(name)));
+    const Result<std::vector<storage::PageView>> pages = decode_pack(pack.content);
+    if (!pages.ok()) return in_file(blob_file(name), pages.error());
+    std::string hashes;
+    for (const storage::PageView page : *pages) {
+      std::string hash = content_hash(page);
+      hashes += hash;
+      by_hash.emplace(std::move(hash), page);
+    }
+    if (name != (pack.version == FileVersion::kPackNamedByPages ? pack_name(hashes) : blob_name(pack.content)))
+      return in_file(blob_file(name), {ErrorCode::kCorruption, "wrong content"});
   }
-  GRAFT_TRY_ASSIGN(const std::string list, blob(slice.list));
+  GRAFT_TRY_ASSIGN(const std::string list, page_list(slice.list));
   GRAFT_TRY_ASSIGN(const std::vector<ListedPage> listed, decode_page_list(list));
   for (const ListedPage& page : listed) {
     if (page.link) {
@@ -191,15 +159,15 @@ Result<std::vector<LogRange>> Repository::segments() {
 }
 
 Result<std::vector<raft::LogEntry>> Repository::entries(const LogRange& segment) {
-  GRAFT_TRY_ASSIGN(const std::string bytes, read_compressed(segment_file(segment)));
-  Result<std::vector<raft::LogEntry>> entries = decode_entries(bytes, segment.first);
+  GRAFT_TRY_ASSIGN(const DecompressedFile file, read_compressed(segment_file(segment)));
+  Result<std::vector<raft::LogEntry>> entries = decode_entries(file.content, segment.first);
   if (entries.ok() && !entries->empty() && entries->back().index == segment.last) return entries;
   return in_file(segment_file(segment), {ErrorCode::kCorruption, "it does not hold the entries that its name says"});
 }
 
 Status Repository::add_segment(const std::string& cluster, const std::vector<raft::LogEntry>& entries) {
   return store_.put(segment_file({cluster, entries.front().index, entries.back().index}),
-                    compress_file(encode_entries(entries)));
+                    FileCompressor().compress(encode_entries(entries), FileVersion::kOriginal));
 }
 
 Status Repository::remove_segment(const LogRange& segment) { return store_.remove(segment_file(segment)); }

@@ -11,6 +11,7 @@
 #include <utility>
 #include <vector>
 
+#include "backup/compressed_file.h"
 #include "backup/manifest.h"
 #include "backup/object_store.h"
 #include "env/random.h"
@@ -48,8 +49,8 @@ class Repository {
   Status remove_backup(const Moment& backup);
 
   Result<std::vector<std::string>> blobs();  // sorted; also those that a killed writer left half written
-  Result<std::string> blob(const std::string& name);
-  Result<std::string> add_blob(std::string_view content);  // returns its name
+  Result<std::string> page_list(const std::string& name);
+  Status add_blob(const std::string& name, std::string_view compressed_file);
   Status remove_blob(const std::string& name);
   uint64_t added_blob_bytes() const { return added_blob_bytes_; }  // by this object, compressed
   Status read_pages(const Slice& slice, const PageVisitor& visit);
@@ -60,7 +61,7 @@ class Repository {
   Status remove_segment(const LogRange& segment);
 
  private:
-  Result<std::string> read_compressed(const std::string& name);
+  Result<DecompressedFile> read_compressed(const std::string& name);
   Error in_file(const std::string& name, const Error& error) const;
 
   ObjectStore& store_;

@@ -15,6 +15,7 @@ namespace graft::backup {
 namespace {
 
 constexpr uint8_t kProtocolVersion = 1;
+constexpr uint8_t kProtocolWithCheckedRequests = 2;  // the checksum of an answer covers the request too
 enum class RequestKind : uint8_t { kHeader = 1, kList = 2, kPack = 3, kLog = 4, kOneDatabase = 5, kListWithLinks = 6 };
 
 constexpr uint64_t kSliceBytes = 4 << 20;
@@ -23,6 +24,12 @@ constexpr uint64_t kSliceGrowth = 2;
 constexpr uint64_t kSegmentBytes = 4 << 20;
 
 std::string begin_request(RequestKind kind) { return {static_cast<char>(kProtocolVersion), static_cast<char>(kind)}; }
+
+// TCP's checksum is too weak for this much data.
+uint64_t answer_checksum(std::string_view request, std::string_view answer) {
+  const bool covers_request = request.starts_with(static_cast<char>(kProtocolWithCheckedRequests));
+  return checksum64(answer, covers_request ? checksum64(request) : 0);
+}
 
 }  // namespace
 
@@ -95,7 +102,7 @@ Result<std::string> PinnedVersion::answer(std::string_view request) const {
   Result<std::string> answer = dispatch(&in, Selection(state_.version));
   if (!in.ok())
     return Error{ErrorCode::kArgument, "unknown backup request: use the lgraph_backup of this server's version"};
-  if (answer.ok()) ByteWriter(&*answer).u64(checksum64(*answer));
+  if (answer.ok()) ByteWriter(&*answer).u64(answer_checksum(request, *answer));
   if (!state_.version.cancelled()) return answer;  // checked last, as damaged pages read as absent
   return Error{ErrorCode::kTransactionTerminated,
                "the member ended the backup: too much has been changed since it began, or the member's disk is "
@@ -103,7 +110,7 @@ Result<std::string> PinnedVersion::answer(std::string_view request) const {
 }
 
 Result<std::string> PinnedVersion::dispatch(ByteReader* in, const Selection& selection) const {
-  if (in->u8() == kProtocolVersion) {
+  if (const uint8_t version = in->u8(); version == kProtocolVersion || version == kProtocolWithCheckedRequests) {
     switch (static_cast<RequestKind>(in->u8())) {
       case RequestKind::kHeader: return header(selection);
       case RequestKind::kList: return list(in, selection, false);
@@ -176,7 +183,7 @@ std::string PinnedVersion::list(ByteReader* in, const Selection& selection, bool
     }
   };
   for (std::optional root = from.root; root && *root <= end.root; root = selection.root_after(*root)) list_root(*root);
-  const bool unchanged = blob_name(list) == known;
+  const bool unchanged = !known.empty() && blob_name(list) == known;
   std::string answer;
   ByteWriter out(&answer);
   write_key(end, &out);
@@ -186,7 +193,9 @@ std::string PinnedVersion::list(ByteReader* in, const Selection& selection, bool
 }
 
 std::string PinnedVersion::pack(ByteReader* in, const Selection& selection) {
+  // A pack that grew step by step would be copied twice. The part of the reserve that stays unused takes no memory.
   std::string pack;
+  pack.reserve(kSliceBytes + kSliceBytes / 8);
   for (uint64_t pages = 0, bytes = 0; in->ok() && !in->done(); ++pages) {
     if (pages >= kSliceGrowth * kSlicePages || bytes >= kSliceGrowth * kSliceBytes) in->fail();
     const PageKey key = read_key(in);
@@ -213,20 +222,10 @@ Result<Source> Source::open(Ask carry, bool confirmed, std::string_view database
     prefix = begin_request(RequestKind::kOneDatabase);
     ByteWriter(&prefix).bytes(database);
   }
-  // TCP's checksum is too weak for this much data.
-  Ask ask = [carry = std::move(carry), prefix](std::string_view request) -> Result<std::string> {
-    GRAFT_TRY_ASSIGN(std::string answer, carry(prefix + std::string(request)));
-    ByteReader in(answer);
-    const std::string_view body = in.raw(answer.size() - sizeof(uint64_t));
-    if (in.u64() != checksum64(body))
-      return Error{ErrorCode::kCorruption, "the member's answer was damaged on its way: try again"};
-    answer.resize(body.size());
-    return answer;
-  };
-  GRAFT_TRY_ASSIGN(const std::string text, ask(begin_request(RequestKind::kHeader)));
-  GRAFT_TRY_ASSIGN(Manifest header, decode_manifest(text));
-  header.unconfirmed = confirmed ? 0 : 1;
-  Source source(std::move(ask), std::move(header));
+  Source source(std::move(carry), std::move(prefix));
+  GRAFT_TRY_ASSIGN(const std::string text, source.ask(begin_request(RequestKind::kHeader)));
+  GRAFT_TRY_ASSIGN(source.header_, decode_manifest(text));
+  source.header_.unconfirmed = confirmed ? 0 : 1;
   // The pages are worth a backup even if the member cannot read its log.
   if (const auto last = source.log(source.header_.moment.position.index); last.ok() && !last->empty()) {
     source.header_.last_entry = entry_checksum(last->front());
@@ -236,6 +235,18 @@ Result<Source> Source::open(Ask carry, bool confirmed, std::string_view database
   return source;
 }
 
+Result<std::string> Source::ask(std::string_view request) const {
+  std::string sent = prefix_ + std::string(request);
+  if (checks_requests()) sent.front() = static_cast<char>(kProtocolWithCheckedRequests);
+  GRAFT_TRY_ASSIGN(std::string answer, carry_(sent));
+  ByteReader in(answer);
+  const std::string_view body = in.raw(answer.size() - sizeof(uint64_t));
+  if (in.u64() != answer_checksum(sent, body))
+    return Error{ErrorCode::kCorruption, "a request or the member's answer was damaged on its way: try again"};
+  answer.resize(body.size());
+  return answer;
+}
+
 Result<Source::Listing> Source::list(const PageKey& from, const PageKey& until, const std::string& known) const {
   std::string request =
       begin_request(header_.format >= graph::kFormatWithKeptGraphs ? RequestKind::kListWithLinks : RequestKind::kList);
@@ -243,7 +254,7 @@ Result<Source::Listing> Source::list(const PageKey& from, const PageKey& until, 
   write_key(from, &out);
   write_key(until, &out);
   out.bytes(known);
-  GRAFT_TRY_ASSIGN(const std::string answer, ask_(request));
+  GRAFT_TRY_ASSIGN(const std::string answer, ask(request));
   ByteReader in(answer);
   Listing listing{read_key(&in), in.u8() == 1, std::string(in.raw(in.remaining()))};
   const bool intact = in.ok() && listing.end > from && listing.end <= until;
@@ -251,25 +262,30 @@ Result<Source::Listing> Source::list(const PageKey& from, const PageKey& until, 
   return listing;
 }
 
-Result<std::string> Source::pack(const std::vector<ListedPage>& pages) const {
+Result<Source::Pack> Source::pack(const std::vector<ListedPage>& pages) const {
   std::string request = begin_request(RequestKind::kPack);
   ByteWriter out(&request);
   for (const ListedPage& page : pages) write_key(page.key, &out);
-  GRAFT_TRY_ASSIGN(std::string pack, ask_(request));
+  GRAFT_TRY_ASSIGN(std::string pack, ask(request));
   GRAFT_TRY_ASSIGN(const std::vector<storage::PageView> contents, decode_pack(pack));
-  const auto matches = [](const ListedPage& page, storage::PageView content) {
-    return page.hash == content_hash(content);
+  // If no checksum covers the request, only the hashes reveal that a damaged key has fetched another page.
+  const auto matches = [this](const ListedPage& page, storage::PageView content) {
+    return page.bytes == content.size() && (checks_requests() || page.hash == content_hash(content));
   };
   if (!std::ranges::equal(pages, contents, matches))
     return Error{ErrorCode::kCorruption, "the member sent other pages than it had listed"};
-  return pack;
+  if (header_.format < kFormatWithPacksNamedByPages)
+    return Pack{blob_name(pack), FileVersion::kOriginal, std::move(pack)};
+  std::string hashes;
+  for (const ListedPage& page : pages) hashes += page.hash;
+  return Pack{pack_name(hashes), FileVersion::kPackNamedByPages, std::move(pack)};
 }
 
 Result<std::vector<raft::LogEntry>> Source::log(raft::LogIndex first) const {
   GRAFT_CHECK(first <= header_.moment.position.index);
   std::string request = begin_request(RequestKind::kLog);
   ByteWriter(&request).varint(first);
-  GRAFT_TRY_ASSIGN(const std::string answer, ask_(request));
+  GRAFT_TRY_ASSIGN(const std::string answer, ask(request));
   return decode_entries(answer, first);
 }
 

@@ -8,6 +8,7 @@
 #include <utility>
 #include <vector>
 
+#include "backup/compressed_file.h"
 #include "backup/manifest.h"
 #include "replication/replica.h"
 
@@ -56,15 +57,23 @@ class Source {
   // Lists the pages of [from, until). known: the name of the range's earlier list, or empty. A known slice may grow to
   // twice the size of a new one, so that growth does not split off tiny slices.
   Result<Listing> list(const PageKey& from, const PageKey& until, const std::string& known) const;
-  // pages: of one listing. The pack is checked against their hashes.
-  Result<std::string> pack(const std::vector<ListedPage>& pages) const;
+  struct Pack {
+    std::string name;  // in the repository
+    FileVersion version = FileVersion::kOriginal;
+    std::string content;
+  };
+  // Fetches pages of one listing. Fails with kCorruption if the request or the answer was damaged in transit.
+  Result<Pack> pack(const std::vector<ListedPage>& pages) const;
   // Some entries from `first` on, which must not be after the pinned version. None: the member has removed them.
   Result<std::vector<raft::LogEntry>> log(raft::LogIndex first) const;
 
  private:
-  Source(Ask ask, Manifest header) : ask_(std::move(ask)), header_(std::move(header)) {}
+  Source(Ask carry, std::string prefix) : carry_(std::move(carry)), prefix_(std::move(prefix)) {}
+  bool checks_requests() const { return header_.format >= kFormatWithPacksNamedByPages; }
+  Result<std::string> ask(std::string_view request) const;
 
-  Ask ask_;
+  Ask carry_;
+  std::string prefix_;  // of each request: selects one database
   Manifest header_;
 };
 

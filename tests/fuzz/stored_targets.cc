@@ -192,8 +192,9 @@ class BackupTarget final : public Target {
     for (const char* database : {"", "default"}) {
       const backup::Manifest manifest = back_up(repository, database);
       inputs.push_back(with_choice(kManifest, backup::encode_manifest(manifest)));
-      inputs.push_back(with_choice(kPageList, repository.blob(manifest.slices.at(0).list).value()));
-      inputs.push_back(with_choice(kPack, repository.blob(manifest.slices.at(0).packs.at(0)).value()));
+      inputs.push_back(with_choice(kPageList, repository.page_list(manifest.slices.at(0).list).value()));
+      const std::string pack = store->get("blobs/" + manifest.slices.at(0).packs.at(0)).value();
+      inputs.push_back(with_choice(kPack, backup::decompress_file(pack).value().content));
     }
 
     std::string piped(1 << 20, '\0');

@@ -13,10 +13,10 @@ import pytest
 from harness import AUTH, BUILD, Server
 
 
-def tool(*arguments, fails=False, environment=None, before=(), **streams):
+def tool(*arguments, fails=False, environment=None, before=(), programs=BUILD / "bin", **streams):
     """Runs lgraph_backup and returns the finished process. fails=None accepts any outcome."""
     done = subprocess.run(
-        [*before, BUILD / "bin" / "lgraph_backup", *map(str, arguments)],
+        [*before, programs / "lgraph_backup", *map(str, arguments)],
         text=True,
         timeout=300,
         env={**os.environ, "GRAFT_PASSWORD": AUTH[1], **(environment or {})},

@@ -142,7 +142,7 @@ def test_damage_in_any_file_is_found(source, repository, tmp_path):
 def test_a_newer_format_asks_for_a_newer_program(source, repository):
     create(source, repository)
     blob = next(repository.glob("blobs/*"))
-    blob.write_bytes(b"GRAFTBK2" + blob.read_bytes()[8:])
+    blob.write_bytes(b"GRAFTBK9" + blob.read_bytes()[8:])
     assert "install the version of Graft that wrote it" in tool("verify", repository, fails=True).stderr
 
 

@@ -60,7 +60,7 @@ def unpacked(repository):
     """All bytes of the repository."""
     files = [file.read_bytes() for file in repository.rglob("*") if file.is_file()]
     return b"".join(
-        pyarrow.input_stream(pyarrow.py_buffer(data[16:]), "zstd").read() if data.startswith(b"GRAFTBK1") else data
+        pyarrow.input_stream(pyarrow.py_buffer(data[16:]), "zstd").read() if data.startswith(b"GRAFTBK") else data
         for data in files
     )
 

@@ -88,7 +88,7 @@ def assert_hidden(stored):
     """Compression alone would hide a text, so no compressed file or manifest may show either."""
     assert stored
     for name, data in stored.items():
-        for text in (PLANTED, PASSPHRASE, "GRAFTBK1", "graft backup 1"):
+        for text in (PLANTED, PASSPHRASE, "GRAFTBK", "graft backup 1"):
             assert text not in name and text.encode() not in data, name
 
 
