@@ -10,6 +10,8 @@ graft_crate(graft_raft_core src/raft/core ${CMAKE_BINARY_DIR}/libgraft_raft_core
 graft_imported_library(graft_raft_core ${CMAKE_BINARY_DIR}/libgraft_raft_core.a dl m)
 
 graft_layer(base LIBS xxhash fmt::fmt)
+configure_file(base/version.cc.in ${CMAKE_CURRENT_BINARY_DIR}/version.cc @ONLY)
+target_sources(graft_base PRIVATE ${CMAKE_CURRENT_BINARY_DIR}/version.cc)
 # The users of libcurl have a unit of their own, so that its macros reach no other file.
 graft_layer(env DEPS base
   LIBS boost_context spdlog::spdlog OpenSSL::SSL OpenSSL::Crypto curl minizip z zstd absl::symbolize absl::civil_time

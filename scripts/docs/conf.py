@@ -5,10 +5,12 @@ work in the site too. The navigation is derived from the lists in docs/README.md
 """
 
 import re
+import runpy
 from pathlib import Path
 from typing import Any
 
 project = "Graft"
+release = runpy.run_path(str(Path(__file__).parents[1] / "version.py"))["read_version"]()
 extensions = ["myst_parser"]
 root_doc = "docs/README"
 include_patterns = ["README.md", "CHANGELOG.md", "CONTRIBUTING.md", "SECURITY.md"]
@@ -21,7 +23,7 @@ highlight_language = "none"
 suppress_warnings = ["misc.highlighting_failure"]  # Pygments knows only a part of Cypher.
 
 html_theme = "furo"
-html_title = "The Graft manual"
+html_title = f"The Graft {release} manual"
 html_extra_path = ["index.html"]
 html_static_path = html_css_files = ["tables.css"]
 html_search_scorer = str(Path(__file__).with_name("scorer.js"))

@@ -4,7 +4,7 @@
 
 namespace graft {
 
-inline constexpr std::string_view kVersion = "0.1.0";
+extern const std::string_view kVersion;                      // from CMakeLists.txt
 inline constexpr std::string_view kNeo4jVersion = "5.26.0";  // whose behaviour clients may expect
 
 }  // namespace graft

@@ -10,10 +10,7 @@ from backups import create, listed, tool
 from harness import Server
 
 # The bit is in the last byte of the match: in a page, or in the first page number of a request for a pack.
-DAMAGES = {
-    "answer": rb"MarkedLabel",
-    "request": rb"\x87request(?:\xcc.|\xcd..)(?:.\x05\x07default)?[\x01\x02]\x03..",
-}
+DAMAGES = {"answer": rb"MarkedLabel", "request": rb"\x87request(?:\xcc.|\xcd..)(?:.\x05\x07default)?[\x01\x02]\x03.."}
 
 
 def write_marked_pages(server: Server) -> None:
@@ -39,7 +36,10 @@ def check_refused(server: Server, repository: Path, damage: str, *options: str) 
         listener.settimeout(60)
         uri = f"bolt://127.0.0.1:{listener.getsockname()[1]}"
         backup = threads.submit(tool, "create", "--uri", uri, "--to", repository, *options, fails=True)
-        with listener.accept()[0] as client, socket.create_connection((server.host, server.config["bolt_port"])) as member:
+        with (
+            listener.accept()[0] as client,
+            socket.create_connection((server.host, server.config["bolt_port"])) as member,
+        ):
             requests = threads.submit(relay, client, member, 20, DAMAGES[damage])
             relay(member, client, 4, DAMAGES[damage])
             requests.result()
