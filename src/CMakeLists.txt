@@ -58,7 +58,7 @@ graft_layer(gds DEPS cypher algorithms UNITS "core **" TESTS_WITH cypher)
 graft_layer(tugraph DEPS gds cypher UNITS "cold **" TESTS_WITH cypher)
 graft_layer(libraries DEPS apoc gds tugraph cypher UNITS "cold **" TESTS_WITH cypher)
 graft_test_program(cypher_scripts SOURCES ${CMAKE_CURRENT_SOURCE_DIR}/cypher/script_test.cc DEPS libraries)
-graft_layer(tables DEPS cypher replication graph env base LIBS re2 absl::strings UNITS "core **")
+graft_layer(tables DEPS cypher graph env base LIBS re2 absl::strings UNITS "core **")
 include(${CMAKE_SOURCE_DIR}/cmake/Page.cmake)
 graft_layer(server DEPS tables backup libraries cypher replication graph raft storage env base
   LIBS graft_page OpenSSL::Crypto nlohmann_json::nlohmann_json absl::strings CLI11::CLI11

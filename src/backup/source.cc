@@ -7,7 +7,7 @@
 #include "backup/log_entry.h"
 #include "backup/repository.h"
 #include "graph/access/database_records.h"
-#include "graph/access/origins.h"
+#include "graph/erasure/origins.h"
 #include "graph/read/stored_format.h"
 #include "replication/members/member_records.h"
 

@@ -24,8 +24,12 @@ std::vector<Node> settled_targets(const algorithms::PathTree& tree, std::span<co
 
 std::shared_ptr<SharedPathTrees> SharedPathTrees::of(const Input& in) {
   if (in.selection.is_for_one_call()) return std::make_shared<SharedPathTrees>(in);
-  std::shared_ptr<SharedPathTrees>& kept = in.selection.query().path_trees();
-  if (kept == nullptr || !kept->selection_.is_same(in.selection)) kept = std::make_shared<SharedPathTrees>(in);
+  LibraryStates& states = in.selection.query().library_states();
+  std::shared_ptr<SharedPathTrees> kept = states.get<SharedPathTrees>();
+  if (kept == nullptr || !kept->selection_.is_same(in.selection)) {
+    kept = std::make_shared<SharedPathTrees>(in);
+    states.set(kept);
+  }
   return kept;
 }
 

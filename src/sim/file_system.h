@@ -6,9 +6,9 @@
 
 #include "env/disk_space.h"
 #include "env/file.h"
-#include "env/model_page_cache.h"
 #include "sim/disk.h"
 #include "sim/process.h"
+#include "testing/model_page_cache.h"
 
 namespace graft::sim {
 

@@ -4,10 +4,10 @@
 
 #include <fmt/format.h>
 
+#include "base/readable_bytes.h"
 #include "base/user_text.h"
 #include "env/duration_text.h"
 #include "env/posix/terminal.h"
-#include "replication/disk/disk_room.h"
 
 namespace graft::tools {
 
@@ -34,7 +34,7 @@ void Progress::advance(uint64_t amount) {
 std::string Progress::line(env::Duration elapsed) const {
   constexpr size_t kBarWidth = 20;
   const auto amount = [this](uint64_t n) {
-    return unit_ == Unit::kBytes ? replication::readable_bytes(n) : count_text(n) + " rows";
+    return unit_ == Unit::kBytes ? readable_bytes(n) : count_text(n) + " rows";
   };
   const double rate = static_cast<double>(done_) / std::chrono::duration<double>(elapsed).count();
   const std::string so_far = fmt::format("{}, {}/s", amount(done_), amount(static_cast<uint64_t>(rate)));

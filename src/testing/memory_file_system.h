@@ -14,7 +14,7 @@
 #include <vector>
 
 #include "env/file.h"
-#include "env/model_page_cache.h"
+#include "testing/model_page_cache.h"
 
 namespace graft {
 

@@ -22,7 +22,7 @@ ALLOWED = {
     "gds": {"base", "env", "storage", "graph", "algorithms", "cypher"},
     "tugraph": {"base", "env", "storage", "graph", "cypher", "gds"},
     "libraries": {"base", "env", "storage", "graph", "cypher", "apoc", "gds", "tugraph"},
-    "tables": {"base", "env", "graph", "replication", "cypher"},
+    "tables": {"base", "env", "graph", "cypher"},
     "server": {"base", "env", "storage", "graph", "raft", "replication", "backup", "cypher", "libraries", "tables"},
     "tools": {
         "base",
@@ -55,7 +55,7 @@ ALLOWED = {
 
 # The rooms (subfolders) of a layer, lowest first: each may include those before it. "." is the layer's own folder.
 ROOMS = {
-    "graph": ["value", "pages", "catalog", "read", "access", "search", "history", "write"],
+    "graph": ["value", "pages", "catalog", "read", "access", "erasure", "search", "history", "write"],
     "replication": [
         "members",
         "disk",
@@ -123,6 +123,7 @@ DOOR_ONLY = re.compile(
 
 # Tests and what they share: between layers in src/testing/, within one layer beside it as test_*.h.
 TESTS = re.compile(r"^testing/|_test\.cc$|/test_\w+\.h$")
+SHARED_WITH_SIMULATOR = {"testing/model_page_cache.h"}
 
 INCLUDE = re.compile(r'^#include "([^"/]+/[^"]+)"', re.M)
 
@@ -164,7 +165,7 @@ def test_only_tests_use_test_support():
         for path in sources()
         if not is_test(path)
         for included in INCLUDE.findall(path.read_text())
-        if TESTS.search(included)
+        if TESTS.search(included) and not (path.is_relative_to(SRC / "sim") and included in SHARED_WITH_SIMULATOR)
     ]
     assert not wrong, "\n".join(wrong)
 

@@ -7,7 +7,7 @@
 #include <fmt/format.h>
 
 #include "base/utf8.h"
-#include "graph/access/erasure_records.h"
+#include "graph/erasure/erasure_records.h"
 #include "graph/read/stored_format.h"
 #include "graph/read/stored_size.h"
 #include "graph/write/database_changes.h"

@@ -20,6 +20,7 @@
 #include "base/work_meter.h"
 #include "cypher/parser/position.h"
 #include "cypher/runtime/execution.h"
+#include "cypher/runtime/library_states.h"
 #include "cypher/runtime/property_cache.h"
 #include "cypher/runtime/statement_memory.h"
 #include "cypher/runtime/text_positions.h"
@@ -30,9 +31,6 @@
 namespace graft::cypher {
 
 struct CompiledSearches;  // regex/regex.cc
-namespace gds {
-class SharedPathTrees;
-}
 
 // Over 40 methods, mostly accessors: it is the one object that every operator and function receives.
 class QueryContext {
@@ -84,9 +82,9 @@ class QueryContext {
   void set_deadline(env::Duration deadline) { deadline_ = deadline; }
 
   TextPositions& text_positions() { return text_positions_; }
+  LibraryStates& library_states() { return library_states_; }
   PropertyCache& property_cache() { return property_cache_; }
   std::shared_ptr<CompiledSearches>& compiled_searches() { return compiled_searches_; }  // null at first
-  std::shared_ptr<gds::SharedPathTrees>& path_trees() { return path_trees_; }            // null at first
   std::shared_ptr<graph::MadeEntities>& made_entities() { return made_entities_; }       // null: there are none
 
   // Throws kCancelled, kTimeout or kTransactionTerminated if the statement has to end. tick() is cheap enough to be
@@ -196,7 +194,7 @@ class QueryContext {
   std::unique_ptr<Deleted> deleted_;
   TextPositions text_positions_;
   std::shared_ptr<CompiledSearches> compiled_searches_;
-  std::shared_ptr<gds::SharedPathTrees> path_trees_;
+  LibraryStates library_states_;
   std::shared_ptr<graph::MadeEntities> made_entities_;
   uint64_t ground_changes_ = 0;
   mutable uint64_t graph_generation_ = 1;

@@ -6,7 +6,7 @@
 #include <fmt/format.h>
 
 #include "base/work_meter.h"
-#include "graph/access/erasure_records.h"
+#include "graph/erasure/erasure_records.h"
 #include "graph/history/time_limit.h"
 
 namespace graft::graph {

@@ -2,7 +2,7 @@
 
 // Compares related graphs, to decide which of them an erasure's report has to list (ADR 0031).
 
-#include "graph/access/erasure_records.h"
+#include "graph/erasure/erasure_records.h"
 
 namespace graft::graph {
 

@@ -5,7 +5,7 @@
 
 #include <cstdint>
 
-#include "graph/access/erasure_records.h"
+#include "graph/erasure/erasure_records.h"
 #include "graph/write/transaction.h"
 
 namespace graft::graph {

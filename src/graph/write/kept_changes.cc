@@ -5,7 +5,7 @@
 
 #include <fmt/format.h>
 
-#include "graph/access/erasure_records.h"
+#include "graph/erasure/erasure_records.h"
 #include "graph/history/commit_header.h"
 #include "graph/read/stored_format.h"
 #include "graph/write/database_changes.h"

@@ -10,7 +10,7 @@
 
 #include "base/result.h"
 #include "graph/access/kept_graphs.h"
-#include "graph/access/origins.h"
+#include "graph/erasure/origins.h"
 
 namespace graft::graph {
 

@@ -4,6 +4,7 @@
 
 #include <fmt/format.h>
 
+#include "base/readable_bytes.h"
 #include "graph/access/database_records.h"
 #include "graph/read/stored_size.h"
 #include "replication/disk/disk_room.h"

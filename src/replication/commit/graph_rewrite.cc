@@ -5,6 +5,7 @@
 
 #include <fmt/format.h>
 
+#include "base/readable_bytes.h"
 #include "graph/access/kept_graphs.h"
 #include "graph/read/lost_pin.h"
 #include "graph/read/stored_size.h"

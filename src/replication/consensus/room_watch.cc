@@ -5,6 +5,7 @@
 
 #include <fmt/format.h>
 
+#include "base/readable_bytes.h"
 #include "env/trace.h"
 
 namespace graft::replication {

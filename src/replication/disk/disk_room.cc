@@ -6,6 +6,7 @@
 
 #include "base/checksum.h"
 #include "base/codec.h"
+#include "base/readable_bytes.h"
 #include "env/trace.h"
 
 namespace graft::replication {
@@ -25,15 +26,6 @@ std::string incompressible_bytes(uint64_t offset, uint64_t size) {
 }
 
 }  // namespace
-
-std::string readable_bytes(uint64_t bytes) {
-  constexpr const char* kUnits[] = {"bytes", "KB", "MB", "GB", "TB"};
-  double value = static_cast<double>(bytes);
-  size_t unit = 0;
-  for (; value >= 1024 && unit + 1 < std::size(kUnits); ++unit) value /= 1024;
-  return value < 10 && unit > 0 ? fmt::format("{:.1f} {}", value, kUnits[unit])
-                                : fmt::format("{:.0f} {}", value, kUnits[unit]);
-}
 
 DiskRoom::DiskRoom(env::FileSystem& fs, env::DiskMeter* disk, const env::Clock& clock, std::string directory,
                    uint64_t reserve_bytes)

@@ -19,8 +19,6 @@
 
 namespace graft::replication {
 
-std::string readable_bytes(uint64_t bytes);  // 512 KB, 1.5 GB
-
 class DiskRoom {
  public:
   static constexpr uint64_t kMinFree = 64 << 20;  // a twentieth of the disk if that is less

@@ -4,7 +4,7 @@
 
 #include "env/trace.h"
 #include "env/trace_limited.h"
-#include "graph/access/erasure_records.h"
+#include "graph/erasure/erasure_records.h"
 #include "replication/recovery/leftover_files.h"
 
 namespace graft::replication {

@@ -1,6 +1,6 @@
 #include "server/admin/erasure_procedures.h"
 
-#include "graph/access/erasure_records.h"
+#include "graph/erasure/erasure_records.h"
 #include "graph/read/stored_format.h"
 #include "server/admin/erasure_report.h"
 #include "server/statement/refusals.h"

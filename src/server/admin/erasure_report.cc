@@ -2,9 +2,9 @@
 
 #include <fmt/format.h>
 
-#include "graph/access/erasure_records.h"
 #include "graph/access/kept_graphs.h"
 #include "graph/catalog/stored_statement.h"
+#include "graph/erasure/erasure_records.h"
 
 namespace graft::server {
 namespace {

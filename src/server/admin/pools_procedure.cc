@@ -2,8 +2,8 @@
 
 #include <algorithm>
 
+#include "base/readable_bytes.h"
 #include "graph/access/database_records.h"
-#include "replication/disk/disk_room.h"
 
 namespace graft::server {
 namespace {
@@ -13,7 +13,7 @@ std::vector<graph::Value> pool_row(std::string_view name, std::string_view datab
   std::vector<graph::Value> row = {graph::Value::string(name), graph::Value::string(database)};
   const uint64_t used = pool.used(), limit = pool.lowest_limit();
   for (const uint64_t bytes : {used, uint64_t{0}, limit - std::min(used, limit), limit}) {
-    row.push_back(graph::Value::string(replication::readable_bytes(bytes)));
+    row.push_back(graph::Value::string(readable_bytes(bytes)));
     row.push_back(graph::Value::string(std::to_string(bytes)));
   }
   return row;

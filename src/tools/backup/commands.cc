@@ -12,12 +12,12 @@
 #include "backup/history_check.h"
 #include "backup/lease.h"
 #include "backup/maintenance.h"
+#include "base/readable_bytes.h"
 #include "env/duration_text.h"
 #include "env/posix/temporary.h"
 #include "env/posix/thread_runner.h"
 #include "graph/write/expiry.h"
 #include "graph/write/stored_progress.h"
-#include "replication/disk/disk_room.h"
 #include "tables/progress.h"
 #include "tools/backup/database_restore.h"
 #include "tools/backup/listing.h"
@@ -268,7 +268,7 @@ Status BackupCommands::create(const CreateOptions& options) {
              made->one_database != 0 ? "the database " + made->databases.front().name + " at " : "",
              describe(made->moment), counted(made->nodes, "node"), counted(made->relationships, "relationship"),
              made->databases.size() > 1 ? " in " + counted(made->databases.size(), "database") : "",
-             replication::readable_bytes(made->bytes), replication::readable_bytes(made->added_bytes),
+             readable_bytes(made->bytes), readable_bytes(made->added_bytes),
              env::duration_text(clock_.monotonic() - begun));
   return options.keep == 0 ? Status() : prune(made->moment.position.cluster, options.keep);
 }

@@ -7,7 +7,7 @@
 #include <string>
 
 #include "graph/access/database_records.h"
-#include "graph/access/origins.h"
+#include "graph/erasure/origins.h"
 #include "replication/recovery/seed.h"
 #include "tools/client/client.h"
 

@@ -7,8 +7,8 @@
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
+#include "base/readable_bytes.h"
 #include "base/user_text.h"
-#include "replication/disk/disk_room.h"
 #include "tables/progress.h"
 
 namespace graft::tools {
@@ -60,8 +60,8 @@ void print_backup(const backup::Manifest& manifest, const replication::Position&
                databases_json(manifest));
   } else {
     fmt::print(kBackupRow, time, count_text(manifest.nodes), count_text(manifest.relationships),
-               replication::readable_bytes(manifest.bytes), replication::readable_bytes(manifest.added_bytes), bookmark,
-               databases_text(manifest), manifest.unconfirmed == 0 ? "" : "  (its member may have been behind)");
+               readable_bytes(manifest.bytes), readable_bytes(manifest.added_bytes), bookmark, databases_text(manifest),
+               manifest.unconfirmed == 0 ? "" : "  (its member may have been behind)");
   }
 }
 

@@ -9,7 +9,7 @@
 #include "base/newer_format.h"
 #include "base/user_text.h"
 #include "graph/access/database_records.h"
-#include "graph/access/erasure_records.h"
+#include "graph/erasure/erasure_records.h"
 #include "graph/history/history_table.h"
 #include "raft/log_file.h"
 #include "replication/members/fence_certificate.h"

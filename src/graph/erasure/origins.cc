@@ -1,11 +1,11 @@
-#include "graph/access/origins.h"
+#include "graph/erasure/origins.h"
 
 #include <algorithm>
 
 #include <absl/strings/ascii.h>
 
-#include "graph/access/erasure_records.h"
 #include "graph/access/kept_graphs.h"
+#include "graph/erasure/erasure_records.h"
 
 namespace graft::graph {
 namespace {

@@ -15,7 +15,7 @@
 
 #include <absl/functional/function_ref.h>
 
-#include "graph/access/origins.h"
+#include "graph/erasure/origins.h"
 
 namespace graft::graph {
 

@@ -1,4 +1,4 @@
-#include "graph/access/erasure_records.h"
+#include "graph/erasure/erasure_records.h"
 
 #include <algorithm>
 #include <string>
