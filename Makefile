@@ -98,6 +98,11 @@ test-slow: check-programs
 test-full: check-programs
 	@JOBS=$(JOBS) scripts/run-tests --tier full
 
+# The longest runs, which a release must pass: huge graphs, many random statements and 2,000 simulator seeds.
+soak: configure
+	@scripts/setup --unit
+	@JOBS=$(JOBS) scripts/run-tests --tier soak
+
 # From the last release to this build and back. Builds that release once, unless GRAFT_OLD_BIN names its programs.
 test-upgrade: programs
 	@scripts/setup --tests
@@ -172,9 +177,6 @@ bench-venv:
 bench-loops: build
 	build/bin/bench_storage
 	build/bin/bench_queries
-
-soak: build
-	build/bin/graft_sim --workload all --seed 1 --seeds 2000
 
 clean:
 	rm -rf build

@@ -206,6 +206,7 @@ def test_stopping_while_clients_are_served(tmp_path):
 
 
 @pytest.mark.slow
+@pytest.mark.waits
 def test_who_does_not_log_in_in_time_is_cut_off(tmp_path, certificate):
     """The limit is 30 seconds, whatever else the client does."""
     with Server.standalone(tmp_path, **certificate) as server:

@@ -209,6 +209,7 @@ def test_keys_are_kept_through_an_outage(own_provider):
 
 
 @pytest.mark.slow
+@pytest.mark.waits
 def test_a_fetch_that_fails_keeps_the_keys(own_provider):
     with Server.standalone(oidc=[own_provider.settings()]) as server:
         token, unknown = own_provider.token("admins"), Key("unknown").sign(own_provider.claims())
@@ -225,6 +226,7 @@ def test_a_fetch_that_fails_keeps_the_keys(own_provider):
 
 
 @pytest.mark.slow
+@pytest.mark.waits
 def test_a_server_starts_during_an_outage(own_provider):
     token = own_provider.token("admins")
     own_provider.stop()

@@ -82,6 +82,7 @@ def test_a_silent_endpoint_holds_up_neither_writes_nor_a_stop(tmp_path, monkeypa
 
 
 @pytest.mark.slow
+@pytest.mark.waits
 def test_a_silent_endpoint_is_reported(tmp_path, monkeypatch):
     with socket.create_server(("127.0.0.1", 0)) as silent:
         monkeypatch.setenv("AWS_ENDPOINT_URL", f"http://127.0.0.1:{silent.getsockname()[1]}")
@@ -170,6 +171,7 @@ def test_passing_failures_are_retried_and_others_are_not(s3, source):
 
 
 @pytest.mark.slow
+@pytest.mark.waits
 def test_a_server_outlasts_throttling_says_so_and_can_be_stopped_meanwhile(s3, tmp_path):
     def throttle(*_):
         raise Refusal(503, "SlowDown")
