@@ -20,6 +20,7 @@ class IndexCursor : private TreeCursor {
   using TreeCursor::seek_before;
   using TreeCursor::seek_first;
   using TreeCursor::seek_last;
+  using TreeCursor::valid;
 
   uint64_t id() const { return is_short() ? ShortLeaf(leaf()).id(place()) : id_of_entry(TreeCursor::key()); }
   size_t key_size() const { return is_short() ? ShortLeaf(leaf()).key_size(place()) : TreeCursor::key().size(); }
@@ -29,6 +30,11 @@ class IndexCursor : private TreeCursor {
   bool is_below(std::string_view bound) const {
     return is_short() ? ShortLeaf(leaf()).compare_start(place(), bound) < 0 : TreeCursor::key() < bound;
   }
+  // How many steps stay within this leaf and the bound. The current entry must be within the bound; "" is no bound.
+  uint32_t steps_up_to(std::string_view high) const {
+    return (high.empty() ? leaf().count() : leaf().lower_bound(high)) - place() - 1;
+  }
+  uint32_t steps_down_to(std::string_view low) const { return place() - leaf().lower_bound(low); }
   // Valid until the next call of key(), or the tree's next mutation.
   std::string_view key() {
     if (!is_short()) return TreeCursor::key();

@@ -54,27 +54,36 @@ int ShortLeaf::compare_after_prefix(uint32_t i, std::string_view rest) const {
   return order != 0 || rest.empty() ? order : -1;
 }
 
-uint32_t ShortLeaf::lower_bound(std::string_view key) const {
-  if (const int order = compare_piece(prefix(), &key); order != 0) return order < 0 ? count() : 0;
-  const uint64_t head = key_head(key);
-  const size_t head_bytes = std::min(key.size(), sizeof(head));
+template <class MiddleOf>
+uint32_t ShortLeaf::search(std::string_view rest, MiddleOf middle_of) const {
+  const uint64_t head = key_head(rest);
+  const size_t head_bytes = std::min(rest.size(), sizeof(head));
   uint32_t low = 0;
-  for (uint32_t left = count(); left > 0;) {
+  for (uint32_t left = count(); left > 0; left /= 2) {
     const uint32_t half = left / 2, at = low + half;
-    __builtin_prefetch(cells_ + offset(low + half / 2));
-    __builtin_prefetch(cells_ + offset(at + (left - half + 1) / 2));
+    __builtin_prefetch(middle_of(low + half / 2).data());
+    __builtin_prefetch(middle_of(at + (left - half) / 2).data());
     // One comparison of words decides nearly every step.
-    const std::string_view own = middle(at);
-    uint64_t x = 0, y = 0;
-    if (const size_t bytes = std::min(own.size(), head_bytes); bytes != 0) {
-      x = big_endian_word(own.data() + bytes - sizeof(head)) & (UINT64_MAX >> (64 - 8 * bytes));
-      y = head >> (64 - 8 * bytes);
-    }
-    const bool is_below = x != y ? x < y : compare_after_prefix(at, key) < 0;
-    low += static_cast<uint32_t>(is_below) * (left - half);  // a branch here could not be predicted
-    left = half;
+    const std::string_view own = middle_of(at);
+    const size_t bytes = std::min(own.size(), head_bytes), shift = (64 - 8 * bytes) % 64;
+    const uint64_t mask = (UINT64_MAX >> shift) * static_cast<uint64_t>(bytes != 0);
+    const uint64_t x = big_endian_word(own.data() + bytes - sizeof(head)) & mask, y = (head >> shift) & mask;
+    const bool is_below = x != y ? x < y : compare_after_prefix(at, rest) < 0;
+    low += -static_cast<uint32_t>(is_below) & (left - half);  // a branch here could not be predicted
   }
   return low;
+}
+
+uint32_t ShortLeaf::lower_bound(std::string_view key) const {
+  if (const int order = compare_piece(prefix(), &key); order != 0) return order < 0 ? count() : 0;
+  const size_t cell_bytes = header().cell_bytes, id_bytes = header().id_bytes;
+  if (cell_bytes != 0)
+    return search(key, [=, cells = cells_](uint32_t i) {
+      return std::string_view(cells + i * cell_bytes, cell_bytes - id_bytes);
+    });
+  return search(key, [=, cells = cells_, at = offsets()](uint32_t i) {
+    return std::string_view(cells + at[i], at[i + 1] - at[i] - id_bytes);
+  });
 }
 
 bool ShortLeaf::can_encode(std::string_view key) const {
@@ -106,8 +115,8 @@ ShortLeafShape::ShortLeafShape(std::string_view first_key)
 
 void ShortLeafShape::add(std::string_view key) {
   const std::string_view value = value_of_entry(key);
-  prefix_ = shared_start(prefix_, value);
-  suffix_ = shared_end(suffix_, value);
+  if (!value.starts_with(prefix_)) prefix_ = shared_start(prefix_, value);
+  if (!value.ends_with(suffix_)) suffix_ = shared_end(suffix_, value);
   shortest_ = std::min(shortest_, value.size());
   bytes_of_values_ += value.size();
   min_id_ = std::min(min_id_, id_of_entry(key));

@@ -90,6 +90,8 @@ class ShortLeaf {
     return {cells_ + offset(i), offset(i + 1) - offset(i) - header().id_bytes};
   }
   int compare_after_prefix(uint32_t i, std::string_view rest) const;
+  template <class MiddleOf>
+  uint32_t search(std::string_view rest, MiddleOf middle_of) const;
 
   const char* page_;
   const char* cells_;

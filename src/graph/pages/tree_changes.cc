@@ -416,9 +416,14 @@ class TreeMerge {
   ShortLeafShape fill_short_leaf(uint32_t from, uint32_t end) const {
     const uint32_t least = end - from < 2 * kMinSplitCells ? end - from : kMinSplitCells;
     ShortLeafShape shape(cells_.key(from));
-    for (ShortLeafShape grown = shape; from + shape.count() < end; shape = grown) {
-      grown.add(cells_.key(from + shape.count()));
-      if (grown.count() > least && !grown.fits()) break;
+    uint32_t step = 16;
+    while (from + shape.count() < end) {
+      // Most keys are added in groups, because the test for room costs more than a key.
+      ShortLeafShape grown = shape;
+      while (grown.count() < std::min(shape.count() + step, end - from)) grown.add(cells_.key(from + grown.count()));
+      if (grown.count() <= least || grown.fits()) shape = grown;
+      else if (step == 1) break;
+      else step = 1;
     }
     return shape;
   }

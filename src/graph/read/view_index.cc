@@ -70,8 +70,15 @@ class IndexScan final : public NodeCursor {
     else if (pending_ != nullptr) pending_->write_index(index_);
     IndexCursor cursor(view_.reader(), index_table(generation_, index_));
     bool more = position(&cursor);
-    while (more && n < out.size() && inside(cursor)) {
+    // A long scan searches each leaf for its bound, instead of comparing every entry.
+    constexpr size_t kLongScanEntries = 8;
+    for (uint32_t known_inside = 0; more && n < out.size();) {
+      if (known_inside != 0) --known_inside;
+      else if (!inside(cursor)) break;
+      else if (n >= kLongScanEntries)
+        known_inside = descending_ ? cursor.steps_down_to(entries_.low) : cursor.steps_up_to(entries_.high);
       if (cursor.key_size() == kMaxTreeKeyBytes) [[unlikely]] {
+        known_inside = 0;
         more = read_cut_entries(&cursor);
         n += take_waiting(out.subspan(n));
         continue;
@@ -252,7 +259,9 @@ void GraphView::index_seeks(IndexId index, std::span<const Value> values, size_t
     }
     begin = static_cast<uint32_t>(found.size());
     bool answered = true;
-    for (bool more = cursor.seek_ahead(key); answered && more && cursor.starts_with(key); more = cursor.next()) {
+    const bool is_next = cursor.valid() && cursor.starts_with(key);  // consecutive keys need no search
+    for (bool more = is_next || cursor.seek_ahead(key); answered && more && cursor.starts_with(key);
+         more = cursor.next()) {
       answered = found.size() - begin < most && cursor.key_size() < kMaxTreeKeyBytes;  // cut keys need sorting
       found.push_back(cursor.id());
     }

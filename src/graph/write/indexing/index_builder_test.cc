@@ -117,7 +117,13 @@ struct SortedBuildCase {
     const IndexDefinition& index = view.catalog().indexes().at(0);
     EXPECT_EQ(index.state, IndexState::kOnline);
     EXPECT_EQ(drain(*view.index_range(index.id, nullptr, nullptr, false)), ids);
-    EXPECT_TRUE(!index.unique || view.index_distinct(index.id) == ids.size());
+    std::erase_if(ids, [&](uint64_t id) { return model[id].type() != ValueType::kString; });
+    const IndexBound strings{{Value::string("")}, true};
+    for (const bool descending : {false, true}) {
+      EXPECT_EQ(drain(*view.index_range(index.id, &strings, nullptr, descending), 30), ids);
+      std::ranges::reverse(ids);
+    }
+    EXPECT_TRUE(!index.unique || view.index_distinct(index.id) == model.size());
     EXPECT_FALSE(build(view).exists());
   }
   bool has_short_leaf() {
