@@ -4,6 +4,8 @@
 #include "apoc/files/log_stream.h"
 #include "apoc/library.h"
 #include "gds/library.h"
+#include "libraries/help_procedure.h"
+#include "libraries/model_procedure.h"
 #include "tugraph/library.h"
 
 namespace graft::cypher {
@@ -14,6 +16,8 @@ std::shared_ptr<ProcedureRegistry> make_procedure_registry(const std::shared_ptr
   add_apoc_library(*registry);
   add_gds_library(*registry);
   add_tugraph_library(*registry, vector_indexes);
+  add_help_procedure(*registry);
+  add_model_procedure(*registry);
   return registry;
 }
 

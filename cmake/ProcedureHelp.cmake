@@ -1,0 +1,11 @@
+# Compiles the procedures' examples and keys, which each layer keeps in a help.ini, into graft_procedure_help.
+find_package(Python3 REQUIRED COMPONENTS Interpreter)
+file(GLOB help_files CONFIGURE_DEPENDS ${CMAKE_SOURCE_DIR}/src/*/help.ini)
+set(help_source ${CMAKE_BINARY_DIR}/procedure_help.cc)
+add_custom_command(
+  OUTPUT ${help_source}
+  COMMAND Python3::Interpreter ${CMAKE_SOURCE_DIR}/cmake/procedure_help.py ${help_source} ${help_files}
+  DEPENDS ${CMAKE_SOURCE_DIR}/cmake/procedure_help.py ${help_files}
+  VERBATIM)
+add_library(graft_procedure_help STATIC ${help_source})
+target_include_directories(graft_procedure_help PRIVATE ${CMAKE_SOURCE_DIR}/src)
