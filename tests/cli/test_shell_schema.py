@@ -1,4 +1,4 @@
-"""The shell's command :schema."""
+"""The shell's commands :schema and :help NAME."""
 
 import pytest
 from harness import wait_for
@@ -18,6 +18,7 @@ def shop(server):
         CREATE CONSTRAINT ids FOR (c:Customer) REQUIRE c.id IS UNIQUE;
         CREATE INDEX days FOR ()-[p:PLACED]-() ON (p.day);
         CALL db.awaitIndexes();
+        CALL apoc.periodic.repeat('tidy', 'RETURN 1', 3600);
         CREATE (c:Customer {id: 1, tags: ['new']}), (:Customer {id: 'two'})
         FOREACH (i IN range(1, 1200) | CREATE (c)-[:PLACED {day: date()}]->(:Order));"""
     rows(server, text=script)
@@ -28,11 +29,13 @@ def test_labels_types_indexes_and_constraints_are_listed(server):
     assert done.stdout.split("\n\n") == [
         "Labels\n  Customer     2  id: INTEGER | STRING, tags: LIST<STRING>\n  Order     1200",
         "Relationship types\n  PLACED  1200  day: DATE",
+        "Patterns\n  (:Customer)-[:PLACED]->(:Order)  1200",
         "Indexes\n  days  RANGE on [:PLACED {day}]\n  ids   RANGE on (:Customer {id})",
         "Constraints\n  ids  UNIQUENESS on (:Customer {id})",
+        "Jobs\n  tidy  every 3600 s, active: RETURN 1",
         "",
     ]
-    assert "first 1000" in done.stderr
+    assert "sample of about 1000" in done.stderr
 
 
 def test_a_restricted_user_sees_a_part_and_keeps_the_transaction(server):
@@ -48,6 +51,16 @@ def test_a_name_stays_text(server):
         {"kind": "label", "name": name, "count": 1, "properties": {"x": "FLOAT"}, "definition": None}
     ]
     assert "\x1b" not in ask(server, "-d", "odd", "--format", "table", ":schema").stdout
+
+
+def test_help_shows_an_entry_or_similar_names(server):
+    entry = ask(server, "-d", "system", ":help db.snapshot.create").stdout
+    assert "Keys of options\n  keep  A duration" in entry and "Example\n  CALL db.snapshot.create(" in entry
+    assert ask(server, ":help toupper").stdout.startswith("toUpper(")
+    assert "\n  apoc.path.expandConfig " in ask(server, ":help apoc.path").stdout
+    assert ":rollback" in ask(server, ":help :param").stdout
+    done = ask(server, ":help zzzzzzzzzz")
+    assert done.returncode != 0 and "no procedure or function" in done.stderr
 
 
 def test_system_has_no_schema(server):

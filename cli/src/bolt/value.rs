@@ -57,6 +57,16 @@ impl Value {
         }
     }
 
+    /// The text under a key of a map, or an empty text.
+    pub fn text_at(&self, key: &str) -> &str {
+        self.get(key).and_then(Value::as_text).unwrap_or_default()
+    }
+
+    /// The list under a key of a map, or an empty list.
+    pub fn items_at(&self, key: &str) -> &[Value] {
+        self.get(key).map_or(&[], Value::items)
+    }
+
     pub fn pack(&self, out: &mut Vec<u8>) {
         match self {
             Value::Null => out.push(0xC0),

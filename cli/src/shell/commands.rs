@@ -10,7 +10,7 @@ use crate::print::output::Format;
 use crate::print::text;
 
 use super::session::Session;
-use super::{cluster, database, overview};
+use super::{cluster, database, help, overview};
 
 pub const NAMES: [&str; 11] =
     ["begin", "cluster", "commit", "exit", "format", "help", "param", "rollback", "schema", "source", "use"];
@@ -27,8 +27,9 @@ Ctrl-C stops the running statement, Ctrl-D leaves the shell.
   :use DATABASE                 changes the database
   :use DATABASE@MOMENT          reads its past: sales@41, sales@-PT10M
   :format FORMAT                table, csv, spreadsheet, json or plain
-  :schema                       lists labels, types, properties, indexes and constraints
+  :schema                       lists labels, types, patterns, indexes, triggers and jobs
   :cluster                      shows the members: roles, log positions, lag, problems
+  :help NAME                    describes a procedure or function, or lists similar names
   :exit
 ";
 
@@ -59,6 +60,7 @@ pub fn run(session: &mut Session, line: &str) -> Result<(), Failure> {
             }
             None => usage(format!(":format {}", Format::NAMES.join("|"))),
         },
+        ("help", topic) if !topic.is_empty() && !topic.starts_with(':') => help::show(session, topic),
         ("help", _) => Ok(io::stdout().write_all(HELP.as_bytes())?),
         ("exit" | "quit", _) => {
             session.over = true;

@@ -4,6 +4,7 @@ pub mod cluster;
 pub mod commands;
 pub mod database;
 pub mod editor;
+pub mod help;
 pub mod history;
 pub mod overview;
 pub mod schema;

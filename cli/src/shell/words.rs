@@ -155,6 +155,7 @@ fn of_commands(line: &str, names: &Names, parameters: &[String]) -> (usize, Vec<
     let words: Vec<String> = match line.split_whitespace().next() {
         _ if begin == 1 => commands::NAMES.iter().map(|name| name.to_string()).collect(),
         Some(":format") => Format::NAMES.iter().map(|name| name.to_string()).collect(),
+        Some(":help") => [&names.procedures[..], &names.functions[..]].concat(),
         Some(":use") => names.databases.clone(),
         Some(":param") => parameters.to_vec(),
         _ => vec![],
