@@ -8,6 +8,7 @@ import './styles/page.css';
 import './styles/login.css';
 import './styles/query.css';
 import './styles/explore.css';
+import './styles/lookup.css';
 import './styles/cluster.css';
 import './styles/monitoring.css';
 import './styles/database.css';

@@ -121,7 +121,7 @@ describe.skipIf(!ready)('databases in the page', () => {
     await summary(page, '2 nodes, 1 relationship');
 
     await run(page, ':use sales@1\n:schema');
-    await page.getByRole('article').filter({ hasText: 'Order' }).waitFor();
+    await page.getByRole('article').getByText('Order', { exact: true }).waitFor();
     await choose('default');
     await page.getByRole('article').filter({ hasText: 'Rootstock' }).waitFor();
     expect(await page.locator('main').innerText()).not.toContain('Customer');

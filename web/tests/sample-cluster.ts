@@ -163,56 +163,19 @@ export class Sample {
         },
       ]);
     }
-    if (text.includes('valueType(n[key])')) {
-      const label = /n:(\w+)/.exec(text)![1];
-      const found = nodes.find((n) => (n.fields[1] as string[])[0] === label)!.fields[2] as Fields;
-      return table(
-        ['key', 'type', 'times', 'total'],
-        Object.entries(found).map(([key, value]) => [
-          key,
-          typeof value === 'number' ? 'INTEGER NOT NULL' : 'STRING NOT NULL',
-          9,
-          9,
-        ]),
-      );
+    if (text.includes('db.schema.model')) {
+      const properties = [{ key: 'name', type: 'STRING', share: 0.9 }];
+      const on = { entityType: 'NODE', labelsOrTypes: ['Apple'], properties: ['name'], createStatement: 'CREATE ...' };
+      return table(['kind', 'name', 'count', 'details'], [
+        ...['Apple', 'Rootstock', 'Breeder'].map((label) => ['label', label, count(label), { properties }]),
+        ['type', 'BRED_BY', 9, { properties: [] }],
+        ['pattern', 'BRED_BY', 9, { start: 'Apple', end: 'Breeder' }],
+        ['index', 'apple_name', null, { ...on, type: 'RANGE', state: 'ONLINE', owningConstraint: 'apple_name' }],
+        ['index', 'apple_text', null, { ...on, type: 'FULLTEXT', state: 'POPULATING', populationPercent: 62.5 }],
+        ['constraint', 'apple_name', null, { ...on, type: 'UNIQUENESS' }],
+      ]);
     }
-    if (text.includes('AS times'))
-      return table(
-        ['from', 'to', 'times'],
-        [
-          [
-            'Apple',
-            { PARENT_OF: 'Apple', GRAFTED_ON: 'Rootstock', BRED_BY: 'Breeder' }[/r?:(\w+)\]/.exec(text)![1]],
-            9,
-          ],
-        ],
-      );
-    if (text.startsWith('SHOW INDEXES')) {
-      return table(
-        [
-          'name',
-          'type',
-          'entityType',
-          'labelsOrTypes',
-          'properties',
-          'state',
-          'populationPercent',
-          'createStatement',
-          'owningConstraint',
-        ],
-        [
-          ['apple_name', 'RANGE', 'NODE', ['Apple'], ['name'], 'ONLINE', 100, 'CREATE ...', 'apple_name'],
-          ['apple_year', 'RANGE', 'NODE', ['Apple'], ['year'], 'ONLINE', 100, 'CREATE ...', null],
-          ['apple_text', 'FULLTEXT', 'NODE', ['Apple'], ['name', 'country'], 'POPULATING', 62.5, 'CREATE ...', null],
-        ],
-      );
-    }
-    if (text.startsWith('SHOW CONSTRAINTS')) {
-      return table(
-        ['name', 'type', 'entityType', 'labelsOrTypes', 'properties', 'createStatement'],
-        [['apple_name', 'UNIQUENESS', 'NODE', ['Apple'], ['name'], 'CREATE ...']],
-      );
-    }
+    if (text.startsWith('SHOW CONSTRAINTS')) return table(['label', 'key'], [['Apple', 'name']]);
     if (text.includes('AS list')) return table(['list'], []);
     if (text.includes('elementId(n) = $id')) {
       const near = links.filter((l) => l.fields[6] === parameters.id || l.fields[7] === parameters.id);

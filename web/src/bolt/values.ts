@@ -1,5 +1,6 @@
 // Values as the driver gives them, as text for people and as JSON. Integers are bigints, so a number is a float.
 import neo4j, { type Node, type Path, type Relationship } from 'neo4j-driver-lite';
+import { plural } from '../ui/text';
 
 export type { Node, Path, Relationship };
 export const isNode = neo4j.isNode as (value: unknown) => value is Node;
@@ -79,9 +80,11 @@ export const toText = (value: unknown): string => {
   return typeof json === 'string' ? json : write(json);
 };
 
-// Like toText, but tells a UUID from the string that looks the same and is not equal to the UUID.
-export const toDisplayText = (value: unknown): string =>
-  value instanceof neo4j.UUID ? `uuid('${toText(value)}')` : toText(value);
+// Like toText, but gives only the size of a byte array, and tells a UUID from the string that looks the same.
+export const toDisplayText = (value: unknown): string => {
+  if (ArrayBuffer.isView(value)) return plural(value.byteLength, 'byte');
+  return value instanceof neo4j.UUID ? `uuid('${toText(value)}')` : toText(value);
+};
 
 // Parses a parameter typed by the user: as JSON if valid, otherwise as text. 1 is an integer, 1.0 a float.
 export const fromInput = (text: string): unknown => {

@@ -1,4 +1,6 @@
 // The page's tokens for drawing on a canvas, which knows no CSS variables.
+import { colours } from '../schema/look';
+
 export interface Palette {
   data: string[];
   line: string;
@@ -13,7 +15,7 @@ export const readPalette = (): Palette => {
   const style = getComputedStyle(document.documentElement);
   const token = (name: string) => style.getPropertyValue(`--${name}`).trim();
   return {
-    data: ['', 1, 2, 3, 4, 5, 6, 7, 8].map((i) => (i === '' ? '' : token(`data-${i}`))),
+    data: ['', ...colours.map((i) => token(`data-${i}`))],
     line: token('line-strong'),
     ink: token('ink'),
     quiet: token('ink-2'),

@@ -49,7 +49,7 @@ export const LookDialog = ({ label, nodes }: { label: string; nodes: Styled[] })
               data-c={colour}
               checked={look.colour === colour}
               aria-label={`Colour ${colour}`}
-              onChange={() => change(label, { colour, colourBy: undefined, shadeBy: undefined })}
+              onChange={() => change(label, { colour, colourChosen: true, colourBy: undefined, shadeBy: undefined })}
             />
           ))}
         </div>

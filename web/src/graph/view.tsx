@@ -3,7 +3,9 @@ import { useEffect, useRef, useState } from 'preact/hooks';
 import { theme } from '../app/theme';
 import { readFailure } from '../bolt/errors';
 import { captionOf } from '../query/cell';
+import { distinguish } from '../schema/distinguish';
 import { looks } from '../schema/look';
+import { names, uniqueKeys } from '../schema/names';
 import { IconButton } from '../ui/controls';
 import { say, toast } from '../ui/overlay';
 import { plural } from '../ui/text';
@@ -121,6 +123,7 @@ export const GraphView = ({ result }: { result: Result }) => {
     if (graph.nodes.has(found.value ?? '')) [selected.value, found.value] = [found.value, null];
     const nodes = graph.nodes.size;
     let current = true;
+    distinguish(graph.allNodes(), names.peek().labels, uniqueKeys.peek());
     void renderer.show(graph, keep).then(() => {
       renderer?.select(selected.value);
       if (current) setDrawn({ graph, nodes });

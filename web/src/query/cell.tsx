@@ -1,33 +1,46 @@
-import { isNode, isPath, isRelationship, toDisplayText, toText } from '../bolt/values';
+import { isNode, isPath, isRelationship, toDisplayText, type Node, type Relationship } from '../bolt/values';
 import { captionKey, colourOf } from '../schema/look';
+import { uniqueKeys } from '../schema/names';
 
 const longest = 400; // characters of a cell; the whole value is in JSON and in exports
+const longestCaption = 120;
+const longestProperty = 60;
+
+const cut = (text: string, most = longest) => (text.length > most ? `${text.slice(0, most)}…` : text);
 
 export const captionOf = (labels: string[], properties: Record<string, unknown>): string => {
   const key = captionKey(labels[0], properties);
-  return key === undefined ? (labels[0] ?? 'node') : toText(properties[key]);
+  return key === undefined ? (labels[0] ?? 'node') : cut(toDisplayText(properties[key]), longestCaption);
 };
 
-const cut = (text: string) => (text.length > longest ? `${text.slice(0, longest)}…` : text);
+// The labels or the type, and the properties. A cell may be too narrow for all, so a node's key and caption come first.
+export const entityText = (entity: Node | Relationship): string => {
+  const { properties } = entity;
+  const tokens = isNode(entity) ? entity.labels : [entity.type];
+  const first = isNode(entity) ? [uniqueKeys.value.get(tokens[0]), captionKey(tokens[0], properties)] : [];
+  const keys = Object.keys(properties);
+  const pairs = [...new Set([...first.flatMap((key) => keys.filter((own) => own === key)), ...keys])].map((key) => {
+    const text = cut(toDisplayText(properties[key]), longestProperty);
+    return `${key}: ${typeof properties[key] === 'string' ? JSON.stringify(text) : text}`;
+  });
+  const head = tokens.map((token) => `:${token}`).join('');
+  return head && !pairs.length ? head : `${head} {${pairs.join(', ')}}`.trim();
+};
+
+const NodeCell = ({ node, brief }: { node: Node; brief?: boolean }) => (
+  <span class="cell-node" data-c={colourOf(node.labels[0])} title={entityText(node)}>
+    {brief ? captionOf(node.labels, node.properties) : cut(entityText(node))}
+  </span>
+);
 
 export const Cell = ({ value }: { value: unknown }) => {
   if (value === null) return <span class="note">null</span>;
-  if (isNode(value)) {
-    return (
-      <span
-        class="cell-node"
-        data-c={colourOf(value.labels[0])}
-        title={`:${value.labels.join(':')} ${toText(value.properties)}`}
-      >
-        {cut(captionOf(value.labels, value.properties))}
-      </span>
-    );
-  }
-  if (isRelationship(value)) return <code title={toText(value.properties)}>{value.type}</code>;
+  if (isNode(value)) return <NodeCell node={value} />;
+  if (isRelationship(value)) return <span title={entityText(value)}>{cut(entityText(value))}</span>;
   if (isPath(value)) {
     return (
       <span class="cell-path">
-        <Cell value={value.start} />
+        <NodeCell brief node={value.start} />
         {value.segments.map((step, i) => {
           const before = i === 0 ? value.start : value.segments[i - 1].end;
           const forward = step.relationship.startNodeElementId === before.elementId;
@@ -36,7 +49,7 @@ export const Cell = ({ value }: { value: unknown }) => {
               <span class="note" title={step.relationship.type}>
                 {forward ? ' → ' : ' ← '}
               </span>
-              <Cell value={step.end} />
+              <NodeCell brief node={step.end} />
             </span>
           );
         })}

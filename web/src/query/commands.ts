@@ -9,10 +9,17 @@ import { readDatabases } from '../database/list';
 import { chooseDatabase, homeDatabase } from '../database/state';
 import { assignParameter, parameters, parameterValues } from './parameters';
 
+// A row of dbms.help.
+export interface HelpEntry {
+  name: string; kind: string; exact: boolean; signature: string; description: string; example: string | null;
+  keys: { argument: string; key: string; default: string | null; meaning: string }[] | null;
+}
+
 export interface Answer {
   columns: string[];
   rows: unknown[][];
   database?: string; // the database for the following statements
+  help?: HelpEntry[];
   clears?: boolean; // whether the command discards all results
 }
 
@@ -27,12 +34,19 @@ const help: Answer = {
     [':use DATABASE', 'changes the database; without a name, to your home database'],
     [':use DATABASE@MOMENT', 'reads it as it was after a commit (41), at a time, or some time ago (-PT10M)'],
     [':dbs', 'lists the databases'],
-    [':schema', 'shows labels, relationship types, indexes and constraints'],
+    [':schema', 'shows labels, types, patterns, indexes, triggers and jobs'],
     [':cluster', 'shows the members and the running statements; so do :sysinfo and :queries'],
     [':auto STATEMENT', 'runs the statement, as it would without :auto'],
     [':clear', 'forgets all results'],
     [':help', 'shows this table'],
+[':help NAME', 'describes a procedure or function, or lists similar names'],
   ],
+};
+
+const helpOn = async (database: string, name: string): Promise<Answer> => {
+  const found = await connections().ask(database, 'CALL dbms.help($name)', { name });
+  if (!found.length) throw new CommandError(`No procedure or function has a name like \`${name}\`. Try a part of the name.`);
+  return { columns: Object.keys(found[0]), rows: found.map(Object.values), help: found as unknown as HelpEntry[] };
 };
 
 const evaluate = async (database: string, expression: string): Promise<unknown> => {
@@ -86,7 +100,7 @@ export const runCommand = async (database: string, line: string): Promise<Answer
   const [, name, rest] = /^:(\S*)\s*(.*)$/s.exec(line)!;
   switch (name) {
     case 'help':
-      return help;
+      return rest && !rest.startsWith(':') ? helpOn(database, rest) : help;
     case 'param':
     case 'params':
       return param(database, rest);

@@ -1,8 +1,9 @@
 // The editor's styles, inside its shadow root. Colours are the page's tokens, which it inherits.
 import { EditorView } from '@codemirror/view';
+import { colours } from '../schema/look';
 
 const data = Object.fromEntries(
-  [1, 2, 3, 4, 5, 6, 7, 8].map((c) => [`& [data-c="${c}"]`, { '--c': `var(--data-${c})` }]),
+  colours.map((c) => [`& [data-c="${c}"]`, { '--c': `var(--data-${c})` }]),
 );
 
 export const editorTheme = EditorView.theme({

@@ -10,6 +10,7 @@ import { openFinder } from '../graph/finder';
 import { selected } from '../graph/selection';
 import { GraphView, picture } from '../graph/view';
 import { chooseFile } from '../import/open';
+import { nodeCount } from '../schema/names';
 import { Button, IconButton, Keys, modifier, Tabs } from '../ui/controls';
 import { openMenu, toast } from '../ui/overlay';
 import { duration, number, plural } from '../ui/text';
@@ -23,6 +24,7 @@ import { Editor } from './editor';
 import { download, toCsv, toJsonParts } from './export';
 import { FailureView } from './failure';
 import { First } from './first';
+import { Help } from './help';
 import { history } from './history';
 import { Json } from './json';
 import { Notices } from './notices';
@@ -109,7 +111,7 @@ const EditorSection = () => {
         <IconButton
           icon="side"
           class="quiet"
-          label="Saved and recent queries"
+          label="Names and queries"
           aria-expanded={sideOpen.value}
           onClick={toggleSide}
         />
@@ -236,6 +238,7 @@ const Body = ({ shown }: { shown: Result }) => {
       </div>
     );
   if (view.value === 'json') return <Json key={shown.text} result={shown} count={count} />;
+  if (shown.help) return <Help key={shown.text} entries={shown.help} />;
   if (view.value !== 'graph') return <Table key={shown.text} result={shown} count={count} />;
   // A graph is laid out once, when all of it is here.
   if (shown.ms === undefined) return <div class="graph" />;
@@ -316,7 +319,7 @@ export const QueryPage = () => {
   }, [route.value.text]);
   // The last result, faded, while the next one has nothing to show yet.
   const stale = phase.value.name === 'running' && result.value?.ms !== undefined;
-  const first = !result.value && phase.value.name === 'idle' && !history.value.length; // nothing to list yet
+  const first = !result.value && phase.value.name === 'idle' && !history.value.length && !nodeCount.value; // nothing to list yet
   return (
     <main class="query" id="main">
       <h1 class="sr">Query</h1>

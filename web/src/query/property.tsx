@@ -86,6 +86,19 @@ const AddForm = (form: FormProps) => {
   );
 };
 
+const longestUnfolded = 160; // characters
+
+const Folded = ({ text }: { text: string }) => {
+  const [open, setOpen] = useState(false);
+  if (text.length <= longestUnfolded) return <span>{text}</span>;
+  return (
+    <span>
+      {open ? text : `${text.slice(0, longestUnfolded)}…`}{' '}
+      <Button class="quiet" aria-expanded={open} onClick={() => setOpen(!open)}>{open ? 'Show less' : 'Show all'}</Button>
+    </span>
+  );
+};
+
 const Property = (props: Target & { name: string }) => {
   const [open, setOpen] = useState<'Edit' | 'Remove' | null>(null);
   const { result, entity, name } = props;
@@ -101,7 +114,7 @@ const Property = (props: Target & { name: string }) => {
     <div>
       <dt>{name}</dt>
       <dd>
-        <span>{toDisplayText(entity.properties[name])}</span>
+        <Folded text={toDisplayText(entity.properties[name])} />
         {writable && type && <IconButton icon="edit" class="quiet" {...toggle('Edit')} />}
         {writable && <IconButton icon="close" class="quiet" {...toggle('Remove')} />}
       </dd>

@@ -10,7 +10,7 @@ import { GraphData } from '../graph/data';
 import { metadataFor } from '../history/undos';
 import { say } from '../ui/overlay';
 import { plural } from '../ui/text';
-import { runCommand } from './commands';
+import { runCommand, type HelpEntry } from './commands';
 import { remember } from './history';
 import { keep, kept } from './kept';
 import { parameterValues } from './parameters';
@@ -35,6 +35,7 @@ export interface Result extends Part, Script {
   cut: boolean; // there were more than mostRows
   ms?: number; // set at the end
   summary?: ResultSummary;
+  help?: HelpEntry[]; // the answer to `:help NAME`
   clears?: boolean; // it is that of `:clear`
 }
 export interface Run {

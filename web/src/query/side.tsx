@@ -1,4 +1,4 @@
-// Saved queries and history. A choice goes to the editor; it is not run.
+// The database's names, saved queries and history. A chosen query goes to the editor; it is not run.
 import { signal } from '@preact/signals';
 import { load, store } from '../app/storage';
 import { oneLine } from '../cypher/tokens';
@@ -8,7 +8,8 @@ import { clock, duration } from '../ui/text';
 import { focusEditor } from './editor';
 import { editExample, examples } from './examples';
 import { clearHistory, forget, history, save, saved } from './history';
-import { phase, text } from './run';
+import { phase, run, text } from './run';
+import { SideNames } from './side-names';
 
 type List = 'saved' | 'history';
 const narrowWindow = matchMedia('(max-width: 1100px)');
@@ -28,6 +29,11 @@ const pick = (statement: string) => {
   if (phase.value.name === 'failed' || phase.value.name === 'stopped') phase.value = { name: 'idle' };
   if (narrow()) sideOpen.value = false;
   focusEditor();
+};
+
+const show = (statement: string) => {
+ pick(statement);
+ void run(statement);
 };
 
 const when = (at: number) =>
@@ -107,7 +113,7 @@ export const Side = () => {
     store('side.list', list);
   };
   return (
-    <aside class="side" aria-label="Saved and recent queries">
+    <aside class="side" aria-label="Names and queries"><SideNames show={show} />
       <Tabs label="Lists" tabs={tabs} chosen={chosen.value} panel="side-list" choose={choose} />
       <div id="side-list" role="tabpanel" aria-label={chosen.value === 'saved' ? 'Saved' : 'Recent'}>
         {chosen.value === 'saved' ? <Saved /> : <History />}

@@ -2,14 +2,13 @@
 import { useMemo } from 'preact/hooks';
 import { isNode, isPath, isRelationship, toDisplayText } from '../bolt/values';
 import { useVirtualRows } from '../ui/virtual';
-import { captionOf, Cell } from './cell';
+import { Cell, entityText } from './cell';
 import type { Result } from './run';
 
 const rowHeight = 32;
 const letter = 7.6; // px
 const width = (value: unknown): number => {
-  if (isNode(value)) return captionOf(value.labels, value.properties).length + 3;
-  if (isRelationship(value)) return value.type.length + 2;
+  if (isNode(value) || isRelationship(value)) return entityText(value).length + 3;
   if (isPath(value)) return (value.length + 1) * 16;
   return toDisplayText(value).length;
 };

@@ -4,6 +4,7 @@ import { load, store } from '../app/storage';
 
 export interface Look {
   colour: number;
+  colourChosen?: boolean; // by the user, so the page does not change it
   caption?: string;
   size: 'degree' | 'same';
   // Properties that overrule the above in the graph:
@@ -12,7 +13,7 @@ export interface Look {
   sizeBy?: string; // a number
 }
 
-export const colours = [1, 2, 3, 4, 5, 6, 7, 8];
+export const colours = [1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12];
 export const looks = signal<Record<string, Look>>(load('looks', {}));
 
 // Labels get the next free colour in the order in which the page meets them.
@@ -46,14 +47,16 @@ export const colourOf = (label: string | undefined): number => lookOf(label).col
 
 const telling = ['name', 'title', 'label', 'displayName', 'username', 'email', 'id'];
 
+// For the labels whose names do not tell the drawn nodes apart, the unique key that does. See distinguish.ts.
+export const keyCaptions = signal(new Map<string, string>());
+
 // The property that best identifies the node.
 export const captionKey = (label: string | undefined, properties: Record<string, unknown>): string | undefined => {
-  const chosen = lookOf(label).caption;
-  if (chosen && properties[chosen] !== undefined) return chosen;
   const keys = Object.keys(properties);
   return (
+    [lookOf(label).caption, keyCaptions.value.get(label ?? '')].find((key) => key && properties[key] !== undefined) ??
     telling.find((key) => properties[key] !== undefined) ??
-    keys.find((key) => /name|title/i.test(key)) ??
+ keys.find((key) => /name|title/i.test(key)) ??
     keys.find((key) => typeof properties[key] === 'string') ??
     keys[0]
   );

@@ -1,4 +1,4 @@
-// Labels with their counts and keys, how they are connected, and indexes and constraints with their state.
+// Labels and types with their counts and keys, their patterns, indexes, constraints, triggers and jobs.
 import { signal } from '@preact/signals';
 import { useEffect } from 'preact/hooks';
 import { go } from '../app/routes';
@@ -15,9 +15,11 @@ import { Button, IconButton } from '../ui/controls';
 import { closeDialog, openDialog, openMenu, toast } from '../ui/overlay';
 import { list, number, plural } from '../ui/text';
 import { Label } from './label';
-import { names, refreshNames } from './names';
+import { typeKey } from './look';
+import { refreshNames } from './names';
 import { newIndex } from './new-index';
-import { readSchema, type ConstraintInfo, type IndexInfo, type LabelInfo, type Pattern, type Schema } from './source';
+import { readSchema, type ConstraintInfo, type IndexInfo, type Pattern, type Schema, type TokenInfo } from './source';
+import { StoredTable } from './stored';
 
 // The last answer, which is shown while the next one is read.
 const latest = signal<{ database: string; schema?: Schema; problem?: string } | null>(null);
@@ -26,7 +28,7 @@ const refresh = async () => {
   const name = database.peek();
   if (name === system) return;
   const answer = await refreshNames(connections(), name)
-    .then(() => readSchema((statement) => connections().ask(name, statement), names.value))
+    .then(() => readSchema((statement) => connections().ask(name, statement)))
     .then(
       (schema) => ({ schema }),
       (error) => {
@@ -44,26 +46,33 @@ const show = (statement: string) => {
   void run(statement, { show: 'graph' });
 };
 
+const labelTest = (end: string | null) => (end === null ? '' : end ? `:${quoted(end)}` : ':!%');
+const End = ({ label }: { label: string | null }) => (label === null ? <span>Any node</span> : <Label name={label} />);
+const countText = (count: number | null) => (count === null ? 'not counted' : number(count));
+
+const Notes = ({ all, about }: { all: Schema; about: string[] }) => (
+  <>{all.notes.filter((note) => about.includes(note.name)).map((note) => <p class="note" key={note.text}>{note.text}</p>)}</>
+);
+
 const PatternRow = ({ pattern, most }: { pattern: Pattern; most: number }) => (
   <li>
     <button
       type="button"
       title="Show some of them"
-      onClick={() => show(`MATCH (a)-[r:${quoted(pattern.type)}]->(b)\nRETURN a, r, b\nLIMIT 50`)}
+      onClick={() => show(`MATCH (a${labelTest(pattern.start)})-[r:${quoted(pattern.name)}]->(b${labelTest(pattern.end)})\nRETURN a, r, b\nLIMIT 50`)}
     >
       <span class="pattern">
-        <Label name={pattern.from} />
+        <End label={pattern.start} />
         <span class="edge">
-          <code>{pattern.type}</code>
+          <code>{pattern.name}</code>
         </span>
-        <Label name={pattern.to} />
-        {pattern.more > 0 && <small>and {pattern.more} more</small>}
+        <End label={pattern.end} />
       </span>
       <svg class="bar" aria-hidden="true">
         <rect class="bar-bg" width="100%" height="6" rx="3" />
-        <rect class="bar-fg" width={`${(pattern.count / most) * 100}%`} height="6" rx="3" />
+        <rect class="bar-fg" width={`${((pattern.count ?? 0) / most) * 100}%`} height="6" rx="3" />
       </svg>
-      <b class="num">{number(pattern.count)}</b>
+      <b class="num">{countText(pattern.count)}</b>
     </button>
   </li>
 );
@@ -87,38 +96,37 @@ const kinds: Record<string, string> = {
 };
 const kindOf = (kind: string) => kinds[kind] ?? kind;
 
-const ruleFor = ({ indexes, constraints }: Schema, label: string, key: string) => {
-  const fits = (rule: { on: string[]; keys: string[]; entity: string }) =>
-    rule.entity === 'NODE' && rule.on.includes(label) && rule.keys.includes(key);
-  const found = [...constraints.filter(fits), ...indexes.filter((index) => fits(index) && !index.constraint)].map(
-    (rule) => kindOf(rule.kind),
+const ruleFor = ({ indexes, constraints }: Schema, entity: string, label: string, key: string) => {
+  const fits = (rule: ConstraintInfo) => rule.entityType === entity && rule.labelsOrTypes?.includes(label) && rule.properties?.includes(key);
+  const found = [...constraints.filter(fits), ...indexes.filter((index) => fits(index) && !index.owningConstraint)].map(
+    (rule) => kindOf(rule.type),
   );
   return [...new Set(found)].join(', ').toLowerCase();
 };
 
-const LabelCard = ({ label, all }: { label: LabelInfo; all: Schema }) => (
+const TokenCard = ({ token, entity, all }: { token: TokenInfo; entity: 'NODE' | 'RELATIONSHIP'; all: Schema }) => (
   <article>
     <header>
-      <Label name={label.name} />
-      <b>{number(label.count)}</b>
+      <Label name={entity === 'NODE' ? token.name : typeKey(token.name)} />
+      <b>{countText(token.count)}</b>
     </header>
     <table class="data plain">
       <tbody>
-        {label.keys.map((key) => (
-          <tr key={key.name}>
-            <th scope="row">{key.name}</th>
+        {token.properties.map((key) => (
+          <tr key={key.key}>
+            <th scope="row">{key.key}</th>
             <td>
               <code>{key.type}</code>
-              {key.share < 0.995 && <small> {Math.max(1, Math.round(key.share * 100))} %</small>}
+              {key.share < 0.995 && <small> {token.sampled && 'about '}{Math.max(1, Math.round(key.share * 100))} %</small>}
             </td>
             <td class="right">
-              {ruleFor(all, label.name, key.name) || (!all.rulesHidden && <span class="note">no index</span>)}
+              {ruleFor(all, entity, token.name, key.key) || (!all.rulesHidden && <span class="note">no index</span>)}
             </td>
           </tr>
         ))}
       </tbody>
     </table>
-    {!label.keys.length && <p class="note">No properties</p>}
+    {!token.properties.length && <p class="note">No properties{token.sampled && ' in the sample'}</p>}
   </article>
 );
 
@@ -156,13 +164,13 @@ const Drop = ({ statement, note }: { statement: string; note: string }) => {
 };
 
 const actions = (event: Event, rule: IndexInfo | ConstraintInfo, isIndex: boolean) => {
-  const owner = isIndex ? (rule as IndexInfo).constraint : null;
+  const owner = isIndex ? (rule as IndexInfo).owningConstraint : null;
   const statement = `DROP ${isIndex ? 'INDEX' : 'CONSTRAINT'} ${quoted(rule.name)}`;
   const note = isIndex
     ? 'Queries that used it look at every node of the label instead.'
     : 'Writes that it forbids are allowed from then on.';
   const copy = () =>
-    navigator.clipboard?.writeText(rule.statement).then(
+    navigator.clipboard?.writeText(rule.createStatement).then(
       () => toast('Copied'),
       () => toast('The browser does not allow copying here'),
     );
@@ -186,16 +194,16 @@ const State = ({ index }: { index: IndexInfo }) => {
   if (index.state === 'FAILED') return <span class="bad">failed</span>;
   return (
     <span class="building">
-      <progress max={100} value={index.percent} aria-label="Built" />
-      building, {Math.floor(index.percent)} %
+      <progress max={100} value={index.populationPercent} aria-label="Built" />
+      building, {Math.floor(index.populationPercent)} %
     </span>
   );
 };
 
 const Rules = ({ all }: { all: Schema }) => {
   const rows = [
-    ...all.constraints.map((rule) => ({ rule, index: all.indexes.find((i) => i.constraint === rule.name) })),
-    ...all.indexes.filter((i) => !i.constraint).map((rule) => ({ rule, index: rule })),
+    ...all.constraints.map((rule) => ({ rule, index: all.indexes.find((i) => i.owningConstraint === rule.name) })),
+    ...all.indexes.filter((i) => !i.owningConstraint).map((rule) => ({ rule, index: rule })),
   ];
   if (!rows.length)
     return (
@@ -223,12 +231,12 @@ const Rules = ({ all }: { all: Schema }) => {
               <th scope="row">
                 <code>{rule.name}</code>
               </th>
-              <td>{kindOf(rule.kind)}</td>
+              <td>{kindOf(rule.type)}</td>
               <td>
-                {rule.on.map((name) =>
-                  rule.entity === 'NODE' ? <Label key={name} name={name} /> : <code key={name}>{name}</code>,
+                {rule.labelsOrTypes?.map((name) =>
+                  rule.entityType === 'NODE' ? <Label key={name} name={name} /> : <code key={name}>{name}</code>,
                 )}{' '}
-                {list(rule.keys)}
+                {list(rule.properties ?? [])}
               </td>
               <td>{index ? <State index={index} /> : 'holds'}</td>
               <td class="right">
@@ -269,15 +277,16 @@ export const SchemaPage = () => {
         {problem && <p>{problem}</p>}
       </main>
     );
-  const most = Math.max(1, ...all.patterns.map((pattern) => pattern.count));
-  const rules = all.constraints.length + all.indexes.filter((i) => !i.constraint).length;
+  const most = all.patterns.reduce((high, { count }) => Math.max(high, count ?? 0), 1);
+  const countWidth = all.patterns.reduce((width, { count }) => Math.max(width, countText(count).length), 1);
+  const rules = all.constraints.length + all.indexes.filter((i) => !i.owningConstraint).length;
   return (
     <main class="page" id="main">
       <header class="verdict">
         <div>
           <h1>Schema</h1>
           <p>
-            {plural(all.labels.length, 'label')}, {plural(all.patterns.length, 'relationship type')}
+            {plural(all.labels.length, 'label')}, {plural(all.types.length, 'relationship type')}
             {!all.rulesHidden && (rules === 1 ? ', 1 index or constraint' : `, ${rules} indexes and constraints`)}
           </p>
         </div>
@@ -288,11 +297,10 @@ export const SchemaPage = () => {
         )}
       </header>
       <section aria-labelledby="patterns">
-        <h2 id="patterns">How nodes are connected</h2>
+        <h2 id="patterns">How nodes are connected</h2><Notes all={all} about={['pattern']} />
         {all.patterns.length ? (
-          <ul class="patterns" style={{ '--count-width': `${number(most).length + 1}ch` }}>
-            {all.patterns.map((pattern) => (
-              <PatternRow key={pattern.type} pattern={pattern} most={most} />
+          <ul class="patterns" style={{ '--count-width': `${countWidth + 1}ch` }}>
+            {all.patterns.map((pattern, i) => (<PatternRow key={i} pattern={pattern} most={most} />
             ))}
           </ul>
         ) : (
@@ -300,11 +308,11 @@ export const SchemaPage = () => {
         )}
       </section>
       <section aria-labelledby="labels">
-        <h2 id="labels">Labels and their properties</h2>
+        <h2 id="labels">Labels and their properties</h2><Notes all={all} about={['label']} />
         {all.labels.length ? (
           <div class="cards">
             {all.labels.map((label) => (
-              <LabelCard key={label.name} label={label} all={all} />
+              <TokenCard key={label.name} token={label} entity="NODE" all={all} />
             ))}
           </div>
         ) : (
@@ -314,11 +322,15 @@ export const SchemaPage = () => {
           </div>
         )}
       </section>
-      <section aria-labelledby="rules">
+{(all.types.length > 0 || all.notes.some((note) => note.name === 'type')) && <section aria-labelledby="types">
+<h2 id="types">Relationship types and their properties</h2><Notes all={all} about={['type']} />
+<div class="cards">{all.types.map((type) => <TokenCard key={type.name} token={type} entity="RELATIONSHIP" all={all} />)}</div></section>}
+<section aria-labelledby="rules">
         <h2 id="rules">Indexes and constraints</h2>
         {(rules > 0 || !all.rulesHidden) && <Rules all={all} />}
         {all.rulesHidden && <p class="note">To see them all you need the privileges SHOW INDEX and SHOW CONSTRAINT.</p>}
-      </section>
-    </main>
+</section><section aria-labelledby="stored"><h2 id="stored">Triggers and jobs</h2>
+{all.stored.length ? <StoredTable stored={all.stored} /> : <p class="note">None that you may see.</p>}
+<Notes all={all} about={['trigger', 'job']} /></section></main>
   );
 };

@@ -1,127 +1,72 @@
-// Data for the schema page. Counts are exact; keys and patterns are sampled, so that a large graph responds at once.
+// The database's model, as the procedure db.schema.model describes it. A count is exact, or else null.
 import type { Parameters } from '../bolt/connections';
-import { readFailure } from '../bolt/errors';
-import { quoted } from '../cypher/tokens';
-import type { Names } from './names';
 
 export interface Key {
-  name: string;
+  key: string;
   type: string;
-  share: number;
-} // share of the sampled nodes that have it, 0 to 1
-export interface LabelInfo {
-  name: string;
-  count: number;
-  keys: Key[];
+  share: number; // of the entities that were read, from 0 to 1
 }
-export interface Pattern {
-  type: string;
-  count: number;
-  from: string;
-  to: string;
-  more: number;
-} // more: other pairs of labels
-export interface IndexInfo {
+// A label or a relationship type.
+export interface TokenInfo {
   name: string;
-  kind: string;
-  entity: string;
-  on: string[];
-  keys: string[];
-  state: string;
-  percent: number;
-  statement: string;
-  constraint: string | null;
+  count: number | null;
+  properties: Key[];
+  sampled: boolean;
+}
+// An end is a label, '' for nodes without a label, or null for any node.
+export interface Pattern {
+  name: string;
+  count: number | null;
+  start: string | null;
+  end: string | null;
 }
 export interface ConstraintInfo {
   name: string;
-  kind: string;
-  entity: string;
-  on: string[];
-  keys: string[];
-  statement: string;
+  type: string;
+  entityType: string;
+  labelsOrTypes: string[] | null;
+  properties: string[] | null;
+  createStatement: string;
+}
+export interface IndexInfo extends ConstraintInfo {
+  state: string;
+  populationPercent: number;
+  owningConstraint: string | null;
+}
+export type StoredInfo = Record<'kind' | 'name' | 'schedule' | 'state' | 'owner' | 'statement', string>;
+export interface Note {
+  name: string; // the kind of rows that the note is about
+  text: string;
 }
 export interface Schema {
-  labels: LabelInfo[];
+  labels: TokenInfo[];
+  types: TokenInfo[];
   patterns: Pattern[];
   indexes: IndexInfo[];
   constraints: ConstraintInfo[];
+  stored: StoredInfo[];
+  notes: Note[];
   rulesHidden: boolean; // the user may not see indexes, or constraints
 }
 
-type Ask = (statement: string) => Promise<Parameters[]>;
-
-const sample = 200;
-const mostLabels = 60; // described; the rest is only counted
-
-const keysOf = async (ask: Ask, label: string): Promise<Key[]> => {
-  const rows = await ask(`MATCH (n:${quoted(label)}) WITH n LIMIT ${sample} WITH collect(n) AS all
-    UNWIND all AS n UNWIND keys(n) AS key
-    RETURN key, head(collect(valueType(n[key]))) AS type, count(*) AS times, max(size(all)) AS total
-    ORDER BY times DESC, key`);
-  return rows.map((row) => ({
-    name: String(row.key),
-    type: String(row.type).replace(' NOT NULL', ''),
-    share: Number(row.times) / Number(row.total),
-  }));
-};
-
-const patternOf = async (ask: Ask, type: string, count: number): Promise<Pattern> => {
-  const rows = await ask(`MATCH (a)-[:${quoted(type)}]->(b) WITH a, b LIMIT ${sample}
-    RETURN head(labels(a)) AS from, head(labels(b)) AS to, count(*) AS times ORDER BY times DESC`);
+export const readSchema = async (ask: (statement: string) => Promise<Parameters[]>): Promise<Schema> => {
+  const rows = (await ask('CALL db.schema.model()'))
+    .map(({ kind, name, count, details }) => ({
+      ...(details as object),
+      kind: String(kind),
+      name,
+      count: count === null ? null : Number(count),
+    }))
+    .sort((a, b) => (b.count ?? Number.MAX_VALUE) - (a.count ?? Number.MAX_VALUE));
+  const of = <T>(...kinds: string[]) => rows.filter((row) => kinds.includes(row.kind)) as T[];
   return {
-    type,
-    count,
-    from: String(rows[0]?.from ?? ''),
-    to: String(rows[0]?.to ?? ''),
-    more: Math.max(0, rows.length - 1),
-  };
-};
-
-const texts = (value: unknown): string[] => (Array.isArray(value) ? value.map(String) : []);
-const base = (row: Parameters) => ({
-  name: String(row.name),
-  entity: String(row.entityType),
-  on: texts(row.labelsOrTypes),
-  keys: texts(row.properties),
-  statement: String(row.createStatement ?? ''),
-});
-
-export const readSchema = async (ask: Ask, names: Names): Promise<Schema> => {
-  const byCount = (all: Map<string, number>) => [...all].sort((a, b) => b[1] - a[1]);
-  let rulesHidden = false;
-  const unlessForbidden = (error: unknown): Parameters[] => {
-    if (!/Forbidden/.test(readFailure(error).code)) throw error;
-    rulesHidden = true;
-    return [];
-  };
-  const [labels, patterns, indexes, constraints] = await Promise.all([
-    Promise.all(
-      byCount(names.labels).map(async ([name, count], i) => ({
-        name,
-        count,
-        keys: i < mostLabels ? await keysOf(ask, name) : [],
-      })),
-    ),
-    Promise.all(
-      byCount(names.types)
-        .filter(([, count]) => count > 0)
-        .slice(0, mostLabels)
-        .map(([type, count]) => patternOf(ask, type, count)),
-    ),
-    ask('SHOW INDEXES YIELD *').catch(unlessForbidden),
-    ask('SHOW CONSTRAINTS YIELD *').catch(unlessForbidden),
-  ]);
-  return {
-    labels,
-    patterns,
-    rulesHidden,
-    indexes: indexes.map((row) => ({
-      ...base(row),
-      kind: String(row.type),
-      state: String(row.state),
-      percent: Number(row.populationPercent),
-      constraint: row.owningConstraint ? String(row.owningConstraint) : null,
-    })),
-    constraints: constraints.map((row) => ({ ...base(row), kind: String(row.type) })),
+    labels: of('label'),
+    types: of('type'),
+    patterns: of('pattern'),
+    indexes: of('index'),
+    constraints: of('constraint'),
+    stored: of('trigger', 'job'),
+    notes: of('note', 'withheld'),
+    rulesHidden: of<Note>('withheld').some(({ name }) => name === 'index' || name === 'constraint'),
   };
 };
