@@ -27,8 +27,6 @@ inline constexpr uint8_t kFormatWithIndexOptionsInHistory = 4;
 inline constexpr uint8_t kFormatWithSparedRecords = 4;
 inline constexpr uint8_t kFormatWithRowPages = 4;
 inline constexpr uint8_t kFormatWithPackedPages = 4;
-inline constexpr uint8_t kFormatWithShortLeaves = 7;
-inline constexpr uint8_t kFormatWithSortedBuilds = 7;
 inline constexpr uint8_t kFormatWithImpersonation = 4;
 inline constexpr uint8_t kFormatWithTenantLimits = 4;
 inline constexpr uint8_t kFormatWithReceipts = 4;
@@ -45,6 +43,8 @@ inline constexpr uint8_t kFormatWithBytesAsLists = 5;
 inline constexpr uint8_t kFormatWithLuceneTerms = 5;
 inline constexpr uint8_t kFormatWithStoredStatements = 6;
 inline constexpr uint8_t kFormatWithCompactTexts = 7;
+inline constexpr uint8_t kFormatWithShortLeaves = 7;
+inline constexpr uint8_t kFormatWithSortedBuilds = 7;
 
 // A graph that has never belonged to a cluster, such as one being imported, has no older programs to wait for.
 inline uint8_t writable_format(const GraphView& view) {
