@@ -2,6 +2,9 @@
 
 #include <random>
 
+#include <absl/cleanup/cleanup.h>
+
+#include "graph/pages/sorted_build.h"
 #include "replication/commit/back_pressure.h"
 #include "replication/test_replica.h"
 
@@ -40,7 +43,12 @@ class ColdClusterTest : public ReplicaTest {
   void pass(env::Duration time) {
     for (const env::Duration end = environment_->now() + time; environment_->now() < end;) environment_->advance();
   }
-  graph::Value random_text() { return graph::Value::string(std::to_string(random()) + std::string(100, 'x')); }
+  // The texts have little in common, so that they fill many pages in compressed form too.
+  graph::Value random_text() {
+    std::string text(120, ' ');
+    for (char& c : text) c = static_cast<char>(' ' + random() % 95);
+    return graph::Value::string(text);
+  }
 
   static Change index_on(const std::string& key) {
     return [key](graph::GraphTransaction& t) -> Status {
@@ -147,6 +155,22 @@ TEST_F(ColdClusterTest, SharedRolesFindTheirPagesFetched) {
       return graph::GraphView(leader().replica().applied().version).catalog().indexes().back().state ==
              graph::IndexState::kOnline;
     }));
+    write_everywhere(repeated(1, connect));
+  });
+}
+
+TEST_F(ColdClusterTest, ASortedBuildIsFetchedToo) {
+  graph::sorted_build_limits = {.min_entities = 0, .run_bytes = 50'000};
+  const absl::Cleanup restore = [] { graph::sorted_build_limits = {}; };
+  start();
+  load();
+  const auto percent = [&] {
+    const graph::GraphView view(leader().replica().applied().version);
+    return view.index_populated_percent(view.catalog().indexes().back());
+  };
+  expect_prefetched("a sorted build", [&] {
+    write_everywhere(repeated(1, index_on("bio")));
+    ASSERT_TRUE(eventually([&] { return percent() == 100; }));
     write_everywhere(repeated(1, connect));
   });
 }

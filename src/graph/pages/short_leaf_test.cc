@@ -47,6 +47,7 @@ class ShortLeafTest : public ::testing::Test {
 
   void apply(const Changes& wanted, bool shortens) {
     std::vector<TreeChange> changes;
+    changes.reserve(wanted.size());
     for (const auto& [key, add] : wanted) changes.push_back({.key = key, .add = add});
     if (shortens) change_short_tree(*fork_, kTable, changes);
     else change_tree(*fork_, kTable, false, changes);

@@ -1,5 +1,6 @@
 // A database's limits, on a running member: what counts towards maxSize, and the size of a commit's record.
 
+#include "graph/read/stored_size.h"
 #include "graph/write/database_changes.h"
 #include "replication/test_replica.h"
 
@@ -17,7 +18,7 @@ class CommitAdmissionTest : public ReplicaTest {
     ASSERT_EQ(refusal([](Transaction& t) {
                 const graph::LabelId label = t.label("Item");
                 for (graph::NodeId i = 0; i < kItems; ++i) {
-                  const auto text = graph::Value::string(std::to_string(i) + std::string(100, 'x'));
+                  const auto text = graph::Value::string(std::to_string(i) + std::string(100, 'x') + std::to_string(i));
                   t.create_node({&label, 1}, {{t.property_key("k"), text}}).value();
                 }
               }),
@@ -72,7 +73,7 @@ TEST_F(CommitAdmissionTest, NamesCountTowardsTheSize) {
 }
 
 TEST_F(CommitAdmissionTest, ABuildFailsWhenTheDatabaseIsFull) {
-  set_options({.max_bytes = 500'000});
+  set_options({.max_bytes = graph::graph_size(view().reader()).data_bytes + 150'000});
   EXPECT_TRUE(is_refused("is full", create_key));
   EXPECT_TRUE(view().catalog().constraints().empty());
   ASSERT_EQ(refusal([](Transaction& t) {

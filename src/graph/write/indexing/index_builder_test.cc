@@ -40,7 +40,8 @@ struct SortedBuildCase {
     const auto n = static_cast<int64_t>(definition.unique ? random() >> 1 : random() % 30);
     if (n % 5 == 0) return Value::list({Value::integer(n)});
     if (n == 7) return Value::string(std::string(kMaxTreeKeyBytes - random() % 32, 'x'));
-    return n % 2 == 0 ? Value::integer(n) : Value::string(std::to_string(n) + std::string(n % 200, 'x'));
+    return n % 2 == 0 ? Value::integer(n)
+                      : Value::string(std::to_string(n) + std::string(static_cast<size_t>(n % 200), 'x'));
   }
 
   void write(const std::function<void(GraphTransaction&)>& body) {
