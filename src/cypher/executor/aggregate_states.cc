@@ -4,6 +4,7 @@
 
 #include "cypher/executor/group_overflow.h"
 #include "cypher/executor/group_table.h"
+#include "cypher/executor/owned_text.h"
 #include "cypher/executor/pair_set.h"
 #include "cypher/expression/batch.h"
 
@@ -57,8 +58,10 @@ class KeptRows final : public AggregateStates {
     Part& part = parts_.back();
     const auto before = static_cast<uint32_t>(part.groups.size());
     part.arguments.resize(rows.arguments.size());
-    for (size_t a = 0; a < part.arguments.size(); ++a)
+    for (size_t a = 0; a < part.arguments.size(); ++a) {
       part.arguments[a].append_range(rows.arguments[a], 0, rows.count, before);
+      memory_->charge(owned_text_bytes(part.arguments[a], before));
+    }
     if (rows.weights != nullptr) part.weights.insert(part.weights.end(), rows.weights, rows.weights + rows.count);
     if (numbers != nullptr) part.numbers.insert(part.numbers.end(), numbers, numbers + rows.count);
     part.groups.resize(before + rows.count);

@@ -5,6 +5,7 @@
 #include <utility>
 #include <vector>
 
+#include "cypher/executor/owned_text.h"
 #include "cypher/expression/batch.h"
 #include "cypher/runtime/held_values.h"
 #include "cypher/runtime/query_context.h"
@@ -53,7 +54,8 @@ class RowBuffer {
 
  private:
   size_t bytes_from(uint32_t first, const Column& column) {
-    if (column.form() != Column::Form::kValues) return (rows_.size - first) * sizeof(uint64_t);
+    if (column.form() != Column::Form::kValues)
+      return (rows_.size - first) * sizeof(uint64_t) + owned_text_bytes(column, first);
     size_t bytes = 0;
     for (uint32_t row = first; row < column.size(); ++row)
       bytes += sizeof(graph::Value) + held_.add(column.values()[row]);

@@ -34,24 +34,29 @@ namespace {
 class EncoderCache {
  public:
   std::shared_ptr<void> encoder_for(const SymbolTable& table) {
+    if (std::shared_ptr<void> cached = find(table.checksum)) return cached;
+    std::shared_ptr<void> made(graft_fsst_new_encoder(&table), graft_fsst_free_encoder);
     const MutexLock lock(mutex_);
-    auto place = static_cast<size_t>(std::ranges::find(checksums_, table.checksum) - checksums_.begin());
-    if (place == kEntries) {
-      // A random victim, because rows with more columns than entries would always miss a cache that drops its oldest.
-      last_draw_ = last_draw_ * 6364136223846793005 + 1;
-      place = (last_draw_ >> 32) % kEntries;
-      encoders_[place] = std::shared_ptr<void>(graft_fsst_new_encoder(&table), graft_fsst_free_encoder);
-      checksums_[place] = table.checksum;
-    }
-    return encoders_[place];
+    // A random victim, because rows with more columns than entries would always miss a cache that drops its oldest.
+    last_draw_ = last_draw_ * 6364136223846793005 + 1;
+    const size_t place = used_ < kEntries ? used_++ : (last_draw_ >> 32) % kEntries;
+    checksums_[place] = table.checksum;
+    return encoders_[place] = made;
   }
 
  private:
-  static constexpr size_t kEntries = 64;
+  static constexpr size_t kEntries = 128;
+
+  std::shared_ptr<void> find(uint64_t checksum) {
+    const MutexLock lock(mutex_);
+    const auto place = static_cast<size_t>(std::ranges::find(checksums_, checksum) - checksums_.begin());
+    return place < used_ ? encoders_[place] : nullptr;
+  }
 
   Mutex mutex_;
   std::array<uint64_t, kEntries> checksums_ ABSL_GUARDED_BY(mutex_) = {};
   std::array<std::shared_ptr<void>, kEntries> encoders_ ABSL_GUARDED_BY(mutex_);
+  size_t used_ ABSL_GUARDED_BY(mutex_) = 0;
   uint64_t last_draw_ ABSL_GUARDED_BY(mutex_) = 0;
 };
 

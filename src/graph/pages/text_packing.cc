@@ -18,7 +18,6 @@ constexpr size_t kMinAverageTextBytes = 24;
 constexpr uint32_t kMaxUsefulPermille = 800;
 // The library reads no more than 16 KiB of a sample. A table takes nearly as much space as the smallest sample.
 constexpr size_t kMinSampleBytes = 3 << 10, kMaxSampleBytes = 16 << 10;
-constexpr uint32_t kTablesTried = 8;
 
 // Whether texts that a table compresses to this ratio resemble the table's own sample, so that training anew would
 // gain little. That also holds for random texts, which no table compresses.
@@ -29,9 +28,10 @@ bool resembles_sample(const SymbolTable& table, size_t permille) {
 // Texts that drift, as those with a date do, would soon use up a column's tables. So each further table has to be
 // trained twice as far from the last.
 bool may_follow(const SymbolTable& newest, storage::PageNo no) {
+  constexpr uint32_t kFreeTables = 16;
   const uint64_t distance = std::max(no, newest.trained_at) - std::min(no, newest.trained_at);
-  if (newest.number < kTablesTried) return true;
-  return newest.number < kMaxSymbolTables && distance >= uint64_t{8} << (newest.number - kTablesTried);
+  if (newest.number < kFreeTables) return true;
+  return newest.number < kMaxSymbolTables && distance >= uint64_t{32} << (newest.number - kFreeTables);
 }
 
 class TextPacker {
@@ -149,7 +149,7 @@ class TextPacker {
       const uint32_t permille = ValueCompressor(*table).permille(probe);
       if (permille < best_permille) std::tie(best, best_permille) = std::pair(table, permille);
     };
-    std::ranges::for_each(std::span(tables).last(std::min<size_t>(tables.size(), kTablesTried)), consider);
+    std::ranges::for_each(tables, consider);
     const bool wants_new =
         best == nullptr || (!resembles_sample(*best, best_permille) && may_follow(*tables.back(), no_));
     if (wants_new && budget_->trainings > 0) consider(add_table(sample, static_cast<uint32_t>(tables.size()) + 1));

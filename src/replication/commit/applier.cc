@@ -83,6 +83,7 @@ bool Applier::has_backlog() {
 }
 
 void Applier::drop_backlog() {
+  rest_of_batch_.clear();
   MutexLock lock(mutex_);
   queue_.clear();
   memory_.force(0);
@@ -112,6 +113,7 @@ void Applier::run() {
     return run_after(kReplayPause);
   }
   paused_ = {};
+  if (!rest_of_batch_.empty()) return apply_batch(std::exchange(rest_of_batch_, {}));
   const bool is_cold = chain_.store()->is_cold() && chain_.leadership() == nullptr;
   std::vector<raft::LogEntry> batch = take_batch(is_cold);
   if (!is_cold || batch.empty()) return apply_batch(batch);
@@ -128,24 +130,34 @@ void Applier::apply_batch(const std::vector<raft::LogEntry>& batch) {
   // A failed replay shares its fork with the entries before it, so those are replayed once more without it.
   size_t end = batch.size();
   std::optional<std::pair<size_t, Error>> failure;
-  while (auto failed = apply_first(batch, end)) {
+  sealed_page_bytes_ = 0;
+  while (auto failed = apply_first(batch, &end)) {
     // Damaged pages read as absent, so nothing may be concluded from them. The node stops serving on its own.
     if (!chain_.store()->health().ok()) return;
     drop_replay();
     end = failed->first;
     failure = std::move(failed);
   }
+  const bool stops = failure && failure->first == end;
+  if (!stops && end < batch.size()) {
+    rest_of_batch_.assign(batch.begin() + static_cast<ptrdiff_t>(end), batch.end());
+    run_after({});
+  }
   if (end > 0) finish(batch[end - 1]);
-  if (!failure) return;
+  if (!stops) return;
   stopped_ = true;
   host_.on_apply_stopped(batch[end].index, std::move(failure->second));
 }
 
-std::optional<std::pair<size_t, Error>> Applier::apply_first(const std::vector<raft::LogEntry>& batch, size_t end) {
-  for (size_t i = 0; i < end; ++i) {
+std::optional<std::pair<size_t, Error>> Applier::apply_first(const std::vector<raft::LogEntry>& batch, size_t* end) {
+  // A short entry, such as a slice of an index build or of a repacking, can change many pages. Checkpoints and
+  // back-pressure act only between batches.
+  constexpr uint64_t kMaxPageBytesOfBatch = 16 << 20;
+  for (size_t i = 0; i < *end; ++i) {
     if (batch[i].index <= chain_.applied().index)
       continue;  // a snapshot holds it, or it was applied before another failed
     if (Status applied = apply(batch[i]); !applied.ok()) return std::pair(i, std::move(applied).error());
+    if (sealed_page_bytes_ + (replay_ ? replay_->fork().bytes_made() : 0) >= kMaxPageBytesOfBatch) *end = i + 1;
   }
   return std::nullopt;
 }
@@ -217,6 +229,7 @@ void Applier::compare_sums(const raft::LogEntry& entry, const Envelope& envelope
 
 void Applier::seal() {
   if (!replay_) return;
+  sealed_page_bytes_ += replay_->fork().bytes_made();
   chain_.seal_replay(replay_->release_fork(), replay_index_, replay_term_);
   replay_.reset();
   replay_bytes_ = 0;

@@ -74,8 +74,9 @@ class Applier {
   void apply_batch(const std::vector<raft::LogEntry>& batch);
   bool has_backlog();
   void drop_backlog();
-  // Applies the first `end` entries. Returns the position of one that it cannot apply, and why.
-  std::optional<std::pair<size_t, Error>> apply_first(const std::vector<raft::LogEntry>& batch, size_t end);
+  // Applies the first *end entries, and lowers *end if they change too many pages. Returns the position of an entry
+  // that cannot be applied, and why.
+  std::optional<std::pair<size_t, Error>> apply_first(const std::vector<raft::LogEntry>& batch, size_t* end);
   void finish(const raft::LogEntry& last);
   void drop_replay();
   Status apply(const raft::LogEntry& entry);
@@ -99,7 +100,9 @@ class Applier {
   bool stopped_ = false;                                            // at an entry that cannot be applied
   std::unique_ptr<ForkWriter> replay_;                              // not sealed yet
   std::shared_ptr<const std::vector<raft::LogEntry>> prefetching_;  // the next batch, while its pages are read
+  std::vector<raft::LogEntry> rest_of_batch_;                       // precedes queue_, and has been prefetched
   size_t replay_bytes_ = 0;
+  uint64_t sealed_page_bytes_ = 0;   // in the current batch
   env::Duration paused_{0};          // for memory, since the last batch
   raft::LogIndex replay_index_ = 0;  // last entry in replay_
   raft::Term replay_term_ = 0;

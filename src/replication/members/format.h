@@ -11,8 +11,8 @@
 //   4  the history tells indexes apart by their options too
 //   5  text and point indexes hold search terms (graph/search/search_terms.h); copies have receipts; a name keeps more
 //      dropped databases; erasures
-//   6  triggers, jobs and named procedures; records of origin; erasures keep later history; users have identities;
-//      databases have a default language
+//   6  stored statements; origins; erasures keep later history; users' identities; databases' default languages
+//   7  divided column pages; compressed texts; short leaves; sorted index builds; repacking; packs named by their pages
 
 #include <cstdint>
 

@@ -65,7 +65,8 @@ Status SeedBuilder::apply_envelope(raft::Term term, std::string_view bytes) {
   if (!changes_) changes_ = std::make_unique<replication::ForkWriter>(seed_->fork());
   GRAFT_TRY(changes_->replay(envelope));
   change_bytes_ += bytes.size();
-  return change_bytes_ < kSeedChangeBatchBytes ? Status() : commit();
+  return change_bytes_ < kSeedChangeBatchBytes && changes_->fork().bytes_made() < kSeedPageBatchBytes ? Status()
+                                                                                                      : commit();
 }
 
 Status SeedBuilder::commit() {
