@@ -1,11 +1,14 @@
-"""Writes docs/reference.md from a server's procedures and functions: .venv/bin/python scripts/reference.py
+"""Writes docs/reference/procedures/ from a server's own lists: .venv/bin/python scripts/reference.py
 
 It starts build/bin/lgraph_server, or the one in $GRAFT_BUILD/bin.
 """
 
+import html
 import re
+import runpy
 import sys
 from collections import defaultdict
+from collections.abc import Collection
 from pathlib import Path
 from typing import Any
 
@@ -13,23 +16,37 @@ ROOT = Path(__file__).resolve().parents[1]
 sys.path.insert(0, str(ROOT / "tests" / "cluster"))
 from harness import Server
 
-PAGE = ROOT / "docs" / "reference.md"
-HEAD = """\
-# Procedures and functions
+FOLDER = ROOT / "docs" / "reference" / "procedures"
+GENERATED = "<!-- Made by `.venv/bin/python scripts/reference.py` from the server's own lists and src/*/help.ini. -->"
+NOTATION = "[The index](README.md#notation) explains the notation."
+INDEX = """\
+| page | content |
+|---|---|
+| [Database procedures](database.md) | the schema, indexes, search, changes, history and snapshots |
+| [Server procedures](server.md) | members, monitoring, settings and backups |
+| [TuGraph's procedures](tugraph.md) | typed schemas, upserts, users and graphs |
+| [APOC procedures](apoc.md) | `apoc.*` |
+| [Graph algorithms and projections](gds.md) | `gds.*` |
+| [Functions](functions.md) | the functions of Cypher and of all libraries |
 
-<!-- Made by `.venv/bin/python scripts/reference.py` from the server's own lists; a test compares them. -->
+In the shell and on the browser page, `:help NAME` shows one entry with all its keys, and `:help apoc.path` lists the names
+that contain that text. Other clients can run `CALL dbms.help('NAME')`, `SHOW PROCEDURES` and `SHOW FUNCTIONS`.
 
-`SHOW PROCEDURES` and `SHOW FUNCTIONS` give the same lists, with each signature in full. Here `name = value` is an optional
-argument, and a procedure's columns follow `) ::`. A name without a type has that of its default, or else `ANY`.
+## Notation
+
+`name = value` is an optional argument, and a procedure's columns follow `) ::`. A name without a type has that of its
+default, or else `ANY`. In a table of keys, `*` stands for keys that you choose. In an example, `$name` is a parameter that
+you supply.
 
 A procedure only reads unless it is marked: `WRITE` changes data, `SCHEMA` the schema, and `DBMS` concerns the server.
-`admin` marks those that need `EXECUTE ADMIN PROCEDURES`; others may need [further privileges](users.md).
-
+`admin` marks those that need `EXECUTE ADMIN PROCEDURES`; others may need [further privileges](../../secure/users.md).
+"""
+TEMPORAL = """\
 `datetime`, `localdatetime`, `localtime` and `time` have `.realtime`, `.statement`, `.transaction` and `.truncate` like
 `date`, with results of their own types.
 """
 ALGORITHMS = """\
-Each [algorithm](algorithms.md) is called as `gds.NAME.MODE{arguments}`. `stats`,
+Each [algorithm](../../develop/algorithms.md) is called as `gds.NAME.MODE{arguments}`. `stats`,
 `mutate` and `write` yield its summary, `configuration :: MAP` and, unless struck out, `preProcessingMillis`,
 `computeMillis` and `postProcessingMillis`. `mutate` adds `mutateMillis`, and `write`, the only one that changes data,
 `writeMillis`. Both add `nodePropertiesWritten` where the modes have an N, and `relationshipsWritten` for an R. These times
@@ -52,15 +69,64 @@ Row = dict[str, Any]
 
 
 def table_row(*cells: str) -> str:
-    return "| " + " | ".join(" ".join(cell.split()).replace("|", r"\|") for cell in cells) + " |"
+    # Renderers disagree about an escaped bar inside backticks, but all of them understand the entity inside <code>.
+    def without_bars(cell: str) -> str:
+        cell = re.sub("`([^`]*)`", lambda m: f"<code>{html.escape(m[1], False)}</code>" if "|" in m[1] else m[0], cell)
+        return " ".join(cell.split()).replace("|", "&#124;")
+
+    return "| " + " | ".join(map(without_bars, cells)) + " |"
+
+
+def prose(text: str) -> str:
+    parts = text.split("`")  # outside code, these characters would be markup
+    parts[::2] = [re.sub(r"[*\[\]]", r"\\\g<0>", part).replace("<", "&lt;") for part in parts[::2]]
+    return "`".join(parts)
 
 
 def meaning(row: Row) -> str:
     description = row["description"] + (" Deprecated." if row["isDeprecated"] else "")
-    parts = description.split("`")  # outside code, these characters would be markup
-    parts[::2] = [re.sub(r"[<*\[\]]", r"\\\g<0>", part) for part in parts[::2]]
     marks = [mark for mark in (row.get("mode"), row.get("admin") and "admin") if mark and mark != "READ"]
-    return (f"{code(marks)} " if marks else "") + "`".join(parts)
+    return (f"{code(marks)} " if marks else "") + prose(description)
+
+
+def key_table(keys: list[Row]) -> list[str]:
+    """Each key is listed once, with the names that its argument has in the procedures."""
+    maps: dict[tuple[str, str, str], list[str]] = defaultdict(list)
+    for key in keys:
+        default = "required" if key["default"] == "required" else code([key["default"]] if key["default"] else [])
+        maps[code([key["key"]]), default, prose(key["meaning"])].append(key["argument"])
+    rows = [table_row(code(sorted(set(names))), *cells) for cells, names in maps.items()]
+    return ["| argument | key | default | meaning |", "|---" * 4 + "|", *rows, ""] if rows else []
+
+
+def group_title(key: Row) -> str:
+    return str(key["group"]).rstrip(".*")
+
+
+def key_links(rows: list[Row], without: Collection[str] = ()) -> str:
+    titles = dict.fromkeys(group_title(key) for row in rows for key in row.get("keys", []))
+    links = [f"[{t}](#keys-{t.lower().replace('.', '').replace(' ', '-')})" for t in titles if t not in without]
+    return f" Keys: {', '.join(links)}." if links else ""
+
+
+def key_sections(rows: list[Row]) -> list[str]:
+    groups = defaultdict(list)
+    for row in rows:
+        for key in row["keys"]:
+            groups[group_title(key)].append(key)
+    lines = ["## Keys of maps", ""]
+    for title in sorted(groups, key=str.lower):
+        lines += [f"### Keys: {title}", "", *key_table(groups[title])]
+    return lines
+
+
+def entries(rows: list[Row], level: str = "##") -> list[str]:
+    """The long form, for procedures with examples."""
+    lines = []
+    for row in rows:
+        lines += [f"{level} {row['name']}", "", code([short(row["signature"])]), "", meaning(row), ""]
+        lines += [*key_table(row["keys"]), "```cypher", row["example"] or "", "```", ""]
+    return lines
 
 
 def arguments(row: Row) -> str:
@@ -100,7 +166,7 @@ def without_aliases(rows: list[Row]) -> list[Row]:
 
 
 def short(signature: str) -> str:
-    """Without the types that the rule in HEAD implies."""
+    """Without the types that the rule in INDEX implies."""
     signature = re.sub(r"((?:\(|, )\w+) :: ANY(?=[,)])", r"\1", signature)
     for default, implied in IMPLIED_TYPES.items():
         signature = re.sub(rf"( = (?:{default})) :: {implied}(?=[,)])", r"\1", signature)
@@ -112,7 +178,7 @@ def signature_row(row: Row, first_with: dict[str, str]) -> str:
     shown, listed = f"`{short(row['signature'])}`", code(columns(row))
     if len(columns(row)) >= FEWEST_SHARED_COLUMNS and first_with.setdefault(listed, row["name"]) != row["name"]:
         shown = f"`{short(row['name'] + arguments(row))}`, with the columns of `{first_with[listed]}`"
-    return table_row(shown, meaning(row))
+    return table_row(shown, meaning(row) + key_links([row]))
 
 
 def split_algorithms(rows: list[Row]) -> tuple[dict[str, dict[str, Row]], list[Row]]:
@@ -141,13 +207,20 @@ def summary(modes: dict[str, Row]) -> str:
     for column in USUAL_COLUMNS:
         if lacking := [mode for mode in yielded if column not in yielded[mode]]:
             parts.append(
-                f"~~{column.split()[0]}~~" + (f" in {', '.join(lacking)}" if len(lacking) < len(yielded) else "")
+                f"<del>{column.split()[0]}</del>" + (f" in {', '.join(lacking)}" if len(lacking) < len(yielded) else "")
             )
     return "; ".join(parts)
 
 
 def algorithm_section(algorithms: dict[str, dict[str, Row]]) -> list[str]:
     lines = ["## Algorithms", "", ALGORITHMS.format(arguments=short(ALGORITHM_ARGUMENTS))]
+    every_mode = [row for modes in algorithms.values() for row in modes.values()]
+    common = set.intersection(*({group_title(key) for key in row["keys"]} for row in every_mode))
+    shared = key_links([{"keys": [key for key in every_mode[0]["keys"] if group_title(key) in common]}])
+    lines += [
+        f"All algorithms share some configuration.{shared} The keys for mutating and writing need those modes.",
+        "",
+    ]
     lines += ["| NAME | modes | columns of `stream` | summary | meaning |", "|---" * 5 + "|"]
     first_with: dict[str, str] = {}
     for name, modes in sorted(algorithms.items(), key=lambda item: item[0].lower()):
@@ -157,9 +230,8 @@ def algorithm_section(algorithms: dict[str, dict[str, Row]]) -> list[str]:
         if streamed.count(", ") + 1 >= FEWEST_SHARED_COLUMNS and first_with.setdefault(streamed, name) != name:
             streamed = f"as `{first_with[streamed]}`"
         listed = ["all"] if len(present) == len(MODES) else present
-        lines.append(
-            table_row(f"`{name}`", ", ".join(listed + written), streamed, summary(modes), meaning(modes[present[0]]))
-        )
+        text = meaning(modes[present[0]]) + key_links([modes[mode] for mode in present], without=common)
+        lines.append(table_row(f"`{name}`", ", ".join(listed + written), streamed, summary(modes), text))
     return [*lines, ""]
 
 
@@ -180,30 +252,67 @@ def function_groups(rows: list[Row]) -> dict[str, list[Row]]:
         if re.fullmatch(
             r"(datetime|localdatetime|localtime|time)\.(realtime|statement|transaction|truncate)", row["name"]
         ):
-            continue  # HEAD has the rule
+            continue  # TEMPORAL has the rule
         groups["APOC" if row["name"].startswith("apoc.") else row["category"]].append(row)
     return groups
 
 
 def section(kind: str, groups: dict[str, list[Row]]) -> list[str]:
-    lines = [f"## {kind.capitalize()}s", ""]
+    lines = []
     first_with: dict[str, str] = {}
     for name in sorted(groups, key=str.lower):
         rows = [signature_row(row, first_with) for row in without_aliases(groups[name])]
-        lines += [f"### {name}", "", f"| {kind} | meaning |", "|---|---|", *rows, ""]
+        lines += [f"## {name}", "", f"| {kind} | meaning |", "|---|---|", *rows, ""]
     return lines
 
 
-def reference(server: Server) -> str:
+def by_page(procedures: list[Row]) -> dict[str, list[Row]]:
+    read_sections = runpy.run_path(str(ROOT / "cmake" / "procedure_help.py"))["read_sections"]
+    tugraph = read_sections(ROOT / "src" / "tugraph" / "help.ini")
+    pages = defaultdict(list)
+    for row in procedures:
+        name = row["name"]
+        if name.startswith(("apoc.", "gds.")):
+            page = name.split(".")[0]
+        elif name in tugraph:
+            page = "tugraph"
+        else:
+            page = "server" if name.startswith(("dbms.", "db.bolt.")) else "database"
+        pages[page].append(row)
+    return pages
+
+
+def reference(server: Server) -> dict[str, str]:
+    """The text of each page, by its file's name."""
+
     def listed(what: str) -> list[Row]:
         return sorted(server.query(f"SHOW {what} YIELD *"), key=lambda row: (row["name"].lower(), row["signature"]))
 
-    algorithms, others = split_algorithms(listed("PROCEDURES"))
-    procedures = section("procedure", procedure_groups(others))
-    functions = section("function", function_groups(listed("FUNCTIONS")))
-    return "\n".join([HEAD, *procedures, *algorithm_section(algorithms), *functions])
+    def page(title: str, *lines: str) -> str:
+        return "\n".join([f"# {title}", "", GENERATED, "", *lines])
+
+    procedures = listed("PROCEDURES")
+    question = "UNWIND $names AS n CALL dbms.help(n) YIELD kind, example, keys WHERE kind = 'procedure' RETURN *"
+    helps = {row["n"]: row for row in server.query(question, {"names": [row["name"] for row in procedures]})}
+    rows = by_page([row | helps[row["name"]] for row in procedures])
+    algorithms, others = split_algorithms(rows["gds"])
+    apoc = section("procedure", procedure_groups([row for row in rows["apoc"] if not row["example"]]))
+    apoc += ["## Additions in Graft", "", *entries([row for row in rows["apoc"] if row["example"]], "###")]
+    gds = algorithm_section(algorithms) + section("procedure", procedure_groups(others))
+    gds += key_sections([row for row in rows["gds"] if "algoConfiguration" not in row["signature"]])
+    pages = {
+        "database.md": ("Database procedures", entries(rows["database"])),
+        "server.md": ("Server procedures", entries(rows["server"])),
+        "tugraph.md": ("TuGraph's procedures", entries(rows["tugraph"])),
+        "apoc.md": ("APOC procedures", apoc + key_sections(rows["apoc"])),
+        "gds.md": ("Graph algorithms and projections", gds),
+        "functions.md": ("Functions", [TEMPORAL, *section("function", function_groups(listed("FUNCTIONS")))]),
+    }
+    index = {"README.md": page("Procedures and functions", INDEX)}
+    return index | {file: page(title, NOTATION, "", *lines) for file, (title, lines) in pages.items()}
 
 
 if __name__ == "__main__":
     with Server.standalone() as started:
-        PAGE.write_text(reference(started.wait_serving()))
+        for file, made in reference(started.wait_serving()).items():
+            (FOLDER / file).write_text(made)

@@ -1,4 +1,4 @@
-"""docs/reference/configuration.md and docs/reference.md match the program's own tables."""
+"""docs/reference/configuration.md and docs/reference/procedures match the program's own tables."""
 
 import pathlib
 import re
@@ -6,6 +6,8 @@ import runpy
 import subprocess
 
 from harness import PROGRAM, ROOT
+
+REFERENCE = ROOT / "docs/reference/procedures"
 
 
 def test_configuration_page_is_the_programs():
@@ -17,16 +19,18 @@ def test_configuration_page_is_the_programs():
 
 def test_reference_page_is_the_servers(standalone):
     made = runpy.run_path(str(ROOT / "scripts" / "reference.py"))["reference"](standalone)
-    assert "| `db.labels() :: (label :: STRING)` | The labels" in made and "| `abs(" in made
     assert (
-        "| `db.dropDB()` | `SCHEMA` " in made
-        and "| `pageRank` | all, N | `nodeId :: INTEGER, score :: FLOAT` |" in made
+        "`db.labels() :: (label :: STRING)`\n\nThe labels in use.\n\n```cypher\nCALL db.labels()" in made["database.md"]
     )
-    assert made == (ROOT / "docs" / "reference.md").read_text(), "run: .venv/bin/python scripts/reference.py"
+    assert "`db.dropDB()`\n\n`SCHEMA` " in made["tugraph.md"] and "| `abs(" in made["functions.md"]
+    assert "| `pageRank` | all, N | `nodeId :: INTEGER, score :: FLOAT` |" in made["gds.md"]
+    assert "| `config` | `maxLevel` | `-1` |" in made["apoc.md"]
+    stored = {file.name: file.read_text() for file in REFERENCE.glob("*.md")}
+    assert made == stored, "run: .venv/bin/python scripts/reference.py"
 
 
 def test_the_reference_shortens_rows_but_leaves_no_name_out(standalone):
-    page = (ROOT / "docs" / "reference.md").read_text()
+    page = "".join(file.read_text() for file in REFERENCE.glob("*.md")).replace("<code>", "`")
     names = [row["name"] for what in ("PROCEDURES", "FUNCTIONS") for row in standalone.query(f"SHOW {what} YIELD name")]
 
     def is_there(name):
@@ -34,6 +38,6 @@ def test_the_reference_shortens_rows_but_leaves_no_name_out(standalone):
         name = re.sub(r"^(local)?(date)?time\.(?!from)", "date.", name)
         algorithm = re.fullmatch(r"gds\.(.*)\.(stream|stats|mutate|write)", name)
         by_rule = algorithm and re.search(rf"\n\| `{re.escape(algorithm[1])}` \| (all|[^|]*{algorithm[2]})", page)
-        return by_rule or f"| `{name}(" in page or f"Also `{name}`." in page
+        return by_rule or f"| `{name}(" in page or f"# {name}\n" in page or f"Also `{name}`." in page
 
     assert len(names) > 500 and [name for name in names if not is_there(name)] == []
