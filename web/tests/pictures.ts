@@ -26,6 +26,7 @@ try {
   await picture();
   await page.locator('.stage').focus();
   for (const key of ['ArrowRight', 'ArrowDown']) await page.keyboard.press(key);
+  await page.locator('.stage').blur();
   await save('graph');
 
   await servers.query(home, 'CREATE CONSTRAINT apple_name FOR (a:Apple) REQUIRE a.name IS UNIQUE');
