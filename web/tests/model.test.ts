@@ -36,7 +36,9 @@ describe.skipIf(!ready)('the model of a shop', () => {
 
   it('counts each pattern by itself, and lists jobs', async () => {
     await run(at.page, ':schema');
-    await expect.poll(texts('.patterns li'), patient).toEqual(['Fan LIKES Shop 900', 'Fan LIKES Product 300', 'Orders OF Customers 2']);
+    await expect
+      .poll(texts('.patterns li'), patient)
+      .toEqual(['Fan LIKES Shop 900', 'Fan LIKES Product 300', 'Orders OF Customers 2']);
     await at.page.getByText('come from a sample of about 1000 nodes').waitFor();
     await at.page.getByRole('cell', { name: 'Job, every 3600 s' }).waitFor();
     await at.page.locator('.patterns').getByText('Orders').click();
@@ -45,7 +47,9 @@ describe.skipIf(!ready)('the model of a shop', () => {
 
   it('tells orders from their customer', async () => {
     await selectNode();
-    await expect.poll(texts('.details h2, .details .link'), patient).toEqual(expect.arrayContaining(['Acme', expect.stringMatching(/^7[12]$/)]));
+    await expect
+      .poll(texts('.details h2, .details .link'), patient)
+      .toEqual(expect.arrayContaining(['Acme', expect.stringMatching(/^7[12]$/)]));
     await at.page.getByRole('tab', { name: 'Table' }).click();
     await expect.poll(texts('[role=cell]'), patient).toContain(':Orders {OrderID: 71, ShipName: "Acme"}');
   });
@@ -54,7 +58,10 @@ describe.skipIf(!ready)('the model of a shop', () => {
     await run(at.page, 'MATCH (n:Z3|Z4|Z6|Z10|Z11|Z12|Z13|Orders|Customers|Employee) RETURN n');
     await summary(at.page, '11 nodes');
     await at.page.getByRole('tab', { name: 'Graph' }).click();
-    const colours = () => at.page.locator('.legend .label:not(.line)').evaluateAll((all) => new Set(all.map((label) => label.dataset.c)).size);
+    const colours = () =>
+      at.page
+        .locator('.legend .label:not(.line)')
+        .evaluateAll((all) => new Set(all.map((label) => label.dataset.c)).size);
     await expect.poll(colours, patient).toBe(10);
   });
 

@@ -166,14 +166,17 @@ export class Sample {
     if (text.includes('db.schema.model')) {
       const properties = [{ key: 'name', type: 'STRING', share: 0.9 }];
       const on = { entityType: 'NODE', labelsOrTypes: ['Apple'], properties: ['name'], createStatement: 'CREATE ...' };
-      return table(['kind', 'name', 'count', 'details'], [
-        ...['Apple', 'Rootstock', 'Breeder'].map((label) => ['label', label, count(label), { properties }]),
-        ['type', 'BRED_BY', 9, { properties: [] }],
-        ['pattern', 'BRED_BY', 9, { start: 'Apple', end: 'Breeder' }],
-        ['index', 'apple_name', null, { ...on, type: 'RANGE', state: 'ONLINE', owningConstraint: 'apple_name' }],
-        ['index', 'apple_text', null, { ...on, type: 'FULLTEXT', state: 'POPULATING', populationPercent: 62.5 }],
-        ['constraint', 'apple_name', null, { ...on, type: 'UNIQUENESS' }],
-      ]);
+      return table(
+        ['kind', 'name', 'count', 'details'],
+        [
+          ...['Apple', 'Rootstock', 'Breeder'].map((label) => ['label', label, count(label), { properties }]),
+          ['type', 'BRED_BY', 9, { properties: [] }],
+          ['pattern', 'BRED_BY', 9, { start: 'Apple', end: 'Breeder' }],
+          ['index', 'apple_name', null, { ...on, type: 'RANGE', state: 'ONLINE', owningConstraint: 'apple_name' }],
+          ['index', 'apple_text', null, { ...on, type: 'FULLTEXT', state: 'POPULATING', populationPercent: 62.5 }],
+          ['constraint', 'apple_name', null, { ...on, type: 'UNIQUENESS' }],
+        ],
+      );
     }
     if (text.startsWith('SHOW CONSTRAINTS')) return table(['label', 'key'], [['Apple', 'name']]);
     if (text.includes('AS list')) return table(['list'], []);

@@ -11,7 +11,12 @@ import { assignParameter, parameters, parameterValues } from './parameters';
 
 // A row of dbms.help.
 export interface HelpEntry {
-  name: string; kind: string; exact: boolean; signature: string; description: string; example: string | null;
+  name: string;
+  kind: string;
+  exact: boolean;
+  signature: string;
+  description: string;
+  example: string | null;
   keys: { argument: string; key: string; default: string | null; meaning: string }[] | null;
 }
 
@@ -39,13 +44,14 @@ const help: Answer = {
     [':auto STATEMENT', 'runs the statement, as it would without :auto'],
     [':clear', 'forgets all results'],
     [':help', 'shows this table'],
-[':help NAME', 'describes a procedure or function, or lists similar names'],
+    [':help NAME', 'describes a procedure or function, or lists similar names'],
   ],
 };
 
 const helpOn = async (database: string, name: string): Promise<Answer> => {
   const found = await connections().ask(database, 'CALL dbms.help($name)', { name });
-  if (!found.length) throw new CommandError(`No procedure or function has a name like \`${name}\`. Try a part of the name.`);
+  if (!found.length)
+    throw new CommandError(`No procedure or function has a name like \`${name}\`. Try a part of the name.`);
   return { columns: Object.keys(found[0]), rows: found.map(Object.values), help: found as unknown as HelpEntry[] };
 };
 

@@ -2,9 +2,7 @@
 import { EditorView } from '@codemirror/view';
 import { colours } from '../schema/look';
 
-const data = Object.fromEntries(
-  colours.map((c) => [`& [data-c="${c}"]`, { '--c': `var(--data-${c})` }]),
-);
+const data = Object.fromEntries(colours.map((c) => [`& [data-c="${c}"]`, { '--c': `var(--data-${c})` }]));
 
 export const editorTheme = EditorView.theme({
   '&': { color: 'var(--ink)', backgroundColor: 'transparent', fontSize: 'var(--code-size, 14px)', maxHeight: '40vh' },

@@ -20,13 +20,21 @@ const KeyTable = ({ argument, entry }: { argument: string; entry: HelpEntry }) =
       </tr>
     </thead>
     <tbody>
-      {entry.keys?.filter((key) => key.argument === argument).map((key) => (
-        <tr key={key.key}>
-          <th scope="row"><code>{key.key}</code></th>
-          <td><code>{key.default}</code></td>
-          <td><Prose words={key.meaning} /></td>
-        </tr>
-      ))}
+      {entry.keys
+        ?.filter((key) => key.argument === argument)
+        .map((key) => (
+          <tr key={key.key}>
+            <th scope="row">
+              <code>{key.key}</code>
+            </th>
+            <td>
+              <code>{key.default}</code>
+            </td>
+            <td>
+              <Prose words={key.meaning} />
+            </td>
+          </tr>
+        ))}
     </tbody>
   </table>
 );
@@ -39,20 +47,30 @@ const edit = (statement: string) => {
 const Entry = ({ entry }: { entry: HelpEntry }) => (
   <article>
     <h2>
-      {entry.exact ? entry.name : (
-        <button type="button" class="link" onClick={() => run(`:help ${entry.name}`)}>{entry.name}</button>
+      {entry.exact ? (
+        entry.name
+      ) : (
+        <button type="button" class="link" onClick={() => run(`:help ${entry.name}`)}>
+          {entry.name}
+        </button>
       )}{' '}
       <small>{entry.kind}</small>
     </h2>
     <code>{entry.signature}</code>
-    <p><Prose words={entry.description} /></p>
+    <p>
+      <Prose words={entry.description} />
+    </p>
     {[...new Set(entry.keys?.map((key) => key.argument))].map((argument) => (
       <KeyTable key={argument} argument={argument} entry={entry} />
     ))}
     {entry.example && (
       <>
-        <pre class="call"><Cypher text={entry.example} /></pre>
-        <Button icon="edit" onClick={() => edit(entry.example!)}>Edit this example</Button>
+        <pre class="call">
+          <Cypher text={entry.example} />
+        </pre>
+        <Button icon="edit" onClick={() => edit(entry.example!)}>
+          Edit this example
+        </Button>
       </>
     )}
   </article>
@@ -61,6 +79,8 @@ const Entry = ({ entry }: { entry: HelpEntry }) => (
 export const Help = ({ entries }: { entries: HelpEntry[] }) => (
   <div class="scroll help" tabIndex={0} role="region" aria-label="Help">
     {!entries[0].exact && <p class="note">Nothing has exactly that name. These names are similar:</p>}
-    {entries.map((entry) => <Entry key={entry.kind + entry.name} entry={entry} />)}
+    {entries.map((entry) => (
+      <Entry key={entry.kind + entry.name} entry={entry} />
+    ))}
   </div>
 );

@@ -94,7 +94,9 @@ const Folded = ({ text }: { text: string }) => {
   return (
     <span>
       {open ? text : `${text.slice(0, longestUnfolded)}…`}{' '}
-      <Button class="quiet" aria-expanded={open} onClick={() => setOpen(!open)}>{open ? 'Show less' : 'Show all'}</Button>
+      <Button class="quiet" aria-expanded={open} onClick={() => setOpen(!open)}>
+        {open ? 'Show less' : 'Show all'}
+      </Button>
     </span>
   );
 };

@@ -42,12 +42,20 @@ const inUse = (counts: Map<string, number>) =>
   [...counts].filter(([, count]) => count > 0).sort(([a], [b]) => a.localeCompare(b));
 
 const labelChip = ([name, count]: [string, number]): Chip => ({
-  content: <><Label name={name} /> <small>{number(count)}</small></>,
+  content: (
+    <>
+      <Label name={name} /> <small>{number(count)}</small>
+    </>
+  ),
   statement: `MATCH (n:${quoted(name)})\nRETURN n\nLIMIT 25`,
 });
 
 const typeChip = ([name, count]: [string, number]): Chip => ({
-  content: <><code>{name}</code> <small>{number(count)}</small></>,
+  content: (
+    <>
+      <code>{name}</code> <small>{number(count)}</small>
+    </>
+  ),
   statement: `MATCH (a)-[r:${quoted(name)}]->(b)\nRETURN a, r, b\nLIMIT 25`,
 });
 

@@ -32,8 +32,8 @@ const pick = (statement: string) => {
 };
 
 const show = (statement: string) => {
- pick(statement);
- void run(statement);
+  pick(statement);
+  void run(statement);
 };
 
 const when = (at: number) =>
@@ -113,7 +113,8 @@ export const Side = () => {
     store('side.list', list);
   };
   return (
-    <aside class="side" aria-label="Names and queries"><SideNames show={show} />
+    <aside class="side" aria-label="Names and queries">
+      <SideNames show={show} />
       <Tabs label="Lists" tabs={tabs} chosen={chosen.value} panel="side-list" choose={choose} />
       <div id="side-list" role="tabpanel" aria-label={chosen.value === 'saved' ? 'Saved' : 'Recent'}>
         {chosen.value === 'saved' ? <Saved /> : <History />}

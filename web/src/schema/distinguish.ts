@@ -25,7 +25,8 @@ const separateCaptions = (nodes: Drawn[], labels: string[], uniqueKeys: Map<stri
     for (const text of nodes.map(caption)) times.set(text, (times.get(text) ?? 0) + 1);
     const own = nodes.filter((node) => node.labels[0] === label);
     const unclear = own.filter((node) => times.get(caption(node))! > 1);
-    if (unclear.length * 2 >= own.length) keyCaptions.value = new Map(keyCaptions.value).set(label, uniqueKeys.get(label)!);
+    if (unclear.length * 2 >= own.length)
+      keyCaptions.value = new Map(keyCaptions.value).set(label, uniqueKeys.get(label)!);
   }
 };
 

@@ -56,7 +56,7 @@ export const captionKey = (label: string | undefined, properties: Record<string,
   return (
     [lookOf(label).caption, keyCaptions.value.get(label ?? '')].find((key) => key && properties[key] !== undefined) ??
     telling.find((key) => properties[key] !== undefined) ??
- keys.find((key) => /name|title/i.test(key)) ??
+    keys.find((key) => /name|title/i.test(key)) ??
     keys.find((key) => typeof properties[key] === 'string') ??
     keys[0]
   );

@@ -51,7 +51,15 @@ const End = ({ label }: { label: string | null }) => (label === null ? <span>Any
 const countText = (count: number | null) => (count === null ? 'not counted' : number(count));
 
 const Notes = ({ all, about }: { all: Schema; about: string[] }) => (
-  <>{all.notes.filter((note) => about.includes(note.name)).map((note) => <p class="note" key={note.text}>{note.text}</p>)}</>
+  <>
+    {all.notes
+      .filter((note) => about.includes(note.name))
+      .map((note) => (
+        <p class="note" key={note.text}>
+          {note.text}
+        </p>
+      ))}
+  </>
 );
 
 const PatternRow = ({ pattern, most }: { pattern: Pattern; most: number }) => (
@@ -59,7 +67,11 @@ const PatternRow = ({ pattern, most }: { pattern: Pattern; most: number }) => (
     <button
       type="button"
       title="Show some of them"
-      onClick={() => show(`MATCH (a${labelTest(pattern.start)})-[r:${quoted(pattern.name)}]->(b${labelTest(pattern.end)})\nRETURN a, r, b\nLIMIT 50`)}
+      onClick={() =>
+        show(
+          `MATCH (a${labelTest(pattern.start)})-[r:${quoted(pattern.name)}]->(b${labelTest(pattern.end)})\nRETURN a, r, b\nLIMIT 50`,
+        )
+      }
     >
       <span class="pattern">
         <End label={pattern.start} />
@@ -97,7 +109,8 @@ const kinds: Record<string, string> = {
 const kindOf = (kind: string) => kinds[kind] ?? kind;
 
 const ruleFor = ({ indexes, constraints }: Schema, entity: string, label: string, key: string) => {
-  const fits = (rule: ConstraintInfo) => rule.entityType === entity && rule.labelsOrTypes?.includes(label) && rule.properties?.includes(key);
+  const fits = (rule: ConstraintInfo) =>
+    rule.entityType === entity && rule.labelsOrTypes?.includes(label) && rule.properties?.includes(key);
   const found = [...constraints.filter(fits), ...indexes.filter((index) => fits(index) && !index.owningConstraint)].map(
     (rule) => kindOf(rule.type),
   );
@@ -117,7 +130,13 @@ const TokenCard = ({ token, entity, all }: { token: TokenInfo; entity: 'NODE' | 
             <th scope="row">{key.key}</th>
             <td>
               <code>{key.type}</code>
-              {key.share < 0.995 && <small> {token.sampled && 'about '}{Math.max(1, Math.round(key.share * 100))} %</small>}
+              {key.share < 0.995 && (
+                <small>
+                  {' '}
+                  {token.sampled && 'about '}
+                  {Math.max(1, Math.round(key.share * 100))} %
+                </small>
+              )}
             </td>
             <td class="right">
               {ruleFor(all, entity, token.name, key.key) || (!all.rulesHidden && <span class="note">no index</span>)}
@@ -297,10 +316,12 @@ export const SchemaPage = () => {
         )}
       </header>
       <section aria-labelledby="patterns">
-        <h2 id="patterns">How nodes are connected</h2><Notes all={all} about={['pattern']} />
+        <h2 id="patterns">How nodes are connected</h2>
+        <Notes all={all} about={['pattern']} />
         {all.patterns.length ? (
           <ul class="patterns" style={{ '--count-width': `${countWidth + 1}ch` }}>
-            {all.patterns.map((pattern, i) => (<PatternRow key={i} pattern={pattern} most={most} />
+            {all.patterns.map((pattern, i) => (
+              <PatternRow key={i} pattern={pattern} most={most} />
             ))}
           </ul>
         ) : (
@@ -308,7 +329,8 @@ export const SchemaPage = () => {
         )}
       </section>
       <section aria-labelledby="labels">
-        <h2 id="labels">Labels and their properties</h2><Notes all={all} about={['label']} />
+        <h2 id="labels">Labels and their properties</h2>
+        <Notes all={all} about={['label']} />
         {all.labels.length ? (
           <div class="cards">
             {all.labels.map((label) => (
@@ -322,15 +344,27 @@ export const SchemaPage = () => {
           </div>
         )}
       </section>
-{(all.types.length > 0 || all.notes.some((note) => note.name === 'type')) && <section aria-labelledby="types">
-<h2 id="types">Relationship types and their properties</h2><Notes all={all} about={['type']} />
-<div class="cards">{all.types.map((type) => <TokenCard key={type.name} token={type} entity="RELATIONSHIP" all={all} />)}</div></section>}
-<section aria-labelledby="rules">
+      {(all.types.length > 0 || all.notes.some((note) => note.name === 'type')) && (
+        <section aria-labelledby="types">
+          <h2 id="types">Relationship types and their properties</h2>
+          <Notes all={all} about={['type']} />
+          <div class="cards">
+            {all.types.map((type) => (
+              <TokenCard key={type.name} token={type} entity="RELATIONSHIP" all={all} />
+            ))}
+          </div>
+        </section>
+      )}
+      <section aria-labelledby="rules">
         <h2 id="rules">Indexes and constraints</h2>
         {(rules > 0 || !all.rulesHidden) && <Rules all={all} />}
         {all.rulesHidden && <p class="note">To see them all you need the privileges SHOW INDEX and SHOW CONSTRAINT.</p>}
-</section><section aria-labelledby="stored"><h2 id="stored">Triggers and jobs</h2>
-{all.stored.length ? <StoredTable stored={all.stored} /> : <p class="note">None that you may see.</p>}
-<Notes all={all} about={['trigger', 'job']} /></section></main>
+      </section>
+      <section aria-labelledby="stored">
+        <h2 id="stored">Triggers and jobs</h2>
+        {all.stored.length ? <StoredTable stored={all.stored} /> : <p class="note">None that you may see.</p>}
+        <Notes all={all} about={['trigger', 'job']} />
+      </section>
+    </main>
   );
 };

@@ -9,18 +9,28 @@ export const StoredTable = ({ stored }: { stored: StoredInfo[] }) => (
       <thead>
         <tr>
           {['Name', 'Kind', 'Owner', 'State', 'Statement'].map((title) => (
-            <th scope="col" key={title}>{title}</th>
+            <th scope="col" key={title}>
+              {title}
+            </th>
           ))}
         </tr>
       </thead>
       <tbody>
         {stored.map((one, i) => (
           <tr key={i}>
-            <th scope="row"><code>{one.name}</code></th>
-            <td>{capital(one.kind)}, {one.schedule}</td>
+            <th scope="row">
+              <code>{one.name}</code>
+            </th>
+            <td>
+              {capital(one.kind)}, {one.schedule}
+            </td>
             <td>{one.owner}</td>
             <td>{one.state}</td>
-            <td><code><Cypher text={one.statement} /></code></td>
+            <td>
+              <code>
+                <Cypher text={one.statement} />
+              </code>
+            </td>
           </tr>
         ))}
       </tbody>
