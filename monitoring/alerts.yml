@@ -1,4 +1,4 @@
-# Alert rules for Prometheus: add this file to rule_files. docs/operate/troubleshooting.md says what to do about each.
+# Alert rules for Prometheus: add this file to rule_files. docs/operate/troubleshooting.md lists symptoms and remedies.
 groups:
   - name: graft
     rules:

@@ -67,7 +67,7 @@ class TokenModel {
     std::vector<std::pair<uint64_t, uint32_t>> by_size;
     for (const std::string& name : nodes_ ? labels_ : catalog.types()) {
       const uint32_t token = (nodes_ ? catalog.label(name) : catalog.type(name)).value_or(graph::kNoToken);
-      by_size.emplace_back(count_in(view_.everything(), token), token);
+      by_size.emplace_back(count_in(view_, token), token);
     }
     // The smallest come first, so that as many as possible are read completely.
     std::ranges::sort(by_size);
@@ -76,7 +76,7 @@ class TokenModel {
       call_.query.check();
       const bool may_scan = size <= budget;
       if (may_scan) budget -= size;
-      describe(token, may_scan);
+      describe(token, size, may_scan);
     }
     add_notes();
   }
@@ -86,24 +86,23 @@ class TokenModel {
     return nodes_ ? view.node_count(token) : view.relationship_count(token);
   }
 
-  // A view has to count by scanning if the user's privileges may hide some of the nodes.
-  bool has_stored_count(uint32_t token) const {
+  // The stored counts of a type's ends include the nodes that the user's privileges hide.
+  bool sees_all_nodes() const {
     const auto access = view_.access();
-    if (access == nullptr) return true;
-    const auto filter = access->filter(view_.catalog_data());
-    const graph::TokenPrivilege& traverse = filter->traverse(EntityKind::kNode);
-    return nodes_ && access->later_labels() == nullptr ? traverse.covers_all_with(token) : traverse.covers_all();
+    return access == nullptr || access->filter(view_.catalog_data())->traverse(EntityKind::kNode).covers_all();
   }
 
-  void describe(uint32_t token, bool may_scan) {
+  // A view draws from all entities, and then leaves out the hidden ones.
+  std::vector<uint64_t> sample_of(uint32_t token, uint64_t visible) const {
+    return view_.sample(entity_, token, options_.sample * count_in(view_.everything(), token) / visible);
+  }
+
+  void describe(uint32_t token, uint64_t count, bool may_scan) {
     const graph::Catalog& catalog = view_.catalog();
     const std::string& name = nodes_ ? catalog.label_name(token) : catalog.type_name(token);
-    std::optional<uint64_t> count;
-    if (may_scan || has_stored_count(token)) count = count_in(view_, token);
-    else uncounted_ = true;
-    const bool sampled = count.value_or(UINT64_MAX) > options_.sample;
-    const std::vector<uint64_t> ids = sampled ? view_.sample(entity_, token, options_.sample) : all_ids(token);
-    if (count.value_or(ids.size()) == 0 && catalog.schema(entity_, token) == nullptr) return;
+    if (count == 0 && catalog.schema(entity_, token) == nullptr) return;
+    const bool sampled = count > options_.sample;
+    const std::vector<uint64_t> ids = sampled ? sample_of(token, count) : all_ids(token);
     sampled_ |= sampled;
     graph::Map details{{"properties", properties_of(ids)}, {"sampled", Value::boolean(sampled)}};
     if (!nodes_) {
@@ -156,7 +155,7 @@ class TokenModel {
 
   TypePatterns patterns_of_large(graph::TypeId type, const std::vector<uint64_t>& sample) const {
     TypePatterns seen = sample_patterns(call_, sample);
-    if (!has_stored_count(type)) return seen;
+    if (!sees_all_nodes()) return seen;
     const EndCounts ends = count_ends(call_, type, labels_);
     TypePatterns patterns = derive_patterns(ends, view_.relationship_count(type));
     patterns.counts.merge(seen.counts);
@@ -177,10 +176,6 @@ class TokenModel {
     if (sampled_)
       note(kind_, fmt::format("The properties of large {}s come from a sample of about {} {}.", kind_, options_.sample,
                               entities));
-    if (uncounted_)
-      note(kind_, fmt::format("Your privileges may hide {}, so large {}s are not counted, and are listed only if their "
-                              "sample is visible to you.",
-                              entities, kind_));
     if (!incomplete_.empty())
       note("pattern", fmt::format("The patterns of {} come from a sample, so rare ones may be missing. The option scan "
                                   "of db.schema.model reads more relationships.",
@@ -201,7 +196,7 @@ class TokenModel {
   const bool nodes_ = entity_ == EntityKind::kNode;
   const std::string_view kind_ = nodes_ ? "label" : "type";
   const std::vector<std::string> labels_ = view_.catalog().labels();
-  bool sampled_ = false, uncounted_ = false;
+  bool sampled_ = false;
   std::set<std::string> incomplete_;
 };
 
@@ -222,7 +217,6 @@ std::unique_ptr<ProcedureRows> describe_model(const ProcedureCall& call) {
   std::vector<Row> rows;
   TokenModel(call, EntityKind::kNode, &rows).describe_all();
   TokenModel(call, EntityKind::kRelationship, &rows).describe_all();
-  // The order of reading would reveal the sizes of hidden data.
   std::ranges::stable_sort(rows, {}, [](const Row& row) { return std::pair(row[0].as_string(), row[1].as_string()); });
   for (const ModelListing& listing : kModelListings) add_model_listing(call, listing, &rows);
   return make_rows(std::move(rows));

@@ -28,8 +28,9 @@ Status check_csv_options(const Value& options) {
     const std::string_view text = text_of(value);
     if (!known || text.size() > kLongestCsvOption || (value.type() == kInteger && value.as_integer() < 0) ||
         (key == "kind" && !text.empty() && text != "nodes" && text != "relationships"))
-      return bad_input("the option '{}' is unknown or has a wrong value: see docs/internals/mechanisms.md",
-                       excerpt(key));
+      return bad_input(
+          "the option '{}' is unknown or has a wrong value: see docs/reference/procedures/database.md#dbreadcsv",
+          excerpt(key));
   }
   return {};
 }

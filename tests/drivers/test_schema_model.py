@@ -73,11 +73,11 @@ def test_properties_rules_triggers_and_jobs_are_listed(shop):
     assert named(rows, "job")["tidy"]["schedule"] == "every 3600 s"
 
 
-@pytest.mark.parametrize(("options", "count"), [({}, 902), (SMALL, None)])
-def test_hidden_things_are_neither_named_nor_counted(shop, options, count):
+@pytest.mark.parametrize("options", [{}, SMALL])
+def test_hidden_things_are_neither_named_nor_counted(shop, options):
     rows = model(shop, "clerk", **options)
     assert [word for word in ("Secret", "Shop", "OWES", "phone", "code", "stamp", "tidy") if word in str(rows)] == []
-    assert named(rows, "label")["A"]["count"] == count
+    assert named(rows, "label")["A"]["count"] == 902
     assert set(named(rows, "withheld")) == {"constraint", "trigger"}
 
 

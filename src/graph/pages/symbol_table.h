@@ -61,7 +61,10 @@ class CompressedValue {
     } while ((encoded[++at] & 0x80) != 0);
     codes_ = encoded.substr(at + 1);
   }
+  // The concatenated codes of several strings are the codes of their concatenation.
+  CompressedValue(std::string_view codes, size_t plain_size) : tag_(kString), plain_size_(plain_size), codes_(codes) {}
 
+  std::string_view codes() const { return codes_; }
   bool is_string() const { return tag_ < kList; }
   uint32_t table_number() const { return tag_ & kMaxSymbolTables; }
   size_t plain_size() const { return plain_size_; }

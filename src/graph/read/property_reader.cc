@@ -1,6 +1,7 @@
 #include "graph/read/property_reader.h"
 
 #include <algorithm>
+#include <array>
 #include <bit>
 #include <cstring>
 #include <utility>
@@ -42,6 +43,36 @@ inline std::string_view inline_cell(const ColumnHeader* header, uint32_t positio
   return {cell + sizeof(length), length};
 }
 
+bool is_compressed_word(uint64_t word) { return (word & kCompressedWord) != 0; }
+CompressedValue compressed_value(uint64_t word) { return CompressedValue(word_string(word & ~kCompressedWord)); }
+
+// Decodes the first words, as far as they use this table, and returns their number. The strings are decoded as one,
+// because the decoder mispredicts several branches at the end of each input.
+size_t decompress_first(std::span<uint64_t> words, const SymbolTable& symbols, TextArena* texts) {
+  constexpr size_t kPlainBytesAtOnce = 4096;
+  std::array<char, kPlainBytesAtOnce + kMaxWordStringBytes> codes;
+  size_t count = 0, code_bytes = 0, plain_bytes = 0;
+  uint64_t last_cell = 0, last_text = 0;  // the rows of one entity follow one another, and share one text
+  for (; count < words.size() && plain_bytes < kPlainBytesAtOnce; ++count) {
+    if (!is_compressed_word(words[count])) continue;
+    if (words[count] != last_cell) {
+      last_cell = words[count];
+      const CompressedValue value = compressed_value(last_cell);
+      if (value.table_number() != symbols.number) break;
+      GRAFT_CHECK(value.codes().size() <= value.plain_size());
+      code_bytes += value.codes().copy(codes.data() + code_bytes, value.codes().size());
+      last_text = kCompressedWord | uint64_t{value.plain_size()} << 48 | plain_bytes;  // an offset as its address
+      plain_bytes += value.plain_size();
+    }
+    words[count] = last_text;
+  }
+  char* const text = texts->allocate(plain_bytes, CompressedValue::kSlack);
+  GRAFT_CHECK(count != 0 && CompressedValue({codes.data(), code_bytes}, plain_bytes).decompress(symbols, text));
+  for (uint64_t& word : words.first(count))
+    word += is_compressed_word(word) ? reinterpret_cast<uintptr_t>(text) - kCompressedWord : 0;
+  return count;
+}
+
 }  // namespace
 
 // Returns false unless the cell holds a short string. A plain string has its type, its length in one or two bytes, and
@@ -61,22 +92,13 @@ inline bool PropertyReader::read_string(std::string_view cell, uint64_t* word) {
 }
 
 bool PropertyReader::decompress(std::span<uint64_t> words, TextArena* texts) {
-  const SymbolTable* symbols = nullptr;
-  uint64_t last_cell = 0, last_text = 0;  // the rows of one entity follow one another, and share one text
-  for (uint64_t& word : words) {
-    if ((word & kCompressedWord) == 0) continue;
-    if (word != std::exchange(last_cell, word)) {
-      const CompressedValue value(word_string(word & ~kCompressedWord));
-      if (symbols == nullptr || symbols->number != value.table_number())
-        symbols = column().symbol_table(value.table_number());
-      if (symbols == nullptr) return false;
-      char* const text = texts->allocate(value.plain_size(), CompressedValue::kSlack);
-      GRAFT_CHECK(value.decompress(*symbols, text));
-      last_text = string_word({text, value.plain_size()});
-    }
-    word = last_text;
+  while (true) {
+    words = {std::ranges::find_if(words, is_compressed_word), words.end()};
+    if (words.empty()) return true;
+    const SymbolTable* const symbols = column().symbol_table(compressed_value(words.front()).table_number());
+    if (symbols == nullptr) return false;
+    words = words.subspan(decompress_first(words, *symbols, texts));
   }
-  return true;
 }
 
 inline ColumnReader& PropertyReader::column() {

@@ -282,10 +282,12 @@ export const SchemaPage = () => {
   useEffect(() => {
     if (!usable) return;
     void refresh();
-    const timer = setInterval(
-      () => latest.value?.schema?.indexes.some((i) => i.state === 'POPULATING') && void refresh(),
-      2000,
-    );
+    let reading = false; // the model of a large graph can take longer than the interval
+    const timer = setInterval(() => {
+      if (reading || !latest.value?.schema?.indexes.some((i) => i.state === 'POPULATING')) return;
+      reading = true;
+      void refresh().finally(() => (reading = false));
+    }, 2000);
     return () => clearInterval(timer);
   }, [database.value, usable]);
   if (database.value === system || !usable) return <NoGraphPage title="Schema" />;
