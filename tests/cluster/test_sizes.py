@@ -12,8 +12,9 @@ from test_disks import fill, refused, small_disk  # noqa: F401 (a fixture)
 from test_idempotency import wait_format
 
 Mount = Callable[[pathlib.Path], pathlib.Path]
-# Each of these values takes a page of its own, which is far smaller than its extent.
-URLS = "UNWIND range(1, $n) AS i CREATE (:Page {url: 'https://www.example.com/' + randomUUID()})"
+# Each of these values takes a page of its own, which fills only two thirds of its extent.
+LISTS = "UNWIND range(1, $n) AS i CREATE (:Page {numbers: [k IN range(1, 65) | rand()]})"
+URLS = "UNWIND range(1, $n) AS i CREATE (:A:B:C:D:E:F {url: 'https://www.example.com/' + randomUUID()})"
 TEXTS = "UNWIND range(1, 10) AS i CREATE (:Text {text: $t + i})"
 
 
@@ -26,20 +27,21 @@ def test_size_on_disk_counts_extents_and_max_size_counts_data(tmp_path: pathlib.
     with Server.standalone(tmp_path) as server:
         with Graph(wait_format(server.wait_serving())) as db:
             for _ in range(10):
-                db.plain(URLS, n=3000)
+                db.plain(LISTS, n=1000)
         assert server.stop() == 0
         with Graph(server.start().wait_serving()) as db:
             [[data, disk]] = db.admin("SHOW DATABASE default YIELD currentSize, sizeOnDisk")
-            assert 2 * data < disk and 0.85 < disk / allocated_bytes(server) <= 1
+            assert 1.3 * data < disk and 0.85 < disk / allocated_bytes(server) <= 1
             db.admin(f"ALTER DATABASE default SET OPTION maxSize {data + 50_000}")
-            db.plain(URLS, n=10)
+            db.plain(LISTS, n=10)
             with db.refused("DatabaseLimitReached", "is full"):
-                db.plain(URLS, n=3000)
+                db.plain(LISTS, n=1000)
 
 
 def test_a_commit_whose_pages_do_not_fit_is_refused(tmp_path: pathlib.Path, small_disk: Mount) -> None:  # noqa: F811
     data = small_disk(tmp_path / "data")
     with Server.standalone(tmp_path) as server, Graph(wait_format(server.wait_serving())) as db:
+        db.each(*(f"CREATE INDEX FOR (n:{label}) ON (n.url)" for label in "ABCDEF"))
         wait_for(lambda: (data / "reserve").stat().st_size >= 3 << 20, "the reserve is taken")
         (data / "filler").write_bytes(bytes(shutil.disk_usage(data).free - (14 << 20)))
         wait_for(lambda: 0 < metric(server, "graft_disk_free_bytes") < 15 << 20, "the disk is measured")

@@ -46,12 +46,13 @@ class ColumnWriter {
         slot_(column_slot(id)),
         forms_(forms) {}
 
-  ColumnChange write(storage::PageView page, const Value& value) {
+  ColumnChange write(storage::PageView page, const Value& value, bool may_compress) {
     const ColumnHeader* h = header_of(page);
     const bool was = h->test(slot_);
     const bool stray = was && h->exceptions != 0 && column_cell(page, slot_).type == ValueType::kNull;
     const uint32_t count = h->valid_count + (value.is_null() ? 0 : 1) - (was ? 1 : 0);  // afterwards
     symbol_table_ = h->symbol_table();
+    if (symbol_table_ != 0 && may_compress && !value.is_null()) load_compressor();
     if (h->is_divided()) {
       if (write_in_part(fork_, column_, *h, id_, value.is_null() ? std::string() : encode(value))) loosened_ = true;
     } else if (value.is_null() && !stray) {
@@ -73,6 +74,7 @@ class ColumnWriter {
     if (forms_ == ValueForms::kCompactTexts && page_no_ != 0 && !is_fixed(values.front().second)) {
       const ColumnHeader* const previous = header_of(fork_.reader().page(table_, page_no_ - 1));
       if (previous != nullptr) symbol_table_ = previous->symbol_table();  // PagePacker corrects a bad guess
+      load_compressor();
     }
     std::vector<Item> items;
     items.reserve(values.size() + cells.size());
@@ -94,13 +96,14 @@ class ColumnWriter {
     std::string encoded;  // variable page; empty: a long value in its own page
   };
 
+  void load_compressor() {
+    if (const SymbolTable* const symbols = find_symbol_table(fork_.reader(), column_, symbol_table_))
+      compressor_.emplace(*symbols);
+  }
+
   std::string encode(const Value& value) {
     std::string encoded;
     encode_stored(value, forms_ != ValueForms::kPlain, &encoded);
-    if (symbol_table_ != 0 && !compressor_) {
-      if (const SymbolTable* const symbols = find_symbol_table(fork_.reader(), column_, symbol_table_))
-        compressor_.emplace(*symbols);
-    }
     if (compressor_) compressor_->try_compress(&encoded);
     // Updates may bring other texts into a page that never fills up again. A sample of the texts that stay plain lets
     // PagePacker look for a better table.
@@ -377,8 +380,9 @@ class ColumnWriter {
 }  // namespace
 
 ColumnChange write_column(storage::Fork& fork, uint32_t generation, EntityKind kind, PropertyKeyId key,
-                          storage::PageView page, uint64_t id, const Value& value, ValueForms forms) {
-  return ColumnWriter(fork, generation, kind, key, id, forms).write(page, value);
+                          storage::PageView page, uint64_t id, const Value& value, ValueForms forms,
+                          bool may_compress) {
+  return ColumnWriter(fork, generation, kind, key, id, forms).write(page, value, may_compress);
 }
 
 void write_column_page(storage::Fork& fork, uint32_t generation, EntityKind kind, PropertyKeyId key,

@@ -156,6 +156,25 @@ TEST_F(CompactTexts, OtherTextsGetAnotherTable) {
   expect_model(compact_.view());
 }
 
+TEST_F(CompactTexts, AllColumnsOfWideEntitiesEndUpCompressed) {
+  constexpr PropertyKeyId kColumns = 60;
+  NodeId last = kNoId;
+  for (int round = 0; round < 4; ++round) {
+    auto t = compact_.begin();
+    for (uint32_t i = 0; i < kColumnSlots; ++i) {
+      PropertyList values;
+      for (PropertyKeyId key = 0; key < kColumns; ++key)
+        values.emplace_back(t->property_key("p" + std::to_string(key)), prose(80));
+      last = t->create_node({}, values).value();
+    }
+    compact_.commit(std::move(t));
+  }
+  const GraphView view = compact_.view();
+  for (PropertyKeyId key = 0; key < kColumns; ++key)
+    EXPECT_NE(ColumnReader(view.reader(), view.meta().generation, EntityKind::kNode, key).stored(last).symbols, nullptr)
+        << key;
+}
+
 // --gtest_random_seed chooses other changes.
 TEST_F(CompactTexts, RandomChangesEqualAModelAndLeaveNoPageBehind) {
   create(600, 100);
