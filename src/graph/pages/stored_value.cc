@@ -5,6 +5,7 @@
 #include <absl/container/fixed_array.h>
 
 #include "base/check.h"
+#include "base/codec.h"
 #include "graph/pages/column_format.h"
 #include "graph/pages/symbol_table.h"
 
@@ -41,11 +42,29 @@ Value read_float_list(std::string_view numbers) {
   return Value::list(std::move(items));
 }
 
+// Faster than decode_value(), which has to expect every type, and malformed input. Returns null unless all items are
+// strings of less than 128 bytes.
+Value read_string_list(std::string_view encoded) {
+  ByteReader in(encoded.substr(1));
+  List items(in.varint());
+  std::string_view rest = in.raw(in.remaining());
+  for (Value& item : items) {
+    if (rest[0] != static_cast<char>(ValueType::kString) || (rest[1] & 0x80) != 0) return {};
+    const size_t size = static_cast<uint8_t>(rest[1]);
+    item = Value::string({rest.data() + 2, size});
+    rest.remove_prefix(2 + size);
+  }
+  return Value::list(std::move(items));
+}
+
 Value decode_compressed(const CompressedValue& value, const SymbolTable* symbols) {
-  absl::FixedArray<char, 1024> buffer(value.plain_size() + CompressedValue::kSlack);
+  for (size_t at = 64; at < value.codes().size(); at += 64) __builtin_prefetch(value.codes().data() + at);
+  absl::FixedArray<char, 4096> buffer(value.plain_size() + CompressedValue::kSlack);
   GRAFT_CHECK(symbols != nullptr && value.decompress(*symbols, buffer.data()));
   const std::string_view plain(buffer.data(), value.plain_size());
-  return value.is_string() ? Value::string(plain) : StoredValue{plain}.decode();
+  if (value.is_string()) return Value::string(plain);
+  Value list = read_string_list(plain);
+  return list.is_null() ? StoredValue{plain}.decode() : std::move(list);
 }
 
 }  // namespace
