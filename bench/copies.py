@@ -18,6 +18,7 @@ import subprocess
 import sys
 import tempfile
 import time
+from base64 import b85encode
 from collections.abc import Iterator
 
 import neo4j
@@ -44,8 +45,11 @@ def import_items(folder: pathlib.Path, megabytes: int) -> pathlib.Path:
     folder.mkdir(parents=True)
     with (rows := folder / "items.csv").open("w") as file:
         file.write("id,rank,text\n")
-        file.writelines(f"{i},{i % 1000},t{os.urandom(NODE_BYTES // 2).hex()}\n" for i in range(nodes_in(megabytes)))
-    command = [BUILD / "bin" / "lgraph_import", "--to", folder / "data", "--nodes", f"Item={rows}"]
+        file.writelines(
+            f"{i},{i % 1000},t{b85encode(os.urandom(NODE_BYTES * 4 // 5)).decode()}\n"
+            for i in range(nodes_in(megabytes))
+        )
+    command = [BUILD / "bin" / "lgraph_import", "--to", folder / "data", "--delimiter", ",", "--nodes", f"Item={rows}"]
     subprocess.run(command, check=True, capture_output=True)
     rows.unlink()
     return folder

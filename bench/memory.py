@@ -5,6 +5,7 @@ Prints each phase's highest anonymous memory (RssAnon) of each member, and count
 member has exceeded its budget or ended, or if there was an election."""
 
 import argparse
+import base64
 import collections
 import contextlib
 import os
@@ -107,7 +108,7 @@ def measure(cluster: Cluster, sampler: Sampler, nodes: int, seconds: float) -> N
 
     def load(first: int, end: int) -> None:
         for at in range(first, end, BATCH):
-            text = os.urandom(TEXT_BYTES // 2).hex()
+            text = base64.b85encode(os.urandom(TEXT_BYTES * 4 // 5)).decode()  # too random to be compressed
             first_driver.execute_query(LOAD, first=at, count=min(BATCH, end - at), text=text)
 
     def keys() -> dict[str, Any]:

@@ -51,8 +51,8 @@ UPHEAVAL = [
     "MATCH (p:Person) WHERE p.id % 2 = 1 SET p.name = 'other', p.taste = [-1.0, 1.0], p:Odd",
     "CREATE (:Person {id: 1000, name: 'person 1000'})-[:LIKES {much: true}]->(:Thing)",
 ]
-# Random texts, which take about 1 KB each, or 600 bytes when they are compressed.
-BULK = "UNWIND range(1, $n) AS i CREATE (:Bulk {i: i, text: reduce(s = '', k IN range(1, 28) | s + randomUUID())})"
+# Values of 1 KB that neither pages nor backups can pack.
+BULK = "UNWIND range(1, $n) AS i CREATE (:Bulk {i: i, noise: [k IN range(1, 126) | rand()]})"
 
 
 class Graph(Client):

@@ -24,8 +24,8 @@ def profile(server, statement, **parameters):
 
 def test_page_faults_and_written_bytes_show_in_the_profile_the_slow_log_and_the_metrics(tmp_path):
     with Server.standalone(tmp_path, slow_query_ms=1) as server:
-        create = "UNWIND range(1, 20000) AS i CREATE (:Text {text: i + $text})"
-        assert total(profile(server.wait_serving(), create, text="x" * 500), "WrittenBytes") > 10_000_000
+        create = "UNWIND range(1, 20000) AS i CREATE (:Text {text: $text})"
+        assert total(profile(server.wait_serving(), create, text=bytes(600)), "WrittenBytes") > 10_000_000
         wait_for(lambda: re.search(r"\d{5} KiB written, ok;", server.console()), "the slow log has the written bytes")
         server.stop()
         server.start().wait_serving()

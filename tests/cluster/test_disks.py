@@ -190,16 +190,14 @@ def test_a_graph_that_outgrows_its_disk_is_refused_in_time(tmp_path, small_disk)
     with Server.standalone(small_disk(tmp_path / "small")) as server:
         server.wait_serving()
         stored = 0
-        text = "x" * 1000
+        text = bytes(1000)  # a string would be compressed
         with (
             neo4j.GraphDatabase.driver(server.bolt_uri, auth=AUTH, max_transaction_retry_time=0) as driver,
             driver.session() as session,
         ):
             with pytest.raises(neo4j.exceptions.TransientError, match="disk"):
                 while stored < 1_000_000:
-                    session.run(
-                        "UNWIND range(1, 2000) AS i CREATE (:big {text: $text + toString(i)})", text=text
-                    ).consume()
+                    session.run("UNWIND range(1, 2000) AS i CREATE (:big {text: $text})", text=text).consume()
                     stored += 2000
         assert server.query("MATCH (n:big) RETURN count(n) AS n") == [{"n": stored}]
         assert server.running()
@@ -230,7 +228,7 @@ def test_one_full_disk_of_three_and_then_all(tmp_path, small_disk):
 def test_a_member_without_space_for_the_snapshot_gets_it_later(tmp_path, small_disk):
     with Cluster(tmp_path, size=1) as cluster:
         leader = cluster.leader()
-        leader.write("UNWIND range(1, 40000) AS i CREATE (:written {id: i, text: $text})", {"text": "x" * 1000})
+        leader.write("UNWIND range(1, 40000) AS i CREATE (:written {id: i, text: $text})", {"text": bytes(1000)})
         filler = small_disk(tmp_path / "node2") / "filler"
         filler.write_bytes(bytes((SIZE_MB - 30) << 20))
         new = cluster.add(2)

@@ -18,8 +18,10 @@ SECRETS = (
 )
 KEYED = "MATCH (p:Person {id: 100}) SET p.long = $long, p.huge = $huge RETURN p.name"
 LONG = {"long": MARKER * 1000, "huge": MARKER * 100_000}
+# Fills two column pages, since a page with only a few texts may stay plain.
 COMPRESSIBLE = (
-    "UNWIND range(1, 600) AS i CREATE (:Letter {i: i, text: 'Dear ' + $who + ', this is letter number ' + i})"
+    "MATCH (l:Letter) WHERE l.text IS NULL WITH id(l) / 256 AS page, collect(l) AS letters WHERE size(letters) = 256"
+    " WITH letters LIMIT 2 UNWIND letters AS l SET l.text = 'Dear ' + $who + ', this is letter number ' + l.i"
 )
 # A compressed value could outlast its table, so a file is searched with every table that it has ever had.
 TABLES_SEEN = collections.defaultdict(set)
@@ -95,6 +97,7 @@ def test_a_compressed_secret_is_found_before_the_erasure_and_not_afterwards(tmp_
     with Server.standalone(tmp_path / "server") as server:
         with Graph(wait_format(server.wait_serving())) as db:
             db.admin("ALTER DATABASE `DB` SET OPTION history 0")
+            db.plain("UNWIND range(1, 2000) AS i CREATE (:Letter {i: i})")
             db.plain(COMPRESSIBLE, who=MARKER)
             db.plain(COMPRESSIBLE, who="somebody who stays")
         server.stop(), server.start().wait_serving()
@@ -104,7 +107,7 @@ def test_a_compressed_secret_is_found_before_the_erasure_and_not_afterwards(tmp_
         with Graph(server) as db:
             db.plain("MATCH (l:Letter) WHERE l.text CONTAINS $marker DELETE l", marker=MARKER)
             assert holders(db.plain("CALL db.erasure.run()")) == []
-            assert db.value("MATCH (l:Letter) WHERE l.text ENDS WITH 'number ' + l.i RETURN count(l)") == 600
+            assert db.value("MATCH (l:Letter) WHERE l.text ENDS WITH 'number ' + l.i RETURN count(l)") == 512
         assert symbol_tables(pages.read_bytes()) and pieces_in_symbols() == []
         assert files_with_marker(server.directory) == in_new_backup(server, tmp_path / "backups") == []
 

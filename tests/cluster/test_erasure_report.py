@@ -201,7 +201,7 @@ def test_an_erasure_just_after_a_load_needs_little_memory(tmp_path):
     with Server.standalone(tmp_path, memory_limit_mb=128) as server, Graph(wait_format(server.wait_serving())) as db:
         for batches in 100, 12:  # the pages of the last batches are still in memory
             for _ in range(batches):
-                db.plain("UNWIND range(1, 100) AS i CREATE ({t: $t + i})", t="x" * 10_000)
+                db.plain("UNWIND range(1, 100) AS i CREATE ({t: $t})", t=bytes(10_000))
             server.write("CALL db.erasure.run(0)")
         assert db.nodes() == 11_200
 

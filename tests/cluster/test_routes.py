@@ -1,5 +1,6 @@
 """Every way to change a database, crossed with every rule. A new route gets a row in ROUTES."""
 
+import base64
 import collections
 import os
 import pathlib
@@ -17,7 +18,7 @@ from test_disks import fill
 from test_huge import assert_no_files
 from test_idempotency import WORD, wait_format
 
-TEXT = os.urandom(5000).hex()
+TEXT = base64.b85encode(os.urandom(8000)).decode()  # too random to be compressed
 ROWS, ADD = "UNWIND range(1, $n) AS i", "CREATE (:Data {text: $t + i})"
 GROW, CLEAR = f"{ROWS} {ADD}", "MATCH (d:Data) DELETE d"
 DATA = "MATCH (d:Data) RETURN count(d)"

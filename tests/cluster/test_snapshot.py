@@ -15,12 +15,12 @@ BATCH = 2000
 
 
 def fill(cluster):
-    text = "x" * 1000
+    text = bytes(1000)  # a string would be compressed
     with cluster.driver() as driver, driver.session() as session:
         for at in range(0, NODES, BATCH):
             session.execute_write(
                 lambda tx: tx.run(
-                    "UNWIND range($from, $to) AS i CREATE (:big {id: i, text: $text + toString(i)})",
+                    "UNWIND range($from, $to) AS i CREATE (:big {id: i, text: $text})",
                     {"from": at, "to": min(at + BATCH, NODES) - 1, "text": text},
                 ).consume()
             )

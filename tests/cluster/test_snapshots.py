@@ -32,7 +32,7 @@ from test_routes import taken
 CREATE, DROP, RESTORE = (f"CALL db.snapshot.{verb}('one')" for verb in ("create", "drop", "restore"))
 READ_ALL, MAY_CREATE = "GRANT MATCH {*} ON GRAPH DB", "GRANT CREATE DATABASE ON DBMS"
 IDS = "MATCH (p:Person) WHERE p.id <= 4 RETURN p.id ORDER BY p.id"
-BULK_SUM = "MATCH (b:Bulk) RETURN count(b), sum(b.i), sum(size(b.text)), max(b.text)"
+BULK_SUM = "MATCH (b:Bulk) RETURN count(b), sum(b.i), sum(size(b.noise)), max(b.noise)"
 
 
 @pytest.fixture(scope="module")
@@ -234,7 +234,7 @@ def test_dropping_relatives_in_any_order_harms_none_and_leaves_nothing(db):
     family = [db]
     for number in range(12):
         family.append(copy_of(shuffled.choice(family)))
-        shuffled.choice(family).plain("MATCH (b:Bulk) WHERE b.i % 97 = $k SET b.text = 'z' + $k, b.i = 0", k=number)
+        shuffled.choice(family).plain("MATCH (b:Bulk) WHERE b.i % 97 = $k SET b.noise = 'z' + $k, b.i = 0", k=number)
     expected = {graph.database: graph.plain(BULK_SUM) for graph in family}
     shuffled.shuffle(family)
     while family:
@@ -279,7 +279,7 @@ def test_the_list_shows_the_bytes_that_only_each_holds(db):
     db.each("CALL db.snapshot.create('zebra')", CREATE)
     assert db.snapshots() == ["zebra", "one"] and db.snapshots("nodes") == [500, 500]
     assert db.snapshots("relationships") == [0, 0] and db.snapshots("createdBy") == ["admin"] * 2
-    db.plain("MATCH (b:Bulk) SET b.text = ''")
+    db.plain("MATCH (b:Bulk) SET b.noise = ''")
     assert max(db.snapshots("bytes")) < 100_000
     db.plain(DROP)
     assert db.snapshots("bytes")[0] > 500_000
@@ -553,7 +553,7 @@ def found_family(db, copies):
     for number in range(copies):
         db.admin(f"CREATE DATABASE copy{number} AS COPY OF {names[number // 2 * 2]}")
         db.at(f"copy{number}").plain("MATCH (b:Bulk {i: $i}) SET b.i = 0", i=number + 1)
-        db.each(f"CALL db.snapshot.create('s{number}')", f"CREATE (:Bulk {{i: {number}, text: ''}})")
+        db.each(f"CALL db.snapshot.create('s{number}')", f"CREATE (:Bulk {{i: {number}, noise: ''}})")
         names += [f"default@s{number}", f"copy{number}"]
     return names
 
@@ -580,7 +580,7 @@ def test_failover_and_restart(cluster):
         cluster.wait_applied()
         assert all(family_content(member, names) == expected for member in cluster.alive())
         with Graph(cluster.leader()) as db:  # pages that were shared before the restart are given up after it
-            db.at(names[-1]).plain("MATCH (b:Bulk) SET b.text = b.text + 'x' CREATE (:New)")
+            db.at(names[-1]).plain("MATCH (b:Bulk) SET b.noise = b.noise + 0.5 CREATE (:New)")
             db.each(f"MATCH (b:Bulk) WHERE b.i % 4 = {number} DELETE b", "CREATE (:New)")
         assert family_content(cluster.leader(), names)[0][1:-1] == expected[0][1:-1]
     assert_equal_members(cluster)
@@ -633,9 +633,9 @@ def test_backups_keep_the_sharing(family, alone, tmp_path):
 def test_a_moment_whose_copies_are_only_in_the_archived_log(family, alone):
     cluster, names, directory = family
     with Graph(source := cluster.leader()) as db:
-        db.once("a write with a bookmark", "CREATE (:Bulk {i: 1, text: ''})")
+        db.once("a write with a bookmark", "CREATE (:Bulk {i: 1, noise: ''})")
         expected = family_content(source, names)
-        db.plain("CREATE (:Bulk {i: 1, text: 'later'})")
+        db.plain("CREATE (:Bulk {i: 1, noise: 'later'})")
     create(source, directory / "archive", "--archive")
     content, size = restored(directory / "archive", "--at", db.bookmark, read=restored_family(names))
     assert content == expected and size < 2 * alone

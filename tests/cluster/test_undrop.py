@@ -437,7 +437,7 @@ def test_a_dropped_database_is_purged_early_to_rescue_a_full_disk(tmp_path, smal
             db.each("CREATE ()", "CALL db.snapshot.create('stays')")
             other = new_database(db)
             for _ in range(8):
-                other.plain("UNWIND range(1, 100) AS i CREATE ({text: $noise + i})", noise=os.urandom(5000).hex())
+                other.plain("UNWIND range(1, 100) AS i CREATE ({noise: $noise})", noise=os.urandom(10_000))
             other.admin("DROP DATABASE DB")
         assert server.stop() == 0  # writes a checkpoint, so that the free space stays as it is
         with Graph(server.start().wait_serving()) as db:
