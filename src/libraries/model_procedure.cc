@@ -119,11 +119,12 @@ class TokenModel {
     std::vector<uint64_t> ids;
     if (nodes_) {
       graph::NodeId some[256];
-      for (const auto cursor = view_.scan_nodes(token); const size_t n = cursor->next(some);)
-        ids.insert(ids.end(), some, some + n);
+      const auto cursor = view_.scan_nodes(token);
+      while (const size_t n = cursor->next(some)) ids.insert(ids.end(), some, some + n);
     } else {
       graph::RelationshipCursor::Item some[256];
-      for (const auto cursor = view_.scan_relationships(token); const size_t n = cursor->next(some);)
+      const auto cursor = view_.scan_relationships(token);
+      while (const size_t n = cursor->next(some))
         for (size_t i = 0; i < n; ++i) ids.push_back(some[i].id);
     }
     return ids;

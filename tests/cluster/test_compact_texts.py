@@ -11,13 +11,13 @@ from test_healing import data
 from test_idempotency import wait_format
 from test_sharing import busy
 
-WORDS = "a leader sends its log to each follower, which votes once in every term; größer 日本語".split()
+SENTENCE = "a leader sends its log to each follower, which votes once in every term; größer 日本語"
 ALL_TEXTS = "MATCH (t:Text) RETURN t.text ORDER BY t.i"
 
 
 def store_texts(db, count):
     draw = random.Random(count)
-    texts = [" ".join(draw.choices(WORDS, k=draw.randint(20, 60))) for _ in range(count)]
+    texts = [" ".join(draw.choices(SENTENCE.split(), k=draw.randint(20, 60))) for _ in range(count)]
     db.plain("CREATE INDEX FOR (t:Text) ON (t.i)")
     db.plain("UNWIND range(0, size($texts) - 1) AS i CREATE (:Text {i: i, text: $texts[i]})", texts=texts)
     return texts
