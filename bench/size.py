@@ -26,7 +26,6 @@ from typing import Any, NamedTuple
 ROOT = pathlib.Path(__file__).resolve().parents[1]
 sys.path[:0] = [str(ROOT / "tests" / "cluster")]
 from harness import AUTH, BUILD, Server
-from kept import bytes_in
 
 LINES = [line for page in sorted(ROOT.glob("docs/**/*.md")) for line in page.read_text().splitlines()]
 PROSE = " ".join(line for line in LINES if line[:1].isalpha() and line.isascii())
@@ -96,7 +95,7 @@ def bytes_written_until_stop(server: Server) -> int:
 
 
 def measure_statements(server: Server, kind: Kind) -> dict[str, float]:
-    with server.driver() as driver, driver.session() as session:
+    with server.driver() as driver, driver.session(notifications_min_severity="OFF") as session:
 
         def cost(text: str, **parameters: Any) -> float:
             before = cpu_seconds(server)
@@ -130,7 +129,8 @@ def measure(programs: pathlib.Path, rows: pathlib.Path, kind: Kind) -> dict[str,
             server.write("CREATE CONSTRAINT FOR (n:N) REQUIRE n.v IS UNIQUE")
         written = bytes_written_until_stop(server)
         server.start().wait_serving(120)
-        figures = {"disk_bytes": bytes_in(folder / "data/store") / kind.rows}
+        blocks = sum(path.stat().st_blocks for path in folder.glob("data/store/*/pages.graft"))
+        figures = {"disk_bytes": 512 * blocks / kind.rows}
         if kind.is_unique:
             figures["build_bytes"] = written / kind.rows
         before = cpu_seconds(server)

@@ -6,7 +6,7 @@ import random
 import pytest
 from harness import Server, wait_for
 from kept import Graph, assert_equal_members, new_database, reader, user_with
-from page_file import COLUMN_PARTS, SYMBOL_TABLES, extents
+from page_file import COLUMN_PARTS, SYMBOL_TABLE_BYTES, SYMBOL_TABLES, extents
 from test_healing import data
 from test_idempotency import wait_format
 from test_sharing import busy
@@ -53,8 +53,9 @@ def test_a_damaged_part_or_symbol_table_heals(cluster, table):
     assert server.stop() == 0
     [path] = data(server).rglob("pages.graft")
     content = bytearray(path.read_bytes())
-    at, size = max(extents(content, table), key=lambda extent: (extent[1] != 4096, extent[1]))  # not a map node
-    content[at + size // 2] ^= 1
+    for at, size in list(extents(content, table)):
+        if size == SYMBOL_TABLE_BYTES or size > 4096:  # a map node is not meant
+            content[at + size // 2] ^= 1
     path.write_bytes(content)
     server.start()
     answer = wait_for(lambda: server.query(ALL_TEXTS), "the member answers again", 90)
