@@ -6,6 +6,7 @@
 #include <fmt/format.h>
 
 #include "env/checked_text.h"
+#include "env/file_replacement.h"
 #include "env/trace.h"
 
 namespace graft::replication {
@@ -82,19 +83,12 @@ Status StartFile::set_doubt(std::string doubt) {
   return write(std::move(record));
 }
 
-// Like env::replace_file, but the new file records its own file identity.
 Status StartFile::write(StartRecord record) {
-  const std::string path = directory_ + std::string(kFileName);
-  const std::string temporary = path + ".tmp";
-  {
-    GRAFT_TRY_ASSIGN(const std::unique_ptr<env::File> file, fs_->open(temporary, env::OpenMode::kCreate));
+  const auto with_own_identity = [&](const std::string& temporary) -> Result<std::string> {
     GRAFT_TRY_ASSIGN(record.identity, identity_of(temporary));
-    GRAFT_TRY(file->truncate(0));
-    GRAFT_TRY(file->write_at(0, encode_start_record(record)));
-    GRAFT_TRY(file->sync());
-  }
-  GRAFT_TRY(fs_->rename(temporary, path));
-  GRAFT_TRY(fs_->sync_directory(directory_));
+    return encode_start_record(record);
+  };
+  GRAFT_TRY(env::replace_file_with(*fs_, directory_ + std::string(kFileName), with_own_identity));
   record_ = std::move(record);
   return {};
 }
