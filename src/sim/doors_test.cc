@@ -25,6 +25,21 @@ TEST(SimTaskRunner, RunsInOrderWithTimersAndCancel) {
   for (int i = 0; i <= 50; i++) EXPECT_EQ(order[i], i);
 }
 
+TEST(SimTaskRunner, AStalledWorkerDoesNotSilenceTheRaftRole) {
+  SimScheduler scheduler(1);
+  auto process = std::make_shared<SimProcess>(scheduler, 1, 0);
+  int requests = 0, heartbeats = 0;
+  process->worker.post([&] {
+    scheduler.charge(seconds(1));
+    process->raft.post([&] { requests++; });
+  });
+  process->raft.post_after(milliseconds(100), [&] { heartbeats++; });
+  scheduler.run_until(milliseconds(200));
+  EXPECT_EQ(heartbeats, 1);
+  scheduler.run_until(seconds(2));
+  EXPECT_EQ(requests, 1);
+}
+
 TEST(SimTaskRunner, TheDeadRunNothing) {
   SimScheduler scheduler(1);
   auto process = std::make_shared<SimProcess>(scheduler, 1, 0);
@@ -106,6 +121,17 @@ TEST(SimFileSystem, ReplaceFileIsWholeWhereverTheCrashFalls) {
       EXPECT_TRUE(is_new || (!done && content == std::string(1000, 'a'))) << "operation " << at << " seed " << seed;
     }
   }
+}
+
+TEST(SimFileSystem, ReplaceFileUsesANewFileAfterAFailedSync) {
+  DoorMachine m;
+  ASSERT_TRUE(m.fs.create_directories("/d").ok());
+  m.faults.sync_failure = 1;
+  EXPECT_FALSE(env::replace_file(m.fs, "/d/f", "the first content").ok());
+  m.faults.sync_failure = 0;
+  ASSERT_TRUE(env::replace_file(m.fs, "/d/f", "second").ok());
+  EXPECT_TRUE(m.faults.violations.empty());
+  EXPECT_EQ(m.fs.read_file("/d/f").value(), "second");
 }
 
 TEST(SimFileSystem, AMapSeesWritesAndAFailedSyncLosesThem) {

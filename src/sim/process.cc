@@ -94,17 +94,23 @@ void SimTaskRunner::dispatch(env::Task task) {
 
 void SimTaskRunner::enqueue(Entry entry) {
   queue_.push_back(std::move(entry));
-  if (!step_scheduled_) schedule_step();
+  // A stalled worker is ahead in time, and has scheduled the next step for the end of its stall. A real raft thread
+  // goes on sending heartbeats meanwhile, so an earlier task brings that step forward. Other roles may as well be slow.
+  const bool overtakes = this == &process_.raft && process_.scheduler().now() < step_scheduled_at_;
+  if (!step_scheduled_ || overtakes) schedule_step();
 }
 
 void SimTaskRunner::schedule_step() {
   step_scheduled_ = true;
   const Duration now = process_.scheduler().now();
+  step_scheduled_at_ = now;
   const Duration ready = std::max({now, busy_until_, blocked_until_, process_.paused_until()});
   Duration delay = task_delay(process_.random());
   // As under load: jobs pile up, and share a batch.
   if (this == &process_.lane && process_.random().chance(0.4)) delay += microseconds(process_.random().below(3000));
-  process_.scheduler().after(ready - now + delay, [this, life = process_.shared_from_this()] { run_one(); });
+  process_.scheduler().after(ready - now + delay, [this, step = ++newest_step_, life = process_.shared_from_this()] {
+    if (step == newest_step_) run_one();
+  });
 }
 
 void SimTaskRunner::run_one() {

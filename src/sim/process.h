@@ -94,6 +94,8 @@ class SimTaskRunner final : public env::TaskRunner {
   env::TimerId next_timer_ = 1;
   Duration busy_until_{0}, blocked_until_{0};
   Duration processor_time_{0};
+  Duration step_scheduled_at_{0};
+  uint64_t newest_step_ = 0;  // an overtaken step does nothing
   bool step_scheduled_ = false, in_task_ = false;
 };
 
