@@ -1,7 +1,7 @@
 # The commands for daily use. `make cluster` and `make test` need no other step.
 .PHONY: all setup configure build server cluster clean-cluster test test-full unit test-sanitizers differential bench soak clean
 .PHONY: programs install uninstall deb dist test-packaging test-slow test-upgrade bench-loops fuzz endurance test-distance
-.PHONY: test-machine test-arm64 bench-standard bench-venv check check-programs docs
+.PHONY: test-machine test-arm64 bench-standard bench-venv check check-programs docs lint
 
 # scripts/toolchain links Python, Rust or Node.js into this folder if the machine has no suitable version.
 export PATH := $(CURDIR)/build/toolchain:$(PATH)
@@ -86,8 +86,15 @@ check-programs: setup
 	@$(MAKE) programs
 	cmake --build build -j $(JOBS) --target next_lgraph_server faulty_lgraph_server
 
-# The linters, the type checkers, and the tests that `make test` leaves out, except the slow ones.
-check: check-programs
+# The linters and the type checkers, which need no build.
+lint: setup
+	@scripts/lint
+
+# The linters, the tests that `make test` leaves out except the slow ones, and a short tier under sanitizers.
+# Lint findings appear before the build. The tier repeats them in its summary, and fails for them.
+check: setup
+	@scripts/lint || true
+	@$(MAKE) check-programs
 	@JOBS=$(JOBS) scripts/run-tests --tier check
 
 # The tests that are marked as slow.

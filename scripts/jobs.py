@@ -2,17 +2,21 @@
 
 A job belongs to a pool, which limits how many run at once and sets their priority. Within a pool, jobs start in the
 order given. Nothing that a job has started outlives the run.
+
+A job that names its inputs is not repeated once it has passed with the same command, variables and inputs.
 """
 
 import contextlib
 import ctypes
+import hashlib
+import json
 import os
 import re
 import signal
 import subprocess
 import time
-from dataclasses import dataclass, field
-from functools import partial
+from dataclasses import asdict, dataclass, field
+from functools import cache, partial
 from pathlib import Path
 
 from tally import Tally, count_tests
@@ -45,6 +49,7 @@ class Job:
     quiet: bool = False  # its output is shown only if it fails
     limit_s: float = 3600
     stage: int = 0  # the job starts only after all jobs of lower stages have ended
+    inputs: list[str] = field(default_factory=list)  # globs of the programs and files that decide the result
 
 
 @dataclass
@@ -57,7 +62,7 @@ class Outcome:
 
     @property
     def ok(self) -> bool:
-        return self.verdict in ("passed", "skipped")
+        return self.verdict in ("passed", "remembered", "skipped")
 
 
 NOT_RUN = Outcome("not run", tally=Tally(skipped=1))
@@ -67,6 +72,20 @@ def failures_in(output: str) -> list[str]:
     """The names of the failed tests. A build or a linter has no tests, so its first error stands for the failure."""
     lines = output.strip().splitlines() or ["no output"]
     return FAILED_TEST.findall(output) or [next((line for line in lines if "error" in line), lines[0])[:200]]
+
+
+@cache
+def content_hash(path: Path, _modified_ns: int) -> str:
+    with path.open("rb") as file:
+        return hashlib.file_digest(file, "sha256").hexdigest()
+
+
+def fingerprint(job: Job) -> str:
+    files = sorted(path for pattern in job.inputs for path in Path().glob(pattern) if path.is_file())
+    contents = {str(path): content_hash(path, path.stat().st_mtime_ns) for path in files}
+    # These variables choose the tests and their sizes.
+    inherited = {name: value for name, value in os.environ.items() if name.startswith(("GRAFT_", "GTEST_", "PYTEST_"))}
+    return hashlib.sha256(json.dumps([job.command, inherited | job.env, contents], sort_keys=True).encode()).hexdigest()
 
 
 def lower_priority(niceness: int) -> None:
@@ -151,6 +170,7 @@ class Scheduler:
         self.waiting = list(jobs)
         self.running: dict[int, RunningJob] = {}
         self.outcomes: dict[Job, Outcome] = {}
+        self.stamps: dict[Job, Path] = {}  # the file exists once the job has passed, and holds its tally
         self.interrupted = False
 
     def may_start(self, job: Job) -> bool:
@@ -166,6 +186,11 @@ class Scheduler:
             if job.needs and not self.outcomes[job.needs].ok:
                 self.outcomes[job] = NOT_RUN
                 continue
+            if job.inputs:  # only now have the programs been built
+                stamp = self.stamps[job] = self.logs / "passed" / fingerprint(job)
+                with contextlib.suppress(FileNotFoundError, json.JSONDecodeError):
+                    self.outcomes[job] = Outcome("remembered", tally=Tally(**json.loads(stamp.read_text())))
+                    continue
             started = RunningJob(job, self.logs / (re.sub(r"\W+", "-", job.name) + ".log"))
             self.running[started.process.pid] = started
 
@@ -176,7 +201,10 @@ class Scheduler:
             if pid == 0:
                 return
             if ended := self.running.pop(pid, None):
-                self.outcomes[ended.job] = ended.finish(status, usage.ru_utime + usage.ru_stime)
+                outcome = self.outcomes[ended.job] = ended.finish(status, usage.ru_utime + usage.ru_stime)
+                if outcome.verdict == "passed" and (stamp := self.stamps.get(ended.job)):
+                    stamp.parent.mkdir(exist_ok=True)
+                    stamp.write_text(json.dumps(asdict(outcome.tally)))
 
     def run(self) -> None:
         while self.waiting or self.running:

@@ -9,6 +9,7 @@ import os
 import re
 import subprocess
 from dataclasses import dataclass, field
+from pathlib import Path
 
 from jobs import Job, Pool
 
@@ -18,6 +19,8 @@ PROCESSORS = len(os.sched_getaffinity(0))
 SERVERS = Pool(1)  # each of these suites keeps several processes busy
 COMPUTING = Pool(PROCESSORS, niceness=10)
 BUILDS = Pool(1, niceness=15)  # two runs of Ninja cannot share a folder
+
+UNIT_TEST_DATA = ["tests/cypher/**/*", "tests/generator/*.txt", "tests/sim_seeds.txt"]
 
 
 @dataclass
@@ -65,6 +68,12 @@ def unit_tests(folder: str, layer: Layer, waiting: Pool, timeout_s: int, prefix:
         for shard in layer.shards
     ]
     return [built, *shards]
+
+
+def modules_with(marker: str) -> list[str]:
+    return sorted(
+        str(path) for path in Path("tests").glob("*/test_*.py") if f"mark.{marker}" in path.read_text("utf-8")
+    )
 
 
 def pytest(name: str, pool: Pool, tests: list[str], markers: str = "", workers: int = 0, timeout_s: int = 600) -> Job:

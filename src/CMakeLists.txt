@@ -105,3 +105,7 @@ graft_program(graft_sim sim/graft_sim_main.cc DEPS sim LIBS CLI11::CLI11)
 # A program of its own, so that a long run under a sanitizer need not build all of cypher_test.
 graft_test_program(generator SOURCES ${CMAKE_SOURCE_DIR}/tests/generator/generator_test.cc DEPS libraries)
 target_compile_options(generator_test PRIVATE -O1)
+
+if(optimised_build)
+  include(ShortSanitizers)
+endif()

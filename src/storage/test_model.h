@@ -8,6 +8,7 @@
 #include <string>
 #include <utility>
 
+#include <dlfcn.h>
 #include <gtest/gtest.h>
 
 #include "storage/extent_check.h"
@@ -17,11 +18,8 @@
 namespace graft::storage {
 
 // Tests that cover every operation take only a sample where each costs twenty times as much.
-#if defined(__SANITIZE_ADDRESS__) || defined(__SANITIZE_THREAD__)
-constexpr uint64_t kStride = 9;
-#else
-constexpr uint64_t kStride = 1;
-#endif
+// The short tier links the release build's tests, so the sanitizer is detected at run time.
+inline const uint64_t kStride = ::dlsym(RTLD_DEFAULT, "__sanitizer_print_stack_trace") != nullptr ? 9 : 1;
 
 using Model = std::map<std::pair<TableId, PageNo>, std::string>;
 

@@ -3,12 +3,14 @@
 Waits are for conditions with deadlines, never fixed sleeps. Only processes started here are ever signalled.
 """
 
+import contextlib
 import functools
 import itertools
 import json
 import os
 import pathlib
 import random
+import re
 import shutil
 import signal
 import socket
@@ -23,6 +25,7 @@ ROOT = pathlib.Path(__file__).resolve().parents[2]
 BUILD = pathlib.Path(os.environ.get("GRAFT_BUILD", ROOT / "build"))
 # Sanitizers: servers still running at the end are stopped, not killed.
 CLEAN_EXIT = bool(os.environ.get("GRAFT_CLEAN_EXIT"))
+SANITIZER_REPORT = re.compile(r"(WARNING|ERROR): \w+Sanitizer|\S+:\d+: runtime error: ")
 PROGRAM = BUILD / "bin" / "lgraph_server"
 SHELL = BUILD / "bin" / "lgraph_cli"
 AUTH = ("admin", "73@TuGraph")
@@ -220,10 +223,12 @@ class Server:
 
     def end(self):
         """Ends a server that the test no longer needs."""
-        if CLEAN_EXIT and self.running():
-            code = self.stop(60)
-            assert code == 0, f"node {self.node_id} ended with {code}:\n{self.console()[-8000:]}"
+        code = self.stop(60) if CLEAN_EXIT and self.running() else 0
         self.kill()
+        # A report may have ended the server earlier, while the other members kept the test going.
+        if CLEAN_EXIT and (report := SANITIZER_REPORT.search(self.console())):
+            raise AssertionError(f"node {self.node_id}: {report.string[report.start() :][:30000]}")
+        assert code == 0, f"node {self.node_id} ended with {code}:\n{self.console()[-8000:]}"
 
     def console(self):
         path = self.directory / "console.txt"
@@ -442,8 +447,7 @@ class Cluster:
             raise
 
     def __exit__(self, *_):
-        for server in self.servers.values():
-            if server.process is not None:
-                if server.running():
-                    server.signal(signal.SIGCONT)
-                server.end()
+        with contextlib.ExitStack() as ending:  # ends all servers, even if one of them has a report
+            for server in reversed(self.servers.values()):
+                if server.process is not None:
+                    ending.callback(server.end)

@@ -9,6 +9,8 @@ import neo4j
 import pytest
 from harness import Server
 
+pytestmark = pytest.mark.sanitized
+
 WORKERS = 8
 ROUNDS = 40
 

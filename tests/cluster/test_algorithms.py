@@ -7,6 +7,8 @@ import neo4j.exceptions
 import pytest
 from harness import Cluster, Server, wait_for
 
+pytestmark = pytest.mark.sanitized
+
 NODES = 12_000  # more than one batch of a write, and than one answer between members
 RING = f"""UNWIND range(0, {NODES - 1}) AS i CREATE (n:N {{i: i}}) WITH collect(n) AS nodes
 UNWIND range(0, size(nodes) - 1) AS i WITH nodes[i] AS a, nodes[(i + 1) % size(nodes)] AS b CREATE (a)-[:R {{w: 2}}]->(b)"""

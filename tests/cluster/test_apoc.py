@@ -13,6 +13,8 @@ import neo4j.exceptions
 import pytest
 from harness import Server, wait_for
 
+pytestmark = pytest.mark.sanitized
+
 CSV = b"name,age\nAnn,3\nBob,4\n"
 
 

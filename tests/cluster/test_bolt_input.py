@@ -6,6 +6,8 @@ import struct
 
 import pytest
 
+pytestmark = pytest.mark.sanitized
+
 MAGIC = bytes.fromhex("6060b017")
 VERSIONS = bytes.fromhex("00000005000004040000000000000000")
 

@@ -13,6 +13,8 @@ import neo4j
 import pytest
 from harness import AUTH, Server, wait_for
 
+pytestmark = pytest.mark.sanitized
+
 USERS = 2000
 HARVEST = (
     "MATCH (u:User) WITH u, u.visits AS visits SET u.visits = 0 WITH sum(visits) AS visits "

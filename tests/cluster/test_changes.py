@@ -9,6 +9,8 @@ import neo4j
 import pytest
 from harness import Cluster, wait_for
 
+pytestmark = pytest.mark.sanitized
+
 NUMBERS = itertools.count()
 RETRIED = (neo4j.exceptions.Neo4jError, neo4j.exceptions.DriverError, OSError)
 

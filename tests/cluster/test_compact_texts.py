@@ -11,6 +11,8 @@ from test_healing import data
 from test_idempotency import wait_format
 from test_sharing import busy
 
+pytestmark = pytest.mark.sanitized
+
 SENTENCE = "a leader sends its log to each follower, which votes once in every term; größer 日本語"
 ALL_TEXTS = "MATCH (t:Text) RETURN t.text ORDER BY t.i"
 

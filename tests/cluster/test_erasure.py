@@ -4,12 +4,15 @@ import collections
 import pathlib
 import tempfile
 
+import pytest
 from backups import create, tool
 from harness import Server, wait_for
 from kept import Graph, new_database, reader, steady, user_with
 from page_file import decompressed, symbol_tables
 from test_idempotency import wait_format
 from test_sharing import busy
+
+pytestmark = pytest.mark.sanitized
 
 MARKER = "zq7erasedmarker"
 SECRETS = (

@@ -11,6 +11,8 @@ from harness import Server, wait_for
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "tools"))
 from backups import create, tool
 
+pytestmark = pytest.mark.sanitized
+
 PASSWORD = "secret password"
 SESSIONS = "CREATE INDEX sessions FOR (s:Session) ON (s.seen) OPTIONS {expireAfter: '1h'}"
 OLD = "datetime() - duration('PT61M')"

@@ -10,6 +10,8 @@ import pytest
 from bolt import ROUTE, Bolt
 from harness import AUTH, wait_for
 
+pytestmark = pytest.mark.sanitized
+
 
 class Writer(threading.Thread):
     """Managed write transactions, each creating one node with its own number."""

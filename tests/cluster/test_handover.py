@@ -11,6 +11,8 @@ import pytest
 from harness import wait_for
 from test_changes import wait_for_format
 
+pytestmark = pytest.mark.sanitized
+
 # The batches are slow until the test creates a Release node, and would otherwise outlast the test.
 BATCHES = (
     "UNWIND range(1, 400) AS i CALL (i) { OPTIONAL MATCH (r:Release) WHERE r.batches >= i "
@@ -123,7 +125,7 @@ def working_clients(driver, server):
     assert batches(server) == sum(n for n, kind in zip(commits, kinds, strict=True) if kind is not only_reads)
 
 
-@pytest.mark.parametrize("route", ["routing", "leader", "successor", "other"])
+@pytest.mark.parametrize("route", ["routing", "leader", "successor", pytest.param("other", marks=pytest.mark.races)])
 def test_a_transfer_fails_no_working_client(cluster, route):
     cluster.wait_serving()
     leader, (successor, other) = cluster.leader(), cluster.followers()

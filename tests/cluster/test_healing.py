@@ -7,6 +7,8 @@ import signal
 import pytest
 from harness import Cluster, wait_for
 
+pytestmark = pytest.mark.sanitized
+
 NODES = 20000
 
 

@@ -8,6 +8,8 @@ import neo4j
 import pytest
 from harness import Server, wait_for
 
+pytestmark = pytest.mark.sanitized
+
 
 def health(server):
     return {row["node_id"]: row for row in server.query("CALL db.bolt.listRaftHealth()")}

@@ -15,6 +15,8 @@ from kept import FULL, PEOPLE, Graph, assert_equal_members, new_database, reader
 from test_idempotency import both_ways, wait_format
 from test_large import taken
 
+pytestmark = pytest.mark.sanitized
+
 MEMORY = {"query_memory_mb": 8}
 N = 20_000
 TEXT = "x" * 100

@@ -16,6 +16,8 @@ from harness import AUTH, Cluster, wait_for
 from test_large import taken
 from test_query_api import ask, code, login
 
+pytestmark = pytest.mark.sanitized
+
 KEY = "graft.idempotencyKey"
 NUMBERS = itertools.count()
 WORD = "secret word"

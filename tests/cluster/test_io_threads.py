@@ -10,6 +10,8 @@ import pytest
 from bolt import BEGIN, COMMIT, Bolt, Failure
 from harness import AUTH, CLEAN_EXIT, PROGRAM, Server, wait_for
 
+pytestmark = pytest.mark.sanitized
+
 CLIENTS = 6
 
 

@@ -130,6 +130,7 @@ def test_an_update_of_all_nodes_beside_updates_of_another_property(cluster):
 
 @pytest.mark.timeout(300)
 @pytest.mark.slow
+@pytest.mark.sanitized
 def test_an_update_of_all_nodes_beside_writers_that_create_nodes(cluster):
     writers = start_writers(cluster)
     leader = cluster.leader()

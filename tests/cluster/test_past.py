@@ -9,6 +9,8 @@ import pytest
 from harness import Cluster, wait_for
 from test_changes import assert_equal_members, refusal, run, wait_for_format
 
+pytestmark = pytest.mark.sanitized
+
 NUMBERS = itertools.count()
 COUNT = "MATCH (n) RETURN count(n) AS n"
 EVERYTHING = """MATCH (n) OPTIONAL MATCH (n)-[r]->(m)

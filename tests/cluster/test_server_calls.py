@@ -9,6 +9,8 @@ from backups import create, tool
 from harness import Cluster, Server, wait_for
 from test_changes import wait_for_format
 
+pytestmark = pytest.mark.sanitized
+
 NUMBERS = itertools.count()
 COUNT = "MATCH (n:New) RETURN count(n)"
 

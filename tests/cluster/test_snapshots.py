@@ -29,6 +29,8 @@ from kept import (
 from test_idempotency import both_ways, wait_format
 from test_routes import taken
 
+pytestmark = pytest.mark.sanitized
+
 CREATE, DROP, RESTORE = (f"CALL db.snapshot.{verb}('one')" for verb in ("create", "drop", "restore"))
 READ_ALL, MAY_CREATE = "GRANT MATCH {*} ON GRAPH DB", "GRANT CREATE DATABASE ON DBMS"
 IDS = "MATCH (p:Person) WHERE p.id <= 4 RETURN p.id ORDER BY p.id"

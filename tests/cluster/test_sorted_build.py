@@ -8,6 +8,8 @@ import neo4j
 import pytest
 from harness import Cluster, wait_for
 
+pytestmark = pytest.mark.sanitized
+
 NODES = 120_000
 WRITERS = 4
 CHANGE = """

@@ -4,6 +4,8 @@ import neo4j
 import pytest
 from harness import Server, wait_for
 
+pytestmark = pytest.mark.sanitized
+
 PASSWORD = "secret password"
 FIND = "MATCH (u:User {name: ?}) RETURN u.id AS id"
 

@@ -12,6 +12,8 @@ from harness import AUTH, BUILD, ROOT, Cluster, Server, wait_for
 from kept import Graph, assert_equal_members, new_database, restart, steady, user_with
 from test_containment import FAULTY, crashes, metric
 
+pytestmark = pytest.mark.sanitized
+
 REFUSED, CALL_FAILED = "TransactionHookFailed", "ProcedureCallFailed"
 COUNT = "UNWIND $createdNodes AS n WITH n WHERE n:Item MERGE (c:Count {of: $trigger}) SET c.n = coalesce(c.n, 0) + 1"
 WRITER = ["GRANT ALL GRAPH PRIVILEGES ON GRAPH DB", "GRANT NAME MANAGEMENT ON DATABASE DB"]

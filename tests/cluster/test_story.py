@@ -7,6 +7,8 @@ import neo4j
 import pytest
 from harness import Cluster, wait_for
 
+pytestmark = pytest.mark.sanitized
+
 
 def add(cluster, server, procedure="addRaftNode"):
     peer = cluster.peer(server.node_id)

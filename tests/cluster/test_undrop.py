@@ -26,6 +26,8 @@ from kept import (
 from test_disks import fill, refused, small_disk  # noqa: F401 (a fixture)
 from test_idempotency import both_ways, wait_format
 
+pytestmark = pytest.mark.sanitized
+
 WHOLE = ["DROP DATABASE DB", "CREATE OR REPLACE DATABASE DB", "CALL dbms.graph.deleteGraph('DB')"]
 EMPTYING = ["CALL db.dropDB()", "CALL db.dropAllVertex()"]
 

@@ -8,6 +8,8 @@ import pytest
 from bolt import BEGIN, COMMIT, PULL, RESET, ROLLBACK, RUN, Bolt, Failure
 from harness import AUTH, Cluster, wait_for
 
+pytestmark = pytest.mark.sanitized
+
 
 def servers_of(table):
     return {role["role"]: set(role["addresses"]) for role in table}

@@ -420,6 +420,7 @@ def test_decoded_parameters_count_as_query_memory(tmp_path):
 
 
 @pytest.mark.parametrize("holder", ["result", "result in a transaction", "history"])
+@pytest.mark.sanitized(tsan=False)
 def test_idle_clients_give_the_memory_of_their_parameters_back(tmp_path, holder):
     with (
         Server.standalone(tmp_path, query_memory_mb=16, total_query_memory_mb=16) as server,
@@ -478,6 +479,7 @@ WIDE = {
 
 
 @pytest.mark.parametrize("shape", WIDE)
+@pytest.mark.sanitized(tsan=False)
 def test_planning_keeps_the_time_limit(standalone, shape):
     with Bolt(standalone.address, (5, 8), AUTH) as bolt, pytest.raises(Failure, match="TransactionTimedOut"):
         bolt.socket.settimeout(SECONDS)
@@ -533,6 +535,7 @@ ENDLESS = "reduce(s = 0, x IN range(1, 30000) | s + reduce(t = 0, y IN range(1, 
     ],
     ids=["workers", "control"],
 )
+@pytest.mark.sanitized
 def test_long_statements_do_not_take_every_thread(server, count, endless, short):
     with contextlib.ExitStack() as stack:
         *others, bolt = (stack.enter_context(Bolt(server.address, (5, 8), AUTH)) for _ in range(count + 1))

@@ -13,6 +13,8 @@ import pytest
 from harness import AUTH, Server, wait_for
 from test_http import get
 
+pytestmark = pytest.mark.sanitized
+
 PATIENCE = 30
 TYPED = "application/vnd.neo4j.query"
 DOCS = pathlib.Path(__file__).resolve().parents[2] / "docs/develop/http.md"

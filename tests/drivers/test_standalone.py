@@ -9,6 +9,8 @@ import neo4j.time
 import pytest
 from harness import AUTH, Server, wait_for
 
+pytestmark = pytest.mark.sanitized
+
 
 @pytest.fixture
 def driver(standalone):

@@ -7,6 +7,8 @@ import pytest
 from bolt import RUN, Bolt
 from harness import AUTH, Server, wait_for
 
+pytestmark = pytest.mark.sanitized
+
 FILL = "UNWIND range(1, 100000) AS i CREATE (:P {i: i, f: 1.0 / i, s: 'name' + i % 5000})"
 QUERIES = [
     "MATCH (p:P) RETURN sum(p.f), avg(p.f * p.i), count(DISTINCT p.s)",

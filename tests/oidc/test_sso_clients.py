@@ -7,6 +7,8 @@ import pytest
 from harness import AUTH, BUILD, SHELL
 from identity_provider import EXPIRED, FORBIDDEN, SHORT_S, UNAUTHORIZED, post, wait_until_expired
 
+pytestmark = pytest.mark.sanitized
+
 WHO = "SHOW CURRENT USER YIELD user"
 
 

@@ -8,6 +8,8 @@ from harness import Cluster, wait_for
 from identity_provider import EXPIRED, FORBIDDEN, SHORT_S, UNAUTHORIZED, failure, post, run, wait_until_expired, whoami
 from neo4j.auth_management import AuthManagers, ExpiringAuth
 
+pytestmark = pytest.mark.sanitized
+
 WORD = "secret word"
 MAPPING = {
     "admins": "admin",

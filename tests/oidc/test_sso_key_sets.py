@@ -11,6 +11,8 @@ from cryptography.hazmat.primitives.asymmetric import ed25519, rsa
 from harness import Server
 from identity_provider import UNAUTHORIZED, Key, encoded, failure, whoami
 
+pytestmark = pytest.mark.sanitized
+
 CLAIMS = {"iss": "urn:issuer", "aud": "graft", "sub": "ann", "exp": time.time() + 86400}
 ANN = ("corp:ann", ["PUBLIC"])
 

@@ -7,6 +7,8 @@ import pytest
 from harness import Server
 from identity_provider import UNAUTHORIZED, UNAVAILABLE, failure, http_url, whoami
 
+pytestmark = pytest.mark.sanitized
+
 
 def test_two_providers_keep_their_users_keys_and_mappings(provider, own_provider):
     partner = own_provider.settings(

@@ -10,6 +10,8 @@ from cryptography.hazmat.primitives.serialization import Encoding, PublicFormat
 from harness import Server, wait_for
 from identity_provider import EXPIRED, UNAUTHORIZED, UNAVAILABLE, Key, encoded, failure, post, run, whoami
 
+pytestmark = pytest.mark.sanitized
+
 ANN = ("corp:ann", ["PUBLIC", "admin"])
 
 

@@ -94,6 +94,22 @@ def test_a_later_stage_waits_for_an_earlier_one_and_runs_after_its_failure(tmp_p
     assert code == 1 and results == {"late": "passed", "early": "FAILED", "all": "FAILED"}
 
 
+def test_a_job_that_has_passed_runs_again_only_with_other_inputs(tmp_path):
+    def run(source, size):
+        jobs = f"""
+            build := job("build", "echo {source} >program"), job("bad", "false", needs=build, inputs=["program"]),
+            job("good", "echo >>runs; echo 7 passed", needs=build, inputs=["program"], env={{"SIZE": "{size}"}})"""
+        code, output, results = finish(start(tmp_path, jobs))
+        assert (code, results["build"], results["bad"]) == (1, "passed", "FAILED")
+        assert output.endswith("\n7 passed, 1 failed, 0 skipped\n")
+        return results["good"], len((tmp_path / "runs").read_text())
+
+    assert run("old", 1) == ("passed", 1)
+    assert run("old", 1) == ("remembered", 1)
+    assert run("new", 1) == ("passed", 2)
+    assert run("new", 2) == ("passed", 3)
+
+
 def test_a_hanging_job_is_ended(tmp_path):
     code, _, results = finish(start(tmp_path, f'job("hangs", "{STUBBORN}", one, limit_s=1), job("next", "true", one)'))
     assert code == 1 and results == {"hangs": "TIMED OUT", "next": "passed", "all": "FAILED"}

@@ -6,6 +6,9 @@
 #include <vector>
 
 #include <absl/container/fixed_array.h>
+#ifdef __SANITIZE_ADDRESS__
+#include <sanitizer/asan_interface.h>
+#endif
 
 #include "base/check.h"
 #include "base/codec.h"
@@ -28,6 +31,19 @@ size_t graft_fsst_decode(const SymbolTable* table, FsstBytes codes, char* out, s
 }
 
 namespace {
+
+// ASan does not see the accesses of Rust code. Reading a buffer's first invalid byte here makes ASan report that byte.
+void check_fsst_buffer([[maybe_unused]] std::string_view bytes) {
+#ifdef __SANITIZE_ADDRESS__
+  if (void* invalid = __asan_region_is_poisoned(const_cast<char*>(bytes.data()), bytes.size())) [[maybe_unused]]
+    const char byte = *static_cast<volatile char*>(invalid);
+#endif
+}
+
+FsstBytes fsst_bytes(std::string_view bytes) {
+  check_fsst_buffer(bytes);
+  return {bytes.data(), bytes.size()};
+}
 
 // An encoder takes 170 KB, and 30 µs to make. Encoders are found by their symbols, so roots and forks that give the
 // same number to different tables cannot be confused.
@@ -71,7 +87,7 @@ const SymbolTable* find_symbol_table(const storage::PageReader& reader, const Co
 SymbolTable train_symbol_table(std::span<const std::string_view> sample) {
   GRAFT_CHECK(!sample.empty());
   std::vector<FsstBytes> texts;
-  for (const std::string_view text : sample) texts.push_back({text.data(), text.size()});
+  for (const std::string_view text : sample) texts.push_back(fsst_bytes(text));
   SymbolTable table;
   graft_fsst_train(texts.data(), texts.size(), &table);
   if (std::ranges::max(table.lengths) > sizeof(uint64_t)) table = {};  // the decoder relies on that bound
@@ -88,7 +104,8 @@ std::string_view compressible_bytes(std::string_view encoded) {
 }
 
 bool CompressedValue::decompress(const SymbolTable& table, char* out) const {
-  return graft_fsst_decode(&table, {codes_.data(), codes_.size()}, out, plain_size_ + kSlack) == plain_size_;
+  check_fsst_buffer({out, plain_size_ + kSlack});
+  return graft_fsst_decode(&table, fsst_bytes(codes_), out, plain_size_ + kSlack) == plain_size_;
 }
 
 std::string CompressedValue::plain_encoding(const SymbolTable& table) const {
@@ -112,7 +129,7 @@ ValueCompressor::ValueCompressor(const SymbolTable& table) : table_(table) {
 bool ValueCompressor::append_codes(std::string_view text, std::string* out) const {
   if (encoder_ == nullptr) return false;
   absl::FixedArray<char, 1024> codes(2 * text.size() + sizeof(uint64_t));
-  const size_t count = graft_fsst_encode(encoder_.get(), {text.data(), text.size()}, codes.data(), codes.size());
+  const size_t count = graft_fsst_encode(encoder_.get(), fsst_bytes(text), codes.data(), codes.size());
   if (count > codes.size()) return false;
   out->append(codes.data(), count);
   return true;

@@ -1,0 +1,98 @@
+"""The sanitizers' settings, and their short tier in `make check`. scripts/run-sanitizers has the long run."""
+
+from collections.abc import Iterator
+from dataclasses import dataclass
+from pathlib import Path
+
+import suites
+from jobs import Job, Pool
+from suites import COMPUTING, SERVERS, Layer
+
+ROOT = Path(__file__).resolve().parents[1]
+
+# These tests are skipped, because they only repeat code that other tests run.
+REPETITIONS = [
+    "Respelling.OfTheScripts",
+    "Limits.LongValuesDoNotPileUp",
+    "KnownSeeds.*",
+    "*TheSameSeedGivesTheSameSums*",
+    "PlannerTest.StatementsOfThousandsOfClauses",
+]
+
+
+@dataclass
+class Half:
+    preset: str
+    env: dict[str, str]
+    # The GoogleTest filter of each layer, with "*" as the default. A layer without a filter is skipped.
+    filters: dict[str, str]
+    short_layers: list[str]  # their unit tests belong to the short tier
+
+    @property
+    def folder(self) -> str:
+        return f"build/{self.preset}"
+
+    def filter(self, layer: Layer) -> str | None:
+        return self.filters.get(layer.name, self.filters.get("*"))
+
+    @property
+    def short_folder(self) -> str:
+        return f"build/short-{self.preset}"  # see cmake/ShortSanitizers.cmake
+
+    def build_short(self, program: str) -> Job:
+        return suites.build(f"{self.preset}: build {program}", "build", f"short_{self.preset}_{program}")
+
+    def real_servers(self, name: str, pool: Pool, modules: list[str], markers: str, built: Job, folder: str) -> Job:
+        job = suites.pytest(f"{self.preset}: {name}", pool, modules, markers)
+        job.needs = built
+        # Each server has to exit by itself with code 0, after the leak check.
+        job.env |= self.env | {"GRAFT_BUILD": str(ROOT / folder), "GRAFT_CLEAN_EXIT": "1"}
+        return job
+
+    def short_unit_tests(self, pool: Pool) -> Iterator[Job]:
+        for layer in self.short_layers:
+            yield (built := self.build_short(f"{layer}_test"))
+            command = [f"{self.short_folder}/bin/{layer}_test"]
+            yield Job(f"{self.preset}: unit {layer}", command, pool, built, self.env, quiet=True)
+
+
+ASAN = Half(
+    "asan",
+    env={
+        "ASAN_OPTIONS": "detect_leaks=1:strict_string_checks=1",
+        "UBSAN_OPTIONS": "print_stacktrace=1:abort_on_error=1",  # on an abort, the generator prints its statement
+        # Wrong answers are for `make check` to find. Here, fewer random cases reach the same code.
+        "GRAFT_BARRIER_STATEMENTS": "900",
+        "GRAFT_ACCESS_QUERIES": "500",
+        "GRAFT_EXECUTION_QUERIES": "300",
+        "GRAFT_OPTIMISATION_STATEMENTS": "150",
+        "GRAFT_PATH_GRAPHS": "20",
+    },
+    filters={"*": "-" + ":".join(REPETITIONS)},
+    short_layers=["graph", "storage"],
+)
+TSAN = Half(
+    "tsan",
+    env={
+        "TSAN_OPTIONS": f"halt_on_error=1 second_deadlock_stack=1 suppressions={ROOT}/tests/tsan.supp",
+        "GRAFT_EXECUTION_QUERIES": "500",
+    },
+    # The tests that have several threads.
+    filters={
+        **dict.fromkeys(("env", "raft", "replication", "algorithms", "server"), "*"),
+        "storage": "Stress.*:Checkpoint.WritersAndReadersGoOnMeanwhile",
+        "cypher": "RandomExecution.*:Vectors.SearchesGoOnBesideTheSync:Vectors.TheGraphDoesNotDepend*",
+    },
+    short_layers=["replication", "env"],
+)
+HALVES = {half.preset: half for half in (ASAN, TSAN)}
+
+
+def short_tier(waiting: Pool) -> list[Job]:
+    """waiting: the pool for unit tests with real timeouts."""
+    server = TSAN.build_short("lgraph_server")
+    modules = suites.modules_with("races")
+    return [
+        server,
+        TSAN.real_servers("real servers", SERVERS, modules, "races and not slow", server, TSAN.short_folder),
+    ]
