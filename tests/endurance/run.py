@@ -1,7 +1,8 @@
 """A service's life on three real members: an upgrade from the last release, then traffic, upkeep, backups and faults.
 
-Exits with 1 if a payment is lost or doubled, a member ends by itself, a client gets an error that no fault explains, or
-memory, disk, open files or latency rise in the second half. GRAFT_OLD_BIN names the last release's programs.
+Exits with 1 if a payment or a sale is lost or doubled, a text is damaged, a member ends by itself, a client gets an
+error that no fault explains, or memory, disk, open files or latency rise in the second half.
+GRAFT_OLD_BIN names the last release's programs.
 """
 
 import argparse
@@ -55,6 +56,12 @@ def strike(cluster, levels, kind, at_leader):
     victim.wait_serving(60)
 
 
+def hand_over(cluster, levels):
+    levels.events.append((levels.minute(), "planned handover"))
+    successor = random.choice(cluster.followers())
+    cluster.leader().write("CALL db.bolt.transferRaftLeader($id)", {"id": successor.node_id})
+
+
 def check_backup(folder, backups):
     """The newest backup is sound, and a server starts on it with all the money."""
     program = BUILD / "bin/lgraph_backup"
@@ -71,7 +78,9 @@ def live(cluster, service, levels, minutes):
     upgrade(cluster, levels)
     service.use_new_features()
     for kind, at_leader in itertools.cycle(itertools.product(("kill", "pause"), (True, False))):
-        time.sleep(FAULT_INTERVAL_S)  # of undisturbed traffic; this paces the faults, and waits for nothing
+        time.sleep(FAULT_INTERVAL_S / 2)  # of undisturbed traffic; this paces the faults, and waits for nothing
+        hand_over(cluster, levels)
+        time.sleep(FAULT_INTERVAL_S / 2)
         for server in cluster.servers.values():
             assert server.running(), f"member {server.node_id} has ended:\n{server.console()[-4000:]}"
         if service.problems or levels.minute() >= minutes:
@@ -108,7 +117,8 @@ def main():
     slowest = max(seconds for _, kind, seconds in service.latencies if kind == "write")
     summary = (
         f"{len(service.acknowledged):,} payments acknowledged, {len(service.unknown)} not; "
-        f"{len(levels.events)} upgrades, kills and pauses; the slowest payment took {slowest:.1f} s"
+        f"{service.sales_acknowledged:,} sales; {len(levels.events)} upgrades, handovers and faults; "
+        f"the slowest payment took {slowest:.1f} s"
     )
     levels.draw(folder / "endurance.png", summary)
     print(f"{summary}\nThe picture: {folder / 'endurance.png'}")

@@ -1,16 +1,26 @@
-"""A service's clients: payments, readers, short-lived sessions and upkeep. The amount of live data stays the same."""
+"""A service's clients: payments, sales, readers, texts, sessions and upkeep. The amount of live data stays the same."""
 
+import hashlib
 import itertools
 import random
 import threading
 import time
 
 import neo4j
+from harness import wait_for
 from neo4j.exceptions import DriverError, IncompleteCommit, Neo4jError
 
 ACCOUNTS, BALANCE, POSTS = 20_000, 100, 5_000
+ITEMS, SELLERS = 12, 8  # so few items that sellers often meet
 WINDOW = "2m"  # of the history and of keys: short, so that they are full long before the second half
 WORDS = [f"word{i}" for i in range(2000)]
+
+# A trigger and a job each keep their own count of the sales.
+COUNT_SALES = "UNWIND $assignedNodeProperties.sold AS sale MATCH (t:Tally) SET t.sales = t.sales + sale.new - sale.old"
+ARCHIVE_SALES = "MATCH (s:Sale) DELETE s WITH count(*) AS n MATCH (a:Archive) SET a.sales = a.sales + n"
+SALES = """MATCH (i:Item) WITH sum(i.sold) AS sold MATCH (t:Tally), (a:Archive)
+           RETURN sold, t.sales, a.sales, COUNT { (:Sale) }"""
+REWRITE = "UNWIND $rows AS row MATCH (a:Account {id: row.id}) SET a.bio = row.bio, a.digest = row.digest"
 
 LOAD = [
     "CREATE CONSTRAINT FOR (a:Account) REQUIRE a.id IS UNIQUE",
@@ -22,6 +32,11 @@ LOAD = [
         f"MATCH (a:Account) UNWIND [7, 31, 997] AS step MATCH (b:Account {{id: (a.id * step + 1) % {ACCOUNTS}}}) "
         "CALL (a, b) { CREATE (a)-[:FOLLOWS]->(b) } IN TRANSACTIONS OF 5000 ROWS"
     ),
+    "CREATE CONSTRAINT FOR (i:Item) REQUIRE i.id IS UNIQUE",
+    f"UNWIND range(0, {ITEMS - 1}) AS id CREATE (:Item {{id: id, sold: 0}})",
+    "CREATE (:Tally {sales: 0}), (:Archive {sales: 0})",
+    f"CALL apoc.trigger.add('count-sales', '{COUNT_SALES}', {{phase: 'after'}})",
+    f"CALL apoc.periodic.repeat('archive-sales', '{ARCHIVE_SALES}', 5)",
 ]
 AFTER_UPGRADE = [
     "CREATE INDEX FOR (s:Session) ON (s.seen) OPTIONS {expireAfter: '30s'}",
@@ -64,6 +79,7 @@ class Service:
         self.numbers, self.post_ids = itertools.count(), itertools.count()
         self.acknowledged, self.unknown = set(), set()  # numbers of payments
         self.found = {}  # the element id of each payment that an audit has seen
+        self.sales_begun = self.sales_acknowledged = 0
         self.latencies = []  # (when, "write" or "read", seconds)
         self.problems = []
         self.threads = []
@@ -73,7 +89,10 @@ class Service:
             self.run(statement)
         for _ in range(POSTS // 500):
             self.post(500)
+        for first in range(0, ACCOUNTS, 2000):
+            self.write_texts(range(first, first + 2000))
         work = [(self.pay, 0.05)] * 2 + [(self.read, 0.04), (self.churn, 0.5), (self.audit, 10), (self.upkeep, 8)]
+        work += [(self.sell, 0.3)] * SELLERS + [(self.rewrite, 0.5), (self.audit_sales, 10), (self.audit_texts, 30)]
         self.statements = itertools.cycle(UPKEEP)
         self.threads = [threading.Thread(target=self.repeat, args=each, daemon=True) for each in work]
         for thread in self.threads:
@@ -84,6 +103,9 @@ class Service:
         for thread in self.threads:
             thread.join()
         self.audit()
+        self.audit_texts()
+        if not self.problems:
+            wait_for(self.audit_sales, "the trigger and the job have counted every sale", 120, 1)
         self.driver.close()
 
     def repeat(self, step, interval):
@@ -128,6 +150,31 @@ class Service:
             except IncompleteCommit:
                 continue
 
+    def sell(self):
+        """Reads, pauses and writes, so that only the transaction's isolation prevents a lost update."""
+        item = random.randrange(ITEMS)
+
+        def work(transaction):
+            [sold] = transaction.run("MATCH (i:Item {id: $id}) RETURN i.sold", id=item).single()
+            time.sleep(random.expovariate(1 / 0.03))  # the application's own work
+            transaction.run("MATCH (i:Item {id: $id}) SET i.sold = $n CREATE (:Sale)", id=item, n=sold + 1).consume()
+
+        with self.lock:
+            self.sales_begun += 1
+        with self.driver.session(database="default") as session:
+            session.execute_write(work)
+        with self.lock:
+            self.sales_acknowledged += 1
+
+    def write_texts(self, accounts):
+        words = WORDS[int(time.monotonic()) % 1800 :][:200]  # the vocabulary drifts away from the compression's tables
+        texts = {account: " ".join(random.choices(words, k=random.randint(1, 60))) for account in accounts}
+        rows = [{"id": id_, "bio": bio, "digest": hashlib.sha1(bio.encode()).hexdigest()} for id_, bio in texts.items()]
+        self.driver.execute_query(REWRITE, rows=rows, database_="default")
+
+    def rewrite(self):
+        self.write_texts(random.sample(range(ACCOUNTS), 50))
+
     def read(self):
         started = time.monotonic()
         parameters = {"id": random.randrange(ACCOUNTS), "word": random.choice(WORDS)}
@@ -168,3 +215,16 @@ class Service:
         if lost := due - self.found.keys():
             self.problems.append(f"acknowledged payments are lost: {sorted(lost)[:10]}")
         self.run("UNWIND $ids AS id MATCH (p) WHERE elementId(p) = id DETACH DELETE p", ids=[row[1] for row in stored])
+
+    def audit_sales(self):
+        """Returns whether the trigger and the job have caught up."""
+        due = self.sales_acknowledged
+        [[sold, triggered, archived, waiting]] = self.run(SALES)
+        if not due <= sold <= self.sales_begun or archived + waiting != sold or triggered > sold:
+            self.problems.append(f"of {due} acknowledged sales: {sold=}, {triggered=}, {archived=}, {waiting=}")
+        return sold == triggered == archived
+
+    def audit_texts(self):
+        [[whole]] = self.run("MATCH (a:Account) WHERE apoc.util.sha1([a.bio]) = a.digest RETURN count(a)")
+        if whole != ACCOUNTS:
+            self.problems.append(f"{ACCOUNTS - whole} texts differ from their digests")
