@@ -1,6 +1,6 @@
-# Compiles the procedures' examples and keys, which each layer keeps in a help.ini, into graft_procedure_help.
+# Compiles each layer's help.ini, and the clauses and examples of the guide to Cypher, into graft_procedure_help.
 find_package(Python3 REQUIRED COMPONENTS Interpreter)
-file(GLOB help_files CONFIGURE_DEPENDS ${CMAKE_SOURCE_DIR}/src/*/help.ini)
+file(GLOB help_files CONFIGURE_DEPENDS ${CMAKE_SOURCE_DIR}/src/*/help.ini ${CMAKE_SOURCE_DIR}/docs/cypher/*.md)
 set(help_source ${CMAKE_BINARY_DIR}/procedure_help.cc)
 add_custom_command(
   OUTPUT ${help_source}

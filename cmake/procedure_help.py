@@ -1,6 +1,6 @@
-"""procedure_help.py OUT FILE...: writes the examples and keys in the help.ini files as C++ to OUT.
+"""procedure_help.py OUT FILE...: writes the examples and keys in the help.ini files and the guide as C++ to OUT.
 
-A section of such a file describes the procedure that its title names, with these entries:
+A section of a help.ini describes the procedure that its title names, with these entries:
 
   procedures = a.{b,c}.* !a.b.x   The section describes these procedures instead, and its title is a heading.
   example = CALL ...              tests/drivers/test_procedure_help.py runs the examples in the file's order.
@@ -9,13 +9,23 @@ A section of such a file describes the procedure that its title names, with thes
                                   for keys that the caller chooses. `DEFAULT |` is optional, and may be `required |`.
 
 A procedure has the keys of all sections that describe it.
+
+In a page of the guide (docs/cypher), a section that begins with `<!-- help: NAME, NAME -->` describes those clauses by
+its first example, the paragraph after that example's output, and its line "Syntax: `...`". The example of a function
+is the guide's shortest reading statement that calls the function.
 """
 
 import configparser
 import json
 import re
 import sys
+from collections.abc import Iterable, Iterator
 from pathlib import Path
+
+CLAUSE = re.compile(
+    r"<!-- help: (.*?) -->\n```cypher\n(.*?)\n```\n```text\n.*?```\n\n(.*?)\n\n.*?Syntax: `(.*?)`", re.DOTALL
+)
+WRITES = re.compile(r"\b(CREATE|MERGE|SET|REMOVE|DELETE)\b")
 
 
 def read_sections(file: Path) -> dict[str, dict[str, str]]:
@@ -52,10 +62,41 @@ def initializer(title: str, section: dict[str, str]) -> str:
     return f"    {{{literals(title, section.get('example', ''))}, {{{patterns}}}, {{{', '.join(keys)}}}}},\n"
 
 
+def clause_rows(page: Path) -> Iterator[str]:
+    for section in page.read_text(encoding="utf-8").split("\n## "):
+        if "<!-- help:" not in section:
+            continue
+        if not (found := CLAUSE.search(section)):
+            sys.exit(
+                f"{page}: '{section.splitlines()[0]}' needs an example, its output, a paragraph and a syntax line."
+            )
+        names, example, paragraph, syntax = found.groups()
+        text = re.sub(r"\[([^]]*)\]\(.*?\)", r"\1", " ".join(paragraph.split()))  # without the links' targets
+        for name in names.split(", "):
+            yield f"    {{{literals(name, syntax, f'{text} See docs/cypher/{page.name} in the manual.', example)}}},\n"
+
+
+def function_rows(pages: list[Path]) -> Iterator[str]:
+    blocks = [block for page in pages for block in re.findall(r"```cypher\n([^`]*)", page.read_text(encoding="utf-8"))]
+    statements = [text for block in blocks for text in block.split(";\n") if not WRITES.search(text)]
+    longest_first = sorted(statements, key=len, reverse=True)
+    examples = {name: text for text in longest_first for name in re.findall(r"([\w.]+)\(", text)}
+    return (f"    {{{literals(*example)}}},\n" for example in examples.items())
+
+
+def definition(element: str, function: str, rows: Iterable[str]) -> str:
+    return (
+        f"\nstd::span<const graft::cypher::{element}> graft::cypher::{function}() {{\n"
+        f"  static const {element} rows[] = {{\n{''.join(rows)}  }};\n  return rows;\n}}\n"
+    )
+
+
 if __name__ == "__main__":
-    rows = [initializer(*section) for file in sys.argv[2:] for section in read_sections(Path(file)).items()]
+    guide = [Path(file) for file in sys.argv[2:] if file.endswith(".md")]
+    sections = [each for file in sys.argv[2:] if file.endswith(".ini") for each in read_sections(Path(file)).items()]
     Path(sys.argv[1]).write_text(
-        '// Made by cmake/procedure_help.py.\n#include "libraries/help_sections.h"\n\n'
-        "std::span<const graft::cypher::HelpSection> graft::cypher::help_sections() {\n"
-        f"  static const HelpSection sections[] = {{\n{''.join(rows)}  }};\n  return sections;\n}}\n"
+        '// Made by cmake/procedure_help.py.\n#include "libraries/help_sections.h"\n'
+        + definition("HelpSection", "help_sections", (initializer(*section) for section in sections))
+        + definition("ClauseHelp", "clause_helps", (row for page in guide for row in clause_rows(page)))
+        + definition("FunctionExample", "function_examples", function_rows(guide))
     )

@@ -19,8 +19,9 @@ using graph::Value;
 constexpr size_t kMaxHelpNameBytes = 1024;  // longer than any name, including those of stored procedures
 
 struct HelpEntry {
-  std::string_view name, signature, description;
-  const ProcedureInfo* procedure = nullptr;  // null for a function
+  std::string_view kind, name, signature, description;
+  std::string_view example;  // a procedure's example is in its sections instead
+  const ProcedureInfo* procedure = nullptr;
 };
 
 bool describes(const HelpSection& section, const std::string& name) {
@@ -41,7 +42,7 @@ const ProcedureInput* argument_with(const HelpKey& key, const ProcedureInfo& pro
 }
 
 Row help_row(const HelpEntry& entry, bool exact) {
-  Value example;
+  Value example = exact && !entry.example.empty() ? Value::string(entry.example) : Value();
   graph::List keys;
   for (const HelpSection& section : exact ? help_sections() : std::span<const HelpSection>()) {
     if (entry.procedure == nullptr || !describes(section, entry.procedure->name)) continue;
@@ -57,7 +58,7 @@ Row help_row(const HelpEntry& entry, bool exact) {
     }
   }
   return {Value::string(entry.name),
-          Value::string(entry.procedure != nullptr ? "procedure" : "function"),
+          Value::string(entry.kind),
           Value::boolean(exact),
           Value::string(entry.signature),
           Value::string(entry.description),
@@ -65,12 +66,23 @@ Row help_row(const HelpEntry& entry, bool exact) {
           exact ? Value::list(std::move(keys)) : Value()};
 }
 
-HelpEntry help_entry(const ProcedureInfo* p) { return {p->name, p->signature, p->description, p}; }
-HelpEntry help_entry(const FunctionInfo* f) { return {f->name, f->signature, f->description}; }
+HelpEntry help_entry(const ProcedureInfo* p) { return {"procedure", p->name, p->signature, p->description, {}, p}; }
+HelpEntry help_entry(const ClauseHelp& c) { return {"clause", c.name, c.syntax, c.description, c.example}; }
 
-// Suggests the names that contain the text, or else the name with the nearest spelling.
+HelpEntry help_entry(const FunctionInfo* f) {
+  HelpEntry entry{"function", f->name, f->signature, f->description};
+  for (const FunctionExample& example : function_examples())
+    if (example.function == entry.name) entry.example = example.statement;
+  return entry;
+}
+
+// Suggests the names that contain the text, or else the name with the nearest spelling. "clauses" lists all clauses.
 std::vector<Row> help_suggestions(const ProcedureRegistry& registry, const std::string& text) {
   std::vector<HelpEntry> entries;
+  for (const ClauseHelp& clause : clause_helps()) {
+    entries.push_back(help_entry(clause));
+    entries.back().description = clause.description.substr(0, clause.description.find(". ") + 1);
+  }
   for (const ProcedureInfo* procedure : registry.all()) entries.push_back(help_entry(procedure));
   for (const FunctionInfo* function : registry.functions()) entries.push_back(help_entry(function));
   const std::string part = absl::AsciiStrToLower(text);
@@ -78,7 +90,9 @@ std::vector<Row> help_suggestions(const ProcedureRegistry& registry, const std::
   std::vector<std::string> names;
   for (const HelpEntry& entry : entries) {
     names.emplace_back(entry.name);
-    if (absl::AsciiStrToLower(names.back()).find(part) != std::string::npos) rows.push_back(help_row(entry, false));
+    if (absl::AsciiStrToLower(names.back()).find(part) != std::string::npos ||
+        (part == "clauses" && entry.kind == "clause"))
+      rows.push_back(help_row(entry, false));
   }
   if (!rows.empty()) return rows;
   const std::string nearest = nearest_name(text, names);
@@ -91,13 +105,16 @@ std::unique_ptr<ProcedureRows> find_help(const ProcedureCall& call) {
   call.query.check();
   // People paste a name together with its parentheses.
   const std::string_view given = call.arguments[0].as_string().substr(0, kMaxHelpNameBytes);
-  const std::string name(given.substr(0, given.find('(')));
+  std::string name(given.substr(0, given.find('(')));
+  absl::RemoveExtraAsciiWhitespace(&name);
   const auto registry = callable_routines(call.query);
   std::vector<Row> rows;
   if (const ProcedureInfo* procedure = registry->find(name); procedure != nullptr && !procedure->internal)
     rows.push_back(help_row(help_entry(procedure), true));
   if (const FunctionInfo* function = registry->find_function(name))
     rows.push_back(help_row(help_entry(function), true));
+  for (const ClauseHelp& clause : clause_helps())
+    if (clause.name == absl::AsciiStrToUpper(name)) rows.push_back(help_row(help_entry(clause), true));
   return make_rows(rows.empty() ? help_suggestions(*registry, name) : std::move(rows));
 }
 
@@ -115,8 +132,8 @@ void add_help_procedure(ProcedureRegistry& registry) {
                             {"keys", "LIST<MAP>"}},
                 .mode = ProcedureMode::kDbms,
                 .effects = {Effect::kAsksMember},
-                .description = "Describes a procedure or function, with its example and the keys of its maps. For any "
-                               "other text, the rows suggest names, and `exact` is false.",
+                .description = "Describes a clause, procedure or function, with its example and the keys of its maps. "
+                               "For any other text, the rows suggest names, and `exact` is false.",
                 .call = find_help});
 }
 

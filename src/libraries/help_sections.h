@@ -1,6 +1,7 @@
 #pragma once
 
-// The content of the help.ini files. cmake/procedure_help.py describes their format, and defines help_sections().
+// The content of the help.ini files and of the guide to Cypher. cmake/procedure_help.py describes their formats, and
+// defines the functions below.
 
 #include <initializer_list>
 #include <span>
@@ -19,6 +20,16 @@ struct HelpSection {
   std::initializer_list<HelpKey> keys;
 };
 
+struct ClauseHelp {
+  std::string_view name, syntax, description, example;
+};
+
+struct FunctionExample {
+  std::string_view function, statement;
+};
+
 std::span<const HelpSection> help_sections();
+std::span<const ClauseHelp> clause_helps();
+std::span<const FunctionExample> function_examples();
 
 }  // namespace graft::cypher

@@ -26,7 +26,9 @@ def procedures(standalone):
 def test_own_procedures_have_examples_and_all_maps_have_keys(procedures):
     faults = []
     for name, entry in procedures.items():
-        if not name.startswith(("apoc.", "gds.", "custom.")) and f"CALL {name}(" not in (entry["example"] or ""):
+        is_algorithm = re.fullmatch(r"gds\.(?!graph\.).*\.stream", name)
+        is_own = not name.startswith(("apoc.", "gds.", "custom."))
+        if (is_own or is_algorithm) and f"CALL {name}(" not in (entry["example"] or ""):
             faults.append(f"{name} needs an example")
         keys = [(key["argument"], key["key"]) for key in entry["keys"]]
         maps = {argument["name"] for argument in entry["argumentDescription"] if "MAP" in argument["type"]}

@@ -29,7 +29,7 @@ Ctrl-C stops the running statement, Ctrl-D leaves the shell.
   :format FORMAT                table, csv, spreadsheet, json or plain
   :schema                       lists labels, types, patterns, indexes, triggers and jobs
   :cluster                      shows the members: roles, log positions, lag, problems
-  :help NAME                    describes a procedure or function, or lists similar names
+  :help NAME                    describes a clause, procedure or function; try :help clauses
   :exit
 ";
 

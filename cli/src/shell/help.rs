@@ -1,4 +1,4 @@
-//! `:help NAME`: the server's entry for a procedure or function.
+//! `:help NAME`: the server's entry for a clause, procedure or function.
 
 use std::io::{self, Write};
 
@@ -61,7 +61,7 @@ pub fn show(session: &mut Session, name: &str) -> Result<(), Failure> {
     let entries = session.look_up(ENTRIES, &parameters, "SHOW PROCEDURES YIELD * or SHOW FUNCTIONS YIELD *")?;
     let (look, mut out) = (Look::of(&io::stdout()), io::stdout().lock());
     match entries.first().map(|entry| entry.get("exact")) {
-        None => Err(Failure::Usage(format!("no procedure or function has a name like {name}; try a part of the name"))),
+        None => Err(Failure::Usage(format!("no clause, procedure or function has a name like {name}; try a part of the name"))),
         Some(Some(Value::Boolean(true))) => Ok(entries.iter().try_for_each(|entry| print_entry(entry, &look, &mut out))?),
         Some(_) => {
             writeln!(out, "{}", look.paint(BOLD, &format!("Names like {}", printable(name))))?;

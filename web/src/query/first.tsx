@@ -78,6 +78,13 @@ export const First = () => {
           </>
         )}
         <Tour list={empty ? tour : examples()} disabled={empty} />
+        <p>
+          New to Cypher?{' '}
+          <button type="button" class="link" onClick={() => run(':help clauses')}>
+            See each clause with an example
+          </button>
+          , or read <code>docs/cypher/README.md</code> in the manual that comes with Graft.
+        </p>
       </div>
     </div>
   );

@@ -1,4 +1,4 @@
-// The answer to `:help NAME`: the entry of a procedure or function, or a list of similar names.
+// The answer to `:help NAME`: the entry of a clause, procedure or function, or a list of similar names.
 import { Cypher } from '../cypher/highlight';
 import { Button } from '../ui/controls';
 import type { HelpEntry } from './commands';
@@ -78,9 +78,9 @@ const Entry = ({ entry }: { entry: HelpEntry }) => (
 
 export const Help = ({ entries }: { entries: HelpEntry[] }) => (
   <div class="scroll help" tabIndex={0} role="region" aria-label="Help">
-    {!entries[0].exact && <p class="note">Nothing has exactly that name. These names are similar:</p>}
+    {!entries[0].exact && <p class="note">Choose a name to see its whole entry:</p>}
     {entries.map((entry) => (
-      <Entry key={entry.kind + entry.name} entry={entry} />
+      <Entry key={entry.name + entry.signature} entry={entry} />
     ))}
   </div>
 );
