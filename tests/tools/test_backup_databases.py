@@ -89,6 +89,30 @@ def test_pages_and_log_of_all_databases_are_restored(tmp_path):
     restored(repository, "--at", bookmark, read=check)
 
 
+def test_the_advice_names_a_deletion_rather_than_restores_and_small_drops(tmp_path):
+    repository = tmp_path / "repository"
+    with Server.standalone(tmp_path / "server") as server:
+        server.wait_serving().write("UNWIND range(1, 500) AS i CREATE (:Item {no: i})")
+        create(server, repository, "--archive")
+        before = server.query("RETURN toString(datetime()) AS now")[0]["now"]
+        server.write("MATCH (n:Item) WHERE n.no > 100 DELETE n")
+        refusal = restore(server, repository, "--database", "default", "--as", "before", "--at", before, fails=True)
+        assert "create --archive" in refusal.stderr
+        restore(server, repository, "--database", "default", "--as", "drill")
+        server.write("CREATE DATABASE rest AS COPY OF default")
+        server.write("DROP DATABASE rest")
+        create(server, repository, "--archive")
+
+        listing = tool("commits", repository, "--largest", 5).stdout
+        assert "restoring" not in listing and "largest of these (400 nodes deleted)" in listing
+        assert "500 nodes" in restore(server, *shlex.split(listing.splitlines()[-1])[2:]).stdout
+
+        server.write("DROP DATABASE drill")
+        create(server, repository, "--archive")
+        largest = [json.loads(row) for row in tool("commits", repository, "--largest", 3, "--json").stdout.splitlines()]
+        assert [commit["database"] for commit in largest] == ["drill", "default", "rest"]
+
+
 def test_a_dropped_database_is_found_and_brought_back(source, tmp_path):
     repository = tmp_path / "repository"
     make_database(source, "sales")

@@ -1,5 +1,6 @@
 #include "tools/backup/change_counts.h"
 
+#include <algorithm>
 #include <utility>
 #include <vector>
 
@@ -53,11 +54,14 @@ uint64_t ChangeCounts::* count_for(const graph::Change& c) {
   return is_schema ? &ChangeCounts::schema_changes : nullptr;
 }
 
+void count_as_dropped(const ChangeCounter::Database& database, ChangeCounts* counts) {
+  counts->dropped_entities += static_cast<uint64_t>(std::max<int64_t>(database.entities, 0));
+}
+
 }  // namespace
 
 uint64_t ChangeCounts::size() const {
-  if (graph_drops != 0 || databases_dropped != 0) return UINT64_MAX;
-  uint64_t sum = 0;
+  uint64_t sum = dropped_entities;
   for (const CountField& field : kCountFields) sum += this->*field.count;
   return sum;
 }
@@ -78,15 +82,25 @@ std::string ChangeCounts::json() const {
   return fmt::format("{}", fmt::join(parts, ","));
 }
 
-void ChangeCounter::add(std::string_view change_set, bool in_parts, ChangeCounts* counts) {
+void ChangeCounter::add(std::string_view change_set, Database& database, bool in_parts, ChangeCounts* counts) {
   namespace change = graph::change;
   graph::ChangeReader reader(change_set);
   for (graph::Change c; reader.next(&c);) {
-    if (uint64_t ChangeCounts::* count = count_for(c)) {
-      ++(counts->*count);
+    uint64_t ChangeCounts::* const count = count_for(c);
+    if (count != nullptr) ++(counts->*count);
+    if (count == &ChangeCounts::graph_drops) count_as_dropped(database, counts);
+    if (graph::is_one_of<change::CreateNode, change::CreateRelationship>(c)) {
+      ++database.entities;
+    } else if (graph::is_one_of<change::Delete>(c)) {
+      --database.entities;
+    } else if (graph::is_one_of<change::DropAll>(c)) {
+      database.entities = 0;
+    } else if (const auto* exchange = std::get_if<change::ExchangeGraph>(&c)) {
+      std::swap(database.entities, databases_[exchange->other].entities);
     } else if (const auto* record = std::get_if<change::SystemRecord>(&c)) {
       add_record(record->key, record->value, counts);
     } else if (const auto* copy = std::get_if<change::CopyGraph>(&c)) {
+      databases_[copy->to].entities = databases_[copy->from].entities;
       if (copy->whole) databases_[copy->to] = databases_[copy->from];  // a huge transaction's changes go to its shadow
     } else if (in_parts) {
       continue;  // parts have no parts of their own
@@ -97,7 +111,7 @@ void ChangeCounter::add(std::string_view change_set, bool in_parts, ChangeCounts
     } else if (const auto* last = std::get_if<change::ApplyStaged>(&c)) {
       const std::string joined = std::move(parts_[last->staged.id]);
       parts_.erase(last->staged.id);
-      if (joined.size() == last->staged.bytes) add(joined, true, counts);
+      if (joined.size() == last->staged.bytes) add(joined, database, true, counts);
       else counts->unread_bytes += last->staged.bytes;
     }
   }
@@ -107,26 +121,41 @@ void ChangeCounter::add(std::string_view change_set, bool in_parts, ChangeCounts
 void ChangeCounter::add_record(std::string_view key, std::string_view value, ChangeCounts* counts) {
   if (const std::optional<graph::DatabaseNo> number = graph::number_in_database_key(key)) {
     const bool dropped = value.empty() || value == graph::kDroppedRecord;
-    if (!dropped) databases_[*number] = value;
+    subject_ = *number;
+    Database& database = databases_[subject_];
+    if (dropped) count_as_dropped(database, counts);
+    else database.name = value;
     ++(dropped ? counts->databases_dropped : counts->databases_created);
-    counts->database = databases_[*number];
+    counts->database = database.name;
   } else if (key.starts_with(graph::kDatabaseRecordPrefix)) {
     ++counts->database_changes;
-    if (const std::string prefix = graph::database_key(""); key.starts_with(prefix))
-      counts->database = key.substr(prefix.size());
+    const std::string prefix = graph::database_key("");
+    if (!key.starts_with(prefix)) return;
+    counts->database = key.substr(prefix.size());
+    if (const std::optional<graph::DatabaseRecord> record = graph::decode_database(value)) {
+      subject_ = record->number;
+      const bool was_unfinished = std::exchange(databases_[subject_].is_unfinished, record->copying);
+      if (was_unfinished && !record->copying) counts->databases_created = 1;
+    }
   } else {
     ++(key.starts_with("user/") || key.starts_with("role/") ? counts->access_changes : counts->cluster_changes);
   }
 }
 
+size_t ChangeCounter::databases() const {
+  return std::ranges::count_if(databases_, [](const auto& entry) { return !entry.second.name.empty(); });
+}
+
 ChangeCounts ChangeCounter::count(std::string_view change_set, graph::DatabaseNo database) {
   ChangeCounts counts;
-  add(change_set, false, &counts);
+  subject_ = database;
+  add(change_set, databases_[database], false, &counts);
+  if (databases_[subject_].is_unfinished) return {};  // no client has seen that database
   // Creating or dropping a database changes its record, which is not a further change.
   if (counts.databases_created + counts.databases_dropped != 0) counts.database_changes = 0;
   if (counts.database.empty() &&
       counts.size() > counts.access_changes + counts.database_changes + counts.cluster_changes)
-    counts.database = databases_[database];
+    counts.database = databases_[database].name;
   return counts;
 }
 

@@ -21,11 +21,12 @@ struct ChangeCounts {
   uint64_t databases_created = 0, databases_dropped = 0;
   uint64_t database_changes = 0;  // options, state and aliases
   uint64_t cluster_changes = 0;   // members, format and the like
-  uint64_t graph_drops = 0;       // the log does not say how much a drop removed
+  uint64_t graph_drops = 0;
+  uint64_t dropped_entities = 0;  // the nodes and relationships that the dropped graphs and databases had
   uint64_t unread_bytes = 0;      // of changes that could not be counted: the first parts of the commit are missing
 
   // A measure for ordering commits by size. Returns 0 for a commit that only prepares or completes another commit, such
-  // as a slice of an index build.
+  // as a slice of an index build or a step of a restore.
   uint64_t size() const;
   std::string text() const;  // "3 nodes deleted, 2 relationships deleted"
   std::string json() const;  // the members of an object, without its braces
@@ -35,17 +36,25 @@ struct ChangeCounts {
 // effect.
 class ChangeCounter {
  public:
-  explicit ChangeCounter(std::map<uint64_t, std::string> databases = {}) : databases_(std::move(databases)) {}
+  struct Database {
+    std::string name;
+    int64_t entities = 0;  // nodes and relationships, because the log does not say how much a drop removes
+    bool is_unfinished = false;
+  };
+  using Databases = std::map<uint64_t, Database>;  // by number
 
-  ChangeCounts count(std::string_view change_set, graph::DatabaseNo database);             // safe on any bytes
-  size_t databases() const { return databases_.size(); }                                   // includes dropped databases
-  const std::string& name_of(graph::DatabaseNo database) { return databases_[database]; }  // empty: unknown
+  explicit ChangeCounter(Databases databases = {}) : databases_(std::move(databases)) {}
+
+  ChangeCounts count(std::string_view change_set, graph::DatabaseNo database);  // safe on any bytes
+  size_t databases() const;                                                     // includes dropped databases
+  const std::string& name_of(graph::DatabaseNo database) { return databases_[database].name; }  // empty: unknown
 
  private:
-  void add(std::string_view change_set, bool in_parts, ChangeCounts* counts);
+  void add(std::string_view change_set, Database& database, bool in_parts, ChangeCounts* counts);
   void add_record(std::string_view key, std::string_view value, ChangeCounts* counts);
 
-  std::map<uint64_t, std::string> databases_;     // names by number
+  Databases databases_;
+  graph::DatabaseNo subject_ = 0;  // the database that the current commit has changed, created or dropped last
   std::map<graph::StagedId, std::string> parts_;  // the concatenated parts of each unfinished large commit
 };
 

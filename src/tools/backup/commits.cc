@@ -75,9 +75,10 @@ class CommitPrinter {
       if (reach <= std::max(read, start.position.index) || is_past_until_) continue;
       GRAFT_TRY_ASSIGN(const backup::Manifest manifest, repository_.manifest(start));
       mark_ = manifest.mark;
-      std::map<uint64_t, std::string> names;
-      for (const backup::ListedDatabase& database : manifest.databases) names[database.number] = database.name;
-      counter_ = ChangeCounter(std::move(names));
+      ChangeCounter::Databases databases;
+      for (const backup::ListedDatabase& listed : manifest.databases)
+        databases[listed.number] = {listed.name, static_cast<int64_t>(listed.nodes + listed.relationships)};
+      counter_ = ChangeCounter(std::move(databases));
       GRAFT_TRY(read_archive(repository_, files_, manifest, reach, [&](const raft::LogEntry& entry) {
         return read_entry(entry, {files_.cluster, start.position.epoch, entry.index});
       }));

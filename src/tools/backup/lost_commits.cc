@@ -43,9 +43,10 @@ std::string lost_commit_rows(const raft::LogEntry& entry, ChangeCounter& counter
 Result<std::string> describe_lost_commits(const raft::LogFile& log, raft::LogIndex first,
                                           const graph::GraphView& checkpoint) {
   constexpr uint64_t kBatchBytes = 4 << 20;
-  std::map<uint64_t, std::string> names;
-  for (const graph::DatabaseRecord& database : graph::all_databases(checkpoint)) names[database.number] = database.name;
-  ChangeCounter counter(std::move(names));
+  ChangeCounter::Databases databases;
+  for (const graph::DatabaseRecord& database : graph::all_databases(checkpoint))
+    databases[database.number].name = database.name;
+  ChangeCounter counter(std::move(databases));
   std::string table;
   // The earlier entries name new databases, and hold the first parts of large commits.
   for (raft::LogIndex next = log.first_index(); next <= log.last_index();) {
