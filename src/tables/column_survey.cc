@@ -72,13 +72,15 @@ FieldShape other_spelling_shape(std::string_view text) {
       R"((?i)(?:\d{1,2}[./-] ?\d{1,2}[./-] ?(?:\d\d|\d{4})|\d{4}[./\x{5E74}-]\d{1,2}[./\x{6708}-]\d{1,2}\x{65E5}?|)"
       R"((?:\d{1,2}\.?[ -])?(?:jan|feb|mar|apr|may|jun|jul|aug|sep|oct|nov|dec)\pL*\.?[ -](?:\d{1,2},? )?\d{2,4}))"
       R"((?:,?[ T]\d{1,2}:\d\d.*)?)");
+  static const RE2 kIpAddress(R"((?:(?:25[0-5]|(?:2[0-4]|1\d|[1-9])?\d)(?:\.|$)){4})");
   if (text.size() > kLongestSpelling || std::ranges::none_of(text, is_decimal_digit)) return FieldShape::kText;
   // Most ids and codes begin with a letter, and are spared the patterns.
   if (absl::ascii_isalpha(static_cast<unsigned char>(text[0])) && text.find_first_of(" -") == std::string_view::npos)
     return FieldShape::kText;
   const re2::StringPiece piece(text.data(), text.size());
   if (RE2::FullMatch(piece, kDate)) return FieldShape::kOtherDate;
-  return RE2::FullMatch(piece, kNumber) ? FieldShape::kOtherNumber : FieldShape::kText;
+  return RE2::FullMatch(piece, kNumber) && !RE2::FullMatch(piece, kIpAddress) ? FieldShape::kOtherNumber
+                                                                              : FieldShape::kText;
 }
 
 // Returns kText if the text is not in brackets, or is only a remark in brackets.

@@ -15,7 +15,7 @@ import pyarrow as pa
 import pyarrow.parquet as pq
 import pytest
 from neo4j.exceptions import Neo4jError
-from transfer import AUTH, BUILD, Server, load, rows, run, serving
+from transfer import AUTH, BUILD, Server, load, load_online, rows, run, serving
 
 N, R = "--nodes P=p.csv", "--nodes P=p.csv --relationships R=r.csv"
 TWO = "--nodes P=p.csv,q.csv"
@@ -199,6 +199,21 @@ WARNED = [
     ('{"x": 12345678901234567.89}', "12345678901234567.89 is rounded"),
     (parquet(x=[decimal.Decimal("-12345678901234567.89")]), "-12345678901234567.89 in column 'x' is rounded"),
 ]
+
+
+def test_ip_addresses_are_no_misspelt_numbers(tmp_path):
+    text = "id,ip,sum\n1,196.29.42.107,1.000.000.000\n2,192.168.100.200,2.500.300.100\n"
+    said = load(tmp_path, "--to data " + N, files_of(text))
+    assert "column 'ip'" not in said and "column 'sum'" in said
+
+
+def test_an_online_import_advises_the_constraint_that_an_offline_import_creates(tmp_path, online_server):
+    said = load_online(online_server, tmp_path, "--nodes Person=p.csv", {"p.csv": "id,name\n1,Ada\n"})
+    (advice,) = (line.partition("run: ")[2] for line in said.splitlines() if "has no index" in line)
+    online_server.write(advice)
+    assert online_server.query("SHOW CONSTRAINTS YIELD properties") == [{"properties": ["id"]}]
+    again = f"--online --uri {online_server.bolt_uri} --nodes Person=p.csv"
+    assert "has no index" not in load(tmp_path, again, {"p.csv": "id,name\n2,Ben\n"})
 
 
 @pytest.mark.parametrize("text, warning", WARNED, ids=[warning for _, warning in WARNED])

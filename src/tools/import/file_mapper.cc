@@ -4,6 +4,7 @@
 
 #include <algorithm>
 
+#include "base/user_text.h"
 #include "graph/value/cypher_text.h"
 #include "tables/bad_input.h"
 #include "tables/columns.h"
@@ -104,8 +105,21 @@ Status FileMapper::prefer_referenced_id(ImportSource* nodes, RoleGuess* roles) {
 }
 
 Status FileMapper::make_unique(const std::string& label, const std::string& key) {
-  return sink_.change_schema(fmt::format("CREATE CONSTRAINT FOR (n:{}) REQUIRE n.{} IS UNIQUE",
-                                         graph::quoted_name(label), graph::quoted_name(key)));
+  const std::string statement = fmt::format("CREATE CONSTRAINT FOR (n:{}) REQUIRE n.{} IS UNIQUE",
+                                            graph::quoted_name(label), graph::quoted_name(key));
+  if (!sink_.online()) return sink_.change_schema(statement);
+  // In a running database, a new constraint could refuse the writes of other applications.
+  const auto catalog = sink_.catalog();
+  if (!catalog.ok()) return {};  // the user may import without the right to see the schema
+  const auto serves = [&](const graph::IndexDefinition& index) {
+    return index.kind == graph::IndexKind::kRange && index.entity == graph::EntityKind::kNode &&
+           index.keys.size() == 1 && (*catalog)->label_name(index.labels_or_types.front()) == label &&
+           (*catalog)->property_key_name(index.keys.front()) == key;
+  };
+  if (std::ranges::none_of((*catalog)->indexes(), serves))
+    fmt::print(stderr, "Note: {} has no index. For fast lookups, run: {}\n", escape_controls(label + "." + key),
+               escape_controls(statement));
+  return {};
 }
 
 Status FileMapper::plan_key(ImportSource& source, const RoleGuess& roles) {
@@ -119,7 +133,7 @@ Status FileMapper::plan_key(ImportSource& source, const RoleGuess& roles) {
   if (is_new) index.nodes = {label, id->stored() ? id->name : "id"};
   if (!roles.rival_id.empty()) space.rival = roles.rival_id;
   if (!id->stored() || label.empty() || !space.stored_as.emplace(label, id->name).second) return {};
-  if (sink_.online()) return sink_.find_nodes(label, id->name, &index.ids);
+  if (sink_.online()) GRAFT_TRY(sink_.find_nodes(label, id->name, &index.ids));
   return source.plain ? make_unique(label, id->name) : Status();
 }
 
@@ -189,7 +203,7 @@ Result<IndexName> FileMapper::find_outside_spaces(const ImportSource& source, co
   } else if (files_have(end.space, key) || (sink_.online() && !source.create_nodes)) {
     return by_property(end.space, key);
   } else if (source.create_nodes && !source.start.empty()) {  // in a header, a.id need not name a label
-    if (!sink_.online() && !by_property_.contains({end.space, key})) GRAFT_TRY(make_unique(end.space, key));
+    if (!by_property_.contains({end.space, key})) GRAFT_TRY(make_unique(end.space, key));
     return by_property(end.space, key);
   }
   std::string known;
