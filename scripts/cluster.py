@@ -21,6 +21,7 @@ from harness import AUTH, SHELL, Cluster, wait_for  # noqa: E402
 
 HOME = ROOT / "cluster"
 PORTS = 7687, 7688, 7070  # Bolt, Raft, HTTP
+DATABASE = "demo"  # the typed labels of the demonstration would get in the way of first steps in the default database
 
 
 def say(text=""):
@@ -40,7 +41,8 @@ def members(cluster):
 
 def client_example(cluster, driver):
     say("\nThe client example (neo4j://mycluster.com:9999, with a resolver that returns the three addresses):")
-    with driver.session() as session:
+    cluster.leader().write(f"CREATE DATABASE {DATABASE} WAIT")
+    with driver.session(database=DATABASE) as session:
         for text in (
             "CALL db.dropDB()",
             "CALL db.createVertexLabel('person', 'id', 'id', 'INT32', false, 'count', 'INT64', false)",
@@ -50,7 +52,10 @@ def client_example(cluster, driver):
             session.run(text).consume()
         bookmarks = session.last_bookmarks()
     for server in cluster.servers.values():
-        with server.driver() as member, member.session(bookmarks=bookmarks, default_access_mode="READ") as session:
+        with (
+            server.driver() as member,
+            member.session(database=DATABASE, bookmarks=bookmarks, default_access_mode="READ") as session,
+        ):
             say(
                 f"  member {server.node_id} reads: "
                 f"{session.run('MATCH (n:person) RETURN n.id AS id, n.count AS count').data()}"
@@ -71,7 +76,7 @@ def graph_to_load():
 def load(driver):
     name, nodes, edges = graph_to_load()
     started = time.monotonic()
-    with driver.session() as session:
+    with driver.session(database=DATABASE) as session:
         session.run("CALL db.createVertexLabel('user', 'id', 'id', 'INT64', false)").consume()
         for at in range(0, len(nodes), 5000):
             session.run("UNWIND $ids AS id CREATE (:user {id: id})", ids=nodes[at : at + 5000]).consume()
@@ -92,7 +97,7 @@ def kill_the_leader(cluster, driver):
 
     def write():
         last = time.monotonic()
-        with driver.session() as session:
+        with driver.session(database=DATABASE) as session:
             while not stop.is_set():
                 try:
                     session.execute_write(
@@ -116,7 +121,7 @@ def kill_the_leader(cluster, driver):
     finally:
         stop.set()
         client.join()
-    count = cluster.leader().query("MATCH (n:person {id:1}) RETURN n.count AS count")[0]["count"]
+    count = cluster.leader().query("MATCH (n:person {id:1}) RETURN n.count AS count", database=DATABASE)[0]["count"]
     in_commit = ", one was in COMMIT at that moment (IncompleteCommit: it took effect as a whole or not at all)"
     say(
         f"  the client continued: {len(done)} writes acknowledged, {count} found"
@@ -127,12 +132,15 @@ def kill_the_leader(cluster, driver):
     leader.start()
     wait_for(lambda: leader.raft_status()["applied"] >= cluster.leader().raft_status()["commit"], "it has caught up")
     members(cluster)
+    say(f"The warning about a crash of member {leader.node_id} comes from that kill -9, and ends after 15 minutes.")
+    say(f"\nThe default database is still empty. The demonstration's data is in the database {DATABASE}. Try:")
+    say(f"  USE {DATABASE} MATCH (:user)-[:voted_for]->(u) RETURN u.id, count(*) AS votes ORDER BY votes DESC LIMIT 5;")
 
 
 def show_kept(cluster):
     count = cluster.leader().query("MATCH (n) RETURN count(n) AS n")[0]["n"]
     say(
-        f"\nThe data of the last run is still here: {count} nodes. `make clean-cluster` deletes it; "
+        f"\nThe data of the last run is still here: {count} nodes in the default database. `make clean-cluster` deletes it; "
         "the example then runs again."
     )
 
@@ -145,10 +153,6 @@ def say_how_to_go_on(cluster):
             f"  neo4j://{server.host}:{server.config['bolt_port']}   http://{server.host}:{server.config['port']}/   "
             f"user {AUTH[0]}   password {AUTH[1]}"
         )
-    say(
-        "\nA query to try: MATCH (:user)-[:voted_for]->(u) RETURN u.id AS user, count(*) AS votes "
-        "ORDER BY votes DESC LIMIT 5;"
-    )
     say("\nThe cluster runs until Ctrl-C and keeps its data. To query it from another terminal:")
     say(f"  GRAFT_PASSWORD={AUTH[1]} {os.path.relpath(SHELL, ROOT)} --uri neo4j://{first.host}")
     say("docs/start/tutorial.md goes on from here.")

@@ -15,5 +15,5 @@ def test_the_second_run_keeps_the_data(tmp_path, monkeypatch, capsys):
     for _ in range(2):
         assert script.main() == 0
         outputs.append(capsys.readouterr().out)
-    assert all("lgraph_cli" in output and "MATCH" in output for output in outputs)
+    assert all("lgraph_cli" in output for output in outputs)
     assert ["The data of the last run" in output for output in outputs] == [False, True]

@@ -116,6 +116,14 @@ def follow(text, home):
             terminal.follow(step)
 
 
+def test_the_demonstration_leaves_the_default_database_alone(clone):
+    advised = re.search(r"Try:\n(.*)", (clone / "said.txt").read_text())[1]
+    with neo4j.GraphDatabase.driver("neo4j://127.0.0.2", auth=AUTH) as driver:
+        assert not driver.execute_query("MATCH (n) RETURN n").records
+        driver.execute_query("CREATE (a:user {name: 'Ada'}), (b:person {name: 'Ben'}) DELETE a, b")
+        assert len(driver.execute_query(advised).records) == 5
+
+
 def test_the_readme(clone):
     follow(README, clone)
     (program,) = PYTHON_BLOCK.findall(README)

@@ -70,7 +70,10 @@ Status GraphMutations::State::check_value(EntityKind kind, uint64_t id, Property
   }
   if (schemas != 0 && schemas == tokens.size() && !declared) {
     const std::string& owner = kind == EntityKind::kNode ? catalog.label_name(tokens[0]) : catalog.type_name(tokens[0]);
-    return Error{ErrorCode::kConstraintViolation, "`" + owner + "` has no field `" + name + "` in its schema"};
+    return Error{ErrorCode::kConstraintViolation,
+                 "`" + owner + "` has no field `" + name + "` in its schema. `" + owner +
+                     "` is a typed label, which allows only the fields that were declared for it. "
+                     "Add the field with db.alterLabelAddFields, or use another label."};
   }
   return {};
 }
