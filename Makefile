@@ -62,6 +62,7 @@ dist: programs
 
 # The manual as a site with navigation and search, which works without a network or a web server.
 docs:
+	@command -v npm >/dev/null || scripts/setup
 	@rm -rf build/docs
 	@scripts/docs/build . build/docs
 

@@ -4,8 +4,10 @@ The source folder is the whole repository, so that the manual's links to the cha
 work in the site too. The navigation is derived from the lists in docs/README.md, so the pages stay plain Markdown.
 """
 
+import json
 import re
 import runpy
+from collections.abc import Iterator
 from pathlib import Path
 from typing import Any
 
@@ -25,9 +27,9 @@ suppress_warnings = ["misc.highlighting_failure"]  # Pygments knows only a part 
 html_theme = "furo"
 html_title = f"The Graft {release} manual"
 html_extra_path = ["index.html"]
-html_static_path = html_css_files = ["tables.css"]
-html_search_scorer = str(Path(__file__).with_name("scorer.js"))
-html_show_search_summary = False  # A browser cannot fetch the excerpts from file:// addresses.
+html_css_files = ["tables.css"]
+html_static_path = [*html_css_files, "search.js"]
+templates_path = ["templates"]
 html_copy_source = False
 html_show_copyright = False
 html_use_index = False
@@ -45,8 +47,33 @@ def add_navigation(app: Any, page: str, source: list[str]) -> None:
     elif not page.startswith("docs/"):
         app.env.metadata[page]["orphan"] = True  # Only the manual's own pages have to be in the navigation.
     elif page.endswith("/README") and len(list(Path(app.srcdir, page).parent.glob("*.md"))) > 1:
-        source[0] += toctree(":glob:", ["*"])
+        folder = Path(page).parent.relative_to("docs")
+        if Path(app.srcdir, f"{root_doc}.md").read_text().count(f"]({folder}/") == 1:  # The index lists no other page.
+            source[0] += toctree(":glob:", ["*"])
+
+
+def sections(app: Any, page: str) -> Iterator[dict[str, str]]:
+    for section in app.env.get_doctree(page).findall(lambda node: node.tagname == "section"):
+        title, *parts = (child for child in section.children if child.tagname not in ("section", "raw"))
+        parts.sort(key=lambda part: part.tagname == "literal_block")  # Prose makes a better excerpt than code.
+        yield {
+            "url": f"{page}.html#{section['ids'][0]}",
+            "page": app.env.titles[page].astext(),
+            "title": title.astext(),
+            "text": " ".join(word for part in parts for word in part.astext().split()),
+        }
+
+
+def write_search_files(app: Any, error: Exception | None) -> None:
+    if error:
+        return
+    static, library = Path(app.outdir, "_static"), Path(__file__).with_name("node_modules") / "minisearch"
+    found = [section for page in sorted(app.env.found_docs) for section in sections(app, page)]
+    (static / "sections.js").write_text(f"globalThis.manualSections = {json.dumps(found)};\n")
+    licence, code = ((library / name).read_bytes() for name in ("LICENSE.txt", "dist/umd/index.js"))
+    (static / "minisearch.js").write_bytes(b"/*\n" + licence + b"*/\n" + code)
 
 
 def setup(app: Any) -> None:
     app.connect("source-read", add_navigation)
+    app.connect("build-finished", write_search_files)

@@ -1,9 +1,10 @@
 """The site of `make docs` has navigation and search, needs no network, and has no dead link."""
 
 import re
+import shutil
 import subprocess
 from pathlib import Path
-from urllib.parse import unquote, urlsplit
+from urllib.parse import quote, unquote, urlsplit
 
 import pytest
 
@@ -46,11 +47,23 @@ def check_site(source: Path, site: Path) -> None:
     navigation = (site / "search.html").read_text()
     for page in (source / "docs").rglob("*.md"):
         assert f'href="{page.relative_to(source).with_suffix(".html")}"' in navigation
-    assert '"quorum"' in (site / "searchindex.js").read_text()
+
+
+def best_match(site: Path, query: str) -> tuple[str, str]:
+    """The address and the excerpt."""
+    browser = next(filter(shutil.which, ("chromium", "chromium-browser", "google-chrome")), None)
+    if browser is None:
+        pytest.skip("the search was not tried, because Chromium is not installed")
+    options = ["--headless", "--no-sandbox", "--disable-background-networking", f"--user-data-dir={site}/profile"]
+    command = [browser, *options, "--dump-dom", f"{site.as_uri()}/search.html?q={quote(query)}"]
+    html = subprocess.run(command, capture_output=True, text=True, check=True).stdout
+    return re.findall(r'<dt><a href="(.*?)".*?<dd>(.*?)</dd>', html)[0]
 
 
 def test_a_small_manual(tmp_path: Path) -> None:
     check_site(write_manual(tmp_path / "source", SAMPLE), tmp_path / "site")
+    address, excerpt = best_match(tmp_path / "site", "quorum")
+    assert address.endswith("/library/calls.html#calls") and excerpt == "A <mark>quorum</mark>."
 
 
 def test_dead_links_and_unlisted_pages_fail_the_build(tmp_path: Path) -> None:
@@ -64,3 +77,10 @@ def test_dead_links_and_unlisted_pages_fail_the_build(tmp_path: Path) -> None:
 @pytest.mark.slow
 def test_the_whole_manual(tmp_path: Path) -> None:
     check_site(ROOT, tmp_path)
+    for query, section in {
+        "create index": "cypher/indexes.html#create-an-index",
+        "disk full": "operate/memory-and-disks.html#a-full-disk",
+        "forgot password": "secure/users.html#reset-a-lost-password",
+        "pagination": "cypher/reading.html#paging-pagination",
+    }.items():
+        assert best_match(tmp_path, query)[0].endswith(section)

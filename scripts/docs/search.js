@@ -1,0 +1,44 @@
+// Searches the manual's sections. conf.py writes them as a script, because a browser cannot fetch file:// addresses.
+const { MiniSearch, manualSections } = globalThis;
+const mostResults = 30;
+const excerptLength = 220;
+
+const search = (query) => {
+  const index = new MiniSearch({ fields: ['title', 'page', 'text'], tokenize: (text) => text.split(/[^\p{L}\p{N}]+/u) });
+  index.addAll(manualSections.map((section, id) => ({ ...section, id })));
+  const options = {
+    prefix: true,
+    boost: { title: 3 },
+    // Pages for contributors and generated lists come after the pages that explain a subject to users.
+    boostDocument: (id) => (/^docs\/(?!internals|reference\/procedures)/.test(manualSections[id].url) ? 1 : 0.3),
+  };
+  const withAllWords = index.search(query, { ...options, combineWith: 'AND' });
+  return withAllWords.length ? withAllWords : index.search(query, { ...options, fuzzy: 0.2 });
+};
+
+const element = (tag, ...children) => {
+  const made = document.createElement(tag);
+  made.append(...children);
+  return made;
+};
+
+// The terms consist of letters and digits, so they need no escaping.
+const excerpt = (text, terms) => {
+  const found = new RegExp(`(?<![\\p{L}\\p{N}])(${terms.join('|')})(?![\\p{L}\\p{N}])`, 'iu');
+  const start = text.lastIndexOf(' ', text.search(found) - excerptLength / 4) + 1;
+  const end = text.indexOf(' ', start + excerptLength);
+  const shown = (start ? '… ' : '') + (end < 0 ? text.slice(start) : `${text.slice(start, end)} …`);
+  return shown.split(found).map((part, i) => (i % 2 ? element('mark', part) : part));
+};
+
+const query = new URLSearchParams(location.search).get('q') ?? '';
+const results = search(query).slice(0, mostResults);
+document.querySelector('input[name=q]').value = query;
+document.getElementById('search-status').textContent = results.length
+  ? `The best matches for “${query}”:`
+  : `Nothing matches “${query}”.`;
+for (const { id, terms } of results) {
+  const { url, page, title, text } = manualSections[id];
+  const link = Object.assign(element('a', page === title ? page : `${page} › ${title}`), { href: url });
+  document.getElementById('search-results').append(element('dt', link), element('dd', ...excerpt(text, terms)));
+}
