@@ -70,6 +70,15 @@ describe.skipIf(!ready)('the model of a shop', () => {
     await expect.poll(texts('[role=cell]'), patient).toEqual(['OF', 'web', 'OF', 'web']);
   });
 
+  it('shows the label and the name of a node that another client has written', async () => {
+    await at.ask("CREATE (:Buyer {id: 17, email: ['a@example.org'], lastName: 'Lovelace', firstName: 'Ada'})");
+    await run(at.page, 'MATCH (n:Buyer) RETURN n');
+    await at.page.locator('.side-names').getByRole('button', { name: 'Buyer' }).waitFor();
+    await at.page.getByRole('tab', { name: 'Graph' }).click();
+    await selectNode();
+    await expect.poll(texts('.details h2'), patient).toEqual(['Ada']);
+  });
+
   it('leads from a part of a name to its help', async () => {
     await run(at.page, ':help db.snapshot');
     await at.page.locator('.help').getByRole('button', { name: 'db.snapshot.create' }).click();
@@ -77,5 +86,12 @@ describe.skipIf(!ready)('the model of a shop', () => {
     expect(await faults(at.page)).toEqual([]);
     await at.page.getByRole('button', { name: 'Edit this example' }).click();
     await at.page.getByLabel('Cypher statement').getByText('before_import').waitFor();
+  });
+
+  it('leads from the list of clauses to an example', async () => {
+    await run(at.page, ':help clauses');
+    await at.page.locator('.help').getByRole('button', { name: 'CREATE INDEX' }).click();
+    await at.page.locator('.help .call').getByText('customer_name').waitFor();
+    expect(await faults(at.page)).toEqual([]);
   });
 });

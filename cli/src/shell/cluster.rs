@@ -21,9 +21,10 @@ const COLUMNS: [&str; 13] =
 const QUESTION: &str = "CALL db.bolt.listRaftHealth()";
 /// The positions of COLUMNS in the answer. The address takes two: host and port.
 const POSITIONS: [usize; 14] = [0, 1, 2, 5, 6, 7, 10, 11, 12, 14, 16, 17, 18, 20];
-/// The live view splits COLUMNS into two tables, because one table would be too wide for most terminals.
-const LIVE_TABLES: [&[usize]; 2] = [&[0, 1, 2, 3, 4, 5, 6, 7], &[0, 8, 9, 10]];
-/// Tables show these two of COLUMNS as lines of text.
+/// The format `table` splits COLUMNS into two tables, because one table would be too wide for most terminals.
+const TABLES: [&[usize]; 2] = [&[0, 1, 2, 3, 4, 5, 6], &[0, 8, 9, 10]];
+/// Tables show these three of COLUMNS as lines of text.
+const REASON: usize = 7;
 const PROBLEMS: usize = 11;
 const HEADLINE: usize = 12;
 const REFRESH_MS: u16 = 1000;
@@ -99,6 +100,19 @@ fn write_problems(rows: &[Vec<Value>], look: Look, out: &mut impl Write) -> io::
     Ok(())
 }
 
+fn write_status(columns: &[String], rows: &[Vec<Value>], look: Look, out: &mut impl Write) -> io::Result<()> {
+    for table in TABLES {
+        let cells = rows.iter().map(|row| select(row, table)).collect();
+        Printer::new(Format::Table, look, &mut *out).take(&select(columns, table), cells)?;
+        writeln!(out)?;
+    }
+    for row in rows.iter().filter(|row| row[REASON].as_text().is_some()) {
+        let label = format!("member {}: ", cell(&row[0]));
+        writeln!(out, "{label}{}", wrap(&cell(&row[REASON]), label.len(), look))?;
+    }
+    write_problems(rows, look, out)
+}
+
 /// Prints the status once or, in the interactive shell, every second until a key is pressed.
 pub fn show(session: &Session) -> Result<(), Failure> {
     let columns = COLUMNS.map(str::to_owned);
@@ -109,9 +123,7 @@ pub fn show(session: &Session) -> Result<(), Failure> {
         return Ok(session.printer().take(&columns, watch.look()?)?);
     }
     if !session.interactive || !io::stdout().is_terminal() {
-        let rows = watch.look()?;
-        session.printer().take(&columns[..PROBLEMS], rows.iter().map(|row| row[..PROBLEMS].to_vec()).collect())?;
-        return Ok(write_problems(&rows, Look::of(&io::stdout()), &mut io::stdout())?);
+        return Ok(write_status(&columns, &watch.look()?, Look::of(&io::stdout()), &mut io::stdout())?);
     }
     let keys = Keys::new()?;
     let mut lines = 0;
@@ -119,14 +131,7 @@ pub fn show(session: &Session) -> Result<(), Failure> {
         let mut text = Vec::new();
         let look = Look::of(&io::stdout());
         match watch.look() {
-            Ok(rows) => {
-                for table in LIVE_TABLES {
-                    let cells = rows.iter().map(|row| select(row, table)).collect();
-                    Printer::new(Format::Table, look, &mut text).take(&select(&columns, table), cells)?;
-                    writeln!(text)?;
-                }
-                write_problems(&rows, look, &mut text)?;
-            }
+            Ok(rows) => write_status(&columns, &rows, look, &mut text)?,
             Err(failure) => writeln!(text, "{failure}")?,
         }
         writeln!(text, "{}", look.paint(DIM, "refreshed every second; press any key to stop"))?;

@@ -101,7 +101,6 @@ export const run = async (script = text.value, { show, range, first = 0, where =
   const number = ++current;
   const since = performance.now();
   const at = Date.now();
-  let wrote = false;
   phase.value = { name: 'running', since, script, range };
   progress.value = { ...(first ? progress.value : { id: number, results: [] }), total: parts.length, done: first };
   for (let part = first; part < parts.length && number === current; part++) {
@@ -127,11 +126,9 @@ export const run = async (script = text.value, { show, range, first = 0, where =
       void checkDatabase();
       remember({ text: asked, at, failed: true });
       break;
-    } finally {
-      wrote ||= next.wrote;
     }
   }
-  if (wrote) void refreshDatabase();
+  void refreshDatabase(); // also after a read, whose result may show what other clients have written
 };
 
 // What the button and Ctrl Enter do.

@@ -45,7 +45,7 @@ export const lookOf = (label: string | undefined): Look =>
   looks.value[label ?? ''] ?? { colour: typeIn(label) ? 0 : 7, size: 'degree' };
 export const colourOf = (label: string | undefined): number => lookOf(label).colour;
 
-const telling = ['name', 'title', 'label', 'displayName', 'username', 'email', 'id'];
+const telling = ['name', 'title', 'label', 'displayName', 'fullName', 'username', 'firstName'];
 
 // For the labels whose names do not tell the drawn nodes apart, the unique key that does. See distinguish.ts.
 export const keyCaptions = signal(new Map<string, string>());
@@ -57,6 +57,7 @@ export const captionKey = (label: string | undefined, properties: Record<string,
     [lookOf(label).caption, keyCaptions.value.get(label ?? '')].find((key) => key && properties[key] !== undefined) ??
     telling.find((key) => properties[key] !== undefined) ??
     keys.find((key) => /name|title/i.test(key)) ??
+    ['email', 'id'].find((key) => properties[key] !== undefined && !Array.isArray(properties[key])) ??
     keys.find((key) => typeof properties[key] === 'string') ??
     keys[0]
   );

@@ -1,4 +1,4 @@
-// Names for completion and label counts, loaded when a database is chosen and after each write.
+// Names for completion and label counts, loaded when a database is chosen and after each run.
 import { signal } from '@preact/signals';
 import { system, type Connections } from '../bolt/connections';
 import { meet } from './look';
