@@ -93,6 +93,8 @@ def short_tier(waiting: Pool) -> list[Job]:
     server = TSAN.build_short("lgraph_server")
     modules = suites.modules_with("races")
     return [
+        *ASAN.short_unit_tests(COMPUTING),
         server,
         TSAN.real_servers("real servers", SERVERS, modules, "races and not slow", server, TSAN.short_folder),
+        *TSAN.short_unit_tests(waiting),
     ]
