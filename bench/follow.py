@@ -109,6 +109,24 @@ def measure_memory(follower: Follower, rows: int, with_writer: bool) -> None:
     print(f"one transaction of {rows:,} rows: {seconds:.1f} s, {peak_kb * 1024 / 1e6:.0f} MB (target 300)")
 
 
+def measure_small_changes(follower: Follower, server: Server) -> None:
+    follower.catch_up("""CREATE TABLE drafts (id int PRIMARY KEY);
+                         CREATE TABLE pairs (a int REFERENCES orders, b int REFERENCES orders, PRIMARY KEY (a, b))""")
+    pids = (server.process.pid, follower.process.pid, follower.postgres.pid)
+    follower.catch_up()
+    # Other nodes have a property "spent", so the program must look for the users' values of that name.
+    for change in (
+        "TRUNCATE drafts",
+        "TRUNCATE pairs",
+        "ALTER TABLE orders ADD x int",
+        "ALTER TABLE orders ADD spent int",
+    ):
+        before, begun = sum(map(cpu_seconds, pids)), time.monotonic()
+        follower.catch_up(change)
+        lag = time.monotonic() - begun
+        print(f"{change}: {sum(map(cpu_seconds, pids)) - before:.2f} CPU s (target 0.1), lag {lag:.2f} s (target 1)")
+
+
 def main() -> None:
     parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawTextHelpFormatter)
     parser.add_argument("--orders", type=int, default=40_000, help="in the backlog")
@@ -128,6 +146,7 @@ def main() -> None:
         measure_backlog(follower, server, options.orders)
         measure_lag(follower, options.seconds)
         measure_memory(follower, options.rows, options.writer)
+        measure_small_changes(follower, server)
 
 
 if __name__ == "__main__":

@@ -88,8 +88,8 @@ def test_changes_of_the_schema(follower, check):
         "ALTER TABLE people ADD age int DEFAULT 7, DROP bio",
         "ALTER TABLE people ALTER age TYPE int USING age + id",
         "ALTER TYPE mood RENAME VALUE 'ok' TO 'fine'",
-        "ALTER TABLE people RENAME id TO no; ALTER TABLE people RENAME TO users",
-        """CREATE TABLE logs (id int PRIMARY KEY, who int REFERENCES users) PARTITION BY LIST (id);
+        "ALTER TABLE people RENAME id TO no",
+        """CREATE TABLE logs (id int PRIMARY KEY, who int REFERENCES people) PARTITION BY LIST (id);
            CREATE TABLE one (who int, id int NOT NULL); ALTER TABLE logs ATTACH PARTITION one FOR VALUES IN (1)""",
         "CREATE TABLE two PARTITION OF logs DEFAULT; INSERT INTO logs VALUES (2, 1), (3, 2)",
         "UPDATE logs SET id = 1 WHERE id = 3",
@@ -98,21 +98,22 @@ def test_changes_of_the_schema(follower, check):
         "ALTER TABLE orders DROP CONSTRAINT orders_pkey, ADD PRIMARY KEY (id, buyer); INSERT INTO orders VALUES (1, 2)",
     ):
         check(script)
-    assert follower.values("MATCH (p:users {own: 1}) RETURN p.no") == [1]
+    assert follower.values("MATCH (p:people {own: 1}) RETURN p.no") == [1]
     follower.catch_up("CREATE TABLE loose AS SELECT 1 AS n")
     follower.wait_until(lambda: "the new table loose is not followed yet" in follower.output())
     follower.postgres.run("ALTER TABLE orders DROP CONSTRAINT orders_pkey")
-    assert "ALTER TABLE public.orders ADD PRIMARY KEY" in follower.ends_with(1)
+    follower.wait_until(lambda: "ALTER TABLE public.orders ADD PRIMARY KEY" in follower.output())
     follower.postgres.run("UPDATE loose SET n = 2; DELETE FROM orders")
+    check("ALTER TABLE orders ADD PRIMARY KEY (id); ALTER TABLE loose ADD PRIMARY KEY (n)")
 
 
-def test_migrations_keep_the_users_properties(follower, check):
+def test_migrations_keep_the_users_properties(follower):
     follower.start().catch_up()
     follower.query("MATCH (n)-[r]->() SET n.own = 1, r.own = 1")
-    check(
+    follower.catch_up(
         "BEGIN; ALTER TABLE likes RENAME TO loves; UPDATE loves SET note = ''; ALTER TABLE orders RENAME buyer TO who; END"
     )
-    assert follower.values("MATCH ()-[r:LOVES|WHO]->() RETURN r.own") == [1, 1, 1]
+    assert follower.values("MATCH ()-[r:LIKES|BUYER]->() RETURN r.own") == [1, 1, 1]
     follower.postgres.run("ALTER TABLE orders ADD own int")
     assert "orders.own would overwrite" in follower.ends_with(1)
     follower.query("MATCH (o:orders) SET o.kept = o.own REMOVE o.own")
@@ -156,26 +157,19 @@ def test_the_users_properties_return_with_a_foreign_key(follower, check):
     check("ALTER TABLE orders DROP CONSTRAINT orders_buyer_fkey")
     follower.stop()
     follower.start().catch_up("UPDATE orders SET id = id + 6, buyer = 1")
-    check("ALTER TABLE orders RENAME buyer TO who; ALTER TABLE orders ADD FOREIGN KEY (who) REFERENCES people")
-    assert follower.values("MATCH (o:orders)-[r]->() RETURN properties(r) ORDER BY o.id") == [{"own": 1}, {}]
+    follower.catch_up(
+        "ALTER TABLE orders RENAME buyer TO who; ALTER TABLE orders ADD FOREIGN KEY (who) REFERENCES people"
+    )
+    assert follower.values("MATCH (o:orders)-[r:BUYER]->() RETURN properties(r) ORDER BY o.id") == [{"own": 1}, {}]
 
 
-def test_a_join_table_becomes_nodes_and_back(follower, check):
-    to_nodes = "ALTER TABLE likes DROP CONSTRAINT likes_item_fkey"
-    to_join = "ALTER TABLE likes ADD FOREIGN KEY (item) REFERENCES orders"
-    follower.start().catch_up("INSERT INTO likes VALUES ('a', 2)")
-    follower.query("MATCH ()-[l:LIKES]->(o) SET l.own = o.id")
-    check(to_nodes)
-    assert follower.values("MATCH (l:likes) RETURN l.own ORDER BY l.item") == [1, 2]
-    follower.query("MATCH (l:likes), (m:mark) CREATE (m)-[:own]->(l)")
-    follower.postgres.run(to_join)
-    assert "cannot take over all that users have added" in follower.ends_with(1)
-    assert follower.values("MATCH ()-[r:own]->() DELETE r RETURN count(*)") == [2]
-    follower.start()
+def test_a_join_table_changes_its_form_only_on_resync(follower, check):
+    follower.start().catch_up()
+    before = mapped_part(follower.query)
+    follower.postgres.run("DROP TABLE orders CASCADE")
+    assert "has lost the table at its end orders" in follower.ends_with(1) and mapped_part(follower.query) == before
+    follower.start("--resync")
     check()
-    assert follower.values("MATCH ()-[l:LIKES]->(o) RETURN l.own ORDER BY o.id") == [1, 2]
-    check("DROP TABLE orders CASCADE")
-    assert follower.values("MATCH (l:likes) RETURN l.own ORDER BY l.item") == [1, 2]
 
 
 def test_a_renamed_schema_is_not_copied_if_it_was_skipped(follower):
@@ -230,13 +224,14 @@ def test_a_commit_is_not_applied_before_its_new_table_is_visible(follower, postg
     assert wait_for(lambda: follower.values("MATCH (:mark {n: -1}) RETURN COUNT { (:late) }"), "it arrives", 90) == [1]
 
 
-def test_a_load_gives_way_to_a_migration(follower, graph):
+@pytest.mark.parametrize("first", ["", "CREATE INDEX CONCURRENTLY ON people (lang)"])
+def test_a_load_gives_way_to_a_migration(follower, graph, first):
     follower.postgres.run("INSERT INTO orders SELECT i, 1 FROM generate_series(3, 16000) i")
     follower.start()
     wait_for(lambda: "Loading" in follower.output(), "the load begins", 60, 0.005)
     graph.process.send_signal(signal.SIGSTOP)
     try:
-        follower.postgres.run("SET lock_timeout = '10s'; ALTER TABLE orders ADD n int DEFAULT 1")
+        follower.postgres.run(f"SET lock_timeout = '10s'; {first}; ALTER TABLE orders ADD n int DEFAULT 1")
     finally:
         graph.process.send_signal(signal.SIGCONT)
     follower.catch_up()

@@ -1,5 +1,8 @@
 #include "tools/follow/batch.h"
 
+#include <absl/strings/str_join.h>
+
+#include "graph/value/cypher_text.h"
 #include "tools/follow/messages.h"
 #include "tools/follow/statements.h"
 
@@ -40,9 +43,12 @@ Status fill_unchanged_values(const Fold& fold, std::string_view key, Spool& spoo
   return {};
 }
 
+}  // namespace
+
 // Returns the rest of the key. If the whole key chooses the partition, returns the other columns, whose old values only
 // REPLICA IDENTITY FULL sends.
-Places trait_columns(const FollowedTable& table, const ColumnNames& partition_columns) {
+Places trait_columns(const Model& model, const FollowedTable& table) {
+  const ColumnNames& partition_columns = model.catalog.tables.at(table.oid).partition_columns;
   Places places;
   for (size_t i = 0; i < table.columns.size() && !partition_columns.empty(); ++i) {
     if (i == table.identity.size() && !places.empty()) break;
@@ -51,39 +57,66 @@ Places trait_columns(const FollowedTable& table, const ColumnNames& partition_co
   return places;
 }
 
-}  // namespace
+graph::Value stream_value(const Model& model, const FollowedTable& table, size_t column, std::string_view text,
+                          SqlLoss* loss) {
+  const bool is_money = table.columns[column].source.money;
+  const std::string decimals = is_money ? money_as_decimals(text, model.catalog.money_scale) : std::string();
+  return sql_value({.kind = env::SqlCell::Kind::kText, .text = is_money ? decimals : text}, table.query.fields[column],
+                   SqlDialect::kPostgres, loss);
+}
 
-RowDecoder::RowDecoder(const Model& model) : model_(model) {
+RowDecoder::RowDecoder(const Model& model, Client& graph) : model_(model), graph_(graph) {
   for (size_t i = 0; i < model.tables.size(); ++i)
     for (const Leaf& leaf : model.catalog.tables.at(model.tables[i].oid).leaves) layouts_[leaf.oid].push_back({i});
 }
 
-bool RowDecoder::describe(const StreamMessage& message) {
-  if (!follows(message.relation)) return true;
-  for (Layout& layout : layouts_.at(message.relation)) {
-    const FollowedTable& table = model_.tables[layout.table];
-    layout = {layout.table, message.columns.size()};
-    layout.traits = trait_columns(table, model_.catalog.tables.at(table.oid).partition_columns);
-    for (const FollowedColumn& column : table.columns) {
-      const auto found = std::ranges::find(message.columns, column.source.name, &RelationColumn::name);
-      if (found == message.columns.end() || (layout.cells.size() < table.identity.size() && !found->in_identity))
-        return false;
-      layout.cells.push_back(static_cast<size_t>(found - message.columns.begin()));
-    }
+void RowDecoder::describe(const Relation& relation) {
+  relations_[relation.oid] = std::make_shared<Relation>(relation);
+  for (Layout& layout : layouts_[relation.oid]) layout.cells.clear();
+}
+
+// The model may be newer than the row. The row fits if columns have only been appended since.
+bool RowDecoder::lay_out(const Relation& relation, Layout* layout) const {
+  const FollowedTable& table = model_.tables[layout->table];
+  const Leaf& leaf = *std::ranges::find(model_.catalog.tables.at(table.oid).leaves, relation.oid, &Leaf::oid);
+  size_t known = 0;
+  for (const std::string& name : relation.columns) {
+    const RelationalColumn* column = model_.catalog.schema.table(table.mapped.table)->column(name);
+    if (column != nullptr && column->generated) continue;
+    if (known == leaf.columns.size() || leaf.columns[known++] != name) return false;
   }
+  Places cells;
+  for (const FollowedColumn& column : table.columns) {
+    const auto at =
+        static_cast<size_t>(std::ranges::find(relation.columns, column.source.name) - relation.columns.begin());
+    const bool is_missing = at == relation.columns.size();
+    if (cells.size() < table.identity.size() &&
+        (is_missing || (!relation.key.empty() && std::ranges::count(relation.key, at) == 0)))
+      return false;
+    if (is_missing) break;
+    cells.push_back(at);
+  }
+  *layout = {layout->table, cells, trait_columns(model_, table)};
+  std::erase_if(layout->traits, [&](size_t place) { return place >= cells.size(); });
   return true;
+}
+
+const FollowedTable* RowDecoder::find_misfit(const StreamMessage& change, const Batch& batch) {
+  if (change.kind == StreamMessage::Kind::kTruncate) return nullptr;
+  for (Layout& layout : layouts_[change.relation])
+    if (layout.cells.empty() && !batch.compared.contains(layout.table) && relations_.contains(change.relation) &&
+        !lay_out(*relations_.at(change.relation), &layout))
+      return &model_.tables[layout.table];
+  return nullptr;
 }
 
 graph::Value RowDecoder::convert(const FollowedTable& table, size_t column, const TupleCell& cell) {
   if (cell.kind != TupleCell::Kind::kText)
     return cell.kind == TupleCell::Kind::kNull ? graph::Value() : unchanged_value();
-  const bool is_money = table.columns[column].source.money;
-  const std::string decimals = is_money ? money_as_decimals(cell.text, model_.catalog.money_scale) : std::string();
   SqlLoss loss = SqlLoss::kNone;
   const SqlField& field = table.query.fields[column];
-  graph::Value value = sql_value({.kind = env::SqlCell::Kind::kText, .text = is_money ? decimals : cell.text}, field,
-                                 SqlDialect::kPostgres, &loss);
-  if (loss != SqlLoss::kNone && !field.title.empty() && reported_losses_.insert(&field).second)
+  graph::Value value = stream_value(model_, table, column, cell.text, &loss);
+  if (loss != SqlLoss::kNone && !field.title.empty() && reported_losses_.insert(field.title).second)
     warn(fmt::format("{}: values such as '{}' are {}.", field.title, excerpt(cell.text),
                      loss == SqlLoss::kRounded ? "rounded to a float" : "kept as text"));
   return value;
@@ -97,18 +130,72 @@ std::string RowDecoder::traits_of(const Layout& layout, const std::vector<TupleC
   return std::ranges::all_of(values, &graph::Value::is_null) ? "" : encode_values(values);
 }
 
-Status RowDecoder::add_change(const StreamMessage& message, Batch* batch) {
-  if (const auto found = layouts_.find(message.relation); found != layouts_.end())
-    for (const Layout& layout : found->second) GRAFT_TRY(add_change(message, layout, batch));
+Result<const FollowedTable*> RowDecoder::add(const StreamMessage& change, Batch* batch) {
+  if (change.kind == StreamMessage::Kind::kTruncate) {
+    graph::List leaves;
+    for (const uint32_t leaf : change.truncated) {
+      if (batch->raw_leaves.contains(leaf)) leaves.push_back(graph::Value::integer(leaf));
+      for (const Layout& layout : layouts_[leaf]) {
+        if (batch->compared.contains(layout.table)) continue;
+        GRAFT_TRY_ASSIGN(const bool done, truncate(layout.table, batch));
+        if (!done) return &model_.tables[layout.table];
+      }
+    }
+    GRAFT_TRY_ASSIGN(const uint64_t handle, batch->values.add(leaves));
+    batch->raw_changes.push_back({nullptr, change.kind, batch->transactions, handle});
+    return {nullptr};
+  }
+  const auto relation = relations_.find(change.relation);
+  for (const size_t width : {change.old_row.size(), change.new_row.size()})
+    if (relation == relations_.end() || (width != 0 && width != relation->second->columns.size()))
+      return bad_input("PostgreSQL sent a malformed row");
+  if (batch->raw_leaves.contains(change.relation)) GRAFT_TRY(add_raw(change, batch));
+  for (const Layout& layout : layouts_[change.relation])
+    if (!batch->compared.contains(layout.table)) GRAFT_TRY(add_change(change, layout, batch));
+  return {nullptr};
+}
+
+Status RowDecoder::add_raw(const StreamMessage& change, Batch* batch) {
+  graph::List cells;
+  for (const auto* row : {&change.old_row, &change.new_row})
+    for (const auto& [kind, text] : *row)
+      cells.push_back(kind == TupleCell::Kind::kText   ? graph::Value::string(std::string(text))
+                      : kind == TupleCell::Kind::kNull ? graph::Value()
+                                                       : unchanged_value());
+  GRAFT_TRY_ASSIGN(const uint64_t handle, batch->values.add(cells));
+  batch->raw_changes.push_back({relations_.at(change.relation), change.kind, batch->transactions, handle});
   return {};
+}
+
+// A truncation is a deletion of each row. Returns false if the graph cannot tell which nodes those rows are.
+Result<bool> RowDecoder::truncate(size_t place, Batch* batch) {
+  const FollowedTable& table = model_.tables[place];
+  if (model_.catalog.tables.at(table.oid).leaves.size() > 1) return false;
+  Fold& fold = batch->tables[place];
+  fold.remove_all(batch->transactions);
+  ++batch->changes;
+  if (table.is_join()) {  // the server knows this count, whereas a search would visit all nodes at one end
+    GRAFT_TRY_ASSIGN(const auto count, graph_.rows(fmt::format("MATCH ()-[n:{}]->() RETURN count(n)",
+                                                               graph::quoted_name(table.mapped.name))));
+    if (count.at(0)[0].as_integer() == 0) return true;
+  }
+  bool is_clear = true;
+  const auto remove = [&](const graph::List& row) {
+    const std::string key = encode_identity(table, row[0].as_list());
+    if (key.empty() || row[1].as_boolean()) is_clear = false;
+    else if (!fold.has_seen(key)) fold.remove(key, batch->transactions);
+    return Status();
+  };
+  GRAFT_TRY(graph_.run(
+      fmt::format("MATCH {} RETURN [{}], {}", table_pattern(model_, table),
+                  absl::StrJoin(identity_terms(model_, table), ", "), table.is_join() ? "false" : kHasOtherTable),
+      other_labels(model_, table.mapped.name), remove));
+  return is_clear;
 }
 
 Status RowDecoder::add_change(const StreamMessage& message, const Layout& layout, Batch* batch) {
   const FollowedTable& table = model_.tables[layout.table];
   const std::vector<TupleCell>&old_row = message.old_row, &new_row = message.new_row;
-  for (const size_t width : {old_row.size(), new_row.size()})
-    if (width != 0 && width != layout.width)
-      return bad_input("{}: PostgreSQL sent a malformed row", table.mapped.table);
   graph::List old_values, values;
   values.reserve(new_row.size());
   for (size_t i = 0; i < layout.cells.size(); ++i) {
@@ -133,6 +220,7 @@ Status RowDecoder::add_change(const StreamMessage& message, const Layout& layout
       batch->departures[layout.table] = {batch->transactions, message.relation, old_key, std::move(traits)};
     return {};
   }
+  values.resize(table.columns.size());
   GRAFT_TRY(fill_unchanged_values(fold, old_key, batch->values, &values));
   GRAFT_TRY_ASSIGN(const uint64_t handle, batch->values.add(values));
   if (!old_key.empty()) fold.update(old_key, key, handle);

@@ -1,5 +1,6 @@
 #pragma once
 
+#include "tools/client/client.h"
 #include "tools/follow/fold.h"
 #include "tools/follow/model.h"
 #include "tools/follow/pgoutput.h"
@@ -13,11 +14,32 @@ struct Departure {
   std::string key, traits;  // the traits are the encoded values by which the row is recognised
 };
 
+// A change of a table that will be compared. No mapping may fit the change, so its rows stay text.
+struct RawChange {
+  std::shared_ptr<const Relation> relation;  // null for a truncation
+  StreamMessage::Kind kind;
+  uint32_t transaction;
+  uint64_t values;  // the handle of the old and the new row, or of the truncated leaves
+};
+
+// A node is rekeyed if its identity or one of its other keys changes. A moved row has a new identity.
+enum ChangeKind : uint8_t { kInserted = 1, kDeleted = 2, kUpdated = 4, kMoved = 8, kRekeyed = 16 };
+
+// A change that a comparison has found.
+struct Difference {
+  ChangeKind kind;
+  int64_t id = 0;  // of the node or the relationship
+  uint64_t values = 0;
+};
+
 // The net changes of consecutive transactions.
 struct Batch {
   explicit Batch(std::string scratch) : values(std::move(scratch)) {}
 
-  std::map<size_t, Fold> tables;  // by the place in Model::tables; the keys are encoded identities
+  std::map<size_t, Fold> tables;                      // by the place in Model::tables; the keys are encoded identities
+  std::map<size_t, std::deque<Difference>> compared;  // these tables have differences instead of a fold
+  std::set<uint32_t> raw_leaves;
+  std::deque<RawChange> raw_changes;
   Spool values;
   size_t changes = 0;
   uint32_t transactions = 0;  // including an open one
@@ -25,30 +47,42 @@ struct Batch {
   std::map<size_t, Departure> departures;  // of the partitioned tables whose last change is a deletion
 };
 
-// Converts the stream's rows as an import would, and adds them to a batch.
+// Converts a cell of the stream as an import would.
+graph::Value stream_value(const Model& model, const FollowedTable& table, size_t column, std::string_view text,
+                          SqlLoss* loss);
+// Returns the columns that tell a row that has moved to another partition from a new row; none without partitions.
+Places trait_columns(const Model& model, const FollowedTable& table);
+
+// Adds the stream's changes to a batch. Between two calls, the model's tables may gain columns.
 class RowDecoder {
  public:
-  explicit RowDecoder(const Model& model);
+  RowDecoder(const Model& model, Client& graph);
 
-  bool follows(uint32_t relation) const { return layouts_.contains(relation); }
-  // Takes a Relation message. Returns false if that message contradicts the model.
-  bool describe(const StreamMessage& message);
-  Status add_change(const StreamMessage& message, Batch* batch);
+  void describe(const Relation& relation);
+  // Returns a table that the change does not fit, and that only a comparison can bring up to date, or else null.
+  const FollowedTable* find_misfit(const StreamMessage& change, const Batch& batch);
+  // The change must fit. Returns a table if a truncation turns out to need a comparison, or else null.
+  Result<const FollowedTable*> add(const StreamMessage& change, Batch* batch);
 
  private:
   // Partitions can order their columns differently.
   struct Layout {
-    size_t table = 0, width = 0;
-    Places cells;   // for each column, its place in the stream's rows
-    Places traits;  // the columns that tell a moved row from a new one; none without partitions
+    size_t table = 0;
+    Places cells;  // the place of each column in the stream's rows, without newer columns; empty until the first row
+    Places traits;
   };
 
+  bool lay_out(const Relation& relation, Layout* layout) const;
   graph::Value convert(const FollowedTable& table, size_t column, const TupleCell& cell);
   std::string traits_of(const Layout& layout, const std::vector<TupleCell>& row);
+  Status add_raw(const StreamMessage& change, Batch* batch);
   Status add_change(const StreamMessage& message, const Layout& layout, Batch* batch);
+  Result<bool> truncate(size_t place, Batch* batch);
 
   const Model& model_;
-  std::set<const SqlField*> reported_losses_;
+  Client& graph_;
+  std::set<std::string> reported_losses_;
+  std::map<uint32_t, std::shared_ptr<const Relation>> relations_;
   std::map<uint32_t, std::vector<Layout>> layouts_;  // a mapping may use a table for nodes and for relationships
 };
 

@@ -9,29 +9,37 @@
 namespace graft::tools::follow {
 namespace {
 
+// PostgreSQL's own functions for partitions and publications ignore the snapshot, and some of them lock tables.
 constexpr const char* kUserTables = R"(
-    WITH tables AS (
-      SELECT c.*, coalesce(pg_partition_root(c.oid)::oid, c.oid) AS root, format('%I.%I', nspname, relname) AS name
-      FROM pg_class c JOIN pg_namespace n ON n.oid = relnamespace
-      WHERE relkind IN ('r', 'p', 'f') AND nspname !~ '^pg_' AND nspname <> 'information_schema'))";
+    WITH RECURSIVE tree(id, path, attached) AS (
+      SELECT oid, ARRAY[oid], '' FROM pg_class WHERE relkind IN ('r', 'p', 'f') AND NOT relispartition
+      UNION ALL SELECT inhrelid, path || inhrelid, attached || ' ' || i.xmin
+      FROM tree JOIN pg_inherits i ON inhparent = id JOIN pg_class c ON c.oid = inhrelid AND relispartition
+    ), tables AS (
+      SELECT c.*, path, path[1] AS root, format('%I.%I', nspname, relname) AS name, p.oid AS publication, listed,
+        concat_ws(':', p.xmin, listed, attached) AS membership,
+        concat((SELECT sum(oid::bigint) FROM pg_constraint
+                WHERE conrelid = c.oid AND contype IN ('p', 'u', 'f') AND conparentid = 0), ':',
+               (SELECT sum(indexrelid::bigint) FROM pg_index
+                WHERE indrelid = c.oid AND indisunique AND indisvalid AND NOT indisprimary)) AS keys
+      FROM tree JOIN pg_class c ON c.oid = id JOIN pg_namespace n ON n.oid = relnamespace
+        LEFT JOIN pg_publication p ON pubname = '{}',
+        LATERAL (SELECT sum(oid::bigint) FROM pg_publication_rel WHERE prpubid = p.oid AND prrelid = ANY (path)) l(listed)
+      WHERE nspname !~ '^pg_' AND nspname <> 'information_schema'))";
 
-// A catalog row's xmin also reveals a change that leaves the definition as it was, such as ALTER COLUMN ... USING.
-// Enums and composite types can be nested anywhere, so they count for each table that has a user-defined type.
-constexpr const char* kFingerprints = R"({0}
-    SELECT root, hashtextextended(string_agg(concat_ws('|', t.oid, name, relpersistence,
-      (SELECT concat(string_agg(attnum || ':' || a.xmin, ',' ORDER BY attnum), CASE WHEN max(atttypid) >= 16384 THEN
-          concat((SELECT sum(hashtextextended(oid || ':' || enumlabel, 0)) FROM pg_enum),
-                 (SELECT sum(m.xmin::text::bigint) FROM pg_class c JOIN pg_attribute m ON m.attrelid = c.oid
-                  WHERE c.relkind = 'c')) END)
-       FROM pg_attribute a WHERE attrelid = t.oid AND attnum > 0),
-      (SELECT sum(xmin::text::bigint) FROM pg_inherits WHERE inhrelid = t.oid),
-      (SELECT sum(xmin::text::bigint) FROM pg_constraint WHERE conrelid = t.oid AND contype IN ('p', 'u', 'f')),
-      (SELECT concat(p.xmin, ':', r.oid) FROM pg_publication p
-       LEFT JOIN pg_publication_rel r ON (prrelid, prpubid) = (t.oid, p.oid) WHERE pubname = '{1}')
-    ), ';' ORDER BY t.oid), 0), hashtextextended(string_agg(concat_ws('|',
-      relreplident, relrowsecurity, relforcerowsecurity, relowner, relacl,
-      (SELECT sum(xmin::text::bigint) FROM pg_index WHERE indrelid = t.oid AND indisunique AND indisvalid)
-    ), ';' ORDER BY t.oid), 0)
+// Enums and composite types can be nested anywhere, so all of them count for a user-defined type other than an enum.
+constexpr const char* kColumnType = R"(concat(atttypid, ':', CASE WHEN atttypid >= 16384 THEN coalesce(
+    (SELECT sum(hashtextextended(oid || ':' || enumlabel, 0))::text FROM pg_enum WHERE enumtypid = a.atttypid),
+    concat((SELECT sum(hashtextextended(oid || ':' || enumlabel, 0)) FROM pg_enum),
+           (SELECT sum(m.xmin::text::bigint) FROM pg_class c JOIN pg_attribute m ON m.attrelid = c.oid
+            WHERE c.relkind = 'c'))) END))";
+
+constexpr const char* kFingerprints = R"({}
+    SELECT root, sum(hashtextextended(concat_ws('|', t.oid, name, relfilenode, membership, keys, relreplident,
+      relrowsecurity, relforcerowsecurity, relowner, relacl,
+      (SELECT string_agg(a.xmin || ':' || {}, ',' ORDER BY attnum) FROM pg_attribute a WHERE attrelid = t.oid AND attnum > 0),
+      (SELECT count(*) FROM pg_constraint WHERE conrelid = t.oid AND convalidated),
+      (SELECT min(indexrelid) FROM pg_index WHERE indrelid = t.oid AND indisreplident)), 0))
     FROM tables t GROUP BY root)";
 
 constexpr const char* kStamp = R"(
@@ -42,27 +50,32 @@ constexpr const char* kStamp = R"(
           UNION ALL SELECT xmin FROM pg_constraint WHERE contype = 'f' UNION ALL SELECT xmin FROM pg_namespace
           UNION ALL SELECT xmin FROM pg_enum UNION ALL SELECT xmin FROM pg_publication_rel) c)";
 
+// The privilege of a column that has been dropped since the snapshot is null.
 constexpr const char* kRoots = R"({}
-    SELECT t.oid, name, row_security_active(t.oid),
+    SELECT t.oid, name, keys, row_security_active(t.oid),
       relkind = 'p' AND current_setting('server_version_num')::int >= 130000
-        AND EXISTS (SELECT FROM pg_index WHERE indrelid = t.oid AND indisprimary AND indimmediate), attname,
-      (t.oid, attname) IN (SELECT pg_partition_root(partrelid)::oid, k.attname FROM pg_partitioned_table
+        AND EXISTS (SELECT FROM pg_index WHERE indrelid = t.oid AND indisprimary AND indimmediate),
+      CASE WHEN NOT attisdropped THEN attname END, {}, attgenerated, a.xmin,
+      has_column_privilege(t.oid, attnum, 'SELECT') AND has_schema_privilege(relnamespace, 'USAGE'),
+      (t.oid, attname) IN (SELECT root, k.attname FROM pg_partitioned_table JOIN tables ON oid = partrelid
                            JOIN pg_attribute k ON k.attrelid = partrelid AND k.attnum = ANY (partattrs::int2[]))
-    FROM tables t LEFT JOIN pg_attribute ON attrelid = t.oid AND attnum > 0 AND NOT attisdropped
-      AND has_column_privilege(t.oid, attnum, 'SELECT') AND has_schema_privilege(relnamespace, 'USAGE')
-    WHERE root = t.oid)";
+    FROM tables t LEFT JOIN pg_attribute a ON attrelid = t.oid AND attnum > 0 WHERE root = t.oid ORDER BY t.oid, attnum)";
 
-constexpr const char* kLeaves = R"({0}
-    SELECT root, t.oid, name, relkind = 'r' AND relpersistence = 'p',
-      name IN (SELECT format('%I.%I', schemaname, tablename) FROM pg_publication_tables WHERE pubname = '{1}'),
-      pg_has_role(relowner, 'USAGE') AND coalesce(
-        (SELECT pg_has_role(pubowner, 'USAGE') FROM pg_publication WHERE pubname = '{1}'),
-        has_database_privilege(current_database(), 'CREATE')), attname
-    FROM tables t LEFT JOIN pg_index ON indrelid = t.oid AND indisvalid AND indimmediate
+constexpr const char* kLeaves = R"({}
+    SELECT root, t.oid, name, relkind = 'r' AND relpersistence = 'p', puballtables OR listed IS NOT NULL {},
+      pg_has_role(relowner, 'USAGE')
+        AND coalesce(pg_has_role(pubowner, 'USAGE'), has_database_privilege(current_database(), 'CREATE')),
+      membership, relfilenode, (p.oid, t.oid) IN (SELECT prpubid, prrelid FROM pg_publication_rel),
+      attname, attgenerated, atthasmissing, relreplident = 'f' OR attnum = ANY ((indkey::int2[])[0:indnkeyatts - 1]),
+      attgenerated = 'v' OR (attgenerated = 's' AND to_jsonb(p) ->> 'pubgencols' = 'n')
+    FROM tables t LEFT JOIN pg_publication p ON p.oid = publication
+      LEFT JOIN pg_index ON indrelid = t.oid AND indisvalid AND indimmediate
         AND CASE relreplident WHEN 'd' THEN indisprimary WHEN 'i' THEN indisreplident END
       LEFT JOIN pg_attribute ON attrelid = t.oid AND attnum > 0 AND NOT attisdropped
-        AND (relreplident = 'f' OR attnum = ANY ((indkey::int2[])[0:indnkeyatts - 1]))
-    WHERE relkind <> 'p' ORDER BY t.oid)";
+    WHERE relkind <> 'p' ORDER BY t.oid, attnum)";
+constexpr const char* kOrPublishedSchema = R"(
+    OR EXISTS (SELECT FROM pg_publication_namespace JOIN pg_class c ON c.relnamespace = pnnspid
+               WHERE pnpubid = p.oid AND c.oid = ANY (path)))";
 
 // The JSON form gives null for the columns that an older version lacks.
 constexpr const char* kPublicationIsComplete = R"(
@@ -71,27 +84,42 @@ constexpr const char* kPublicationIsComplete = R"(
                       AND coalesce(to_jsonb(r) ->> 'prqual', to_jsonb(r) ->> 'prattrs') IS NOT NULL)
     FROM pg_publication p WHERE pubname = '{}')";
 
-Status read_replicated_tables(env::SqlConnection& connection, Catalog* catalog) {
-  GRAFT_TRY_ASSIGN(const auto roots, query_texts<6>(connection, fmt::format(kRoots, kUserTables)));
-  for (const auto& [oid, name, has_row_security, publishes_root, column, partitions] : roots) {
+Status read_replicated_tables(env::SqlConnection& connection, int64_t release, Catalog* catalog) {
+  const std::string tables = fmt::format(kUserTables, catalog->publication);
+  GRAFT_TRY_ASSIGN(const auto roots, query_texts<11>(connection, fmt::format(kRoots, tables, kColumnType)));
+  for (const auto& [oid, name, keys, has_row_security, publishes_root, column, type, generated, xmin, readable,
+                    partitions] : roots) {
     ReplicatedTable& table = catalog->tables[oid];
     table.sql_name = name;
     table.has_row_security = has_row_security == "t";
     table.publishes_root = publishes_root == "t";
-    table.readable.push_back(column);
+    table.version.stamp = keys;
+    table.version.columns.push_back({column, type, generated, xmin});
+    if (readable != "f") table.readable.push_back(column);
     if (partitions == "t") table.partition_columns.push_back(column);
   }
   GRAFT_TRY_ASSIGN(const auto rows,
-                   query_texts<7>(connection, fmt::format(kLeaves, kUserTables, catalog->publication)));
-  for (const auto& [root, oid, name, logged, published, may_publish, column] : rows) {
-    std::vector<Leaf>& leaves = catalog->tables[root].leaves;
-    if (leaves.empty() || leaves.back().sql_name != name)
-      leaves.push_back({static_cast<uint32_t>(canonical_integer(oid).value_or(0)), name, logged == "t",
-                        published == "t", may_publish == "t"});
-    if (!column.empty()) leaves.back().identity.push_back(column);
+                   query_texts<14>(connection, fmt::format(kLeaves, tables, release >= 15 ? kOrPublishedSchema : "")));
+  for (const auto& [root, oid, name, logged, published, may_publish, membership, file, listed, column, generated,
+                    prefilled, in_identity, hidden] : rows) {
+    ReplicatedTable& table = catalog->tables[root];
+    const auto id = static_cast<uint32_t>(canonical_integer(oid).value_or(0));
+    if (table.version.leaves.emplace(id, membership + published).second) {
+      table.leaves.push_back({id, name, logged == "t", published == "t", may_publish == "t"});
+      table.version.files += ' ' + file;
+      // Unless the publication lists the leaf itself, the leaf can be unlogged for a while. Only its new file tells.
+      if (listed != "t") table.version.stamp += ' ' + file;
+    }
+    Leaf& leaf = table.leaves.back();
+    if (generated.empty()) leaf.columns.push_back(column);
+    if (prefilled == "t") table.prefilled.push_back(column);
+    if (in_identity == "t") leaf.identity.push_back(column);
+    if (in_identity == "t" && hidden == "t") leaf.hides_identity = true;
   }
   return {};
 }
+
+}  // namespace
 
 // A snapshot reads "xmin:xmax:running,running". The stream's ids have only 32 bits, and wrap around.
 bool sees_all(const std::string& snapshot, const std::vector<uint32_t>& xids) {
@@ -102,8 +130,6 @@ bool sees_all(const std::string& snapshot, const std::vector<uint32_t>& xids) {
     return static_cast<int32_t>(xid - ids.at(1)) < 0 && std::find(ids.begin() + 2, ids.end(), xid) == ids.end();
   });
 }
-
-}  // namespace
 
 Result<std::string> read_catalog_stamp(env::SqlConnection& connection, const std::vector<uint32_t>& xids) {
   for (int delay_ms = 1;; delay_ms = std::min(2 * delay_ms, 200)) {
@@ -116,24 +142,29 @@ Result<std::string> read_catalog_stamp(env::SqlConnection& connection, const std
 }
 
 Result<Fingerprints> read_fingerprints(env::SqlConnection& connection, const std::string& publication) {
-  GRAFT_TRY_ASSIGN(const auto rows, query_texts<3>(connection, fmt::format(kFingerprints, kUserTables, publication)));
+  GRAFT_TRY_ASSIGN(
+      const auto rows,
+      query_texts<2>(connection, fmt::format(kFingerprints, fmt::format(kUserTables, publication), kColumnType)));
   Fingerprints fingerprints;
-  for (const auto& [oid, of_rows, of_access] : rows) fingerprints[oid] = {of_rows, of_access};
+  for (const auto& [oid, fingerprint] : rows) fingerprints[oid] = fingerprint;
   return fingerprints;
 }
 
 Result<Catalog> read_catalog(env::SqlConnection& connection, const std::string& publication) {
   Catalog catalog{.publication = publication};
-  GRAFT_TRY(begin_postgres_snapshot(connection));
   GRAFT_TRY_ASSIGN(catalog.fingerprints, read_fingerprints(connection, publication));
   GRAFT_TRY_ASSIGN(catalog.schema, read_postgres_schema(connection));
-  GRAFT_TRY(read_replicated_tables(connection, &catalog));
   GRAFT_TRY_ASSIGN(const auto schemas, query_texts<2>(connection, "SELECT nspname, oid FROM pg_namespace"));
   for (const auto& [name, oid] : schemas) catalog.schema_oids[name] = oid;
   GRAFT_TRY_ASSIGN(const auto complete, query_texts<1>(connection, fmt::format(kPublicationIsComplete, publication)));
-  GRAFT_TRY_ASSIGN(const auto session,
-                   query_texts<2>(connection, "SELECT scale(0::money::numeric), quote_ident(current_user)"));
-  GRAFT_TRY(connection.execute("COMMIT"));
+  GRAFT_TRY_ASSIGN(
+      const auto session,
+      query_texts<3>(
+          connection,
+          "SELECT scale(0::money::numeric), quote_ident(current_user), current_setting('server_version_num')"));
+  const int64_t release = canonical_integer(session.at(0)[2]).value_or(0) / 10000;
+  GRAFT_TRY(read_replicated_tables(connection, release, &catalog));
+  catalog.can_publish_generated = release >= 18;
   catalog.money_scale = static_cast<size_t>(canonical_integer(session.at(0)[0]).value_or(2));
   catalog.user = session[0][1];
   catalog.has_publication = !complete.empty();

@@ -2,6 +2,7 @@
 
 #include <tuple>
 
+#include "tools/follow/messages.h"
 #include "tools/relational/postgres_schema.h"
 #include "tools/relational/sql_tables.h"
 
@@ -22,9 +23,14 @@ Status ChangeStream::open(env::PostgresLogin* login, const std::string& slot, co
 
 Result<const StreamMessage*> ChangeStream::next(env::Duration patience) {
   const std::lock_guard lock(mutex_);
-  GRAFT_TRY_ASSIGN(const std::string_view bytes, session_->receive(patience));
-  if (bytes.empty()) return {nullptr};
-  GRAFT_TRY(decode_stream_message(bytes, &message_));
+  const Result<std::string_view> bytes = session_->receive(patience);
+  if (!bytes.ok() && bytes.error().code == ErrorCode::kIo)
+    return Error{ErrorCode::kIo, gap(bytes.error().message +
+                                     ". The stream cannot pass this change, even after you have mended the cause")
+                                     .message};
+  if (!bytes.ok()) return bytes.error();
+  if (bytes->empty()) return {nullptr};
+  GRAFT_TRY(decode_stream_message(*bytes, &message_));
   if (message_.kind == StreamMessage::Kind::kKeepalive && message_.wants_reply)
     GRAFT_TRY(session_->send(encode_confirmation(confirmed_, false)));
   return &message_;

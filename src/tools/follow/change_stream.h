@@ -15,6 +15,7 @@ class ChangeStream {
   // PostgreSQL starts at `from` or at the slot's confirmed position, whichever is later.
   Status open(env::PostgresLogin* login, const std::string& slot, const std::string& publication, Lsn from);
   // Returns a message that is valid until the next call, or null if the stream has paused for `patience`.
+  // kIo: PostgreSQL cannot decode its log.
   Result<const StreamMessage*> next(env::Duration patience);
   // Lets PostgreSQL discard the log before `stored`.
   Status confirm(Lsn stored);

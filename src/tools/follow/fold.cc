@@ -46,6 +46,11 @@ void Fold::remove(std::string_view key, uint32_t transaction) {
   entry(key).second = {kNoRow, row, transaction};
 }
 
+void Fold::remove_all(uint32_t transaction) {
+  for (const auto& [key, holders] : keys_)
+    if (holders.live != kNoRow) remove(key, transaction);
+}
+
 void Fold::insert_moved(std::string_view old_key, std::string_view key, uint64_t values, uint32_t transaction) {
   GRAFT_CHECK(entry(old_key).second.deleted_in == transaction);
   if (entry(key).second.deleted_in == transaction) return insert(key, values, transaction);

@@ -30,7 +30,9 @@ class Fold {
   void remove(std::string_view key, uint32_t transaction);
   // Turns this transaction's deletion of `old_key` into a change of the key, unless insert() would revive another row.
   void insert_moved(std::string_view old_key, std::string_view key, uint64_t values, uint32_t transaction);
+  void remove_all(uint32_t transaction);  // of the rows that have changed so far
 
+  bool has_seen(std::string_view key) const { return keys_.contains(key); }
   std::optional<uint64_t> last_values(std::string_view key) const;
   const std::deque<FoldedRow>& rows() const { return rows_; }
 

@@ -6,7 +6,6 @@
 #include "env/posix/clock.h"
 #include "env/posix/random.h"
 #include "env/posix/terminal.h"
-#include "tools/follow/additions.h"
 #include "tools/follow/compare.h"
 #include "tools/follow/continuity.h"
 #include "tools/follow/indexes.h"
@@ -14,6 +13,7 @@
 #include "tools/follow/messages.h"
 #include "tools/follow/publication.h"
 #include "tools/follow/streaming.h"
+#include "tools/relational/postgres_schema.h"
 
 namespace graft::tools::follow {
 namespace {
@@ -54,6 +54,16 @@ void warn_about_foreign_slot(const std::string& slot) {
                   slot, slot.substr(0, slot.rfind('_'))));
 }
 
+std::vector<uint32_t> newly_published(const Footprint& before, const Footprint& after) {
+  std::map<uint32_t, std::string> known;
+  for (const OwnedPart& part : before) known.insert(part.version.leaves.begin(), part.version.leaves.end());
+  std::vector<uint32_t> leaves;
+  for (const OwnedPart& part : after)
+    for (const auto& [leaf, membership] : part.version.leaves)
+      if (!known.contains(leaf) || known[leaf] != membership) leaves.push_back(leaf);
+  return leaves;
+}
+
 class Follower {
  public:
   Follower(Client& graph, FollowOptions options) : graph_(graph), options_(std::move(options)) {}
@@ -75,7 +85,7 @@ class Follower {
         return error;
       }
       if (std::exchange(last_outage_, error.message) != error.message)
-        warn("trying again after this error: " + error.message);
+        warn("waiting until this has passed: " + error.message);
       if (clock.monotonic() - begun > kLongestDelay) delay = kShortestDelay;
       env::pause_for(delay);
     }
@@ -100,19 +110,44 @@ class Follower {
     GRAFT_TRY(wait_for_lock(source));
     PositionStore store(graph_, random_name());
     GRAFT_TRY(store.claim());
-    if (!options_.resync) GRAFT_TRY(check_for_gap(source, store));
-    for (Interruption reason = Interruption::kCatalogChanged;;) {
-      GRAFT_TRY(source.drop_slots_except(options_.resync ? "" : store.position().slot));
-      GRAFT_TRY_ASSIGN(Model model, read_model(source, store));
-      if (options_.resync || reason == Interruption::kNeedsComparison ||
-          model.signature() != store.position().signature) {
-        GRAFT_TRY(set_up(source, store, &model));
-        GRAFT_TRY(synchronize(source, store, model));
+    GRAFT_TRY(publish_generated_columns(source.connection(), name));
+    Status continuous = check_for_gap(source, store);
+    if (!continuous.ok() && (!options_.resync || is_outage(continuous.error().code))) return continuous;
+    needs_slot_ = !continuous.ok() || store.position().slot.empty();
+    Session session{source, graph_, store, options_.scratch};
+    Status ended = follow(session);
+    if (is_outage(ended.error().code) || !store.exists()) return ended;
+    // The next statement of a migration may remove the obstacle, so only a schema that has come to rest ends the
+    // program.
+    for (int poll = 0; poll < 20 && !fingerprints_.empty(); ++poll) {
+      env::pause_for(250ms);
+      const Result<Fingerprints> now = read_fingerprints(source.connection(), name);
+      if (now.ok() && *now != fingerprints_) return try_again(ended.error().message);
+    }
+    return ended;
+  }
+
+  // Returns only at an error.
+  Status follow(Session& session) {
+    const auto refresh = [&]() -> Result<bool> {
+      GRAFT_TRY_ASSIGN(Model model, read_current_model(session));
+      const auto name = [](const FollowedTable& table) { return std::tie(table.oid, table.mapped.name); };
+      if (!std::ranges::equal(model.tables, session.model.tables, {}, name, name)) return false;
+      session.model = std::move(model);
+      return adopt_without_comparison(session);
+    };
+    while (true) {
+      GRAFT_TRY(session.source.drop_slots_except(needs_slot_ ? "" : session.store.position().slot));
+      GRAFT_TRY_ASSIGN(session.model, read_current_model(session));
+      GRAFT_TRY_ASSIGN(bool is_current, adopt_without_comparison(session));
+      if (!is_current) {
+        GRAFT_TRY(publish(session));
+        GRAFT_TRY_ASSIGN(is_current, synchronize(session));
       }
-      GRAFT_TRY(update_indexes(graph_, model, true));
+      if (!is_current) continue;
+      GRAFT_TRY(update_indexes(graph_, session.model, true));
       last_outage_.clear();
-      GRAFT_TRY_ASSIGN(
-          reason, stream_changes(source, model, store, options_.scratch, [&] { return read_model(source, store); }));
+      GRAFT_TRY(stream_changes(session, refresh));
     }
   }
 
@@ -135,22 +170,30 @@ class Follower {
     has_followed_ = true;
     if (position.source != identity_)
       return gap(fmt::format("the graph follows {}, but the source is {}", position.source, identity_));
-    if (position.options != options_checksum(options_.mapping)) return gap("the mapping or its options have changed");
+    if (!options_.resync && position.options != options_checksum(options_.mapping))
+      return gap("the mapping or its options have changed");
     return position.slot.empty() ? Status() : check_continuity(source, position);
   }
 
-  Result<Model> read_model(Source& source, PositionStore& store) {
-    GRAFT_TRY_ASSIGN(Catalog catalog, read_catalog(source.connection(), source.name()));
-    keep_table_labels(store.position().footprint, &catalog.schema);
+  Result<Model> read_current_model(Session& session) {
+    env::SqlConnection& connection = session.source.connection();
+    GRAFT_TRY(begin_postgres_snapshot(connection));
+    const Result<Catalog> catalog = read_catalog(connection, session.source.name());
+    const Status ended = connection.execute("COMMIT");
+    if (!catalog.ok()) return catalog.error();
+    GRAFT_TRY(ended);
+    Result<Model> model = model_of(*catalog, session.store.position());
+    GRAFT_TRY(trim_publication(connection, *catalog, model.ok() ? &*model : nullptr));
+    return model;
+  }
+
+  Result<Model> model_of(const Catalog& catalog, const Position& position) {
+    fingerprints_ = catalog.fingerprints;
     // Later, a table or a column that an option names may have been dropped.
-    if (store.position().options != options_checksum(options_.mapping))
+    if (position.options != options_checksum(options_.mapping))
       GRAFT_TRY(check_mapping_options(catalog.schema, options_.mapping));
-    std::set<std::string> followed;
-    for (const OwnedPart& part : store.position().footprint) followed.insert({part.oid, part.table});
-    Result<Model> model = make_model(catalog, options_.mapping, followed);
-    GRAFT_TRY(trim_publication(source.connection(), catalog, model.ok() ? &*model : nullptr));
+    Result<Model> model = make_model(catalog, options_.mapping, position, options_.resync);
     if (!model.ok()) return model;
-    if (store.exists() && !options_.resync) GRAFT_TRY(remember_skipped(store, *model));
     for (const std::string& warning : model->warnings) warn_once(warning);
     for (const std::string& line : describe_mapping(model->mapping))
       if (printed_.insert(line).second) report(line);
@@ -161,87 +204,123 @@ class Follower {
     return model;
   }
 
-  // A skipped schema or table can be created anew without causing a comparison, and be renamed afterwards.
-  Status remember_skipped(PositionStore& store, const Model& model) const {
-    Position next = store.position();
-    next.skipped = skipped_ids(model, options_.mapping, next.skipped);
-    if (next.skipped == store.position().skipped) return {};
-    return store.replace(std::move(next), [](const RunStatement&) { return Status(); });
+  // Returns the stored position with the model's mapping. Fails if that mapping would harm the users' data.
+  Result<Position> position_for_model(const Session& session) {
+    const Position& before = session.store.position();
+    Position next = before;
+    next.source = identity_;
+    next.options = options_checksum(options_.mapping);
+    next.skipped = skipped_ids(session.model, options_.mapping, options_.resync ? "" : before.skipped);
+    next.footprint = footprint_of(session.model, before.footprint);
+    next.retired.insert(next.retired.begin(), before.footprint.begin(), before.footprint.end());
+    std::erase_if(next.retired, [&](const OwnedPart& old) { return find_part(next.footprint, old) != nullptr; });
+    constexpr size_t kMostRetired = 100;  // an application may create and drop tables without end
+    next.retired.resize(std::min(next.retired.size(), kMostRetired));
+    if (options_.resync) return next;
+    GRAFT_TRY(check_selection_is_kept(before.footprint, before.skipped, session.model));
+    GRAFT_TRY(check_new_parts_are_empty(before.footprint, next.footprint, graph_));
+    return next;
   }
 
-  Position position_without_slot(const Model& model, const PositionStore& store) const {
-    return {.source = identity_,
-            .options = options_checksum(options_.mapping),
-            .skipped = skipped_ids(model, options_.mapping, options_.resync ? "" : store.position().skipped),
-            .footprint = footprint_of(model)};
+  Places tables_to_compare(const Session& session, const Footprint& after) const {
+    Places places;
+    for (size_t i = 0; i < session.model.tables.size(); ++i)
+      if (needs_slot_ || options_.resync || session.misfits.contains(after[i].oid) ||
+          needs_comparison(session.store.position().footprint, after[i], session.model.catalog))
+        places.push_back(i);
+    return places;
+  }
+
+  // Stores the model's mapping if the stream alone can continue with it.
+  Result<bool> adopt_without_comparison(Session& session) {
+    const Position& before = session.store.position();
+    GRAFT_TRY_ASSIGN(Position next, position_for_model(session));
+    if (next.footprint.size() != before.footprint.size() || !tables_to_compare(session, next.footprint).empty())
+      return false;
+    if (next.skipped != before.skipped || encode_footprint(next.footprint) != encode_footprint(before.footprint))
+      GRAFT_TRY(session.store.replace(std::move(next)));
+    return true;
   }
 
   // Creates nothing before all checks have passed. The position comes first, so that a slot without one proves a gap.
-  Status set_up(Source& source, PositionStore& store, Model* model) {
-    GRAFT_TRY(source.check_free_slot());
+  Status publish(Session& session) {
+    if (needs_slot_) GRAFT_TRY(session.source.check_free_slot());
     while (true) {
-      GRAFT_TRY_ASSIGN(const std::string statement, publishing_statement(*model));
-      if (!options_.resync) {
-        GRAFT_TRY(check_selection_is_kept(store.position().footprint, store.position().skipped, *model));
-        GRAFT_TRY(check_new_parts_are_empty(store.position().footprint, footprint_of(*model), graph_));
-        GRAFT_TRY(Additions(store.position().footprint, *model, options_.scratch).check(graph_));
+      GRAFT_TRY_ASSIGN(const auto statements, publishing_statements(session.model));
+      if (!session.store.exists()) {
+        GRAFT_TRY_ASSIGN(Position first, position_for_model(session));
+        GRAFT_TRY(session.store.replace(std::move(first)));
       }
-      if (!store.exists())
-        GRAFT_TRY(store.replace(position_without_slot(*model, store), [](const RunStatement&) { return Status(); }));
       has_position_ = has_followed_ = true;
-      if (statement.empty()) return {};
-      GRAFT_TRY(source.connection().execute(statement));
-      GRAFT_TRY_ASSIGN(*model, read_model(source, store));
+      if (statements.empty()) return {};
+      for (const std::string& statement : statements)
+        GRAFT_TRY(
+            with_place(statement.substr(0, statement.size() - 1), session.source.connection().execute(statement)));
+      GRAFT_TRY_ASSIGN(session.model, read_current_model(session));
     }
   }
 
-  // Compares the graph with the snapshot of a new slot, which then replaces the old slot. A source that is later
-  // restored to before this comparison lacks the new slot, so the gap is noticed.
-  Status synchronize(Source& source, PositionStore& store, const Model& model) {
-    const Position before = store.position();
-    if (!before.slot.empty() && (!source.owns_slot(before.slot) || before.source != identity_))
-      warn_about_foreign_slot(before.slot);
-    Position next = position_without_slot(model, store);
-    GRAFT_TRY(drop_old_constraints(graph_, before.footprint, next.footprint));
-    GRAFT_TRY(update_indexes(graph_, model, false));
-    GRAFT_TRY_ASSIGN(const Snapshot snapshot, source.create_slot(random_name(), model));
+  // Moves the model to a snapshot after which the stream has every change of its tables.
+  Result<Snapshot> take_snapshot(Session& session, env::SqlConnection& reader, LockWatch* watch) {
+    // The stream lacks the rows that an open transaction wrote before their table was published.
+    const Footprint published = footprint_of(session.model, {});
+    GRAFT_TRY(session.source.await_writers(newly_published(session.store.position().footprint, published)));
+    GRAFT_TRY_ASSIGN(Snapshot snapshot, session.source.begin_snapshot(reader));
+    GRAFT_TRY(watch->start(session.source.login(), reader));
+    GRAFT_TRY_ASSIGN(const Catalog catalog, read_catalog(reader, session.source.name()));
+    GRAFT_TRY_ASSIGN(session.model, model_of(catalog, session.store.position()));
+    if (newly_published(published, footprint_of(session.model, {})).empty()) return snapshot;
+    return try_again("tables are being created");
+  }
+
+  // A table that was truncated or rewritten after the snapshot would seem empty.
+  static Status lock_tables(Session& session, const Places& places, env::SqlConnection& reader) {
+    const std::vector<FollowedTable>& tables = session.model.tables;
+    for (const size_t i : places)
+      GRAFT_TRY(with_place("locking " + tables[i].mapped.table, reader.execute(tables[i].query.select + " LIMIT 0")));
+    GRAFT_TRY_ASSIGN(Fingerprints now, read_fingerprints(session.source.connection(), session.source.name()));
+    for (const size_t i : places)
+      if (now[tables[i].oid] != session.model.catalog.fingerprints.at(tables[i].oid))
+        return try_again(fmt::format("the table {} is being altered", tables[i].mapped.table));
+    return {};
+  }
+
+  // Brings the graph to a snapshot: the changed tables by a comparison, and all others by the stream. Returns false if
+  // the attempt has shown that more must be compared.
+  Result<bool> synchronize(Session& session) {
+    Position start = session.store.position();
+    const bool is_first_load = start.slot.empty();
+    if (needs_slot_) GRAFT_TRY(start_new_slot(session.source, &start));
+    GRAFT_TRY_ASSIGN(auto reader, env::connect_to_postgres(session.source.login()));
     LockWatch watch;
-    GRAFT_TRY(watch.start(source.login(), *snapshot.reader));
-    // The snapshot may include transactions that also wrote to a table that is newer than the model.
-    GRAFT_TRY_ASSIGN(const Model current, read_model(source, store));
-    if (current.signature() != model.signature())
-      return try_again("the schema changed while the slot was being created");
-    Additions additions(before.footprint, model, options_.scratch);
-    const auto reshape = [&](const RunStatement& run) -> Status {
-      GRAFT_TRY(additions.save(run));
-      return change_footprint(before.footprint, next.footprint, run);
-    };
-    Comparison comparison(model, *snapshot.reader, options_.scratch);
-    const bool is_first_load = before.slot.empty();
-    report(is_first_load ? "Loading the tables." : "Comparing the tables with the graph.");
-    if (is_first_load) {
-      GRAFT_TRY(store.replace(next, reshape));
-      GRAFT_TRY(comparison.repair(committing_each_statement(store)));
-    }
-    next.slot = snapshot.slot;
-    next.signature = model.signature();
-    next.checkpoint = {snapshot.lsn};
-    GRAFT_TRY(store.replace(next, [&](const RunStatement& run) -> Status {
-      if (is_first_load) return additions.restore(run);
-      GRAFT_TRY(reshape(run));
-      GRAFT_TRY(comparison.repair(run));
-      return additions.restore(run);
-    }));
-    options_.resync = false;
-    return source.drop_slots_except(snapshot.slot);
+    GRAFT_TRY_ASSIGN(const Snapshot snapshot, take_snapshot(session, *reader, &watch));
+    const Places places = tables_to_compare(session, footprint_of(session.model, {}));
+    GRAFT_TRY(lock_tables(session, places, *reader));
+    GRAFT_TRY_ASSIGN(Position next, position_for_model(session));
+    Comparison comparison(session, start.footprint, next.footprint, places, options_.resync || is_first_load);
+    if (needs_slot_)
+      comparison.batch().raw_leaves.clear();  // after a gap, these changes do not begin at the graph's rows
+    Result<bool> has_log = read_up_to(session, snapshot, &start, &comparison.batch());
+    if (!has_log.ok() && has_log.error().code == ErrorCode::kIo && options_.resync && !std::exchange(needs_slot_, true))
+      return false;
+    if (!has_log.ok() || !*has_log) return has_log;
+    if (is_first_load) GRAFT_TRY(comparison.load(*reader, next));
+    else GRAFT_TRY(comparison.find_differences(*reader));
+    reader = nullptr;
+    std::tie(next.slot, next.snapshot, next.checkpoint) = std::tie(start.slot, start.snapshot, start.checkpoint);
+    GRAFT_TRY(is_first_load ? session.store.replace(next) : comparison.commit(next));
+    options_.resync = needs_slot_ = false;
+    session.misfits.clear();
+    return true;
   }
 
-  RunStatement committing_each_statement(PositionStore& store) {
-    return {[&](const std::string& statement, const graph::Map& parameters, const RowHandler& on_row) {
-      // A comparison takes rows only from reads, which need no fence and must not be repeated.
-      if (on_row) return graph_.run(statement, parameters, on_row);
-      return store.advance({}, [&](const RunStatement& run) { return run(statement, parameters, {}); });
-    }};
+  Status start_new_slot(Source& source, Position* start) const {
+    if (!start->slot.empty() && (!source.owns_slot(start->slot) || start->source != identity_))
+      warn_about_foreign_slot(start->slot);
+    *start = {.slot = source.name() + '_' + random_name(), .footprint = start->footprint};
+    for (OwnedPart& part : start->footprint) part.version.stamp.clear();
+    GRAFT_TRY_ASSIGN(start->checkpoint.lsn, source.create_slot(start->slot));
+    return {};
   }
 
   Client& graph_;
@@ -249,6 +328,8 @@ class Follower {
   std::string identity_, last_outage_;
   std::optional<bool> has_position_;  // unknown until the graph has answered
   bool has_logged_in_ = false, has_followed_ = false;
+  bool needs_slot_ = false;    // for the first load, or to resynchronise after a gap
+  Fingerprints fingerprints_;  // of the catalog that was read last
   std::set<std::string> printed_;
 };
 

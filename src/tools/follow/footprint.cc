@@ -1,5 +1,7 @@
 #include "tools/follow/footprint.h"
 
+#include <absl/strings/str_join.h>
+
 #include "base/codec.h"
 #include "graph/value/cypher_text.h"
 #include "tools/follow/messages.h"
@@ -9,35 +11,19 @@ namespace {
 
 using graph::quoted_name;
 
-constexpr uint8_t kFootprintVersion = 2;
+constexpr uint8_t kFootprintVersion = 3, kWithoutTableVersions = 2;
 
 bool lists_id(const std::string& ids, const std::string& id) {
   return ids.starts_with(id + ' ') || ids.find(' ' + id + ' ') != std::string::npos;
 }
 
-// If another table has taken the old name, the nodes stay with the name, since migrations replace tables in that way.
-Status rename_labels(Footprint* before, const Footprint& after, const RunStatement& run) {
-  for (const OwnedPart& old : *before)
-    for (const OwnedPart& part : after) {
-      if (!old.is_nodes() || !part.is_nodes() || old.oid != part.oid || find_part(after, old) != nullptr ||
-          find_part(*before, part) != nullptr)
-        continue;
-      GRAFT_TRY(run(
-          fmt::format("MATCH {} SET n:{} REMOVE n:{}", old.pattern(), quoted_name(part.name), quoted_name(old.name)),
-          {}, {}));
-      const std::string label = old.name;
-      for (OwnedPart& other : *before) {
-        if (other.is_nodes() && other.name == label) other.name = part.name;
-        if (other.start == label) other.start = part.name;
-        if (other.end == label) other.end = part.name;
-      }
-    }
-  return {};
-}
-
 Status check_new_properties_are_unused(const OwnedPart& old, const OwnedPart& part, Client& graph) {
   for (const auto& [property, column] : part.properties) {
     if (old.properties.contains(property)) continue;
+    GRAFT_TRY_ASSIGN(const auto known,
+                     graph.rows("CALL db.propertyKeys() YIELD propertyKey WHERE propertyKey = $key RETURN 1",
+                                {{"key", graph::Value::string(property)}}));
+    if (known.empty()) continue;
     GRAFT_TRY_ASSIGN(const auto rows, graph.rows(fmt::format("MATCH {} WHERE n.{} IS NOT NULL RETURN 1 LIMIT 1",
                                                              old.pattern(), quoted_name(property))));
     if (!rows.empty())
@@ -49,18 +35,18 @@ Status check_new_properties_are_unused(const OwnedPart& old, const OwnedPart& pa
   return {};
 }
 
-Status change_properties(const OwnedPart& old, const OwnedPart& part, const RunStatement& run) {
-  for (const auto& [property, column] : old.properties) {
-    if (part.properties.contains(property)) continue;
-    std::string copy;
-    for (const auto& [renamed, same_column] : part.properties)
-      if (old.oid == part.oid && same_column == column && !old.properties.contains(renamed))
-        copy = fmt::format("SET n.{} = n.{} ", quoted_name(renamed), quoted_name(property));
-    GRAFT_TRY(run(fmt::format("MATCH {} {}REMOVE n.{}", old.pattern(), copy, quoted_name(property)), {}, {}));
-  }
-  for (const auto& [property, column] : part.properties)
-    if (!old.properties.contains(property)) report(fmt::format("{} has the new column {}.", part.table, property));
-  return {};
+// Release 0.7.0 stored only the columns' numbers and properties. The empty stamp causes one comparison.
+void reconstruct_version(OwnedPart* part) {
+  constexpr size_t kMostColumns = 1600;
+  part->first_table = part->table;
+  part->version.leaves[static_cast<uint32_t>(canonical_integer(part->oid).value_or(0))];
+  std::vector<ColumnVersion>& columns = part->version.columns;
+  for (const auto* numbers : {&part->properties, &part->end_keys[0], &part->end_keys[1]})
+    for (const auto& [property, number] : *numbers) {
+      const size_t place = std::min(column_place(number), kMostColumns);
+      columns.resize(std::max(columns.size(), place + 1));
+      if (numbers == &part->properties) columns[place].name = property;
+    }
 }
 
 }  // namespace
@@ -77,34 +63,83 @@ const OwnedPart* find_part(const Footprint& footprint, const OwnedPart& wanted) 
   return nullptr;
 }
 
-Footprint footprint_of(const Model& model) {
-  const auto label = [&](const Link& link) { return model.tables[link.parent].mapped.name; };
-  Footprint footprint;
+Footprint footprint_of(const Model& model, const Footprint& before) {
+  Footprint footprint, foreign_keys;
   for (const FollowedTable& table : model.tables) {
-    OwnedPart part{.name = table.mapped.name, .table = table.mapped.table, .oid = table.oid};
-    part.table_label = model.catalog.schema.table(part.table)->label;
+    OwnedPart part{.name = table.mapped.name,
+                   .table = table.mapped.table,
+                   .oid = table.oid,
+                   .version = model.catalog.tables.at(table.oid).version};
     for (const size_t place : stored_places(table))
       part.properties[table.columns[place].property] = table.columns[place].source.number;
-    if (table.is_join()) {
-      part.start = label(table.links[0]);
-      part.end = label(table.links[1]);
-      for (const size_t side : {0U, 1U}) {
-        const Link& link = table.links[side];
-        for (size_t i = 0; i < link.columns.size(); ++i)
-          part.end_keys[side][model.tables[link.parent].columns[link.parent_columns[i]].property] =
-              table.columns[link.columns[i]].source.number;
+    for (const std::string& column : table.mapped.key) part.key.push_back(table.mapped.property(column));
+    std::string& stamp = part.version.stamp;
+    stamp += absl::StrJoin(identity_terms(model, table), ",");
+    for (const Link& link : table.links) {
+      const FollowedTable& parent = model.tables[link.parent];
+      const size_t side = &link == &table.links.front() ? 0 : 1;
+      OwnedPart key{link.type, part.name, parent.mapped.name, "", table.oid};
+      if (link.reverse) std::swap(key.start, key.end);
+      for (size_t i = 0; i < link.columns.size(); ++i) {
+        const RelationalColumn& column = table.columns[link.columns[i]].source;
+        const FollowedColumn& referenced = parent.columns[link.parent_columns[i]];
+        key.oid += '.' + column.number;
+        key.version.columns.push_back({column.name});
+        key.version.stamp +=
+            fmt::format(" {}.{}={}.{}", table.oid, column.number, parent.oid, referenced.source.number);
+        if (table.is_join()) part.end_keys[side][referenced.property] = column.number;
       }
-    } else {
-      for (const size_t place : table.key) part.key.push_back(table.columns[place].property);
-      for (const Link& link : table.links) {
-        footprint.push_back(
-            {link.type, link.reverse ? label(link) : part.name, link.reverse ? part.name : label(link), "", table.oid});
-        for (const size_t place : link.columns) footprint.back().oid += '.' + table.columns[place].source.number;
+      stamp += key.pattern() + key.version.stamp;
+      if (!table.is_join()) {
+        foreign_keys.push_back(std::move(key));
+        continue;
       }
+      (side == 0 ? part.start : part.end) = parent.mapped.name;
+      // A partition that is attached or detached takes its nodes to another label.
+      for (const Leaf& leaf : model.catalog.tables.at(parent.oid).leaves) stamp += fmt::format(" {}", leaf.oid);
     }
+    const OwnedPart* const old = find_part(before, part);
+    part.first_table = old != nullptr ? old->first_table : part.table;
     footprint.push_back(std::move(part));
   }
+  footprint.insert(footprint.end(), foreign_keys.begin(), foreign_keys.end());
   return footprint;
+}
+
+bool needs_comparison(const Footprint& before, const OwnedPart& part, const Catalog& catalog) {
+  const OwnedPart* const old = find_part(before, part);
+  if (old == nullptr || old->oid != part.oid || old->key != part.key ||
+      !std::ranges::includes(part.properties, old->properties))
+    return true;
+  const TableVersion &then = old->version, &now = part.version;
+  if (then.stamp != now.stamp || then.leaves != now.leaves) return true;
+  for (size_t i = 0; i < now.columns.size(); ++i) {
+    const ColumnVersion& column = now.columns[i];
+    // The values of a column that has come and gone could be taken for those of a later column with that name.
+    const bool is_plain =
+        i < then.columns.size()
+            ? column.name == then.columns[i].name && column.generated == then.columns[i].generated
+            : !column.name.empty() && !includes_columns(catalog.tables.at(part.oid).prefilled, {column.name});
+    if (!is_plain || now.may_have_rewritten(then, i)) return true;
+  }
+  return false;
+}
+
+bool shares_rows(const OwnedPart& old, const OwnedPart& part) {
+  const auto is_shared = [&](const auto& leaf) { return part.version.leaves.contains(leaf.first); };
+  return old.oid == part.oid || std::ranges::any_of(old.version.leaves, is_shared);
+}
+
+std::vector<const OwnedPart*> origins_of(const OwnedPart& part, const Footprint& before, const Footprint& after) {
+  std::vector<const OwnedPart*> origins;
+  if (const OwnedPart* old = find_part(before, part); old != nullptr && !old->is_foreign_key()) origins.push_back(old);
+  for (const OwnedPart& old : before) {
+    if (old.is_foreign_key() || old.is_nodes() != part.is_nodes() || !shares_rows(old, part)) continue;
+    // A mapping can use one table for several types, and then none is the origin of another.
+    if (const OwnedPart* heir = find_part(after, old); heir == nullptr || heir->oid != part.oid)
+      origins.push_back(&old);
+  }
+  return origins;
 }
 
 std::string encode_footprint(const Footprint& footprint) {
@@ -112,7 +147,7 @@ std::string encode_footprint(const Footprint& footprint) {
   ByteWriter out(&bytes);
   out.u8(kFootprintVersion);
   for (const OwnedPart& part : footprint) {
-    for (const std::string* text : {&part.name, &part.start, &part.end, &part.table, &part.oid, &part.table_label})
+    for (const std::string* text : {&part.name, &part.start, &part.end, &part.table, &part.oid, &part.first_table})
       out.bytes(*text);
     out.varint(part.key.size());
     for (const std::string& property : part.key) out.bytes(property);
@@ -123,17 +158,28 @@ std::string encode_footprint(const Footprint& footprint) {
         out.bytes(column);
       }
     }
+    out.bytes(part.version.files);
+    out.bytes(part.version.stamp);
+    out.varint(part.version.columns.size());
+    for (const ColumnVersion& column : part.version.columns)
+      for (const std::string* text : {&column.name, &column.type, &column.generated, &column.xmin}) out.bytes(*text);
+    out.varint(part.version.leaves.size());
+    for (const auto& [oid, membership] : part.version.leaves) {
+      out.varint(oid);
+      out.bytes(membership);
+    }
   }
   return bytes;
 }
 
 Result<Footprint> decode_footprint(std::string_view bytes) {
   ByteReader in(bytes);
-  if (in.u8() != kFootprintVersion) in.fail();
+  const uint8_t format = in.u8();
+  if (format != kFootprintVersion && format != kWithoutTableVersions) in.fail();
   Footprint footprint;
   while (in.ok() && !in.done()) {
     OwnedPart& part = footprint.emplace_back();
-    for (std::string* text : {&part.name, &part.start, &part.end, &part.table, &part.oid, &part.table_label})
+    for (std::string* text : {&part.name, &part.start, &part.end, &part.table, &part.oid, &part.first_table})
       *text = in.bytes();
     for (uint64_t left = in.varint(); left > 0 && in.ok(); --left) part.key.emplace_back(in.bytes());
     for (auto* columns : {&part.properties, &part.end_keys[0], &part.end_keys[1]}) {
@@ -141,6 +187,20 @@ Result<Footprint> decode_footprint(std::string_view bytes) {
         const std::string property(in.bytes());
         (*columns)[property] = in.bytes();
       }
+    }
+    if (format == kWithoutTableVersions) {
+      reconstruct_version(&part);
+      continue;
+    }
+    part.version.files = in.bytes();
+    part.version.stamp = in.bytes();
+    for (uint64_t left = in.varint(); left > 0 && in.ok(); --left) {
+      ColumnVersion& column = part.version.columns.emplace_back();
+      for (std::string* text : {&column.name, &column.type, &column.generated, &column.xmin}) *text = in.bytes();
+    }
+    for (uint64_t left = in.varint(); left > 0 && in.ok(); --left) {
+      const auto oid = static_cast<uint32_t>(in.varint());
+      part.version.leaves[oid] = in.bytes();
     }
   }
   if (!in.ok())
@@ -152,15 +212,15 @@ Result<Footprint> decode_footprint(std::string_view bytes) {
 
 Status check_new_parts_are_empty(const Footprint& before, const Footprint& after, Client& graph) {
   for (const OwnedPart& part : after) {
-    const OwnedPart* const namesake = find_part(before, part);
-    for (const OwnedPart& old : before)
-      if (namesake != nullptr ? &old == namesake : old.oid == part.oid)
-        GRAFT_TRY(check_new_properties_are_unused(old, part, graph));
-    if (namesake != nullptr) continue;
+    for (const OwnedPart* old : origins_of(part, before, after))
+      GRAFT_TRY(check_new_properties_are_unused(*old, part, graph));
+    if (find_part(before, part) != nullptr) continue;
     GRAFT_TRY_ASSIGN(const auto rows, graph.rows(fmt::format("MATCH {} RETURN 1 LIMIT 1", part.pattern())));
     if (!rows.empty())
-      return gap(fmt::format("the graph already has {}, and following would delete those without a row in the source",
-                             part.pattern()));
+      return gap(
+          fmt::format("the graph already has {}, and following would delete those without a row in the source. To keep "
+                      "them, give them another label or type and start again",
+                      part.pattern()));
   }
   return {};
 }
@@ -181,20 +241,8 @@ std::string skipped_ids(const Model& model, const MappingOptions& options, const
   return ids;
 }
 
-void keep_table_labels(const Footprint& before, RelationalSchema* schema) {
-  std::set<std::string> kept;
-  std::vector<RelationalTable*> others;
-  for (RelationalTable& table : schema->tables) {
-    const auto old = std::ranges::find(before, table.name, &OwnedPart::table);
-    if (old == before.end()) others.push_back(&table);
-    else kept.insert(table.label = old->table_label);
-  }
-  for (RelationalTable* table : others)
-    if (kept.contains(table->label)) table->label = table->schema_name + '.' + table->label;
-}
-
 Status check_selection_is_kept(const Footprint& before, const std::string& skipped, const Model& model) {
-  const Footprint after = footprint_of(model);
+  const Footprint after = footprint_of(model, before);
   for (const OwnedPart& old : before)
     if (model.catalog.tables.contains(old.oid) && find_part(after, old) == nullptr &&
         std::ranges::count(after, old.oid, &OwnedPart::oid) == 0 &&
@@ -217,19 +265,6 @@ Status check_selection_is_kept(const Footprint& before, const std::string& skipp
       const RelationalColumn& column = table.columns[place].source;
       GRAFT_TRY(check(table.oid + '.' + column.number, qualified_columns(table.mapped.table, {column.name})));
     }
-  }
-  return {};
-}
-
-Status change_footprint(Footprint before, const Footprint& after, const RunStatement& run) {
-  GRAFT_TRY(rename_labels(&before, after, run));
-  for (const OwnedPart& old : before) {
-    if (const OwnedPart* part = find_part(after, old)) {
-      GRAFT_TRY(change_properties(old, *part, run));
-      continue;
-    }
-    report(fmt::format("Removing {}, which the mapping no longer has.", old.pattern()));
-    GRAFT_TRY(run(fmt::format("MATCH {} {}DELETE n", old.pattern(), old.is_nodes() ? "DETACH " : ""), {}, {}));
   }
   return {};
 }

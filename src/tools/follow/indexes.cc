@@ -14,13 +14,16 @@ using Indexes = std::map<std::string, std::string>;  // the definitions by name
 
 constexpr std::string_view kIndexPrefix = "graft_follow_";
 
+Indexes::value_type index_on(const FollowedTable& table, const Places& places) {
+  const std::string definition = fmt::format("FOR (n:{}) ON ({})", graph::quoted_name(table.mapped.name),
+                                             absl::StrJoin(property_terms("n", table, places), ", "));
+  return {fmt::format("{}{:016x}", kIndexPrefix, checksum64(definition)), definition};
+}
+
 Indexes needed_indexes(const Model& model) {
   Indexes indexes;
   const auto add = [&](const FollowedTable& table, const Places& places) {
-    if (table.is_join() || std::ranges::is_permutation(places, table.key)) return;
-    const std::string definition = fmt::format("FOR (n:{}) ON ({})", graph::quoted_name(table.mapped.name),
-                                               absl::StrJoin(property_terms("n", table, places), ", "));
-    indexes[fmt::format("{}{:016x}", kIndexPrefix, checksum64(definition))] = definition;
+    if (!table.is_join() && !std::ranges::is_permutation(places, table.key)) indexes.insert(index_on(table, places));
   };
   for (const FollowedTable& table : model.tables) {
     add(table, table.identity);
@@ -54,12 +57,15 @@ Status await_own_indexes(Client& graph) {
 }  // namespace
 
 Status update_indexes(Client& graph, const Model& model, bool repaired) {
-  GRAFT_TRY(replace_indexes(graph, needed_indexes(model)));
+  Indexes indexes = needed_indexes(model);
+  GRAFT_TRY(replace_indexes(graph, indexes));
   for (const FollowedTable& table : model.tables) {
     if (table.is_join()) continue;
     const Status created = graph.run(key_constraint_statement(table.mapped));
     if (created.ok() || created.error().code == ErrorCode::kIndexAlreadyExists) continue;  // a user's index serves too
     if (repaired || created.error().code != ErrorCode::kConstraintCreationFailed) return created;
+    indexes.insert(index_on(table, table.key));
+    GRAFT_TRY(replace_indexes(graph, indexes));
   }
   return await_own_indexes(graph);
 }

@@ -5,8 +5,8 @@
 
 namespace graft::tools::follow {
 
-// Ends a reading session when another session waits for its locks. Otherwise an ALTER TABLE would wait for a whole
-// comparison, and all of the application's queries on that table would wait behind the ALTER TABLE.
+// Ends a reading session when another session waits for its locks or its snapshot. Otherwise an ALTER TABLE would wait
+// for a whole comparison, and all of the application's queries on that table would wait behind the ALTER TABLE.
 class LockWatch {
  public:
   Status start(env::PostgresLogin* login, env::SqlConnection& reader);

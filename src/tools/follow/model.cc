@@ -2,14 +2,13 @@
 
 #include <absl/strings/str_join.h>
 
-#include "base/checksum.h"
+#include "tools/follow/extension.h"
+#include "tools/follow/messages.h"
 #include "tools/follow/table_checks.h"
 #include "tools/relational/sql_tables.h"
 
 namespace graft::tools::follow {
 namespace {
-
-using Problems = std::map<std::string, std::string>;  // by table
 
 Places places_of(const FollowedTable& table, const ColumnNames& names) {
   Places places;
@@ -76,8 +75,7 @@ void check_distinct_names(const Mapping& mapping, Problems* problems) {
   for (const MappedTable& mapped : mapping.tables) {
     const auto claim = [&](const std::vector<std::string>& names) {
       if (!taken.insert(names).second)
-        problems->emplace(mapped.table,
-                          fmt::format("the name {} is used twice. Choose another in a mapping.", names[0]));
+        problems->emplace(mapped.table, bad_input("the name {} is used twice. Choose another in a mapping.", names[0]));
     };
     if (mapped.is_join_table) {
       claim({mapped.name, mapped.foreign_keys[0].key.parent, mapped.foreign_keys[1].key.parent});
@@ -89,13 +87,12 @@ void check_distinct_names(const Mapping& mapping, Problems* problems) {
   }
 }
 
-Problems add_tables(Model* model) {
+Problems add_tables(Model* model, Problems problems) {
   const Catalog& catalog = model->catalog;
-  Problems problems;
   for (MappedTable& mapped : model->mapping.tables) {
     const Result<ColumnNames> identity = check_followed_table(catalog, model->mapping, mapped);
     if (!identity.ok()) {
-      problems[mapped.table] = identity.error().message;
+      problems.emplace(mapped.table, identity.error());
       continue;
     }
     if (!mapped.is_join_table && mapped.key.empty()) mapped.key = *identity;
@@ -103,55 +100,65 @@ Problems add_tables(Model* model) {
     const ReplicatedTable& table = catalog.tables.at(model->tables.back().oid);
     for (const Leaf& leaf : table.leaves)
       if (catalog.has_publication && !leaf.published && !leaf.may_publish)
-        problems[mapped.table] = fmt::format(
-            "the user may not publish the table. As an administrator, run: ALTER PUBLICATION {} ADD TABLE ONLY {};",
-            catalog.publication, table.publishes_root ? table.sql_name : leaf.sql_name);
+        problems.emplace(
+            mapped.table,
+            bad_input(
+                "the user may not publish the table. As an administrator, run: ALTER PUBLICATION {} ADD TABLE ONLY {};",
+                catalog.publication, table.publishes_root ? table.sql_name : leaf.sql_name));
   }
   check_distinct_names(model->mapping, &problems);
   return problems;
 }
 
-Error refusal(const Problems& problems) {
+Error refusal(const Problems& problems, bool is_following) {
+  const auto may_pass = [](const auto& problem) { return problem.second.code == ErrorCode::kUnavailable; };
+  const bool waits = is_following && std::ranges::any_of(problems, may_pass);
   Error error =
-      bad_input("these tables cannot be followed. Mend them, or leave them out with --skip-table or a mapping:");
+      waits
+          ? try_again("a migration seems unfinished.")
+          : bad_input("these tables cannot be followed. Mend them, or leave them out with --skip-table or a mapping:");
   for (const auto& [table, problem] : problems)
-    error.message += "\n" + escape_controls(fmt::format("  {}: {}", table, problem));
+    error.message += (waits ? " " : "\n  ") + escape_controls(fmt::format("{}: {}", table, problem.message));
+  if (is_following)
+    error.message += fmt::format(
+        "{}Other options need --resync. That also turns a join table that is no longer one into nodes, without the "
+        "users' properties.",
+        waits ? ' ' : '\n');
   return error;
 }
 
 }  // namespace
 
-std::string Model::signature() const {
-  const Fingerprints& fingerprints = catalog.fingerprints;
-  std::string text = mapping_text(mapping);
-  for (const FollowedTable& table : tables)
-    text += ' ' + (fingerprints.contains(table.oid) ? fingerprints.at(table.oid).of_rows : "");
-  return fmt::format("{:016x}", checksum64(text));
-}
-
-Result<Model> make_model(Catalog catalog, MappingOptions options, const std::set<std::string>& followed) {
-  MappingChoice choice = choose_mapping(catalog.schema, options);
-  GRAFT_TRY(check_mapping(choice.mapping, catalog.schema));
-  Model model{
-      .catalog = std::move(catalog), .mapping = std::move(choice.mapping), .warnings = std::move(choice.warnings)};
-  skip_generated_columns(&model);
-  const Problems problems = add_tables(&model);
-  if (problems.empty()) {
-    link_tables(&model);
-    return model;
+Result<Model> make_model(const Catalog& catalog, MappingOptions options, const Position& position, bool resync) {
+  Predecessors predecessors = find_predecessors(position, catalog.schema);
+  std::set<std::string> former_joins;
+  for (std::vector<std::string> left_out;;) {
+    RelationalSchema schema = catalog.schema;
+    for (RelationalTable& table : schema.tables)
+      table.stays_nodes = predecessors.contains(table.name) || former_joins.contains(table.name);
+    MappingChoice choice = choose_mapping(std::move(schema), options);
+    if (choice.mapping.tables.empty() && !position.slot.empty()) return try_again("there is no table to follow");
+    GRAFT_TRY(check_mapping(choice.mapping, catalog.schema));
+    Model model{.catalog = catalog, .mapping = std::move(choice.mapping), .warnings = std::move(choice.warnings)};
+    skip_generated_columns(&model);
+    const bool extends = !options.given && !position.footprint.empty();
+    const Problems problems = add_tables(&model, extends ? extend_mapping(position, predecessors, &model) : Problems());
+    if (problems.empty()) {
+      link_tables(&model);
+      model.warnings.insert(model.warnings.end(), left_out.begin(), left_out.end());
+      return model;
+    }
+    const size_t remedies = left_out.size() + former_joins.size();
+    for (const auto& [table, problem] : problems) {
+      if (extends && !predecessors.contains(table) && !former_joins.contains(table)) {
+        options.skipped_tables.push_back(table);
+        left_out.push_back(fmt::format("the new table {} is not followed yet: {}", table, problem.message));
+      } else if (extends && resync && predecessors.contains(table) && !predecessors.at(table)->is_nodes()) {
+        predecessors.erase(*former_joins.insert(table).first);
+      }
+    }
+    if (left_out.size() + former_joins.size() == remedies) return refusal(problems, !position.footprint.empty());
   }
-  std::vector<std::string> left_out;
-  for (const auto& [table, problem] : problems) {
-    if (options.given || followed.empty() || followed.contains(table) ||
-        followed.contains(model.catalog.schema.table(table)->oid))
-      continue;
-    options.skipped_tables.push_back(table);
-    left_out.push_back(fmt::format("the new table {} is not followed yet: {}", table, problem));
-  }
-  if (left_out.empty()) return refusal(problems);
-  GRAFT_TRY_ASSIGN(model, make_model(std::move(model.catalog), std::move(options), followed));
-  model.warnings.insert(model.warnings.end(), left_out.begin(), left_out.end());
-  return model;
 }
 
 }  // namespace graft::tools::follow

@@ -44,13 +44,13 @@ struct Model {
   Mapping mapping;
   std::vector<FollowedTable> tables;  // join tables come last
   std::vector<std::string> warnings;
-
-  // The stream alone keeps the graph equal to the source for as long as this value stays the same.
-  std::string signature() const;
 };
 
-// `followed` has the object ids and the names of the tables that are already in the graph. If there are any, and no
-// mapping is given, a further table that is unfit only causes a warning.
-Result<Model> make_model(Catalog catalog, MappingOptions options, const std::set<std::string>& followed);
+struct Position;
+
+// Extends the position's mapping, unless a mapping is given. Once tables are in the graph, a further table that is
+// unfit only causes a warning. With `resync`, a join table that cannot keep its form is guessed anew. kUnavailable: a
+// migration seems to be under way.
+Result<Model> make_model(const Catalog& catalog, MappingOptions options, const Position& position, bool resync);
 
 }  // namespace graft::tools::follow

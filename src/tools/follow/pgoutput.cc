@@ -42,15 +42,14 @@ void read_change(ByteReader& in, StreamMessage* message) {
   while (in.ok() && !in.done());
 }
 
-void read_relation(ByteReader& in, StreamMessage* message) {
-  message->relation = read_oid(in);
+void read_relation(ByteReader& in, Relation* relation) {
+  *relation = {read_oid(in)};
   read_name(in);  // the schema
   read_name(in);  // the table
-  in.u8();        // the kind of replica identity
-  message->columns.clear();
+  const bool has_full_identity = in.u8() == 'f';
   for (uint64_t left = read_big_endian(in, 2); left > 0 && in.ok(); --left) {
-    const bool in_identity = (in.u8() & 1) != 0;
-    message->columns.push_back({read_name(in), in_identity});
+    if ((in.u8() & 1) != 0 && !has_full_identity) relation->key.push_back(relation->columns.size());
+    relation->columns.emplace_back(read_name(in));
     in.raw(8);  // the type and its modifier
   }
 }
@@ -69,7 +68,7 @@ void read_payload(ByteReader& in, StreamMessage* message) {
       message->end = read_big_endian(in, 8);
       message->commit.time_us = read_time_us(in);
       break;
-    case kRelation: read_relation(in, message); break;
+    case kRelation: read_relation(in, &message->described); break;
     case kInsert:
     case kUpdate:
     case kDelete: read_change(in, message); break;

@@ -29,9 +29,11 @@ struct TupleCell {
   std::string_view text;
 };
 
-struct RelationColumn {
-  std::string_view name;
-  bool in_identity;
+// A table or a partition, as it was defined when the following rows were written.
+struct Relation {
+  uint32_t oid = 0;
+  std::vector<std::string> columns;
+  std::vector<size_t> key;  // the places of the replica identity; empty if that is the whole row or missing
 };
 
 // The views point into the decoded bytes.
@@ -55,7 +57,7 @@ struct StreamMessage {
   SourceCommit commit;  // of a begin or a commit
   uint32_t xid = 0;     // of a begin
   uint32_t relation = 0;
-  std::vector<RelationColumn> columns;
+  Relation described;
   std::vector<TupleCell> old_row, new_row;  // an update has no old row if its replica identity is unchanged
   std::vector<uint32_t> truncated;
 };

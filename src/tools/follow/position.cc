@@ -19,7 +19,14 @@ Status PositionStore::claim() {
         "the graph has several positions. Run the command with --unfollow, and then with --follow --resync");
   const auto text = [&](const char* name) { return std::string(text_of(part_of(rows[0][0], name))); };
   const Value mapping = part_of(rows[0][0], "mapping"), time = part_of(rows[0][0], "commit_time");
-  position_ = {text("source"), text("options"), text("slot"), text("signature"), text("skipped")};
+  position_ = {text("source"),
+               text("options"),
+               text("slot"),
+               text("skipped"),
+               {text("snapshot"), parse_lsn(text("snapshot_lsn"))}};
+  if (const Value retired = part_of(rows[0][0], "retired"); retired.type() == graph::ValueType::kBytes) {
+    GRAFT_TRY_ASSIGN(position_.retired, decode_footprint(retired.as_bytes()));
+  }
   GRAFT_TRY_ASSIGN(position_.footprint,
                    decode_footprint(mapping.type() == graph::ValueType::kBytes ? mapping.as_bytes() : ""));
   position_.checkpoint = {parse_lsn(text("lsn")), {parse_lsn(text("commit_lsn"))}};
@@ -31,10 +38,14 @@ Status PositionStore::claim() {
 
 Status PositionStore::replace(Position next, const Work& work) {
   GRAFT_CHECK(!next.source.empty());
-  const graph::Map properties{
-      {"source", Value::string(next.source)},   {"options", Value::string(next.options)},
-      {"slot", Value::string(next.slot)},       {"signature", Value::string(next.signature)},
-      {"skipped", Value::string(next.skipped)}, {"mapping", Value::bytes(encode_footprint(next.footprint))}};
+  const graph::Map properties{{"source", Value::string(next.source)},
+                              {"options", Value::string(next.options)},
+                              {"slot", Value::string(next.slot)},
+                              {"snapshot", Value::string(next.snapshot.xids)},
+                              {"snapshot_lsn", Value::string(lsn_text(next.snapshot.end))},
+                              {"retired", Value::bytes(encode_footprint(next.retired))},
+                              {"skipped", Value::string(next.skipped)},
+                              {"mapping", Value::bytes(encode_footprint(next.footprint))}};
   GRAFT_TRY(commit(properties, next.checkpoint, work));
   position_ = std::move(next);
   return {};
@@ -64,7 +75,7 @@ Status PositionStore::commit(graph::Map properties, const Checkpoint& next, cons
   const auto attempt = [&]() -> Status {
     GRAFT_TRY_ASSIGN(const auto found, graph_.rows(find + " SET p += $next RETURN 1", parameters));
     if (found.size() != 1) return try_again("another program or a restore has changed the position in the graph");
-    return work({std::bind_front(&Client::run, &graph_), &graph_});
+    return work ? work({std::bind_front(&Client::run, &graph_), &graph_}) : Status();
   };
   constexpr uint64_t kUsualAttempts = 4;  // the server makes more writers wait for each further attempt
   for (uint64_t attempts = 1;; ++attempts) {

@@ -1,22 +1,24 @@
 #pragma once
 
 #include "tools/follow/footprint.h"
-#include "tools/follow/pgoutput.h"
+#include "tools/follow/source.h"
+#include "tools/follow/statements.h"
 
 namespace graft::tools::follow {
 
 struct Checkpoint {
-  Lsn lsn = 0;               // the graph has exactly the commits before this position
+  Lsn lsn = 0;               // the graph has all commits before this position
   SourceCommit last_commit;  // the last one that the current slot has sent, or zero
 };
 
 struct Position {
-  std::string source;     // Source::identity(); empty if the graph has no position
-  std::string options;    // a checksum of the user's mapping and options
-  std::string slot;       // empty during the first load
-  std::string signature;  // of the model
-  std::string skipped;    // the ids of the skipped schemas, tables and columns, separated by spaces
+  std::string source;   // Source::identity(); empty if the graph has no position
+  std::string options;  // a checksum of the user's mapping and options
+  std::string slot;     // empty during the first load
+  std::string skipped;  // the ids of the skipped schemas, tables and columns, separated by spaces
+  Snapshot snapshot;    // of the last comparison; the graph also has its commits beyond the checkpoint
   Footprint footprint;
+  Footprint retired;  // the dropped tables and foreign keys, whose names await their return
   Checkpoint checkpoint;
 };
 
@@ -34,7 +36,7 @@ class PositionStore {
   bool exists() const { return !position_.source.empty(); }
 
   // These commit the work together with the new position. The work is repeated after a conflict.
-  Status replace(Position next, const Work& work);
+  Status replace(Position next, const Work& work = {});
   Status advance(const Checkpoint& next, const Work& work);
 
  private:

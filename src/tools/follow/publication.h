@@ -7,9 +7,12 @@
 
 namespace graft::tools::follow {
 
-// Returns the SQL that publishes the model's remaining tables, or the empty string. Fails with that SQL if the user
-// lacks the right to run it.
-Result<std::string> publishing_statement(const Model& model);
+// Returns the statements that publish the model's remaining tables. Each locks only one table, and therefore cannot
+// cause a deadlock. Fails with that SQL if the user lacks the right to run it.
+Result<std::vector<std::string>> publishing_statements(const Model& model);
+
+// PostgreSQL 18 refuses an update unless the generated columns of the replica identity are published.
+Status publish_generated_columns(env::SqlConnection& connection, const std::string& publication);
 
 // Removes the tables that have lost their replica identity, and with a model also the tables outside the model.
 // An administrator's publication is left alone.

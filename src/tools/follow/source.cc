@@ -23,6 +23,9 @@ constexpr const char* kSlots = R"(
       pg_size_pretty(pg_current_wal_lsn() - restart_lsn)
     FROM pg_replication_slots s WHERE database = current_database())";
 
+// Giving up long before deadlock_timeout keeps a migration from becoming the victim of a deadlock with this program.
+constexpr const char* kGiveWay = "SET lock_timeout = 100; SET synchronous_commit = local";
+
 }  // namespace
 
 Result<Source> Source::connect(env::PostgresLogin* login, std::string name) {
@@ -31,6 +34,7 @@ Result<Source> Source::connect(env::PostgresLogin* login, std::string name) {
   source.name_ = std::move(name);
   GRAFT_TRY_ASSIGN(source.connection_, env::connect_to_postgres(login));
   GRAFT_TRY(configure_postgres_session(*source.connection_));
+  GRAFT_TRY(source.connection_->execute(kGiveWay));
   // With the system's defaults, the lock would outlive a dead machine by two hours.
   GRAFT_TRY(source.connection_->execute(
       "SET tcp_keepalives_idle = 30; SET tcp_keepalives_interval = 5; SET client_min_messages = error"));
@@ -116,7 +120,7 @@ Status Source::drop_slots_except(const std::string& kept) {
 
 Status Source::check_free_slot() {
   GRAFT_TRY_ASSIGN(const auto full, query_texts<1>(*connection_,
-                                                   "SELECT count(*) + 2 FROM pg_replication_slots HAVING count(*) >= "
+                                                   "SELECT count(*) + 1 FROM pg_replication_slots HAVING count(*) >= "
                                                    "current_setting('max_replication_slots')::int"));
   if (full.empty()) return {};
   return bad_input(
@@ -125,41 +129,40 @@ Status Source::check_free_slot() {
       full[0][0]);
 }
 
-Result<Snapshot> Source::create_slot(const std::string& suffix, const Model& model) {
-  GRAFT_CHECK(locked_);
-  Snapshot snapshot{name_ + '_' + suffix};
-  report(fmt::format("Creating the slot {}. PostgreSQL first waits for its open write transactions.", snapshot.slot));
+Result<Lsn> Source::create_slot(const std::string& slot) {
+  GRAFT_CHECK(locked_ && owns_slot(slot));
+  report(fmt::format("Creating the slot {}. PostgreSQL first waits for its open write transactions.", slot));
   GRAFT_TRY_ASSIGN(const auto session, env::connect_to_postgres(login_, env::PostgresMode::kReplication));
   GRAFT_TRY(configure_postgres_session(*session));
   GRAFT_TRY(session->execute("SET lock_timeout = 0"));
-  GRAFT_TRY_ASSIGN(
-      const auto created,
-      session->command_row(fmt::format("CREATE_REPLICATION_SLOT {} LOGICAL pgoutput EXPORT_SNAPSHOT", snapshot.slot)));
-  snapshot.lsn = parse_lsn(created.at(1));
-  GRAFT_TRY_ASSIGN(snapshot.reader, env::connect_to_postgres(login_));
-  GRAFT_TRY(begin_postgres_snapshot(*snapshot.reader, created.at(2)));
-  GRAFT_TRY(lock_tables(*snapshot.reader, model));
-  return snapshot;
+  GRAFT_TRY_ASSIGN(const auto created, session->command_row(fmt::format(
+                                           "CREATE_REPLICATION_SLOT {} LOGICAL pgoutput NOEXPORT_SNAPSHOT", slot)));
+  return parse_lsn(created.at(1));
 }
 
-// A table that was truncated or rewritten after the snapshot would seem empty.
-Status Source::lock_tables(env::SqlConnection& reader, const Model& model) {
-  // Giving up early keeps a migration from becoming the victim of a deadlock with these locks.
-  GRAFT_TRY(reader.execute("SET LOCAL lock_timeout = 200"));
-  std::vector<uint32_t> leaves;
-  for (const FollowedTable& table : model.tables) {
-    GRAFT_TRY(reader.execute(table.query.select + " LIMIT 0"));
-    for (const Leaf& leaf : model.catalog.tables.at(table.oid).leaves) leaves.push_back(leaf.oid);
+Status Source::await_writers(const std::vector<uint32_t>& leaves) {
+  constexpr const char* kWriters = R"(
+      SELECT array_agg(virtualtransaction), min(relation)::regclass FROM pg_locks JOIN pg_database d ON d.oid = database
+      WHERE datname = current_database() AND mode = 'RowExclusiveLock' AND granted AND relation = ANY ('{{{}}}') {})";
+  std::string only_earlier;
+  for (int poll = 0;; ++poll) {
+    GRAFT_TRY_ASSIGN(const auto rows,
+                     query_texts<2>(*connection_, fmt::format(kWriters, absl::StrJoin(leaves, ","), only_earlier)));
+    if (rows.at(0)[0].empty()) return {};
+    only_earlier = fmt::format("AND (pid IS NULL OR virtualtransaction = ANY ('{}'))", rows[0][0]);
+    if (poll == 10) report(fmt::format("Waiting for an open transaction that has written to {}.", rows[0][1]));
+    env::pause_for(std::chrono::milliseconds(100));
   }
-  GRAFT_TRY_ASSIGN(
-      const auto rewritten,
-      query_texts<1>(
-          reader,
-          fmt::format(
-              "SELECT oid FROM pg_class WHERE oid = ANY ('{{{}}}') AND relfilenode <> pg_relation_filenode(oid)",
-              absl::StrJoin(leaves, ","))));
-  if (rewritten.empty()) return {};
-  return try_again("a table was altered while the slot was being created");
+}
+
+Result<Snapshot> Source::begin_snapshot(env::SqlConnection& reader) {
+  GRAFT_TRY(reader.execute(kGiveWay));
+  GRAFT_TRY(begin_postgres_snapshot(reader));
+  GRAFT_TRY_ASSIGN(const auto rows, query_texts<1>(reader, "SELECT txid_current_snapshot()"));
+  GRAFT_TRY_ASSIGN(const Lsn end, end_of_log());
+  // The stream sends only flushed log. This empty commit makes PostgreSQL flush beyond the end.
+  GRAFT_TRY(connection_->execute("SELECT txid_current()"));
+  return Snapshot{rows.at(0)[0], end};
 }
 
 }  // namespace graft::tools::follow

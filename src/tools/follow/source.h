@@ -12,11 +12,13 @@ struct Slot {
   std::string retained;  // such as "12 MB"
 };
 
-// A new slot, and a transaction that sees exactly the commits before the slot's first position.
+// The transactions that a reader sees. They can become visible in another order than that of the log, so a position in
+// the log cannot describe them.
 struct Snapshot {
-  std::string slot;
-  Lsn lsn = 0;
-  std::unique_ptr<env::SqlConnection> reader;
+  std::string xids;
+  Lsn end = 0;  // all of them have committed before this position
+
+  bool sees(const StreamMessage& begin) const { return begin.commit.lsn < end && sees_all(xids, {begin.xid}); }
 };
 
 // The objects that a follower has in PostgreSQL: an advisory lock, a publication and its slots.
@@ -41,11 +43,13 @@ class Source {
   Status release_slot(const std::string& slot);
   Status drop_slots_except(const std::string& kept);
   Status check_free_slot();
-  Result<Snapshot> create_slot(const std::string& suffix, const Model& model);
+  Result<Lsn> create_slot(const std::string& slot);  // returns the slot's first position
+
+  // Waits for the transactions that have written to these leaves so far, without holding up any of them.
+  Status await_writers(const std::vector<uint32_t>& leaves);
+  Result<Snapshot> begin_snapshot(env::SqlConnection& reader);
 
  private:
-  Status lock_tables(env::SqlConnection& reader, const Model& model);
-
   env::PostgresLogin* login_ = nullptr;
   std::string name_;
   std::unique_ptr<env::PostgresSession> connection_;

@@ -3,7 +3,6 @@
 #include <absl/strings/str_join.h>
 #include <fmt/core.h>
 
-#include <numeric>
 #include <utility>
 
 #include "graph/value/cypher_text.h"
@@ -48,7 +47,8 @@ Status BulkStatement::flush() {
 
 Status BulkStatement::send() {
   bytes_ = 0;
-  graph::Map parameters{{"rows", graph::Value::list(std::exchange(rows_, {}))}};
+  graph::Map parameters = parameters_;
+  parameters.emplace_back("rows", graph::Value::list(std::exchange(rows_, {})));
   if (run_.transaction == nullptr) return run_(statement_, std::move(parameters), on_row_);
   GRAFT_TRY(receive_all_but(results_ == Results::kLong ? 0 : 2));
   ++unanswered_;
@@ -91,16 +91,17 @@ std::string match_ends(const Model& model, const FollowedTable& join) {
   return fmt::format("MATCH ({}) MATCH ({}) ", end("a", join.links[0]), end("b", join.links[1]));
 }
 
-std::string match_nodes(const FollowedTable& table, const Places& columns) {
-  Places fields(columns.size());
-  std::iota(fields.begin(), fields.end(), 0);
-  return fmt::format("MATCH ({}) ", entity_pattern("n", table, columns, row_terms(fields)));
+graph::Map other_labels(const Model& model, const std::string& label) {
+  graph::List others;
+  for (const FollowedTable& table : model.tables)
+    if (!table.is_join() && table.mapped.name != label) others.push_back(graph::Value::string(table.mapped.name));
+  return {{"labels", graph::Value::list(std::move(others))}};
 }
 
 std::string match_row(const Model& model, const FollowedTable& table) {
   if (table.is_join())
     return fmt::format("{}MATCH (a)-[{}]->(b) ", match_ends(model, table), entity_pattern("n", table));
-  return match_nodes(table, table.identity);
+  return fmt::format("MATCH ({}) ", entity_pattern("n", table, table.identity, row_terms(table.identity)));
 }
 
 std::string create_row(const Model& model, const FollowedTable& table) {
@@ -110,16 +111,18 @@ std::string create_row(const Model& model, const FollowedTable& table) {
                          : fmt::format("CREATE ({}) ", entity);
 }
 
-std::string join_pattern(const Model& model, const FollowedTable& join) {
-  return fmt::format("({})-[{}]->({})", entity_pattern("a", model.tables[join.links[0].parent]),
-                     entity_pattern("n", join), entity_pattern("b", model.tables[join.links[1].parent]));
+std::string table_pattern(const Model& model, const FollowedTable& table) {
+  if (!table.is_join()) return fmt::format("({})", entity_pattern("n", table));
+  return fmt::format("({})-[{}]->({})", entity_pattern("a", model.tables[table.links[0].parent]),
+                     entity_pattern("n", table), entity_pattern("b", model.tables[table.links[1].parent]));
 }
 
-std::vector<std::string> join_identity_terms(const Model& model, const FollowedTable& join) {
-  std::vector<std::string> terms(join.identity.size());
-  for (const Link& link : join.links) {
+std::vector<std::string> identity_terms(const Model& model, const FollowedTable& table) {
+  if (!table.is_join()) return property_terms("n", table, table.identity);
+  std::vector<std::string> terms(table.identity.size());
+  for (const Link& link : table.links) {
     const auto of_end =
-        property_terms(&link == &join.links.front() ? "a" : "b", model.tables[link.parent], link.parent_columns);
+        property_terms(&link == &table.links.front() ? "a" : "b", model.tables[link.parent], link.parent_columns);
     for (size_t i = 0; i < of_end.size(); ++i) {
       // A column that both ends share, such as a tenant, is null if the ends disagree.
       std::string& term = terms.at(link.columns[i]);

@@ -28,8 +28,12 @@ class BulkStatement {
   enum class Results : uint8_t { kShort, kLong };
 
   BulkStatement(const RunStatement& run, const std::string& body, RowHandler on_row = {},
-                Results results = Results::kShort)
-      : run_(run), statement_("UNWIND $rows AS r " + body), on_row_(std::move(on_row)), results_(results) {}
+                Results results = Results::kShort, graph::Map parameters = {})
+      : run_(run),
+        statement_("UNWIND $rows AS r " + body),
+        on_row_(std::move(on_row)),
+        results_(results),
+        parameters_(std::move(parameters)) {}
 
   Status add(graph::List row);
   Status flush();
@@ -42,6 +46,7 @@ class BulkStatement {
   const std::string statement_;
   const RowHandler on_row_;
   const Results results_;
+  const graph::Map parameters_;
   graph::List rows_;
   size_t bytes_ = 0, unanswered_ = 0;
 };
@@ -56,18 +61,22 @@ graph::Value changed_properties(const FollowedTable& table, const graph::List& v
 std::vector<std::string> property_terms(const char* variable, const FollowedTable& table, const Places& places);
 Places stored_places(const FollowedTable& table);
 
-// Binds `n` to the nodes that have the first values of `r` in these columns.
-std::string match_nodes(const FollowedTable& table, const Places& columns);
-
 // The following statements expect the table's columns, or at least its identity, at the start of `r`.
 // Binds a node to `n`, or a join table's relationship to `n` and its ends to `a` and `b`.
 std::string match_row(const Model& model, const FollowedTable& table);
 std::string create_row(const Model& model, const FollowedTable& table);
 std::string match_ends(const Model& model, const FollowedTable& join);
 
-// "(a:`Start`)-[n:`TYPE`]->(b:`End`)", and the expressions for the identity of such a relationship.
-std::string join_pattern(const Model& model, const FollowedTable& join);
-std::vector<std::string> join_identity_terms(const Model& model, const FollowedTable& join);
+// "(n:`Label`)" or "(a:`Start`)-[n:`TYPE`]->(b:`End`)", and the expressions for the identity of such a row.
+std::string table_pattern(const Model& model, const FollowedTable& table);
+std::vector<std::string> identity_terms(const Model& model, const FollowedTable& table);
+inline std::string match_id(bool is_join) {
+  return is_join ? "MATCH ()-[n]->() WHERE id(n) = r[0] " : "MATCH (n) WHERE id(n) = r[0] ";
+}
+// The condition that users have given the node `n` the label of a second table, and its parameter.
+inline constexpr const char* kHasOtherTable =
+    "(size(labels(n)) > 1 AND any(label IN labels(n) WHERE label IN $labels))";
+graph::Map other_labels(const Model& model, const std::string& label);
 
 // These clauses follow a MATCH of `n`, and make the relationships of a foreign key agree with the nodes' properties.
 // Stale relationships must be removed before missing ones are added.

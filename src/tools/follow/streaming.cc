@@ -17,34 +17,76 @@ constexpr size_t kBatchChanges = 5000;
 constexpr env::Duration kPause = 4ms, kBatchAge = 30ms, kBacklogBatchAge = 500ms;
 constexpr env::Duration kIdleCheckpointInterval = 3s, kCatalogInterval = 1s, kReportInterval = 10s;
 
+Result<Slot> find_slot(Source& source, const std::string& name) {
+  GRAFT_TRY_ASSIGN(const auto slots, source.slots());
+  const auto slot = std::ranges::find(slots, name, &Slot::name);
+  if (slot == slots.end()) return try_again("the slot is missing");
+  return *slot;
+}
+
 class Streamer {
  public:
-  Streamer(Source& source, const Model& model, PositionStore& store, const std::string& scratch,
-           const ReadModel& read_model)
-      : source_(source), model_(model), store_(store), scratch_(scratch), read_model_(read_model) {}
+  Streamer(Session& session, Position start, RefreshModel refresh)
+      : session_(session), start_(std::move(start)), refresh_(std::move(refresh)) {}
 
-  Result<Interruption> run() {
-    GRAFT_TRY(source_.release_slot(store_.position().slot));
-    GRAFT_TRY(stream_.open(source_.login(), store_.position().slot, source_.name(), received_.lsn));
-    // PostgreSQL would silently start later if another client had advanced the slot. The slot is now held.
-    GRAFT_TRY_ASSIGN(const Slot slot, own_slot());
-    if (slot.confirmed > received_.lsn) return try_again("the slot has advanced");
-    GRAFT_TRY(stream_.confirm(received_.lsn));
-    while (!interruption_) {
+  Status run() {
+    GRAFT_TRY(open());
+    while (!interrupted_) {
       GRAFT_TRY_ASSIGN(const StreamMessage* message, stream_.next(batch_->changes == 0 ? 200ms : kPause));
       if (message != nullptr) GRAFT_TRY(take(*message));
-      if (!in_transaction_ && !interruption_) GRAFT_TRY(do_due_work(message == nullptr));
+      if (!in_transaction_ && !interrupted_) GRAFT_TRY(do_due_work(message == nullptr));
     }
-    return *interruption_;
+    return {};
+  }
+
+  // The stream will later continue at *reached, which lies before the first transaction that the snapshot lacks.
+  Result<bool> collect(const Snapshot& snapshot, Batch* batch, Checkpoint* reached) {
+    batch_ = batch;
+    GRAFT_TRY(open());
+    for (bool has_all = true; !interrupted_ && received_.lsn < snapshot.end;) {
+      GRAFT_TRY_ASSIGN(const StreamMessage* message, stream_.next(20ms));
+      GRAFT_TRY(message == nullptr ? stream_.request_keepalive() : take(*message));
+      if (message != nullptr && message->kind == StreamMessage::Kind::kBegin && !snapshot.sees(*message)) {
+        skips_ = true;
+        has_all = false;
+      }
+      if (has_all) *reached = received_;
+    }
+    return !interrupted_;
   }
 
  private:
+  Status open() {
+    GRAFT_TRY(source_.release_slot(start_.slot));
+    GRAFT_TRY(stream_.open(source_.login(), start_.slot, source_.name(), received_.lsn));
+    // PostgreSQL would silently start later if another client had advanced the slot. The slot is now held.
+    GRAFT_TRY_ASSIGN(const Slot slot, find_slot(source_, start_.slot));
+    return slot.confirmed > received_.lsn ? try_again("the slot has advanced") : stream_.confirm(received_.lsn);
+  }
+
+  Status take_change(const StreamMessage& change) {
+    const FollowedTable* misfit = decoder_.find_misfit(change, *batch_);
+    if (misfit != nullptr && refresh_) {  // the row may just have a new column
+      GRAFT_TRY(check_stamp());
+      GRAFT_TRY(check_catalog());
+      if (interrupted_) return {};
+      misfit = decoder_.find_misfit(change, *batch_);
+    }
+    if (misfit == nullptr) {
+      GRAFT_TRY_ASSIGN(misfit, decoder_.add(change, batch_));
+    }
+    interrupted_ = misfit != nullptr;
+    if (interrupted_) session_.misfits.insert(misfit->oid);
+    return {};
+  }
+
   Status take(const StreamMessage& message) {
     using enum StreamMessage::Kind;
     switch (message.kind) {
       case kBegin:
         if (message.commit.lsn < received_.lsn) return try_again("PostgreSQL has sent a transaction twice");
         in_transaction_ = true;
+        skips_ = start_.snapshot.sees(message);
         ++batch_->transactions;
         batch_->xids.push_back(message.xid);
         if (batch_->changes != 0) break;
@@ -62,15 +104,12 @@ class Streamer {
         break;
       case kRelation:
         doubts_catalog_ = true;
-        if (!decoder_.describe(message)) interruption_ = Interruption::kNeedsComparison;
+        decoder_.describe(message.described);
         break;
       case kTruncate:
-        for (const uint32_t relation : message.truncated)
-          if (decoder_.follows(relation)) interruption_ = Interruption::kNeedsComparison;
-        break;
       case kInsert:
       case kUpdate:
-      case kDelete: return decoder_.add_change(message, batch_.get());
+      case kDelete: return skips_ ? Status() : take_change(message);
       default: break;
     }
     return {};
@@ -90,7 +129,7 @@ class Streamer {
     const bool due = is_batch_due(now, paused);
     if (due && batch_->changes != 0) GRAFT_TRY(check_stamp());
     if ((due && doubts_catalog_) || now >= next_catalog_check_) GRAFT_TRY(check_catalog());
-    if (due && !interruption_) GRAFT_TRY(store_batch());
+    if (due && !interrupted_) GRAFT_TRY(store_batch());
     return now >= next_report_ ? report_lag() : Status();
   }
 
@@ -114,70 +153,56 @@ class Streamer {
     fastest_check_ = std::min(fastest_check_, clock_.monotonic() - begun);
     next_catalog_check_ = clock_.monotonic() + std::clamp<env::Duration>(kRestPerWork * fastest_check_,
                                                                          kCatalogInterval, 5 * kCatalogInterval);
-    if (now == fingerprints_) return {};
-    // Restarting the stream for each change of another table could keep a large transaction from ever arriving.
-    GRAFT_TRY_ASSIGN(const Model current, read_model_());
-    fingerprints_ = current.catalog.fingerprints;
-    const auto columns = [](const FollowedTable& table) { return std::tie(table.query.select, table.identity); };
-    if (current.signature() != model_.signature() ||
-        !std::ranges::equal(current.tables, model_.tables, {}, columns, columns))
-      interruption_ = Interruption::kCatalogChanged;
+    if (now == session_.model.catalog.fingerprints) return {};
+    GRAFT_TRY_ASSIGN(const bool continues, refresh_());
+    interrupted_ = !continues;
     return {};
   }
 
   Status store_batch() {
     GRAFT_CHECK(!in_transaction_);
-    const Status stored =
-        store_.advance(received_, [&](const RunStatement& run) { return apply_batch(model_, *batch_, run); });
-    if (!stored.ok() && stored.error().code == ErrorCode::kConstraintViolation)
-      return gap("the graph refuses a row: " + stored.error().message +
-                 " If a user has added that constraint, drop it");
-    GRAFT_TRY(stored);
+    GRAFT_TRY(commit_despite_swaps(session_.graph, [&](const ApplyOptions& options) {
+      return store_.advance(
+          received_, [&](const RunStatement& run) { return apply_batch(session_.model, *batch_, run, options); });
+    }));
     stored_at_ = clock_.monotonic();
     if (batch_->changes != 0) {
       applied_ += batch_->transactions;
       lag_ = std::max(lag_, delay_ + stored_at_ - batch_begun_);
     }
-    batch_ = std::make_unique<Batch>(scratch_);
+    batch_ = &own_batch_.emplace(session_.scratch);
     return stream_.confirm(received_.lsn);
-  }
-
-  Result<Slot> own_slot() {
-    GRAFT_TRY_ASSIGN(const auto slots, source_.slots());
-    const auto slot = std::ranges::find(slots, store_.position().slot, &Slot::name);
-    if (slot == slots.end()) return try_again("the slot is missing");
-    return *slot;
   }
 
   Status report_lag() {
     next_report_ = clock_.monotonic() + kReportInterval;
     const Lsn lsn = store_.position().checkpoint.lsn;
     if (std::exchange(reported_, lsn) == lsn) return {};
-    GRAFT_TRY_ASSIGN(const Slot slot, own_slot());
+    GRAFT_TRY_ASSIGN(const Slot slot, find_slot(source_, start_.slot));
     report(fmt::format("Following at {}: applied {}, with a lag of up to {}. The slot retains {} of log.",
                        lsn_text(lsn), counted(std::exchange(applied_, 0), "transaction"),
                        env::duration_text(std::exchange(lag_, {})), slot.retained));
     return {};
   }
 
-  Source& source_;
-  const Model& model_;
-  PositionStore& store_;
-  const std::string& scratch_;
-  const ReadModel& read_model_;
+  Session& session_;
+  Source& source_ = session_.source;
+  PositionStore& store_ = session_.store;
+  const Position start_;
+  const RefreshModel refresh_;  // empty for collect()
   const env::PosixClock clock_{};
   ChangeStream stream_;
-  RowDecoder decoder_{model_};
-  std::optional<Interruption> interruption_;
+  RowDecoder decoder_{session_.model, session_.graph};
+  bool interrupted_ = false;
 
-  std::unique_ptr<Batch> batch_ = std::make_unique<Batch>(scratch_);
-  Checkpoint received_ = store_.position().checkpoint;
-  bool in_transaction_ = false;
+  std::optional<Batch> own_batch_;
+  Batch* batch_ = &own_batch_.emplace(session_.scratch);
+  Checkpoint received_ = start_.checkpoint;
+  bool in_transaction_ = false, skips_ = false;
   env::Duration batch_begun_{}, stored_at_ = clock_.monotonic();
   env::Duration delay_{};  // the age of the batch's first transaction when that transaction arrived
   env::Duration clock_offset_ = env::Duration::max();  // to the server's clock, as the fastest message has shown
 
-  Fingerprints fingerprints_ = model_.catalog.fingerprints;
   bool doubts_catalog_ = false;  // the batch may depend on a change of the schema
   env::Duration next_catalog_check_{}, fastest_check_ = env::Duration::max();
   std::string stamp_;
@@ -190,9 +215,14 @@ class Streamer {
 
 }  // namespace
 
-Result<Interruption> stream_changes(Source& source, const Model& model, PositionStore& store,
-                                    const std::string& scratch, const ReadModel& read_model) {
-  return Streamer(source, model, store, scratch, read_model).run();
+Status stream_changes(Session& session, const RefreshModel& refresh) {
+  return Streamer(session, session.store.position(), refresh).run();
+}
+
+Result<bool> read_up_to(Session& session, const Snapshot& snapshot, Position* position, Batch* batch) {
+  Streamer streamer(session, *position, {});
+  position->snapshot = snapshot;
+  return streamer.collect(snapshot, batch, &position->checkpoint);
 }
 
 }  // namespace graft::tools::follow

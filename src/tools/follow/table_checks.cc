@@ -1,12 +1,15 @@
 #include "tools/follow/table_checks.h"
 
+#include "tools/follow/messages.h"
 #include "tools/relational/sql_tables.h"
 
 namespace graft::tools::follow {
-namespace {
 
 Status check_link(const RelationalSchema& schema, const Mapping& mapping, const MappedTable& mapped,
                   const ForeignKey& key) {
+  if (mapping.nodes_of(key.parent) == nullptr)
+    return bad_input("{} refers to {}, which has no nodes in the graph.", qualified_columns(mapped.table, key.columns),
+                     key.parent);
   const RelationalTable &child = *schema.table(mapped.table), &parent = *schema.table(key.parent);
   const MappedTable& mapped_parent = *mapping.nodes_of(key.parent);
   const auto refuse = [&](const char* cause) {
@@ -28,12 +31,14 @@ Status check_link(const RelationalSchema& schema, const Mapping& mapping, const 
   }
   // The graph has no place for a join row that waits for one of its ends.
   if (mapped.is_join_table && !validated)
-    return bad_input(
+    return try_again(fmt::format(
         "a join table needs validated foreign keys. Validate one for {}, or list the table among the \"nodes\" of a "
         "mapping.",
-        qualified_columns(child.name, key.columns));
+        qualified_columns(child.name, key.columns)));
   return {};
 }
+
+namespace {
 
 // A deferrable key is of no use, because two rows can have the same value in the middle of a transaction.
 std::vector<ColumnNames> identity_candidates(const RelationalTable& table, const MappedTable& mapped) {
@@ -77,11 +82,18 @@ Result<ColumnNames> check_followed_table(const Catalog& catalog, const Mapping& 
   const RelationalTable& table = *catalog.schema.table(mapped.table);
   if (!catalog.tables.contains(table.oid)) return bad_input("PostgreSQL does not replicate a view.");
   const ReplicatedTable& replicated = catalog.tables.at(table.oid);
-  for (const Leaf& leaf : replicated.leaves)
+  for (const Leaf& leaf : replicated.leaves) {
     if (!leaf.logged)
-      return bad_input(
+      return try_again(fmt::format(
           "PostgreSQL does not replicate an unlogged or foreign table. For the former, run: ALTER TABLE {} SET LOGGED;",
-          leaf.sql_name);
+          leaf.sql_name));
+    if (leaf.hides_identity)
+      return try_again(
+          fmt::format("PostgreSQL would refuse updates, because the replica identity has a generated column that is "
+                      "not published. For a virtual column, run: ALTER TABLE {} REPLICA IDENTITY DEFAULT; For a stored "
+                      "one, run: ALTER PUBLICATION {} SET (publish_generated_columns = stored);",
+                      leaf.sql_name, catalog.publication));
+  }
   if (replicated.has_row_security)
     return bad_input("the stream ignores the policies of row-level security. Connect as a user with BYPASSRLS.");
   for (const RelationalColumn& column : table.columns)
@@ -90,13 +102,16 @@ Result<ColumnNames> check_followed_table(const Catalog& catalog, const Mapping& 
           "the user may not read the column {}. Run: GRANT USAGE ON SCHEMA {} TO {}; GRANT SELECT ON {} TO {};",
           column.name, sql_quoted(table.schema_name), catalog.user, replicated.sql_name, catalog.user);
   if (!mapped.key.empty() && !(table.are_unique(mapped.key) && table.are_required(mapped.key)))
-    return bad_input(
+    return try_again(fmt::format(
         "the mapping's \"key\" must be unique and NOT NULL in PostgreSQL. Choose another key, or run: ALTER TABLE {} "
         "ADD PRIMARY KEY (...);",
-        replicated.sql_name);
+        replicated.sql_name));
   for (const MappedForeignKey& link : mapped.foreign_keys)
-    GRAFT_TRY(check_link(catalog.schema, mapping, mapped, link.key));
-  return choose_identity(table, replicated, mapped);
+    if (const Status fit = check_link(catalog.schema, mapping, mapped, link.key); !fit.ok())
+      return std::ranges::count(table.foreign_keys, link.key) == 0 ? try_again(fit.error().message) : fit.error();
+  Result<ColumnNames> identity = choose_identity(table, replicated, mapped);
+  if (!identity.ok() && table.primary_key.empty()) return try_again(identity.error().message);
+  return identity;
 }
 
 }  // namespace graft::tools::follow

@@ -55,7 +55,7 @@ void number_repeated_types(Mapping* mapping) {
 bool only_joins_two_rows(const RelationalTable& table, const std::vector<MappedForeignKey>& keys,
                          bool surrogate_joins) {
   const auto is_partial = [](const ForeignKeyConstraint& constraint) { return !constraint.partition.empty(); };
-  if (keys.size() != 2 || std::ranges::any_of(table.constraints, is_partial)) return false;
+  if (table.stays_nodes || keys.size() != 2 || std::ranges::any_of(table.constraints, is_partial)) return false;
   std::set<std::string> columns;
   for (const MappedForeignKey& end : keys) columns.insert(end.key.columns.begin(), end.key.columns.end());
   if (columns.size() == std::max(keys[0].key.columns.size(), keys[1].key.columns.size())) return false;

@@ -258,9 +258,8 @@ Status configure_postgres_session(env::SqlConnection& connection) {
   return connection.execute(fmt::format(kPostgresSettings, false));
 }
 
-Status begin_postgres_snapshot(env::SqlConnection& connection, const std::string& exported) {
+Status begin_postgres_snapshot(env::SqlConnection& connection) {
   GRAFT_TRY(connection.execute("BEGIN ISOLATION LEVEL REPEATABLE READ READ ONLY"));
-  if (!exported.empty()) GRAFT_TRY(connection.execute("SET TRANSACTION SNAPSHOT " + sql_quoted(exported, '\'')));
   return connection.execute(fmt::format(kPostgresSettings, true));
 }
 

@@ -64,6 +64,7 @@ struct RelationalTable {
   std::vector<ForeignKey> foreign_keys;
   std::string optional_kind;  // such as "view", for a table that is only imported if a mapping names it
   std::string warning;        // applies if the table is imported
+  bool stays_nodes = false;   // the table is not proposed as a join table
 
   // The remaining members are only for databases.
   std::string from_sql;   // the table in a FROM clause

@@ -48,6 +48,8 @@ struct PostgresApi {
   GRAFT_LIBRARY_FUNCTION(PQconsumeInput);
   GRAFT_LIBRARY_FUNCTION(PQputCopyData);
   GRAFT_LIBRARY_FUNCTION(PQflush);
+  GRAFT_LIBRARY_FUNCTION(PQreset);
+  GRAFT_LIBRARY_FUNCTION(PQsetErrorVerbosity);
 
   Error last_error(const PGconn* connection, ErrorCode code = ErrorCode::kUnavailable) const {
     const std::string message = PQerrorMessage(connection);
@@ -55,11 +57,13 @@ struct PostgresApi {
   }
 
   // Frees the result.
-  Status expect(const PGconn* connection, PGresult* result, ExecStatusType expected) const {
+  Status expect(const PGconn* connection, PGresult* result, ExecStatusType expected,
+                std::string_view lasting_state = "") const {
     const ExecStatusType status = PQresultStatus(result);
     const bool ok = status == expected || (expected == PGRES_COMMAND_OK && status == PGRES_TUPLES_OK);
     const char* const state = PQresultErrorField(result, PG_DIAG_SQLSTATE);
-    const bool transient = state == nullptr || PQstatus(connection) != CONNECTION_OK || is_transient_state(state);
+    const bool transient = state == nullptr || PQstatus(connection) != CONNECTION_OK ||
+                           (is_transient_state(state) && state != lasting_state);
     PQclear(result);
     return ok ? Status() : last_error(connection, transient ? ErrorCode::kUnavailable : ErrorCode::kIo);
   }
@@ -130,8 +134,16 @@ class PostgresConnection final : public PostgresSession {
       if (connect(login)) return {};
     }
     if (with_parameters(login, api_.PQpingParams) != PQPING_OK) return api_.last_error(connection_);
-    // The server may have finished its start between the attempt and the ping.
-    return connect(login) ? Status() : api_.last_error(connection_, ErrorCode::kUnauthorized);
+    // The server may have finished its start between the attempt and the ping. A further attempt also tells whether
+    // the refusal may pass, as when no connection is free: libpq reveals that state only within its message.
+    Error refusal = api_.last_error(connection_, ErrorCode::kUnauthorized);
+    api_.PQsetErrorVerbosity(connection_, PQERRORS_SQLSTATE);
+    api_.PQreset(connection_);
+    api_.PQsetErrorVerbosity(connection_, PQERRORS_DEFAULT);
+    if (api_.PQstatus(connection_) == CONNECTION_OK) return {};
+    const std::string message = api_.last_error(connection_).message;
+    if (message.ends_with(" 53300") || message.ends_with(" 57P03")) refusal.code = ErrorCode::kUnavailable;
+    return refusal;
   }
 
   Status execute(const std::string& statements) override { return run(statements, PGRES_COMMAND_OK); }
@@ -166,7 +178,8 @@ class PostgresConnection final : public PostgresSession {
       }
       if (api_.PQconsumeInput(connection_) == 0) return api_.last_error(connection_);
     }
-    GRAFT_TRY(api_.expect(connection_, api_.PQgetResult(connection_), PGRES_COMMAND_OK));
+    // The stream reads the catalog of the past, in which a missing publication stays missing.
+    GRAFT_TRY(api_.expect(connection_, api_.PQgetResult(connection_), PGRES_COMMAND_OK, "42704"));
     return Error{ErrorCode::kUnavailable, "PostgreSQL has ended the stream"};
   }
 
