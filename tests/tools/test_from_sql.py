@@ -305,6 +305,15 @@ def test_better_models_are_only_proposed(database, bring, online_server, tmp_pat
     assert links(online_server) == ["Ann USER_TEAMS Red", "founded TEAM Red"]
 
 
+def test_a_proposal_that_the_data_contradicts_loses_no_row(database, bring, online_server):
+    source = database.replace("""
+    CREATE TABLE vans (id int PRIMARY KEY); CREATE TABLE prize_drivers (driver_id int, prize text);
+    CREATE TABLE trips (driver_id int NOT NULL, van_id int NOT NULL REFERENCES vans);
+    INSERT INTO vans VALUES (1); INSERT INTO prize_drivers VALUES (1, 'x'); INSERT INTO trips VALUES (1, 1), (2, 1);""")
+    assert "trips.driver_id is not taken to refer" in bring(source, "--accept-proposals")
+    assert rows(online_server, "MATCH (:trips)-[r]->() RETURN type(r), count(*)") == [("VAN", 2)]
+
+
 def test_uuids_as_strings_and_points(postgres, bring, online_server, tmp_path):
     source = postgres.replace(APPLICATION)
     output = bring(source)

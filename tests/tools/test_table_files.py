@@ -74,7 +74,7 @@ def test_a_folder_is_mapped_by_its_names(online_server, tmp_path):
     files = {
         "shop/raw_shelves.csv": "name;ShelfID;parent_id\nMaps;1;2.0\nAll;2;\n",
         "shop/raw_people.jsonl": '{"id": 1, "name": "Ann", "boss": 2}\n{"id": 2, "name": "Bo", "best_book_id": "1"}\n',
-        "shop/raw_likes.tsv": "person_id\tbook_id\tstars\n1\t2\t5\n1\t9\t1\n",
+        "shop/raw_likes.tsv": "person_id\tbook_id\tstars\n1\t2\t5\n",
         "shop/unused.csv": "",
         "shop/README.md": "A shop",
     }
@@ -90,22 +90,40 @@ def test_a_folder_is_mapped_by_its_names(online_server, tmp_path):
         "Poems SHELF Maps",
     ]
     assert rows(online_server, "MATCH ()-[r:RAW_LIKES]->() RETURN properties(r)") == [({"stars": 5},)]
-    for text in ("refer to a table: boss", "README.md, unused.csv", "raw_likes.book_id: no relationship for 1 row"):
+    for text in ("refer to a table: boss", "README.md, unused.csv"):
         assert text in output
 
 
+def test_a_folder_with_an_unclear_key_is_refused(tmp_path):
+    files = {"f/vans.csv": "id,van_id\n1,2\n2,1\n", "f/trips.csv": "id,van_id\n1,1\n"}
+    assert "trips.van_id may refer to vans.id or to vans.van_id" in load(tmp_path, "--to data --from f", files, code=1)
+
+
+def test_a_given_key_with_a_repeated_value_is_refused(tmp_path):
+    files = {"f/vans.csv": "id\n1\n1\n", "m.json": '{"nodes": [{"table": "vans", "label": "V", "key": ["id"]}]}'}
+    output = load(tmp_path, "--to data --from f --mapping m.json", files, code=1)
+    assert "vans.csv:3: another node" in output and 'change or empty "key"' in output
+
+
 @pytest.mark.parametrize(
-    "vans, message",
+    "table, ids, message, linked",
     [
-        ("id,van_id\n1,2\n2,1\n", "trips.van_id may refer to vans.id or to vans.van_id"),
-        ("id\n2\n2\n", 'change or empty "key" in the file of --write-mapping'),
-        ("id\n1\n1\n", "vans.csv:3: another node"),
+        ("prize_drivers", "1", "trips.driver_id is not taken to refer to prize_drivers.driver_id", 0),
+        ("prize_drivers", "1 2 2", "repeats the value (2)", 0),
+        ("drivers", "1 2 2", "drivers.driver_id is not taken as the table's key", 0),
+        ("drivers", "7", "lacks the value", 0),
+        ("drivers", "1", "trips is not taken as a join table", 1),
     ],
 )
-def test_a_folder_with_an_unclear_key_is_refused(tmp_path, vans, message):
-    assert message in load(
-        tmp_path, "--to data --from f", {"f/vans.csv": vans, "f/trips.csv": "id,van_id\n1,1\n"}, code=1
-    )
+def test_a_guess_that_the_data_contradicts_loses_no_row(online_server, tmp_path, table, ids, message, linked):
+    files = {
+        f"f/{table}.csv": "driver_id,name\n" + "".join(f"{key},x\n" for key in ids.split()),
+        "f/vans.csv": "id,name\n1,Red\n",
+        "f/trips.csv": "driver_id,van_id,km\n1,1,5\n2,1,6\n",
+    }
+    assert message in load_online(online_server, tmp_path, "--from f", files)
+    counts = f"RETURN COUNT {{ (:trips)-->(:vans) }}, COUNT {{ (:{table}) }}, COUNT {{ ()-[:DRIVER]->() }}"
+    assert rows(online_server, counts) == [(2, len(ids.split()), linked)]
 
 
 @pytest.mark.parametrize(

@@ -4,6 +4,7 @@
 
 #include "tables/bad_input.h"
 #include "tools/import/folder_tables.h"
+#include "tools/import/key_review.h"
 #include "tools/import/mapping_plan.h"
 
 namespace graft::tools {
@@ -18,9 +19,14 @@ Result<std::unique_ptr<TableSet>> open_table_set(env::FileSystem& files, const T
   return open_folder_tables(files, import.path, import.defaults);
 }
 
-Result<MappingChoice> choose_with_warnings(const RelationalSchema& schema, const MappingOptions& options) {
-  GRAFT_TRY(check_mapping_options(schema, options));
-  MappingChoice choice = choose_mapping(schema, options);
+Result<MappingChoice> choose_with_warnings(env::FileSystem& files, const TableSet& tables,
+                                           const MappingOptions& options) {
+  GRAFT_TRY(check_mapping_options(tables.schema(), options));
+  Status reviewed;
+  MappingChoice choice = choose_mapping(tables.schema(), options, [&](RelationalSchema* guessed) {
+    reviewed = review_guessed_keys(files, tables, guessed);
+  });
+  GRAFT_TRY(reviewed);
   for (const std::string& warning : choice.warnings) fmt::print(stderr, "Warning: {}\n", escape_controls(warning));
   return choice;
 }
@@ -59,7 +65,7 @@ void adapt_postgres_uri(TableImport* import) {
 Result<ImportPlan> plan_tables(env::FileSystem& files, const TableImport& import, const std::string& mapping_path) {
   GRAFT_TRY_ASSIGN(const auto tables, open_table_set(files, import));
   const RelationalSchema& schema = tables->schema();
-  GRAFT_TRY_ASSIGN(const MappingChoice choice, choose_with_warnings(schema, import.mapping));
+  GRAFT_TRY_ASSIGN(const MappingChoice choice, choose_with_warnings(files, *tables, import.mapping));
   if (!choice.ambiguities.empty())
     return bad_input("{}: add the right foreign key to the file of --write-mapping, and give that file with --mapping",
                      choice.ambiguities.front());
@@ -71,7 +77,7 @@ Result<ImportPlan> plan_tables(env::FileSystem& files, const TableImport& import
 
 Status write_proposed_mapping(env::FileSystem& files, const TableImport& import, const std::string& mapping_path) {
   GRAFT_TRY_ASSIGN(const auto tables, open_table_set(files, import));
-  GRAFT_TRY_ASSIGN(const MappingChoice choice, choose_with_warnings(tables->schema(), import.mapping));
+  GRAFT_TRY_ASSIGN(const MappingChoice choice, choose_with_warnings(files, *tables, import.mapping));
   for (const std::string& ambiguity : choice.ambiguities)
     fmt::print(stderr, "Warning: {}. Add the right foreign key to the mapping.\n", escape_controls(ambiguity));
   GRAFT_TRY(write_mapping(files, mapping_path, choice.mapping));

@@ -45,9 +45,9 @@ class MappingChooser {
   MappingChooser(RelationalSchema schema, const MappingOptions& options)
       : schema_(std::move(schema)), options_(options) {}
 
-  MappingChoice choose() {
+  MappingChoice choose(const ReviewKeys& review) {
     if (options_.given) choice_.mapping = *options_.given;
-    else propose();
+    else propose(review);
     for (MappedTable& mapped : choice_.mapping.tables)
       if (const RelationalTable* table = schema_.table(mapped.table))
         for (const RelationalColumn& column : table->columns) choose_column(column, &mapped);
@@ -69,11 +69,12 @@ class MappingChooser {
  private:
   void warn(std::string text) { choice_.warnings.push_back(std::move(text)); }
 
-  void propose() {
+  void propose(const ReviewKeys& review) {
     select_tables(options_, &schema_);
     RelationalSchema guessed = schema_;
     infer_keys_from_names(&guessed);
     const bool accepts = options_.accept_proposals || !schema_.declares_keys;
+    if (accepts && review) review(&guessed);
     const RelationalSchema& used = accepts ? guessed : schema_;
     choice_.warnings = used.warnings;
     choice_.mapping = propose_mapping(used, accepts, &choice_.warnings);
@@ -149,8 +150,8 @@ Status check_mapping_options(const RelationalSchema& schema, const MappingOption
   return {};
 }
 
-MappingChoice choose_mapping(RelationalSchema schema, const MappingOptions& options) {
-  return MappingChooser(std::move(schema), options).choose();
+MappingChoice choose_mapping(RelationalSchema schema, const MappingOptions& options, const ReviewKeys& review) {
+  return MappingChooser(std::move(schema), options).choose(review);
 }
 
 }  // namespace graft::tools

@@ -2,6 +2,7 @@
 
 // Turns a schema and the user's options into the mapping that an import follows.
 
+#include <functional>
 #include <optional>
 
 #include "tools/relational/mapping.h"
@@ -22,7 +23,9 @@ struct MappingChoice {
 
 // Fails if an option names a schema, a table or a column that does not exist.
 Status check_mapping_options(const RelationalSchema& schema, const MappingOptions& options);
-MappingChoice choose_mapping(RelationalSchema schema, const MappingOptions& options);
+// `review` may withdraw guessed keys before the mapping uses them.
+using ReviewKeys = std::function<void(RelationalSchema* guessed)>;
+MappingChoice choose_mapping(RelationalSchema schema, const MappingOptions& options, const ReviewKeys& review = {});
 
 // These tell whether the values of an option name a table or a column.
 bool is_table_among(const RelationalTable& table, const std::vector<std::string>& names);

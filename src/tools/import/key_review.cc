@@ -1,0 +1,165 @@
+#include "tools/import/key_review.h"
+
+#include "tables/id_space.h"
+#include "tables/in_memory.h"
+#include "tables/row_keys.h"
+#include "tools/import/importer.h"
+
+namespace graft::tools {
+namespace {
+
+class KeyReview {
+ public:
+  KeyReview(env::FileSystem& files, const TableSet& tables, RelationalSchema* guessed)
+      : files_(files), tables_(tables), schema_(*guessed) {}
+
+  Status run() {
+    std::vector<std::string> repeated_warnings;
+    mapping_ = propose_mapping(schema_, true, &repeated_warnings);
+    for (MappedTable& mapped : mapping_.tables) {
+      const auto is_declared = [&](const MappedForeignKey& link) { return !is_guess(mapped.table, link.key); };
+      if (!mapped.is_join_table && std::ranges::all_of(mapped.foreign_keys, is_declared)) mapped.foreign_keys.clear();
+      for (const MappedForeignKey& link : mapped.foreign_keys) keys_[link.key.parent][link.key.parent_columns];
+    }
+    for (RelationalTable& table : schema_.tables) GRAFT_TRY(review_own_keys(&table));
+    for (const MappedTable& mapped : mapping_.tables)
+      GRAFT_TRY(review_references(mapped, &*std::ranges::find(schema_.tables, mapped.table, &RelationalTable::name)));
+    return {};
+  }
+
+ private:
+  struct Key {
+    IdSpace values;
+    graph::Value repeated;  // an example, or null
+    bool has_null = false;
+  };
+  struct Matches {
+    const Key* key;
+    graph::Value dangling;  // an example, or null
+    bool has_match = false, has_null = false;
+  };
+
+  bool is_guess(const std::string& table, const ForeignKey& key) const {
+    return std::ranges::count(tables_.schema().table(table)->foreign_keys, key) == 0;
+  }
+
+  // Passes on each row's values of `keys` and of the mapped foreign keys, in the form in which the import compares
+  // them. The import itself reports malformed rows and missing columns.
+  Status scan(const MappedTable& mapped, const std::vector<ColumnNames>& keys,
+              const std::function<void(const graph::List&)>& use) {
+    if (keys.empty() && mapped.foreign_keys.empty()) return {};
+    AtOnceRunner runner;
+    SourceReader reader(files_, runner, [](const std::string&) {}, true, open_typed_table);
+    for (ImportSource& source : tables_.sources(mapped.table)) {
+      bool is_complete = true;
+      const auto places = [&](const ColumnNames& names) {
+        std::vector<size_t> found;
+        for (const std::string& name : names) {
+          found.push_back(static_cast<size_t>(std::ranges::find(source.columns, name, &SourceColumn::name) -
+                                              source.columns.begin()));
+          is_complete = is_complete && found.back() < source.columns.size();
+        }
+        return found;
+      };
+      for (const ColumnNames& key : keys) source.mapping.keys.push_back({{IndexName::Kind::kColumns}, places(key)});
+      for (const MappedForeignKey& link : mapped.foreign_keys)
+        source.mapping.references.push_back({.columns = places(link.key.columns)});
+      if (!is_complete) continue;
+      for (SourceColumn& column : source.columns) column.role = SourceColumn::Role::kIgnore;
+      source.text.nulls.emplace_back("\\N");
+      GRAFT_TRY(tables_.prepare(mapping_, mapped, &source));
+      const auto parse = [&](std::unique_ptr<TableBlock> block) {
+        graph::List values;
+        for (TableRow row; block->next(&row); values.clear()) {
+          if (!row.problem.empty() ||
+              (!row.sparse && std::max(row.texts.size(), row.values.size()) < source.columns.size()))
+            continue;
+          append_row_keys(source, row, &values);
+          use(values);
+        }
+        return true;
+      };
+      for (const std::string& path : source.paths)
+        GRAFT_TRY(reader.read(source, path, "keys of " + path, parse, [](bool) { return Status(); }));
+    }
+    return {};
+  }
+
+  void withdraw(const std::string& guess, const std::string& cause) {
+    schema_.warnings.push_back(
+        fmt::format("{}, because {}. If that is wrong, edit the file of --write-mapping.", guess, cause));
+  }
+
+  Status review_own_keys(RelationalTable* table) {
+    std::map<ColumnNames, Key>& keys = keys_[table->name];
+    const ColumnNames primary = table->primary_key;
+    const bool is_guessed = primary != tables_.schema().table(table->name)->primary_key;
+    const bool is_unreferenced = is_guessed && keys.try_emplace(primary).second;
+    std::vector<ColumnNames> names;
+    for (const auto& entry : keys) names.push_back(entry.first);
+    GRAFT_TRY(scan({.table = table->name}, names, [&](const graph::List& values) {
+      auto value = values.begin();
+      for (auto& [columns, key] : keys) {
+        if (value->is_null()) key.has_null = true;
+        else if (key.values.find(*value) != graph::kNoId) key.repeated = *value;
+        else key.values.set(*value, 0);
+        ++value;
+      }
+    }));
+    if (!is_guessed) return {};
+    if (const Key& key = keys.at(primary); key.has_null || !key.repeated.is_null()) {
+      withdraw(qualified_columns(table->name, primary) + " is not taken as the table's key",
+               key.has_null ? "a row has no value" : "several rows have the value " + describe_row_key(key.repeated));
+      table->primary_key.clear();
+      table->stays_nodes = true;
+    }
+    if (is_unreferenced) keys.erase(primary);
+    return {};
+  }
+
+  // Exports often have a few orphans, so a dangling value alone does not refute a reference to a table's own key.
+  Status review_references(const MappedTable& mapped, RelationalTable* table) {
+    std::vector<Matches> matches;
+    for (const MappedForeignKey& link : mapped.foreign_keys)
+      matches.push_back({&keys_.at(link.key.parent).at(link.key.parent_columns)});
+    GRAFT_TRY(scan(mapped, {}, [&](const graph::List& values) {
+      for (size_t i = 0; i < values.size(); ++i) {
+        if (values[i].is_null()) matches[i].has_null = true;
+        else if (matches[i].key->values.find(values[i]) == graph::kNoId) matches[i].dangling = values[i];
+        else matches[i].has_match = true;
+      }
+    }));
+    for (size_t i = 0; i < matches.size(); ++i) {
+      const ForeignKey& key = mapped.foreign_keys[i].key;
+      const auto& [parent, dangling, has_match, has_null] = matches[i];
+      const bool repeats = !parent->repeated.is_null(), dangles = !dangling.is_null();
+      if (!repeats && !dangles && !has_null) continue;
+      const std::string title = qualified_columns(table->name, key.columns);
+      if (!std::exchange(table->stays_nodes, true) && mapped.is_join_table)
+        withdraw(table->name + " is not taken as a join table", title + " does not always refer to one row");
+      const bool is_own_key = schema_.table(key.parent)->are_unique(key.parent_columns);
+      if (!is_guess(table->name, key) || !(repeats || (dangles && !(has_match && is_own_key)))) continue;
+      std::erase(table->foreign_keys, key);
+      // Without this reference, the parent could pass for a join table whose ends have not been reviewed.
+      std::ranges::find(schema_.tables, key.parent, &RelationalTable::name)->stays_nodes = true;
+      withdraw(fmt::format("{} is not taken to refer to {}", title, qualified_columns(key.parent, key.parent_columns)),
+               fmt::format("that column {} the value {}", repeats ? "repeats" : "lacks",
+                           describe_row_key(repeats ? parent->repeated : dangling)));
+    }
+    return {};
+  }
+
+  env::FileSystem& files_;
+  const TableSet& tables_;
+  RelationalSchema& schema_;
+  Mapping mapping_;                                         // has only the foreign keys that need a review
+  std::map<std::string, std::map<ColumnNames, Key>> keys_;  // by table
+};
+
+}  // namespace
+
+Status review_guessed_keys(env::FileSystem& files, const TableSet& tables, RelationalSchema* guessed) {
+  return KeyReview(files, tables, guessed).run();
+}
+
+}  // namespace graft::tools
