@@ -56,6 +56,11 @@ MIGRATIONS = {
     "key of another type": ["UPDATE crew SET id = 9 WHERE id = 2", "ALTER TABLE crew ALTER id TYPE text", REUSE_KEYS],
     "swapped keys": ["ALTER TABLE crew ALTER id TYPE bigint USING 3 - id"],
     "new key": ["ALTER TABLE crew DROP id, ADD id text PRIMARY KEY DEFAULT md5(random()::text)"],
+    "backfilled key": [
+        "ALTER TABLE crew ADD u uuid; UPDATE crew SET u = gen_random_uuid()",
+        "ALTER TABLE crew DROP name, DROP id, ADD PRIMARY KEY (u); ALTER TABLE crew RENAME u TO id",
+        "UPDATE crew SET id = gen_random_uuid(); DELETE FROM crew WHERE tag = 1",
+    ],
     "widened key": [*widen("crew", "id", "ADD PRIMARY KEY (id)"), REUSE_KEYS],
     "widened end": [*WIDEN_END, "UPDATE ships SET id = id + 5"],
     "widened foreign key": WIDEN_LINK,
@@ -132,7 +137,8 @@ def follower(postgres, graph, tmp_path):
 def check(follower, script="", **tables):
     def plain(rows):
         return sorted(
-            json.dumps({k: v for k, v in row.items() if k != "own" and v is not None}, sort_keys=True) for row in rows
+            json.dumps({k: v for k, v in row.items() if k != "own" and v is not None}, sort_keys=True, default=str)
+            for row in rows
         )
 
     follower.catch_up(script)

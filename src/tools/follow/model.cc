@@ -121,8 +121,8 @@ Error refusal(const Problems& problems, bool is_following) {
     error.message += (waits ? " " : "\n  ") + escape_controls(fmt::format("{}: {}", table, problem.message));
   if (is_following)
     error.message += fmt::format(
-        "{}Other options need --resync. That also turns a join table that is no longer one into nodes, without the "
-        "users' properties.",
+        "{}To go on without mending, start once with --resync, and with --skip-table for a table of nodes. A join "
+        "table then becomes nodes, without the users' properties.",
         waits ? ' ' : '\n');
   return error;
 }
