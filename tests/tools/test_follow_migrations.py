@@ -62,7 +62,7 @@ MIGRATIONS = {
         "UPDATE crew SET id = gen_random_uuid(); DELETE FROM crew WHERE tag = 1",
     ],
     "widened key": [*widen("crew", "id", "ADD PRIMARY KEY (id)"), REUSE_KEYS],
-    "widened end": [*WIDEN_END, "UPDATE ships SET id = id + 5"],
+    "widened end": [*WIDEN_END, "UPDATE ships SET id = id + 5"] * 2,
     "widened foreign key": WIDEN_LINK,
     "ends of another type": [
         """ALTER TABLE tows DROP CONSTRAINT tows_a_fkey, DROP CONSTRAINT tows_b_fkey, ALTER a TYPE text, ALTER b TYPE text;
@@ -187,6 +187,13 @@ def test_only_resync_gives_up_additions(follower, cypher, sql, message, lost):
     follower.postgres.run("UPDATE ships SET id = id + 5")
     follower.tags -= lost
     check(follower.start("--resync"))
+
+
+def test_a_deletion_is_traced_by_the_known_part_of_a_new_key(follower):
+    follower.catch_up(TENANT)
+    follower.stop()
+    follower.postgres.run(f"{TENANT.replace('tenant', 'region')}; {REUSE_KEYS}")
+    check(follower.start())
 
 
 def test_simple_changes_need_no_comparison(follower):

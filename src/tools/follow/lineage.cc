@@ -10,6 +10,8 @@
 namespace graft::tools::follow {
 namespace {
 
+constexpr int kImpossible = 100000;
+
 uint64_t hash_of_text(const graph::Value& value) { return value.is_null() ? 1 : checksum64(field_text(value)) | 2; }
 
 // Returns 0 if a part of the key is null or unknown.
@@ -36,6 +38,7 @@ Lineage::Lineage(const Model& model, const OwnedPart& old, const OwnedPart& part
       columns_.at(column_place(number)).term = variable + graph::quoted_name(property);
       if (numbers != &old.properties || includes_columns(old.key, {property})) old_key_.push_back(column_place(number));
     }
+  for (Column& column : columns_) column.gone = column.old_name.empty() && column.term.empty();
   for (size_t i = 0; i < part.version.columns.size(); ++i) {
     const ColumnVersion& now = part.version.columns[i];
     const auto namesake =
@@ -63,16 +66,51 @@ Places Lineage::columns_at(const Places& places) const {
   return found;
 }
 
+// Ranks the explanations for a column's name: no change, a rename that the catalog or a replaced column confirms, a new
+// column, and any other rename.
+int Lineage::naming_cost(size_t at, const std::string& name, bool is_reused) const {
+  const Column& column = columns_[at];
+  if (column.gone && column.name.empty()) return kImpossible;
+  if (name == column.old_name) return 0;
+  if (column.generated && name != column.name) return kImpossible;
+  if (at >= columns_so_far_) return name == column.name ? 2 : 3;
+  return name == column.name || is_reused || column.old_name.empty() ? 1 : 4;
+}
+
 // The stream has the names that the columns had at that time, and no numbers. But the columns are in the order of their
-// numbers, and a column that still exists cannot be missing once it has appeared.
+// numbers, and only dropped and generated ones can be missing in between. Finds the cheapest such alignment, as for an
+// edit distance, or returns nothing.
+Places Lineage::align(const ColumnNames& names) {
+  const size_t count = part_.version.columns.size();
+  std::vector<bool> reused;
+  for (const std::string& name : names) reused.push_back(std::ranges::count(columns_, name, &Column::old_name) != 0);
+  std::vector cost(count + 1, std::vector(names.size() + 1, kImpossible));  // from a column and a name to the end
+  const auto taking = [&](size_t i, size_t j) { return naming_cost(i, names[j], reused[j]) + cost[i + 1][j + 1]; };
+  cost[count].back() = 0;
+  for (size_t i = count; i-- > 0;) {
+    const bool lasts = !columns_[i].name.empty() && !columns_[i].generated;
+    cost[i].back() = cost[i + 1].back() + (lasts && i < columns_so_far_ ? 2 : 0);
+    for (size_t j = 0; j < names.size(); ++j) cost[i][j] = std::min(taking(i, j), lasts ? kImpossible : cost[i + 1][j]);
+  }
+  Places found;
+  for (size_t i = 0; cost[0][0] < kImpossible && found.size() < names.size(); ++i) {
+    const bool is_present = cost[i][found.size()] == taking(i, found.size());
+    columns_[i].gone = !is_present && !columns_[i].generated;
+    if (!is_present) continue;
+    columns_[i].old_name = names[found.size()];
+    columns_so_far_ = std::max(columns_so_far_, i + 1);
+    found.push_back(i);
+  }
+  return found;
+}
+
 Lineage::Layout Lineage::lay_out(const Relation& relation) {
   const ColumnNames& names = relation.columns;
-  const auto find_name = [&](const std::string& name, size_t from) {
-    for (size_t i = from; i < columns_.size(); ++i)
-      if (columns_[i].old_name == name || columns_[i].name == name) return i;
+  const auto find_name = [&](const std::string& name) {
+    for (size_t i = 0; i < columns_.size(); ++i)
+      if ((columns_[i].old_name == name && !columns_[i].gone) || columns_[i].name == name) return i;
     return kNone;
   };
-  const auto is_lasting = [](const Column& column) { return !column.name.empty() && !column.generated; };
   bool is_ordered = false;  // an attached partition can have another order than its table
   if (old_.oid == part_.oid) {
     ColumnNames order;
@@ -81,22 +119,11 @@ Lineage::Layout Lineage::lay_out(const Relation& relation) {
     for (const Leaf& leaf : model_.catalog.tables.at(part_.oid).leaves)
       if (leaf.oid == relation.oid) is_ordered = leaf.columns == order;
   }
-  Layout layout;
-  for (size_t i = 0; is_ordered && i < columns_.size() && layout.columns.size() < names.size(); ++i) {
-    const Column& column = columns_[i];
-    const size_t named = find_name(names[layout.columns.size()], i);
-    size_t needed = layout.columns.size();
-    for (size_t later = i; later < columns_so_far_; ++later) needed += is_lasting(columns_[later]) ? 1 : 0;
-    const bool was_gone = i < old_.version.columns.size() && column.old_name.empty() && column.term.empty();
-    if (is_lasting(column) ||
-        (needed < names.size() && (named == i || (named == kNone && !was_gone && !column.generated))))
-      layout.columns.push_back(i);
-  }
-  if (!layout.columns.empty()) columns_so_far_ = std::max(columns_so_far_, layout.columns.back() + 1);
+  Layout layout{is_ordered ? align(names) : Places()};
   while (layout.columns.size() < names.size()) {
     const std::string& name = names[layout.columns.size()];
-    if (find_name(name, 0) == kNone) columns_.push_back({.old_name = name});
-    layout.columns.push_back(find_name(name, 0));
+    if (find_name(name) == kNone) columns_.push_back({.old_name = name});
+    layout.columns.push_back(find_name(name));
   }
   for (const size_t cell : relation.key) layout.key.push_back(layout.columns[cell]);
   return layout;
@@ -124,6 +151,12 @@ void Lineage::choose_keys(bool verifies) {
   for (const auto& [relation, layout] : layouts_) {
     add(layout.key);
     has_whole_rows = has_whole_rows || layout.key.empty();
+  }
+  whole_keys_ = keys_.size();
+  for (const auto& [relation, layout] : layouts_) {
+    Places known = layout.key;
+    std::erase_if(known, [&](size_t column) { return columns_[column].term.empty(); });
+    add(known);
   }
   for (size_t i = 0; i < columns_.size(); ++i) {
     if (verifies || has_whole_rows) columns_[i].traced = true;
@@ -230,7 +263,7 @@ void Lineage::replay(const RawChange& change, const Layout& layout, std::span<co
   const uint32_t departed_from = std::exchange(departed_from_, 0);
   size_t row = change.kind == kInsert
                    ? find(first, layout.key, layout.key.empty() ? key_ : layout.key, change.transaction)
-                   : find(first, layout.key, layout.key, 0);
+                   : find(first, layout.key, layout.key, 0, true);
   // A truncated partition's rows still count as present, because the graph does not know a row's partition.
   if (row == kNone && change.transaction == reloading_) row = find(first, key_, key_, 0);
   if (row == kNone && change.kind == kInsert && departed_from != 0 && departed_from != change.relation->oid &&
@@ -281,11 +314,13 @@ void Lineage::update(size_t row, const Hashes& hashes) {
 }
 
 // Tries `key` and then the other keys, because a row may predate the columns of `key`. The row must not differ in a
-// binding column. Among several rows the latest wins, or without a key the most similar one.
-size_t Lineage::find(const Hashes& wanted, const Places& key, const Places& binding, uint32_t deleted_in) const {
+// binding column. Among several rows the latest wins, or without a key the most similar one. If the row must exist,
+// a part of its key is enough, provided that no second row fits.
+size_t Lineage::find(const Hashes& wanted, const Places& key, const Places& binding, uint32_t deleted_in,
+                     bool must_exist) const {
   size_t best = kNone;
   std::pair<int, uint32_t> best_rank;
-  for (size_t i = 0; i <= keys_.size() && best == kNone; ++i) {
+  for (size_t i = 0; i <= (must_exist ? keys_.size() : whole_keys_) && best == kNone; ++i) {
     const uint64_t hash = hash_of_key(i == 0 ? key : keys_[i - 1], [&](size_t column) { return wanted[column]; });
     for (auto entry = index_.lower_bound({hash, 0}); entry != index_.end() && entry->first == hash; ++entry) {
       const size_t row = entry->second;
@@ -294,6 +329,7 @@ size_t Lineage::find(const Hashes& wanted, const Places& key, const Places& bind
         return known != kUnknown && known != wanted[column] && (known != kNull || std::ranges::count(key, column) == 0);
       };
       if (rows_[row].deleted_in != deleted_in || std::ranges::any_of(binding, differs)) continue;
+      if (i > whole_keys_ && best != kNone) return kNone;
       std::pair rank{0, rows_[row].changed_at};
       for (size_t column = 0; key.empty() && column < wanted.size(); ++column) rank.first -= differs(column) ? 1 : 0;
       if (best == kNone || rank > best_rank) std::tie(best, best_rank) = std::tie(row, rank);

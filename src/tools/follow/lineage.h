@@ -48,10 +48,10 @@ class Lineage {
 
   // A column that the table has had at some time. Within this class, Places refer to these.
   struct Column {
-    std::string old_name, name;
-    std::string term;      // reads the old value from the graph
-    size_t place = kNone;  // in the new table
-    bool generated = false, rewritten = false, traced = false;
+    std::string old_name, name;  // at the change that was laid out last, and now
+    std::string term;            // reads the old value from the graph
+    size_t place = kNone;        // in the new table
+    bool gone = false, generated = false, rewritten = false, traced = false;
     std::deque<uint64_t> hashes;  // for each row, if the column is traced
   };
   struct Layout {
@@ -59,6 +59,8 @@ class Lineage {
   };
 
   Places columns_at(const Places& places) const;
+  int naming_cost(size_t at, const std::string& name, bool is_reused) const;
+  Places align(const ColumnNames& names);
   Layout lay_out(const Relation& relation);
   void choose_keys(bool verifies);
   Status read_graph(Client& graph);
@@ -68,7 +70,8 @@ class Lineage {
   size_t add_row(const Row& row);
   void set_indexed(size_t row, bool indexed);
   void update(size_t row, const Hashes& hashes);
-  size_t find(const Hashes& wanted, const Places& key, const Places& binding, uint32_t deleted_in) const;
+  size_t find(const Hashes& wanted, const Places& key, const Places& binding, uint32_t deleted_in,
+              bool must_exist = false) const;
 
   const Model& model_;
   const OwnedPart &old_, &part_;
@@ -78,6 +81,7 @@ class Lineage {
   std::map<const Relation*, Layout> layouts_;
   Places old_key_, key_, traits_, verified_;
   std::vector<Places> keys_;
+  size_t whole_keys_ = 0;  // the further keys are only parts of keys, and need not be unique
   bool has_rewritten_key_ = false;
 
   std::deque<Row> rows_;
