@@ -1,6 +1,7 @@
 #include "tools/follow/lineage.h"
 
 #include <absl/strings/str_join.h>
+#include <fmt/core.h>
 
 #include <ranges>
 

@@ -1,5 +1,7 @@
 #include "tools/import/key_review.h"
 
+#include <fmt/core.h>
+
 #include "tables/id_space.h"
 #include "tables/in_memory.h"
 #include "tables/row_keys.h"
