@@ -15,7 +15,7 @@ PROGRAMS = max((path.parent for path in pathlib.Path("/usr/lib/postgresql").glob
 PASSWORD = "s3cr3t"
 USER = "nobody" if os.getuid() == 0 else None  # PostgreSQL refuses to run as root
 CACHE = pathlib.Path("/var/cache" if USER else os.environ.get("XDG_CACHE_HOME") or pathlib.Path.home() / ".cache")
-PROGRAMS_18 = next((path.parent for path in CACHE.glob("graft/postgresql-18/bin/initdb")), None)
+PROGRAMS_18 = next((path.parent / "bin" for path in CACHE.glob("graft/postgresql-18/installed.txt")), None)
 
 
 class Postgres:

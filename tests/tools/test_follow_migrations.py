@@ -77,6 +77,10 @@ MIGRATIONS = {
         "UPDATE crew SET x = x + 5",
         "ALTER TABLE crew RENAME x TO y; UPDATE crew SET y = -y",
     ],
+    "renamed value in a new column": [
+        """CREATE TYPE rank AS ENUM ('a'); ALTER TABLE crew ADD rank rank; UPDATE crew SET rank = 'a';
+           ALTER TYPE rank RENAME VALUE 'a' TO 'b'"""
+    ],
     "column returns": ["ALTER TABLE crew ADD x int; UPDATE crew SET x = 1", "ALTER TABLE crew DROP x, ADD x int"],
     "renamed table": ["ALTER TABLE crew RENAME TO staff; CREATE VIEW crew AS SELECT 1", {"crew": "staff"}],
     "replaced table": [COPY, "DROP TABLE crew; ALTER TABLE copy RENAME TO crew"],
@@ -147,11 +151,12 @@ def check(follower, script="", **tables):
     selects += ["SELECT * FROM tows", "SELECT tag, ship FROM logs"]
     lines = follower.postgres.run("".join(f"SELECT to_json(t) FROM ({select}) t;" for select in selects))
     expected = [json.loads(line) for line in lines.splitlines()]
-    found = follower.values("""
+    rows = """
         MATCH (n:!mark&!_GraftFollow) UNWIND [l IN labels(n) WHERE l <> 'own'] AS label RETURN n {.*, label} AS row
         UNION ALL MATCH (a)-[r:TOWS]->(b) RETURN r {.*, a: a.id, b: b.id} AS row
-        UNION ALL MATCH (l:logs)-[:SHIP]->(s) RETURN {tag: l.tag, ship: s.id} AS row""")
-    assert plain(found) == plain(expected), follower.output()
+        UNION ALL MATCH (l:logs)-[:SHIP]->(s) RETURN {tag: l.tag, ship: s.id} AS row"""
+    # The mark can overtake a dropped or renamed column of an idle table.
+    follower.wait_until(lambda: plain(follower.values(rows)) == plain(expected), 30)
     kept = follower.tags & {row["tag"] for row in expected}
     assert sorted(follower.values(ADDED)) == [[tag, tag] for tag in sorted(kept)], follower.output()
 
@@ -187,6 +192,18 @@ def test_only_resync_gives_up_additions(follower, cypher, sql, message, lost):
     follower.postgres.run("UPDATE ships SET id = id + 5")
     follower.tags -= lost
     check(follower.start("--resync"))
+
+
+def test_object_ids_mean_nothing_in_another_system(follower, postgres):
+    """After a dump has been restored, one table can have the id that another table had. The renames imitate that."""
+    follower.catch_up("""CREATE TABLE a (id int PRIMARY KEY, tag int); CREATE TABLE b (LIKE a INCLUDING ALL);
+                         INSERT INTO b VALUES (1, 8)""")
+    follower.tags.update(follower.values(ADD))
+    follower.stop()
+    follower.query("MATCH (p:_GraftFollow) SET p.source = 'system 1, timeline 1, database 5'")
+    postgres.run("""ALTER TABLE a RENAME TO c; ALTER TABLE b RENAME TO a; ALTER TABLE c RENAME TO b;
+                    INSERT INTO b VALUES (1, 8); UPDATE a SET tag = 9""")
+    check(follower.start("--resync"), a="a", b="b")
 
 
 def test_a_deletion_is_traced_by_the_known_part_of_a_new_key(follower):

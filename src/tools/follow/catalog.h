@@ -20,7 +20,8 @@ struct Leaf {
 
 struct ColumnVersion {
   std::string name;  // empty if the column has been dropped
-  std::string type, generated;
+  std::string type;  // the id and a colon, then a hash of the enums and composite types on which the values depend
+  std::string generated;
   std::string xmin;  // also reveals a change that leaves the definition as it was, such as ALTER COLUMN ... USING
 };
 
@@ -32,7 +33,8 @@ struct TableVersion {
   std::string stamp;                       // any change calls for a comparison; empty if the version is unknown
 
   bool may_have_rewritten(const TableVersion& old, size_t column) const {
-    if (column >= old.columns.size()) return files != old.files;
+    // The values of a new column's enum may have been renamed after the stream's rows were written.
+    if (column >= old.columns.size()) return files != old.files || !columns[column].type.ends_with(':');
     return columns[column].type != old.columns[column].type ||
            (files != old.files && columns[column].xmin != old.columns[column].xmin);
   }

@@ -64,6 +64,16 @@ std::vector<uint32_t> newly_published(const Footprint& before, const Footprint& 
   return leaves;
 }
 
+// In another system, such as the target of a dump, the same object ids belong to other tables. Only names count there.
+Position without_foreign_ids(Position position, const std::string& source) {
+  if (position.source.starts_with(source.substr(0, source.find("timeline")))) return position;
+  for (OwnedPart& part : position.footprint) {
+    part.oid = "foreign " + part.oid;
+    part.version.leaves.clear();
+  }
+  return position;
+}
+
 class Follower {
  public:
   Follower(Client& graph, FollowOptions options) : graph_(graph), options_(std::move(options)) {}
@@ -192,7 +202,8 @@ class Follower {
     // Later, a table or a column that an option names may have been dropped.
     if (position.options != options_checksum(options_.mapping))
       GRAFT_TRY(check_mapping_options(catalog.schema, options_.mapping));
-    Result<Model> model = make_model(catalog, options_.mapping, position, options_.resync);
+    Result<Model> model =
+        make_model(catalog, options_.mapping, without_foreign_ids(position, identity_), options_.resync);
     if (!model.ok()) return model;
     for (const std::string& warning : model->warnings) warn_once(warning);
     for (const std::string& line : describe_mapping(model->mapping))
@@ -288,7 +299,7 @@ class Follower {
   // Brings the graph to a snapshot: the changed tables by a comparison, and all others by the stream. Returns false if
   // the attempt has shown that more must be compared.
   Result<bool> synchronize(Session& session) {
-    Position start = session.store.position();
+    Position start = without_foreign_ids(session.store.position(), identity_);
     const bool is_first_load = start.slot.empty();
     if (needs_slot_) GRAFT_TRY(start_new_slot(session.source, &start));
     GRAFT_TRY_ASSIGN(auto reader, env::connect_to_postgres(session.source.login()));

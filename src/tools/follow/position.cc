@@ -77,7 +77,7 @@ Status PositionStore::commit(graph::Map properties, const Checkpoint& next, cons
     if (found.size() != 1) return try_again("another program or a restore has changed the position in the graph");
     return work ? work({std::bind_front(&Client::run, &graph_), &graph_}) : Status();
   };
-  constexpr uint64_t kUsualAttempts = 4;  // the server makes more writers wait for each further attempt
+  constexpr uint64_t kUsualAttempts = 4;  // a retry holds its reads from its first statement, so it rarely fails
   for (uint64_t attempts = 1;; ++attempts) {
     Status done = graph_.transaction(attempt);
     if (done.ok() || done.error().code != ErrorCode::kConflict) return done;
