@@ -65,7 +65,7 @@ RunningMember::RunningMember(const MemberContext& context, const AppliedPoint& p
                                            context.options.metrics->registry),
             context.lane, context.prefetch, context.clock, context.options.max_transaction_bytes,
             context.options.max_record_bytes),
-      schema_builder_(chain_, lane_, context.background, context.clock, context.options.max_in_index_slice),
+      schema_builder_(chain_, lane_, slices_, context.background, context.clock, context.options.max_in_index_slice),
       checkpointer_(
           {context.options.checkpoint_log_bytes, context.options.checkpoint_dirty_bytes,
            context.options.checkpoint_interval, context.options.metrics, memory_,
@@ -101,9 +101,9 @@ RunningMember::RunningMember(const MemberContext& context, const AppliedPoint& p
   maintenance_.add(std::make_shared<AnalysisJob>(self_));
   maintenance_.add(std::make_shared<HistoryTrimJob>(lane_));
   maintenance_.add(std::make_shared<PurgeJob>(context.board, context.room, context.clock));
-  maintenance_.add(std::make_shared<ExpiryJob>(chain_, lane_, context.board, context.clock, context.background,
-                                               context.options.metrics->registry));
-  maintenance_.add(std::make_shared<RepackJob>(lane_, context.board, context.clock, context.background));
+  maintenance_.add(
+      std::make_shared<ExpiryJob>(slices_, context.board, context.clock, context.options.metrics->registry));
+  maintenance_.add(std::make_shared<RepackJob>(slices_, context.board));
   if (context.options.server_job != nullptr) maintenance_.add(context.options.server_job);
   clients_.set_commit_hook(context.options.commit_hook);
 }
@@ -274,7 +274,7 @@ void RunningMember::on_tick(const raft::RaftStatus& status) {
   chain_.adapt_window(latency.commit);
   outcomes_.on_tick();
   waiters_.expire();
-  schema_builder_.expire();
+  schema_builder_.on_tick();
   transfer_.on_tick(status);
   doubts_.on_tick();
   membership_.on_tick(status);

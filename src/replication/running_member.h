@@ -152,6 +152,7 @@ class RunningMember final : public ApplierHost, public RaftDriverHost, public Sn
   WritePrefetch prefetch_{context_.options.cold_writes,
                           {chain_, context_.board, context_.directory, lane_.warm_writes(), context_.raft,
                            context_.worker, context_.prefetch}};
+  SliceDriver slices_{chain_, lane_, context_.background, context_.clock};
   SchemaBuilder schema_builder_;
   Checkpointer checkpointer_;
   FileEraser eraser_{{chain_, context_.files.log(), checkpointer_, context_.snapshots, context_.board,

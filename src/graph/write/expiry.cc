@@ -16,7 +16,7 @@ constexpr int64_t kReceiptGraceMs = 1000;
 // Returns nullopt if the database does not accept writes.
 std::optional<ExpiryOptions> expiry_options(const GraphView& view) {
   const std::optional<DatabaseRecord> database = database_of(view);
-  if (!database || database->copying || !check_writable(*database).ok()) return std::nullopt;
+  if (!database || !check_writable(*database).ok()) return std::nullopt;
   return database->options.expiry;
 }
 

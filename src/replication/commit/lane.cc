@@ -156,7 +156,7 @@ std::shared_ptr<LaneJob> Lane::take(bool begins_batch) {
     if (job.bulk ? pressure_.admits_bulk(job.database)
                  : job.origin == LaneJob::Origin::kCluster || pressure_.admits_small(job.database))
       break;
-    delayed_.push_back(queue_.pop());
+    delayed_.emplace_back(queue_.pop())->on_back_pressure();
   }
   if (queue_.size() == 0 || (!begins_batch && queue_.front()->stands_alone())) return nullptr;
   if (dispatched_ && !queue_.front()->is_short()) return nullptr;
@@ -167,16 +167,38 @@ std::shared_ptr<LaneJob> Lane::take(bool begins_batch) {
 bool Lane::delay_if_bulk(const std::shared_ptr<LaneJob>& job, graph::ReplayCost cost) {
   MutexLock lock(mutex_);
   job->bulk = job->yields && cost > kSmallWriteCost;
-  if (!job->bulk) pressure_.charge_small(job->database, cost);
   if (!job->bulk || pressure_.admits_bulk(job->database)) return false;
   delayed_.push_back(job);
   return true;
 }
 
-void Lane::charge_load(const LaneJob& job, graph::ReplayCost cost, uint64_t page_bytes) {
-  MutexLock lock(mutex_);
-  pressure_.charge_load(job.database, cost + page_bytes * kCostOfPageByte);
-  if (job.bulk) pressure_.charge_bulk(job.database, cost);
+// The gate that every commit passes. An admitted candidate may still have to wait for a reservation before record().
+Status Lane::admit(const Chain::Batch& batch, const LaneJob& job, const Candidate& candidate) {
+  const CommitAdmission::Write write = job.for_admission(candidate.write);
+  const uint64_t checkpoint_bytes = storage::checkpoint_bytes(batch.head);
+  // The history record of a job's own fork was checked before the job came to the lane.
+  if (candidate.transaction == nullptr) return admission_.admit(graph::GraphView(batch.head), write, checkpoint_bytes);
+  GRAFT_TRY(admission_.admit(candidate.transaction->view(), write, checkpoint_bytes));
+  const auto& history = history_options_.of(candidate.transaction->view(), job.database);
+  if (job.origin != LaneJob::Origin::kClient || !history || history->capture == graph::Enrichment::kOff) return {};
+  return check_record_size(*candidate.transaction, max_record_bytes_);
+}
+
+// Charges an admitted candidate to its database, and adds the change set to the batch.
+void Lane::record(const LaneJob& job, const Candidate& candidate, std::string change_set, Made* made) {
+  const graph::ReplayCost cost =
+      std::max<graph::ReplayCost>(candidate.cost, candidate.write.log_bytes * graph::kCostOfByte);
+  {
+    MutexLock lock(mutex_);
+    pressure_.charge_load(job.database, cost + candidate.page_bytes * kCostOfPageByte);
+    if (job.bulk) pressure_.charge_bulk(job.database, cost);
+    else if (job.origin == LaneJob::Origin::kClient && !candidate.write.counters.contains_system_updates())
+      pressure_.charge_small(job.database, candidate.cost);
+  }
+  made->bytes += change_set.size();
+  made->change_sets.push_back(std::move(change_set));
+  made->origins.push_back(origin_of(job));
+  made->change = job.configuration_change();
 }
 
 void Lane::request_sums() {
@@ -288,26 +310,20 @@ std::unique_ptr<storage::Fork> Lane::take_ready(const Chain::Batch& batch, const
   std::optional<LaneJob::Ready> ready = job->ready(batch, batch.leadership->recent_writes, queued() > 0, header);
   if (!ready) return nullptr;
   const bool replaces_graph = std::ranges::any_of(ready->write_sets, &graph::WriteSet::has_written_everything);
-  Status admitted =
-      admission_.admit(graph::GraphView(batch.head),
-                       job->for_admission({job->origin, job->database, ready->counters, ready->change_set.size(),
-                                           replaces_graph, ready->fork.get(), ready->fork->bytes_made()}),
-                       storage::checkpoint_bytes(batch.head));
-  if (!admitted.ok()) {
+  const uint64_t page_bytes = ready->fork->bytes_made();
+  const Candidate candidate{{job->origin, job->database, ready->counters, ready->change_set.size(), replaces_graph,
+                             ready->fork.get(), page_bytes},
+                            ready->cost,
+                            page_bytes,
+                            nullptr};
+  if (Status admitted = admit(batch, *job, candidate); !admitted.ok()) {
     made->ran.push_back(Ran{job, std::move(admitted).error()});
     return std::move(ready->fork);
   }
-  if (!job->bulk) {
-    MutexLock lock(mutex_);
-    pressure_.charge_small(job->database, ready->cost);
-  }
-  charge_load(*job, std::max<graph::ReplayCost>(ready->cost, ready->change_set.size() * graph::kCostOfByte),
-              ready->fork->bytes_made());
   for (graph::WriteSet& written : ready->write_sets)
     batch.leadership->recent_writes.add(std::move(written), job->database);
   if (job->reservation != nullptr) job->reservation->release(true);
-  made->change_sets.push_back(std::move(ready->change_set));
-  made->origins.push_back(origin_of(*job));
+  record(*job, candidate, std::move(ready->change_set), made);
   made->ran.push_back(Ran{job, std::nullopt});
   return std::move(ready->fork);
 }
@@ -336,7 +352,10 @@ void Lane::run_job(const Chain::Batch& batch, ForkWriter& writer, std::shared_pt
     return made->ran.push_back(Ran{std::move(job), graph::dropped_database()});
   graph::GraphTransaction& transaction = writer.in(job->database);
   const uint64_t made_before = writer.fork().bytes_made();
-  const graph::ReplayCost cost_before = transaction.replay_cost();
+  const auto cost = [&, before = transaction.replay_cost()] {
+    return std::max(transaction.replay_cost(), before) - before;
+  };
+  job->counters = {};  // an earlier run may have been undone
   graph::GraphTransaction::Savepoint savepoint = transaction.savepoint();
   Result<LaneJob::Next> next = job->run(transaction, batch, batch.leadership->recent_writes);
   if (!next.ok() && next.error().code == ErrorCode::kInternal) {  // a bug may have left a change half done
@@ -354,26 +373,25 @@ void Lane::run_job(const Chain::Batch& batch, ForkWriter& writer, std::shared_pt
   };
   if (handed_on) return undo();
   if (done.ok() && !job->bulk && job->origin == LaneJob::Origin::kClient &&
-      !transaction.counters().contains_system_updates() &&
-      delay_if_bulk(job, std::max(transaction.replay_cost(), cost_before) - cost_before))
+      !transaction.counters().contains_system_updates() && delay_if_bulk(job, cost()))
     return undo();
-  bool found_closed = false;
+  std::optional<Candidate> candidate;
   if (done.ok() && transaction.has_changes()) {
     // Bytes that are appended in place make no page; adjacency lists and indexes hold them again.
     constexpr uint64_t kCopiesOfAChange = 8;
     transaction.view().write_pending();  // so that the admission sees all its pages
-    const uint64_t growth =
-        std::max(writer.fork().bytes_made(), made_before) - made_before + kCopiesOfAChange * transaction.change_bytes();
-    done = admission_.admit(
-        transaction.view(),
-        job->for_admission({job->origin, job->database, transaction.counters(), transaction.change_bytes(),
-                            transaction.write_set().has_written_everything(), &writer.fork(), growth}),
-        storage::checkpoint_bytes(batch.head));
-    found_closed = !done.ok() && !is_open(transaction.view(), job->database);
-    const auto& history = history_options_.of(transaction.view(), job->database);
-    if (done.ok() && job->origin == LaneJob::Origin::kClient && history && history->capture != graph::Enrichment::kOff)
-      done = check_record_size(transaction, max_record_bytes_);
+    const uint64_t page_bytes = std::max(writer.fork().bytes_made(), made_before) - made_before;
+    job->counters = transaction.counters();
+    const CommitAdmission::Write write{job->origin,
+                                       job->database,
+                                       job->counters,
+                                       transaction.change_bytes(),
+                                       transaction.write_set().has_written_everything(),
+                                       &writer.fork(),
+                                       page_bytes + kCopiesOfAChange * transaction.change_bytes()};
+    done = admit(batch, *job, candidate.emplace(Candidate{write, cost(), page_bytes, &transaction}));
   }
+  const bool found_closed = candidate && !done.ok() && !is_open(transaction.view(), job->database);
   if (done.ok() && transaction.has_changes() && !pass_reservations(batch, job, transaction.take_write_set()))
     return undo();
   if (job->reservation != nullptr) job->reservation->release(done.ok());
@@ -385,10 +403,7 @@ void Lane::run_job(const Chain::Batch& batch, ForkWriter& writer, std::shared_pt
     return;
   }
   std::vector<graph::DatabaseNo> altered;
-  if (transaction.has_changes()) {
-    charge_load(*job, std::max(transaction.replay_cost(), cost_before) - cost_before,
-                std::max(writer.fork().bytes_made(), made_before) - made_before);
-    job->counters = transaction.counters();
+  if (candidate) {
     std::string change_set = transaction.take_change_set(header_for(batch, *job, transaction.view()));
     if (change_set.size() > max_transaction_bytes_) {
       made->spoilt = true;
@@ -396,10 +411,7 @@ void Lane::run_job(const Chain::Batch& batch, ForkWriter& writer, std::shared_pt
       return;
     }
     if (job->counters.contains_system_updates()) altered = altered_databases(change_set, transaction.view());
-    made->bytes += change_set.size();
-    made->change_sets.push_back(std::move(change_set));
-    made->origins.push_back(origin_of(*job));
-    made->change = job->configuration_change();
+    record(*job, *candidate, std::move(change_set), made);
   }
   made->ran.push_back(Ran{std::move(job), std::nullopt});
   // In the same entry: a purge is over when its ALTER DATABASE returns.
@@ -418,7 +430,6 @@ bool Lane::pass_reservations(const Chain::Batch& batch, const std::shared_ptr<La
   if (reservations_->admit(*batch.leadership, job->database, job->reservation.get(), &written)) return true;
   if (job->reservation == nullptr)
     job->reservation = std::make_shared<Reservation>(reservations_, batch.leadership, job->database, job->requester());
-  if (job->on_first_wait) std::exchange(job->on_first_wait, nullptr)();
   job->reservation->queue(std::move(written));
   job->reservation->wait(
       [this, job](const Status& status) { status.ok() ? submit(job) : job->finish(status.error()); });

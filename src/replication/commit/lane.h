@@ -62,6 +62,7 @@ class LaneJob {
   virtual Requester requester() const { return {}; }
   // The lane describes the job's own changes. A step of a larger commit corrects that.
   virtual CommitAdmission::Write for_admission(const CommitAdmission::Write& own) const { return own; }
+  virtual void on_back_pressure() {}  // the job is delayed; called under the lane's lock
   // Called once, on any role, with the log index of the job's entry or of the version it read.
   virtual void finish(const Result<raft::LogIndex>& result) = 0;
 
@@ -83,7 +84,6 @@ class LaneJob {
   // before the job joins the queue, and only while the store is cold. May be null.
   std::function<void(graph::GraphTransaction&)> prefetch;
   FateCallback on_fate;                      // of a pipelined job's entry; may be null
-  std::function<void()> on_first_wait;       // for a reservation; may be null
   std::shared_ptr<Reservation> reservation;  // may be null; the lane releases it when the job has run
 };
 
@@ -128,13 +128,21 @@ class Lane {
     std::optional<ConfigurationChange> change;
     bool spoilt = false;  // the fork holds changes that must not be proposed
   };
+  // The changes that a job wants to commit, whether it has made them on the lane or on its own fork.
+  struct Candidate {
+    CommitAdmission::Write write;
+    graph::ReplayCost cost;
+    uint64_t page_bytes;                   // of the pages that the job has made
+    graph::GraphTransaction* transaction;  // null if the job has brought its own fork
+  };
   class TrimJob;
   const graph::CommitHeader* header_for(const Chain::Batch& batch, const LaneJob& job, const graph::GraphView& records);
   uint64_t advance_time();
   env::Duration clock_error() const;
   void prefetch_and_submit(std::shared_ptr<LaneJob> job, bool first);
   bool delay_if_bulk(const std::shared_ptr<LaneJob>& job, graph::ReplayCost cost);
-  void charge_load(const LaneJob& job, graph::ReplayCost cost, uint64_t page_bytes);
+  Status admit(const Chain::Batch& batch, const LaneJob& job, const Candidate& candidate);
+  void record(const LaneJob& job, const Candidate& candidate, std::string change_set, Made* made);
   void run_again(std::vector<Ran> ran);
   void run_batch(bool dispatched);
   std::string encode(const Chain::Batch& batch, Envelope envelope);

@@ -21,7 +21,6 @@ using graph::SchemaTask;
 using graph::TaskState;
 
 constexpr size_t kMaxFailuresKept = 256;
-constexpr env::Duration kRetryPause = std::chrono::milliseconds(50);
 
 std::string task_name(const SchemaTask& task) {
   if (!task.constraint.empty()) return "constraint " + task.constraint;
@@ -33,95 +32,137 @@ std::string failure_key(const SchemaTask& task) {
   return task.database == 0 ? task_name(task) : task_name(task) + " of database " + std::to_string(task.database);
 }
 
-// A restore compares the state sums after each of its steps, so no backfill or rebuild may change them meanwhile.
-bool is_being_filled(const graph::GraphView& records, graph::DatabaseNo database) {
-  const std::optional<graph::DatabaseRecord> record = graph::database_by_number(records, database);
-  return record && record->copying;
-}
-
 // Rebuilds come last: nobody waits for them.
 std::vector<SchemaTask> tasks_left(const graph::GraphView& view) {
   std::vector<SchemaTask> tasks = graph::schema_tasks(view.catalog());
-  if (cluster_format(view) >= graph::kFormatWithAnalysisVersions && !is_being_filled(view, view.database())) {
+  if (cluster_format(view) >= graph::kFormatWithAnalysisVersions) {
     const graph::AnalysisVersion wanted = graph::cluster_analysis(view);
     for (const graph::IndexDefinition* index : view.catalog().indexes_of_kind(graph::IndexKind::kFulltext))
       if (graph::successor_of(*index) || graph::needs_successor(*index, wanted)) tasks.push_back({.index = index->id});
   }
   for (const graph::IndexKind kind : {graph::IndexKind::kText, graph::IndexKind::kPoint})
     for (const graph::IndexDefinition* index : view.catalog().indexes_of_kind(kind))
-      if (graph::needs_backfill(view, *index) && !is_being_filled(view, view.database()))
-        tasks.push_back({.index = index->id});
+      if (graph::needs_backfill(view, *index)) tasks.push_back({.index = index->id});
   for (SchemaTask& task : tasks) task.database = view.database();
   return tasks;
 }
 
 }  // namespace
 
-class SchemaBuilder::SliceJob final : public LaneJob {
+// Works on the first of a database's tasks, until none is left.
+class SchemaBuilder::Build final : public SlicedWork {
  public:
-  SliceJob(SchemaBuilder& builder, SchemaTask task, uint64_t entities)
-      : builder_(builder), life_(builder.background_), task_(std::move(task)), entities_(entities) {
-    database = task_.database;
-    bulk = true;
-    prefetch = [index = task_.index, entities](graph::GraphTransaction& head) {
-      graph::ChangePrefetcher prefetcher(head.view());
-      prefetcher.add(graph::change::BuildIndexSlice{index, head.slice_size(index, entities)});
-      prefetcher.finish();
-    };
+  explicit Build(SchemaBuilder& builder) : builder_(builder) {}
+
+  Step prepare(const graph::GraphView& applied, const Status& last) override {
+    if (!last.ok() && last.error().code == ErrorCode::kDatabaseFull)
+      return choose(Action::kGiveUp, last.error().message);
+    const std::vector<SchemaTask> tasks = tasks_left(applied);
+    if (tasks.empty()) return Step::kEnd;
+    if (std::exchange(task_, tasks[0]) != tasks[0]) check_.reset();
+    if (task_.kind != SchemaTask::Kind::kBuildIndex) return check_further();
+    // Nobody has asked for the rebuild of an index that is online, so a full database does not refuse the rebuild.
+    const bool is_online = applied.catalog_data().index(task_.index)->state == graph::IndexState::kOnline;
+    return choose(is_online ? Action::kRebuild : Action::kBuild);
   }
 
-  Result<Next> run(graph::GraphTransaction& transaction, const Chain::Batch&, const RecentWrites&) override {
-    env::Duration begun = builder_.clock_.monotonic();
-    failure_.clear();
-    const graph::IndexDefinition* index = transaction.view().catalog_data().index(task_.index);
-    const std::string name = index != nullptr ? index->name : std::string();
-    const bool online = index != nullptr && index->state == graph::IndexState::kOnline;
-    origin = online ? Origin::kCluster : Origin::kBackground;  // nobody has asked for a rebuild
-    GRAFT_TRY(transaction.index_build_slice(task_.index, transaction.slice_size(task_.index, entities_), &failure_));
-    rebuilt_ = online && transaction.view().catalog_data().index(task_.index) == nullptr ? name : std::string();
-    // The builder looks for work in the applied version, so it has to wait for the slice that ends a build.
-    index = transaction.view().catalog_data().index(task_.index);
-    pipelined = index != nullptr &&
-                (index->state == graph::IndexState::kPopulating || graph::needs_backfill(transaction.view(), *index));
-    took_ = builder_.clock_.monotonic() - begun;
-    return Next::kFinish;
+  void prefetch(graph::GraphTransaction& head, uint64_t size) override {
+    if (!bulk) return;
+    graph::ChangePrefetcher prefetcher(head.view());
+    prefetcher.add(graph::change::BuildIndexSlice{task_.index, entities(head, size)});
+    prefetcher.finish();
   }
 
-  void finish(const Result<raft::LogIndex>& result) override {
-    if (!result.ok() && result.error().code == ErrorCode::kDatabaseFull) {
-      life_.post([&builder = builder_, task = task_, why = result.error().message] { builder.give_up(task, why); });
-      return;
+  Result<bool> run(graph::GraphTransaction& transaction, uint64_t size) override {
+    switch (action_) {
+      case Action::kBuild:
+      case Action::kRebuild: return build(transaction, size);
+      case Action::kGiveUp: GRAFT_TRY(transaction.fail_build(task_, failure_)); break;
+      case Action::kAccept: GRAFT_TRY(transaction.finish_check(task_)); break;
+      case Action::kReject: GRAFT_TRY(transaction.drop_checked(task_)); break;
     }
-    // Before the version is announced: the index's waiters will ask why it is gone.
-    if (result.ok() && !failure_.empty()) builder_.remember_failure(task_, failure_);
-    if (result.ok() && !rebuilt_.empty())
-      env::trace(env::TraceLevel::kInfo, "search", "full-text index '{}' was rebuilt with {}", rebuilt_,
-                 graph::text_libraries());
-    life_.post([&builder = builder_, of = database, entities = entities_, took = took_, ok = result.ok()] {
-      builder.sliced(of, entities, took, ok);
-    });
+    return false;
+  }
+
+  void on_success() override {
+    if (!failure_.empty()) builder_.remember_failure(task_, failure_);  // the waiters will ask why the rule is gone
+    if (rebuilt_.empty()) return;
+    env::trace(env::TraceLevel::kInfo, "search", "full-text index '{}' was rebuilt with {}", rebuilt_,
+               graph::text_libraries());
   }
 
  private:
+  enum class Action : uint8_t { kBuild, kRebuild, kGiveUp, kAccept, kReject };
+  struct Check {  // a scan of the existing data
+    Check(Chain::Standing now, graph::DatabaseNo database)
+        : standing(std::move(now)),
+          version(standing.applied.version.in(database)),
+          probe(standing.store->fork(version), standing.leadership->ids.of(version), nullptr) {}
+    Chain::Standing standing;
+    storage::VersionRef version;
+    graph::GraphTransaction probe;
+    uint64_t next = 0;
+  };
+
+  Step choose(Action action, std::string failure = {}) {
+    action_ = action;
+    failure_ = std::move(failure);
+    rebuilt_.clear();
+    origin = action == Action::kBuild ? LaneJob::Origin::kBackground : LaneJob::Origin::kCluster;
+    bulk = action == Action::kBuild || action == Action::kRebuild;
+    return Step::kSlice;
+  }
+
+  Step check_further() {
+    if (check_ == nullptr || check_->probe.view().pin_cancelled()) {
+      Chain::Standing now = builder_.chain_.standing();
+      if (now.leadership == nullptr) return Step::kEnd;
+      check_ = std::make_unique<Check>(std::move(now), task_.database);
+    }
+    const Result<uint64_t> next = check_->probe.check_existing(task_, check_->next, kCheckedAtOnce);
+    if (next.ok() && *next != graph::kNoId) {
+      check_->next = *next;
+      return Step::kPrepareAgain;
+    }
+    // The reads of a cancelled pin are invalid. The next tick starts the check again.
+    if (std::exchange(check_, nullptr)->probe.view().pin_cancelled()) return Step::kEnd;
+    if (next.ok()) return choose(Action::kAccept);
+    if (next.error().code != ErrorCode::kConstraintCreationFailed) return Step::kEnd;
+    return choose(Action::kReject, next.error().message);
+  }
+
+  uint64_t entities(const graph::GraphTransaction& transaction, uint64_t size) const {
+    return transaction.slice_size(task_.index, std::min(size, builder_.max_in_slice_));
+  }
+
+  Result<bool> build(graph::GraphTransaction& transaction, uint64_t size) {
+    failure_.clear();
+    const graph::IndexDefinition* index = transaction.view().catalog_data().index(task_.index);
+    const std::string name = index != nullptr ? index->name : std::string();
+    GRAFT_TRY(transaction.index_build_slice(task_.index, entities(transaction, size), &failure_));
+    index = transaction.view().catalog_data().index(task_.index);
+    rebuilt_ = action_ == Action::kRebuild && index == nullptr ? name : std::string();
+    // prepare() looks for work in the applied version, so it has to wait for the slice that ends a build.
+    return index != nullptr &&
+           (index->state == graph::IndexState::kPopulating || graph::needs_backfill(transaction.view(), *index));
+  }
+
   SchemaBuilder& builder_;
-  env::RoleHandle life_;
   SchemaTask task_;
-  uint64_t entities_;
-  env::Duration took_{0};
+  Action action_ = Action::kBuild;
+  std::unique_ptr<Check> check_;
   std::string failure_;
   std::string rebuilt_;  // the name of the index, if this slice has replaced it by its successor
 };
 
-SchemaBuilder::SchemaBuilder(Chain& chain, Lane& lane, env::RoleHandle background, const env::Clock& clock,
-                             uint64_t max_in_slice)
+SchemaBuilder::SchemaBuilder(Chain& chain, Lane& lane, SliceDriver& slices, env::RoleHandle background,
+                             const env::Clock& clock, uint64_t max_in_slice)
     : chain_(chain),
       lane_(lane),
+      slices_(slices),
       background_(std::move(background)),
       clock_(clock),
-      max_in_slice_(max_in_slice),
-      slice_(std::min(kFirstSlice, max_in_slice)) {}
-
-SchemaBuilder::~SchemaBuilder() = default;
+      max_in_slice_(max_in_slice) {}
 
 void SchemaBuilder::on_applied(const AppliedPoint& point) {
   const graph::GraphView view(point.version);
@@ -135,17 +176,9 @@ void SchemaBuilder::on_applied(const AppliedPoint& point) {
   }
   bool changed = false;
   for (const graph::DatabaseNo database : databases) changed |= look_at(view, point.version.in(database), all);
-  for (const graph::DatabaseNo database : std::exchange(being_filled_, {})) {
-    if (is_being_filled(view, database)) being_filled_.insert(database);
-    else changed |= look_at(view, point.version.in(database), true);
-  }
-  if (changed) settle(point.version);
-  bool work_left = false;
-  {
-    MutexLock lock(mutex_);
-    work_left = !with_work_.empty();
-  }
-  if (work_left && chain_.leadership() != nullptr) background_.post([this] { drive(); });
+  if (!changed) return;
+  settle(point.version);
+  start_builds();
 }
 
 // Notes whether the database has work left. False: its catalog is as before, and nothing was done.
@@ -154,7 +187,6 @@ bool SchemaBuilder::look_at(const graph::GraphView& records, const storage::Vers
   const bool kept = graph::is_kept(records, version.root());  // nothing is built in it, until it comes back
   const Sum128 hash = kept ? Sum128{} : graph::read_meta(version.reader()).sums.catalog;
   if (!anyway && hash == (seen == seen_catalogs_.end() ? Sum128{} : seen->second)) return false;
-  if (is_being_filled(records, version.root())) being_filled_.insert(version.root());
   if (hash == Sum128{}) seen_catalogs_.erase(version.root());
   else seen_catalogs_[version.root()] = hash;
   const bool has_work = !kept && !tasks_left(graph::GraphView(version)).empty();
@@ -164,109 +196,19 @@ bool SchemaBuilder::look_at(const graph::GraphView& records, const storage::Vers
   return true;
 }
 
-// Databases take turns, except that a check is finished first.
-std::optional<graph::DatabaseNo> SchemaBuilder::next_database() {
-  MutexLock lock(mutex_);
-  auto next = check_ ? with_work_.lower_bound(check_->task.database) : with_work_.upper_bound(last_served_);
-  for (size_t tried = 0; tried < with_work_.size(); ++tried, ++next) {
-    if (next == with_work_.end()) next = with_work_.begin();
-    if (!waiting_.contains(*next)) return last_served_ = *next;
+void SchemaBuilder::start_builds() {
+  std::vector<graph::DatabaseNo> databases;
+  {
+    MutexLock lock(mutex_);
+    databases.assign(with_work_.begin(), with_work_.end());
   }
-  return std::nullopt;
-}
-
-void SchemaBuilder::drive() {
-  GRAFT_CHECK(background_.is_current());
-  std::shared_ptr<Leadership> leadership = chain_.leadership();
-  if (leadership == nullptr) check_.reset();
-  if (busy_ || leadership == nullptr) return;
-  const std::optional<graph::DatabaseNo> database = next_database();
-  std::vector<SchemaTask> tasks;
-  if (database) tasks = tasks_left(graph::GraphView(chain_.applied().version.in(*database)));
-  if (tasks.empty() || tasks[0].kind == SchemaTask::Kind::kBuildIndex) check_.reset();
-  if (tasks.empty()) return;  // the apply role has yet to look at that version, and then calls again
-  busy_ = true;
-  if (tasks[0].kind == SchemaTask::Kind::kBuildIndex) submit(std::make_shared<SliceJob>(*this, tasks[0], slice_));
-  else drive_check(tasks[0], leadership);
-}
-
-void SchemaBuilder::submit(std::shared_ptr<LaneJob> job) {
-  job->yields = true;
-  job->on_first_wait = [this, life = background_, database = job->database] {
-    life.post([this, database] {
-      if (waiting_.insert(database).second) go_on(env::Duration(0));
-    });
-  };
-  lane_.submit(std::move(job));
-}
-
-void SchemaBuilder::job_ended(graph::DatabaseNo database, env::Duration pause) {
-  if (waiting_.erase(database) == 0) return go_on(pause);
-  background_.post_after(pause, [this] { drive(); });
-}
-
-void SchemaBuilder::sliced(graph::DatabaseNo database, uint64_t entities, env::Duration took, bool ok) {
-  GRAFT_CHECK(background_.is_current());
-  if (!ok) return job_ended(database, kRetryPause);
-  if (took * 2 < kSliceTime) slice_ = std::min({entities * 2, kMaxSlice, max_in_slice_});
-  else if (took > kSliceTime * 3 / 2) slice_ = std::max(entities / 2, std::min(kMinSlice, max_in_slice_));
-  // Clients have the lane for at least two thirds of the time.
-  job_ended(database, std::max<env::Duration>(took * 2, std::chrono::microseconds(500)));
-}
-
-void SchemaBuilder::go_on(env::Duration pause) {
-  background_.post_after(pause, [this] {
-    busy_ = false;
-    drive();
+  if (databases.empty() || chain_.leadership() == nullptr) return;
+  background_.post([this, databases = std::move(databases)] {
+    for (const graph::DatabaseNo database : databases) {
+      if (!slices_.is_running(SlicedWork::Kind::kSchema, database))
+        slices_.start(SlicedWork::Kind::kSchema, database, std::make_shared<Build>(*this));
+    }
   });
-}
-
-void SchemaBuilder::begin_check(const SchemaTask& task, const std::shared_ptr<Leadership>& leadership) {
-  check_ = std::make_unique<Check>();
-  check_->task = task;
-  Chain::Standing now = chain_.standing();
-  check_->store = std::move(now.store);
-  check_->leadership = leadership;
-  check_->version = now.applied.version.in(task.database);
-  check_->probe = std::make_unique<graph::GraphTransaction>(check_->store->fork(check_->version),
-                                                            leadership->ids.of(check_->version), nullptr);
-}
-
-void SchemaBuilder::drive_check(const SchemaTask& task, const std::shared_ptr<Leadership>& leadership) {
-  GRAFT_CHECK(background_.is_current());
-  bool usable =
-      check_ && check_->task == task && check_->leadership == leadership && !check_->probe->view().pin_cancelled();
-  if (!usable) begin_check(task, leadership);
-  Result<uint64_t> next = check_->probe->check_existing(task, check_->next, kCheckedAtOnce);
-  if (next.ok() && *next != graph::kNoId) {
-    check_->next = *next;
-    return go_on(std::chrono::microseconds(100));
-  }
-  bool cancelled = check_->probe->view().pin_cancelled();  // if so, its reads are invalid
-  bool broken = !next.ok() && next.error().code == ErrorCode::kConstraintCreationFailed;
-  check_.reset();
-  if (cancelled || (!next.ok() && !broken)) return go_on(kRetryPause);
-  if (broken) remember_failure(task, next.error().message);
-  submit_verdict(task, next.ok());
-}
-
-void SchemaBuilder::submit_verdict(const SchemaTask& task, bool kept) {
-  submit_end(task, [task, kept](graph::GraphTransaction& transaction) -> Status {
-    return kept ? transaction.finish_check(task) : transaction.drop_checked(task);
-  });
-}
-
-void SchemaBuilder::give_up(const SchemaTask& task, const std::string& why) {
-  remember_failure(task, why);
-  submit_end(task, [task, why](graph::GraphTransaction& transaction) { return transaction.fail_build(task, why); });
-}
-
-void SchemaBuilder::submit_end(const SchemaTask& task, std::function<Status(graph::GraphTransaction&)> work) {
-  env::RoleHandle life = background_;
-  auto done = [this, life, of = task.database](const Result<raft::LogIndex>& result) {
-    life.post([this, of, ok = result.ok()] { job_ended(of, ok ? env::Duration(0) : kRetryPause); });
-  };
-  submit(std::make_shared<SystemJob>(std::move(work), std::nullopt, std::move(done), task.database));
 }
 
 void SchemaBuilder::remember_failure(const SchemaTask& task, std::string why) {
@@ -334,7 +276,8 @@ void SchemaBuilder::settle(const storage::VersionRef& version) {
   for (auto& [done, status] : settled) done(status);
 }
 
-void SchemaBuilder::expire() {
+void SchemaBuilder::on_tick() {
+  start_builds();
   std::vector<std::function<void(Status)>> late;
   std::vector<Waiter> given_up;
   {

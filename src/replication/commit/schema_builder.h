@@ -24,19 +24,17 @@
 #include "env/role_handle.h"
 #include "graph/write/transaction.h"
 #include "replication/commit/chain.h"
-#include "replication/commit/lane.h"
+#include "replication/commit/slice_driver.h"
 
 namespace graft::replication {
 
 class SchemaBuilder {
  public:
-  static constexpr uint64_t kFirstSlice = 256, kMinSlice = 32, kMaxSlice = 16'384;  // entities
-  static constexpr env::Duration kSliceTime = std::chrono::milliseconds(2);         // target time on the lane
   static constexpr uint64_t kCheckedAtOnce = 4096;
   static constexpr env::Duration kForever = env::Duration::max();
 
-  SchemaBuilder(Chain& chain, Lane& lane, env::RoleHandle background, const env::Clock& clock, uint64_t max_in_slice);
-  ~SchemaBuilder();
+  SchemaBuilder(Chain& chain, Lane& lane, SliceDriver& slices, env::RoleHandle background, const env::Clock& clock,
+                uint64_t max_in_slice);
 
   // Apply role; whenever `applied` has moved.
   void on_applied(const AppliedPoint& point);
@@ -45,19 +43,11 @@ class SchemaBuilder {
   // leader drops the awaited schema objects. The tasks are of one database. Any role.
   void await(std::vector<graph::SchemaTask> tasks, env::Duration deadline, std::function<bool()> given_up,
              std::function<void(Status)> done);
-  void expire();                     // any role; call periodically
+  void on_tick();                    // any role
   void abandon(const Error& error);  // the node stops
 
  private:
-  class SliceJob;
-  struct Check {  // the current scan
-    graph::SchemaTask task;
-    std::shared_ptr<storage::Store> store;
-    std::shared_ptr<Leadership> leadership;
-    storage::VersionRef version;
-    std::unique_ptr<graph::GraphTransaction> probe;
-    uint64_t next = 0;
-  };
+  class Build;
   struct Waiter {
     std::vector<graph::SchemaTask> tasks;
     env::Duration deadline;
@@ -66,17 +56,7 @@ class SchemaBuilder {
   };
   void drop(const std::vector<graph::SchemaTask>& tasks);
   bool look_at(const graph::GraphView& records, const storage::VersionRef& version, bool anyway);
-  std::optional<graph::DatabaseNo> next_database();
-  void drive();
-  void drive_check(const graph::SchemaTask& task, const std::shared_ptr<Leadership>& leadership);
-  void begin_check(const graph::SchemaTask& task, const std::shared_ptr<Leadership>& leadership);
-  void submit_verdict(const graph::SchemaTask& task, bool kept);
-  void give_up(const graph::SchemaTask& task, const std::string& why);  // a build
-  void submit_end(const graph::SchemaTask& task, std::function<Status(graph::GraphTransaction&)> work);
-  void submit(std::shared_ptr<LaneJob> job);
-  void job_ended(graph::DatabaseNo database, env::Duration pause);
-  void sliced(graph::DatabaseNo database, uint64_t entities, env::Duration took, bool ok);
-  void go_on(env::Duration pause);
+  void start_builds();
   void remember_failure(const graph::SchemaTask& task, std::string why);
   // Returns nullopt while some tasks are still running.
   std::optional<Status> outcome_locked(const storage::VersionRef& version,
@@ -86,6 +66,7 @@ class SchemaBuilder {
 
   Chain& chain_;
   Lane& lane_;
+  SliceDriver& slices_;
   env::RoleHandle background_;
   const env::Clock& clock_;
   const uint64_t max_in_slice_;
@@ -93,21 +74,13 @@ class SchemaBuilder {
   // apply role
   storage::RootMap seen_roots_;
   std::unordered_map<graph::DatabaseNo, Sum128> seen_catalogs_;  // their hashes; absent: an empty one
-  std::set<graph::DatabaseNo> being_filled_;  // unfinished copies and restores, whose backfills have to wait
-  std::string seen_analysis_;                 // the records on which rebuilds depend
+  std::string seen_analysis_;                                    // the records on which rebuilds depend
 
   mutable Mutex mutex_;
   std::set<graph::DatabaseNo> with_work_ ABSL_GUARDED_BY(mutex_);
   std::vector<Waiter> waiters_ ABSL_GUARDED_BY(mutex_);
   std::map<std::string, std::string> failures_ ABSL_GUARDED_BY(mutex_);  // reason per failed task, if seen here
   std::optional<Error> abandoned_ ABSL_GUARDED_BY(mutex_);
-
-  // background role
-  graph::DatabaseNo last_served_ = 0;
-  bool busy_ = false;
-  std::set<graph::DatabaseNo> waiting_;  // databases whose job waits for a reservation, and no longer counts as busy_
-  uint64_t slice_;
-  std::unique_ptr<Check> check_;
 };
 
 }  // namespace graft::replication

@@ -13,8 +13,7 @@ namespace graft::replication {
 namespace {
 
 constexpr env::Duration kExpiryInterval = std::chrono::milliseconds(250);
-constexpr size_t kExpiryLooksAtOnce = 1024;  // databases
-constexpr size_t kExpiryJobsAtOnce = 4;
+constexpr size_t kExpiryLooksAtOnce = 1024;     // databases
 constexpr size_t kMaxSkippedEntities = 10'000;  // of one index
 constexpr env::Duration kRetrySkippedAfter = std::chrono::minutes(1);
 
@@ -27,65 +26,66 @@ Author expiry_author() {
 
 }  // namespace
 
-// The job looks for expired entities on the head, so an entity whose timestamp was just refreshed is not deleted.
-class ExpiryJob::SliceJob final : public LaneJob {
+// A slice looks for expired entities on the head, so an entity whose timestamp was just refreshed is not deleted.
+class ExpiryJob::Deletion final : public SlicedWork {
  public:
-  SliceJob(ExpiryJob& owner, graph::DatabaseNo of, const Watched& watched)
-      : owner_(owner), role_(owner.role_), rules_(watched.rules), slice_{watched.slice_entities} {
-    static const Author kAuthor = expiry_author();
-    author = kAuthor;
-    database = of;
-    origin = Origin::kClient;
-    yields = bulk = true;
-    prefetch = [this](graph::GraphTransaction& head) { rehearse(head); };
-    on_first_wait = [&owner, role = role_, of] {
-      role.post([&owner, of] {
-        owner.running_.erase(of);
-        owner.submit_due();
-      });
-    };
+  explicit Deletion(ExpiryJob& owner) : owner_(owner) {
+    author = expiry_author();
+    origin = LaneJob::Origin::kClient;
   }
 
-  Result<Next> run(graph::GraphTransaction& transaction, const Chain::Batch&, const RecentWrites&) override {
-    more_ = false;
-    const std::optional<env::Duration> now = owner_.board_.cluster_time();
-    if (!now) return Next::kFinish;
-    const env::Duration end = owner_.clock_.monotonic() + kLaneTime;
+  Step prepare(const graph::GraphView& applied, const Status& last) override {
+    if (!owner_.databases_.contains(applied.database())) return Step::kEnd;
+    if (last.ok() ? !has_more_ : !narrow_down(applied, last.error())) return Step::kEnd;
+    slice_ = {last.ok() ? std::min(2 * slice_.entities, graph::ExpirySlice::kUsualEntities) : slice_.entities};
+    std::vector<graph::ExpiryRule>& rules = owner_.databases_[applied.database()].rules;
+    // Rotate the rules so that none starves.
+    if (!rules.empty()) std::rotate(rules.begin(), rules.begin() + 1, rules.end());
+    rules_ = rules;
+    return Step::kSlice;
+  }
+
+  void prefetch(graph::GraphTransaction& head, uint64_t) override {
+    graph::ExpirySlice slice = slice_;
+    const auto go_on = [&] { return head.replay_cost() < kLaneCost; };
+    if (delete_slice(head, go_on, &slice).ok()) head.view().write_pending();
+  }
+
+  Result<bool> run(graph::GraphTransaction& transaction, uint64_t) override {
+    const env::Duration end = owner_.clock_.monotonic() + SliceDriver::kSliceTime;
     const auto go_on = [&] { return owner_.clock_.monotonic() < end && transaction.change_bytes() < kMaxBatchBytes; };
-    GRAFT_TRY_ASSIGN(more_,
-                     graph::delete_expired(transaction, rules_, *now / std::chrono::milliseconds(1), go_on, &slice_));
-    return Next::kFinish;
-  }
-
-  void finish(const Result<raft::LogIndex>& result) override {
-    const graph::IndexId index = rules_.empty() ? graph::kNoToken : rules_[slice_.last_rule].index;
-    role_.post([&owner = owner_, of = database, more = result.ok() ? Result<bool>(more_) : result.error(), index,
-                entity = slice_.last_entity] { owner.sliced(of, more, index, entity); });
+    GRAFT_TRY_ASSIGN(has_more_, delete_slice(transaction, go_on, &slice_));
+    return false;
   }
 
  private:
-  void rehearse(graph::GraphTransaction& head) const {
+  Result<bool> delete_slice(graph::GraphTransaction& transaction, absl::FunctionRef<bool()> go_on,
+                            graph::ExpirySlice* slice) const {
     const std::optional<env::Duration> now = owner_.board_.cluster_time();
-    graph::ExpirySlice slice = slice_;
-    const auto go_on = [&] { return head.replay_cost() < kLaneCost; };
-    if (now && graph::delete_expired(head, rules_, *now / std::chrono::milliseconds(1), go_on, &slice).ok())
-      head.view().write_pending();
+    if (!now) return false;
+    return graph::delete_expired(transaction, rules_, *now / std::chrono::milliseconds(1), go_on, slice);
+  }
+
+  // A slice that fails is tried again with fewer entities, until a single entity is to blame. Returns false to give up.
+  bool narrow_down(const graph::GraphView& applied, const Error& why) {
+    if (is_retryable(why.code) || why.code == ErrorCode::kUnknownOutcome || slice_.last_entity == graph::kNoId)
+      return false;
+    if (slice_.entities == 1) return owner_.skip(applied, rules_[slice_.last_rule].index, slice_.last_entity, why);
+    slice_.entities = (slice_.entities + 7) / 8;
+    return true;
   }
 
   ExpiryJob& owner_;
-  const env::RoleHandle role_;
-  const std::vector<graph::ExpiryRule> rules_;
+  std::vector<graph::ExpiryRule> rules_;
   graph::ExpirySlice slice_;
-  bool more_ = false;
+  bool has_more_ = true;
 };
 
-ExpiryJob::ExpiryJob(const Chain& chain, Lane& lane, const StatusBoard& board, const env::Clock& clock,
-                     env::RoleHandle background, prometheus::Registry& metrics)
-    : chain_(chain),
-      lane_(lane),
+ExpiryJob::ExpiryJob(SliceDriver& slices, const StatusBoard& board, const env::Clock& clock,
+                     prometheus::Registry& metrics)
+    : slices_(slices),
       board_(board),
       clock_(clock),
-      role_(std::move(background)),
       failures_(prometheus::BuildCounter()
                     .Name("graft_expiry_failures_total")
                     .Help("How often an expired node or relationship could not be deleted, and was skipped.")
@@ -103,14 +103,14 @@ void ExpiryJob::follow(const storage::VersionRef& version) {
     const bool has_receipts = graph::ReceiptReader(view.reader(), view.meta()).sum() != Sum128();
     if (has_receipts || !watched.rules.empty()) expiring_.insert(database);
     else expiring_.erase(database);
-    if (!has_receipts && !watched.due && watched.catalog == Sum128()) databases_.erase(database);
+    if (!has_receipts && watched.catalog == Sum128()) databases_.erase(database);
   }
 }
 
 void ExpiryJob::on_leadership_lost() {
   seen_roots_ = {};
   expiring_.clear();
-  std::erase_if(databases_, [](const auto& database) { return !database.second.due; });
+  databases_.clear();
 }
 
 env::Duration ExpiryJob::poll(const MaintenanceRound& round) {
@@ -122,53 +122,18 @@ env::Duration ExpiryJob::poll(const MaintenanceRound& round) {
   }
   auto at = expiring_.lower_bound(next_);
   for (size_t looks = 0; at != expiring_.end() && looks < kExpiryLooksAtOnce; ++at, ++looks) {
-    Watched& watched = databases_[*at];
-    if (watched.due) continue;
-    watched.due = graph::has_expired(graph::GraphView(round.version.in(*at)), watched.rules,
-                                     static_cast<int64_t>(round.now_ms()));
-    if (watched.due) due_.push_back(*at);
+    if (!slices_.is_running(SlicedWork::Kind::kExpiry, *at) &&
+        graph::has_expired(graph::GraphView(round.version.in(*at)), databases_[*at].rules,
+                           static_cast<int64_t>(round.now_ms())))
+      slices_.start(SlicedWork::Kind::kExpiry, *at, std::make_shared<Deletion>(*this));
   }
   next_ = at == expiring_.end() ? 0 : *at;
-  submit_due();
   return kExpiryInterval;
 }
 
-void ExpiryJob::submit_due() {
-  while (running_.size() < kExpiryJobsAtOnce && !due_.empty()) {
-    const graph::DatabaseNo database = due_.front();
-    due_.pop_front();
-    std::vector<graph::ExpiryRule>& rules = databases_[database].rules;
-    // Rotate the rules so that none starves.
-    if (!rules.empty()) std::rotate(rules.begin(), rules.begin() + 1, rules.end());
-    running_.insert(database);
-    lane_.submit(std::make_shared<SliceJob>(*this, database, databases_[database]));
-  }
-}
-
-// A slice that fails is tried again with fewer entities, until a single entity is to blame.
-void ExpiryJob::sliced(graph::DatabaseNo database, const Result<bool>& more, graph::IndexId index, uint64_t entity) {
-  GRAFT_CHECK(role_.is_current());
-  running_.erase(database);
-  Watched& watched = databases_[database];
-  if (more.ok()) {
-    watched.due = *more;
-    watched.slice_entities = std::min(2 * watched.slice_entities, graph::ExpirySlice::kUsualEntities);
-  } else if (is_retryable(more.error().code) || more.error().code == ErrorCode::kUnknownOutcome ||
-             entity == graph::kNoId) {
-    watched.due = false;
-  } else if (watched.slice_entities > 1) {
-    watched.slice_entities = (watched.slice_entities + 7) / 8;
-  } else {
-    watched.due = skip(database, index, entity, more.error());
-  }
-  if (watched.due) due_.push_back(database);
-  submit_due();
-}
-
-bool ExpiryJob::skip(graph::DatabaseNo database, graph::IndexId index, uint64_t entity, const Error& why) {
-  const graph::GraphView view(chain_.applied().version.in(database));
+bool ExpiryJob::skip(const graph::GraphView& view, graph::IndexId index, uint64_t entity, const Error& why) {
   const graph::IndexDefinition* definition = view.catalog_data().index(index);
-  std::vector<graph::ExpiryRule>& rules = databases_[database].rules;
+  std::vector<graph::ExpiryRule>& rules = databases_[view.database()].rules;
   const auto rule = std::ranges::find(rules, index, &graph::ExpiryRule::index);
   if (definition == nullptr || rule == rules.end()) return false;
   failures_.Increment();

@@ -1,6 +1,5 @@
 #include "replication/maintenance/repack_job.h"
 
-#include <algorithm>
 #include <utility>
 
 #include "env/trace_limited.h"
@@ -8,47 +7,13 @@
 #include "graph/write/repack.h"
 
 namespace graft::replication {
-
-// The job has the cluster's own origin, so that a database at its maxSize can shrink too.
-class RepackJob::SliceJob final : public LaneJob {
- public:
-  SliceJob(RepackJob& owner, graph::DatabaseNo of) : owner_(owner), role_(owner.role_) {
-    database = of;
-    bulk = true;
-    prefetch = [](graph::GraphTransaction& head) {
-      storage::PageBatch batch(head.view().reader());
-      if (const auto slice = graph::next_repack_slice(head.view())) prefetch_repack_slice(head.view(), *slice, batch);
-    };
-  }
-
-  Result<Next> run(graph::GraphTransaction& transaction, const Chain::Batch&, const RecentWrites&) override {
-    if (!graph::database_of(transaction.view())) return graph::dropped_database();
-    const env::Duration begun = owner_.clock_.monotonic();
-    GRAFT_TRY_ASSIGN(pipelined, graph::repack_next_slice(transaction));
-    took_ = owner_.clock_.monotonic() - begun;
-    return Next::kFinish;
-  }
-
-  void finish(const Result<raft::LogIndex>& result) override {
-    // Clients have the lane for at least two thirds of the time.
-    const env::Duration pause = std::max<env::Duration>(2 * took_, std::chrono::microseconds(500));
-    role_.post_after(pause, [&owner = owner_, of = database, goes_on = result.ok() && pipelined] {
-      owner.is_slicing_ = false;
-      if (goes_on) owner.submit(of);
-    });
-  }
-
- private:
-  RepackJob& owner_;
-  const env::RoleHandle role_;
-  env::Duration took_{0};
-};
+namespace {
 
 // Old pages stay until a checkpoint, and as long as a snapshot or a copy has them. So a repacking can fill a disk, and
 // has to pause well before the clients' writes would be refused.
-bool RepackJob::members_have_room() const {
+bool have_room_for_repack(const StatusBoard& board) {
   constexpr uint64_t kLeastSpareBytes = 128 << 20;
-  const ReplicaStatus status = board_.status();
+  const ReplicaStatus status = board.status();
   for (const MemberSpeed& member : status.speeds) {
     if (member.profile.spare_bytes >= kLeastSpareBytes || status.absence(member.id) != nullptr) continue;
     env::trace_limited(
@@ -58,15 +23,35 @@ bool RepackJob::members_have_room() const {
         member.id, kLeastSpareBytes >> 20);
     return false;
   }
-  return board_.check_room().ok();
+  return board.check_room().ok();
 }
 
-void RepackJob::submit(graph::DatabaseNo database) {
-  GRAFT_CHECK(role_.is_current());
-  if (is_slicing_ || !board_.check_not_fenced().ok() || !members_have_room()) return;
-  is_slicing_ = true;
-  lane_.submit(std::make_shared<SliceJob>(*this, database));
-}
+// The slices have the cluster's own origin, so that a database at its maxSize can shrink too.
+class Repacking final : public SlicedWork {
+ public:
+  explicit Repacking(const StatusBoard& board) : board_(board) { yields = false; }
+
+  Step prepare(const graph::GraphView&, const Status& last) override {
+    const bool goes_on = last.ok() && has_more_ && board_.check_not_fenced().ok() && have_room_for_repack(board_);
+    return goes_on ? Step::kSlice : Step::kEnd;
+  }
+
+  void prefetch(graph::GraphTransaction& head, uint64_t) override {
+    storage::PageBatch batch(head.view().reader());
+    if (const auto slice = graph::next_repack_slice(head.view())) prefetch_repack_slice(head.view(), *slice, batch);
+  }
+
+  Result<bool> run(graph::GraphTransaction& transaction, uint64_t) override {
+    GRAFT_TRY_ASSIGN(has_more_, graph::repack_next_slice(transaction));
+    return has_more_;
+  }
+
+ private:
+  const StatusBoard& board_;
+  bool has_more_ = true;
+};
+
+}  // namespace
 
 env::Duration RepackJob::poll(const MaintenanceRound& round) {
   constexpr env::Duration kInterval = std::chrono::milliseconds(250);
@@ -75,7 +60,8 @@ env::Duration RepackJob::poll(const MaintenanceRound& round) {
   if (databases_.empty()) return kInterval;
   const graph::DatabaseNo database = databases_.front();
   if (graph::database_by_number(view, database)) {
-    submit(database);
+    if (!slices_.is_running(SlicedWork::Kind::kRepack, database))
+      slices_.start(SlicedWork::Kind::kRepack, database, std::make_shared<Repacking>(board_));
   } else {
     round.commit(0, [database](graph::GraphTransaction& transaction) {
       graph::stop_repack(transaction, database);
