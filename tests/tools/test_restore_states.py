@@ -107,24 +107,21 @@ def test_data_that_does_not_fit_its_schema(server, tmp_path, statements):
 def test_an_unfinished_rule_ends_as_in_the_source(server, tmp_path, odd_one, rule, holds):
     name = database_with(server, NODES, f"CREATE (:A {odd_one})")
     create(server, tmp_path)
-    begun = last_commit(server, name) + 1
     with contextlib.nullcontext() if holds else pytest.raises(neo4j.exceptions.Neo4jError):
         run(server, name, rule)
     wait_for(lambda: bool(run(server, name, "SHOW CONSTRAINTS")) == holds, "the verdict")
     create(server, tmp_path, "--archive")
     first = tool("commits", tmp_path, "--database", name, "--json").stdout.splitlines()[0]
-    assert run(server, f"{name}@{begun}", "SHOW CONSTRAINTS")
     at = json.loads(first)["bookmark"]
-    for copy in copy_of(server, f"{name} AT {begun}"), restore_of(server, tmp_path, name, "--at", at):
-        assert state(server, copy) == state(server, name)
+    assert state(server, restore_of(server, tmp_path, name, "--at", at)) == state(server, name)
 
 
-def test_of_several_unfinished_rules_only_the_broken_ones_are_left_out(server):
+def test_of_several_unfinished_rules_only_the_broken_ones_are_left_out(server, tmp_path):
     name = database_with(
         server, NODES, f"MATCH (n {{id: 1}}) UNWIND range(0, {MANY}) AS i CREATE (n)-[:E {{k: i % {MANY}}}]->(n)"
     )
     run(server, name, "CREATE (:A {id: 0, x: 1})")
-    begun = last_commit(server, name) + 1
+    create(server, tmp_path)
     with server.driver() as driver, driver.session(database=name) as session, session.begin_transaction() as tx:
         tx.run("CREATE CONSTRAINT ids FOR (n:A) REQUIRE n.id IS UNIQUE")
         tx.run("CREATE CONSTRAINT xs FOR (n:A) REQUIRE n.x IS UNIQUE")
@@ -132,7 +129,9 @@ def test_of_several_unfinished_rules_only_the_broken_ones_are_left_out(server):
         tx.run("CREATE INDEX pairs FOR (n:A) ON (n.id, n.x)")
         with pytest.raises(neo4j.exceptions.Neo4jError):
             tx.commit()
-    copy = copy_of(server, f"{name} AT {begun}")
+    create(server, tmp_path, "--archive")
+    first = tool("commits", tmp_path, "--database", name, "--json").stdout.splitlines()[0]
+    copy = restore_of(server, tmp_path, name, "--at", json.loads(first)["bookmark"])
     indexes = run(server, copy, "SHOW INDEXES YIELD name, state, type WHERE type = 'RANGE' RETURN name, state")
     assert indexes == [{"name": "ids", "state": "ONLINE"}, {"name": "pairs", "state": "ONLINE"}]
     assert run(server, copy, GRAPH) == run(server, name, GRAPH)

@@ -7,6 +7,7 @@
 
 #include "cypher/functions/entities.h"
 #include "cypher/functions/unicode.h"
+#include "graph/read/proven_rules.h"
 #include "graph/value/cypher_text.h"
 
 namespace graft::cypher::apoc {
@@ -197,7 +198,7 @@ class ScriptWriter {
     WorkMeter::steps(catalog.constraints().size());
     for (const graph::ConstraintDefinition& c : catalog.constraints()) {
       if (c.entity != graph::EntityKind::kNode || c.backing_index == graph::kNoToken ||
-          !view_.has_label(id, c.label_or_type))
+          !view_.has_label(id, c.label_or_type) || !graph::is_proven(catalog, c))
         continue;
       Map values;
       for (const graph::PropertyKeyId key : c.keys) {

@@ -8,6 +8,7 @@
 #include "cypher/functions/entities.h"
 #include "cypher/functions/unicode.h"
 #include "cypher/procedures/entity_changes.h"
+#include "graph/read/proven_rules.h"
 
 namespace graft::cypher::apoc {
 namespace {
@@ -194,7 +195,8 @@ Value schema_has(QueryContext& context, Arguments args) {
            std::ranges::equal(rule.keys, args[1].items(), is_key);
   };
   bool found = false;
-  for (const graph::ConstraintDefinition& c : catalog.constraints()) found |= constraint && fits(c, {c.label_or_type});
+  for (const graph::ConstraintDefinition& c : catalog.constraints())
+    found |= constraint && fits(c, {c.label_or_type}) && graph::is_proven(catalog, c);
   for (const graph::IndexDefinition& index : catalog.indexes())
     found |= !constraint && fits(index, index.labels_or_types);
   return Value::boolean(found);

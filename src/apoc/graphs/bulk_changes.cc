@@ -4,6 +4,7 @@
 #include "apoc/procedures/definition.h"
 #include "cypher/procedures/entity_changes.h"
 #include "cypher/procedures/schema_text.h"
+#include "graph/read/proven_rules.h"
 #include "graph/value/cypher_text.h"
 
 namespace graft::cypher::apoc {
@@ -72,7 +73,7 @@ struct Renaming {
       return token && rule.entity == kind && std::ranges::count(of_property ? rule.keys : labels, *token) > 0;
     };
     List constraints, indexes;
-    for (const graph::ConstraintDefinition& c : catalog.constraints())
+    for (const graph::ConstraintDefinition& c : graph::proven_constraints(catalog))
       if (has_name(c, {c.label_or_type})) constraints.push_back(Value::string(constraint_text(catalog, c)));
     for (const graph::IndexDefinition& index : catalog.indexes())
       if (has_name(index, index.labels_or_types)) indexes.push_back(Value::string(index_text(catalog, index)));

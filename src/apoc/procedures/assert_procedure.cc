@@ -95,8 +95,9 @@ class SchemaAssertion {
     }
     for (const graph::ConstraintDefinition& c : catalog.constraints()) {
       const bool unique = c.kind == graph::ConstraintKind::kUnique || c.kind == graph::ConstraintKind::kKey;
-      review(existing(c.entity, c.label_or_type, c.keys), unique, "CONSTRAINT " + graph::quoted_name(c.name),
-             &constraints_);
+      if (review(existing(c.entity, c.label_or_type, c.keys), unique, "CONSTRAINT " + graph::quoted_name(c.name),
+                 &constraints_))
+        unwrap(context_.writer().join_build(c));
     }
   }
 
@@ -107,7 +108,8 @@ class SchemaAssertion {
     return rule;
   }
 
-  void review(const AssertedRule& rule, bool unique, const std::string& what, Part* part) {
+  // Returns whether the rule is one of those asserted.
+  bool review(const AssertedRule& rule, bool unique, const std::string& what, Part* part) {
     WorkMeter::steps(part->missing.size());
     const bool comparable = unique || part == &indexes_;  // only uniqueness can be asserted
     const bool wanted = comparable && std::erase_if(part->missing, [&](const AssertedRule& asserted) {
@@ -115,6 +117,7 @@ class SchemaAssertion {
                                       }) > 0;
     if (!wanted && drops_) commands_.push_back("DROP " + what);
     part->rows.push_back(rule.row(unique, wanted || !drops_ ? "KEPT" : "DROPPED"));
+    return wanted;
   }
 
   QueryContext& context_;

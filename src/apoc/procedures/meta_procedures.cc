@@ -8,6 +8,7 @@
 #include "cypher/procedures/entity_changes.h"
 #include "cypher/procedures/graph_summary.h"
 #include "cypher/runtime/query_context.h"
+#include "graph/read/proven_rules.h"
 
 namespace graft::cypher {
 namespace {
@@ -36,7 +37,7 @@ struct PropertyRules {
                  std::find(i.labels_or_types.begin(), i.labels_or_types.end(), token) != i.labels_or_types.end();
     }
     for (const graph::ConstraintDefinition& c : catalog.constraints()) {
-      if (c.entity != entity || c.label_or_type != token || c.keys != keys) continue;
+      if (c.entity != entity || c.label_or_type != token || c.keys != keys || !graph::is_proven(catalog, c)) continue;
       unique |= c.kind == graph::ConstraintKind::kUnique || c.kind == graph::ConstraintKind::kKey;
       exists |= c.kind == graph::ConstraintKind::kExists || c.kind == graph::ConstraintKind::kKey;
     }

@@ -6,6 +6,7 @@
 
 #include "apoc/procedures/support.h"
 #include "cypher/procedures/graph_summary.h"
+#include "graph/read/proven_rules.h"
 
 namespace graft::cypher {
 namespace {
@@ -52,6 +53,7 @@ class PropertyObservations {
     for (const auto& property : properties_) {
       WorkMeter::steps(catalog.constraints().size() + 1);
       const bool mandatory = std::ranges::any_of(catalog.constraints(), [&](const graph::ConstraintDefinition& c) {
+        if (!graph::is_proven(catalog, c)) return false;
         return (c.kind == graph::ConstraintKind::kExists || c.kind == graph::ConstraintKind::kKey) &&
                c.entity == entity && std::ranges::count(tokens, c.label_or_type) > 0 &&
                std::ranges::count(c.keys, property.first) > 0;

@@ -6,6 +6,7 @@
 #include "cypher/procedures/schema_text.h"
 #include "cypher/runtime/distinct_values.h"
 #include "cypher/runtime/query_context.h"
+#include "graph/read/proven_rules.h"
 
 namespace graft::cypher {
 namespace {
@@ -44,7 +45,7 @@ std::string short_text(const Value& labels, const List& keys) {
 Row index_row(const graph::GraphView& view, const graph::IndexDefinition& index) {
   const graph::Catalog& catalog = view.catalog();
   std::string_view type = index_type_name(index.kind);
-  for (const graph::ConstraintDefinition& c : catalog.constraints())
+  for (const graph::ConstraintDefinition& c : graph::proven_constraints(catalog))
     if (c.backing_index == index.id) type = constraint_type_name(c);
   const Value labels = labels_value(catalog, index.labels_or_types);
   const List keys = apoc_key_names(catalog, index.keys);
@@ -104,7 +105,7 @@ std::unique_ptr<ProcedureRows> schema_nodes(const ProcedureCall& call) {
   for (const graph::IndexDefinition& index : view.catalog().indexes())
     if (index.entity == EntityKind::kNode && index.kind != graph::IndexKind::kLookup)
       rows.push_back(index_row(view, index));
-  for (const graph::ConstraintDefinition& c : view.catalog().constraints())
+  for (const graph::ConstraintDefinition& c : graph::proven_constraints(view.catalog()))
     if (c.entity == EntityKind::kNode && c.backing_index == graph::kNoToken)
       rows.push_back(constraint_row(view.catalog(), c));
   std::erase_if(rows,
@@ -132,7 +133,7 @@ std::unique_ptr<ProcedureRows> schema_relationships(const ProcedureCall& call) {
     rows.push_back(
         {Value::string(short_text(type, keys)), Value::string(kind), Value::list(keys), Value::string(state), type});
   };
-  for (const graph::ConstraintDefinition& c : catalog.constraints())
+  for (const graph::ConstraintDefinition& c : graph::proven_constraints(catalog))
     add(c, {c.label_or_type}, constraint_type_name(c), "");
   for (const graph::IndexDefinition& index : catalog.indexes())
     add(index, index.labels_or_types, index_type_name(index.kind), kStates[static_cast<size_t>(index.state)]);

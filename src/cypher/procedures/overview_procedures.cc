@@ -8,6 +8,7 @@
 #include "cypher/procedures/builtin.h"
 #include "cypher/procedures/graph_summary.h"
 #include "cypher/runtime/query_context.h"
+#include "graph/read/proven_rules.h"
 #include "graph/value/cypher_text.h"
 
 namespace graft::cypher {
@@ -118,7 +119,7 @@ Value schema_node(QueryContext& context, const graph::Catalog& catalog, graph::L
   WorkMeter::steps(catalog.constraints().size() + catalog.indexes().size());
   graph::List indexes, constraints;
   std::set<graph::IndexId> owned;
-  for (const auto& constraint : catalog.constraints()) {
+  for (const auto& constraint : graph::proven_constraints(catalog)) {
     if (constraint.entity != EntityKind::kNode || constraint.label_or_type != label) continue;
     constraints.push_back(Value::string(constraint.name));
     owned.insert(constraint.backing_index);

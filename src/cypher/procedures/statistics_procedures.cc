@@ -5,6 +5,7 @@
 #include "cypher/procedures/schema_text.h"
 #include "cypher/runtime/nested_statement.h"
 #include "cypher/runtime/query_context.h"
+#include "graph/read/proven_rules.h"
 
 namespace graft::cypher {
 namespace {
@@ -81,7 +82,7 @@ Value constraint_statistics(const graph::Catalog& catalog) {
   constexpr std::string_view kKinds[] = {"Uniqueness constraint", "Node Key", "Existence constraint",
                                          "Property type constraint"};
   List constraints;
-  for (const graph::ConstraintDefinition& c : catalog.constraints()) {
+  for (const graph::ConstraintDefinition& c : graph::proven_constraints(catalog)) {
     constraints.push_back(Value::map({{c.entity == graph::EntityKind::kNode ? "label" : "relationshipType",
                                        Value::string(token_name_in(catalog, c.entity, c.label_or_type))},
                                       {"properties", key_names_in(catalog, c.keys)},

@@ -6,6 +6,7 @@
 #include <string_view>
 #include <vector>
 
+#include "base/error.h"
 #include "graph/value/ids.h"
 #include "graph/value/value.h"
 
@@ -67,6 +68,13 @@ struct SchemaTask {
   uint32_t label_or_type = kNoToken;
   bool may_be_dropped = false;  // kBuildIndex: a dropped index counts as done
   DatabaseNo database = 0;      // set by those who pass a task to the replication layer
+  // Set if the waiter has not started the task (GraphMutations::join_build).
+  struct Joined {
+    ErrorCode code = ErrorCode::kInternal;
+    std::string refusal;  // if not empty, the waiter gets this error once the task has succeeded
+    bool operator==(const Joined&) const = default;
+  };
+  std::optional<Joined> joined = std::nullopt;
   bool operator==(const SchemaTask&) const = default;
 };
 

@@ -1,6 +1,8 @@
 #include "graph/history/schema_changes.h"
 
 #include "graph/catalog/catalog_codec.h"
+#include "graph/read/proven_rules.h"
+#include "graph/read/stored_format.h"
 #include "graph/search/search_options.h"
 
 namespace graft::graph {
@@ -52,6 +54,17 @@ size_t write_missing_objects(const CatalogData& catalog, const CatalogData& othe
   return count + write_missing_objects(catalog.schemas(), other, has_object, encode_schema, out);
 }
 
+// Returns nullopt if the catalog has no build.
+std::optional<CatalogData> without_unproven_rules(const CatalogData& catalog) {
+  if (schema_tasks(catalog).empty()) return std::nullopt;
+  std::optional<CatalogData> proven(catalog);
+  const auto is_unproven = [&](const auto& object) { return !is_proven(catalog, object); };
+  std::erase_if(proven->edit_indexes(), is_unproven);
+  std::erase_if(proven->edit_constraints(), is_unproven);
+  std::erase_if(proven->edit_schemas(), is_unproven);
+  return proven;
+}
+
 void read_schema_objects(ByteReader* in, SchemaObjects* out) {
   for (uint64_t n = in->varint(); n > 0 && in->ok(); --n) out->indexes.push_back(decode_index(in));
   for (uint64_t n = in->varint(); n > 0 && in->ok(); --n) out->constraints.push_back(decode_constraint(in));
@@ -60,11 +73,25 @@ void read_schema_objects(ByteReader* in, SchemaObjects* out) {
 
 }  // namespace
 
-std::string encode_schema_changes(const CatalogData& before, const CatalogData& after, bool by_options) {
+SchemaObjects unproven_rules(const CatalogData& catalog) {
+  const auto unproven = [&](auto objects) {
+    std::erase_if(objects, [&](const auto& object) { return is_proven(catalog, object); });
+    return objects;
+  };
+  return {unproven(catalog.indexes()), unproven(catalog.constraints()), unproven(catalog.schemas())};
+}
+
+std::string encode_schema_changes(const CatalogData& before, const CatalogData& after, uint8_t format) {
+  const bool by_options = format >= kFormatWithIndexOptionsInHistory,
+             by_proof = format >= kFormatWithProvenRulesInHistory;
+  const std::optional<CatalogData> proven_before = by_proof ? without_unproven_rules(before) : std::nullopt;
+  const std::optional<CatalogData> proven_after = by_proof ? without_unproven_rules(after) : std::nullopt;
+  const CatalogData& from = proven_before ? *proven_before : before;
+  const CatalogData& to = proven_after ? *proven_after : after;
   std::string bytes;
   ByteWriter out(&bytes);
-  const size_t added = write_missing_objects(after, before, by_options, &out);
-  const size_t removed = write_missing_objects(before, after, by_options, &out);
+  const size_t added = write_missing_objects(to, from, by_options, &out);
+  const size_t removed = write_missing_objects(from, to, by_options, &out);
   return added + removed == 0 ? std::string() : bytes;
 }
 

@@ -17,13 +17,15 @@ struct SchemaObjects {
   std::vector<LabelSchema> schemas;
 };
 
+SchemaObjects unproven_rules(const CatalogData& catalog);
+
 struct SchemaChanges {
   SchemaObjects added, removed;
 };
 
-// Encodes the differences between two catalogs, or returns "" if there are none. Progress in building or validating an
-// object is not a difference. With `by_options`, a change of an index's options counts as a difference.
-std::string encode_schema_changes(const CatalogData& before, const CatalogData& after, bool by_options);
+// Encodes the differences between two catalogs, or returns "" if there are none. All members must derive the same
+// record, so the cluster's format decides whether an index's options count, and whether a rule counts before its proof.
+std::string encode_schema_changes(const CatalogData& before, const CatalogData& after, uint8_t format);
 std::optional<SchemaChanges> decode_schema_changes(std::string_view bytes);
 
 }  // namespace graft::graph

@@ -45,6 +45,10 @@ inline constexpr uint8_t kFormatWithStoredStatements = 6;
 inline constexpr uint8_t kFormatWithCompactTexts = 7;
 inline constexpr uint8_t kFormatWithShortLeaves = 7;
 inline constexpr uint8_t kFormatWithSortedBuilds = 7;
+inline constexpr uint8_t kFormatWithProvenRulesInHistory = 8;
+inline constexpr uint8_t kFormatWithKeptBacklogs = 8;
+inline constexpr uint8_t kFormatWithWaitingJobs = 8;
+inline constexpr uint8_t kFormatWithSymbolCensus = 8;
 
 // A graph that has never belonged to a cluster, such as one being imported, has no older programs to wait for.
 inline uint8_t writable_format(const GraphView& view) {

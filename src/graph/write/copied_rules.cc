@@ -29,6 +29,7 @@ Status copy_indexes(const CatalogData& source, GraphTransaction& target) {
   for (IndexDefinition index : source.indexes()) {
     if (index.state == IndexState::kFailed || target.view().catalog_data().index(index.name) != nullptr) continue;
     index.state = IndexState::kOnline;
+    index.failure.clear();
     GRAFT_TRY(target.create_index(std::move(index)));
   }
   return {};

@@ -98,6 +98,9 @@ class GraphMutations {
   Result<IndexId> create_index(IndexDefinition definition);
   Status drop_index(std::string_view name);
   Status create_constraint(ConstraintDefinition definition);
+  // For a statement that finds its constraint in the catalog, and therefore ends with `answer`. Returns `answer` if the
+  // constraint is proven. Otherwise the commit waits for the build, and gives `answer` or the build's error.
+  Status join_build(const ConstraintDefinition& constraint, const Status& answer = {});
   Status drop_constraint(std::string_view name);
   Status create_label_schema(LabelSchema schema);
   Status drop_label_schema(EntityKind entity, uint32_t label_or_type);
@@ -170,5 +173,9 @@ class GraphMutations {
 
   std::unique_ptr<State> state_;
 };
+
+// The names that create_index() and create_constraint() give to definitions without a name.
+std::string generated_name(const IndexDefinition& index);
+std::string generated_name(const ConstraintDefinition& constraint);
 
 }  // namespace graft::graph

@@ -2,6 +2,7 @@
 // once existed.
 
 #include "graph/history/schema_changes.h"
+#include "graph/read/proven_rules.h"
 #include "graph/write/transaction_state.h"
 
 namespace graft::graph {
@@ -26,28 +27,30 @@ Status GraphMutations::State::rewind_event(const Event& event) {
   return {};
 }
 
-Status GraphMutations::State::rewind_schema(std::string_view encoded) {
-  std::optional<SchemaChanges> reverted = decode_schema_changes(encoded);
-  if (!reverted) return damaged_history();
-  for (const LabelSchema& schema : reverted->added.schemas) apply_drop_schema(schema.entity, schema.label_or_type);
-  for (const ConstraintDefinition& c : reverted->added.constraints) GRAFT_TRY(apply_drop_constraint(c.name));
-  for (const IndexDefinition& added : reverted->added.indexes)
+Status GraphMutations::State::rewind_schema(SchemaChanges reverted) {
+  for (const LabelSchema& schema : reverted.added.schemas) apply_drop_schema(schema.entity, schema.label_or_type);
+  // Before kFormatWithProvenRulesInHistory, the beginning of a build was recorded. That build may be gone already.
+  for (const ConstraintDefinition& c : reverted.added.constraints)
+    if (writer.catalog().constraint(c.name) != nullptr) GRAFT_TRY(apply_drop_constraint(c.name));
+  for (const IndexDefinition& added : reverted.added.indexes)
     if (const IndexDefinition* index = writer.catalog().index(added.name)) GRAFT_TRY(apply_drop_index(index->id));
-  for (IndexDefinition& index : reverted->removed.indexes) {
+  for (IndexDefinition& index : reverted.removed.indexes) {
     // As with CREATE INDEX, only a small index is built at once. A large index stays unbuilt in the past version.
     if (index.state == IndexState::kOnline && has_pages(index) &&
-        index_builder.is_large(index.entity, index.labels_or_types))
+        index_builder.is_large(index.entity, index.labels_or_types)) {
       index.state = IndexState::kPopulating;
+      if (index.unique) index.failure = kUnbuiltInPast;
+    }
     if (index.kind == IndexKind::kFulltext) set_analysis(analysis_of(index), &index);
     GRAFT_TRY(apply_create_index(std::move(index)));
   }
-  for (ConstraintDefinition& c : reverted->removed.constraints) {
+  for (ConstraintDefinition& c : reverted.removed.constraints) {
     // The backing index may have been replaced by an equal index with another id.
     if (const IndexDefinition* index = writer.catalog().index(c.name); index != nullptr && c.backing_index != kNoToken)
       c.backing_index = index->id;
     GRAFT_TRY(apply_create_constraint(std::move(c)));
   }
-  for (LabelSchema& schema : reverted->removed.schemas) GRAFT_TRY(apply_create_schema(std::move(schema)));
+  for (LabelSchema& schema : reverted.removed.schemas) GRAFT_TRY(apply_create_schema(std::move(schema)));
   return {};
 }
 
@@ -56,6 +59,7 @@ Status GraphTransaction::rewind(const GraphView& present, TxId tx, absl::Functio
   GRAFT_CHECK(s.read_set == nullptr && s.changes.empty());
   s.mode = WriteMode::kReplay;
   s.writer.note_writes_in(nullptr);
+  GRAFT_TRY(s.rewind_schema({.added = unproven_rules(s.writer.catalog())}));
   HistoryCursor cursor(present.reader());
   GRAFT_CHECK(tx >= cursor.state().base_tx);
   TxId reached = cursor.state().last_tx;
@@ -72,7 +76,9 @@ Status GraphTransaction::rewind(const GraphView& present, TxId tx, absl::Functio
     if (!in.ok()) return damaged_history();
     GRAFT_TRY(check(s.writer.fork().bytes_made()));
     if (cursor.fragment().first_seq != 0) continue;
-    GRAFT_TRY(s.rewind_schema(summary.schema_changes));
+    std::optional<SchemaChanges> changes = decode_schema_changes(summary.schema_changes);
+    if (!changes) return damaged_history();
+    GRAFT_TRY(s.rewind_schema(*std::move(changes)));
     --reached;
   }
   rewind_history(s.writer.fork(), present.reader(), tx);

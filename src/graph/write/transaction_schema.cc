@@ -6,6 +6,7 @@
 #include "base/checksum.h"
 #include "graph/catalog/schema_check.h"
 #include "graph/read/pair_unique.h"
+#include "graph/read/proven_rules.h"
 #include "graph/read/stored_format.h"
 #include "graph/search/fulltext.h"
 #include "graph/search/search_options.h"
@@ -51,6 +52,20 @@ Status check_shape(const IndexDefinition& definition) {
 }
 
 }  // namespace
+
+std::string generated_name(const IndexDefinition& index) {
+  std::string bytes;
+  ByteWriter w(&bytes);
+  encode_index(index, &w);
+  return made_up_name("index", bytes);
+}
+
+std::string generated_name(const ConstraintDefinition& constraint) {
+  std::string bytes;
+  ByteWriter w(&bytes);
+  encode_constraint(constraint, &w);
+  return made_up_name("constraint", bytes);
+}
 
 void GraphMutations::State::remember_catalog() { remember(UndoRecord::Kind::kCatalog, writer.shared_catalog()); }
 
@@ -272,12 +287,7 @@ Result<IndexId> GraphMutations::create_index(IndexDefinition definition) {
     state_->reads()->read_indexes();
     state_->reads()->read_rules();
   }
-  if (definition.name.empty()) {
-    std::string bytes;
-    ByteWriter w(&bytes);
-    encode_index(definition, &w);
-    definition.name = made_up_name("index", bytes);
-  }
+  if (definition.name.empty()) definition.name = generated_name(definition);
   if (state_->writer.catalog().constraint(definition.name) != nullptr)
     return Error{ErrorCode::kConstraintAlreadyExists,
                  "There already exists a constraint called `" + definition.name + "`"};
@@ -333,12 +343,7 @@ Status GraphMutations::create_constraint(ConstraintDefinition constraint) {
     s.reads()->read_indexes();
     s.reads()->read_rules();
   }
-  if (constraint.name.empty()) {
-    std::string bytes;
-    ByteWriter w(&bytes);
-    encode_constraint(constraint, &w);
-    constraint.name = made_up_name("constraint", bytes);
-  }
+  if (constraint.name.empty()) constraint.name = generated_name(constraint);
   for (const ConstraintDefinition& c : s.writer.catalog().constraints())
     if (c.name == constraint.name || same_target(c, constraint))
       return Error{ErrorCode::kConstraintAlreadyExists,
@@ -373,6 +378,21 @@ Status GraphMutations::create_constraint(ConstraintDefinition constraint) {
   Status status = s.apply_create_constraint(std::move(constraint));
   if (!status.ok()) s.back_to(mark);
   return status;
+}
+
+Status GraphMutations::join_build(const ConstraintDefinition& constraint, const Status& answer) {
+  State& s = *state_;
+  const auto is_own = [&](const SchemaTask& task) { return task.constraint == constraint.name && !task.joined; };
+  if (is_proven(s.writer.catalog(), constraint) || std::ranges::any_of(s.counters.unfinished, is_own)) return answer;
+  GRAFT_TRY(s.check_format(kFormatWithHistory, "Waiting for a constraint that is being built"));
+  for (SchemaTask& task : schema_tasks(s.writer.catalog())) {
+    if (task.constraint != constraint.name) continue;
+    task.joined = answer.ok() ? SchemaTask::Joined() : SchemaTask::Joined{answer.error().code, answer.error().message};
+    s.counters.unfinished.push_back(std::move(task));
+  }
+  // Only a transaction with a change takes the routes of a commit, which end in the wait. Every commit trims anyway.
+  s.trim_history(false);
+  return {};
 }
 
 Status GraphMutations::drop_constraint(std::string_view name) {

@@ -19,6 +19,7 @@
 #include "graph/catalog/schema_lookup.h"
 #include "graph/history/entity_set.h"
 #include "graph/history/history_writer.h"
+#include "graph/history/schema_changes.h"
 #include "graph/read/read_set.h"
 #include "graph/search/analysis_version.h"
 #include "graph/write/capture/history_capture.h"
@@ -193,7 +194,7 @@ struct GraphMutations::State {  // many methods: each kind of change is checked,
   void forget_changes();
   void trim_history(bool purge);
   Status rewind_event(const Event& event);
-  Status rewind_schema(std::string_view encoded);
+  Status rewind_schema(SchemaChanges reverted);
 
   // Large change sets (transaction_staged.cc).
   void stage_part(const change::StagePart& part);

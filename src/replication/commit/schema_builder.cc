@@ -243,8 +243,18 @@ std::optional<Status> SchemaBuilder::outcome_locked(const storage::VersionRef& v
                 "`, which allows each value once between the same two nodes, has failed: SHOW INDEXES says why";
     return Status(Error{index_alone ? ErrorCode::kProcedureCallFailed : ErrorCode::kConstraintCreationFailed, failure});
   }
-  if (all_done) return Status();
-  return std::nullopt;
+  if (!all_done) return std::nullopt;
+  for (const SchemaTask& task : tasks)
+    if (task.joined && !task.joined->refusal.empty()) return Status(Error{task.joined->code, task.joined->refusal});
+  return Status();
+}
+
+bool SchemaBuilder::is_joined_locked(const SchemaTask& task) const {
+  const auto joins = [&](const SchemaTask& other) {
+    return other.joined && other.database == task.database && other.constraint == task.constraint;
+  };
+  return task.joined ||
+         std::ranges::any_of(waiters_, [&](const Waiter& waiter) { return std::ranges::any_of(waiter.tasks, joins); });
 }
 
 void SchemaBuilder::await(std::vector<SchemaTask> tasks, env::Duration deadline, std::function<bool()> given_up,
@@ -293,12 +303,17 @@ void SchemaBuilder::on_tick() {
       late.push_back(std::move(waiter.done));
       return true;
     });
+    for (Waiter& waiter : given_up) {
+      std::erase_if(waiter.tasks, [this](const SchemaTask& task)
+                                      ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_) { return is_joined_locked(task); });
+    }
   }
   for (Waiter& waiter : given_up) {
-    drop(waiter.tasks);
-    waiter.done(
-        Error{ErrorCode::kCancelled,
-              "the statement was cancelled while existing data was being checked; what it created is dropped again"});
+    if (!waiter.tasks.empty()) drop(waiter.tasks);
+    waiter.done(Error{
+        ErrorCode::kCancelled,
+        std::string("the statement was cancelled while existing data was being checked; ") +
+            (waiter.tasks.empty() ? "the check goes on for another statement" : "what it created is dropped again")});
   }
   for (auto& done : late)
     done(Error{ErrorCode::kProcedureTimedOut,

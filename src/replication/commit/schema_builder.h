@@ -40,7 +40,8 @@ class SchemaBuilder {
   void on_applied(const AppliedPoint& point);
   // Calls back when all tasks have succeeded in the state that this member has applied, when one has failed, or at the
   // deadline (monotonic time; kForever). given_up (may be null) is polled: true ends the wait with kCancelled, and the
-  // leader drops the awaited schema objects. The tasks are of one database. Any role.
+  // leader drops the schema objects that the waiter has created, unless another statement has joined their builds. The
+  // tasks are of one database. Any role.
   void await(std::vector<graph::SchemaTask> tasks, env::Duration deadline, std::function<bool()> given_up,
              std::function<void(Status)> done);
   void on_tick();                    // any role
@@ -62,6 +63,7 @@ class SchemaBuilder {
   std::optional<Status> outcome_locked(const storage::VersionRef& version,
                                        const std::vector<graph::SchemaTask>& tasks) const
       ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
+  bool is_joined_locked(const graph::SchemaTask& task) const ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
   void settle(const storage::VersionRef& version);
 
   Chain& chain_;

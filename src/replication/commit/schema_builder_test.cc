@@ -187,6 +187,23 @@ TEST_F(SchemaBuilderTest, AStatementThatIsGivenUpTakesItsConstraintAlong) {
       [&] { return view(node(0)).catalog().constraints().empty() && view(node(0)).catalog().indexes().empty(); }));
 }
 
+TEST_F(SchemaBuilderTest, AJoinedBuildOutlivesItsWaitersAndGivesThemItsOutcome) {
+  add(1, members(1));
+  node(0).max_in_index_slice = 8;
+  ASSERT_TRUE(node(0).start().ok());
+  for (int first = 0; first < kPeople; first += 1000) ASSERT_TRUE(leader().write(create_people(first, 1000, 17)).ok());
+  const auto join =
+      work([](graph::GraphTransaction& t) { return t.join_build(t.view().catalog().constraints().at(0)); });
+  Awaited<Result<CommitOutcome>> first;
+  node(0).replica().autocommit(create_unique(), first.callback());
+  ASSERT_TRUE(eventually([&] { return !view(node(0)).catalog().constraints().empty(); }));
+  EXPECT_EQ(node(0).write(std::make_shared<CancelledWork>(join)).error().code, ErrorCode::kCancelled);
+  for (const Result<CommitOutcome>& outcome : {node(0).write(join), first.get()}) {
+    ASSERT_FALSE(outcome.ok());
+    EXPECT_NE(outcome.error().message.find("`id` = 17"), std::string::npos) << outcome.error().message;
+  }
+}
+
 TEST_F(SchemaBuilderTest, WaitingEndsAtItsTime) {
   found(1, kPeople - 1);
   graph::SchemaTask nothing{graph::SchemaTask::Kind::kBuildIndex, 99, {}, {}, graph::kNoToken};

@@ -13,6 +13,8 @@
 //      dropped databases; erasures
 //   6  stored statements; origins; erasures keep later history; users' identities; databases' default languages
 //   7  divided column pages; compressed texts; short leaves; sorted index builds; repacking; packs named by their pages
+//   8  the history records a rule when it is proven; copies keep the backlogs of triggers; jobs are marked as waiting;
+//      unused symbol tables are freed
 
 #include <cstdint>
 

@@ -4,8 +4,10 @@
 
 #include <fmt/format.h>
 
+#include "graph/catalog/catalog_data.h"
 #include "graph/pages/index_cursor.h"
 #include "graph/pages/sorted_build.h"
+#include "graph/read/proven_rules.h"
 #include "graph/write/transaction.h"
 #include "sim/graph_helpers.h"
 
@@ -20,7 +22,7 @@ using graph::IndexState;
 using graph::NodeId;
 using graph::Value;
 
-constexpr int kSchemaClients = 6;
+constexpr int kSchemaClients = 8, kRepeatingClients = 2;
 constexpr uint64_t kItemNames = 40;
 constexpr uint64_t kFirstItems = 60;
 
@@ -89,7 +91,37 @@ std::vector<std::string> SchemaWorkload::set_up() const {
           create(kFirstItems / 2, kFirstItems / 2, "Item:Active:Late", properties)};
 }
 
-void SchemaWorkload::operate(int client) { client == 0 ? change_schema(client) : change_data(client); }
+void SchemaWorkload::operate(int client) {
+  if (client == 0) return change_schema(client);
+  const RuleState& newest = rules_[newest_rule_];
+  const bool repeats = client <= kRepeatingClients && !newest.there && (newest.creations > 0 || newest.doubtful);
+  repeats ? create_rule(client, newest_rule_) : change_data(client);
+}
+
+void SchemaWorkload::create_rule(int client, size_t number) {
+  const SchemaRule& rule = kRules[number];
+  RuleState& state = rules_[number];
+  ++state.creations;
+  Transaction transaction;
+  transaction.queries = {
+      {fmt::format("CREATE {} {} IF NOT EXISTS FOR (i:Item) {}", rule.kind, rule.name, rule.definition)}};
+  transaction.is_explicit = client == kRepeatingClients;
+  write(client, client == 0 ? "new rules" : "repeated rules", std::move(transaction),
+        [this, &rule, &state](const Completion& completion) {
+          --state.creations;
+          // The build of a cancelled statement goes on if another statement waits for it.
+          if (completion.outcome == Outcome::kUnknown || completion.message.find("goes on") != std::string::npos)
+            state.doubtful = true;
+          if (completion.outcome != Outcome::kCommitted) return;
+          state.there = true;
+          const std::optional<GraphView> view = leaders_view(completion.index);
+          if (!view || state.may_be_dropped) return;
+          report().count("rules checked after their creation");
+          const ConstraintDefinition* constraint = view->catalog_data().constraint(rule.name);
+          if (constraint != nullptr ? !graph::is_proven(view->catalog(), *constraint) : !has_rule(*view, rule.name))
+            report().violation(fmt::format("{} was created, and is not in force", rule.name));
+        });
+}
 
 void SchemaWorkload::change_schema(int client) {
   if (random().chance(0.15)) {  // only the log's order is right for these two, so their parts are replayed on the lane
@@ -100,16 +132,15 @@ void SchemaWorkload::change_schema(int client) {
   }
   const size_t number = random().below(rules_.size());
   const SchemaRule& rule = kRules[number];
-  const bool makes = !rules_[number].there;
+  RuleState& state = rules_[number];
+  if (!state.there) return create_rule(client, newest_rule_ = number);
+  if (state.creations > 0) return change_data(client);
   Transaction transaction;
-  transaction.queries = {
-      {makes ? fmt::format("CREATE {} {} IF NOT EXISTS FOR (i:Item) {}", rule.kind, rule.name, rule.definition)
-             : fmt::format("DROP {} {} IF EXISTS", rule.kind, rule.name)}};
-  write(client, makes ? "new rules" : "drops of rules", std::move(transaction),
-        [this, number, makes](const Completion& completion) {
-          if (completion.outcome == Outcome::kCommitted) rules_[number].there = makes;
-          if (completion.outcome == Outcome::kUnknown) rules_[number].doubtful = true;
-        });
+  transaction.queries = {{fmt::format("DROP {} {} IF EXISTS", rule.kind, rule.name)}};
+  write(client, "drops of rules", std::move(transaction), [&state](const Completion& completion) {
+    if (completion.outcome == Outcome::kCommitted) state.there = false;
+    if (completion.outcome == Outcome::kUnknown) state.doubtful = state.may_be_dropped = true;
+  });
 }
 
 void SchemaWorkload::change_data(int client) {

@@ -28,6 +28,11 @@ const T* named(const std::vector<T>& definitions, const std::string& name) {
   return name.empty() || at == definitions.end() ? nullptr : &*at;
 }
 
+template <class T>
+bool has_name_of(const T& existing, const T& wanted) {
+  return existing.name == (wanted.name.empty() ? graph::generated_name(wanted) : wanted.name);
+}
+
 bool same_schema(const IndexDefinition& a, const IndexDefinition& b) {
   return a.entity == b.entity && a.labels_or_types == b.labels_or_types && a.keys == b.keys;
 }
@@ -182,9 +187,13 @@ class SchemaCommand final : public Operator {
                                                       "' has this property already, but not this expireAfter: drop it "
                                                       "first, or its constraint.");
     }
-    if (command.if_not_exists && (same != nullptr || named(catalog().indexes(), definition.name) != nullptr)) return;
+    if (const IndexDefinition* found = same != nullptr ? same : named(catalog().indexes(), definition.name);
+        found != nullptr && command.if_not_exists) {
+      if (const ConstraintDefinition* owner = owner_of(*found)) unwrap(context().writer().join_build(*owner));
+      return;
+    }
     std::string schema = schema_text(catalog(), definition.entity, definition.labels_or_types, definition.keys);
-    if (same != nullptr && same->name == definition.name && owner_of(*same) == nullptr) {
+    if (same != nullptr && has_name_of(*same, definition) && owner_of(*same) == nullptr) {
       throw_error(ErrorCode::kEquivalentRuleExists,
                   "An equivalent index already exists, '" + index_text(catalog(), *same) + "'.");
     }
@@ -236,15 +245,21 @@ class SchemaCommand final : public Operator {
       if (other.kind == definition.kind) same = &other;
       else if (has_index(other) && has_index(definition)) alike = &other;
     }
-    if (command.if_not_exists && (same != nullptr || named(catalog().constraints(), definition.name) != nullptr))
+    const ConstraintDefinition* found = same != nullptr ? same : named(catalog().constraints(), definition.name);
+    if (found != nullptr && command.if_not_exists) return unwrap(context().writer().join_build(*found));
+    try {
+      refuse_conflicts(definition, same, alike);
+    } catch (const QueryError& refusal) {
+      // Applications take "already exists" for a success, so that answer has to wait for the proof too.
+      if (same == nullptr || !context().writer().join_build(*same, Error{refusal.code, refusal.message}).ok()) throw;
       return;
-    refuse_conflicts(definition, same, alike);
+    }
     unwrap(context().writer().create_constraint(std::move(definition)));
   }
 
   void refuse_conflicts(const ConstraintDefinition& definition, const ConstraintDefinition* same,
                         const ConstraintDefinition* alike) const {
-    if (same != nullptr && same->name == definition.name && same->property_type == definition.property_type) {
+    if (same != nullptr && has_name_of(*same, definition) && same->property_type == definition.property_type) {
       throw_error(ErrorCode::kEquivalentRuleExists,
                   "An equivalent constraint already exists, '" + constraint_text(catalog(), *same) + "'.");
     }

@@ -6,6 +6,7 @@
 #include "cypher/procedures/schema_text.h"
 #include "cypher/search/vector_index.h"
 #include "graph/read/pair_unique.h"
+#include "graph/read/proven_rules.h"
 #include "graph/search/search_options.h"
 #include "graph/value/cypher_text.h"
 #include "graph/write/expiry.h"
@@ -192,7 +193,7 @@ std::vector<Map> show_indexes(QueryContext& context) {
 std::vector<Map> show_constraints(QueryContext& context) {
   const graph::Catalog& catalog = context.view().catalog();
   std::vector<Map> rows;
-  for (const ConstraintDefinition& c : catalog.constraints()) {
+  for (const ConstraintDefinition& c : graph::proven_constraints(catalog)) {
     Value index_name;
     for (const IndexDefinition& index : catalog.indexes()) {
       if (index.id == c.backing_index) index_name = row_text(index.name);

@@ -18,9 +18,7 @@ namespace {
 // `records` shows the system records as of the commit's position in the log.
 void note_schema_changes(const CatalogData& before, const CatalogData& now, const GraphView& records,
                          CommitEffects* effects) {
-  // Under an older format some member may not compare options, and all must derive the same record.
-  const bool by_options = may_write_format(records, kFormatWithIndexOptionsInHistory);
-  effects->schema_changes = encode_schema_changes(before, now, by_options);
+  effects->schema_changes = encode_schema_changes(before, now, writable_format(records));
   effects->changed = effects->changed || !effects->schema_changes.empty();
 }
 
