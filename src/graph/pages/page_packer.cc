@@ -17,6 +17,8 @@ void PagePacker::pack(storage::Fork& fork, uint32_t generation) {
   constexpr uint64_t kBytesPerTraining = 64 << 10, kFreeLongValueBytes = 256 << 10;
   PackingBudget budget{1 + fork.bytes_made() / kBytesPerTraining, kFreeLongValueBytes + fork.bytes_made(),
                        !fork.reader().is_cold()};
+  // A census reads other pages than the fork's own, and must not make a commit wait for the disk.
+  if (frees_symbol_tables && !fork.reader().is_cold()) budget.census = PackingBudget::Census::kAlongside;
   for (const auto& [column, thinned] : std::exchange(columns_, {})) {
     const auto& [kind, no, key] = column;
     if (forms == ValueForms::kCompactTexts) pack_texts(fork, {generation, kind, key}, no, &budget);

@@ -35,6 +35,7 @@ class PagePacker {
   void pack(storage::Fork& fork, uint32_t generation);
 
   ValueForms forms = ValueForms::kPackedLists;
+  bool frees_symbol_tables = false;
 
  private:
   std::map<std::tuple<EntityKind, storage::PageNo, PropertyKeyId>, bool> columns_;

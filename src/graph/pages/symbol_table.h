@@ -1,7 +1,7 @@
 #pragma once
 
 // Compresses single values with FSST (Boncz, Neumann and Leis, VLDB 2020), in which a code of one byte stands for a
-// symbol of up to eight bytes. A column has a few symbol tables. Each is a page that never changes.
+// symbol of up to eight bytes. A column has a few symbol tables. Each is a page that never changes while it is in use.
 //
 //   compressed string:  0x80 + table number | size of the text: varint | codes of the text
 //   compressed list:    0xa0 + table number | size of the encoded list: varint | codes of the encoded list

@@ -8,6 +8,7 @@
 #include <absl/container/flat_hash_set.h>
 
 #include "graph/pages/column_parts.h"
+#include "graph/pages/symbol_census.h"
 #include "graph/pages/symbol_table.h"
 
 namespace graft::graph {
@@ -25,19 +26,23 @@ bool resembles_sample(const SymbolTable& table, size_t permille) {
   return permille <= table.sample_permille + std::min(table.sample_permille / 5 + 20, 120u);
 }
 
-// Texts that drift, as those with a date do, would soon use up a column's tables. So each further table has to be
-// trained twice as far from the last.
-bool may_follow(const SymbolTable& newest, storage::PageNo no) {
-  constexpr uint32_t kFreeTables = 16;
-  const uint64_t distance = std::max(no, newest.trained_at) - std::min(no, newest.trained_at);
-  if (newest.number < kFreeTables) return true;
-  return newest.number < kMaxSymbolTables && distance >= uint64_t{32} << (newest.number - kFreeTables);
+// Texts that drift along a column, as those with a date do, keep all their tables in use. So that the numbers last for
+// the whole column, each table beyond the first 16 in use has to be trained twice as far from the others.
+bool is_far_enough(std::span<const SymbolTable* const> in_use, storage::PageNo no) {
+  constexpr size_t kFreeTables = 16;
+  return in_use.size() < kFreeTables || std::ranges::all_of(
+                                            in_use,
+                                            [&](const SymbolTable* table) {
+                                              const uint64_t distance =
+                                                  std::max(no, table->trained_at) - std::min(no, table->trained_at);
+                                              return distance >= uint64_t{32} << (in_use.size() - kFreeTables);
+                                            });
 }
 
 class TextPacker {
  public:
   TextPacker(storage::Fork& fork, const ColumnId& column, storage::PageNo no, PackingBudget* budget)
-      : fork_(fork), column_(column), no_(no), budget_(budget) {}
+      : fork_(fork), column_(column), no_(no), budget_(budget), census_(fork, column) {}
 
   void pack(storage::PageView page) {
     const ColumnHeader header = *header_of(page);
@@ -45,11 +50,16 @@ class TextPacker {
     const SymbolTable* table = find_symbol_table(fork_.reader(), column_, header.symbol_table());
     const Texts texts = measure_texts();
     if (texts.count >= kFewValues && !texts.deserve_compression()) table = nullptr;
-    else if (texts.plain_bytes >= kMinSampleBytes && (table == nullptr || !texts.suit(*table))) table = choose_table();
+    else if (texts.plain_bytes >= kMinSampleBytes &&
+             (table == nullptr || !texts.suit(*table) || predates_repacking(table)))
+      table = choose_table();
 
     const uint32_t number = table != nullptr ? table->number : 0;
     const bool is_changed = recode(table) || number != header.symbol_table();
     if (is_changed || header.is_divided() || page.size() > kMaxUndividedBytes) write_cells(number);
+    census_.note_use(number);
+    constexpr uint64_t kBlocksVisitedPerPage = 4;  // about as much work as recoding the page
+    if (budget_->census == PackingBudget::Census::kAlongside) census_.advance(kBlocksVisitedPerPage);
   }
 
  private:
@@ -132,6 +142,10 @@ class TextPacker {
     return sample;
   }
 
+  bool predates_repacking(const SymbolTable* table) const {
+    return budget_->census == PackingBudget::Census::kRepacking && census_.is_unseen(table->number);
+  }
+
   // Returns null if the texts should stay plain.
   const SymbolTable* choose_table() {
     const std::vector<std::string> pieces = take_sample();
@@ -139,32 +153,45 @@ class TextPacker {
     std::vector<std::string_view> probe;
     for (size_t i = 0; i < sample.size(); i += 1 + sample.size() / 48) probe.push_back(sample[i]);
 
-    std::vector<const SymbolTable*> tables;
-    for (uint32_t number = 1; const SymbolTable* const table = find_symbol_table(fork_.reader(), column_, number);
-         ++number)
-      tables.push_back(table);
+    std::vector<const SymbolTable*> in_use;
     const SymbolTable* best = nullptr;
-    uint32_t best_permille = UINT32_MAX;
-    const auto consider = [&](const SymbolTable* table) {
+    uint32_t best_permille = UINT32_MAX, free_number = 0;
+    for (uint32_t number = kMaxSymbolTables; number > 0; --number) {
+      const SymbolTable* const table = find_symbol_table(fork_.reader(), column_, number);
+      if (table == nullptr) {
+        free_number = number;
+        continue;
+      }
+      if (!predates_repacking(table)) in_use.push_back(table);
       const uint32_t permille = ValueCompressor(*table).permille(probe);
-      if (permille < best_permille) std::tie(best, best_permille) = std::pair(table, permille);
-    };
-    std::ranges::for_each(tables, consider);
-    const bool wants_new =
-        best == nullptr || (!resembles_sample(*best, best_permille) && may_follow(*tables.back(), no_));
-    if (wants_new && budget_->trainings > 0) consider(add_table(sample, static_cast<uint32_t>(tables.size()) + 1));
+      if (permille <= best_permille) std::tie(best, best_permille) = std::pair(table, permille);
+    }
+    const bool fits = best != nullptr && resembles_sample(*best, best_permille);
+    if (!fits && budget_->census == PackingBudget::Census::kAlongside && !census_.is_open()) census_.begin();
+    if ((!fits || predates_repacking(best)) && free_number != 0 && budget_->trainings > 0 &&
+        is_far_enough(in_use, no_)) {
+      const SymbolTable trained = train(sample, free_number);
+      const uint32_t permille = ValueCompressor(trained).permille(probe);
+      // A useless table is stored too, so that similar texts cause no further training. A table that fits is replaced
+      // only for a real gain, because recoded pages are no longer shared with snapshots and backups.
+      if (!fits || permille + permille / 16 < best_permille) {
+        const SymbolTable* const stored =
+            new (fork_.put(column_.symbol_tables(), symbol_table_page(column_, free_number), sizeof(trained)))
+                SymbolTable(trained);
+        if (permille < best_permille) std::tie(best, best_permille) = std::pair(stored, permille);
+      }
+    }
+    if (fits) census_.note_use(best->number);
     return best_permille <= kMaxUsefulPermille ? best : nullptr;
   }
 
-  // A useless table is stored too, so that similar texts cause no further training.
-  const SymbolTable* add_table(std::span<const std::string_view> sample, uint32_t number) {
+  SymbolTable train(std::span<const std::string_view> sample, uint32_t number) {
     --budget_->trainings;
     SymbolTable table = train_symbol_table(sample);
     table.trained_at = no_;
     table.number = number;
     table.sample_permille = ValueCompressor(table).permille(sample);
-    return new (fork_.put(column_.symbol_tables(), symbol_table_page(column_, number), sizeof(table)))
-        SymbolTable(table);
+    return table;
   }
 
   // Returns whether any cell changes. Without a table, long values keep their compression.
@@ -197,6 +224,7 @@ class TextPacker {
   const ColumnId column_;
   const storage::PageNo no_;
   PackingBudget* const budget_;
+  SymbolCensus census_;
   std::vector<Cell> cells_;
   std::vector<const Cell*> distinct_texts_;
 };

@@ -15,6 +15,13 @@ struct PackingBudget {
   uint64_t trainings = 0;
   uint64_t long_value_bytes = 0;
   bool reads_stored_long_values = false;  // those in the page file, which may have to come from the disk
+  // The part that packing has in freeing symbol tables (symbol_census.h).
+  enum class Census : uint8_t {
+    kNone,
+    kAlongside,  // texts that need a new table begin a census, and each packed page advances the census
+    kRepacking,  // the caller's census follows the packed pages, so an unseen table is older than the repacking
+  };
+  Census census = Census::kNone;
 };
 
 // Does nothing if the page is absent or fixed.

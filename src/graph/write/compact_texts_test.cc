@@ -177,6 +177,7 @@ TEST_F(CompactTexts, AllColumnsOfWideEntitiesEndUpCompressed) {
 
 // --gtest_random_seed chooses other changes.
 TEST_F(CompactTexts, RandomChangesEqualAModelAndLeaveNoPageBehind) {
+  set_format(compact_, kFormatWithSymbolCensus);
   create(600, 100);
   for (int round = 1; round <= 120; ++round) {
     const GraphView pinned = compact_.view();
@@ -198,7 +199,7 @@ TEST_F(CompactTexts, RandomChangesEqualAModelAndLeaveNoPageBehind) {
     ASSERT_TRUE(recompute_state_sums(old_.view()).properties == state_sums(compact_.view()).properties);
     if (round == 40) set_format(old_, kFormatWithCompactTexts);  // the new forms join the old pages
     // An imported graph has the new forms before its cluster has agreed on a format.
-    if (round == 80 || round == 100) set_format(compact_, round == 80 ? 1 : kFormatWithCompactTexts);
+    if (round == 80 || round == 100) set_format(compact_, round == 80 ? 1 : kFormatWithSymbolCensus);
   }
   auto t = compact_.begin();
   for (const auto& [id, node] : model_.nodes) ASSERT_TRUE(t->delete_node(id).ok());
@@ -236,6 +237,41 @@ TEST_F(CompactTexts, RepackingShrinksOldPagesOnAllMembersBesideWrites) {
     EXPECT_LT(2 * disk_bytes(view), before);
     EXPECT_EQ(recompute_state_sums(view).to_string(), state_sums(compact_.view()).to_string());
   }
+}
+
+// A few nodes keep their old texts: as a long value, in a sparse page, and in a page that never changes again.
+TEST_F(CompactTexts, TextsThatKeepChangingStayCompressed) {
+  constexpr NodeId kNodes = 6000, kUnchanged = 768;
+  set_format(compact_, kFormatWithSymbolCensus);
+  set_format(old_, kFormatWithCompactTexts);
+  auto t = compact_.begin();
+  for (NodeId id = 0; id < kNodes; ++id) ASSERT_EQ(t->create_node(std::vector<LabelId>{0}, {}).value(), id);
+  for (NodeId day = 0; day < 40; ++day) {
+    const std::string folder(drawn_from('0', 75, 60).as_string());
+    for (NodeId id = std::min(256 * day, kUnchanged); id < kNodes; ++id)
+      set(*t, id, kShort, Value::string(folder + std::to_string(id)));
+    if (day == 1) {
+      std::string repeated;
+      while (repeated.size() < 20'000) repeated += folder;
+      set(*t, 256, kShort, Value::string(repeated));
+    }
+    for (NodeId id = 1; day == 2 && id < 512; ++id)
+      if (id != 256) set(*t, id, kShort, Value());
+    commit(std::move(t));
+    t = compact_.begin();
+  }
+  expect_model(compact_.view());
+  EXPECT_LT(3 * disk_bytes(compact_.view()), 2 * disk_bytes(old_.view()));
+
+  set_format(old_, kFormatWithSymbolCensus);
+  start_repack(*t, 1);
+  while (repack_next_slice(*t).value()) continue;
+  commit(std::move(t));
+  for (const GraphView& view : {compact_.view(), old_.view()}) {
+    expect_model(view);
+    EXPECT_LE(view.reader().table_bytes(column(view, kShort).symbol_tables()), 8 * sizeof(SymbolTable));
+  }
+  EXPECT_LT(10 * disk_bytes(old_.view()), 12 * disk_bytes(compact_.view()));
 }
 
 TEST(ColumnParts, NoTwoPartsHaveTheSamePage) {

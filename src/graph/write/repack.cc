@@ -5,7 +5,9 @@
 #include "graph/pages/column_parts.h"
 #include "graph/pages/index_cursor.h"
 #include "graph/pages/property_writer.h"
+#include "graph/pages/symbol_census.h"
 #include "graph/pages/text_packing.h"
+#include "graph/read/stored_format.h"
 #include "graph/write/transaction.h"
 #include "graph/write/writer.h"
 
@@ -194,10 +196,16 @@ void apply_repack_slice(GraphWriter& writer, const RepackSlice& slice) {
   bool table_goes_on = false;
   if (const std::optional<ColumnId> column = column_in_table(generation, slice.table)) {
     PackingBudget budget{.trainings = 2, .long_value_bytes = UINT64_MAX, .reads_stored_long_values = true};
+    if (writer.may_write(kFormatWithSymbolCensus)) {
+      budget.census = PackingBudget::Census::kRepacking;
+      if (slice.first == 0) SymbolCensus(writer.fork(), *column).begin();
+    }
     for (const storage::PageNo no : pages_of_slice(writer.reader(), *column, slice)) {
       pack_texts(writer.fork(), *column, no, &budget);
       PropertyWriter(writer.fork(), generation, column->kind, column->key, nullptr).pack(no, false);
     }
+    constexpr uint64_t kMostBlocksVisited = 256;  // more than a slice has column pages
+    SymbolCensus(writer.fork(), *column).advance(kMostBlocksVisited, slice.end);
     table_goes_on = slice.end != kNoId;
   } else if (const IndexDefinition* const index = tree_index_in_table(writer.catalog(), slice.table)) {
     next_key = writer.repack_index(index->id, slice.key, slice.end - slice.first);

@@ -58,6 +58,7 @@ bool GraphWriter::may_pack() const { return may_write(kFormatWithPackedPages); }
 PagePacker* GraphWriter::packer() {
   if (may_write(kFormatWithCompactTexts)) packer_.forms = ValueForms::kCompactTexts;
   else packer_.forms = may_write(kFormatWithDateTimeWords) ? ValueForms::kDateTimeWords : ValueForms::kPackedLists;
+  packer_.frees_symbol_tables = may_write(kFormatWithSymbolCensus);
   return may_pack() ? &packer_ : nullptr;
 }
 
