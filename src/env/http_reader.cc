@@ -66,7 +66,7 @@ HttpReader::State HttpReader::refuse(int status) {
   return State::kRefused;
 }
 
-size_t HttpReader::body_bytes() const { return parser_->get().body().size(); }
+std::string_view HttpReader::body() const { return parser_->get().body(); }
 std::string HttpReader::take_body() { return std::move(parser_->get().body()); }
 
 std::string_view HttpReader::method() const { return parser_->get().method_string(); }

@@ -23,7 +23,7 @@ class HttpReader {
   State feed(std::string* in);
   // After the head: consumes the body. After kDone, take_body() has it.
   State feed_body(std::string* in);
-  size_t body_bytes() const;  // read so far
+  std::string_view body() const;  // read so far
   std::string take_body();
 
   std::string_view method() const;                       // "GET"

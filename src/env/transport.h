@@ -29,9 +29,10 @@ class Connection {
   virtual size_t unsent_bytes() const = 0;
   virtual void pause_reading() = 0;  // back-pressure: the peer's sends fill the socket
   virtual void resume_reading() = 0;
-  virtual void close() = 0;              // once the queue is sent, or after 5 s; on_closed follows, once
-  virtual void abort() = 0;              // at once
-  virtual std::string peer() const = 0;  // "address:port"
+  virtual void close() = 0;                      // once the queue is sent, or after 5 s; on_closed follows, once
+  virtual void abort() = 0;                      // at once
+  virtual std::string peer() const = 0;          // "address:port"
+  virtual bool is_tls() const { return false; }  // on the io role, once data has arrived
 };
 
 class ConnectionHandler {

@@ -382,13 +382,16 @@ HttpServices Server::http_services(const Site& site) {
       roles_.io, roles_.worker, doors_.clock, doors_.random, &memory_->requests, address.to_string(),
       [this](std::shared_ptr<env::Connection> connection) { return bolt_->accept(connection); },
       [this](std::string_view origin, std::string_view host) { return check_page_origin(origin, host); },
-      config_.ssl_auth != "false", http_forwarder_);
-  return {roles_.io, doors_.clock, &memory_->requests,
-          [&site](const env::HttpReader& request) { return site.answer(request); },
+      http_forwarder_);
+  return {roles_.io,
+          doors_.clock,
+          &memory_->requests,
+          [&site](const env::HttpReader& request, const BaseUrl& base) { return site.answer(request, base); },
           [this, &query_api](const env::HttpReader& request, HttpReply& reply) {
             health_polls_.note_request(reply.peer(), request.path(), doors_.clock.monotonic());
             return query_api.respond(request, reply);
-          }};
+          },
+          {address, config_.advertised_http_address.empty() ? env::Address() : advertised_http(config_)}};
 }
 
 void Server::watch_for_stalls() {

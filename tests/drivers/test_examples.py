@@ -50,3 +50,11 @@ def test_all_of_javas_time_zones(tmp_path):
             "java", commands, server.wait_serving().bolt_uri, tmp_path, [("Zones.java", "src/main/java")]
         )
     assert "0 differ; EST is -05:00" in lines, lines
+
+
+@pytest.mark.slow
+def test_javas_driver_over_http(standalone, tmp_path):
+    commands = [["mvn", "-q", "-f", "http-pom.xml", "compile", "exec:java"]]
+    added = [("http-pom.xml", "."), ("OverHttp.java", "src/main/java")]
+    lines = run_in_example("java", commands, f"http://{standalone.host}:{standalone.config['port']}", tmp_path, added)
+    assert lines[:2] == ["same values: true", "Neo.ClientError.Statement.ArithmeticError"], lines

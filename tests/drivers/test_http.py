@@ -64,13 +64,26 @@ def test_discovery(standalone):
     }
 
 
+def test_discovery_follows_the_proxy_or_else_the_connection(tmp_path, certificate):
+    with Server.standalone(tmp_path, **certificate) as server:
+        proxied = get(server.wait_serving(), "/", X_Forwarded_Host="db.example, inner", X_Forwarded_Proto="https")
+        assert json.loads(proxied[2])["transaction"] == "https://db.example/db/{databaseName}/tx"
+        assert json.loads(get(server, "/")[2])["query"].startswith("http://")
+        secure = http.client.HTTPSConnection(
+            server.host, server.config["port"], context=ssl._create_unverified_context()
+        )
+        with contextlib.closing(secure):
+            secure.request("GET", "/")
+            assert json.load(secure.getresponse())["query"].startswith("https://")
+
+
 def test_the_page_and_its_files(standalone):
     status, headers, page = get(standalone, "/", Accept="text/html,application/json")
     assert status == 200 and b"<title>Graft</title>" in page
     policy = headers["Content-Security-Policy"]
     assert f"ws://127.0.0.1:{standalone.config['bolt_port']}" in policy and "frame-ancestors 'none'" in policy
     assert headers["X-Content-Type-Options"] == "nosniff" and headers["Cache-Control"] == "no-cache"
-    assert get(standalone, "/", If_None_Match=headers["ETag"])[0] == 304
+    assert get(standalone, "/", Accept="text/html", If_None_Match=headers["ETag"])[0] == 304
     names = re.findall(r'(?:src|href)="\./(assets/[^"]+)"', page.decode())
     assert names
     for name in names:
@@ -194,10 +207,10 @@ def test_a_folder_of_ones_own(tmp_path):
     (folder / "assets" / "a.js").write_text("1")
     with Server.standalone(tmp_path / "a", web=str(folder)) as server:
         server.wait_serving()
-        assert b"mine" in get(server, "/")[2] and get(server, "/assets/a.js")[2] == b"1"
+        assert b"mine" in get(server, "/", Accept="text/html")[2] and get(server, "/assets/a.js")[2] == b"1"
     with Server.standalone(tmp_path / "b", web=str(tmp_path / "missing")) as server:
         server.wait_serving()
-        assert b"<title>Graft</title>" in get(server, "/")[2]
+        assert b"<title>Graft</title>" in get(server, "/", Accept="text/html")[2]
         wait_for(lambda: "'web' is" in server.console(), "the warning")
 
 

@@ -4,8 +4,10 @@ import contextlib
 import http.client
 import json
 import pathlib
+import time
 from concurrent.futures import ThreadPoolExecutor
 
+import pytest
 from harness import AUTH, Cluster, Server, wait_for
 from test_query_api import PATIENCE, ask, code, login, rows
 
@@ -76,6 +78,19 @@ def test_large_requests_and_results(cluster: Cluster) -> None:
     body = {"statement": "UNWIND range(1, 5) AS i RETURN $text", "parameters": {"text": text}}
     answer = ask(cluster.followers()[0], body, begin(cluster.leader()) + "/commit")[2]
     assert answer["data"]["values"] == [[text]] * 5
+
+
+@pytest.mark.slow
+@pytest.mark.waits
+def test_an_upload_may_take_longer_than_a_connection_may_be_idle(cluster: Cluster) -> None:
+    def trickle():
+        for byte in b'{"statement": "RETURN 1"}'.ljust(35):
+            time.sleep(1)
+            yield bytes([byte])
+
+    with connect(cluster.followers()[0]) as client:
+        client.request("POST", "/db/neo4j/query/v2" + begin(cluster.leader()) + "/commit", trickle(), HEADERS)
+        assert json.load(client.getresponse())["data"]["values"] == [[1]]
 
 
 def test_a_statement_ends_with_its_client(cluster: Cluster) -> None:

@@ -398,3 +398,13 @@ def test_pages_of_other_origins_may_ask(standalone, tmp_path):
         assert preflight(server.wait_serving(), "http://localhost:5173")[0] == 200
         status, headers, _ = preflight(server, other)
         assert status == 403 and "Access-Control-Allow-Origin" not in headers
+
+
+def test_typed_numbers_need_not_be_text(standalone):
+    def echo(kind, value):
+        body = {"statement": "RETURN $v", "parameters": {"v": {"$type": kind, "_value": value}}}
+        status, _, answer = ask(standalone, body, form=TYPED)
+        return status if status == 400 else answer["data"]["values"][0][0]["_value"]
+
+    assert [echo("Integer", 2**63 - 1), echo("Float", 2), echo("Float", 0.5)] == [str(2**63 - 1), "2.0", "0.5"]
+    assert [echo("Integer", 0.5), echo("Integer", 2**63), echo("String", 1)] == [400] * 3

@@ -101,7 +101,8 @@ class HttpTarget final : public Target {
     ManualClock clock;
     ManualRunner io(clock);
     const server::HttpServices services{
-        io, clock, nullptr, [](const env::HttpReader& request) { return server::HttpAnswer{.body = request.host()}; },
+        io, clock, nullptr,
+        [](const env::HttpReader& request, const server::BaseUrl&) { return server::HttpAnswer{.body = request.host()}; },
         [](const env::HttpReader& request, server::HttpReply& reply) {
           static_cast<void>(server::read_authorization(request.header("Authorization")));
           return request.method() == "POST" ? std::make_shared<BodyReader>(reply) : nullptr;
@@ -145,7 +146,7 @@ class QueryApiTarget final : public Target, server::SessionTest {
   }
 
   void run(std::string_view input) override {
-    const server::HttpServices services{io_, clock_, nullptr, [](const env::HttpReader&) { return server::HttpAnswer{}; },
+    const server::HttpServices services{io_, clock_, nullptr, [](const auto&...) { return server::HttpAnswer{}; },
                                         std::bind_front(&server::QueryApi::respond, &api_)};
     const auto wire = std::make_shared<FakeConnection>();
     const auto connection =

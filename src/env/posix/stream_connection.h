@@ -46,7 +46,7 @@ class StreamConnection final : public MemberConnection, public std::enable_share
   std::string peer() const override { return peer_; }
   std::string peer_key() const override { return peer_key_; }
   asio::io_context& context() const { return thread_.context(); }
-  bool is_tls() const { return tls_ != nullptr; }  // on the io thread
+  bool is_tls() const override { return tls_ != nullptr; }
 
  private:
   enum class State { kDetecting, kHandshaking, kOpen, kClosing, kDraining, kClosed };

@@ -108,9 +108,12 @@ void HttpConnection::serve() {
 void HttpConnection::take_body() {
   const auto state = reader_.feed_body(&in_);
   if (state == env::HttpReader::State::kRefused) return refuse();
-  const size_t bytes = reader_.body_bytes();
+  const size_t bytes = reader_.body().size();
   const bool has_room = body_memory_.resize(bytes > kFreeBodyBytes ? bytes : 0);
-  if (has_room && state == env::HttpReader::State::kWaiting) return connection_->resume_reading();
+  if (has_room && state == env::HttpReader::State::kWaiting) {
+    responder_->on_partial_body(reader_.body());
+    return connection_->resume_reading();
+  }
   reading_body_ = false;
   if (has_room) return responder_->on_body(reader_.take_body());
   responder_->on_body(body_memory_.refusal("a request of this size"));
@@ -124,7 +127,7 @@ void HttpConnection::start_answer() {
   if (responder_ != nullptr) return;
   const bool head = reader_.method() == "HEAD";
   const bool known = head || reader_.method() == "GET";
-  const HttpAnswer answer = known ? services_->answer(reader_)
+  const HttpAnswer answer = known ? services_->answer(reader_, base_url())
                                   : HttpAnswer{405, "text/plain; charset=utf-8",
                                                "Only GET and HEAD are answered here.\n", "Allow: GET, HEAD\r\n"};
   connection_->send(head_of(answer, reader_.keeps_alive(), length_of(answer)) + (head ? "" : answer.body));

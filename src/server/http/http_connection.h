@@ -38,6 +38,7 @@ class HttpConnection final : public env::ConnectionHandler,
   size_t unsent_bytes() const override { return connection_->unsent_bytes(); }
   std::string peer() const override { return connection_->peer().substr(forwarded_ ? kForwardedHttpPrefix.size() : 0); }
   bool is_forwarded() const override { return forwarded_; }
+  BaseUrl base_url() const override { return server::base_url(reader_, connection_->is_tls(), services_->addresses); }
 
   void serve();
   void start_answer();

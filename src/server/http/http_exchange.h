@@ -12,6 +12,7 @@
 #include "env/memory_shortage.h"
 #include "env/printable.h"
 #include "env/trace_limited.h"
+#include "server/http/base_url.h"
 
 namespace graft::server {
 
@@ -44,6 +45,7 @@ class HttpReply {
   virtual size_t unsent_bytes() const = 0;
   virtual std::string peer() const = 0;   // "address:port"
   virtual bool is_forwarded() const = 0;  // the request has come through another member
+  virtual BaseUrl base_url() const = 0;
 };
 
 // Runs work for one connection. If it throws or runs out of memory, aborts that connection and returns false.
@@ -65,6 +67,7 @@ bool run_or_abort(HttpReply& reply, Work&& work) {
 class HttpResponder {
  public:
   virtual ~HttpResponder() = default;
+  virtual void on_partial_body(std::string_view /*so_far*/) {}
   // kOutOfMemory: not enough memory for the body.
   virtual void on_body(Result<std::string> body) = 0;
   virtual void on_sent() = 0;  // all output has been sent to the client

@@ -17,13 +17,14 @@ constexpr env::Duration kForwarderDrainInterval = std::chrono::milliseconds(10);
 // Only the owner knows the user, so all forwarded requests share one quota. No user's name begins with a colon.
 constexpr const char* kForwardedQuota = ":forwarded";
 
-std::string forwarded_head(const env::HttpReader& request) {
+std::string forwarded_head(const env::HttpReader& request, const BaseUrl& base) {
   std::string head = fmt::format("{} {} HTTP/1.1\r\n", request.method(), request.path());
   for (const char* name : {"Host", "Authorization", "User-Agent", "Content-Type", "Accept", "Idempotency-Key",
-                           "Access-Mode", "Bookmarks", "Max-Execution-Time", "X-Forwarded-Host", "X-Forwarded-Proto"}) {
+                           "Access-Mode", "Bookmarks", "Max-Execution-Time"}) {
     if (const std::string_view value = request.header(name); !value.empty())
       head += fmt::format("{}: {}\r\n", name, value);
   }
+  head += fmt::format("X-Forwarded-Host: {}\r\nX-Forwarded-Proto: {}\r\n", base.authority, base.scheme);
   return head + "Transfer-Encoding: chunked\r\nExpect: 100-continue\r\n\r\n";
 }
 
@@ -63,14 +64,19 @@ class HttpForwarder::Exchange final : public HttpResponder, public std::enable_s
                                       forwarder_->io_, std::make_shared<LinkHandler>(weak_from_this()), done);
   }
 
+  // The owner would take a silent link for idle.
+  void on_partial_body(std::string_view so_far) override {
+    if (over_ || so_far.size() == bytes_sent_) return;
+    const std::string_view piece = so_far.substr(std::exchange(bytes_sent_, so_far.size()));
+    link_->send(fmt::format("{:x}\r\n{}\r\n", piece.size(), piece));
+  }
+
   void on_body(Result<std::string> body) override {
     if (over_) return;
     if (!body.ok()) return fail(body.error());
     body_sent_ = true;
-    if (body->empty()) return link_->send("0\r\n\r\n");
-    link_->send(fmt::format("{:x}\r\n", body->size()));
-    link_->send(std::move(*body));
-    link_->send("\r\n0\r\n\r\n");
+    on_partial_body(*body);
+    link_->send("0\r\n\r\n");
   }
 
   void on_sent() override {
@@ -161,6 +167,7 @@ class HttpForwarder::Exchange final : public HttpResponder, public std::enable_s
   std::shared_ptr<env::Connection> link_;
   env::Duration absent_for_{0};
   bool admitted_ = false;  // the owner has accepted the login
+  size_t bytes_sent_ = 0;  // of the body
   bool body_sent_ = false;
   bool over_ = false;
 };
@@ -185,7 +192,8 @@ MemberIds HttpForwarder::members() const {
 
 std::shared_ptr<HttpResponder> HttpForwarder::forward(Request request, const env::HttpReader& head, HttpReply& reply) {
   GRAFT_CHECK(io_.is_current() && !reply.is_forwarded());
-  auto exchange = std::make_shared<Exchange>(shared_from_this(), std::move(request), forwarded_head(head), reply);
+  auto exchange =
+      std::make_shared<Exchange>(shared_from_this(), std::move(request), forwarded_head(head, reply.base_url()), reply);
   exchange->start();
   return exchange;
 }

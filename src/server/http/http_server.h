@@ -20,9 +20,10 @@ struct HttpServices {
   env::Clock& clock;
   cypher::MemoryPool* memory = nullptr;  // charged for large bodies
   // Handles GET; HEAD gets the same headers. Other methods are rejected earlier.
-  std::function<HttpAnswer(const env::HttpReader& request)> answer;
+  std::function<HttpAnswer(const env::HttpReader& request, const BaseUrl& base)> answer;
   // Tried first, for any method. Returns null if no responder handles the request.
   std::function<std::shared_ptr<HttpResponder>(const env::HttpReader& request, HttpReply& reply)> respond;
+  HttpAddresses addresses = {};
 };
 
 class HttpServer {

@@ -65,6 +65,13 @@ std::optional<Value> value_of_text(std::string_view type, const std::string& tex
   return std::nullopt;
 }
 
+// A number may come as text, or as a number of JSON.
+std::optional<Value> value_of_scalar(std::string_view type, const Value& given) {
+  if (type == "Integer" && given.type() == ValueType::kInteger) return given;
+  if (type == "Float" && given.is_number()) return Value::floating(given.as_number());
+  return given.type() == ValueType::kString ? value_of_text(type, std::string(given.as_string())) : std::nullopt;
+}
+
 Result<Value> vector_of_typed(const Value& value) {
   const Error wrong = bad_body(
       "A Vector has coordinatesType (INT8, INT16, INT32, INT64, FLOAT32 or FLOAT64) and coordinates, a list of such "
@@ -76,9 +83,7 @@ Result<Value> vector_of_typed(const Value& value) {
   if (named == std::end(kJsonCoordinateTypes)) return wrong;
   graph::List numbers;
   for (const Value& text : texts->as_list()) {
-    if (text.type() != ValueType::kString) return wrong;
-    std::optional<Value> number =
-        value_of_text(named->starts_with("INT") ? "Integer" : "Float", std::string(text.as_string()));
+    std::optional<Value> number = value_of_scalar(named->starts_with("INT") ? "Integer" : "Float", text);
     if (!number) return wrong;
     numbers.push_back(*std::move(number));
   }
@@ -115,9 +120,7 @@ Result<Value> value_of_typed(const Value& typed) {
     }
     return Value::map(std::move(map));
   }
-  if (value->type() == ValueType::kString) {
-    if (std::optional<Value> read = value_of_text(name, std::string(value->as_string()))) return *std::move(read);
-  }
+  if (std::optional<Value> read = value_of_scalar(name, *value)) return *std::move(read);
   return bad_body(
       fmt::format("{} is not a value of type {}, or that type cannot be a parameter.", graph::to_text(*value), name));
 }

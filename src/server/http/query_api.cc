@@ -120,7 +120,7 @@ HttpAnswer preflight(std::string_view methods) {
 
 QueryApi::QueryApi(env::TaskRunner& io, env::TaskRunner& worker, const env::Clock& clock, env::Random& random,
                    cypher::MemoryPool* memory, const std::string& address, LocalBoltClient::Accept accept,
-                   env::OriginCheck check_origin, bool uses_tls, std::shared_ptr<HttpForwarder> forwarder)
+                   env::OriginCheck check_origin, std::shared_ptr<HttpForwarder> forwarder)
     : services_{io,
                 worker,
                 clock,
@@ -131,19 +131,7 @@ QueryApi::QueryApi(env::TaskRunner& io, env::TaskRunner& worker, const env::Cloc
                 std::make_shared<RunningRequests>(),
                 absl::Base64Escape(address)},
       check_origin_(std::move(check_origin)),
-      address_(address),
-      uses_tls_(uses_tls),
       forwarder_(std::move(forwarder)) {}
-
-// Clients follow the links in a response, so the links must lead through the same proxy as the request.
-std::string QueryApi::database_url(const env::HttpReader& request) const {
-  const auto first_of = [&](const char* header, std::string_view otherwise) {
-    const std::string_view value = split(request.header(header), ',')[0];
-    return !value.empty() && std::ranges::all_of(value, absl::ascii_isgraph) ? value : otherwise;
-  };
-  return fmt::format("{}://{}/db/{}", first_of("X-Forwarded-Proto", uses_tls_ ? "https" : "http"),
-                     first_of("X-Forwarded-Host", first_of("Host", address_)), split(request.path(), '/')[2]);
-}
 
 std::shared_ptr<HttpResponder> QueryApi::respond(const env::HttpReader& request, HttpReply& reply) const {
   GRAFT_CHECK(services_.io.is_current());
@@ -185,7 +173,7 @@ std::shared_ptr<HttpResponder> QueryApi::respond(const env::HttpReader& request,
     head.access_mode = request.header("Access-Mode");
     head.bookmarks = request.header("Bookmarks");
     head.time_limit_ms = request.header("Max-Execution-Time");
-    head.database_url = database_url(request);
+    head.database_url = fmt::format("{}/db/{}", reply.base_url().text(), split(request.path(), '/')[2]);
   }
   return run_or_forward(std::move(head), request, reply);
 }

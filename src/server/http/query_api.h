@@ -23,19 +23,16 @@ class QueryApi {
   // address: of this member's HTTP port. The roles outlive the API. accept: see LocalBoltClient.
   QueryApi(env::TaskRunner& io, env::TaskRunner& worker, const env::Clock& clock, env::Random& random,
            cypher::MemoryPool* memory, const std::string& address, LocalBoltClient::Accept accept,
-           env::OriginCheck check_origin, bool uses_tls = false, std::shared_ptr<HttpForwarder> forwarder = nullptr);
+           env::OriginCheck check_origin, std::shared_ptr<HttpForwarder> forwarder = nullptr);
 
   // Null: the request is not for this API. Io role.
   std::shared_ptr<HttpResponder> respond(const env::HttpReader& request, HttpReply& reply) const;
 
  private:
   std::shared_ptr<HttpResponder> run_or_forward(QueryHead head, const env::HttpReader& request, HttpReply& reply) const;
-  std::string database_url(const env::HttpReader& request) const;
 
   const QueryApiServices services_;
   const env::OriginCheck check_origin_;
-  const std::string address_;
-  const bool uses_tls_;
   const std::shared_ptr<HttpForwarder> forwarder_;  // null: no request is forwarded
 };
 

@@ -24,11 +24,10 @@ HttpAnswer health_answer(const std::string& quality, const Status& check) {
   return json_answer(503, {{"status", "not " + quality}, {"reason", check.error().message}});
 }
 
-// Some client libraries, such as py2neo, state no preference. Unlike a browser, they send their login along.
+// A browser asks for HTML by name, whereas client libraries may state no preference.
 bool wants_document(const env::HttpReader& request) {
-  std::string_view offered[] = {"text/html", "application/json"};
-  if (!request.header("Authorization").empty()) std::swap(offered[0], offered[1]);
-  return negotiate(request.header("Accept"), offered) == "application/json";
+  constexpr std::string_view kOffered[] = {"application/json", "text/html"};
+  return negotiate(request.header("Accept"), kOffered) == "application/json";
 }
 
 // Without an advertised host: the one that the client asked for, or the configured one if it named none.
@@ -41,7 +40,7 @@ std::string address_for(const env::HttpReader& request, const Config& config, en
 
 }  // namespace
 
-HttpAnswer Site::answer(const env::HttpReader& request) const {
+HttpAnswer Site::answer(const env::HttpReader& request, const BaseUrl& base) const {
   const std::string_view path = request.path();
   const Config& config = sources_.config;
   const std::string bolt = address_for(request, config, advertised_bolt(config));
@@ -55,11 +54,7 @@ HttpAnswer Site::answer(const env::HttpReader& request) const {
   }
   if (path == "/openapi.json") return {200, "application/json", std::string(kOpenApi), std::string(kCorsHeaders)};
   if (path == "/" && wants_document(request)) {
-    // The Host header has the port that the client used, however it is mapped.
-    const bool as_asked = config.advertised_http_address.empty() && !request.host().empty();
-    const std::string http =
-        as_asked ? std::string(request.header("Host")) : address_for(request, config, advertised_http(config));
-    HttpAnswer document = discovery(bolt, fmt::format("{}://{}", config.ssl_auth == "false" ? "http" : "https", http));
+    HttpAnswer document = discovery(bolt, base.text());
     document.headers += kCorsHeaders;
     return document;
   }

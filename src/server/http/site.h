@@ -21,7 +21,7 @@ class Site {
   Site(Sources sources, Page page) : sources_(std::move(sources)), page_(std::move(page)) {}
 
   // Io role; returns quickly.
-  HttpAnswer answer(const env::HttpReader& request) const;
+  HttpAnswer answer(const env::HttpReader& request, const BaseUrl& base) const;
 
  private:
   // bolt, http: this member's addresses as seen by the client.
