@@ -347,7 +347,7 @@ void record_effect(QueryContext& query, Effect effect) {
 Job::Job(QueryContext& query, std::string task, std::string id)
     : catalog_(catalog_of(query)), state_(std::make_shared<State>()) {
   state_->database = query.view().database();
-  state_->user = user_of(query);
+  state_->owner = graph::Owner::of(query.options().procedure_context.rights, user_of(query));
   state_->id = id.empty() ? fmt::format("{:016x}", query.random()) : std::move(id);
   state_->task = std::move(task);
   state_->started = query.now();
@@ -366,8 +366,8 @@ std::vector<std::shared_ptr<const Job::State>> Job::running(QueryContext& query)
   std::vector<std::shared_ptr<const State>> jobs;
   const MutexLock lock(catalog.mutex);
   for (const std::shared_ptr<const State>& job : catalog.jobs) {
-    const bool allowed = rights == nullptr || job->user == user_of(query) ||
-                         rights->allows(graph::PrivilegeAction::kShowTransaction, job->user);
+    const bool allowed = rights == nullptr || job->owner.is_open_to(*rights, graph::PrivilegeAction::kShowTransaction,
+                                                                    rights->database(), query.view());
     if (allowed && job->database == query.view().database()) jobs.push_back(job);
   }
   return jobs;

@@ -12,6 +12,7 @@
 #include "cypher/procedures/builtin.h"
 #include "cypher/runtime/query_context.h"
 #include "gds/projection.h"
+#include "graph/access/owner.h"
 
 namespace graft::cypher::gds {
 
@@ -76,7 +77,8 @@ class Job {
  public:
   struct State {
     graph::DatabaseNo database = 0;
-    std::string user, id, task;
+    graph::Owner owner;
+    std::string id, task;
     env::Duration started{0};  // wall clock
     std::atomic<double> progress{0};
   };

@@ -262,7 +262,7 @@ RowSource list_progress(const Call& call) {
     const double done = std::clamp(job->progress.load(std::memory_order_relaxed), 0.0, 1.0);
     const std::string bar(static_cast<size_t>(done * kBarLength), '#');
     rows.push_back(
-        {Value::string(job->user), Value::string(job->id), Value::string(job->task),
+        {Value::string(job->owner.name), Value::string(job->id), Value::string(job->task),
          Value::string(fmt::format("{:.2f}%", 100 * done)), Value::string(fmt::format("[{:~<{}}]", bar, kBarLength)),
          Value::string("RUNNING"), Value::local_time({job->started.count() % kNanosPerDay}),
          Value::string(fmt::format("{} seconds", (call.query.now() - job->started).count() / kNanosPerSecond))});

@@ -1,5 +1,7 @@
 #include "cypher/executor/executor.h"
 
+#include "graph/access/owner.h"
+
 namespace graft::cypher {
 
 using graph::Value;
@@ -60,9 +62,9 @@ void Executor::tally(int candidate, uint64_t scanned, uint64_t kept) {
   pending.kept += kept;
   if (pending.counts == nullptr) {
     if (pending.scanned < kFewRows) return;
-    pending.counts = options.scans->counts_for(options.procedure_context.database,
-                                               plan_->index_candidates[static_cast<size_t>(candidate)],
-                                               options.procedure_context.user, options.shape);
+    pending.counts = options.scans->counts_for(
+        options.procedure_context.database, plan_->index_candidates[static_cast<size_t>(candidate)],
+        graph::Owner::of(options.procedure_context.rights, options.procedure_context.user).identity, options.shape);
   }
   if (pending.scanned != 0)
     pending.counts->scanned.fetch_add(std::exchange(pending.scanned, 0), std::memory_order_relaxed);

@@ -59,8 +59,8 @@ class CommitRows final : public ProcedureRows {
       throw_error(graph::damaged_history());
     const graph::Fragment& commit = history_.fragment();
     const graph::CommitAuthor author = graph::decode_origin(summary.origin, commit.time_us).author;
-    const bool shown = caller_.rights == nullptr || author.user == caller_.user ||
-                       author.authenticated_user() == caller_.user ||
+    const bool shown = caller_.rights == nullptr || is_caller(author.user, author.identity_hash) ||
+                       is_caller(author.impersonator, author.impersonator_hash) ||
                        caller_.rights->allows(graph::PrivilegeAction::kShowTransaction, author.user);
     *row = {history_number(commit.tx), graph::time_value(commit.time_us), shown ? Value::string(author.user) : Value(),
             shown ? graph::metadata_value(author) : Value()};
@@ -73,6 +73,10 @@ class CommitRows final : public ProcedureRows {
   }
 
  private:
+  bool is_caller(const std::string& name, uint64_t identity_hash) const {
+    return identity_hash == 0 ? name == caller_.user : identity_hash == checksum64(caller_.rights->identity());
+  }
+
   const ProcedureContext caller_;
   const graph::GraphView view_;  // a copy, since CALL { } IN TRANSACTIONS moves on to other versions
   graph::HistoryCursor history_;

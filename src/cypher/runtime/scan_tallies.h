@@ -36,7 +36,7 @@ class ScanTallies {
   struct Counts {
     std::atomic<uint64_t> scanned{0}, kept{0};
   };
-  // The first kMaxStatements pairs of user and statement shape.
+  // The first kMaxStatements pairs of a user's identity and a statement's shape.
   using Statements = std::set<std::pair<std::string, std::string>>;
   struct Tally {
     IndexCandidate candidate;

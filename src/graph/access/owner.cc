@@ -22,6 +22,15 @@ std::shared_ptr<const AccessRights> Owner::current_rights(const GraphView& recor
   return std::make_shared<const AccessRights>(records, *user, database, token_roles ? &*token_roles : nullptr);
 }
 
+bool Owner::is_open_to(const AccessRights& user, PrivilegeAction action, std::string_view database,
+                       const GraphView& records) const {
+  if (is(user) || user.unlimited()) return true;
+  const GraphView all = records.everything().unrecorded();
+  if (const std::optional<std::string> present = current_name(all)) return user.allows_in(database, action, *present);
+  // A privilege for the name of a dropped owner may be meant for a namesake.
+  return user.allows_in(database, action, name) && (!find_user(all, name) || user.allows_in(database, action));
+}
+
 Status check_owner_may_run(const StoredStatement& statement, const AccessRights* rights) {
   const bool is_trigger = statement.kind == StoredStatement::Kind::kTrigger;
   const auto refuse = [&](std::string_view cause, std::string_view remedy = "Restore that user's rights, or choose") {

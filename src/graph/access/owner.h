@@ -1,7 +1,8 @@
 #pragma once
 
-// The user to whom something belongs that outlives a statement: a projection, an export, a trigger, a job or an
-// idempotency key. A renamed user stays the owner, and a later user of the same name does not become the owner.
+// The user to whom something belongs that outlives a statement: a projection, an export, a trigger, a job, an
+// idempotency key, a connection, a transaction or statistics. A renamed user stays the owner, and a later user of the
+// same name does not become the owner.
 
 #include <memory>
 #include <optional>
@@ -27,6 +28,9 @@ struct Owner {
   // Both return nothing if the user has been dropped. They read all users only if the name has changed hands.
   std::optional<std::string> current_name(const GraphView& records) const;
   std::shared_ptr<const AccessRights> current_rights(const GraphView& records, std::string_view database) const;
+  // Whether `user` is the owner, or has a privilege such as SHOW TRANSACTION for the owner's present name.
+  bool is_open_to(const AccessRights& user, PrivilegeAction action, std::string_view database,
+                  const GraphView& records) const;
 };
 
 // Fails with kUnauthorized if a trigger or job cannot run with these rights of its owner, which are null for a dropped

@@ -26,13 +26,18 @@ void encode_header(const CommitHeader& header, std::string* out) {
   if (!header.options.keeps_records()) return;
   w.bytes(author.user);
   w.bytes(author.metadata);
-  if (header.options.capture == Enrichment::kOff && author.impersonator.empty()) return;
-  w.varint(header.member);
-  w.varint(author.start_us == 0 ? 0 : header.time_us - std::min(author.start_us, header.time_us));
-  w.bytes(author.client);
-  w.bytes(author.server);
-  // Older releases store this field without decoding it.
-  if (!author.impersonator.empty()) w.bytes(author.impersonator);
+  const bool has_details = header.options.capture != Enrichment::kOff || !author.impersonator.empty();
+  if (!has_details && author.identity_hash == 0) return;
+  const CommitAuthor& details = has_details ? author : kCluster;
+  w.varint(has_details ? header.member : 0);
+  w.varint(details.start_us == 0 ? 0 : header.time_us - std::min(details.start_us, header.time_us));
+  w.bytes(details.client);
+  w.bytes(details.server);
+  // Older releases store the following fields without decoding them.
+  if (author.impersonator.empty() && author.identity_hash == 0) return;
+  w.bytes(author.impersonator);
+  w.u64(author.identity_hash);
+  if (!author.impersonator.empty()) w.u64(author.impersonator_hash);
 }
 
 std::optional<DecodedHeader> decode_header(std::string_view bytes) {
@@ -59,6 +64,8 @@ RecordOrigin decode_origin(std::string_view bytes, uint64_t commit_time_us) {
   origin.author.client = in.bytes();
   origin.author.server = in.bytes();
   origin.author.impersonator = in.bytes();
+  origin.author.identity_hash = in.u64();
+  origin.author.impersonator_hash = in.u64();
   return origin;
 }
 

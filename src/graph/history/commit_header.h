@@ -31,6 +31,8 @@ struct CommitAuthor {
   std::string client, server;     // the addresses of the connection
   uint64_t start_us = 0;          // since 1970, like all times here
   std::string impersonator = {};  // the authenticated user, if that user impersonates `user`
+  // The checksum64() of the two users' identities (graph::Owner), or 0 if the commit has only their names.
+  uint64_t identity_hash = 0, impersonator_hash = 0;
   const std::string& authenticated_user() const { return impersonator.empty() ? user : impersonator; }
 };
 

@@ -55,12 +55,12 @@ DbmsRows list_connections(const ProcedureCall& call, const ConnectionRegistry& c
   const graph::AccessRights* rights = call.caller.rights;
   std::vector<std::vector<Value>> rows;
   for (const OpenConnection& c : connections.all()) {
-    if (rights != nullptr && c.user != call.caller.user &&
-        !rights->allows_in(graph::kDefaultDatabase, graph::PrivilegeAction::kShowTransaction, c.user))
+    if (rights != nullptr && !c.owner.is_open_to(*rights, graph::PrivilegeAction::kShowTransaction,
+                                                 graph::kDefaultDatabase, call.query.view()))
       continue;
     rows.push_back({Value::string(fmt::format("bolt-{}", c.number)), Value::string(iso_time(c.wall)),
-                    Value::string("bolt"), Value::string(c.user), Value::string(c.user_agent), Value::string(address),
-                    Value::string(c.client_address)});
+                    Value::string("bolt"), Value::string(c.owner.name), Value::string(c.user_agent),
+                    Value::string(address), Value::string(c.client_address)});
   }
   return cypher::make_rows(std::move(rows));
 }

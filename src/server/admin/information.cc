@@ -23,9 +23,17 @@ Value shown_text(std::string_view s) { return Value::string(s); }
 
 // Every user may see and terminate their own transactions.
 bool may(const cypher::ProcedureContext& caller, graph::PrivilegeAction action, const RunningTransaction& transaction) {
-  const std::string& owner = transaction.origin().user;
-  return caller.rights == nullptr || owner == caller.user || transaction.origin().impersonator == caller.user ||
-         caller.rights->allows_in(transaction.database(), action, owner);
+  const TransactionOrigin& origin = transaction.origin();
+  return caller.rights == nullptr ||
+         graph::Owner{origin.impersonator_identity, origin.impersonator}.is(*caller.rights) ||
+         origin.owner().is_open_to(*caller.rights, action, transaction.database(), *caller.view);
+}
+
+// An administrator who ends the transactions of a name must not hit a user who had that name before a renaming.
+Value shown_user(const cypher::ProcedureContext& caller, const RunningTransaction& transaction) {
+  const graph::Owner owner = transaction.origin().owner();
+  if (caller.rights == nullptr) return shown_text(owner.name);
+  return shown_text(owner.current_name(caller.view->everything().unrecorded()).value_or(owner.name));
 }
 
 Value instant(env::Duration wall) { return shown_text(iso_time(wall)); }
@@ -48,7 +56,8 @@ std::string valid_values(const ConfigKey& key) {
 
 }  // namespace
 
-Map Information::describe(const RunningTransaction& transaction, const replication::WriteWait& wait) const {
+Map Information::describe(const cypher::ProcedureContext& caller, const RunningTransaction& transaction,
+                          const replication::WriteWait& wait) const {
   const TransactionOrigin& origin = transaction.origin();
   const RunningTransaction::Query query = transaction.query();
   const env::Duration now = clock_.monotonic();
@@ -71,7 +80,7 @@ Map Information::describe(const RunningTransaction& transaction, const replicati
       {"outerTransactionId", shown_text("")},
       {"connectionId", shown_text(origin.connection)},
       {"clientAddress", shown_text(origin.client_address)},
-      {"username", shown_text(origin.user)},
+      {"username", shown_user(caller, transaction)},
       {"metaData", Value::map(transaction.metadata())},
       {"currentQuery", shown_text(query.text)},
       {"parameters", Value::map({})},
@@ -106,7 +115,7 @@ std::vector<Map> Information::transactions(const cypher::ProcedureContext& calle
   std::vector<Map> rows;
   for (const auto& transaction : transactions_->all()) {
     if (may(caller, graph::PrivilegeAction::kShowTransaction, *transaction))
-      rows.push_back(describe(*transaction, waits[transaction->number()]));
+      rows.push_back(describe(caller, *transaction, waits[transaction->number()]));
   }
   return rows;
 }
@@ -141,7 +150,7 @@ std::vector<Map> Information::terminate(const std::vector<std::string>& names, c
                          transaction->name(), env::printable(transaction->origin().user));
     }
     rows.push_back({{"transactionId", shown_text(names[i])},
-                    {"username", shown_text(transaction->origin().user)},
+                    {"username", shown_user(caller, *transaction)},
                     {"message", shown_text(stopped ? "Transaction terminated."
                                                    : "Unable to terminate transaction: it was terminated before.")}});
   }

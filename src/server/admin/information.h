@@ -48,7 +48,8 @@ class Information final : public cypher::ServerInformation, public env::Quaranti
   Status check_quarantine(const env::StatementIdentity& statement) const override;
 
  private:
-  graph::Map describe(const RunningTransaction& transaction, const replication::WriteWait& wait) const;
+  graph::Map describe(const cypher::ProcedureContext& caller, const RunningTransaction& transaction,
+                      const replication::WriteWait& wait) const;
 
   const Config& config_;
   const env::Clock& clock_;

@@ -6,9 +6,11 @@
 #include <absl/strings/ascii.h>
 #include <fmt/format.h>
 #include <cmath>
+#include <functional>
 
 #include "cypher/query.h"
 #include "graph/access/access_rights.h"
+#include "graph/access/owner.h"
 #include "server/admin/index_advice.h"
 
 namespace graft::server {
@@ -103,10 +105,22 @@ Gathered gather(const SharedStatistics& statistics, std::string_view procedure, 
   return {std::move(items), Value::list(std::move(missing))};
 }
 
-// As for SHOW TRANSACTIONS.
-bool may_see_statements_of(const ProcedureCall& call, const std::string& user) {
-  return call.caller.rights == nullptr || user == call.caller.user ||
-         call.caller.rights->allows(graph::PrivilegeAction::kShowTransaction, user);
+// Returns a test of whether the caller may see the statements of an identity, as for SHOW TRANSACTIONS.
+std::function<bool(const std::string&)> visible_identities(const ProcedureCall& call) {
+  const graph::AccessRights* rights = call.caller.rights;
+  if (rights == nullptr || rights->unlimited()) return [](const std::string&) { return true; };
+  std::map<std::string, std::string> names;
+  for (const auto& [name, user] : graph::all_users(call.query.view().everything().unrecorded()))
+    names[graph::user_identity(name, user)] = name;
+  return [&call, rights, names = std::move(names),
+          known = std::map<std::string, bool>()](const std::string& identity) mutable {
+    const auto [answer, is_new] = known.try_emplace(identity);
+    if (!is_new) return answer->second;
+    call.query.check();
+    const graph::Owner owner{identity, names.contains(identity) ? names.at(identity) : identity};
+    return answer->second = owner.is_open_to(*rights, graph::PrivilegeAction::kShowTransaction, rights->database(),
+                                             call.query.view());
+  };
 }
 
 // ---- statements
@@ -146,8 +160,7 @@ Value main_blocker(const replication::WaitTotals& waits) {
 
 List statements_part(StatementStatistics& statistics, const ProcedureCall& call) {
   std::vector<ShownStatement> statements;
-  for (auto& [query, totals] :
-       statistics.of(call.caller.database, [&](const std::string& user) { return may_see_statements_of(call, user); }))
+  for (auto& [query, totals] : statistics.of(call.caller.database, visible_identities(call)))
     statements.push_back({query, std::move(totals), {}});
   sort_costliest_first(&statements);
   List part;
@@ -225,10 +238,11 @@ List advice_part(StatementStatistics& statistics, const ProcedureCall& call) {
                                                    call.caller.rights->description() + " needs to read all of it.");
   }
   List part;
+  const auto is_visible = visible_identities(call);
   for (const cypher::ScanTallies::Tally& tally : statistics.scans().of(call.caller.database)) {
     std::set<std::string> queries;
     for (const auto& [user, shape] : tally.statements)
-      if (may_see_statements_of(call, user)) queries.insert(shape);
+      if (is_visible(user)) queries.insert(shape);
     const cypher::IndexCandidate& c = tally.candidate;
     part.push_back(Value::list({counted(c.entity == graph::EntityKind::kNode ? 0 : 1), Value::string(c.label_or_type),
                                 counted(static_cast<uint64_t>(c.kind)), list_of_strings(c.equal_keys),

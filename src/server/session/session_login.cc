@@ -118,7 +118,7 @@ void SessionLogin::renew(Request request) {
   const auto* hello = std::get_if<HelloRequest>(&*login);
   const AuthToken& token = hello != nullptr && hello->auth ? *hello->auth : std::get<LogonRequest>(*login).auth;
   check_password(token, [this, waiting = std::make_shared<Request>(std::move(request))](const Result<User>& user) {
-    if (!user.ok()) return session_.fail_and_close(login_expired_error());
+    if (!user.ok() || !take_identity().ok()) return session_.fail_and_close(login_expired_error());
     expired_ = false;
     setting_.password_expired = user->has_default_password && services_.require_password_change;
     session_.handle_decoded(std::move(*waiting), true);
@@ -165,18 +165,27 @@ void SessionLogin::logged_in(User user) {
   setting_.format = session_.format_;
   setting_.client = channel_.peer();
   setting_.password_expired = user.has_default_password && services_.require_password_change;
+  if (const Status taken = take_identity(); !taken.ok()) return session_.fail_and_close(taken.error());
+  renew_member_clients();
+  session_.logged_in();
+}
+
+// Follows each check of a password, since the name may belong to another user than at the last check.
+Status SessionLogin::take_identity() {
   if (!services_.disable_auth) {
     const replication::ReadVersion applied = services_.replica.applied();
-    if (!applied.version) return session_.fail_and_close(unavailable_error(services_.replica));
+    if (!applied.version) return unavailable_error(services_.replica);
     const graph::GraphView newest(applied.version);
     if (password_stamp(newest.system_record(graph::user_key(setting_.user))) != password_stamp_)
-      return session_.fail_and_close(login_expired_error());  // while its password was checked
+      return login_expired_error();  // while its password was checked
     setting_.rights = setting_.rights_in(graph::kDefaultDatabase, newest);
   }
-  renew_member_clients();
-  listed_.emplace(services_.connections, OpenConnection{session_.number_, services_.clock.wall(), setting_.user,
-                                                        session_.user_agent_, setting_.client});
-  session_.logged_in();
+  listed_.emplace(services_.connections, OpenConnection{session_.number_,
+                                                        services_.clock.wall(),
+                                                        {setting_.identity(), setting_.user},
+                                                        session_.user_agent_,
+                                                        setting_.client});
+  return {};
 }
 
 // A statement that sets a password has taken effect.

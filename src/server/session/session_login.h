@@ -54,6 +54,7 @@ class SessionLogin {
   std::function<void(Result<User>)> await_login(std::function<void(Result<User>)> then);
   void logged_in(User user);
   void renew_member_clients();
+  Status take_identity();
 
   Session& session_;
   SessionServices& services_;

@@ -268,7 +268,15 @@ void Session::answer_route(const RouteRequest& request) {
 std::shared_ptr<RunningTransaction> Session::enter_registry(const TransactionExtra& extra) {
   TransactionOrigin origin;
   origin.user = login_.setting().user;
-  if (!login_.impersonated().empty()) origin.impersonator = std::exchange(origin.user, login_.impersonated());
+  origin.identity = login_.setting().identity();
+  if (!login_.impersonated().empty()) {
+    origin.impersonator = std::exchange(origin.user, login_.impersonated());
+    origin.impersonator_identity = std::exchange(origin.identity, {});
+    if (const replication::ReadVersion applied = services_.replica.applied(); applied.version) {
+      if (const auto user = graph::find_user(graph::GraphView(applied.version), origin.user))
+        origin.identity = graph::user_identity(origin.user, *user);
+    }
+  }
   origin.client_address = channel_.peer();
   origin.connection = "bolt-" + std::to_string(number_);
   origin.request_address = routing_address_.empty() ? services_.bolt_address : routing_address_;

@@ -10,13 +10,15 @@
 
 #include "base/mutex.h"
 #include "env/clock.h"
+#include "graph/access/owner.h"
 
 namespace graft::server {
 
 struct OpenConnection {
   uint64_t number = 0;
   env::Duration wall{0};  // the wall-clock time of the login
-  std::string user, user_agent, client_address;
+  graph::Owner owner;
+  std::string user_agent, client_address;
 };
 
 class ConnectionRegistry {

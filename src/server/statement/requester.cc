@@ -48,7 +48,7 @@ replication::Requester requester_of(const StatementSetting& setting, const State
   return {.transaction = first.transaction_number,
           .statement = hash_in_setting(setting, checksum64(first.text)),
           .interruption = std::move(interruption),
-          .user = setting.user};
+          .user = setting.identity()};
 }
 
 }  // namespace graft::server

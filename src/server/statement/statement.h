@@ -109,6 +109,7 @@ struct StatementSetting {
   std::string user;          // whose rights apply
   std::string impersonator;  // who has logged in, if that is not `user`
   const std::string& authenticated_user() const { return impersonator.empty() ? user : impersonator; }
+  const std::string& identity() const { return rights == nullptr ? user : rights->identity(); }  // see graph::Owner
   std::shared_ptr<const ExternalLogin> external;  // of whoever has logged in; null: by a password
   // Those of `user` in any database, as of `newest`.
   std::shared_ptr<const graph::AccessRights> rights_in(std::string_view name, const graph::GraphView& newest) const {

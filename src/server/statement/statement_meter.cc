@@ -71,7 +71,7 @@ void StatementMeter::committed(std::optional<ErrorCode> error, const RunningTran
   close_all(&transaction);
   if (write == nullptr) return;
   if (services_.statistics_shard != nullptr)
-    services_.statistics_shard->record_commit(*write, transaction.origin().user, error);
+    services_.statistics_shard->record_commit(*write, transaction.origin().identity, error);
   log_if_slow("commit", *write, services_.clock.monotonic() - asked, error, transaction);
 }
 
@@ -89,7 +89,8 @@ void StatementMeter::end(std::shared_ptr<StatementRun> run, std::optional<ErrorC
                          const RunningTransaction& transaction) {
   if (run->prepared == nullptr || !is_measured(*run->prepared) || is_sent_elsewhere(error)) return;
   const TransactionOrigin& origin = transaction.origin();
-  if (services_.statistics_shard != nullptr) services_.statistics_shard->record(*run, origin.user, error, origin.wall);
+  if (services_.statistics_shard != nullptr)
+    services_.statistics_shard->record(*run, origin.identity, error, origin.wall);
   log_if_slow("statement", *run, run->time, error, transaction);
   if (result_ != -1 && run->prepared->type() != cypher::QueryType::kRead) last_write_ = std::move(run);
 }

@@ -2,6 +2,7 @@
 
 // Cumulative statistics of the statements on this member since it started, grouped by database, user and shape. A shape
 // is a statement's text without its literals (docs/operate/slow-statements.md).
+// Users are given by their identities (graph::Owner).
 
 #include <array>
 #include <deque>

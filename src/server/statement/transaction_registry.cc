@@ -67,6 +67,8 @@ graph::CommitAuthor RunningTransaction::author() const {
                              origin_.request_address,
                              static_cast<uint64_t>(origin_.wall / std::chrono::microseconds(1)),
                              origin_.impersonator};
+  if (!origin_.identity.empty()) author.identity_hash = checksum64(origin_.identity);
+  if (!origin_.impersonator_identity.empty()) author.impersonator_hash = checksum64(origin_.impersonator_identity);
   if (graph::Map entries = metadata(); !entries.empty())
     graph::encode_value(graph::Value::map(std::move(entries)), &author.metadata);
   if (author.metadata.size() > kMaxMetadataBytes) {

@@ -17,6 +17,7 @@
 #include "cypher/query.h"
 #include "env/clock.h"
 #include "graph/access/database_records.h"
+#include "graph/access/owner.h"
 #include "graph/history/commit_header.h"
 #include "graph/value/value.h"
 #include "server/statement/canceller.h"
@@ -29,9 +30,12 @@ class TransactionRegistry;
 // What is known of a transaction when it begins.
 struct TransactionOrigin {
   std::string user, client_address, connection, request_address;
-  graph::Map metadata;                  // tx_metadata
-  env::Duration wall{0}, monotonic{0};  // start time
-  std::string impersonator;             // who has logged in, if that is not `user`
+  graph::Map metadata;                          // tx_metadata
+  env::Duration wall{0}, monotonic{0};          // start time
+  std::string impersonator;                     // who has logged in, if that is not `user`
+  std::string identity, impersonator_identity;  // see graph::Owner
+
+  graph::Owner owner() const { return {identity, user}; }
 };
 
 // One transaction; in the registry for as long as it lives.

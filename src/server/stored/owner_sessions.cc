@@ -61,7 +61,8 @@ TransactionOrigin OwnerSessions::origin_of(const graph::StoredStatement& stored,
           .metadata = {{is_job ? "graft.job" : "graft.trigger",
                         graph::Value::string(is_job ? graph::JobOptions::of(stored).name : stored.name)}},
           .wall = services_->clock.wall(),
-          .monotonic = services_->clock.monotonic()};
+          .monotonic = services_->clock.monotonic(),
+          .identity = setting.identity()};
 }
 
 Statement OwnerSessions::statement_of(const graph::StoredStatement& stored, Parameters parameters,
