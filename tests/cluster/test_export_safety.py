@@ -1,9 +1,13 @@
 """Who may write which file with apoc.export.*, and the files that no statement reaches."""
 
+import contextlib
+from concurrent.futures import ThreadPoolExecutor
+
 import neo4j.exceptions
 import pytest
 from bolt import RUN, Bolt
-from harness import AUTH, Server, wait_for
+from harness import AUTH, Cluster, Server, wait_for
+from kept import Graph, reader, user_with
 
 PASSWORD = "a long password"
 USERS = {"ann": "shop", "amy": "shop", "bob": "blog", "rita": "reader", "nobody": None}
@@ -155,3 +159,23 @@ def test_owners_survive_a_restart_and_older_exports_can_be_repeated(tmp_path):
         assert [export(server, user, USERS[user], "first.csv") for user in ("bob", "ann")] == [False, True]
         assert [export(server, user, USERS[user], "new.csv") for user in ("bob", "ann")] == [False, True]
         assert [export(server, user, USERS[user], "sub/old.csv") for user in ("bob", "ann")] == [True, False]
+
+
+def test_members_that_export_at_once_keep_all_owners(tmp_path):
+    def write(member, name):
+        members[member].plain("CALL apoc.export.csv.query($code, $name, {})", code=f"RETURN {member}", name=name)
+
+    folder = tmp_path / "shared"
+    folder.mkdir()
+    with contextlib.ExitStack() as stack:
+        cluster = stack.enter_context(Cluster(tmp_path, export_directory=str(folder), import_directory=str(folder)))
+        members = [stack.enter_context(reader(server)) for server in cluster.alive()]
+        stranger = stack.enter_context(user_with(cluster.leader(), stack.enter_context(Graph(cluster.leader()))))
+        pool = stack.enter_context(ThreadPoolExecutor(3))
+        for i in range(30):
+            (folder / str(i)).mkdir()
+            for names in ([f"{i}/{member}.csv" for member in range(3)], [f"{i}/same.csv"] * 3):
+                list(pool.map(write, range(3), names))
+                for name in set(names):
+                    with stranger.refused("Forbidden"):
+                        stranger.plain("LOAD CSV FROM $url AS row RETURN row", url=f"file:///{name}")

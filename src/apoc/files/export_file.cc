@@ -135,18 +135,15 @@ void ExportFile::finish() {
   audit({});
 }
 
-// The owner is recorded first, so that a crash leaves no export without an owner.
 Status ExportFile::publish() {
-  constexpr uint64_t kExportsBetweenSweeps = 256;
   const MutexLock lock(state_->publishing);
   GRAFT_TRY(check_owner());  // another user may have taken the name meanwhile
   if (const graph::AccessRights* rights = context_.options().procedure_context.rights) {
     const ExportOwners owners(state_->services.files, folder_, *rights, context_.view());
-    if (state_->exports_by_folder[folder_]++ % kExportsBetweenSweeps == 0)
-      static_cast<void>(owners.forget_deleted_files());  // a leftover record only takes space
-    GRAFT_TRY(owners.record(name_, temporary_));
+    GRAFT_TRY(owners.publish(name_, temporary_));
+  } else {
+    GRAFT_TRY(state_->services.files.rename(temporary_, folder_ + "/" + name_));
   }
-  GRAFT_TRY(state_->services.files.rename(temporary_, folder_ + "/" + name_));
   temporary_.clear();
   return {};
 }

@@ -19,7 +19,6 @@ struct ExportState final : LibraryState {
   const ExportServices services;
   std::atomic<uint64_t> bytes_in_flight{0};  // of running writes, which the disk's free space may not show yet
   Mutex publishing;                          // makes the check of a file's owner and its replacement atomic
-  std::map<std::string, uint64_t> exports_by_folder ABSL_GUARDED_BY(publishing);
 };
 
 // The file gets its name only in finish(), so a failed export leaves an earlier file as it was.

@@ -1,7 +1,6 @@
 #include "cypher/runtime/export_owners.h"
 
 #include <algorithm>
-#include <set>
 
 #include <absl/cleanup/cleanup.h>
 #include <absl/strings/ascii.h>
@@ -18,6 +17,13 @@ constexpr const char *kFirstOwnersFolder = ".graft-owners/", *kOwnersFolder = ".
 std::string owner_record_name(const std::string& name) {
   constexpr size_t kLongestPlainName = 240;  // the ending must still fit
   return (name.size() <= kLongestPlainName ? name : fmt::format(".export-{:x}", checksum64(name))) + ".owner";
+}
+
+// Members that export under one name at the same moment overwrite each other's record of that name. So each content has
+// a further record, which stays until that content has been replaced.
+std::string content_record_path(const std::string& name, const std::string& fingerprint) {
+  const Sum128 hash = hash128(fingerprint + "/" + name);
+  return fmt::format("{}.export-{:016x}{:016x}", kOwnersFolder, hash.high, hash.low);
 }
 
 // Tells an export from a file that an operator has put in its place. Unlike an inode or a time, the size and a sample
@@ -63,9 +69,11 @@ Status ExportOwners::check_not_reserved(std::string_view path) {
 }
 
 // A member of an earlier release may share the folder, so both forms can exist.
-Result<std::vector<ExportOwners::Record>> ExportOwners::records_of(const std::string& name) const {
+Result<std::vector<ExportOwners::Record>> ExportOwners::records_of(const std::string& name,
+                                                                   const std::string& fingerprint) const {
   std::vector<Record> records;
-  for (const std::string& path : {kOwnersFolder + owner_record_name(name), kFirstOwnersFolder + name}) {
+  for (const std::string& path :
+       {kOwnersFolder + owner_record_name(name), content_record_path(name, fingerprint), kFirstOwnersFolder + name}) {
     GRAFT_TRY_ASSIGN(const bool exists, files_.exists(folder_ + path));
     if (!exists) continue;
     GRAFT_TRY_ASSIGN(const std::string text, files_.read_file(folder_ + path));
@@ -81,6 +89,7 @@ Result<std::optional<ExportOwners::Record>> ExportOwners::record_of(const std::s
   GRAFT_TRY_ASSIGN(std::vector<Record> records, records_of(name));
   if (records.empty()) return std::optional<Record>();
   GRAFT_TRY_ASSIGN(const std::string fingerprint, export_fingerprint(file));
+  GRAFT_TRY_ASSIGN(records, records_of(name, fingerprint));
   for (Record& record : records) {
     if (record.fingerprint.empty()) record.fingerprint = fingerprint;
     if (record.fingerprint == fingerprint) return std::optional(std::move(record));
@@ -125,11 +134,23 @@ Result<bool> ExportOwners::may_read(const std::string& name, env::File& opened) 
          record->read_rules == read_rules_text(*rights);
 }
 
+// env::replace_file does not fit here, because members that share the folder would use the same temporary name.
+Status ExportOwners::write_record(const std::string& path, const std::string& text,
+                                  const std::string& temporary) const {
+  GRAFT_TRY_ASSIGN(const auto file, files_.open(temporary, env::OpenMode::kCreateNew));
+  absl::Cleanup discard = [&] { static_cast<void>(files_.remove(temporary)); };
+  GRAFT_TRY(file->write_at(0, text));
+  GRAFT_TRY(file->sync());
+  GRAFT_TRY(files_.rename(temporary, folder_ + path));
+  std::move(discard).Cancel();
+  return {};
+}
+
 // The file that is about to be replaced keeps its record, for its current readers and for a crash before the rename.
-Status ExportOwners::record(const std::string& name, const std::string& finished) const {
+Status ExportOwners::publish(const std::string& name, const std::string& finished) const {
   GRAFT_TRY_ASSIGN(const auto exported, files_.open(finished, env::OpenMode::kRead));
   GRAFT_TRY_ASSIGN(const std::string fingerprint, export_fingerprint(*exported));
-  std::string text =
+  const std::string text =
       Record{user_.user(),
              user_.database(),
              absl::StrJoin(user_.roles(), ","),
@@ -140,38 +161,21 @@ Status ExportOwners::record(const std::string& name, const std::string& finished
           .text();
   GRAFT_TRY_ASSIGN(const std::vector<Record> known, records_of(name));
   GRAFT_TRY_ASSIGN(const bool exists, files_.exists(folder_ + name));
+  std::optional<Record> former;
   if (exists && !known.empty()) {
     GRAFT_TRY_ASSIGN(const auto replaced, files_.open(folder_ + name, env::OpenMode::kRead));
-    GRAFT_TRY_ASSIGN(const std::optional<Record> former, record_of(name, *replaced));
-    if (former) text += former->text();
+    GRAFT_TRY_ASSIGN(former, record_of(name, *replaced));
   }
-  // env::replace_file does not fit here, because members that share the folder would use the same temporary name.
-  const std::string records = folder_ + kOwnersFolder, temporary = finished + "-owner";
-  GRAFT_TRY(files_.create_directories(records));
-  GRAFT_TRY_ASSIGN(const auto file, files_.open(temporary, env::OpenMode::kCreateNew));
-  absl::Cleanup discard = [&] { static_cast<void>(files_.remove(temporary)); };
-  GRAFT_TRY(file->write_at(0, text));
-  GRAFT_TRY(file->sync());
-  GRAFT_TRY(files_.rename(temporary, records + owner_record_name(name)));
-  std::move(discard).Cancel();
-  GRAFT_TRY(files_.sync_directory(records));
-  static_cast<void>(files_.remove(folder_ + kFirstOwnersFolder + name));  // usually absent
-  return {};
-}
-
-Status ExportOwners::forget_deleted_files() const {
-  std::set<std::string> stale;
-  for (const char* records : {kOwnersFolder, kFirstOwnersFolder}) {
-    const Result<std::vector<std::string>> names = files_.list(folder_ + records);
-    if (!names.ok()) continue;
-    for (const std::string& name : *names) stale.insert(records + name);
-  }
-  GRAFT_TRY_ASSIGN(const std::vector<std::string> present, files_.list(folder_));
-  for (const std::string& name : present) {
-    stale.erase(kOwnersFolder + owner_record_name(name));
-    stale.erase(kFirstOwnersFolder + name);
-  }
-  for (const std::string& path : stale) GRAFT_TRY(files_.remove(folder_ + path));
+  GRAFT_TRY(files_.create_directories(folder_ + kOwnersFolder));
+  GRAFT_TRY(write_record(content_record_path(name, fingerprint), text, finished + "-owner"));
+  GRAFT_TRY(write_record(kOwnersFolder + owner_record_name(name), former ? text + former->text() : text,
+                         finished + "-owner"));
+  GRAFT_TRY(files_.sync_directory(folder_ + kOwnersFolder));
+  GRAFT_TRY(files_.rename(finished, folder_ + name));
+  // A leftover record only takes space.
+  static_cast<void>(files_.remove(folder_ + kFirstOwnersFolder + name));
+  if (former && former->fingerprint != fingerprint)
+    static_cast<void>(files_.remove(folder_ + content_record_path(name, former->fingerprint)));
   return {};
 }
 

@@ -25,13 +25,13 @@ class ExportOwners {
   // `is_unclaimed` is the answer for an existing file that has never had a record.
   Result<bool> may_write(const std::string& name, bool is_unclaimed) const;
   Result<bool> may_read(const std::string& name, env::File& opened) const;
-  // Call before the file at the path `finished` is renamed to `name`. Durable when it returns.
-  Status record(const std::string& name, const std::string& finished) const;
-  Status forget_deleted_files() const;
+  // Renames the file at the path `finished` to `name`, after its owner has been recorded durably.
+  Status publish(const std::string& name, const std::string& finished) const;
 
  private:
   struct Record;
-  Result<std::vector<Record>> records_of(const std::string& name) const;
+  Result<std::vector<Record>> records_of(const std::string& name, const std::string& fingerprint = {}) const;
+  Status write_record(const std::string& path, const std::string& text, const std::string& temporary) const;
   Result<std::optional<Record>> record_of(const std::string& name, env::File& file) const;
   std::shared_ptr<const graph::AccessRights> rights_in_source(const Record& record) const;
 
