@@ -1,6 +1,7 @@
 """Client certificates of Graft's own programs, and certificates that expire."""
 
 import datetime
+import http.client
 import ipaddress
 import os
 import shutil
@@ -21,7 +22,7 @@ EXPIRY = "graft_certificate_expiry_timestamp_seconds"
 class Issued:
     """A certificate for 127.0.0.1 and its key, in NAME.pem and NAME.key. begins, ends: days from now."""
 
-    def __init__(self, folder, name, ends=365, begins=-10, issuer=None):
+    def __init__(self, folder, name, ends=365, begins=-10, issuer=None, issues=False):
         self.private = ec.generate_private_key(ec.SECP256R1())
         self.name = x509.Name([x509.NameAttribute(x509.NameOID.COMMON_NAME, name)])
         now = datetime.datetime.now(datetime.UTC)
@@ -34,7 +35,7 @@ class Issued:
                 now + datetime.timedelta(begins),
                 now + datetime.timedelta(ends),
             )
-            .add_extension(x509.BasicConstraints(issuer is None, None), True)
+            .add_extension(x509.BasicConstraints(issuer is None or issues, None), True)
             .add_extension(x509.SubjectAlternativeName([x509.IPAddress(ipaddress.ip_address("127.0.0.1"))]), False)
             .sign((issuer or self).private, hashes.SHA256())
         )
@@ -154,3 +155,32 @@ def test_a_server_starts_with_an_expired_certificate_and_says_so(tmp_path):
     with Server.standalone(tmp_path, **Issued(tmp_path, "server", ends=-1).keys) as server:
         assert "expired at" in server.wait_serving().command("-d", "status").stdout
         wait_for(lambda: "expired at" in server.console(), "the error")
+
+
+def test_an_issuing_authority_and_its_revocation_list(tmp_path):
+    def admits(client, issuer):
+        (tmp_path / "chain.pem").write_bytes(client.file.read_bytes() + issuer.file.read_bytes())
+        context = ssl._create_unverified_context(certfile=tmp_path / "chain.pem", keyfile=client.key)
+        connection = http.client.HTTPSConnection(server.host, server.config["port"], context=context, timeout=30)
+        try:
+            connection.request("GET", "/health/live")
+            return connection.getresponse().status == 200
+        except OSError:
+            return False
+        finally:
+            connection.close()
+
+    root = Issued(tmp_path, "root")
+    ours, sibling = (Issued(tmp_path, name, issuer=root, issues=True) for name in ("ours", "sibling"))
+    good, revoked = (Issued(tmp_path, name, issuer=ours) for name in ("good", "revoked"))
+    trusted = shutil.copy(ours.file, tmp_path / "trusted.pem")
+    keys = {**Issued(tmp_path, "server").keys, "ssl_auth": "required", "client_ca": str(trusted)}
+    with Server.standalone(tmp_path, **keys) as server:
+        wait_for(lambda: admits(revoked, ours), "a client of the issuing authority is admitted")
+        assert not admits(Issued(tmp_path, "stranger", issuer=sibling), sibling)
+        past = datetime.datetime.now(datetime.UTC) - datetime.timedelta(1)
+        entry = x509.RevokedCertificateBuilder(revoked.certificate.serial_number, past).build()
+        overdue = x509.CertificateRevocationListBuilder(ours.name, past, past).add_revoked_certificate(entry)
+        trusted.write_bytes(ours.file.read_bytes() + overdue.sign(ours.private, hashes.SHA256()).public_bytes(PEM))
+        wait_for(lambda: not admits(revoked, ours), "the revoked client is refused", 60, 0.2)
+        assert admits(good, ours)

@@ -70,6 +70,20 @@ EVP_PKEY* read_key(const std::string& path) {
   return key;
 }
 
+// The revocation lists come from the operator's own file, so they count whatever their dates are. OpenSSL's own check
+// would refuse all clients of an authority whose list is overdue or absent.
+int refuse_revoked(int is_valid, X509_STORE_CTX* chain) {
+  if (is_valid != 1) return 0;
+  X509* certificate = X509_STORE_CTX_get_current_cert(chain);
+  STACK_OF(X509_CRL)* lists = X509_STORE_CTX_get1_crls(chain, X509_get_issuer_name(certificate));
+  bool is_revoked = false;
+  for (int i = 0; i < sk_X509_CRL_num(lists); ++i)
+    is_revoked |= X509_CRL_get0_by_cert(sk_X509_CRL_value(lists, i), nullptr, certificate) == 1;
+  sk_X509_CRL_pop_free(lists, X509_CRL_free);
+  if (is_revoked) X509_STORE_CTX_set_error(chain, X509_V_ERR_CERT_REVOKED);
+  return is_revoked ? 0 : 1;
+}
+
 Status ask_for_client_certificates(SSL_CTX* context, const TlsFiles& files) {
   GRAFT_TRY(check_readable("client authority", files.client_ca));
   STACK_OF(X509_NAME)* names = SSL_load_client_CA_file(files.client_ca.c_str());
@@ -79,8 +93,10 @@ Status ask_for_client_certificates(SSL_CTX* context, const TlsFiles& files) {
                  "client authority " + files.client_ca + " has no PEM certificate: " + openssl_text()};
   }
   SSL_CTX_set_client_CA_list(context, names);
+  // An issuing authority is trusted without its root, which would admit the clients of its siblings too.
+  X509_VERIFY_PARAM_set_flags(SSL_CTX_get0_param(context), X509_V_FLAG_PARTIAL_CHAIN);
   SSL_CTX_set_verify(context, SSL_VERIFY_PEER | (files.client_cert_required ? SSL_VERIFY_FAIL_IF_NO_PEER_CERT : 0),
-                     nullptr);
+                     refuse_revoked);
   return {};
 }
 
