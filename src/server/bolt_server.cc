@@ -97,6 +97,12 @@ void BoltServer::sweep_later(IoSessions& group) {
 
 void BoltServer::sweep_shared() {
   const SharedServices& shared = services();
+  // The transactions are listed first, so that the version is no older than any of them.
+  const auto running = shared.transactions->all();
+  if (const replication::ReadVersion applied = shared.replica.applied(); applied.version && !running.empty()) {
+    const graph::GraphView newest(applied.version);
+    for (const auto& transaction : running) transaction->check_database(newest, shared.clock.monotonic());
+  }
   sweep_projections(shared);
   forget_erased_statements(shared, &seen_erasures_);
   shared.copies->sweep(shared);

@@ -52,10 +52,7 @@ void IoSessions::check_logins(const std::vector<std::shared_ptr<Session>>& sessi
     if (added) found->second = password_stamp(newest.system_record(graph::user_key(user)));
     return found->second;
   };
-  for (const auto& session : sessions) {
-    session->check_login(stamp_of);
-    session->check_database(newest);
-  }
+  for (const auto& session : sessions) session->check_login(stamp_of);
 }
 
 IoSessions::Holder IoSessions::largest_holder(const Tenant* tenant) const {

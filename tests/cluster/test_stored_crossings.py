@@ -5,7 +5,7 @@ from collections.abc import Iterator
 
 import pytest
 from harness import Server, wait_for
-from kept import Graph, new_database, user_with
+from kept import BULK, FULL, Graph, new_database, user_with
 from test_idempotency import wait_format
 from test_stored_statements import COUNT, OWNER, REFUSED, install, wait_column, wait_count, wait_state
 
@@ -290,3 +290,33 @@ def test_a_suspended_owner_is_no_reason_to_skip_a_commit(server: Server, db: Gra
         db.plain("CALL apoc.trigger.skip('t')")
     db.admin(f"ALTER USER {tenant.user} SET STATUS ACTIVE")
     wait_count(db, 1)
+
+
+@pytest.mark.parametrize(
+    ("commands", "cause"),
+    [
+        (["ALTER DATABASE DB SET OPTION transactionTimeout '500ms'"], "time"),
+        (["ALTER USER {} SET STATUS SUSPENDED"], "suspended"),
+        (["ALTER DATABASE DB SET ACCESS READ ONLY", "ALTER DATABASE DB SET ACCESS READ WRITE"], "read-only"),
+    ],
+)
+def test_a_running_job_ends_with_its_real_cause(server: Server, db: Graph, commands: list[str], cause: str) -> None:
+    running = "SHOW TRANSACTIONS YIELD metaData, database WHERE database = 'DB' AND metaData <> {} RETURN 1"
+    with user_with(server, db, *OWNER) as owner:
+        submit(
+            owner, "UNWIND range(1, 9999) AS i CALL () { CALL apoc.util.sleep(50) CREATE () } IN TRANSACTIONS OF 1 ROW"
+        )
+    wait_for(db.nodes, "the first batch")
+    for command in commands:
+        db.admin(command.format(owner.user))
+        wait_for(lambda: not db.admin(running), "the run has ended")
+    db.admin("ALTER DATABASE DB REMOVE OPTION transactionTimeout")
+    assert cause in wait_state(db, "periodic", "failed")
+
+
+def test_a_full_database_names_the_trigger_that_keeps_it_from_shrinking(db: Graph) -> None:
+    db.plain(BULK, n=2000)
+    install(db, "UNWIND $deletedNodes AS n CREATE (:Log {noise: [k IN range(1, 2000) | rand()]})")
+    db.admin("ALTER DATABASE DB SET OPTION maxSize '1MB'")
+    with db.refused(FULL, "trigger 't'"):
+        db.plain("MATCH (n:Bulk {i: 1}) DELETE n")

@@ -8,6 +8,7 @@
 #include "cypher/query.h"
 #include "cypher/runtime/nested_statement.h"
 #include "graph/access/owner.h"
+#include "graph/read/stored_format.h"
 
 namespace graft::cypher::apoc {
 namespace {
@@ -28,14 +29,37 @@ bool may_manage_job(const ProcedureCall& call, const StoredStatement& job) {
   return administers_database(call) || graph::Owner::of(job).is(*call.caller.rights);
 }
 
-// Returns the jobs that the first argument names.
-std::vector<StoredStatementPtr> managed_jobs(const ProcedureCall& call) {
-  auto jobs = graph::jobs_named(call.query.view().catalog_data(), call.arguments[0].as_string());
-  for (const StoredStatementPtr& job : jobs) {
-    if (!may_manage_job(call, *job))
-      throw_error(ErrorCode::kForbidden, "The " + job->title() + " belongs to another user.");
+[[noreturn]] void refuse_foreign_job(const StoredStatement& job) {
+  throw_error(ErrorCode::kForbidden, "The " + job.title() + " belongs to another user.");
+}
+
+bool has_ended(const ProcedureCall& call, const StoredStatement& job) {
+  return !job.job().is_waiting && graph::read_progress(call.query.view(), job).done;
+}
+
+// Calls visit(job, has_ended) for the jobs that the first argument names. `visit` must not change the catalog. Only a
+// job that has not ended keeps other users from its name.
+template <class Visit>
+void for_each_namesake(const ProcedureCall& call, Visit visit) {
+  const std::string_view name = call.arguments[0].as_string();
+  const bool administers = administers_database(call);
+  for (const StoredStatementPtr& job : call.query.view().catalog_data().stored_statements()) {
+    if (job->kind != kJobKind || job->job().name != name) continue;
+    const bool ended = has_ended(call, *job);
+    if (!ended && !administers && !graph::Owner::of(*job).is(*call.caller.rights)) refuse_foreign_job(*job);
     if (job->state == StoredStatement::State::kCrashed) require_database_administrator(call);
+    visit(job, ended);
   }
+}
+
+// Returns the jobs that the first argument names, in the order of their queue.
+std::vector<StoredStatementPtr> managed_jobs(const ProcedureCall& call) {
+  std::vector<StoredStatementPtr> jobs;
+  for_each_namesake(call, [&](const StoredStatementPtr& job, bool) {
+    if (!may_manage_job(call, *job)) refuse_foreign_job(*job);
+    jobs.push_back(job);
+  });
+  std::ranges::sort(jobs, {}, [](const StoredStatementPtr& job) { return job->job().place; });
   return jobs;
 }
 
@@ -52,17 +76,15 @@ void require_some_write_privilege(const ProcedureCall& call) {
 // An application may submit jobs under ever new names, and APOC does not ask it to remove them.
 void drop_oldest_finished_jobs(const ProcedureCall& call) {
   std::multimap<uint64_t, StoredStatementPtr, std::greater<>> newest_first;
-  for (const StoredStatementPtr& job : definitions_of(call, kJobKind)) {
+  for (const StoredStatementPtr& job : call.query.view().catalog_data().stored_statements()) {
+    if (job->kind != kJobKind || job->job().is_waiting) continue;
     const graph::StoredProgress progress = graph::read_progress(call.query.view(), *job);
     if (progress.done) newest_first.emplace(progress.due_ms, job);
   }
-  std::string encoded;
-  ByteWriter out(&encoded);
-  size_t count = 0;
+  size_t count = 0, bytes = 0;
   for (const auto& [time, job] : newest_first) {
-    graph::encode_stored_statement(*job, &out);
-    if (++count >= kMaxFinishedJobs || encoded.size() > kMaxFinishedJobBytes)
-      writer_of(call).drop_stored_statement(job);
+    bytes += job->derived().encoded.size();
+    if (++count >= kMaxFinishedJobs || bytes > kMaxFinishedJobBytes) writer_of(call).drop_stored_statement(job);
   }
 }
 
@@ -88,13 +110,14 @@ bool check_job_text(const ProcedureCall& call, const std::string& text, const Ap
 
 // A new job replaces its namesakes, but waits behind those that were submitted and have not run yet.
 void take_place_in_queue(const ProcedureCall& call, StoredStatement* job, graph::JobOptions* options) {
-  for (const StoredStatementPtr& earlier : managed_jobs(call)) {
-    const bool is_pending = earlier->occasion == StoredStatement::Occasion::kOnce &&
-                            earlier->state == StoredStatement::State::kActive &&
-                            !graph::read_progress(call.query.view(), *earlier).done;
-    if (is_pending) options->place = graph::JobOptions::of(*earlier).place + 1;
-    else writer_of(call).drop_stored_statement(earlier);
-  }
+  std::vector<StoredStatementPtr> replaced;
+  for_each_namesake(call, [&](const StoredStatementPtr& earlier, bool ended) {
+    if (!ended && earlier->occasion == StoredStatement::Occasion::kOnce &&
+        earlier->state == StoredStatement::State::kActive)
+      options->place = std::max(options->place, earlier->job().place + 1);
+    else replaced.push_back(earlier);
+  });
+  for (const StoredStatementPtr& earlier : replaced) writer_of(call).drop_stored_statement(earlier);
   for (;; ++options->place) {
     if (options->place != 0) job->name = options->name + " #" + std::to_string(options->place);
     if (graph::find_stored_statement(call.query.view().catalog_data(), kJobKind, job->name) == nullptr) return;
@@ -113,6 +136,7 @@ Rows schedule_job(const ProcedureCall& call, StoredStatement::Occasion occasion,
   job.interval_seconds = static_cast<uint64_t>(seconds);
   job.parameters = ApocConfig(config).map("params");
   graph::JobOptions options{.name = job.name, .commits_batches = check_job_text(call, job.text, ApocConfig(config))};
+  options.is_waiting = graph::may_write_format(call.query.view().unrecorded(), graph::kFormatWithWaitingJobs);
   take_place_in_queue(call, &job, &options);
   job.selector = options.encode();
   drop_oldest_finished_jobs(call);

@@ -1,5 +1,7 @@
 #include "graph/catalog/stored_statement.h"
 
+#include <algorithm>
+
 #include "base/check.h"
 
 namespace graft::graph {
@@ -66,14 +68,17 @@ JobOptions JobOptions::of(const StoredStatement& job) {
       !has(1, ValueType::kInteger) || !has(2, ValueType::kBoolean))
     return {.name = job.name};
   return {std::string(stored.list_item(0).as_string()), stored.list_item(1).as_integer(),
-          stored.list_item(2).as_boolean()};
+          stored.list_item(2).as_boolean(),
+          stored.list_size() > 3 && has(3, ValueType::kBoolean) && stored.list_item(3).as_boolean()};
 }
 
 Value JobOptions::encode() const {
-  return Value::list({Value::string(name), Value::integer(place), Value::boolean(commits_batches)});
+  return Value::list(
+      {Value::string(name), Value::integer(place), Value::boolean(commits_batches), Value::boolean(is_waiting)});
 }
 
 void encode_stored_statement(const StoredStatement& statement, ByteWriter* out) {
+  if (statement.slot.values) return out->raw(statement.slot.values->encoded);
   GRAFT_CHECK(is_well_formed(statement));
   out->u8(static_cast<uint8_t>(statement.kind));
   out->bytes(statement.name);
@@ -113,15 +118,19 @@ StoredStatementPtr decode_stored_statement(ByteReader* in) {
   statement->writes = in->u8() != 0;
   statement->returns_first_row = in->u8() != 0;
   if (!is_well_formed(*statement)) in->fail();
+  if (!in->ok()) return statement;
+  std::string encoded;
+  ByteWriter out(&encoded);
+  encode_stored_statement(*statement, &out);
+  statement->slot.values = {std::move(encoded), statement->key_hash(), JobOptions::of(*statement)};
   return statement;
 }
 
 StoredStatementPtr find_stored_statement(const CatalogData& catalog, StoredStatement::Kind kind,
                                          std::string_view name) {
-  for (const StoredStatementPtr& statement : catalog.stored_statements()) {
-    if (statement->kind == kind && statement->name == name) return statement;
-  }
-  return nullptr;
+  const auto key = [](const StoredStatementPtr& each) { return std::pair(each->kind, std::string_view(each->name)); };
+  const auto found = std::ranges::lower_bound(catalog.stored_statements(), std::pair(kind, name), {}, key);
+  return found != catalog.stored_statements().end() && key(*found) == std::pair(kind, name) ? *found : nullptr;
 }
 
 }  // namespace graft::graph

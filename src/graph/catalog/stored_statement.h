@@ -7,11 +7,24 @@
 #include <string>
 #include <vector>
 
+#include "base/check.h"
 #include "base/codec.h"
 #include "graph/catalog/catalog_data.h"
 #include "graph/value/value.h"
 
 namespace graft::graph {
+
+struct JobOptions {
+  // Submitted jobs of one name wait for each other. Each has a StoredStatement::name of its own.
+  std::string name;   // as the user gave it
+  int64_t place = 0;  // in the queue of that name
+  bool commits_batches = false;
+  // The job is known not to have ended, so nobody has to read its progress for that. Needs kFormatWithWaitingJobs.
+  bool is_waiting = false;
+
+  static JobOptions of(const StoredStatement& job);
+  Value encode() const;
+};
 
 // The numbers of all enumerations here are stored on disk.
 struct StoredStatement {
@@ -51,19 +64,30 @@ struct StoredStatement {
   std::string description;
   bool writes = false, returns_first_row = false;
 
+  // Each change of a job looks at all definitions, so decode_stored_statement() computes these values once. A catalog
+  // has only decoded definitions. A copy is made in order to be changed, and therefore starts without the values.
+  struct Derived {
+    std::string encoded;
+    Sum128 key_hash;  // of the kind and the name
+    JobOptions job;
+  };
+  struct DerivedSlot {
+    DerivedSlot() = default;
+    DerivedSlot(const DerivedSlot&) {}
+    DerivedSlot& operator=(const DerivedSlot&) = delete;
+    std::optional<Derived> values;
+  };
+  DerivedSlot slot = {};
+  const Derived& derived() const {
+    GRAFT_CHECK(slot.values.has_value());
+    return *slot.values;
+  }
+  const JobOptions& job() const { return derived().job; }
+  Sum128 key_hash() const { return hash128(name, static_cast<uint64_t>(kind)); }
+
   bool runs_in_background() const { return occasion > Occasion::kBeforeCommit; }
   bool guards_commits() const { return occasion == Occasion::kBeforeCommit && state != State::kStopped; }
   std::string title() const;  // for messages: "trigger 'name'"
-};
-
-struct JobOptions {
-  // Submitted jobs of one name wait for each other. Each has a StoredStatement::name of its own.
-  std::string name;   // as the user gave it
-  int64_t place = 0;  // in the queue of that name
-  bool commits_batches = false;
-
-  static JobOptions of(const StoredStatement& job);
-  Value encode() const;
 };
 
 using StoredStatementPtr = std::shared_ptr<const StoredStatement>;

@@ -58,9 +58,7 @@ uint64_t database_incarnation(const GraphView& view) {
   return checksum64(fmt::format("{} {} {}", view.database(), database.created_ms, database.undrops)) | 1U;
 }
 
-ReceiptId progress_id(const StoredStatement& statement) {
-  return std::bit_cast<ReceiptId>(hash128(statement.name, static_cast<uint64_t>(statement.kind)));
-}
+ReceiptId progress_id(const StoredStatement& statement) { return std::bit_cast<ReceiptId>(statement.key_hash()); }
 
 StoredProgress read_progress(const GraphView& view, const StoredStatement& statement) {
   return decode_progress(ReceiptReader(view.reader(), view.meta()).find(progress_id(statement)));
@@ -85,16 +83,6 @@ bool is_scheduled(const GraphView& view, const StoredStatement& statement, const
 uint64_t time_until_due_ms(const StoredStatement& job, const StoredProgress& progress, uint64_t now_ms) {
   const uint64_t left_ms = progress.due_ms - std::min(progress.due_ms, now_ms);
   return left_ms > 2000 * job.interval_seconds ? 0 : left_ms;
-}
-
-std::vector<StoredStatementPtr> jobs_named(const CatalogData& catalog, std::string_view name) {
-  std::vector<StoredStatementPtr> jobs;
-  for (const StoredStatementPtr& job : catalog.stored_statements()) {
-    if (job->kind == StoredStatement::Kind::kJob && job->name.starts_with(name) && JobOptions::of(*job).name == name)
-      jobs.push_back(job);
-  }
-  std::ranges::sort(jobs, {}, [](const StoredStatementPtr& job) { return JobOptions::of(*job).place; });
-  return jobs;
 }
 
 Status pause_background_statements(GraphMutations& transaction) {

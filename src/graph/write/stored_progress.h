@@ -47,9 +47,6 @@ bool is_scheduled(const GraphView& view, const StoredStatement& statement, const
 // Returns 0 if the job is due. After the clocks have been set back, a job waits at most twice its interval.
 uint64_t time_until_due_ms(const StoredStatement& job, const StoredProgress& progress, uint64_t now_ms);
 
-// The jobs with this JobOptions::name, in the order of their queue.
-std::vector<StoredStatementPtr> jobs_named(const CatalogData& catalog, std::string_view name);
-
 // For a restore, so that no job changes old data before a user could inspect that data.
 Status pause_background_statements(GraphMutations& transaction);
 bool has_background_statements(const CatalogData& catalog);

@@ -25,15 +25,16 @@ std::string encoded_definition(const StoredStatement& statement) {
   return bytes;
 }
 
-Status check_room_for_definition(const CatalogData& catalog, const StoredStatement& added, size_t bytes) {
-  const ReceiptId added_id = progress_id(added);
-  size_t count = 1;
+Status check_room_for_definition(const CatalogData& catalog, const StoredStatement& added) {
+  const StoredStatement::Derived& own = added.derived();
+  size_t count = 1, bytes = own.encoded.size();
   for (const StoredStatementPtr& other : catalog.stored_statements()) {
-    if (other->kind == added.kind && other->name == added.name) continue;
-    if (progress_id(*other) == added_id)  // the hash is not cryptographic
+    if (const StoredStatement::Derived& theirs = other->derived(); theirs.key_hash != own.key_hash) {
+      ++count;
+      bytes += theirs.encoded.size();
+    } else if (other->kind != added.kind || other->name != added.name) {  // the hash is not cryptographic
       return Error{ErrorCode::kArgument, "The name of the " + added.title() + " cannot be used: choose another one."};
-    ++count;
-    bytes += encoded_definition(*other).size();
+    }
   }
   if (count <= kMaxStoredStatements && bytes <= kMaxStoredStatementBytes) return {};
   return Error{ErrorCode::kArgument,
@@ -85,8 +86,10 @@ void GraphMutations::State::change_stored_statement(const StoredStatementPtr& st
   remember_catalog();
   const auto key = [](const StoredStatementPtr& each) { return std::tie(each->kind, each->name); };
   CatalogData::StoredStatements& all = writer.edit_catalog().edit_stored_statements();
-  const bool existed = std::erase_if(all, [&](const auto& other) { return key(other) == key(statement); }) != 0;
-  if (!drops) all.insert(std::ranges::lower_bound(all, key(statement), {}, key), statement);
+  auto place = std::ranges::lower_bound(all, key(statement), {}, key);
+  const bool existed = place != all.end() && key(*place) == key(statement);
+  if (existed) place = all.erase(place);
+  if (!drops) all.insert(place, statement);
   if (!is_checked()) return;
   const std::string bytes = encoded_definition(*statement);
   record(drops ? ChangeKind::kDropStoredStatement : ChangeKind::kPutStoredStatement,
@@ -102,7 +105,7 @@ void GraphMutations::State::change_stored_statement(const StoredStatementPtr& st
 Status GraphMutations::State::put_stored_statement(const StoredStatementPtr& statement) {
   if (is_checked()) {
     GRAFT_TRY(check_format(kFormatWithStoredStatements, "The " + statement->title()));
-    GRAFT_TRY(check_room_for_definition(writer.catalog(), *statement, encoded_definition(*statement).size()));
+    GRAFT_TRY(check_room_for_definition(writer.catalog(), *statement));
   }
   change_stored_statement(statement, false);
   return {};
@@ -119,7 +122,11 @@ Status GraphMutations::put_stored_statement(const StoredStatement& statement) {
 }
 
 void GraphMutations::restore_stored_statement(const StoredStatementPtr& statement) {
-  state_->change_stored_statement(statement, false);
+  const std::string bytes = encoded_definition(*statement);
+  ByteReader in(bytes);
+  const StoredStatementPtr decoded = decode_stored_statement(&in);
+  GRAFT_CHECK(in.ok());
+  state_->change_stored_statement(decoded, false);
 }
 
 void GraphMutations::drop_stored_statement(const StoredStatementPtr& statement) {

@@ -6,6 +6,7 @@
 
 #include "base/readable_bytes.h"
 #include "graph/access/database_records.h"
+#include "graph/catalog/stored_statement.h"
 #include "graph/read/stored_size.h"
 #include "replication/disk/disk_room.h"
 
@@ -23,6 +24,20 @@ bool only_removes(const CommitAdmission::Write& write) {
          c.nodes_created + c.relationships_created + c.labels_added + c.catalog_bytes + c.graphs_replaced == 0;
 }
 
+// A client that only deletes would be puzzled by the advice to delete data.
+Status blame_triggers(const CommitAdmission::Write& write, Status verdict) {
+  const auto& own = write.counters.before_triggers;
+  if (verdict.ok() || own == nullptr || !only_removes({write.origin, write.database, *own})) return verdict;
+  std::string titles;
+  const graph::GraphView before(write.after->base_version().in(write.database));
+  for (const graph::StoredStatementPtr& trigger : before.catalog_data().stored_statements())
+    if (trigger->guards_commits()) titles += (titles.empty() ? "the " : " or the ") + trigger->title();
+  return Error{
+      verdict.error().code,
+      fmt::format("{} This transaction only deletes, but {} adds data to it: stop that trigger while you delete.",
+                  verdict.error().message, titles.empty() ? "a trigger" : titles)};
+}
+
 }  // namespace
 
 Status CommitAdmission::admit(const graph::GraphView& records, const Write& write, uint64_t checkpoint_bytes) {
@@ -38,9 +53,10 @@ Status CommitAdmission::admit(const graph::GraphView& records, const Write& writ
   const std::optional<graph::DatabaseRecord> database = graph::database_by_number(records, write.database);
   if (!database) return graph::dropped_database();
   if (write.origin == Origin::kClient) GRAFT_TRY(graph::check_writable(*database));
-  GRAFT_TRY(check_room(write, checkpoint_bytes));
-  if (write.after == nullptr || only_removes(write)) return {};
-  return check_size(*database, *write.after, counters.catalog_bytes);
+  Status verdict = check_room(write, checkpoint_bytes);
+  if (write.after == nullptr || only_removes(write)) return verdict;
+  if (verdict.ok()) verdict = check_size(*database, *write.after, counters.catalog_bytes);
+  return blame_triggers(write, std::move(verdict));
 }
 
 Status CommitAdmission::check_room(const Write& write, uint64_t checkpoint_bytes) const {

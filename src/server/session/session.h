@@ -86,8 +86,6 @@ class Session final : public env::ConnectionHandler, public RequestFlow {
   // Ends the login if its user's password has changed since, except by this session. The connection stays open until
   // its next request: see SessionLogin::renew(). stamp_of: the stamp of a user's current password.
   void check_login(const std::function<uint64_t(const std::string& user)>& stamp_of);
-  // Ends a statement or transaction whose database has been stopped or dropped, or whose time there is up.
-  void check_database(const graph::GraphView& newest);
   bool is_stranger() const { return state_ != State::kClosed && state_ < State::kReady; }  // not logged in
   // The memory that end_work() would free: of a transaction or result of this tenant that has been idle for a while.
   // Null: of any tenant, idle or running.

@@ -284,34 +284,15 @@ std::shared_ptr<RunningTransaction> Session::enter_registry(const TransactionExt
   origin.wall = services_.clock.wall();
   origin.monotonic = services_.clock.monotonic();
   auto mine = std::make_shared<std::weak_ptr<RunningTransaction>>();
-  // Running work has already been cancelled.
-  auto terminated = [weak = std::weak_ptr(self()), mine, &io = services_.io] {
-    io.post([weak, mine] {
+  auto end = [weak = std::weak_ptr(self()), mine, &io = services_.io](const Error& why) {
+    io.post([weak, mine, why] {
       const std::shared_ptr<Session> session = weak.lock();
-      if (session != nullptr && session->entry_ != nullptr && session->entry_ == mine->lock())
-        session->end_work({ErrorCode::kTransactionTerminated, Canceller::kTerminatedMessage});
+      if (session != nullptr && session->entry_ != nullptr && session->entry_ == mine->lock()) session->end_work(why);
     });
   };
-  auto entry = services_.transactions->enter(std::move(origin), std::move(terminated));
+  auto entry = services_.transactions->enter(std::move(origin), std::move(end));
   *mine = entry;
   return entry;
-}
-
-void Session::check_database(const graph::GraphView& newest) {
-  const std::optional<graph::DatabaseNo> used = entry_ == nullptr ? std::nullopt : entry_->used_graph();
-  if (!used || *used > graph::database_counts(newest).last_number) return;
-  const std::optional<graph::DatabaseRecord> database = graph::database_by_number(newest, *used);
-  if (const auto limit_ms = database ? database->options.limits.timeout_ms : std::nullopt;
-      limit_ms && services_.clock.monotonic() - entry_->origin().monotonic > std::chrono::milliseconds(*limit_ms)) {
-    return end_work({ErrorCode::kTimeout,
-                     "The transaction has been open for longer than the database's option "
-                     "transactionTimeout allows, and was rolled back. Split it, or raise the limit."});
-  }
-  const Status online =
-      database ? graph::check_online(*database) : Status(lost_database_error(newest, entry_->database()));
-  if (online.ok() || newest.pin_cancelled()) return;  // damaged pages read as absent
-  const Error& why = online.error();
-  end_work(is_retryable(why.code) ? why : Error{ErrorCode::kTransactionTerminated, why.message});
 }
 
 void Session::end_work(const Error& why) {

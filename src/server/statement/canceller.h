@@ -33,6 +33,8 @@ class Canceller {
     MutexLock lock(mutex_);
     if (!why_) return std::nullopt;
     if (*why_ == ErrorCode::kOutOfMemory) return Error{*why_, cypher::kEndedForMemory};
+    if (*why_ == ErrorCode::kTimeout)
+      return Error{*why_, "The transaction has reached its time limit, such as the database's transactionTimeout."};
     return Error{*why_,
                  *why_ == ErrorCode::kTransactionTerminated ? kTerminatedMessage : "The statement was cancelled."};
   }

@@ -37,6 +37,8 @@ Status take_rights(const graph::GraphView& newest, const std::string& database, 
   }
   if (!hold && !setting->impersonator.empty()) GRAFT_TRY(check_impersonation(newest, *setting));
   if (!hold || setting->rights->database() != database) setting->rights = setting->rights_in(database, newest);
+  if (setting->is_stored && !setting->rights->is_active())
+    return Error{ErrorCode::kUnauthorized, "The job's owner was suspended during the run."};
   return {};
 }
 

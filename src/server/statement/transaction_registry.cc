@@ -6,6 +6,8 @@
 
 #include <fmt/format.h>
 
+#include "server/statement/database_choice.h"
+
 namespace graft::server {
 namespace {
 
@@ -14,11 +16,8 @@ constexpr std::string_view kInfix = "-transaction-";
 }  // namespace
 
 RunningTransaction::RunningTransaction(std::shared_ptr<TransactionRegistry> registry, uint64_t number,
-                                       TransactionOrigin origin, std::function<void()> on_terminate)
-    : registry_(std::move(registry)),
-      number_(number),
-      origin_(std::move(origin)),
-      on_terminate_(std::move(on_terminate)) {}
+                                       TransactionOrigin origin, OnEnd on_end)
+    : registry_(std::move(registry)), number_(number), origin_(std::move(origin)), on_end_(std::move(on_end)) {}
 
 RunningTransaction::~RunningTransaction() {
   leave_tenant();
@@ -117,8 +116,24 @@ bool RunningTransaction::terminate() {
     terminated_ = true;
     if (canceller_ != nullptr) canceller_->cancel(ErrorCode::kTransactionTerminated);
   }
-  on_terminate_();
+  on_end_({ErrorCode::kTransactionTerminated, Canceller::kTerminatedMessage});
   return true;
+}
+
+void RunningTransaction::check_database(const graph::GraphView& newest, env::Duration now) const {
+  const std::optional<graph::DatabaseNo> used = used_graph();
+  if (!used || *used > graph::database_counts(newest).last_number) return;
+  const std::optional<graph::DatabaseRecord> record = graph::database_by_number(newest, *used);
+  if (const auto limit_ms = record ? record->options.limits.timeout_ms : std::nullopt;
+      limit_ms && now - origin_.monotonic > std::chrono::milliseconds(*limit_ms)) {
+    return on_end_({ErrorCode::kTimeout,
+                    "The transaction has been open for longer than the database's option "
+                    "transactionTimeout allows, and was rolled back. Split it, or raise the limit."});
+  }
+  const Status online = record ? graph::check_online(*record) : Status(lost_database_error(newest, database()));
+  if (online.ok() || newest.pin_cancelled()) return;  // damaged pages read as absent
+  const Error& why = online.error();
+  on_end_(is_retryable(why.code) ? why : Error{ErrorCode::kTransactionTerminated, why.message});
 }
 
 bool RunningTransaction::terminated() const {
@@ -134,10 +149,10 @@ RunningTransaction::Query RunningTransaction::query() const {
 }
 
 std::shared_ptr<RunningTransaction> TransactionRegistry::enter(TransactionOrigin origin,
-                                                               std::function<void()> on_terminate) {
+                                                               RunningTransaction::OnEnd on_end) {
   const uint64_t number = ++transactions_;
   auto transaction =
-      std::make_shared<RunningTransaction>(shared_from_this(), number, std::move(origin), std::move(on_terminate));
+      std::make_shared<RunningTransaction>(shared_from_this(), number, std::move(origin), std::move(on_end));
   Stripe& stripe = stripes_[number % kStripes];
   MutexLock lock(stripe.mutex);
   stripe.running.emplace(number, transaction);

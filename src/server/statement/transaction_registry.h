@@ -41,8 +41,10 @@ struct TransactionOrigin {
 // One transaction; in the registry for as long as it lives.
 class RunningTransaction {
  public:
+  // Asks whoever runs the transaction to end it. Called on any thread, and possibly more than once.
+  using OnEnd = std::function<void(const Error& why)>;
   RunningTransaction(std::shared_ptr<TransactionRegistry> registry, uint64_t number, TransactionOrigin origin,
-                     std::function<void()> on_terminate);
+                     OnEnd on_end);
   ~RunningTransaction();
 
   const TransactionOrigin& origin() const { return origin_; }
@@ -81,6 +83,8 @@ class RunningTransaction {
   // Cancels running work and notifies the session. Returns false if already terminated.
   bool terminate();
   bool terminated() const;
+  // Ends the transaction if its database has been stopped or dropped, or if its time there is up.
+  void check_database(const graph::GraphView& newest, env::Duration now) const;
 
   struct Query {
     uint64_t number = 0;
@@ -96,7 +100,7 @@ class RunningTransaction {
   const std::shared_ptr<TransactionRegistry> registry_;
   const uint64_t number_;
   const TransactionOrigin origin_;
-  const std::function<void()> on_terminate_;
+  const OnEnd on_end_;
   mutable Mutex mutex_;
   std::optional<graph::Map> metadata_ ABSL_GUARDED_BY(mutex_);
   std::string database_ ABSL_GUARDED_BY(mutex_) = std::string(graph::kDefaultDatabase);
@@ -111,8 +115,7 @@ class RunningTransaction {
 
 class TransactionRegistry : public std::enable_shared_from_this<TransactionRegistry> {
  public:
-  // on_terminate: on any thread.
-  std::shared_ptr<RunningTransaction> enter(TransactionOrigin origin, std::function<void()> on_terminate);
+  std::shared_ptr<RunningTransaction> enter(TransactionOrigin origin, RunningTransaction::OnEnd on_end);
   std::vector<std::shared_ptr<RunningTransaction>> all() const;  // oldest first
   std::shared_ptr<RunningTransaction> find(uint64_t number) const;
 

@@ -1,5 +1,6 @@
 #include "server/stored/background_statements.h"
 
+#include <absl/container/flat_hash_map.h>
 #include <fmt/format.h>
 
 #include "env/printable.h"
@@ -34,19 +35,6 @@ bool is_far_behind(const graph::GraphView& view, const graph::DatabaseRecord& da
                                                       state.last_tx - at->tx > at->tx - state.base_tx);
 }
 
-// For each name, the first job that can run. A paused or failing job holds up no later one.
-std::map<std::string, int64_t> first_places_of_jobs(const graph::GraphView& view) {
-  std::map<std::string, int64_t> first;
-  for (const graph::StoredStatementPtr& job : view.catalog_data().stored_statements()) {
-    if (job->occasion != graph::StoredStatement::Occasion::kOnce) continue;
-    const graph::JobOptions options = graph::JobOptions::of(*job);
-    if (const auto known = first.find(options.name); known != first.end() && known->second < options.place) continue;
-    const graph::StoredProgress progress = graph::read_progress(view, *job);
-    if (progress.error.empty() && graph::is_scheduled(view, *job, progress)) first[options.name] = options.place;
-  }
-  return first;
-}
-
 }  // namespace
 
 BackgroundStatements::BackgroundStatements(std::shared_ptr<OwnerSessions> sessions,
@@ -78,12 +66,36 @@ void BackgroundStatements::release_roots() {
 
 void BackgroundStatements::on_leadership_lost() {
   for (const auto& [number, database] : std::exchange(databases_, {})) {
-    for (const auto& [revision, tracked] : database.by_revision) {
+    for (const auto& tracked : database.statements) {
       if (tracked->running != nullptr) tracked->running->cancel();
     }
   }
   release_roots();
   report_failing(0);
+}
+
+// Both lists have the same order, and nearly all their definitions are the same objects.
+void BackgroundStatements::follow_catalog(const graph::GraphView& view, bool exists, Database* database) const {
+  auto former = std::exchange(database->statements, {});
+  database->statements.reserve(former.size() + 1);
+  database->may_start_run = true;
+  const auto key = [](const graph::StoredStatementPtr& stored) { return std::tie(stored->kind, stored->name); };
+  auto known = former.begin();
+  for (const graph::StoredStatementPtr& stored : view.catalog_data().stored_statements()) {
+    if (!exists || stored->occasion == graph::StoredStatement::Occasion::kCall ||
+        stored->state == graph::StoredStatement::State::kStopped)
+      continue;
+    while (known != former.end() && (*known)->stored != stored && key((*known)->stored) < key(stored)) ++known;
+    if (known != former.end() && (*known)->stored->revision == stored->revision)
+      database->statements.push_back(std::move(*known++));
+    else
+      database->statements.push_back(
+          std::make_shared<Tracked>(Tracked{.database = view.database(), .last_start = now()}));
+    database->statements.back()->stored = stored;
+  }
+  for (const auto& tracked : former) {
+    if (tracked != nullptr && tracked->running != nullptr) tracked->running->cancel();
+  }
 }
 
 // Called for a database that may have changed.
@@ -92,26 +104,12 @@ void BackgroundStatements::follow(const graph::GraphView& view) {
   if (all.empty() && !databases_.contains(view.database())) return;
   Database& database = databases_[view.database()];
   const bool exists = graph::database_of(view).has_value();  // snapshots and dropped databases have catalogs too
-  if (std::exchange(database.catalog, view.meta().sums.catalog) != view.meta().sums.catalog || !exists) {
-    auto former = std::exchange(database.by_revision, {});
-    for (const graph::StoredStatementPtr& stored : all) {
-      if (!exists || stored->occasion == graph::StoredStatement::Occasion::kCall ||
-          stored->state == graph::StoredStatement::State::kStopped)
-        continue;
-      auto known = former.extract(stored->revision);
-      const auto tracked =
-          known ? known.mapped() : std::make_shared<Tracked>(Tracked{.database = view.database(), .last_start = now()});
-      tracked->stored = stored;
-      database.by_revision[stored->revision] = tracked;
-    }
-    for (const auto& [revision, tracked] : former) {
-      if (tracked->running != nullptr) tracked->running->cancel();
-    }
-  }
-  for (const auto& [revision, tracked] : database.by_revision) {
+  if (std::exchange(database.catalog, view.meta().sums.catalog) != view.meta().sums.catalog || !exists)
+    follow_catalog(view, exists, &database);
+  for (const auto& tracked : database.statements) {
     if (tracked->stored->occasion == graph::StoredStatement::Occasion::kAfterCommit) tracked->next_check = {};
   }
-  if (database.by_revision.empty()) databases_.erase(view.database());
+  if (database.statements.empty()) databases_.erase(view.database());
 }
 
 env::Duration BackgroundStatements::poll(const replication::MaintenanceRound& round) {
@@ -124,23 +122,24 @@ env::Duration BackgroundStatements::poll(const replication::MaintenanceRound& ro
   const env::Duration begun = now();
   env::Duration wait = kStoredPollInterval;
   size_t failing = 0;
-  for (const auto& [number, database] : databases_) {
-    std::vector<std::shared_ptr<Tracked>> due;
-    for (const auto& [revision, tracked] : database.by_revision) {
-      if (const auto found = outcomes.find({number, revision}); found != outcomes.end()) {
+  for (auto& [number, database] : databases_) {
+    for (const auto& tracked : database.statements) {
+      if (const auto found = outcomes.find({number, tracked->stored->revision}); found != outcomes.end()) {
         tracked->unrecorded_outcome = found->second;
         tracked->next_check = {};
       }
       if (begun >= tracked->next_check) {
         tracked->is_due = check(tracked, round);
-        if (tracked->is_due) due.push_back(tracked);
+        database.may_start_run |= tracked->is_due;
       }
       failing += tracked->failing ? 1 : 0;
       const bool follows_commits = tracked->stored->occasion == graph::StoredStatement::Occasion::kAfterCommit;
       wait = std::min(wait, follows_commits || tracked->running ? env::Duration(0) : tracked->next_check - begun);
     }
-    if (due.empty()) continue;
-    start_runs(database, std::move(due), graph::GraphView(round.version.in(number)));
+    if (!std::exchange(database.may_start_run, false)) continue;
+    const graph::GraphView view(round.version.in(number));
+    for (const auto kind : {graph::StoredStatement::Kind::kTrigger, graph::StoredStatement::Kind::kJob})
+      start_runs(database, kind, view, round);
     wait = env::Duration(0);
   }
   report_failing(failing);
@@ -162,7 +161,12 @@ bool BackgroundStatements::check(const std::shared_ptr<Tracked>& tracked, const 
        is_far_behind(view, *database, progress.cursor, 1000 * round.now_ms()) ||
        (stored.guards_commits() && !database->copying &&
         !BackgroundTask{sessions_, tracked->database, tracked->stored}.owners_setting(view).ok()));
-  if (!database || is_paused || database->copying || !graph::check_writable(*database).ok()) {
+  const bool is_scheduled = graph::is_scheduled(view, stored, progress);
+  const bool is_closed = !database || !graph::check_writable(*database).ok();
+  tracked->holds_up_queue =
+      is_scheduled && progress.error.empty() && stored.occasion == graph::StoredStatement::Occasion::kOnce;
+  tracked->was_closed = progress.in_batches && (tracked->was_closed || is_closed);
+  if (is_closed || is_paused || database->copying) {
     if (tracked->running != nullptr) tracked->running->cancel();
     return false;
   }
@@ -174,7 +178,7 @@ bool BackgroundStatements::check(const std::shared_ptr<Tracked>& tracked, const 
     tracked->unrecorded_outcome.reset();
     return false;
   }
-  if (!graph::is_scheduled(view, stored, progress)) return false;
+  if (!is_scheduled) return false;
   if (stored.kind == graph::StoredStatement::Kind::kTrigger)
     return progress.cursor != graph::current_cursor(view).text() || !progress.error.empty() ||
            tracked->failed_attempts != 0;
@@ -183,32 +187,46 @@ bool BackgroundStatements::check(const std::shared_ptr<Tracked>& tracked, const 
   return left_ms == 0;
 }
 
-// Jobs and triggers have separate places, so that a long job stops no trigger. A run that gets no place is checked
-// again when another run of its database ends.
-void BackgroundStatements::start_runs(const Database& database, std::vector<std::shared_ptr<Tracked>> due,
-                                      const graph::GraphView& view) {
+// The statements that were due at their last check, and that wait behind no job of their name.
+auto BackgroundStatements::runnable(const Database& database, graph::StoredStatement::Kind kind)
+    -> std::vector<const std::shared_ptr<Tracked>*> {
+  absl::flat_hash_map<std::string_view, int64_t> first_places;
+  std::vector<const std::shared_ptr<Tracked>*> due;
+  const auto waits = [&](const std::shared_ptr<Tracked>* tracked) {
+    const graph::JobOptions& job = (*tracked)->stored->job();
+    const auto first = first_places.find(job.name);
+    return first != first_places.end() && first->second < job.place;
+  };
+  for (const auto& tracked : database.statements) {
+    if (tracked->stored->kind != kind || waits(&tracked)) continue;
+    if (tracked->holds_up_queue) first_places[tracked->stored->job().name] = tracked->stored->job().place;
+    if (tracked->is_due) due.push_back(&tracked);
+  }
+  std::erase_if(due, waits);
+  return due;
+}
+
+// Jobs and triggers have separate places, so that a long job stops no trigger. A run that gets no place stays due.
+void BackgroundStatements::start_runs(const Database& database, graph::StoredStatement::Kind kind,
+                                      const graph::GraphView& view, const replication::MaintenanceRound& round) {
+  const bool is_job = kind == graph::StoredStatement::Kind::kJob;
   const graph::TenantLimits limits = graph::database_of(view).value_or(graph::DatabaseRecord()).options.limits;
-  const uint64_t places = std::max<uint64_t>(1, limits.transactions.value_or(UINT64_MAX) / 2);
-  std::map<graph::StoredStatement::Kind, uint64_t> running;
-  for (const auto& [revision, tracked] : database.by_revision)
-    running[tracked->stored->kind] += tracked->running != nullptr ? 1 : 0;
-  std::optional<std::map<std::string, int64_t>> first_places;
-  std::ranges::sort(due, {},
-                    [](const auto& tracked) { return std::pair(tracked->last_start, tracked->stored->revision); });
-  for (const std::shared_ptr<Tracked>& tracked : due) {
-    const graph::StoredStatement& stored = *tracked->stored;
-    const bool is_job = stored.kind == graph::StoredStatement::Kind::kJob;
-    if (running[stored.kind] >= (is_job ? std::min<uint64_t>(places, kMaxRunningJobs) : places)) continue;
-    if (const graph::JobOptions options = graph::JobOptions::of(stored); is_job && options.place > 0) {
-      if (!first_places) first_places = first_places_of_jobs(view);
-      const auto first = first_places->find(options.name);
-      if (first != first_places->end() && first->second < options.place) continue;
-    }
+  const uint64_t places =
+      std::clamp<uint64_t>(limits.transactions.value_or(UINT64_MAX) / 2, 1, is_job ? kMaxRunningJobs : UINT64_MAX);
+  uint64_t running = 0;
+  for (const auto& tracked : database.statements)
+    running += tracked->running != nullptr && tracked->stored->kind == kind ? 1 : 0;
+  for (auto due = runnable(database, kind); running < places && !due.empty();) {
+    const auto oldest = std::ranges::min_element(due, {}, [](const auto* tracked) { return (*tracked)->last_start; });
+    const std::shared_ptr<Tracked>& tracked = **oldest;
+    due.erase(oldest);
+    tracked->is_due = false;
+    if (!check(tracked, round)) continue;
     auto ticket = sessions_->services().replica.issue_ticket(
         {is_job ? replication::WorkLength::kLong : replication::WorkLength::kShort});
-    if (!ticket) continue;  // a planned handover has begun, and the next leader will start this run
+    if (!ticket) return;  // a planned handover has begun, and the next leader will start this run
     tracked->ticket = std::move(*ticket);
-    ++running[stored.kind];
+    ++running;
     start_run(tracked, view);
   }
 }
@@ -227,7 +245,7 @@ void BackgroundStatements::start_run(const std::shared_ptr<Tracked>& tracked, co
 
 BackgroundTask BackgroundStatements::begin_task(Tracked& tracked) const {
   tracked.running = std::make_shared<Canceller>();
-  return {sessions_, tracked.database, tracked.stored, tracked.running};
+  return {sessions_, tracked.database, tracked.stored, tracked.running, tracked.was_closed};
 }
 
 std::function<void(const Status&, size_t)> BackgroundStatements::on_end(const std::shared_ptr<Tracked>& tracked,
@@ -236,12 +254,9 @@ std::function<void(const Status&, size_t)> BackgroundStatements::on_end(const st
     role.post([this, tracked, is_run, outcome, commits] {
       tracked->running = nullptr;
       tracked->ticket = {};
-      if (const auto database = databases_.find(tracked->database); database != databases_.end()) {
-        for (const auto& [revision, other] : database->second.by_revision) {
-          if (other == tracked || (other->is_due && other->stored->kind == tracked->stored->kind))
-            other->next_check = {};
-        }
-      }
+      tracked->next_check = {};
+      if (const auto database = databases_.find(tracked->database); database != databases_.end())
+        database->second.may_start_run = true;
       if (!is_run) return;
       if (outcome.ok()) tracked->max_commits = std::min(2 * tracked->max_commits, kMaxCommitsOfRun);
       // A guard or a constraint refuses the whole transaction. Shorter runs find the commit that is the cause.

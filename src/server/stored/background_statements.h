@@ -37,19 +37,26 @@ class BackgroundStatements final : public replication::MaintenanceJob,
     env::Duration next_check{0}, retry_at{0}, last_start{0};
     size_t max_commits = kMaxCommitsOfRun;  // of an `after` trigger's next run
     uint32_t failed_attempts = 0;
-    bool failing = false, is_due = false;      // at the last check
+    // As of the last check. A paused or failing job holds up no later job of its name.
+    bool failing = false, is_due = false, holds_up_queue = false;
+    bool was_closed = false;                   // see BackgroundTask
     std::optional<Status> unrecorded_outcome;  // of a `before` trigger
   };
   struct Database {
     Sum128 catalog;
-    std::map<uint64_t, std::shared_ptr<Tracked>> by_revision;
+    std::vector<std::shared_ptr<Tracked>> statements;  // in the catalog's order
+    bool may_start_run = false;                        // a run has become due, or has ended
   };
 
   void release_roots();
   void report_failing(size_t count);
   void follow(const graph::GraphView& view);
+  void follow_catalog(const graph::GraphView& view, bool exists, Database* database) const;
   bool check(const std::shared_ptr<Tracked>& tracked, const replication::MaintenanceRound& round);
-  void start_runs(const Database& database, std::vector<std::shared_ptr<Tracked>> due, const graph::GraphView& view);
+  static std::vector<const std::shared_ptr<Tracked>*> runnable(const Database& database,
+                                                               graph::StoredStatement::Kind kind);
+  void start_runs(const Database& database, graph::StoredStatement::Kind kind, const graph::GraphView& view,
+                  const replication::MaintenanceRound& round);
   void start_run(const std::shared_ptr<Tracked>& tracked, const graph::GraphView& view);
   BackgroundTask begin_task(Tracked& tracked) const;
   // Returns the callback of a task. `commits` is the number that the run of an `after` trigger covered.

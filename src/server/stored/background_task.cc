@@ -65,7 +65,11 @@ Result<StatementSetting> BackgroundTask::owners_setting(const graph::GraphView& 
 }
 
 std::shared_ptr<RunningTransaction> BackgroundTask::enter_registry(const StatementSetting& setting) const {
-  auto entry = sessions->services().transactions->enter(sessions->origin_of(*stored, setting), [] {});
+  // A run in a database that has been stopped is only postponed, which BackgroundStatements does.
+  const auto end = [run = canceller](const Error& why) {
+    if (why.code == ErrorCode::kTimeout) run->cancel(why.code);
+  };
+  auto entry = sessions->services().transactions->enter(sessions->origin_of(*stored, setting), end);
   entry->note_database(setting.database->record, true);
   entry->query_begins(stored->text, entry->origin().wall, entry->origin().monotonic, canceller);
   return entry;
@@ -85,15 +89,22 @@ Status BackgroundTask::end_job_run(const Result<graph::Value>& result, graph::St
 }
 
 Status BackgroundTask::store(graph::GraphTransaction& transaction, const graph::StoredProgress& progress) const {
-  if (progress.done && progress.error.empty()) {
-    const auto queue = graph::jobs_named(transaction.view().catalog_data(), graph::JobOptions::of(*stored).name);
-    if (!queue.empty() && queue.back()->name != stored->name) {  // the listing shows the newer job instead
-      transaction.drop_stored_statement(stored);
+  if (progress.done) {
+    graph::JobOptions options = stored->job();
+    const auto is_newer = [&](const graph::StoredStatementPtr& other) {
+      return other->kind == stored->kind && other->job().place > options.place && other->job().name == options.name;
+    };
+    if (progress.error.empty() &&
+        std::ranges::any_of(transaction.view().catalog_data().stored_statements(), is_newer)) {
+      transaction.drop_stored_statement(stored);  // the listing shows the newer job instead
       return {};
     }
-    if (!stored->parameters.empty()) {  // they may be personal data, and no further run needs them
+    // The parameters may be personal data, and no further run needs them.
+    const bool drops_parameters = progress.error.empty() && !stored->parameters.empty();
+    if (std::exchange(options.is_waiting, false) || drops_parameters) {
       auto finished = std::make_shared<graph::StoredStatement>(*stored);
-      finished->parameters.clear();
+      if (drops_parameters) finished->parameters.clear();
+      finished->selector = options.encode();
       transaction.restore_stored_statement(finished);
     }
   }

@@ -13,6 +13,7 @@ struct BackgroundTask {
   graph::DatabaseNo database = 0;
   graph::StoredStatementPtr stored;
   std::shared_ptr<Canceller> canceller;
+  bool was_closed = false;  // the database stopped taking writes while the previous run was committing batches
 
   // False if the statement has been stopped, removed or replaced since. The task then has to do nothing.
   bool is_current(const graph::GraphView& view) const;

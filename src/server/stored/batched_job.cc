@@ -41,8 +41,11 @@ class BatchedJobRun final : public RequestFlow {
     if (!is_due_ || !std::exchange(progress->in_batches, true)) return {};
     GRAFT_TRY(task_.check_own_crash(view));
     return Error{ErrorCode::kProcedureCallFailed,
-                 "The run was interrupted, for example by a change of the leader. The batches that it has committed "
-                 "remain. apoc.periodic.resume runs the statement again from its beginning."};
+                 std::string("The run was interrupted, ") +
+                     (task_.was_closed ? "because the database was made read-only or was stopped"
+                                       : "for example by a change of the leader") +
+                     ". The batches that it has committed remain. apoc.periodic.resume runs the statement again from "
+                     "its beginning."};
   }
 
   void run() {
