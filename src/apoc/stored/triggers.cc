@@ -1,10 +1,13 @@
 // apoc.trigger.*: these procedures only keep the definitions. The server runs them (server/stored).
 
+#include <fmt/format.h>
+
 #include "apoc/stored/definitions.h"
 #include "cypher/procedures/warnings.h"
 #include "graph/access/owner.h"
 #include "graph/history/change_stream.h"
 #include "graph/write/database_changes.h"
+#include "graph/write/kept_backlog.h"
 
 namespace graft::cypher::apoc {
 namespace {
@@ -48,32 +51,43 @@ uint64_t statement_time_us(const ProcedureCall& call) {
 struct TriggerPosition {
   graph::StoredProgress progress;
   graph::StreamCursor cursor;  // valid, unlike the one in `progress`
-  bool has_gap = false;        // the history no longer has commits that the trigger had to process
+  // The commits that the trigger had to process, and that are gone. Unknown for a graph that an older format has
+  // separated from its history.
+  std::optional<uint64_t> lost_commits;
 };
 
 TriggerPosition position_of_trigger(const ProcedureCall& call, const StoredStatement& trigger) {
   const graph::GraphView& view = call.query.view();
-  TriggerPosition at{graph::read_progress(view, trigger), graph::current_cursor(view)};
-  std::vector<TriggerPause>& pauses = at.progress.pauses;
-  const Result<graph::StreamCursor> stored = graph::parse_cursor(at.progress.cursor, view, statement_time_us(call));
-  // The history of a copied or restored graph begins with the replacement, and may number its commits anew.
-  const bool is_replaced = !stored.ok() && at.progress.incarnation != graph::database_incarnation(view);
-  if (is_replaced) pauses.clear();
-  if (trigger.state == StoredStatement::State::kStopped && pauses.empty()) return at;  // stopped without a backlog
-  at.cursor = stored.ok() ? *stored : graph::earliest_cursor(view, statement_time_us(call));
-  at.has_gap = !stored.ok();
-  return at;
+  graph::StoredProgress progress = graph::read_progress(view, trigger);
+  uint64_t lost = std::exchange(progress.lost_commits, 0);
+  if (!graph::has_kept_backlog(view, trigger)) lost += std::exchange(progress.kept, {}).commits;
+  std::optional<graph::TxId> passed = std::exchange(progress.separated_at, std::nullopt);
+  const Result<graph::StreamCursor> stored = graph::parse_cursor(progress.cursor, view, statement_time_us(call));
+  const bool is_valid = !passed && stored.ok();
+  if (const auto old = graph::decode_cursor(progress.cursor);
+      !passed && old && old->database == view.database() && progress.incarnation != 0)
+    passed = old->passed_tx();
+  if (!is_valid && !passed) progress.pauses.clear();  // they have the numbers of another history
+  if (trigger.state == StoredStatement::State::kStopped && progress.pauses.empty())  // needs nothing from the history
+    return {progress, graph::current_cursor(view), lost};
+  if (is_valid) return {progress, *stored, lost};
+  const graph::StreamCursor earliest = graph::earliest_cursor(view, statement_time_us(call));
+  return {progress, earliest,
+          passed ? std::optional(lost + progress.commits_between(*passed, earliest.tx)) : std::nullopt};
 }
 
 // Returns the progress with a valid cursor, for a transaction that stops or starts the trigger.
 graph::StoredProgress repaired_progress(const ProcedureCall& call, const StoredStatement& trigger) {
   graph::read_progress(writer_of(call), trigger);  // conflicts with a concurrent run
   TriggerPosition at = position_of_trigger(call, trigger);
-  if (at.has_gap) {
+  if (at.lost_commits != 0U) {
+    const std::string lost = !at.lost_commits        ? "Any commits that are"
+                             : at.lost_commits == 1U ? "1 commit that is"
+                                                     : fmt::format("{} commits that are", *at.lost_commits);
     warn_client(
         call.query,
-        "The " + trigger.title() + " goes on after commit " + std::to_string(at.cursor.tx) +
-            ", where the change stream begins. Any earlier commits that the trigger has not processed are skipped.");
+        fmt::format("{} unprocessed and no longer in the history will be skipped. The {} goes on after commit {}.",
+                    lost, trigger.title(), at.cursor.tx));
   }
   at.progress.cursor = at.cursor.text();
   return std::move(at.progress);
@@ -83,11 +97,7 @@ Value trigger_backlog(const ProcedureCall& call, const StoredStatement& trigger)
   if (!trigger.runs_in_background()) return {};
   const TriggerPosition at = position_of_trigger(call, trigger);
   const uint64_t last = graph::current_cursor(call.query.view()).tx;
-  const uint64_t passed = std::min(last, at.cursor.tx - (at.cursor.seq == graph::StreamCursor::kEndOfCommit ? 0 : 1));
-  uint64_t commits = last - passed;
-  for (const TriggerPause& pause : at.progress.pauses)
-    commits -= std::clamp(pause.last_tx, passed, last) - std::clamp(pause.after_tx, passed, last);
-  return count_value(commits);
+  return count_value(at.progress.kept.commits + at.progress.commits_between(at.cursor.passed_tx(), last));
 }
 
 // A trigger that is mended or started goes on where its predecessor was. As in APOC, the commits between a stop and a
@@ -185,6 +195,24 @@ std::vector<Row> start_trigger_rows(const ProcedureCall& call) {
   return {trigger_row(trigger, true)};
 }
 
+// Returns nullopt if no commit is left.
+std::optional<graph::TxId> pass_over_commit(const graph::GraphView& view, const StoredStatement& trigger,
+                                            const graph::StreamCursor& from, graph::StoredProgress* progress) {
+  if (progress->kept.commits != 0) {
+    graph::KeptBacklog kept(view, trigger);
+    unwrap(kept.open(progress->kept));
+    unwrap(kept.next());
+    progress->kept = kept.progress_at(graph::StreamCursor::kEndOfCommit);
+    return kept.cursor().tx;
+  }
+  graph::ChangeStream stream(view, from, {});
+  if (!unwrap(stream.next())) return std::nullopt;
+  graph::StreamCursor passed = stream.cursor();
+  passed.seq = graph::StreamCursor::kEndOfCommit;
+  progress->cursor = passed.text();
+  return passed.tx;
+}
+
 std::vector<Row> skip_commit_rows(const ProcedureCall& call) {
   const StoredStatementPtr old = named_definition(call, kTriggerKind);
   if (old == nullptr) return {};
@@ -197,13 +225,10 @@ std::vector<Row> skip_commit_rows(const ProcedureCall& call) {
   graph::StoredProgress progress = graph::read_progress(writer_of(call), *old);
   const Result<graph::StreamCursor> from = graph::parse_cursor(progress.cursor, view, statement_time_us(call));
   if (from.ok() && !progress.error.empty() && graph::is_scheduled(view, *old, progress)) {
-    if (graph::ChangeStream stream(view, *from, {}); unwrap(stream.next())) {
-      graph::StreamCursor passed = stream.cursor();
-      passed.seq = graph::StreamCursor::kEndOfCommit;
-      progress.cursor = passed.text();
+    if (const std::optional<graph::TxId> tx = pass_over_commit(view, *old, *from, &progress)) {
       StoredStatement trigger = *old;
       activate(call, &trigger, std::move(progress));
-      return {{Value::string(trigger.name), count_value(passed.tx)}};
+      return {{Value::string(trigger.name), count_value(*tx)}};
     }
   }
   throw_error(ErrorCode::kArgument,

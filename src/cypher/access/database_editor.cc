@@ -11,6 +11,7 @@
 #include "graph/read/stored_format.h"
 #include "graph/read/stored_size.h"
 #include "graph/write/database_changes.h"
+#include "graph/write/kept_backlog.h"
 
 namespace graft::cypher {
 
@@ -188,6 +189,7 @@ void DatabaseEditor::copy_at_once(graph::DatabaseNo source, DatabaseRecord copy,
     throw_error(ErrorCode::kDatabaseNotFound, "The source of the copy has been dropped.");
   unwrap(graph::check_family_size(view(), source));
   const graph::GraphView committed(view().version().in(source));
+  unwrap(graph::check_backlogs_fit(committed));
   if (copy.options.max_bytes) context_.refuse_briefly();  // measuring reads the source's page maps
   const graph::DatabaseNo number =
       create_unfinished(replaces ? copy.name + std::string(graph::kCopyingSuffix) : copy.name, copy.options);

@@ -14,6 +14,7 @@
 #include "graph/history/event_values.h"
 #include "graph/history/history_table.h"
 #include "graph/read/stored_format.h"
+#include "graph/write/kept_backlog.h"
 #include "graph/write/kept_changes.h"
 
 namespace graft::cypher {
@@ -116,6 +117,7 @@ std::unique_ptr<ProcedureRows> create_snapshot(const ProcedureCall& call) {
                     database.name, most));
   }
   unwrap(graph::check_family_size(view, database.number));
+  unwrap(graph::check_backlogs_fit(view));
   writer_of(call).read_whole_graph();  // the snapshot must hold the state that this transaction has seen
 
   graph::KeptChanges changes(writer_of(call));

@@ -17,19 +17,6 @@ uint64_t commit_time_of(HistoryCursor& history, TxId tx) {
   return history.seek(tx) ? history.fragment().time_us : history.state().base_time_us;
 }
 
-std::optional<StreamCursor> decode_cursor(std::string_view text) {
-  const auto take = [&](auto* number) {
-    const std::string_view digits = text.substr(0, 2 * sizeof(*number));
-    text.remove_prefix(digits.size());
-    const auto [end, error] = std::from_chars(digits.data(), digits.data() + digits.size(), *number, 16);
-    return digits.size() == 2 * sizeof(*number) && error == std::errc() && end == digits.data() + digits.size();
-  };
-  StreamCursor c;
-  if (take(&c.database) && take(&c.generation) && take(&c.tx) && take(&c.seq) && take(&c.time_us) && text.empty())
-    return c;
-  return std::nullopt;
-}
-
 // Whether only commits without events lay between the cursor and the window, before an erasure removed them.
 bool was_current_at_erasure(const StreamCursor& cursor, const GraphView& view, const HistoryState& state) {
   if (cursor.seq != StreamCursor::kEndOfCommit || cursor.tx < state.uncaptured_tx) return false;
@@ -53,6 +40,19 @@ Error outdated_cursor(std::string_view why) {
 
 std::string StreamCursor::text() const {
   return fmt::format("{:08x}{:016x}{:016x}{:016x}{:016x}", database, generation, tx, seq, time_us);
+}
+
+std::optional<StreamCursor> decode_cursor(std::string_view text) {
+  const auto take = [&](auto* number) {
+    const std::string_view digits = text.substr(0, 2 * sizeof(*number));
+    text.remove_prefix(digits.size());
+    const auto [end, error] = std::from_chars(digits.data(), digits.data() + digits.size(), *number, 16);
+    return digits.size() == 2 * sizeof(*number) && error == std::errc() && end == digits.data() + digits.size();
+  };
+  StreamCursor c;
+  if (take(&c.database) && take(&c.generation) && take(&c.tx) && take(&c.seq) && take(&c.time_us) && text.empty())
+    return c;
+  return std::nullopt;
 }
 
 StreamCursor current_cursor(const GraphView& view) {

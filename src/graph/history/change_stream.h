@@ -23,9 +23,11 @@ struct StreamCursor {
   uint64_t seq = kEndOfCommit;
   uint64_t time_us = 0;  // the commit's time, which detects that a txId was reused after a restore from backup
 
+  TxId passed_tx() const { return seq == kEndOfCommit ? tx : tx - 1; }  // the last commit wholly before the cursor
   std::string text() const;  // hexadecimal; the cursors of one stream sort in event order
 };
 
+std::optional<StreamCursor> decode_cursor(std::string_view text);  // does not compare the cursor with any history
 StreamCursor current_cursor(const GraphView& view);
 StreamCursor earliest_cursor(const GraphView& view, uint64_t now_us);
 // Fails with kInvalidChangeIdentifier if the cursor is malformed, from another database, too old, or in the future.

@@ -5,6 +5,7 @@
 #include <string>
 
 #include "graph/access/database_records.h"
+#include "graph/write/kept_backlog.h"
 #include "graph/write/stored_progress.h"
 
 namespace graft::graph {
@@ -27,12 +28,18 @@ std::set<std::string> statements_after_rewrite(const GraphView& view) {
   return kept;
 }
 
+// Kept commits have old values, which the sums do not show.
+bool keeps_commits(const GraphView& view) {
+  return std::ranges::any_of(view.catalog_data().stored_statements(),
+                             [&](const StoredStatementPtr& statement) { return has_kept_backlog(view, *statement); });
+}
+
 }  // namespace
 
 bool has_same_values(const GraphView& a, const GraphView& b) {
   const Sums of_a = a.meta().sums, of_b = b.meta().sums;
   return of_a.nodes == of_b.nodes && of_a.properties == of_b.properties && of_a.relationships == of_b.relationships &&
-         statements_after_rewrite(a) == statements_after_rewrite(b);
+         statements_after_rewrite(a) == statements_after_rewrite(b) && !keeps_commits(a);
 }
 
 bool is_evidently_clean(const GraphView& records, const GraphView& copy, const Erasure& erasure) {

@@ -109,14 +109,20 @@ Status restore_snapshot(GraphMutations& transaction, const KeptGraph& snapshot, 
 
   KeptChanges changes(transaction);
   GRAFT_TRY_ASSIGN(const DatabaseNo replaced, changes.new_number());
+  // The exchange would leave the backlogs of the present triggers behind, whereas a copy keeps them.
+  DatabaseNo dropped = replaced;
+  if (expires_ms && has_background_statements(view.catalog_data())) {
+    GRAFT_TRY_ASSIGN(dropped, changes.new_number());
+    GRAFT_TRY(transaction.copy_graph(database->number, dropped));
+    changes.inherit_origin(database->number, dropped);
+  }
   GRAFT_TRY(transaction.copy_graph(snapshot.number, replaced));
   GRAFT_TRY(transaction.exchange_graph(replaced, GraphExchange::kRestore));
-  GRAFT_TRY(pause_background_statements(transaction));
+  GRAFT_TRY(pause_background_statements(transaction, true));
   changes.inherit_origin(database->number, replaced);
   changes.inherit_origin(snapshot.number, database->number);
-  if (expires_ms) {
-    changes.put_dropped(replaced, *database, dropping, *expires_ms);
-  } else {
+  if (expires_ms) changes.put_dropped(dropped, *database, dropping, *expires_ms);
+  if (!expires_ms || dropped != replaced) {
     const KeptGraph unwanted{.kind = KeptGraph::Kind::kShadow, .number = replaced};
     changes.put(unwanted);
     changes.purge(unwanted);

@@ -8,11 +8,14 @@
 #include "base/utf8.h"
 #include "graph/access/database_records.h"
 #include "graph/history/change_stream.h"
+#include "graph/write/kept_backlog.h"
 
 namespace graft::graph {
 namespace {
 
 constexpr size_t kMaxProgressErrorBytes = 2000;
+
+}  // namespace
 
 std::string encode_progress(const StoredProgress& progress) {
   size_t error_bytes = std::min(progress.error.size(), kMaxProgressErrorBytes);
@@ -24,13 +27,19 @@ std::string encode_progress(const StoredProgress& progress) {
   out.u8(progress.done ? 1 : 0);
   out.bytes(progress.cursor);
   out.bytes(std::string_view(progress.error).substr(0, error_bytes));
-  if (!progress.in_batches && progress.pauses.empty()) return bytes;
+  const bool was_separated = progress.separated_at || progress.kept.pieces != 0;
+  if (!progress.in_batches && progress.pauses.empty() && !was_separated) return bytes;
   out.u8(progress.in_batches ? 1 : 0);
   out.varint(progress.pauses.size());
   for (const StoredProgress::Pause& pause : progress.pauses) {
     out.varint(pause.after_tx);
     out.varint(pause.last_tx);
   }
+  if (!was_separated) return bytes;
+  const StoredProgress::Kept& kept = progress.kept;
+  for (const uint64_t number : {kept.pieces, kept.commits, kept.offset, kept.events, progress.lost_commits})
+    out.varint(number);
+  out.varint(progress.separated_at ? *progress.separated_at + 1 : 0);
   return bytes;
 }
 
@@ -43,14 +52,25 @@ StoredProgress decode_progress(const std::optional<Receipt>& receipt) {
     for (uint64_t left = in.varint(); left > 0 && in.ok(); --left)
       progress.pauses.push_back({in.varint(), in.varint()});
   }
+  if (!in.done()) {
+    progress.kept = {in.varint(), in.varint(), in.varint(), in.varint()};
+    progress.lost_commits = in.varint();
+    if (const uint64_t tx = in.varint(); tx != 0) progress.separated_at = tx - 1;
+  }
   return in.ok() ? progress : StoredProgress();
 }
-
-}  // namespace
 
 bool StoredProgress::skips(uint64_t tx) const {
   const auto pause = std::ranges::lower_bound(pauses, tx, {}, &Pause::last_tx);
   return pause != pauses.end() && pause->after_tx < tx;
+}
+
+uint64_t StoredProgress::commits_between(uint64_t after_tx, uint64_t last_tx) const {
+  if (last_tx <= after_tx) return 0;
+  uint64_t commits = last_tx - after_tx;
+  for (const Pause& pause : pauses)
+    commits -= std::clamp(pause.last_tx, after_tx, last_tx) - std::clamp(pause.after_tx, after_tx, last_tx);
+  return commits;
 }
 
 uint64_t database_incarnation(const GraphView& view) {
@@ -70,7 +90,9 @@ StoredProgress read_progress(const GraphMutations& transaction, const StoredStat
 
 Status write_progress(GraphMutations& transaction, const StoredStatement& statement, const StoredProgress& progress) {
   Receipt receipt{progress_id(statement), Receipt::kPermanent, encode_progress(progress)};
-  if (const auto old = transaction.receipt(receipt.id); old && old->content == receipt.content) return {};
+  const std::optional<Receipt> old = transaction.receipt(receipt.id);
+  if (old && old->content == receipt.content) return {};
+  if (progress.kept.pieces == 0 && decode_progress(old).kept.pieces != 0) drop_kept_backlog(transaction, statement);
   transaction.drop_receipt(receipt.id);
   return transaction.add_receipt(std::move(receipt));
 }
@@ -85,11 +107,15 @@ uint64_t time_until_due_ms(const StoredStatement& job, const StoredProgress& pro
   return left_ms > 2000 * job.interval_seconds ? 0 : left_ms;
 }
 
-Status pause_background_statements(GraphMutations& transaction) {
+Status pause_background_statements(GraphMutations& transaction, bool ends_history) {
   for (const StoredStatementPtr& statement : transaction.view().catalog_data().stored_statements()) {
     if (!statement->runs_in_background()) continue;
     StoredProgress progress = read_progress(transaction, *statement);
     progress.incarnation = 0;
+    if (ends_history && progress.separated_at) {
+      transaction.read_whole_graph();  // so that this transaction takes the next txId
+      progress.separated_at = current_cursor(transaction.view()).tx + 1;
+    }
     GRAFT_TRY(write_progress(transaction, *statement, progress));
   }
   return {};
@@ -106,7 +132,7 @@ Status check_triggers_caught_up(const GraphView& view, uint64_t tx) {
     if (!is_scheduled(view, *trigger, progress)) continue;
     // A trigger with an invalid cursor has missed commits already, and reports that itself.
     const Result<StreamCursor> at = parse_cursor(progress.cursor, view, current_cursor(view).time_us);
-    if (!at.ok() || std::pair(at->tx, at->seq) >= std::pair(tx, StreamCursor::kEndOfCommit)) continue;
+    if (!at.ok() || (at->passed_tx() >= tx && progress.kept.commits == 0)) continue;
     return Error{ErrorCode::kConflict,
                  "The history was kept, because the " + trigger->title() +
                      " has not processed its last commits yet. Try again. If apoc.trigger.list() shows that the "

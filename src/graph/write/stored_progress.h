@@ -27,8 +27,19 @@ struct StoredProgress {
   };
   std::vector<Pause> pauses = {};  // those that the cursor has not passed, oldest first
   bool in_batches = false;         // a run that commits in batches has begun, and its end is not recorded
+  // The fields below are set when a trigger's graph is separated from its history (kept_backlog.h).
+  struct Kept {
+    uint64_t pieces = 0, commits = 0;  // the stored pieces, and the commits that the trigger has yet to process
+    uint64_t offset = 0, events = 0;   // the place of the next commit, and how many of its events are processed
+    bool operator==(const Kept&) const = default;
+  };
+  Kept kept = {};
+  uint64_t lost_commits = 0;  // reported when the trigger is resumed
+  std::optional<uint64_t> separated_at =
+      std::nullopt;  // the commit of the graph's new history that stands for `cursor`
 
   bool skips(uint64_t tx) const;
+  uint64_t commits_between(uint64_t after_tx, uint64_t last_tx) const;  // without those that it skips
   bool operator==(const StoredProgress&) const = default;
 };
 
@@ -36,6 +47,8 @@ struct StoredProgress {
 uint64_t database_incarnation(const GraphView& view);
 
 ReceiptId progress_id(const StoredStatement& statement);
+std::string encode_progress(const StoredProgress& progress);
+StoredProgress decode_progress(const std::optional<Receipt>& receipt);
 // Missing progress reads as StoredProgress{}, which is paused. Only the second form records the read.
 StoredProgress read_progress(const GraphView& view, const StoredStatement& statement);
 StoredProgress read_progress(const GraphMutations& transaction, const StoredStatement& statement);
@@ -48,7 +61,8 @@ bool is_scheduled(const GraphView& view, const StoredStatement& statement, const
 uint64_t time_until_due_ms(const StoredStatement& job, const StoredProgress& progress, uint64_t now_ms);
 
 // For a restore, so that no job changes old data before a user could inspect that data.
-Status pause_background_statements(GraphMutations& transaction);
+// With `ends_history`, the history begins anew after this transaction.
+Status pause_background_statements(GraphMutations& transaction, bool ends_history = false);
 bool has_background_statements(const CatalogData& catalog);
 
 // Fails with kConflict if a trigger still needs a commit up to `tx`, so that the history must keep that commit.

@@ -3,6 +3,8 @@
 
 #include "graph/history/schema_changes.h"
 #include "graph/read/proven_rules.h"
+#include "graph/read/stored_format.h"
+#include "graph/write/kept_backlog.h"
 #include "graph/write/transaction_state.h"
 
 namespace graft::graph {
@@ -81,6 +83,8 @@ Status GraphTransaction::rewind(const GraphView& present, TxId tx, absl::Functio
     GRAFT_TRY(s.rewind_schema(*std::move(changes)));
     --reached;
   }
+  if (s.writer.may_write(kFormatWithKeptBacklogs))  // for a copy of this moment
+    keep_trigger_backlogs(s.writer.fork(), present.reader(), present.database(), tx);
   rewind_history(s.writer.fork(), present.reader(), tx);
   return {};
 }

@@ -9,6 +9,7 @@
 #include "graph/access/access_rights.h"
 #include "graph/history/entity_set.h"
 #include "graph/read/stored_format.h"
+#include "graph/write/kept_backlog.h"
 #include "graph/write/stored_progress.h"
 #include "graph/write/transaction_state.h"
 
@@ -132,6 +133,7 @@ void GraphMutations::restore_stored_statement(const StoredStatementPtr& statemen
 void GraphMutations::drop_stored_statement(const StoredStatementPtr& statement) {
   state_->change_stored_statement(statement, true);
   drop_receipt(progress_id(*statement));
+  drop_kept_backlog(*this, *statement);
 }
 
 // Dropping a whole graph produces no events.

@@ -9,6 +9,7 @@
 #include "graph/history/history_table.h"
 #include "graph/read/stored_format.h"
 #include "graph/read/stored_size.h"
+#include "graph/write/kept_backlog.h"
 #include "graph/write/writer.h"
 
 namespace graft::graph {
@@ -84,10 +85,15 @@ void GraphWriter::copy_graph(DatabaseNo from, DatabaseNo to, bool whole) {
     write_description();
   }
   const bool with_receipts = whole || may_write(kFormatWithCopiedReceipts);
+  const bool keeps_backlogs = !whole && may_write(kFormatWithKeptBacklogs);
   fork().select(to);
   link_graph(fork(), from, whole, with_receipts);
   if (from == own) {
     for (const storage::TableId table : dropped_tables_) fork().drop_table(table);
+  }
+  if (keeps_backlogs) {
+    const storage::PageReader source = fork().reader_of(from);
+    keep_trigger_backlogs(fork(), source, from, read_history_state(source).last_tx);
   }
   fork().select(own);
 }

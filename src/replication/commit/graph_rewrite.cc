@@ -10,6 +10,7 @@
 #include "graph/read/lost_pin.h"
 #include "graph/read/stored_size.h"
 #include "graph/write/change_prefetcher.h"
+#include "graph/write/kept_backlog.h"
 #include "graph/write/stored_progress.h"
 #include "replication/commit/write_limits.h"
 
@@ -44,6 +45,7 @@ Status check_room_for_rewrite(const graph::GraphView& source, const ReplicaStatu
 // Erases a receipt's stored results. The key still prevents a second commit, and readers treat content of an unknown
 // format as results that were not kept.
 bool without_answer(graph::Receipt* receipt) {
+  if (graph::is_backlog_piece(*receipt)) return false;
   if (receipt->time_ms == graph::Receipt::kPermanent) graph::erase_progress_error(receipt);
   else receipt->content.assign(1, '\0');
   return true;

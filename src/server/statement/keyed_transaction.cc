@@ -11,6 +11,7 @@
 #include "graph/history/history_table.h"
 #include "graph/read/read_access.h"
 #include "graph/read/stored_format.h"
+#include "graph/write/kept_backlog.h"
 #include "replication/members/member_records.h"
 
 namespace graft::server {
@@ -269,6 +270,10 @@ Result<graph::ReceiptFilter> receipts_up_to(const graph::GraphView& present, gra
       later.insert(receipts.id_of(author.user, key->as_string(), cursor.fragment().time_us / 1000));
   }
   return graph::ReceiptFilter([later = std::move(later), until_ms](graph::Receipt* receipt) {
+    // Of the stored statements, only the triggers have their progress of that moment.
+    if (graph::is_backlog_piece(*receipt) ||
+        (receipt->time_ms == graph::Receipt::kPermanent && graph::decode_progress(*receipt).separated_at))
+      return true;
     return receipt->time_ms <= until_ms && !later.contains(receipt->id);
   });
 }

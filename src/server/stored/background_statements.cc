@@ -180,8 +180,8 @@ bool BackgroundStatements::check(const std::shared_ptr<Tracked>& tracked, const 
   }
   if (!is_scheduled) return false;
   if (stored.kind == graph::StoredStatement::Kind::kTrigger)
-    return progress.cursor != graph::current_cursor(view).text() || !progress.error.empty() ||
-           tracked->failed_attempts != 0;
+    return progress.cursor != graph::current_cursor(view).text() || progress.kept.commits != 0 ||
+           !progress.error.empty() || tracked->failed_attempts != 0;
   const uint64_t left_ms = graph::time_until_due_ms(stored, progress, round.now_ms());
   if (left_ms > 0) tracked->next_check = now() + std::chrono::milliseconds(std::min<uint64_t>(left_ms, 1000));
   return left_ms == 0;

@@ -1,6 +1,7 @@
 #include "server/stored/background_writes.h"
 
 #include "graph/history/deletion_finder.h"
+#include "graph/write/kept_backlog.h"
 #include "server/statement/statement_runner.h"
 #include "server/stored/trigger_parameters.h"
 
@@ -72,9 +73,9 @@ class BackgroundRun : public replication::ClientWrite, public std::enable_shared
   StatementSetting setting_;
   const std::shared_ptr<RunningTransaction> entry_ = task_.enter_registry(setting_);
   std::optional<ErrorCode> failure_cause_;  // of the last execute()
+  graph::StoredProgress found_;             // before the run
 
  private:
-  graph::StoredProgress found_;
   std::optional<graph::StoredProgress> unstored_;  // of a run that changed nothing
 };
 
@@ -96,10 +97,14 @@ class AfterTriggerRun final : public BackgroundRun {
  public:
   AfterTriggerRun(BackgroundTask task, StatementSetting setting, size_t max_commits)
       : BackgroundRun(std::move(task), std::move(setting)), max_commits_(max_commits) {}
-  replication::Author author() const override { return trigger_author(stored_); }
+  replication::Author author() const override {
+    return std::make_shared<graph::CommitAuthor>(graph::trigger_author(stored_, found_));
+  }
   size_t commits() const { return commits_; }
 
  private:
+  using LastState = std::function<Result<std::optional<graph::DeletedEntity>>(graph::EntityRef)>;
+
   Status advance(graph::GraphTransaction& transaction, graph::StoredProgress* progress) override {
     commits_ = 0;
     GRAFT_TRY_ASSIGN(const uint64_t now_ms, task_.cluster_time_ms());
@@ -111,23 +116,29 @@ class AfterTriggerRun final : public BackgroundRun {
     }
     const std::string last = graph::current_cursor(transaction.view()).text();
     graph::DeletionFinder deletions(transaction.view());
+    graph::KeptBacklog kept(transaction.view(), stored_);
+    // Without `with_deleted`, the changes that involve deleted entities are left out.
+    const auto fire_next = [&](bool with_deleted) -> Status {
+      if (progress->kept.commits != 0) return fire_kept(transaction, kept, with_deleted, &progress->kept);
+      GRAFT_TRY_ASSIGN(cursor, fire_recorded(transaction, *progress, *cursor, with_deleted ? &deletions : nullptr));
+      progress->cursor = cursor->text();
+      return {};
+    };
     deadline_ = services_.clock.monotonic() + kTimeOfTriggerRun;
-    while (progress->cursor != last && commits_ < max_commits_) {
+    while ((progress->cursor != last || progress->kept.commits != 0) && commits_ < max_commits_) {
       const graph::GraphTransaction::Savepoint savepoint = transaction.savepoint();
       failure_cause_.reset();
-      Result<graph::StreamCursor> next = fire_next(transaction, *progress, *cursor, &deletions);
+      Status fired = fire_next(true);
       // A trigger cannot link to a node that has been deleted since, and no later attempt would fare better.
       if (failure_cause_ == ErrorCode::kEntityNotFound) {
         transaction.rollback_to(savepoint);
-        next = fire_next(transaction, *progress, *cursor, nullptr);
+        fired = fire_next(false);
       }
-      if (!next.ok()) {
-        if (commits_ == 0 || next.error().code == ErrorCode::kInternal) return next.error();
+      if (!fired.ok()) {
+        if (commits_ == 0 || fired.error().code == ErrorCode::kInternal) return fired;
         transaction.rollback_to(savepoint);  // the next run begins with this commit, and reports the error
         break;
       }
-      cursor = *next;
-      progress->cursor = cursor->text();
       ++commits_;
       if (services_.clock.monotonic() >= deadline_) break;
     }
@@ -136,24 +147,47 @@ class AfterTriggerRun final : public BackgroundRun {
     return {};
   }
 
-  // Fires for the commit after `from`, or for as much of that commit as fits into memory. Returns the new cursor.
-  // Without `deletions`, the changes that involve deleted entities are left out.
-  Result<graph::StreamCursor> fire_next(graph::GraphTransaction& transaction, const graph::StoredProgress& progress,
-                                        const graph::StreamCursor& from, graph::DeletionFinder* deletions) {
+  Status fire_kept(graph::GraphTransaction& transaction, graph::KeptBacklog& kept, bool with_deleted,
+                   graph::StoredProgress::Kept* at) {
+    GRAFT_TRY(kept.open(*at));
+    GRAFT_TRY_ASSIGN(const bool has_event, kept.next());
+    if (!has_event) return graph::damaged_history();
+    const LastState last_state = [&](graph::EntityRef entity) {
+      auto state = kept.last_state(entity);
+      if (state.ok() && !*state && commits_ == 0) failure_cause_ = ErrorCode::kEntityNotFound;  // the deletion is lost
+      return state;
+    };
+    GRAFT_TRY_ASSIGN(const graph::StreamCursor reached, fire(transaction, kept, with_deleted ? last_state : nullptr));
+    *at = kept.progress_at(reached.seq);
+    return {};
+  }
+
+  // Fires for the history's commit after `from`, and returns the new cursor.
+  Result<graph::StreamCursor> fire_recorded(graph::GraphTransaction& transaction, const graph::StoredProgress& progress,
+                                            const graph::StreamCursor& from, graph::DeletionFinder* deletions) {
     const graph::GraphView& view = transaction.view();
     graph::ChangeStream stream(view, from, {});
-    GRAFT_TRY_ASSIGN(bool has_event, stream.next());
+    GRAFT_TRY_ASSIGN(const bool has_event, stream.next());
     if (!has_event) return graph::current_cursor(view);
     graph::StreamCursor reached = stream.cursor();
-    if (progress.skips(reached.tx) || is_trigger_author(stream.origin().author)) {
+    if (progress.skips(reached.tx) || graph::is_trigger_author(stream.origin().author)) {
       reached.seq = graph::StreamCursor::kEndOfCommit;
       return reached;
     }
+    const LastState last_state = [&](graph::EntityRef entity) { return deletions->last_state(entity, stream); };
+    return fire(transaction, stream, deletions != nullptr ? last_state : nullptr);
+  }
+
+  // Fires for the commit of the stream's current event, or for as much of that commit as fits into memory.
+  template <class Stream>
+  Result<graph::StreamCursor> fire(graph::GraphTransaction& transaction, Stream& stream, const LastState& last_state) {
+    const graph::GraphView& view = transaction.view();
+    graph::StreamCursor reached;
     TriggerParameters parameters(view, setting_);
     parameters.build_for(stored_);
-    while (has_event) {
+    for (bool has_event = true; has_event;) {
       reached = stream.cursor();
-      if (parameters.needs_entities()) GRAFT_TRY(add_event(view, stream, deletions, &parameters));
+      if (parameters.needs_entities()) GRAFT_TRY(add_event(view, stream.event(), last_state, &parameters));
       if (reached.seq == graph::StreamCursor::kEndOfCommit || parameters.is_full()) break;
       GRAFT_TRY_ASSIGN(has_event, stream.next());
     }
@@ -163,19 +197,19 @@ class AfterTriggerRun final : public BackgroundRun {
     return reached;
   }
 
-  Status add_event(const graph::GraphView& view, const graph::ChangeStream& stream, graph::DeletionFinder* deletions,
+  Status add_event(const graph::GraphView& view, const graph::Event& event, const LastState& last_state,
                    TriggerParameters* out) {
-    for (const graph::EntityRef entity : graph::missing_entities(view, stream.event())) {
-      if (deletions == nullptr) return {};
+    for (const graph::EntityRef entity : graph::missing_entities(view, event)) {
+      if (last_state == nullptr) return {};
       if (out->has_deleted(entity)) continue;
       const env::Duration begun = services_.clock.monotonic();
-      GRAFT_TRY_ASSIGN(std::optional<graph::DeletedEntity> state, deletions->last_state(entity, stream));
+      GRAFT_TRY_ASSIGN(std::optional<graph::DeletedEntity> state, last_state(entity));
       deadline_ += services_.clock.monotonic() - begun;  // or a long backlog would be searched again for each commit
       // This run has deleted the entity for an earlier commit. The next run finds that deletion in the history.
       if (!state) return Error{ErrorCode::kTriggerFailed, "The history lacks the last state of a deleted entity."};
       out->add_deleted(entity, *std::move(state));
     }
-    return out->add(stream.event());
+    return out->add(event);
   }
 
   const size_t max_commits_;

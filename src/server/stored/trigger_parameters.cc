@@ -5,7 +5,6 @@
 namespace graft::server {
 namespace {
 
-constexpr std::string_view kTriggerMetadataKey = "graft.trigger";
 constexpr uint64_t kUnchargedParameterBytes = 64 << 10;
 
 // In the order of TriggerParameters::Name.
@@ -29,18 +28,6 @@ uint64_t bytes_with_parts(const graph::Value& value) {
 }  // namespace
 
 // The author has no user and no client, so that no client can imitate it with its own metadata.
-replication::Author trigger_author(const graph::StoredStatement& trigger) {
-  auto author = std::make_shared<graph::CommitAuthor>();
-  graph::encode_value(graph::Value::map({{std::string(kTriggerMetadataKey), graph::Value::string(trigger.name)}}),
-                      &author->metadata);
-  return author;
-}
-
-bool is_trigger_author(const graph::CommitAuthor& author) {
-  return author.user.empty() && author.client.empty() &&
-         graph::metadata_value(author).find(kTriggerMetadataKey) != nullptr;
-}
-
 void TriggerParameters::build_for(const graph::StoredStatement& trigger) {
   static_assert(std::size(kTriggerParameterNames) == kCount);
   GRAFT_CHECK(bytes_ == 0);

@@ -11,10 +11,6 @@
 
 namespace graft::server {
 
-// The author of an `after` trigger's commits. Such commits fire only `before` triggers.
-replication::Author trigger_author(const graph::StoredStatement& trigger);
-bool is_trigger_author(const graph::CommitAuthor& author);
-
 // Turns the events of one commit into $createdNodes and APOC's other parameters.
 class TriggerParameters {
  public:

@@ -8,6 +8,7 @@
 #include "graph/read/stored_format.h"
 #include "graph/write/database_changes.h"
 #include "graph/write/graph_copy.h"
+#include "graph/write/kept_backlog.h"
 #include "replication/commit/fork_writer.h"
 #include "replication/members/member_records.h"
 #include "server/admin/restore_procedures.h"
@@ -30,6 +31,19 @@ Status set_scratch_format(replication::SeedWriter& scratch) {
   replication::ForkWriter writer(scratch.fork());
   replication::set_cluster_format(writer.in(0), graph::kFormatWithSearchTerms - 1);
   return scratch.commit(writer.release_fork());
+}
+
+Status separate_from_history(replication::SeedWriter& scratch, graph::DatabaseNo source) {
+  std::unique_ptr<storage::Fork> fork;
+  {
+    const graph::GraphView view(scratch.store().applied().in(source));
+    if (!graph::may_write_format(view, graph::kFormatWithKeptBacklogs) ||
+        !graph::has_background_statements(view.catalog_data()))
+      return {};
+    fork = scratch.store().fork(view.version());
+    graph::keep_trigger_backlogs(*fork, view.reader(), source, graph::current_cursor(view).tx);
+  }
+  return scratch.commit(std::move(fork));
 }
 
 }  // namespace
@@ -77,6 +91,7 @@ Status DatabaseRestore::send(replication::SeedWriter& scratch, graph::DatabaseNo
   // The server that made an older backup may still be running, and would refuse receipts.
   const bool with_receipts =
       graph::may_write_format(graph::GraphView(scratch.store().applied()), graph::kFormatWithCopiedReceipts);
+  GRAFT_TRY(separate_from_history(scratch, source));
   GRAFT_TRY(set_scratch_format(scratch));
   const auto view_of = [&](graph::DatabaseNo number) { return graph::GraphView(scratch.store().applied().in(number)); };
   const graph::DatabaseNo copy = graph::database_counts(view_of(0)).last_number + 1;
