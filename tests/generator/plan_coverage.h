@@ -9,6 +9,7 @@
 #include <map>
 #include <set>
 #include <string>
+#include <vector>
 
 #include "cypher/parser/parser.h"
 #include "cypher/plan/operator_traits.h"
@@ -19,6 +20,7 @@ namespace graft::generator {
 class PlanCoverage {
  public:
   void note_clauses(const std::string& text) {
+    std::erase_if(missing_spellings_, [&](const char* words) { return text.find(words) != std::string::npos; });
     cypher::Arena arena;
     const cypher::Statement statement = cypher::parse(text, &arena);
     if (statement.query == nullptr) return;
@@ -39,6 +41,7 @@ class PlanCoverage {
 
   void check() const {
     using enum cypher::PlanOp;
+    for (const char* words : missing_spellings_) ADD_FAILURE() << "No statement has " << words;
     for (int kind = 0; kind <= static_cast<int>(cypher::ClauseKind::kFinish); ++kind)
       EXPECT_TRUE(clauses_.contains(static_cast<cypher::ClauseKind>(kind))) << "No statement has ClauseKind " << kind;
     for (int number = 0; number <= static_cast<int>(kMemoize); ++number) {
@@ -66,6 +69,11 @@ class PlanCoverage {
         << pattern.pattern() << " never " << event;
   }
 
+  // These have no ClauseKind of their own.
+  std::vector<const char*> missing_spellings_ = {
+      " LET ", " FILTER ", " FOR c IN ", " NEXT ", "NEXT WHEN ", "PROFILE WHEN ", "PROFILE { ", " OFFSET ",
+      "GROUP BY a", "GROUP BY ALL", "GROUP BY ()", "RETURN ALL", "WITH ALL", "(VECTOR INDEX", "(FULLTEXT INDEX",
+      " ACYCLIC ", " TRAIL ", " WALK ", " LABELED ", "allReduce(", "YIELD name MATCH", "ERROR RETRY", "DISJOINT BY"};
   std::set<cypher::ClauseKind> clauses_;
   std::set<std::string> all_, parallel_, spilled_;
 };
