@@ -257,6 +257,8 @@ std::function<void(const Status&, size_t)> BackgroundStatements::on_end(const st
       tracked->next_check = {};
       if (const auto database = databases_.find(tracked->database); database != databases_.end())
         database->second.may_start_run = true;
+      // The database may take writes again before the next check.
+      tracked->was_closed |= !outcome.ok() && outcome.error().code == ErrorCode::kDatabaseReadOnly;
       if (!is_run) return;
       if (outcome.ok()) tracked->max_commits = std::min(2 * tracked->max_commits, kMaxCommitsOfRun);
       // A guard or a constraint refuses the whole transaction. Shorter runs find the commit that is the cause.

@@ -27,7 +27,6 @@ uint64_t bytes_with_parts(const graph::Value& value) {
 
 }  // namespace
 
-// The author has no user and no client, so that no client can imitate it with its own metadata.
 void TriggerParameters::build_for(const graph::StoredStatement& trigger) {
   static_assert(std::size(kTriggerParameterNames) == kCount);
   GRAFT_CHECK(bytes_ == 0);
