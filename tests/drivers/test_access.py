@@ -82,8 +82,10 @@ def test_an_open_transaction_of_somebody_dropped_is_not_committed(standalone, ad
         transaction = session.begin_transaction()
         transaction.run("CREATE (:Known {name: 'too late'})").consume()
         admin("DROP USER bob")
-        with pytest.raises(GONE):
+        with pytest.raises((*GONE, neo4j.exceptions.TransientError)) as refused:
             transaction.commit()
+    # The server's periodic check of logins may end the transaction before the commit arrives.
+    assert isinstance(refused.value, GONE) or refused.value.code.endswith("AuthorizationExpired")
     assert standalone.query("MATCH (n {name: 'too late'}) RETURN count(n) AS n") == [{"n": 0}]
 
 
