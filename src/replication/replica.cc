@@ -147,12 +147,12 @@ class ReplicaHandle final : public Replica {
     running->clients().autocommit(std::move(write), std::move(done));
   }
   void begin(std::vector<std::string> bookmarks,
-             std::function<void(Result<std::unique_ptr<ExplicitTransaction>>)> done) override {
+             std::function<void(Result<std::unique_ptr<ForkTransaction>>)> done) override {
     const Running running(*life_);
     if (!running) return done(running.error());
     running->clients().begin(std::move(bookmarks), std::move(done));
   }
-  void confirm(const ExplicitTransaction& transaction, std::function<void(Result<Position>)> done) override {
+  void confirm(const ForkTransaction& transaction, std::function<void(Result<Position>)> done) override {
     const Running running(*life_);
     if (!running) return done(running.error());
     running->clients().confirm(transaction, std::move(done));
@@ -162,13 +162,13 @@ class ReplicaHandle final : public Replica {
     if (!running) return running.error();
     return running->clients().begin_pipeline(running.owner());
   }
-  void renew(ExplicitTransaction& transaction,
-             std::function<void(Result<std::unique_ptr<ExplicitTransaction>>)> done) override {
+  void renew(ForkTransaction& transaction,
+             std::function<void(Result<std::unique_ptr<ForkTransaction>>)> done) override {
     const Running running(*life_);
     if (!running) return done(running.error());
     running->clients().renew(transaction, std::move(done));
   }
-  void commit(std::unique_ptr<ExplicitTransaction> transaction, std::shared_ptr<ClientWrite> again,
+  void commit(std::unique_ptr<ForkTransaction> transaction, std::shared_ptr<ClientWrite> again,
               CommitCallback done) override {
     const Running running(*life_);
     if (!running) return done(running.error());
@@ -214,7 +214,7 @@ class ReplicaHandle final : public Replica {
     if (!running) return done(running.error());
     running->transfer().request(to, "an administrator has asked for a transfer", std::move(done));
   }
-  void erase_deleted(std::unique_ptr<ExplicitTransaction> transaction, bool confirmed,
+  void erase_deleted(std::unique_ptr<ForkTransaction> transaction, bool confirmed,
                      std::function<void(Status)> done) override {
     const Running running(*life_);
     if (!running) return done(running.error());

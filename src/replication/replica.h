@@ -18,6 +18,7 @@
 #include "env/task_runner.h"
 #include "raft/raft_node.h"
 #include "replication/commit/envelope.h"
+#include "replication/commit/fork_transaction.h"
 #include "replication/commit/requests.h"
 #include "replication/commit/write_limits.h"
 #include "replication/consensus/running_work.h"
@@ -117,7 +118,7 @@ class Replica {
 
   // Rewrites the database of a transaction that has just begun, and orders all members to wipe their files
   // (commit/graph_rewrite.h). Their progress shows in MemberProfile::erasure.
-  virtual void erase_deleted(std::unique_ptr<ExplicitTransaction> transaction, bool confirmed,
+  virtual void erase_deleted(std::unique_ptr<ForkTransaction> transaction, bool confirmed,
                              std::function<void(Status)> done) = 0;
 
   // The newest applied version and its position. Empty: there is nothing to read yet. Any thread.
@@ -142,19 +143,19 @@ class Replica {
   virtual void autocommit(std::shared_ptr<ClientWrite> write, CommitCallback done) = 0;
   // Waits for no other member, so the transaction may be on a deposed leader. Its commit or confirm() finds that out.
   virtual void begin(std::vector<std::string> bookmarks,
-                     std::function<void(Result<std::unique_ptr<ExplicitTransaction>>)> done) = 0;
+                     std::function<void(Result<std::unique_ptr<ForkTransaction>>)> done) = 0;
   // Calls back when the version that the transaction reads is committed, and known to hold all commits that were
   // acknowledged before it began. The position is at least that version's. kLeadershipLost: its reads are void.
-  virtual void confirm(const ExplicitTransaction& transaction, std::function<void(Result<Position>)> done) = 0;
+  virtual void confirm(const ForkTransaction& transaction, std::function<void(Result<Position>)> done) = 0;
   // For a client that has just made a linearizable read.
   virtual Result<std::shared_ptr<CommitPipeline>> begin_pipeline() = 0;
-  // After a claim that is not firm, or reserve_as_remembered(): calls back when nobody is in the transaction's way,
+  // After a claim that is not firm: calls back when nobody is in the transaction's way,
   // with another one on the newest version, which shares its reservation and may take its place.
-  virtual void renew(ExplicitTransaction& transaction,
-                     std::function<void(Result<std::unique_ptr<ExplicitTransaction>>)> done) = 0;
+  virtual void renew(ForkTransaction& transaction,
+                     std::function<void(Result<std::unique_ptr<ForkTransaction>>)> done) = 0;
   // again: the whole transaction, to be repeated when others have changed what it read; or null. It must fail if its
   // client would get a different result this time.
-  virtual void commit(std::unique_ptr<ExplicitTransaction> transaction, std::shared_ptr<ClientWrite> again,
+  virtual void commit(std::unique_ptr<ForkTransaction> transaction, std::shared_ptr<ClientWrite> again,
                       CommitCallback done) = 0;
   virtual std::vector<WriteWait> write_waits() const = 0;  // any thread
 

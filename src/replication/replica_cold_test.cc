@@ -143,7 +143,7 @@ TEST_F(ColdClusterTest, SharedRolesFindTheirPagesFetched) {
   expect_prefetched("indexed nodes", [&] { write_everywhere(repeated(300, create)); });
   expect_prefetched("deletions", [&] { write_everywhere(repeated(50, remove)); });
   expect_prefetched("a transaction that the lane replays", [&] {
-    std::unique_ptr<ExplicitTransaction> transaction = leader().begin().value();
+    std::unique_ptr<ForkTransaction> transaction = leader().begin().value();
     ASSERT_TRUE(repeated(150, connect)->run(transaction->graph(), ClientWrite::Budget::kWorker).ok());
     write_everywhere(repeated(1, connect));
     ASSERT_TRUE(leader().commit(std::move(transaction)).ok());
@@ -180,7 +180,7 @@ TEST_F(ColdClusterTest, CommitsOfSeveralEntriesAreFetchedToo) {
   load();
   expect_prefetched("in parts", [&] { write_everywhere(repeated(100, rename)); });
   expect_prefetched("through a shadow", [&] {
-    std::unique_ptr<ExplicitTransaction> transaction = leader().begin().value();
+    std::unique_ptr<ForkTransaction> transaction = leader().begin().value();
     transaction->graph().spill_to(
         [](uint64_t bytes) { return std::shared_ptr<char>(new char[bytes], std::default_delete<char[]>()); });
     ASSERT_TRUE(repeated(1000, connect)->run(transaction->graph(), ClientWrite::Budget::kWorker).ok());

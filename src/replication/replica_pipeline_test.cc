@@ -28,7 +28,7 @@ class PipelineTest : public ReplicaTest {
   std::shared_ptr<CommitPipeline> propose_nodes(uint64_t count) {
     std::shared_ptr<CommitPipeline> pipeline = first->replica().begin_pipeline().value();
     for (uint64_t i = 0; i < count; ++i) {
-      std::unique_ptr<ExplicitTransaction> batch = pipeline->begin().value();
+      std::unique_ptr<ForkTransaction> batch = pipeline->begin().value();
       EXPECT_EQ(batch->graph().view().node_count(), i);
       EXPECT_TRUE(create_node("batch", 0)->run(batch->graph(), ClientWrite::Budget::kWorker).ok());
       EXPECT_TRUE(first->commit(std::move(batch)).ok() && pipeline->after_commit().ok());
@@ -56,7 +56,7 @@ TEST_F(PipelineTest, BatchesRunAheadButAreFlushedAndConfirmedOnlyWhenCommitted) 
   for (TestNode* follower : followers) follower->hang_log(released);
   const std::shared_ptr<CommitPipeline> pipeline = propose_nodes(5);
   EXPECT_EQ(pipeline->durable_commits(), 0u);
-  const std::unique_ptr<ExplicitTransaction> reader = pipeline->begin().value();
+  const std::unique_ptr<ForkTransaction> reader = pipeline->begin().value();
   Awaited<uint64_t> at_flush, at_confirmation;
   pipeline->flush(count_nodes_into(at_flush));
   first->replica().confirm(*reader, count_nodes_into(at_confirmation));
@@ -87,7 +87,7 @@ TEST_F(PipelineTest, ATransactionSeesACommitThatAFollowerHasAppliedBeforeTheLead
 }
 
 TEST_F(PipelineTest, ALeaderWithoutAMajorityConfirmsNothing) {
-  const std::unique_ptr<ExplicitTransaction> transaction = first->begin().value();
+  const std::unique_ptr<ForkTransaction> transaction = first->begin().value();
   for (TestNode* follower : followers) follower->kill();
   Awaited<Result<Position>> confirmed;
   first->replica().confirm(*transaction, confirmed.callback());

@@ -170,7 +170,7 @@ TEST_F(RealSingleReplicaTest, ADuplicateThatCommitsFirstFailsTheCreationOfAUniqu
 
 TEST_F(SingleReplicaTest, ExplicitTransactionsAreSerializable) {
   ASSERT_TRUE(node(0).write(create_node("counter", 0)).ok());
-  auto increment = [](ExplicitTransaction& t) {
+  auto increment = [](ForkTransaction& t) {
     auto& g = t.graph();
     auto key = g.property_key("number");
     std::vector<graph::NodeId> ids(1);

@@ -163,18 +163,18 @@ class TestNode {
     replica_->read(std::move(request), version.callback());
     return version.get();
   }
-  Result<std::unique_ptr<ExplicitTransaction>> begin() {
+  Result<std::unique_ptr<ForkTransaction>> begin() {
     // std::function must be copyable, so the result is moved through a shared slot.
-    auto place = std::make_shared<std::optional<Result<std::unique_ptr<ExplicitTransaction>>>>();
+    auto place = std::make_shared<std::optional<Result<std::unique_ptr<ForkTransaction>>>>();
     Awaited<bool> ready;
-    replica_->begin({}, [place, done = ready.callback()](Result<std::unique_ptr<ExplicitTransaction>> t) {
+    replica_->begin({}, [place, done = ready.callback()](Result<std::unique_ptr<ForkTransaction>> t) {
       place->emplace(std::move(t));
       done(true);
     });
     ready.get();
     return std::move(**place);
   }
-  Result<CommitOutcome> commit(std::unique_ptr<ExplicitTransaction> transaction,
+  Result<CommitOutcome> commit(std::unique_ptr<ForkTransaction> transaction,
                                std::shared_ptr<ClientWrite> again = nullptr) {
     Awaited<Result<CommitOutcome>> outcome;
     replica_->commit(std::move(transaction), std::move(again), outcome.callback());

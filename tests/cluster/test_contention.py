@@ -17,6 +17,8 @@ pytestmark = [pytest.mark.sanitized, pytest.mark.races]
 LOAD = "MATCH (a:Account {id: $id}) RETURN a.v"
 SAVE = "MATCH (a:Account {id: $id}) SET a.v = $seen + 1"
 TENANT = "MATCH (t:Tenant) RETURN t.v"
+ADD = "MATCH (a:Account {id: $id}) SET a.v = a.v + 1 RETURN a.v"
+TOO_LARGE_TO_REPEAT = [{"text": "x" * 100_000}] * 50
 # Each pair reads a number, and then makes that number greater by one.
 LOAD_AND_SAVE = {
     "property": (LOAD, SAVE),
@@ -108,59 +110,90 @@ def test_a_conflict_is_reported_at_once_and_delays_nothing_else(app):
     assert app.waits() == 0
 
 
-def test_readers_of_a_popular_node_do_not_queue_although_their_statement_often_precedes_a_write(app):
-    for account in range(1, 9):
-        app.update(account)
-        app.driver.execute_query(LOAD, id=0)
+def test_readers_of_a_popular_node_stop_queueing_and_other_nodes_keep_their_intents(app):
+    app.update(1)
+    for _ in range(2):
+        with app.begin() as first:
+            value(first, LOAD, id=0)
+            second = app.start_waiting(app.driver.execute_query, LOAD, id=0)
+        second.result(60)
     assert [value(app.begin(), LOAD, id=0) for _ in range(5)] == [0] * 5
-    assert app.waits() == 0
+    assert app.waits() == 2
+    assert_the_second_reader_waits(app, 2)
+
+
+def assert_the_second_reader_waits(app, account, load=LOAD):
+    with app.begin() as first:
+        seen = value(first, load, id=account)
+        second = app.start_waiting(app.update, account, load)
+        value(first, SAVE, id=account, seen=seen)
+    assert second.result(60) == seen + 1
+
+
+def test_a_lesson_outlasts_mere_readers_and_the_names_of_variables(app):
+    app.update(0)
+    for account in [*range(20)] * 3:
+        app.driver.execute_query(LOAD, id=account)
+    assert_the_second_reader_waits(app, 1, "MATCH (n_17:Account {id: $id}) RETURN n_17.v")
+
+
+def test_clients_that_find_a_key_neither_wait_for_each_other_nor_unlearn_the_miss(app):
+    find, create = LOAD_AND_SAVE["missing key"]
+    app.update(0, find, create)
+    for key in range(1, 4):
+        with app.begin() as creator:
+            assert value(creator, find, id=key) == 0
+            finders = [app.start_waiting(value, app.begin(), find, id=key) for _ in range(10)]
+            value(creator, create, id=key)
+        assert [finder.result(60) for finder in finders] == [1] * 10
+    assert app.waits() == 30
 
 
 def test_a_waiting_transaction_keeps_its_data_and_a_deadlock_fails_only_the_younger(app):
-    add = "MATCH (a:Account {id: $id}) SET a.v = a.v + 1 RETURN a.v"
     older, younger = app.begin(), app.begin()
-    assert value(older, add, id=1) == value(younger, add, id=2) == 1
-    victim = app.start_waiting(value, younger, add, id=1)
-    third = app.start_waiting(auto, app.driver, add, id=2)
-    assert value(older, add, id=2) == 1
+    assert value(older, ADD, id=1) == value(younger, ADD, id=2) == 1
+    victim = app.start_waiting(value, younger, ADD, id=1)
+    third = app.start_waiting(auto, app.driver, ADD, id=2)
+    assert value(older, ADD, id=2) == 1
     older.commit()
     with pytest.raises(neo4j.exceptions.TransientError, match="DeadlockDetected"):
         victim.result(60)
     assert third.result(60) == [2]
 
 
-def test_a_report_that_begins_like_a_write_reserves_nothing(app):
+@pytest.mark.parametrize("first", [TENANT, LOAD])
+def test_a_report_that_begins_like_a_write_holds_only_its_intents(app, first):
     for account in range(5):
         with app.begin() as transaction:
-            value(transaction, TENANT)
+            value(transaction, first, id=account)
             add_one(transaction, account)
     report = app.begin()
-    value(report, TENANT)
+    value(report, first, id=19)
     assert value(report, "MATCH (a:Account) RETURN sum(a.v)") == 5
     app.update(7)
     assert app.waits() == 0
 
 
-def fail_in_a_deadlock(app, _):
+def fail_in_a_deadlock(app, account):
     older, younger = app.begin(), app.begin()
-    add_one(older, 1)
-    add_one(younger, 2)
-    victim = app.start_waiting(add_one, younger, 1)
-    add_one(older, 2)
+    add_one(older, account)
+    add_one(younger, account + 2)
+    victim = app.start_waiting(add_one, younger, account)
+    add_one(older, account + 2)
     older.commit()
     victim.result(60)
 
 
-def fail_with_an_open_result(app, account):
+def fail_in_a_long_transaction(app, account):
     with app.begin() as transaction:
-        value(transaction, LOAD, id=account)
-        transaction.run("UNWIND range(1, 1500) AS x RETURN x")
-        auto(app.driver, SAVE, id=account + 2, seen=7)
-        add_one(transaction, account + 2)
+        value(transaction, LOAD, id=account, padding=TOO_LARGE_TO_REPEAT)
+        value(transaction, f"MATCH (a:Account {{id: 5}}) RETURN a.v, a.key{account}")
+        auto(app.driver, ADD, id=5)
+        add_one(transaction, account)
 
 
-@pytest.mark.parametrize("fail", [fail_in_a_deadlock, fail_with_an_open_result])
-def test_two_failures_do_not_make_transactions_on_other_data_take_turns(app, fail):
+@pytest.mark.parametrize("fail", [fail_in_a_deadlock, fail_in_a_long_transaction])
+def test_failures_do_not_make_transactions_on_other_data_take_turns(app, fail):
     app.update(0)
     for account in (1, 2):
         with pytest.raises(neo4j.exceptions.TransientError, match="DeadlockDetected"):
@@ -203,31 +236,228 @@ def test_an_increment_is_protected_from_writes_that_would_change_its_answer(app,
     assert auto(app.driver, LOAD, id=0) == [result]
 
 
-@pytest.mark.parametrize("app", [100], indirect=True)
-def test_a_second_session_that_reads_inside_a_transaction_waits_only_once(app):
-    for account in range(8):
-        with app.begin() as outer:
-            value(outer, LOAD, id=account)
-            app.driver.execute_query(LOAD, id=account)
-            value(outer, SAVE, id=account, seen=0)
+def test_a_retry_holds_its_reads_and_wins_against_an_earlier_first_attempt(app):
+    with pytest.raises(neo4j.exceptions.TransientError, match="DeadlockDetected"), app.begin() as failed:
+        value(failed, TENANT)
+        auto(app.driver, "MATCH (t:Tenant) SET t.v = 1")
+        value(failed, ADD, id=1)
+    first_attempt, retry = app.begin(), app.begin()
+    value(first_attempt, TENANT)
+    value(first_attempt, ADD, id=2)
+    value(retry, TENANT)
+    update = app.start_waiting(auto, app.driver, "MATCH (t:Tenant) SET t.v = 2")
+    value(retry, ADD, id=1)
+    victim = app.start_waiting(value, first_attempt, ADD, id=1)
+    value(retry, ADD, id=2)
+    retry.commit()
+    update.result(60)
+    with pytest.raises(neo4j.exceptions.TransientError, match="DeadlockDetected"):
+        victim.result(60)
+
+
+def test_a_long_transaction_moves_to_newer_versions_with_all_its_work(app):
+    auto(app.driver, "CREATE CONSTRAINT FOR (d:Doc) REQUIRE d.title IS NOT NULL")
+    with app.begin() as long:
+        unread = long.run("UNWIND range(1, 1500) AS x RETURN x")
+        value(long, "MATCH (a:Account {id: 9}) SET a.v = a.v + 1")
+        auto(app.driver, "MATCH (a:Account {id: 9}) SET a.v = a.v + 1")
+        told = value(long, "CREATE (d:Doc) RETURN elementId(d)", padding=TOO_LARGE_TO_REPEAT)
+        for account in range(3):
+            auto(app.driver, ADD, id=account)
+            result = long.run("MATCH (d:Doc) CREATE (d)-[:HAS]->(:Chunk) WITH d " + ADD, id=account)
+            assert result.value() == [2] and result.consume().counters.nodes_created == 1
+        value(long, "MATCH (d:Doc) SET d.title = 'late'")
+        assert unread.value() == list(range(1, 1501))
+    assert auto(app.driver, "MATCH (d:Doc)-->(:Chunk) RETURN elementId(d)") == [told] * 3
+    assert auto(app.driver, LOAD, id=9) == [2]
+    assert app.waits() == 0
+
+
+@pytest.mark.parametrize("padding", [None, TOO_LARGE_TO_REPEAT], ids=["short", "long"])
+def test_rows_that_are_fetched_later_are_validated_too(app, padding):
+    app.update(0)
+    late = "UNWIND range(1, 5000) AS x MATCH (a:Account {id: x / 4999}) RETURN a.v"
+    with pytest.raises(neo4j.exceptions.TransientError, match="DeadlockDetected"), app.begin() as transaction:
+        unread = transaction.run(late, padding=padding)
+        auto(app.driver, ADD, id=1)
+        assert value(transaction, LOAD, id=1) == unread.value()[-1] == 0
+        value(transaction, "CREATE (:Visitor)")
+
+
+def test_a_report_that_began_like_a_retry_gives_up_its_reads(app):
+    total = "MATCH (a:Account) RETURN sum(a.v)"
+    with pytest.raises(neo4j.exceptions.TransientError, match="DeadlockDetected"), app.begin() as loser:
+        value(loser, total)
+        auto(app.driver, ADD, id=1)
+        value(loser, "CREATE (:Visitor)")
+    with app.begin() as other_report, app.begin() as report:
+        value(other_report, total.replace("sum", "max"))
+        value(report, total)
+        writer = app.start_waiting(auto, app.driver, ADD, id=1)
+        value(report, TENANT)
+        assert writer.result(20) == [2]
+
+
+def test_single_statements_and_transactions_share_popular_data(app):
+    def add(i):
+        with app.driver.session() as session:
+            return session.execute_write(add_one, i % 3) if i % 2 else value(session, ADD, id=i % 3)
+
+    list(app.pool.map(add, range(120)))
+    assert auto(app.driver, "MATCH (a:Account) RETURN sum(a.v)") == [120]
+
+
+def test_a_large_result_streams_after_a_write(app):
+    transaction = app.begin()
+    value(transaction, "CREATE (:Visitor)")
+    fails_at_its_end = "UNWIND range(9000, 0, -1) AS i RETURN 9000 / i, $text"
+    assert next(iter(transaction.run(fails_at_its_end, text="x" * 1000)))[0] == 1
+
+
+def test_a_store_does_not_depend_on_the_value_that_it_replaces(app):
+    with app.begin() as long:
+        value(long, SAVE, id=1, seen=4, padding=TOO_LARGE_TO_REPEAT)
+        auto(app.driver, SAVE, id=1, seen=4)
+        auto(app.driver, ADD, id=2)
+        assert value(long, LOAD, id=2) == 1
+    assert auto(app.driver, LOAD, id=1) == [5] and app.waits() == 0
+
+
+def test_nested_parameters_count_towards_the_statements_that_are_kept(app):
+    def outlast_a_harmless_change(padding):
+        with app.begin() as transaction:
+            value(transaction, TENANT + " >= 0", padding=padding)
+            auto(app.driver, "MATCH (t:Tenant) SET t.v = t.v + 1")
+            value(transaction, ADD, id=1)
+
+    outlast_a_harmless_change(TOO_LARGE_TO_REPEAT[:10])
+    with pytest.raises(neo4j.exceptions.TransientError, match="DeadlockDetected"):
+        outlast_a_harmless_change(TOO_LARGE_TO_REPEAT)
+
+
+def test_a_long_statement_commits_beside_the_writers_of_its_triggers_counter(app):
+    count = "MATCH (t:Tenant) SET t.v = t.v + size($createdNodes)"
+    auto(app.driver, "CALL apoc.trigger.add('count', $count, {phase: 'before'})", count=count)
+    with app.begin() as long:
+        value(long, "CREATE (:Doc), (:Doc)", padding=TOO_LARGE_TO_REPEAT)
+        auto(app.driver, "CREATE (:Visitor)")
+    assert auto(app.driver, TENANT) == [3]
+
+
+def test_a_waiting_update_does_not_stop_the_other_readers_of_its_node(app):
+    with app.begin() as long:
+        value(long, TENANT)
+        add_one(long, 0)
+        update = app.start_waiting(auto, app.driver, "MATCH (t:Tenant) SET t.v = 2")
+        for account in range(1, 4):
+            with app.begin() as short:
+                value(short, TENANT)
+                add_one(short, account)
+    update.result(60)
     assert app.waits() == 1
 
 
-def test_transfers_in_any_order_fail_at_most_twice(app):
+LOCKS = ["CALL apoc.lock.nodes([t])", "SET t._lock = true", "SET t._lock = true REMOVE t._lock", "SET t.v = t.v"]
+
+
+@pytest.mark.parametrize("lock", LOCKS)
+def test_an_application_that_locks_needs_no_retry(app, lock):
+    def change_two_children(seed):
+        with app.driver.session() as session, session.begin_transaction() as transaction:
+            value(transaction, "MATCH (t:Tenant) " + lock)
+            for account in random.Random(seed).sample(range(4), 2):
+                add_one(transaction, account)
+
+    list(app.pool.map(change_two_children, range(40)))
+    assert auto(app.driver, "MATCH (a:Account) RETURN sum(a.v)") == [80]
+
+
+def test_a_check_behind_a_lock_sees_the_work_of_the_former_holder(app):
+    lock, second = "MATCH (t:Tenant) " + LOCKS[0], app.begin()
+    with app.begin() as first:
+        value(first, lock)
+        locked = app.start_waiting(value, second, lock)
+        value(first, "MATCH (a:Account {id: 1}) SET a.id = 100")
+    locked.result(60)
+    value(second, "CREATE (:Account {id: 1})")
+    with pytest.raises(neo4j.exceptions.ConstraintError):
+        value(second, "CREATE (:Account {id: 100})")
+
+
+def test_read_locks_stop_only_writers_and_need_a_right_to_write(app):
+    lock = "MATCH (a:Account {id: 1}) CALL apoc.lock.read.nodes([a]) RETURN 1"
+    auto(app.driver, "CREATE USER ada SET PASSWORD 'long enough' CHANGE NOT REQUIRED")
+    auto(app.driver, "GRANT ROLE reader TO ada")
+    with app.server.driver(auth=("ada", "long enough")) as ada, ada.session() as session:
+        value(session.begin_transaction(), lock)
+        with app.begin() as first, app.begin() as second:
+            assert value(first, lock) == value(second, lock) == 1
+            writer = app.start_waiting(auto, app.driver, ADD, id=1)
+        assert writer.result(60) == [1]
+    assert app.waits() == 1
+
+
+TWO_INDEXES = ["CREATE INDEX FOR (e:E) ON (e.group)", "CREATE INDEX FOR (e:E) ON (e.name)"]
+DOCUMENTS = [
+    "MATCH (a:Account {id: 1}) CREATE (a)-[:HAS]->(:Doc {id: $id})",
+    "MATCH (:Account {id: 1})-[:HAS]->(d:Doc {id: $id}) RETURN d",
+]
+# The set-up, the number of earlier commits, and the statements.
+OTHER_DATA = {
+    "an unchanged key without an index": (
+        ["UNWIND range(0, 9) AS id CREATE (:Cart {id: id})"],
+        1,
+        ["MATCH (c:Cart) WHERE c.id = $id SET c += {id: $id, total: 1}"],
+    ),
+    "a shared literal": (TWO_INDEXES, 1, ["MERGE (:E {group: 'g', name: $id})"]),
+    "a shared parameter": (TWO_INDEXES, 10, ["MERGE (:E {group: $group, name: $id})"]),
+    "a shared parent": (["CREATE CONSTRAINT FOR (d:Doc) REQUIRE d.id IS UNIQUE"], 1, DOCUMENTS),
+}
+
+
+@pytest.mark.parametrize("kind", OTHER_DATA)
+def test_transactions_on_other_data_run_side_by_side(app, kind):
+    set_up, commits, statements = OTHER_DATA[kind]
+    for text in set_up:
+        auto(app.driver, text)
+    transactions = []
+    for number in range(commits + 4):
+        transactions.append(app.begin())
+        for text in statements:
+            value(transactions[-1], text, id=number, group="g")
+        if number < commits:
+            transactions.pop().commit()
+    for transaction in transactions:
+        transaction.commit()
+    assert app.waits() == 0
+
+
+@pytest.mark.parametrize(("order", "taken", "behind", "ahead"), [("ASC", 1, 9, 0), ("DESC", 3, 0, 9)])
+def test_a_scan_that_stops_early_holds_only_the_part_that_it_has_read(app, order, taken, behind, ahead):
+    auto(app.driver, "UNWIND range(1, 3) AS id CREATE (:Key {id: id, number: id})")
+    take = f"MATCH (k:Key) WHERE k.id IS NOT NULL WITH k ORDER BY k.id {order} LIMIT 1 SET k.id = null RETURN k.number"
+    with app.begin() as worker:
+        assert value(worker, take) == taken
+        with app.begin() as producer:
+            value(producer, "CREATE (:Key {id: $id})", id=behind)
+        urgent = app.start_waiting(auto, app.driver, "CREATE (:Key {id: $id})", id=ahead)
+    urgent.result(60)
+    assert app.waits() == 1
+
+
+def test_transfers_in_any_order_all_commit(app):
     def transfer(seed):
-        accounts, attempts = random.Random(seed).sample(range(8), 2), []
+        accounts = random.Random(seed).sample(range(8), 2)
 
         def work(transaction):
-            attempts.append(1)
             value(transaction, "MATCH (t:Tenant) RETURN t")
             for account, seen in [(account, value(transaction, LOAD, id=account)) for account in accounts]:
                 value(transaction, SAVE, id=account, seen=seen)
 
         with app.driver.session() as session:
             session.execute_write(work)
-        return len(attempts)
 
-    assert max(app.pool.map(transfer, range(200))) <= 3
+    list(app.pool.map(transfer, range(200)))
     assert auto(app.driver, "MATCH (a:Account) RETURN sum(a.v)") == [400]
 
 

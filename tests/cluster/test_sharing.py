@@ -7,7 +7,7 @@ from concurrent.futures import ThreadPoolExecutor
 
 import pytest
 from backups import metric
-from bolt import BEGIN, COMMIT, RESET, ROLLBACK, RUN, Failure
+from bolt import BEGIN, COMMIT, ROLLBACK, RUN
 from harness import Server, wait_for
 from kept import Graph, new_database
 from test_huge import NO_MEMORY, assert_no_files
@@ -121,18 +121,16 @@ def test_a_snapshot_in_a_transaction_commits_beside_another_writer(server, db):
     assert len(db.snapshots()) == 10
 
 
-def test_the_pauses_of_a_client_add_up_while_another_waits(server, db):
+def test_the_pauses_of_a_client_do_not_add_up_while_another_waits(server, db):
     db.plain("CREATE (:C {n: 0})")
     with Graph(server, db.database) as other, ThreadPoolExecutor() as pool:
         db.ask(BEGIN, db.extra), db.run(INCREMENT)
-        waiting, deadline = pool.submit(other.value, INCREMENT), time.monotonic() + 30
-        with pytest.raises(Failure, match="DeadlockDetected"):
-            while not waiting.done() and time.monotonic() < deadline:
-                db.run("RETURN 1")
-                time.sleep(0.2)  # each pause is far below the limit
-            db.ask(COMMIT)
-        assert waiting.result() == 1
-        db.ask(RESET)
+        waiting = pool.submit(other.value, INCREMENT)
+        for _ in range(15):
+            db.run("RETURN 1")
+            time.sleep(0.2)  # each pause is far below the limit, and their sum is above it
+        db.ask(COMMIT)
+        assert waiting.result() == 2
 
 
 def test_waiting_background_jobs_do_not_hold_up_other_databases(tmp_path):

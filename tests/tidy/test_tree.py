@@ -175,6 +175,8 @@ def room(path):
     layer, *folders = path.parts[:-1]
     if path.is_relative_to("graph/write"):  # its subfolders use the writer, and are used by the transaction
         return layer, "write"
+    if path.is_relative_to("replication/commit"):  # the reservations use the leadership, and are used by the lane
+        return layer, "commit"
     return layer, "/".join(folders) or "."
 
 

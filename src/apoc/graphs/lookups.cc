@@ -9,6 +9,7 @@
 #include "apoc/procedures/path_filters.h"
 #include "cypher/functions/unicode.h"
 #include "cypher/procedures/entity_changes.h"
+#include "graph/access/access_rights.h"
 #include "graph/value/cypher_text.h"
 
 namespace graft::cypher::apoc {
@@ -103,8 +104,24 @@ constexpr const char* kRegression = R"(
     reduce(s = 0.0, p IN points | s + (p[0] - x) * (p[1] - y)) AS xy
   RETURN xy * xy / (xx * yy), x, y, xy / xx)";
 
-// Transactions are serializable, so a lock would add nothing to the order in which they take effect.
-Rows no_lock_needed(const ProcedureCall&) { return make_rows({}); }
+// Each argument is a list of nodes or of relationships. The statement waits for its locks after its run.
+template <bool kExclusive>
+Rows lock_entities(const ProcedureCall& call) {
+  const graph::AccessRights* const rights = call.query.options().procedure_context.rights;
+  if (rights != nullptr && !rights->may_write_anything()) return make_rows({});  // a mere reader may hold up nobody
+  const graph::GraphView& view = call.query.view().everything();
+  for (const Value& list : call.arguments) {
+    if (list.is_null()) continue;
+    for (const Value& entity : list.items()) {
+      QueryContext::tick();
+      if (entity.type() == graph::ValueType::kNode)
+        view.record_lock(graph::EntityKind::kNode, entity.as_node(), kExclusive);
+      else if (entity.type() == graph::ValueType::kRelationship)
+        view.record_lock(graph::EntityKind::kRelationship, entity.as_relationship(), kExclusive);
+    }
+  }
+  return make_rows({});
+}
 
 Rows get_nodes(const ProcedureCall& call) {
   return row_for_each(call.query, node_list(nodes_in(call, call.arguments[0])));
@@ -120,7 +137,8 @@ void add_lookup_procedures(ProcedureRegistry& registry) {
   const std::string search = "(labelPropertyMap :: ANY, operator :: STRING, value :: ",
                     nodes = search + "STRING?) :: (node :: NODE)",
                     reduced = ") :: (id :: INTEGER, labels :: LIST<STRING>, values :: MAP)",
-                    no_lock = "Does nothing, because transactions are serializable.";
+                    exclusive = "Makes writers and other locks of these entities wait until the transaction ends.",
+                    shared = "Makes writers of these entities wait until the transaction ends.";
   const ProcedureFunction merged_hits =
       searching("RETURN apoc.node.id(n), collect(DISTINCT label), apoc.map.fromPairs(collect([key, n[key]]))");
   add_procedures(
@@ -148,11 +166,11 @@ void add_lookup_procedures(ProcedureRegistry& registry) {
        {"nodes.get(nodes :: ANY) :: (node :: NODE)", get_nodes, "The nodes with these ids or element ids."},
        {"nodes.rels(rels :: ANY) :: (rel :: RELATIONSHIP)", get_relationships,
         "The relationships with these ids or element ids."},
-       {"lock.all(nodes :: LIST<NODE>, rels :: LIST<RELATIONSHIP>)", no_lock_needed, no_lock, kWrites},
-       {"lock.nodes(nodes :: LIST<NODE>)", no_lock_needed, no_lock, kWrites},
-       {"lock.rels(rels :: LIST<RELATIONSHIP>)", no_lock_needed, no_lock, kWrites},
-       {"lock.read.nodes(nodes :: LIST<NODE>)", no_lock_needed, no_lock},
-       {"lock.read.rels(rels :: LIST<RELATIONSHIP>)", no_lock_needed, no_lock}});
+       {"lock.all(nodes :: LIST<NODE>, rels :: LIST<RELATIONSHIP>)", lock_entities<true>, exclusive, kWrites},
+       {"lock.nodes(nodes :: LIST<NODE>)", lock_entities<true>, exclusive, kWrites},
+       {"lock.rels(rels :: LIST<RELATIONSHIP>)", lock_entities<true>, exclusive, kWrites},
+       {"lock.read.nodes(nodes :: LIST<NODE>)", lock_entities<false>, shared},
+       {"lock.read.rels(rels :: LIST<RELATIONSHIP>)", lock_entities<false>, shared}});
 }
 
 }  // namespace graft::cypher::apoc

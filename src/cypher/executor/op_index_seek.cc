@@ -25,6 +25,8 @@ class IndexSeek final : public Operator {
  private:
   void start() override {
     growth_.reset();
+    // A transaction reserves the entries that it reads, also those beyond a LIMIT.
+    if (seek_.ordered && !context().view().is_version()) growth_.start_with_one_row();
     reader_.open(argument_frame());
     budget_ = UINT64_MAX;
     const SeekFallback& fallback = seek_.fallback;

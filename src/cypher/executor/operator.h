@@ -58,6 +58,7 @@ class Operator {
 class BatchGrowth {
  public:
   void reset(const Argument& argument = {}) { rows_ = argument.morsel == nullptr ? 16 : kBatchRows; }
+  void start_with_one_row() { rows_ = 1; }
   uint32_t next() {
     uint32_t rows = rows_;
     rows_ = std::min(rows_ * 4, kBatchRows);

@@ -205,6 +205,13 @@ bool AccessRights::allows_in(std::string_view database, PrivilegeAction action, 
   return granted;
 }
 
+bool AccessRights::may_write_anything() const {
+  using enum PrivilegeAction;
+  return unlimited() ||
+         std::ranges::any_of(std::array{kCreateElement, kDeleteElement, kSetLabel, kRemoveLabel, kSetProperty},
+                             [&](PrivilegeAction action) { return is_granted_for_some(action); });
+}
+
 bool AccessRights::is_granted_for_some(PrivilegeAction action) const {
   return std::ranges::any_of(privileges_, [&](const Privilege& p) { return !p.deny && covers(p.action, action); });
 }

@@ -60,6 +60,7 @@ class AccessRights {
   // The same in any database.
   bool allows_in(std::string_view database, PrivilegeAction action, std::string_view name = {}) const;
   bool is_granted_for_some(PrivilegeAction action) const;  // for at least one name, whatever is denied
+  bool may_write_anything() const;
   // Whether the user may know that this database exists, or that it does not.
   bool may_know_of(std::string_view database) const;
   // An admin procedure has to be allowed as such, or by its name with elevated privileges.

@@ -32,6 +32,8 @@ enum TermKind : uint64_t {
   kHistory,
   kIndexRange,       // never written: only identifies a range that was read
   kPropertyRemoval,  // read by an increment, whose outcome differs if there is no number to add to
+  kLock,             // never written by a commit, but only reserved
+  kPropertyLock,     // likewise
 };
 
 constexpr size_t kMaxRanges = 64;
@@ -162,7 +164,7 @@ inline bool ReadSet::read(uint64_t term, uint64_t kind) {
   const size_t known = terms_.size();
   terms_.add(term);
   outline_.add(kind);
-  return logs_ && terms_.size() != known && try_log(term, kind);
+  return is_interactive_ && terms_.size() != known && try_log(term, kind);
 }
 
 // A scan reads one key of many nodes, and must leave room in the log for the reads of the node that it finds.
@@ -201,12 +203,43 @@ void ReadSet::read_property(uint64_t id, bool relationship, PropertyKeyId key) {
 }
 
 void ReadSet::begin_increment(uint64_t id, bool relationship, PropertyKeyId key) {
-  if (separates_increments_ && increments_.size() < kMaxIncrements)
+  if (is_interactive_ && increments_.size() < kMaxIncrements)
     expected_increment_ = entity_term(kProperty, id, relationship, key);
 }
 
 void ReadSet::merge_increments() {
   for (const uint64_t property : std::exchange(increments_, {})) terms_.add(property);
+}
+
+void ReadSet::add_lock_term(uint64_t id, bool relationship, bool exclusive) {
+  has_locks_ = true;
+  terms_.add(entity_term(kLock, id, relationship));
+  if (exclusive) exclusive_locks_.add(entity_term(kLock, id, relationship));
+}
+
+void ReadSet::lock(uint64_t id, bool relationship, bool exclusive) {
+  add_lock_term(id, relationship, exclusive);
+  read_entity(id, relationship);
+  read_property(id, relationship, kNoToken);
+  if (relationship) return;
+  read_labels(id);
+  read_adjacency(id, Direction::kBoth, kNoToken);
+}
+
+// Applications lock a node by setting a property, often to the value that it has. Every store therefore takes the
+// property's lock. A store of the present value is a read instead of a write, since that value has to stay.
+bool ReadSet::note_store(uint64_t id, bool relationship, PropertyKeyId key, bool changes_value) {
+  if (changes_value && !is_interactive_) return true;
+  const uint64_t property = entity_term(kProperty, id, relationship, key);
+  if (!is_interactive_) return !terms_.contains(property);
+  if (changes_value && std::ranges::find(increments_, property) != increments_.end()) return true;
+  terms_.add(entity_term(kPropertyLock, id, relationship, key));
+  exclusive_locks_.add(entity_term(kPropertyLock, id, relationship, key));
+  outline_.add(kind_of(kProperty, key, relationship));
+  if (changes_value) return true;
+  terms_.add(property);
+  add_lock_term(id, relationship, false);  // a lock of the whole entity stops this store too
+  return false;
 }
 
 void ReadSet::read_labels(NodeId id) { read(entity_term(kLabels, id), kind_of(kLabels)); }
@@ -222,7 +255,7 @@ void ReadSet::read_adjacency(NodeId id, Direction direction, TypeId type) {
 }
 
 void ReadSet::read_between(NodeId start, NodeId end, TypeId type) {
-  if (terms_.crowded()) return read_adjacency(start, Direction::kOutgoing, type);
+  if (crowded()) return read_adjacency(start, Direction::kOutgoing, type);
   read(term(kBetween, start, end, type), kind_of(kAdjacency, type));
   terms_.add(entity_term(kBetweenAny, start, type));
 }
@@ -237,14 +270,20 @@ void ReadSet::read_index(IndexId index) {
   outline_.add(kind_of(kIndexWhole, index));
 }
 
-void ReadSet::read_index_value(IndexId index, std::string_view key) {
+// An application does other things after finding a key than after missing it, so the log tells the two apart.
+void ReadSet::read_index_value(IndexId index, std::string_view key, bool found) {
   read_index(index);
-  read(terms_.crowded() ? term(kIndexWhole, index) : index_value_term(index, key), kind_of(kIndexWhole, index));
+  if (read(crowded() ? term(kIndexWhole, index) : index_value_term(index, key), kind_of(kIndexWhole, index)))
+    log_.back().found = found;
 }
 
 void ReadSet::read_index_range(IndexId index, std::string_view low, std::string_view high) {
   read_index(index);
-  if (ranges_.size() >= kMaxRanges) return terms_.add(term(kIndexWhole, index));
+  // A scan reports its range again whenever it has come further.
+  std::erase_if(ranges_, [&](const IndexRangeRead& part) {
+    return part.index == index && part.low >= low && (high.empty() || (!part.high.empty() && part.high <= high));
+  });
+  if (earlier_ranges_ + ranges_.size() >= kMaxRanges) return terms_.add(term(kIndexWhole, index));
   ranges_.push_back({index, std::string(low), std::string(high)});
   if (read(range_term(ranges_.back()), kind_of(kIndexWhole, index)))
     log_.back().range = std::make_shared<const IndexRangeRead>(ranges_.back());
@@ -272,7 +311,7 @@ void ReadSet::read_rules() {
 }
 
 size_t ReadSet::heap_bytes() const {
-  size_t bytes = terms_.heap_bytes();
+  size_t bytes = terms_.heap_bytes() + exclusive_locks_.heap_bytes() + earlier_words_ * 2 * sizeof(uint64_t);
   for (const IndexRangeRead& range : ranges_) bytes += sizeof(range) + range.low.size() + range.high.size();
   return bytes;
 }
@@ -410,10 +449,22 @@ bool conflicts(const ReadSet& read, const WriteSet& written) {
          std::ranges::any_of(read.ranges_, [&](const IndexRangeRead& range) { return written.wrote_within(range); });
 }
 
-void ReadSet::collect_changed(const WriteSet& written, TermSet* changed) const {
-  changed->add_intersection(terms_, written.terms_);
-  for (const IndexRangeRead& range : ranges_)
-    if (written.wrote_within(range)) changed->add(range_term(range));
+void ReadSet::for_each_word(TermSet::WordVisitor visit) const {
+  terms_.for_each_word(visit);
+  for (const IndexRangeRead& range : ranges_) {
+    const uint64_t any_key = term(kIndexWhole, range.index);
+    visit(any_key >> TermSet::kWordBits, uint64_t{1} << (any_key & kInWord));
+  }
+}
+
+WriteSet WriteSet::take_news() {
+  WriteSet news;
+  news.terms_ = terms_.take_news();
+  news.add_all_but_terms(*this, std::exchange(taken_index_keys_, index_keys_.size()));
+  // wrote_within() needs the term of a key's index, even if that term is not new.
+  for (const IndexKeyWritten& key : news.index_keys_) news.terms_.add(term(kIndexWhole, key.index));
+  if (index_keys_lost_ && !std::exchange(has_taken_loss_, true)) news.terms_.add(terms_);
+  return news;
 }
 
 void ReadSet::read_properties(std::span<const uint64_t> ids, bool relationship, PropertyKeyId key) {

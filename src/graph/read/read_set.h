@@ -4,7 +4,6 @@
 // since. (Optimistic backward validation, as in Kung & Robinson 1981; terms for gaps prevent phantoms. See ADR 0002.)
 
 #include <array>
-#include <bit>
 #include <cstdint>
 #include <memory>
 #include <span>
@@ -12,6 +11,8 @@
 #include <string_view>
 #include <utility>
 #include <vector>
+
+#include <absl/functional/function_ref.h>
 
 #include "graph/catalog/catalog.h"
 #include "graph/value/ids.h"
@@ -40,14 +41,9 @@ class TermSet {
   size_t size() const { return size_; }  // grows with each new term
   bool contains(uint64_t term) const;
   bool meets(const TermSet& other) const;
-  template <class Visit>
-  void for_each(Visit visit) const {  // visits nothing if is_everything()
-    for (const Word& word : words_)
-      for (uint64_t bits = word.bits; bits != 0; bits &= bits - 1)
-        visit(word.key << kWordBits | static_cast<uint64_t>(std::countr_zero(bits)));
-  }
-  bool includes(const TermSet& other) const;
-  void add_intersection(const TermSet& a, const TermSet& b);
+  size_t words() const { return used_; }
+  using WordVisitor = absl::FunctionRef<void(uint64_t key, uint64_t bits)>;
+  void for_each_word(WordVisitor visit) const;  // visits nothing if is_everything()
   void add(const TermSet& other);
   TermSet take_news();         // at least the terms that were added since the last call
   bool is_consistent() const;  // for GRAFT_DCHECK: every word can be found, and the counts are right
@@ -99,6 +95,7 @@ struct LoggedRead {
   uint64_t kind = 0;        // as in an Outline
   uint64_t wider_term = 0;  // a write of `term` also writes this one, such as "all properties of the node"; 0: none
   std::shared_ptr<const IndexRangeRead> range;  // null unless the read is of a range
+  bool found = false;                           // the read is of an index value that has entries
 };
 
 enum class NameKind : uint8_t { kLabel, kType, kPropertyKey };
@@ -113,7 +110,7 @@ class ReadSet {
   void read_between(NodeId start, NodeId end, TypeId type);  // relationships of that type from start to end
   void read_label_scan(LabelId label_or_none);
   void read_type_scan(TypeId type_or_none);
-  void read_index_value(IndexId index, std::string_view key);
+  void read_index_value(IndexId index, std::string_view key, bool found = false);
   void read_index_range(IndexId index, std::string_view low, std::string_view high);
   void read_missing_name(NameKind kind, std::string_view name);
   void read_names();    // all names
@@ -124,8 +121,10 @@ class ReadSet {
   void read_whole_graph();  // conflicts with any write but those of system records
   bool has_read_system_records() const { return system_records_read_; }
   bool has_read_whole_graph() const { return whole_graph_; }
-  void add(const ReadSet& other);
-  ReadSet take_news();  // at least the reads since the last call
+  void add(const ReadSet& other);  // without its increments and its log
+  void add(const LoggedRead& read);
+  ReadSet take();                       // moves everything out but the increments, and empties the log
+  void follow(const ReadSet& earlier);  // the reads that were taken before count towards this set's limits
 
   size_t size() const { return terms_.size() + ranges_.size(); }  // grows with each new read
   size_t heap_bytes() const;
@@ -133,21 +132,28 @@ class ReadSet {
   // As read_property() of one key for each id but kNoId. Ids that follow one another take one step for a word.
   void read_properties(std::span<const uint64_t> ids, bool relationship, PropertyKeyId key);
   const TermSet& terms() const { return terms_; }
-  bool has_only_terms() const { return ranges_.empty() && increments_.empty(); }
-  // Adds those of terms() to *changed whose data `written` has changed.
-  void collect_changed(const class WriteSet& written, TermSet* changed) const;
+  // Visits words of which each conflicting write set has a term, unless one of the two sets is_everything().
+  void for_each_word(TermSet::WordVisitor visit) const;
 
-  // From now on, each new read is logged, up to a limit for each kind. take_log() empties the log.
-  void start_log() { logs_ = true; }
+  // A lock reads all of an entity, so that writers wait. An exclusive lock also makes other locks wait, because its
+  // owner reserves exclusive_locks() as if it had written them.
+  void lock(uint64_t id, bool relationship, bool exclusive);
+  bool has_locks() const { return has_locks_; }
+  const TermSet& exclusive_locks() const { return exclusive_locks_; }
+  // Call for each store into an existing entity's property. Returns whether the store has to count as a write, which a
+  // store of the present value need not once that value counts as read.
+  bool note_store(uint64_t id, bool relationship, PropertyKeyId key, bool changes_value);
+
+  // For a transaction whose client decides between the statements. From now on new reads are logged, up to a limit for
+  // each kind, increments are kept apart, and a store locks its property.
+  void make_interactive() { is_interactive_ = true; }
   std::vector<LoggedRead> take_log();
 
   // An increment reads a number only to store a sum in its place, so a client cannot notice a concurrent increment.
-  // After separate_increments(), such a read is not among terms(), although conflicts() still takes it into account.
-  void separate_increments() { separates_increments_ = true; }
+  // Such a read is not among terms(), although conflicts() takes it into account.
   void begin_increment(uint64_t id, bool relationship, PropertyKeyId key);  // concerns the next read of the property
   void end_increment() { expected_increment_ = 0; }
   void merge_increments();  // turns the increments so far into plain reads
-  void drop_increments() { increments_.clear(); }
 
  private:
   friend bool conflicts(const ReadSet& read, const class WriteSet& written);
@@ -155,18 +161,19 @@ class ReadSet {
   bool try_log(uint64_t term, uint64_t kind);
   void read_index(IndexId index);
   void read_whole(uint64_t term);
-  void add_all_but_terms(const ReadSet& other, size_t first_range);
+  void add_lock_term(uint64_t id, bool relationship, bool exclusive);
+  bool crowded() const { return earlier_words_ + terms_.words() >= TermSet::kCrowdedWords; }
 
-  TermSet terms_;
+  TermSet terms_, exclusive_locks_;
   std::vector<IndexRangeRead> ranges_;
-  size_t taken_ranges_ = 0;
+  size_t earlier_words_ = 0, earlier_ranges_ = 0;
   Outline outline_;
   IndexId last_index_ = kNoToken;  // of the last read_index()
   std::vector<LoggedRead> log_;
   std::vector<uint64_t> full_kinds_;  // the log takes no more reads of these kinds
   std::vector<uint64_t> increments_;
   uint64_t expected_increment_ = 0;
-  bool logs_ = false, separates_increments_ = false;
+  bool is_interactive_ = false, has_locks_ = false;
   bool system_records_read_ = false;
   bool rules_read_ = false;
   bool whole_graph_ = false;
@@ -193,10 +200,11 @@ class WriteSet {
   void write_rules();
   void write_system_records();
   void write_receipt(std::string_view id);
-  void write_history();                     // purged; concerns only transactions that depend on the whole database
+  void write_history();                     // concerns only transactions that depend on the whole database
   void add_intent(const LoggedRead& read);  // as if the data of that read had been overwritten
   bool overwrites(const LoggedRead& read) const;
   void add(const WriteSet& other);
+  void add_locks(const ReadSet& read) { terms_.add(read.exclusive_locks()); }
   WriteSet take_news();  // at least the writes since the last call
   bool is_consistent() const { return terms_.is_consistent(); }
   bool has_written_system_records() const { return system_records_written_; }
@@ -211,7 +219,6 @@ class WriteSet {
   const Outline& outline() const { return outline_; }
 
  private:
-  friend class ReadSet;
   friend bool conflicts(const ReadSet& read, const WriteSet& written);
   bool wrote_within(const IndexRangeRead& range) const;
   void write_whole(uint64_t term);
@@ -229,7 +236,7 @@ class WriteSet {
   Outline outline_;
   std::array<uint64_t, 2> created_{kNoId, kNoId};  // the last node and relationship
   bool system_records_written_ = false;
-  bool index_keys_lost_ = false;
+  bool index_keys_lost_ = false, has_taken_loss_ = false;
 };
 
 // True if `written` changed something that was read.

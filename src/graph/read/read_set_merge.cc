@@ -5,27 +5,20 @@
 
 namespace graft::graph {
 
-// Unions and increments of read and write sets, with which a long transaction extends its reservation.
+// Unions and differences of read and write sets. A transaction reserves its data one statement at a time.
+
+void TermSet::for_each_word(WordVisitor visit) const {
+  for (const Word& word : words_)
+    if (word.bits != 0) visit(word.key, word.bits);
+}
 
 void TermSet::add(const TermSet& other) {
+  if (everything_ || other.empty()) return;
   if (other.everything_) return add_everything();
+  // The words come in the order of their places, and would pile up in a smaller table.
+  while (words_.size() < other.words_.size()) grow();
   for (const Word& word : other.words_)
     if (word.bits != 0) add_word(word.key, word.bits);
-}
-
-bool TermSet::includes(const TermSet& other) const {
-  if (everything_ || other.empty()) return true;
-  if (other.everything_ || used_ < other.used_) return false;
-  return std::ranges::all_of(other.words_,
-                             [&](const Word& word) { return (word.bits & ~words_[place_of(word.key)].bits) == 0; });
-}
-
-void TermSet::add_intersection(const TermSet& a, const TermSet& b) {
-  if (!a.meets(b)) return;
-  if (a.everything_ || b.everything_) return add(a.everything_ ? b : a);
-  if (a.used_ > b.used_) return add_intersection(b, a);
-  for (const Word& word : a.words_)
-    if (word.bits != 0) add_word(word.key, word.bits & b.words_[b.place_of(word.key)].bits);
 }
 
 TermSet TermSet::take_news() {
@@ -45,23 +38,34 @@ bool TermSet::is_consistent() const {
   return everything_ || (used == used_ && size_ >= used);
 }
 
-void ReadSet::add_all_but_terms(const ReadSet& other, size_t first_range) {
-  for (size_t i = first_range; i < other.ranges_.size(); ++i) ranges_.push_back(other.ranges_[i]);
+void ReadSet::add(const ReadSet& other) {
+  terms_.add(other.terms_);
+  exclusive_locks_.add(other.exclusive_locks_);
+  ranges_.insert(ranges_.end(), other.ranges_.begin(), other.ranges_.end());
   outline_.add(other.outline_);
+  has_locks_ |= other.has_locks_;
   system_records_read_ |= other.system_records_read_;
   whole_graph_ |= other.whole_graph_;
 }
 
-void ReadSet::add(const ReadSet& other) {
-  terms_.add(other.terms_);
-  add_all_but_terms(other, 0);
+void ReadSet::add(const LoggedRead& read) {
+  terms_.add(read.term);
+  if (read.range != nullptr) ranges_.push_back(*read.range);
 }
 
-ReadSet ReadSet::take_news() {
-  ReadSet news;
-  news.terms_ = terms_.take_news();
-  news.add_all_but_terms(*this, std::exchange(taken_ranges_, ranges_.size()));
-  return news;
+ReadSet ReadSet::take() {
+  take_log();
+  ReadSet taken = std::exchange(*this, {});
+  std::swap(increments_, taken.increments_);
+  std::swap(is_interactive_, taken.is_interactive_);
+  std::swap(earlier_words_, taken.earlier_words_);
+  std::swap(earlier_ranges_, taken.earlier_ranges_);
+  return taken;
+}
+
+void ReadSet::follow(const ReadSet& earlier) {
+  earlier_words_ = earlier.terms_.words();
+  earlier_ranges_ = earlier.ranges_.size();
 }
 
 void WriteSet::add_all_but_terms(const WriteSet& other, size_t first_index_key) {
@@ -79,13 +83,6 @@ void WriteSet::add_all_but_terms(const WriteSet& other, size_t first_index_key) 
 void WriteSet::add(const WriteSet& other) {
   terms_.add(other.terms_);
   add_all_but_terms(other, 0);
-}
-
-WriteSet WriteSet::take_news() {
-  WriteSet news;
-  news.terms_ = terms_.take_news();
-  news.add_all_but_terms(*this, std::exchange(taken_index_keys_, index_keys_.size()));
-  return news;
 }
 
 }  // namespace graft::graph

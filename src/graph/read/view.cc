@@ -261,6 +261,10 @@ void GraphView::record_index_read(IndexId index) const {
   if (read_set_ != nullptr) read_set_->read_index_range(index, {}, {});
 }
 
+void GraphView::record_lock(EntityKind kind, uint64_t id, bool exclusive) const {
+  if (read_set_ != nullptr) read_set_->lock(id, kind == EntityKind::kRelationship, exclusive);
+}
+
 void GraphView::record_property_reads(EntityKind kind, std::span<const uint64_t> ids, PropertyKeyId key) const {
   if (read_set_ != nullptr) read_set_->read_properties(ids, kind == EntityKind::kRelationship, key);
 }

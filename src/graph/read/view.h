@@ -249,7 +249,8 @@ class GraphView {  // many methods: every read passes here, so that read sets an
 
   void record_label_read(LabelId label_or_none) const;
   void record_type_read(TypeId type_or_none) const;
-  void record_index_read(IndexId index) const;  // the whole index
+  void record_index_read(IndexId index) const;                           // the whole index
+  void record_lock(EntityKind kind, uint64_t id, bool exclusive) const;  // see ReadSet::lock
   void record_property_reads(EntityKind kind, std::span<const uint64_t> ids, PropertyKeyId key) const;
 
   // Replicated records outside the graph data: members, users, databases, cluster id, epoch. They are the same in all

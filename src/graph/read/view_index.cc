@@ -50,10 +50,11 @@ struct KeyRange {
 class IndexScan final : public NodeCursor {
  public:
   // one_value: the range is that of the entries that begin with the values in range.low.
-  IndexScan(const GraphView& view, PendingWrites* pending, IndexId index, KeyRange range, bool descending,
-            bool one_value)
+  IndexScan(const GraphView& view, const OpenGraph* open, ReadSet* reads, IndexId index, KeyRange range,
+            bool descending, bool one_value)
       : view_(view),
-        pending_(pending),
+        pending_(open == nullptr ? nullptr : open->pending),
+        reads_(reads),
         index_(index),
         generation_(view.meta().generation),
         entries_(std::move(range)),
@@ -88,10 +89,20 @@ class IndexScan final : public NodeCursor {
       more = descending_ ? cursor.previous() : cursor.next();
     }
     done_ = n < out.size();
+    if (reads_ != nullptr) record_read(n != 0);
     return n;
   }
 
  private:
+  // A scan that stops early does not depend on the rest of its range.
+  void record_read(bool found) {
+    if (one_value_) return std::exchange(reads_, nullptr)->read_index_value(index_, entries_.low, found);
+    if (done_) return reads_->read_index_range(index_, entries_.low, entries_.high);
+    const std::string values = last_.substr(0, last_.size() - sizeof(uint64_t));
+    descending_ ? reads_->read_index_range(index_, values, entries_.high)
+                : reads_->read_index_range(index_, entries_.low, after_prefix(values));
+  }
+
   bool position(IndexCursor* cursor) {
     if (!descending_) {
       if (last_.empty()) return cursor->seek(entries_.low);
@@ -146,6 +157,7 @@ class IndexScan final : public NodeCursor {
 
   const GraphView& view_;
   PendingWrites* pending_;  // null: the view is of a version
+  ReadSet* reads_;          // null: nothing is left to record
   IndexId index_;
   uint32_t generation_;
   KeyRange entries_;
@@ -155,17 +167,6 @@ class IndexScan final : public NodeCursor {
   bool descending_, one_value_;
   bool done_ = false;
 };
-
-PendingWrites* pending_in(const OpenGraph* open) { return open == nullptr ? nullptr : open->pending; }
-
-std::unique_ptr<NodeCursor> scan_key_range(const GraphView& view, const OpenGraph* open, ReadSet* reads, IndexId index,
-                                           KeyRange range, bool descending) {
-  if (reads != nullptr) {
-    const KeyRange entries = range.cut();
-    reads->read_index_range(index, entries.low, entries.high);
-  }
-  return std::make_unique<IndexScan>(view, pending_in(open), index, std::move(range), descending, false);
-}
 
 std::string encode_values(std::span<const Value> values) {
   std::string key;
@@ -206,10 +207,9 @@ std::unique_ptr<NodeCursor> GraphView::index_seek(IndexId index, std::span<const
   for (const Value& v : values)
     if (!is_storable(v)) return std::make_unique<NoEntries>();
   std::string key = encode_values(values);
-  if (read_set_ != nullptr) read_set_->read_index_value(index, std::string_view(key).substr(0, kMaxIndexedBytes));
   std::string high = after_prefix(key);
-  return std::make_unique<IndexScan>(*this, pending_in(open_), index, KeyRange{std::move(key), std::move(high)}, false,
-                                     !values.empty());
+  return std::make_unique<IndexScan>(*this, open_, read_set_.get(), index, KeyRange{std::move(key), std::move(high)},
+                                     false, !values.empty());
 }
 
 void GraphView::index_seeks(IndexId index, std::span<const Value> values, size_t width, size_t most,
@@ -235,7 +235,6 @@ void GraphView::index_seeks(IndexId index, std::span<const Value> values, size_t
       keys.resize(begin);
       continue;
     }
-    if (read_set_ != nullptr) read_set_->read_index_value(index, key);
     if (open_ != nullptr) open_->pending->write_index_entries(index, key);
     seeks.push_back({key_head(key), static_cast<uint32_t>(begin), static_cast<uint32_t>(keys.size()), place});
   }
@@ -266,6 +265,7 @@ void GraphView::index_seeks(IndexId index, std::span<const Value> values, size_t
       found.push_back(cursor.id());
     }
     end = static_cast<uint32_t>(found.size());
+    if (read_set_ != nullptr) read_set_->read_index_value(index, key, end != begin);
     if (!answered) std::tie(begin, end) = std::pair(0, 1);
   }
   for (const auto& [begin, end] : matches) {
@@ -294,7 +294,8 @@ std::unique_ptr<NodeCursor> GraphView::index_range(IndexId index, const IndexBou
     else narrow({}, bound->inclusive ? after_prefix(key) : key);
   }
   if (!high.empty() && high <= low) return std::make_unique<NoEntries>();
-  return scan_key_range(*this, open_, read_set_.get(), index, {std::move(low), std::move(high)}, descending);
+  return std::make_unique<IndexScan>(*this, open_, read_set_.get(), index, KeyRange{std::move(low), std::move(high)},
+                                     descending, false);
 }
 
 std::unique_ptr<NodeCursor> GraphView::index_prefix(IndexId index, std::string_view prefix) const {
@@ -302,7 +303,8 @@ std::unique_ptr<NodeCursor> GraphView::index_prefix(IndexId index, std::string_v
   std::string low;
   encode_index_string_prefix(prefix, &low);
   std::string high = after_prefix(low);
-  return scan_key_range(*this, open_, read_set_.get(), index, {std::move(low), std::move(high)}, false);
+  return std::make_unique<IndexScan>(*this, open_, read_set_.get(), index, KeyRange{std::move(low), std::move(high)},
+                                     false, false);
 }
 
 uint64_t GraphView::index_progress(IndexId index) const {

@@ -30,6 +30,13 @@ class IdRuns {
     return id;
   }
 
+  Position position_after(uint64_t ids) const {
+    Position at{0, ids};
+    for (; at.run < runs_.size() && at.offset >= runs_[at.run].end - runs_[at.run].begin; ++at.run)
+      at.offset -= runs_[at.run].end - runs_[at.run].begin;
+    return at;
+  }
+
   uint64_t size() const { return size_; }
   void truncate(uint64_t size) {
     while (size_ > size) {

@@ -148,6 +148,48 @@ void GraphTransaction::repeat_ids(std::shared_ptr<const GivenIds> ids) {
   state_->next_node = state_->next_relationship = {};
 }
 
+GraphTransaction::Progress GraphTransaction::progress() const {
+  const GivenIds* const ids = state_->given.get();
+  return {change_bytes(), change_position(),           counters(),
+          state_->given,  ids ? ids->nodes.size() : 0, ids ? ids->relationships.size() : 0};
+}
+
+// Unlike replay(), this leaves the deferred checks to the commit, since a later statement may complete the data.
+bool GraphTransaction::redo(GraphTransaction& old, const Progress& until) {
+  GRAFT_CHECK(has_own_fork() && !has_changes() && until.change_bytes <= old.change_bytes());
+  if (until.ids == nullptr) return false;
+  State &s = *state_, &before = *old.state_;
+  const State::Mark start = s.here();
+  bool fits = true;
+  if (until.change_bytes != 0) {
+    const ChangeSetBytes changes = old.change_set(until.change_bytes);
+    ChangeReader reader(changes);
+    fits = s.replay_changes(&reader).ok() && reader.status().ok();
+  }
+  for (const auto& range : before.undone_ranges)
+    if (range.second <= until.change_position) s.undone_ranges.push_back(range);
+  if (!fits || (has_undo() && change_position() != until.change_position)) {
+    s.back_to(start);
+    return false;
+  }
+  s.counters = until.counters;
+  *s.given = *until.ids;
+  s.given->nodes.truncate(until.node_ids);
+  s.given->relationships.truncate(until.relationship_ids);
+  // The next statement reuses the ids of its abandoned run, which would otherwise leave gaps in the pages.
+  s.repeated = until.ids;
+  s.next_node = until.ids->nodes.position_after(until.node_ids);
+  s.next_relationship = until.ids->relationships.position_after(until.relationship_ids);
+  act_for(old.rights());
+  if (!old.is_huge() && before.memory.pool() != nullptr) {
+    std::swap(s.memory, before.memory);
+    s.max_held_bytes = before.max_held_bytes;
+    s.scratch_source = before.scratch_source;
+    s.next_charge = 0;
+  }
+  return true;
+}
+
 bool GraphTransaction::try_or_roll_back(absl::FunctionRef<bool()> attempt) {
   const std::shared_ptr<GivenIds> given = state_->given;
   const uint64_t nodes = given ? given->nodes.size() : 0, relationships = given ? given->relationships.size() : 0;

@@ -62,7 +62,8 @@ class GraphTransaction final : public GraphMutations {
   bool has_undo() const;  // see mark_as_undo()
   void begin_triggers();  // sets WriteCounters::before_triggers
 
-  ChangeSetBytes change_set() const;  // so far, without a header; empty if nothing changed
+  // So far, or up to an earlier change_bytes(). It has no header, and is empty if nothing changed.
+  ChangeSetBytes change_set(size_t until = SIZE_MAX) const;
   // Of everything since construction, including what was rolled back.
   ReplayCost replay_cost() const;
   // From now on a change fails with kTimeout, before it is made, if the cost would grow by more than this in all.
@@ -104,6 +105,18 @@ class GraphTransaction final : public GraphMutations {
   // Runs `attempt`. If it returns false, its changes are rolled back, and its ids leave given_ids(), since a later
   // repetition of the transaction will not make that attempt.
   bool try_or_roll_back(absl::FunctionRef<bool()> attempt);
+
+  // A point between two statements.
+  struct Progress {
+    size_t change_bytes = 0, change_position = 0;
+    WriteCounters counters;
+    std::shared_ptr<const GivenIds> ids;  // null if the transaction was huge. The ids of later statements follow
+    uint64_t node_ids = 0, relationship_ids = 0;
+  };
+  Progress progress() const;
+  // Makes the changes that `old` had made up to that point, as the first changes of this transaction, which then takes
+  // the place of `old`. Returns false, without a change, if the changes do not fit this version or were huge.
+  bool redo(GraphTransaction& old, const Progress& until);
 
   // Replays an encoded change set into this transaction's fork (commit of an explicit transaction on the lane; apply on
   // a follower). check (lane): verifies uniqueness and existence again, records the changes as this transaction's own,

@@ -30,12 +30,12 @@ void GraphMutations::trim_history(bool purge) {
   if (has_history(state_->writer.reader())) state_->trim_history(purge);
 }
 
-ChangeSetBytes GraphTransaction::change_set() const {
+ChangeSetBytes GraphTransaction::change_set(size_t until) const {
   if (change_bytes() == 0) return {};
   ChangeSetBytes all(1, static_cast<char>(kChangeSetFormat));
   if (is_huge())
-    for (const std::string_view spilled : state_->huge->change_sets) all += spilled.substr(1);
-  all += state_->changes;
+    for (const std::string_view spilled : state_->huge->change_sets) all += spilled.substr(1, until - (all.size() - 1));
+  all.append(state_->changes, 0, until - (all.size() - 1));
   return all;
 }
 

@@ -190,12 +190,18 @@ Status GraphMutations::State::write_property(EntityKind kind, uint64_t id, Prope
   Value old = is_new ? Value() : writer.property(kind, id, key);
   if (old.is_null() && value->is_null()) return {};
   // An equal value is still a change for the log: the version that this is replayed on may have another.
-  if (!are_stored_alike(old, *value)) {
+  const bool changes_value = !are_stored_alike(old, *value);
+  if (changes_value) {
     GRAFT_TRY(charge_indexed_text(kind, id, key, *value));
     if (is_checked() && !value->is_null()) GRAFT_TRY(check_unique(kind, id, key, *value));
     writer.set_property(kind, id, key, old, *value);
   }
-  if (is_checked()) terms.write_property(id, kind == EntityKind::kRelationship, key);
+  if (is_checked()) {
+    const bool relationship = kind == EntityKind::kRelationship;
+    const bool is_write =
+        reads() == nullptr || is_new ? changes_value : reads()->note_store(id, relationship, key, changes_value);
+    is_write ? terms.write_property(id, relationship, key) : terms.write_history();
+  }
   // For a concurrent increment, a counter that stops being a number is as good as removed.
   if (is_checked() && (value->is_null() || (old.is_number() && !value->is_number())))
     terms.note_removed(id, kind == EntityKind::kRelationship, key);
@@ -215,6 +221,7 @@ Status GraphMutations::State::set_property(EntityKind kind, uint64_t id, Propert
   const bool known = writer.catalog().key_tokens().has(key);
   if (known) GRAFT_TRY(charge_replaced(kind, id, key));
   const bool removal_of_nothing = value.is_null() && !(known && writer.has_property(kind, id, key));
+  if (removal_of_nothing && reads() != nullptr) reads()->note_store(id, relationship, key, false);
   if (removal_of_nothing) return {};
   GRAFT_TRY(write_property(kind, id, key, &value));
   touch(kind, id);

@@ -145,14 +145,11 @@ void ClientWork::begin(std::vector<std::string> bookmarks, TransactionCallback d
   if (chain_.leadership() == nullptr && !board_.leads()) return done(board_.not_leader_error());
   await_leaders_version(std::move(bookmarks), [this, done = std::move(done)](const Result<ReadVersion>& read) {
     if (!read.ok()) return done(read.error());
-    auto transaction = fork_transaction(chain_.standing(), 0);
-    if (!transaction.ok()) return done(transaction.error());
-    done(std::unique_ptr<ExplicitTransaction>(std::move(*transaction)));
+    done(fork_transaction(chain_.standing(), 0));
   });
 }
 
-void ClientWork::confirm(const ExplicitTransaction& transaction, std::function<void(Result<Position>)> done) {
-  const auto& fork = static_cast<const ForkTransaction&>(transaction);
+void ClientWork::confirm(const ForkTransaction& fork, std::function<void(Result<Position>)> done) {
   auto committed = [this, ahead = fork.reads_ahead, read = fork.read_position(),
                     done = std::move(done)](const Result<raft::LogIndex>& index) {
     index.ok() ? done(ahead ? position_at(index.value()) : read) : done(leadership_lost_in_transaction());
@@ -172,22 +169,16 @@ void ClientWork::await_turn(Reservation& reservation, std::function<void(Status)
   });
 }
 
-void ClientWork::renew(ExplicitTransaction& transaction, TransactionCallback done) {
-  auto& fork = static_cast<ForkTransaction&>(transaction);
+void ClientWork::renew(ForkTransaction& fork, TransactionCallback done) {
   // Weak: a transaction that ends meanwhile ends its wait.
-  auto go_on = [this, weak = std::weak_ptr(fork.reservation()), database = fork.database(), done] {
-    std::shared_ptr<Reservation> reservation = weak.lock();
-    if (reservation == nullptr)
-      return done(Error{ErrorCode::kTransactionTerminated, "the transaction ended while it waited"});
-    routes_.add(WriteRoute::kRenewed);
-    auto renewed = fork_transaction(chain_.standing_at_head(), database, std::move(reservation));
-    if (!renewed.ok()) return done(renewed.error());
-    (*renewed)->graph().read_set()->separate_increments();
-    done(std::unique_ptr<ExplicitTransaction>(std::move(*renewed)));
-  };
-  await_turn(*fork.reservation(), [this, go_on = std::move(go_on), done](const Status& status) {
-    status.ok() ? worker_.post(go_on) : done(status.error());
-  });
+  await_turn(*fork.reservation(),
+             [this, weak = std::weak_ptr(fork.reservation()), done = std::move(done)](const Status& status) {
+               const std::shared_ptr<Reservation> reservation = weak.lock();
+               if (!status.ok() || reservation == nullptr)
+                 return done(status.ok() ? ended_while_waiting() : status.error());
+               routes_.add(WriteRoute::kRenewed);
+               done(fork_transaction(chain_.standing_at_head(), reservation->database(), reservation));
+             });
 }
 
 }  // namespace graft::replication

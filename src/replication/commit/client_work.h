@@ -30,7 +30,7 @@ class ClientWork {
     uint64_t large_bytes = 0;  // see large_commit.h
     uint64_t huge_bytes = 0;   // see shadow_commit.h
   };
-  using TransactionCallback = std::function<void(Result<std::unique_ptr<ExplicitTransaction>>)>;
+  using TransactionCallback = std::function<void(Result<std::unique_ptr<ForkTransaction>>)>;
 
   ClientWork(Limits limits, const StatusBoard& board, const DiskRoom& room, Chain& chain, Lane& lane,
              AppliedWaiters& waiters, SchemaBuilder& schema_builder, Consensus& consensus, FlowControl& flow,
@@ -43,14 +43,12 @@ class ClientWork {
   void read(ReadRequest request, std::function<void(Result<ReadVersion>)> done);
   void autocommit(std::shared_ptr<ClientWrite> write, CommitCallback done);
   void begin(std::vector<std::string> bookmarks, TransactionCallback done);
-  void confirm(const ExplicitTransaction& transaction, std::function<void(Result<Position>)> done);
+  void confirm(const ForkTransaction& transaction, std::function<void(Result<Position>)> done);
   // owner: keeps this object alive.
   Result<std::shared_ptr<CommitPipeline>> begin_pipeline(std::weak_ptr<void> owner);
-  void renew(ExplicitTransaction& transaction, TransactionCallback done);
-  void commit(std::unique_ptr<ExplicitTransaction> transaction, std::shared_ptr<ClientWrite> again,
-              CommitCallback done);
-  void erase_deleted(std::unique_ptr<ExplicitTransaction> transaction, bool confirmed,
-                     std::function<void(Status)> done);
+  void renew(ForkTransaction& transaction, TransactionCallback done);
+  void commit(std::unique_ptr<ForkTransaction> transaction, std::shared_ptr<ClientWrite> again, CommitCallback done);
+  void erase_deleted(std::unique_ptr<ForkTransaction> transaction, bool confirmed, std::function<void(Status)> done);
   std::vector<WriteWait> write_waits() const { return reservations_->waits(); }
   void await_schema(std::vector<graph::SchemaTask> tasks, env::Duration timeout, std::function<void(Status)> done);
 

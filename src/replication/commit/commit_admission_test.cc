@@ -100,7 +100,7 @@ TEST_F(CommitAdmissionTest, ARecordThatRepeatsKeysIsHeldToTheMemoryLimit) {
     };
   };
   EXPECT_TRUE(is_refused("queryMemory", link(1000)));
-  std::unique_ptr<ExplicitTransaction> transaction = node(0).begin().value();
+  std::unique_ptr<ForkTransaction> transaction = node(0).begin().value();
   link(1000)(transaction->graph());
   EXPECT_EQ(node(0).commit(std::move(transaction)).error().code, ErrorCode::kQueryMemory);
   EXPECT_EQ(refusal(link(100)), "");

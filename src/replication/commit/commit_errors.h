@@ -16,6 +16,10 @@ inline Error conflict_error() {
           "the transaction read what another one has changed since; it was rolled back and may be run again"};
 }
 
+inline Error ended_while_waiting() {
+  return {ErrorCode::kTransactionTerminated, "the transaction ended while it waited"};
+}
+
 inline Error leadership_lost_in_statement() {
   return {ErrorCode::kLeadershipLost, "leadership moved while the statement ran; it had no effect"};
 }

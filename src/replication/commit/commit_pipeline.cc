@@ -14,7 +14,7 @@ class ClientWork::Pipeline final : public CommitPipeline {
   Pipeline(ClientWork& work, std::weak_ptr<void> owner, std::shared_ptr<Leadership> leadership)
       : work_(work), owner_(std::move(owner)), leadership_(std::move(leadership)) {}
 
-  Result<std::unique_ptr<ExplicitTransaction>> begin() override {
+  Result<std::unique_ptr<ForkTransaction>> begin() override {
     const std::shared_ptr<void> alive = owner_.lock();
     GRAFT_TRY_ASSIGN(Chain::Standing now, read_head());
     const std::shared_ptr<Reservation> reserved = std::exchange(for_next_, nullptr);
@@ -27,7 +27,7 @@ class ClientWork::Pipeline final : public CommitPipeline {
       }
       ++durable->commits;
     };
-    return std::unique_ptr<ExplicitTransaction>(std::move(fork));
+    return fork;
   }
 
   Result<storage::VersionRef> after_commit() override {
@@ -38,10 +38,10 @@ class ClientWork::Pipeline final : public CommitPipeline {
 
   uint64_t durable_commits() const override { return durable_->commits; }
 
-  void reserve_database(ExplicitTransaction& like, std::function<void(Status)> done) override {
+  void reserve_database(ForkTransaction& like, std::function<void(Status)> done) override {
     const std::shared_ptr<void> alive = owner_.lock();
     if (alive == nullptr) return done(leadership_lost_in_transaction());
-    last_reserved_ = for_next_ = static_cast<ForkTransaction&>(like).reservation();
+    last_reserved_ = for_next_ = like.reservation();
     for_next_->reserve_database();
     work_.await_turn(*for_next_, std::move(done));
   }

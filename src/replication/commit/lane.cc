@@ -322,7 +322,7 @@ std::unique_ptr<storage::Fork> Lane::take_ready(const Chain::Batch& batch, const
   }
   for (graph::WriteSet& written : ready->write_sets)
     batch.leadership->recent_writes.add(std::move(written), job->database);
-  if (job->reservation != nullptr) job->reservation->release(true);
+  if (job->reservation != nullptr) job->reservation->release();
   record(*job, candidate, std::move(ready->change_set), made);
   made->ran.push_back(Ran{job, std::nullopt});
   return std::move(ready->fork);
@@ -394,7 +394,7 @@ void Lane::run_job(const Chain::Batch& batch, ForkWriter& writer, std::shared_pt
   const bool found_closed = candidate && !done.ok() && !is_open(transaction.view(), job->database);
   if (done.ok() && transaction.has_changes() && !pass_reservations(batch, job, transaction.take_write_set()))
     return undo();
-  if (job->reservation != nullptr) job->reservation->release(done.ok());
+  if (job->reservation != nullptr) job->reservation->release();
   if (!done.ok()) {
     undo();
     // Open again without the job's changes: the job itself has closed the database.

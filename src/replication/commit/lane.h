@@ -23,11 +23,11 @@
 #include "replication/commit/commit_admission.h"
 #include "replication/commit/commit_headers.h"
 #include "replication/commit/consensus.h"
+#include "replication/commit/contention/reservation.h"
 #include "replication/commit/fork_writer.h"
 #include "replication/commit/lane_queue.h"
 #include "replication/commit/recent_writes.h"
 #include "replication/commit/requests.h"
-#include "replication/commit/reservations.h"
 #include "replication/commit/warm_writes.h"
 #include "replication/members/status_board.h"
 

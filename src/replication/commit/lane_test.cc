@@ -334,7 +334,7 @@ struct Beside {
         std::make_unique<ForkTransaction>(now.store, now.leadership, now.applied, Position{}, side.reservations);
     EXPECT_TRUE(body(transaction->graph()).ok());
     if (claims) {
-      EXPECT_EQ(transaction->claim(true), Claim::kFirm);
+      EXPECT_EQ(transaction->claim_for_commit(), Claim::kFirm);
     }
     std::string change_set = transaction->graph().change_set();
     job = std::make_shared<CommitJob>(

@@ -53,16 +53,10 @@ Status RecentWrites::validate(const graph::ReadSet& read_set, storage::VersionNo
   return {};
 }
 
-graph::TermSet RecentWrites::contested_part(const graph::ReadSet& read_set, storage::VersionNo base,
-                                            graph::DatabaseNo database) const {
-  graph::TermSet contested;
-  const auto add = [&](const Commit& commit) {
-    if (commit.database == database) read_set.collect_changed(commit.write_set, &contested);
-  };
+bool RecentWrites::forgets_soon(storage::VersionNo base) const {
   MutexLock lock(mutex_);
-  for (auto it = sealed_.rbegin(); it != sealed_.rend() && it->version > base; ++it) add(it->commit);
-  std::ranges::for_each(batch_, add);
-  return contested;
+  const auto later = static_cast<size_t>(sealed_.end() - std::ranges::upper_bound(sealed_, base, {}, &Sealed::version));
+  return later > kMaxCommits / 2 || (later != 0 && memory_.bytes() / sealed_.size() * later > memory_.limit() / 2);
 }
 
 storage::VersionNo RecentWrites::collect(storage::VersionNo after, graph::DatabaseNo database,

@@ -40,9 +40,8 @@ class RecentWrites {
   // kConflict: something in the read set, read from version `base`, has been written since. Databases share
   // only the system records.
   Status validate(const graph::ReadSet& read_set, storage::VersionNo base, graph::DatabaseNo database = 0) const;
-  // The terms of the read set that have been written since `base`.
-  graph::TermSet contested_part(const graph::ReadSet& read_set, storage::VersionNo base,
-                                graph::DatabaseNo database) const;
+  // Whether the commits since `base` take over half of the room for write sets.
+  bool forgets_soon(storage::VersionNo base) const;
   // Adds the writes to a database after a version to *all. Returns the version to continue with.
   storage::VersionNo collect(storage::VersionNo after, graph::DatabaseNo database, graph::WriteSet* all) const;
 

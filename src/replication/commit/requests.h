@@ -46,16 +46,14 @@ struct StatementTag {
   std::shared_ptr<WaitReport> waits;         // receives the statement's own waits; may be null
   // Only in an explicit transaction:
   uint64_t number = 0;  // counts from 1
-  uint64_t key = 0;     // a hash of the user, the database and the shape
+  uint64_t key = 0;     // a hash of the user, the database and the shape without its variables
 };
 
 // Whom a write is for, as far as reservations (reservations.h) need to know.
 struct Requester {
   uint64_t transaction = 0;  // the number that SHOW TRANSACTIONS knows it by; 0: none
-  uint64_t statement = 0;  // a hash of the user, the database and the first statement's text; 0: nothing is remembered
   // Polled while it waits, on any thread and under a lock. An error ends the wait. May be null.
   std::function<std::optional<Error>()> interruption;
-  uint64_t parameters = 0;  // a hash of the first statement's parameters; 0: unknown
   std::string user;
   StatementTag tag;
 };
@@ -70,7 +68,7 @@ struct WriteWait {
 // What is found when a run's reads and writes are claimed.
 enum class Claim : uint8_t {
   kFirm,     // its commit will pass
-  kBlocked,  // it is valid so far, but another reservation is in its way
+  kBlocked,  // another reservation is in its way
   kStale,    // others have changed what it read
 };
 
@@ -118,39 +116,9 @@ struct CommitOutcome {
 };
 using CommitCallback = std::function<void(Result<CommitOutcome>)>;
 
-// An explicit transaction: works on a fork and records a read set. Any role, one at a time. The fork is of `applied`,
-// or of the head after a wait for a reservation. Its reads count only after its commit, or after Replica::confirm.
-class ExplicitTransaction {
- public:
-  virtual ~ExplicitTransaction() = default;  // rolls back
-  virtual graph::GraphTransaction& graph() = 0;
-  // It begins in database 0. This begins it anew, on the same version, in another one; the former graph() is gone.
-  virtual void use(graph::DatabaseNo database) = 0;
-  virtual Position read_position() const = 0;
-  Author author;                           // set before the commit
-  virtual bool outlived_term() const = 0;  // true: leadership changed, so only confirmed reads can go on
+enum class Ending : uint8_t { kCommit, kRollback, kConflict };  // of an explicit transaction's statements
 
-  // ---- reservations
-  Requester requester;  // set before the first of these calls
-  // Call before the first statement. True: transactions like this one have lost lately, so it has reserved what they
-  // needed, and goes on after Replica::renew.
-  virtual bool reserve_as_remembered() = 0;
-  virtual void begin_statement(const StatementTag& statement) = 0;  // call before each run of a statement
-  // Whether claim() is going to reserve the statement's reads, as far as that is known yet.
-  virtual bool reserves_reads() = 0;
-  // Call after each statement, before its answer leaves. Unless it is firm, Replica::renew or withdraw() follows.
-  // is_repeatable: all statements so far have ended, and could run again on a newer version.
-  virtual Claim claim(bool is_repeatable) = 0;
-  // Call after the last statement. Later transactions then reserve the kinds of reads that this one has overwritten.
-  enum class Ending : uint8_t { kCommit, kRollback, kConflict };
-  virtual void end_statements(Ending ending) = 0;
-  // Whether the reads and changes so far are so few that a thread with other clients may claim or check them.
-  virtual bool is_small() const = 0;
-  // Ends its reservation and a wait in Replica::renew, and takes no other before the commit.
-  virtual void withdraw() = 0;
-  // True: the server has just answered, and it is the client's turn.
-  virtual void set_idle(bool idle) = 0;
-};
+class ForkTransaction;
 
 // A series of transactions, each of which begins before its predecessor is durable. Their commits call back once they
 // are proposed. If one is lost, all later ones are lost too. Any role, one at a time.
@@ -158,13 +126,13 @@ class CommitPipeline {
  public:
   virtual ~CommitPipeline() = default;
   // Both see all earlier commits of the series. kLeadershipLost: some of those may have been lost.
-  virtual Result<std::unique_ptr<ExplicitTransaction>> begin() = 0;
+  virtual Result<std::unique_ptr<ForkTransaction>> begin() = 0;
   virtual Result<storage::VersionRef> after_commit() = 0;  // call once for each commit that has succeeded
   virtual uint64_t durable_commits() const = 0;            // a lower bound
   // Reserves the database of `like` for the next transaction, so that its commit cannot conflict. Calls back when that
   // transaction may begin.
-  virtual void reserve_database(ExplicitTransaction& like, std::function<void(Status)> done) = 0;
-  virtual void set_idle(bool idle) = 0;  // of that reservation; see ExplicitTransaction
+  virtual void reserve_database(ForkTransaction& like, std::function<void(Status)> done) = 0;
+  virtual void set_idle(bool idle) = 0;  // of that reservation; see ForkTransaction
   // Calls back when everything that the series has read and written is committed. No result may leave before.
   virtual void flush(std::function<void(Result<Position>)> done) = 0;
 };

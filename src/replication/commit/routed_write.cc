@@ -104,6 +104,7 @@ class ClientWork::RoutedWrite : public std::enable_shared_from_this<RoutedWrite>
   void commit(std::unique_ptr<ForkTransaction> fork) {
     reservation_ = fork->reservation();
     reservation_->set_idle(false);
+    fork->begin_commit();
     if (fork->pipeline) pipeline_ = fork->pipeline;
     if (work_.hook_ == nullptr || !fork->graph().awaits_triggers()) return choose_commit_route(std::move(fork));
     work_.hook_->post(database_, work_.worker_.guarded([self = shared_from_this(), fork = std::move(fork)]() mutable {
@@ -196,25 +197,40 @@ class ClientWork::RoutedWrite : public std::enable_shared_from_this<RoutedWrite>
         self->work_.worker_.post([self] { self->claim(); });
       });
     }
+    if (claim == Claim::kStale)
+      return refreshes_++ < kMaxWorkerRuns && fork_->can_be_refreshed() ? refresh() : repeat();
     std::unique_ptr<ForkTransaction> fork = std::move(fork_);
     std::string change_set = std::move(change_set_);
-    if (claim == Claim::kStale) {
-      if (const Status rerouted = reroute(conflict_error()); !rerouted.ok()) fail_when_visible(rerouted.error());
-      return;
-    }
     if (progress_.route == WriteRoute::kShadow)
       return std::make_shared<HugeCommit>(work_.for_steps(), std::move(fork), on_end())->start();
     if (progress_.route == WriteRoute::kParts) return commit_in_parts(std::move(fork), std::move(change_set));
     // The head already contains the conflicting write, so a rerun on the lane need not wait for that write's commit.
     auto on_conflict = [self = shared_from_this()](Error why) {
       if (self->next() != WriteRoute::kLane) return Status(std::move(why));
-      self->reservation_->lose();
       return self->reroute(why);
     };
     auto job = std::make_shared<CommitJob>(std::move(fork), std::move(change_set), work_.routes_,
                                            std::move(on_conflict), on_end());
     job_reports_fate_ = job->pipelined;
     work_.lane_.submit(std::move(job));
+  }
+
+  // Only the triggers or the deferred checks have read stale data, so only those run again.
+  void refresh() {
+    work_.renew(*fork_, [self = shared_from_this()](Result<std::unique_ptr<ForkTransaction>> renewed) {
+      if (!renewed.ok()) return self->finish(renewed.error());
+      self->work_.worker_.post([self, fork = std::move(renewed).value()]() mutable {
+        if (!fork->refresh(*self->fork_)) return self->repeat();
+        self->fork_ = nullptr;
+        self->commit(std::move(fork));
+      });
+    });
+  }
+
+  void repeat() {
+    fork_ = nullptr;
+    std::string().swap(change_set_);
+    if (const Status rerouted = reroute(conflict_error()); !rerouted.ok()) fail_when_visible(rerouted.error());
   }
 
   // Delays the error until the conflicting write is applied, so that the client's retry sees that write.
@@ -244,19 +260,10 @@ class ClientWork::RoutedWrite : public std::enable_shared_from_this<RoutedWrite>
       const env::RoleHandle& worker = self->work_.worker_;
       self->write_->post_run(worker.runner(), worker.guarded([self] { self->run_on_fork(); }));
     };
-    if (reservation_ != nullptr || reserve_as_remembered()) return work_.await_turn(*reservation_, std::move(ready));
+    if (reservation_ != nullptr) return work_.await_turn(*reservation_, std::move(ready));
     work_.await_leaders_version({}, [ready = std::move(ready)](const Result<ReadVersion>& version) {
       ready(version.ok() ? Status() : Status(version.error()));
     });
-  }
-
-  bool reserve_as_remembered() {
-    std::shared_ptr<Leadership> leadership = work_.chain_.leadership();
-    if (leadership == nullptr || !work_.reservations_->may_remember()) return false;
-    auto made =
-        std::make_shared<Reservation>(work_.reservations_, std::move(leadership), database_, write_->requester());
-    if (made->reserve_as_remembered()) reservation_ = std::move(made);
-    return reservation_ != nullptr;
   }
 
   void run_on_fork() {
@@ -356,11 +363,12 @@ class ClientWork::RoutedWrite : public std::enable_shared_from_this<RoutedWrite>
   const CommitCallback done_;
   const bool expects_faults_ = work_.prefetch_.expects_faults(database_);
   bool is_prefetching_ = false, has_prefetched_ = false;
+  int refreshes_ = 0;
   WriteProgress progress_;
   std::optional<Error> first_conflict_;
   FateCallback pipeline_;  // see ForkTransaction
   bool job_reports_fate_ = false;
-  std::shared_ptr<Reservation> reservation_;  // null until the write runs on a fork or reserves in advance
+  std::shared_ptr<Reservation> reservation_;  // null until the write runs on a fork
   std::unique_ptr<ForkTransaction> fork_;     // fork_ and change_set_ are held here until the claim is decided
   std::string change_set_;
 };
@@ -369,9 +377,8 @@ SteppedCommit::Dependencies ClientWork::for_steps() {
   return {lane_, chain_, log_, board_, prefetch_, worker_, routes_, limits_.large_bytes / kPartsAtThreshold};
 }
 
-void ClientWork::erase_deleted(std::unique_ptr<ExplicitTransaction> transaction, bool confirmed,
+void ClientWork::erase_deleted(std::unique_ptr<ForkTransaction> fork, bool confirmed,
                                std::function<void(Status)> done) {
-  std::unique_ptr<ForkTransaction> fork(static_cast<ForkTransaction*>(transaction.release()));
   auto ended = [done = std::move(done)](const Result<raft::LogIndex>& index, const graph::WriteCounters&) {
     done(index.ok() ? Status() : Status(index.error()));
   };
@@ -388,9 +395,8 @@ void ClientWork::autocommit(std::shared_ptr<ClientWrite> write, CommitCallback d
   std::make_shared<RoutedWrite>(*this, database, undrops, std::move(write), std::move(done))->start();
 }
 
-void ClientWork::commit(std::unique_ptr<ExplicitTransaction> transaction, std::shared_ptr<ClientWrite> again,
+void ClientWork::commit(std::unique_ptr<ForkTransaction> fork, std::shared_ptr<ClientWrite> again,
                         CommitCallback done) {
-  std::unique_ptr<ForkTransaction> fork(static_cast<ForkTransaction*>(transaction.release()));
   if (!fork->graph().has_changes()) {
     fork->withdraw();
     return done(CommitOutcome{fork->read_position(), fork->graph().counters()});

@@ -65,10 +65,10 @@ inline constexpr int kMaxWorkerRuns = 8;
 // A small write is cheap to repeat, so it loses this often before its reservation is widened to unrelated data.
 inline constexpr int kExactRerunsOfSmallWrite = 3;
 static_assert(kExactRerunsOfSmallWrite + 3 < kMaxWorkerRuns);
+inline constexpr size_t kTermsOfCostlyRun = 1000;  // a write that reads and writes fewer terms counts as small
 
-// A claim copies and validates the transaction's whole read and write sets. After this many claims, only the additions
-// are processed, which is cheaper and has the same outcome.
-inline constexpr uint64_t kWholeClaims = 8;
+// A transaction validates so many statements against each recent commit, and later ones against their union.
+inline constexpr uint64_t kValidationsWithoutUnion = 16;
 
 // ---- the commit of a fork
 

@@ -15,7 +15,7 @@
 //
 // Every state except kWorker can end in a commit. On the lane, a write runs on the head and cannot conflict. On a
 // worker, a write runs on a fork and is validated afterwards. A write may wait for a reservation in any state
-// (reservations.h). A statement that might wait for the disk begins in kWorker, like an explicit transaction.
+// (contention/). A statement that might wait for the disk begins in kWorker, like an explicit transaction.
 
 #include <array>
 #include <cstdint>

@@ -22,15 +22,14 @@ struct ErasureCall {
   ServerCallHandler::Done done;
 
   void begin(int attempt) const {
-    setting.services->replica.begin({},
-                                    [*this, attempt](Result<std::unique_ptr<replication::ExplicitTransaction>> begun) {
-                                      begun.ok() ? rewrite(std::move(begun).value(), attempt) : done(begun.error());
-                                    });
+    setting.services->replica.begin({}, [*this, attempt](Result<std::unique_ptr<replication::ForkTransaction>> begun) {
+      begun.ok() ? rewrite(std::move(begun).value(), attempt) : done(begun.error());
+    });
   }
 
   // Just after many writes, the rewrite pins pages that a checkpoint then wants to release from memory. The next
   // attempt reads those pages from the file.
-  void rewrite(std::unique_ptr<replication::ExplicitTransaction> transaction, int attempt) const {
+  void rewrite(std::unique_ptr<replication::ForkTransaction> transaction, int attempt) const {
     constexpr int kAttempts = 3;
     if (!graph::may_write_format(transaction->graph().view(), graph::kFormatWithErasure)) {
       return done(

@@ -112,7 +112,7 @@ class FakeReplica final : public replication::Replica {
   replication::ClusterProblems problems() const override { return {}; }
   raft::MemberId leader_hint() const override { return leader; }
   bool routes_may_be_stale() const override { return false; }
-  void erase_deleted(std::unique_ptr<replication::ExplicitTransaction>, bool, std::function<void(Status)>) override {}
+  void erase_deleted(std::unique_ptr<replication::ForkTransaction>, bool, std::function<void(Status)>) override {}
   replication::QuorumLatency latency() const override { return {}; }
   std::optional<env::Duration> cluster_time() const override { return std::nullopt; }
   void wait_for_leader(env::Duration, std::function<void(Status)> done) override {
@@ -134,18 +134,18 @@ class FakeReplica final : public replication::Replica {
     commits.emplace_back(std::move(work), std::move(done));
   }
   void begin(std::vector<std::string>,
-             std::function<void(Result<std::unique_ptr<replication::ExplicitTransaction>>)> done) override {
-    if (behind) return catch_ups.push_back([done] { done(std::unique_ptr<replication::ExplicitTransaction>()); });
+             std::function<void(Result<std::unique_ptr<replication::ForkTransaction>>)> done) override {
+    if (behind) return catch_ups.push_back([done] { done(std::unique_ptr<replication::ForkTransaction>()); });
     done(Error{ErrorCode::kNotLeader, "not the leader: 10.0.0.1:7687"});
   }
-  void confirm(const replication::ExplicitTransaction&, std::function<void(Result<replication::Position>)>) override {}
+  void confirm(const replication::ForkTransaction&, std::function<void(Result<replication::Position>)>) override {}
   Result<std::shared_ptr<replication::CommitPipeline>> begin_pipeline() override {
     return Error{ErrorCode::kNotLeader, "This fake does not begin transactions by itself."};
   }
   std::vector<replication::WriteWait> write_waits() const override { return {}; }
-  void renew(replication::ExplicitTransaction&,
-             std::function<void(Result<std::unique_ptr<replication::ExplicitTransaction>>)>) override {}
-  void commit(std::unique_ptr<replication::ExplicitTransaction>, std::shared_ptr<replication::ClientWrite>,
+  void renew(replication::ForkTransaction&,
+             std::function<void(Result<std::unique_ptr<replication::ForkTransaction>>)>) override {}
+  void commit(std::unique_ptr<replication::ForkTransaction>, std::shared_ptr<replication::ClientWrite>,
               replication::CommitCallback) override {}
   void await_schema(std::vector<graph::SchemaTask> tasks, env::Duration, std::function<void(Status)> done) override {
     schema_waits.emplace_back(std::move(tasks), std::move(done));

@@ -75,13 +75,6 @@ uint64_t digest_of_value(const graph::Value& value, uint64_t seed, std::string* 
   return checksum64(*buffer, seed);
 }
 
-bool may_write_anything(const graph::AccessRights* rights) {
-  using enum graph::PrivilegeAction;
-  if (rights == nullptr || rights->unlimited()) return true;
-  return std::ranges::any_of(std::array{kCreateElement, kDeleteElement, kSetLabel, kRemoveLabel, kSetProperty},
-                             [&](graph::PrivilegeAction action) { return rights->is_granted_for_some(action); });
-}
-
 Error answer_withheld(const std::string& why) {
   return {ErrorCode::kAlreadyCommitted,
           "The transaction with this idempotency key has been committed. Its answer cannot be given, since " + why};
@@ -160,7 +153,7 @@ KeyedTransaction::KeyedTransaction(const StatementSetting& setting, std::string_
       id_(receipt_id(graph::Owner::of(setting.rights.get(), setting.user).identity, key)),
       value_format_(format_bits(setting.format)),
       read_rules_(setting.read_access() == nullptr ? 0 : setting.read_access()->id()),
-      may_write_(may_write_anything(setting.rights.get())) {}
+      may_write_(setting.rights == nullptr || setting.rights->may_write_anything()) {}
 
 bool KeyedTransaction::covers(const cypher::PreparedQuery& query) {
   return query.effects().needs_graph() && query.mode() != cypher::QueryMode::kExplain &&
@@ -239,10 +232,10 @@ Result<std::optional<graph::Receipt>> KeyedTransaction::receipt() const {
     if (receipt.content.size() >= kKeptBytes) break;
     const Told& told = *answer.told;
     const bool fits = told.kept && receipt.content.size() + told.kept->size() <= kKeptBytes;
-    const bool ended = told.ended || (told.all_produced && told.rows_produced == told.rows.count);
+    const bool ended = told.ended || (told.all_produced && told.produced.count == told.rows);
     out.u64(answer.digest);
     for (const auto counter : kReceiptCounters) out.varint(answer.counters.*counter);
-    out.u8(ended && (fits || told.rows.count == 0) ? 1 : 0);
+    out.u8(ended && (fits || told.rows == 0) ? 1 : 0);
     out.bytes(fits ? std::string_view(*told.kept) : std::string_view());
   }
   if (read_rules_ != 0) out.u64(read_rules_);

@@ -15,7 +15,8 @@ constexpr size_t kMaxRowsInMemoryBytes = size_t{256} << 20;
 
 }  // namespace
 
-void RecordBuffer::append(const cypher::RowBatch& batch, const ValueFormat& format, const graph::GraphView& view) {
+void RecordBuffer::append(const cypher::RowBatch& batch, const ValueFormat& format, const graph::GraphView& view,
+                          RowDigest* digest) {
   std::string message;
   graph::EntityReader entities(view);
   const size_t rows = batch.rows();
@@ -27,6 +28,7 @@ void RecordBuffer::append(const cypher::RowBatch& batch, const ValueFormat& form
     for (size_t column = 0; column < batch.columns; ++column) {
       encode_value(batch.values[row * batch.columns + column], format, &entities, &writer, batch.made_entities);
     }
+    if (digest != nullptr) digest->add(message);
     append_message(message, &bytes_);
     ends_.push_back(bytes_.size());
   }
@@ -89,11 +91,10 @@ Status RecordBuffer::load_spilled_rows() {
   return {};
 }
 
-size_t RecordBuffer::take(size_t max_rows, size_t max_bytes, std::string* out, RowDigest* digest) {
+size_t RecordBuffer::take(size_t max_rows, size_t max_bytes, std::string* out) {
   size_t taken = 0;
   size_t end = begin_;
   while (taken < max_rows && !ends_.empty() && end - begin_ < max_bytes) {
-    if (digest != nullptr) digest->add(std::string_view(bytes_).substr(end, ends_.front() - end));
     end = ends_.front();
     ends_.pop_front();
     ++taken;

@@ -13,7 +13,7 @@
 
 namespace graft::server {
 
-// An order-sensitive digest of the result rows sent to a client. Identical bytes give equal digests.
+// An order-sensitive digest of encoded rows. Identical bytes give equal digests.
 struct RowDigest {
   uint64_t count = 0, sum = 0;
   void add(std::string_view row) {
@@ -31,7 +31,8 @@ class RecordBuffer {
   explicit RecordBuffer(cypher::MemoryShare share = cypher::MemoryShare(nullptr)) : share_(std::move(share)) {}
 
   // Encodes the rows; entities are read from `view` now. Call charge() or charge_or_spill() afterwards.
-  void append(const cypher::RowBatch& batch, const ValueFormat& format, const graph::GraphView& view);
+  void append(const cypher::RowBatch& batch, const ValueFormat& format, const graph::GraphView& view,
+              RowDigest* digest = nullptr);
   Status append_messages(std::string_view rows);  // as take() gives them
   Status charge();                                // kOutOfMemory
 
@@ -46,9 +47,8 @@ class RecordBuffer {
   size_t rows() const { return ends_.size(); }
   size_t bytes() const { return bytes_.size() - begin_; }
   std::string_view messages() const { return std::string_view(bytes_).substr(begin_); }
-  // Moves up to max_rows rows, and not much more than max_bytes, to *out (null: drops them); returns how many. digest:
-  // updated with these rows; may be null.
-  size_t take(size_t max_rows, size_t max_bytes, std::string* out, RowDigest* digest = nullptr);
+  // Moves up to max_rows rows, and not much more than max_bytes, to *out (null: drops them); returns how many.
+  size_t take(size_t max_rows, size_t max_bytes, std::string* out);
   void clear();
 
  private:

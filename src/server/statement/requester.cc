@@ -1,15 +1,30 @@
 #include "server/statement/requester.h"
 
-#include <array>
+#include <absl/strings/ascii.h>
 
 #include "base/checksum.h"
 
 namespace graft::server {
 namespace {
 
-uint64_t hash_in_setting(const StatementSetting& setting, uint64_t statement) {
-  const std::array<uint64_t, 3> parts{checksum64(setting.user), setting.database->number(), statement};
-  return checksum64({reinterpret_cast<const char*>(parts.data()), sizeof(parts)});
+// Object mappers generate the names of variables and parameters. The key therefore has only a shape's punctuation, and
+// the names after a dot, or after a colon outside a map.
+uint64_t statement_key(const StatementSetting& setting, std::string_view shape) {
+  std::string kept, brackets, dropped;
+  kept.reserve(shape.size());
+  bool is_quoted = false, keeps_name = false;
+  for (const char c : shape) {
+    is_quoted ^= c == '`';
+    const bool is_name = is_quoted || c == '`' || c == '_' || (!absl::ascii_ispunct(c) && c != ' ');
+    if (c == '(' && !is_name) kept += dropped;  // the name of a function
+    (!is_name || keeps_name ? kept : dropped) += c;
+    if (is_name) continue;
+    dropped.clear();
+    if (c == '(' || c == '[' || c == '{') brackets += c;
+    if ((c == ')' || c == ']' || c == '}') && !brackets.empty()) brackets.pop_back();
+    keeps_name = c == '.' || (c == ':' && !brackets.ends_with('{'));
+  }
+  return checksum64(kept, checksum64(setting.user, setting.database->number()));
 }
 
 }  // namespace
@@ -20,7 +35,7 @@ replication::StatementTag tag_of(const StatementSetting& setting, const Statemen
   if (statement.run != nullptr) tag.waits = {statement.run, &statement.run->waits};
   if (prepared == nullptr) return tag;
   tag.shape = std::make_shared<const std::string>(prepared->shape().text);  // must not keep a large plan alive
-  tag.key = hash_in_setting(setting, prepared->shape().hash);
+  if (number != 0) tag.key = statement_key(setting, *tag.shape);
   return tag;
 }
 
@@ -45,10 +60,7 @@ replication::Requester requester_of(const StatementSetting& setting, const State
                  "The transaction reached its timeout while it waited for another one or for the disks, and was rolled "
                  "back. SHOW TRANSACTIONS tells which transactions block others."};
   };
-  return {.transaction = first.transaction_number,
-          .statement = hash_in_setting(setting, checksum64(first.text)),
-          .interruption = std::move(interruption),
-          .user = setting.identity()};
+  return {.transaction = first.transaction_number, .interruption = std::move(interruption), .user = setting.identity()};
 }
 
 }  // namespace graft::server

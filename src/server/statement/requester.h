@@ -1,6 +1,6 @@
 #pragma once
 
-// Describes a client's write to the reservation table (replication/commit/reservations.h).
+// Describes a client's write to the reservation table (replication/commit/contention).
 
 #include <memory>
 

@@ -1,6 +1,6 @@
 #pragma once
 
-// One statement's result: the remaining execution and the rows buffered for PULL.
+// One statement's result: the rows buffered for PULL, and the rest of the execution that StatementRunner has started.
 
 #include <memory>
 #include <optional>
@@ -15,10 +15,10 @@ namespace graft::server {
 
 // The part of a result already sent to the client of an explicit transaction.
 struct Told {
-  RowDigest rows;
+  uint64_t rows = 0;
   bool ended = false;  // the end of the result was reported
   // How far the statement has run, which may be further.
-  uint64_t rows_produced = 0;
+  RowDigest produced;
   bool all_produced = false;
   std::optional<std::string> kept;  // the rows, for a receipt; nullopt: they are not wanted, or too long
 };
@@ -44,25 +44,8 @@ class StatementResult {
     if (execution_ != nullptr) canceller_->detach_if(execution_.get());
   }
 
-  // Starts every client read and runs it far enough for the first reply. The result shares ownership of the view. The
-  // io role runs only reads that have always been short. It and the control role run them to completion, or return
-  // null: then a worker must run the read from the start.
-  static Result<std::shared_ptr<StatementResult>> read(const StatementSetting& setting, const Statement& statement,
-                                                       Prepared prepared, std::shared_ptr<const graph::GraphView> view,
-                                                       RunOn role);
-
   // The whole result of EXPLAIN. Not on the io role.
   void explain() { plan_ = prepared_->plan(); }
-  // A read that produce() runs; the result shares ownership of the view.
-  void start(const Statement& statement, std::shared_ptr<const graph::GraphView> view);
-  // CALL { } IN TRANSACTIONS: reads the version; `batches` begins the transactions that produce() returns with.
-  void start_batches(const Statement& statement, std::shared_ptr<const graph::GraphView> view,
-                     std::unique_ptr<cypher::BatchTransactions> batches);
-  // Runs a write to its end inside a transaction; the rows are kept. Error: the transaction has to be rolled back.
-  Status run_write(const Statement& statement, graph::GraphTransaction& transaction);
-  // The same on the io role, under the rule for short reads. Returns false if a worker has to run the write, which has
-  // then had no effect.
-  Result<bool> try_write_briefly(const Statement& statement, graph::GraphTransaction& transaction);
   // Takes ownership of rows produced on the lane.
   void adopt(RecordBuffer rows, std::optional<cypher::PlanDescription> profile, graph::WriteCounters counters);
   // Gives that answer again. A client that asks for more than was kept gets answer_not_kept().
@@ -96,7 +79,7 @@ class StatementResult {
 
   // Takes buffered rows for the client; see RecordBuffer::take.
   size_t tell_rows(size_t max_rows, size_t max_bytes, std::string* out);
-  uint64_t rows_told() const { return told_->rows.count; }
+  uint64_t rows_told() const { return told_->rows; }
   void tell_end() { told_->ended = true; }
   std::shared_ptr<const Told> told() const { return told_; }
 
@@ -114,11 +97,7 @@ class StatementResult {
   const std::shared_ptr<Canceller>& canceller() const { return canceller_; }
 
  private:
-  Result<bool> read_first(const Statement& statement, std::shared_ptr<const graph::GraphView> view, RunOn role);
-  Status write(const Statement& statement, graph::GraphTransaction& transaction, bool brief);
-  void use_sources(const Statement& statement);
-  void execute(std::shared_ptr<const graph::GraphView> view, graph::GraphTransaction* transaction,
-               cypher::ExecutionOptions options);
+  friend class StatementRunner;
   Status produce_batch(size_t max_rows);
   Status abandon_on_error(Status status);
 

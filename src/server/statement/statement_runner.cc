@@ -12,6 +12,18 @@ namespace graft::server {
 namespace {
 
 constexpr size_t kRowsPerStep = 1024;
+constexpr size_t kFirstRows = 128, kFirstBytes = size_t{64} << 10;
+constexpr size_t kBytesOnControl = size_t{16} << 20;
+constexpr uint64_t kBytesForBackup = uint64_t{1} << 30;
+constexpr env::Duration kTimeOnIo = std::chrono::microseconds(500);
+constexpr env::Duration kTooLong = std::chrono::seconds(1);
+
+// Whether a run on this role has the outcome that a run on a worker would have.
+bool is_final(RunOn role, const Status& status, const StatementResult& result) {
+  if (role == RunOn::kWorker) return true;
+  if (status.ok()) return result.done();
+  return role == RunOn::kIo ? status.error().code == ErrorCode::kInternal : status.error().code != ErrorCode::kTimeout;
+}
 
 // Leaves out the time that a replay of the transaction's new changes would take too.
 class ClockWithoutWrites final : public env::Clock {
@@ -101,14 +113,100 @@ void StatementRunner::audit(const Status& outcome, const std::function<void()>& 
   if (recorded != nullptr) recorded();
 }
 
-std::shared_ptr<cypher::Execution> StatementRunner::start(const StatementSetting& setting, Prepared prepared,
-                                                          const graph::GraphView& view,
+// ---- execution
+
+std::shared_ptr<cypher::Execution> StatementRunner::start(const graph::GraphView& view,
                                                           graph::GraphTransaction* transaction,
-                                                          cypher::ExecutionOptions options, Canceller& canceller) {
+                                                          cypher::ExecutionOptions options) {
+  if (statement_.sources != nullptr) statement_.sources->rewind();
   std::shared_ptr<cypher::Execution> execution =
-      setting.engine().start(std::move(prepared), view, transaction, std::move(options));
-  canceller.attach(execution);
+      setting_.engine().start(prepared_, view, transaction, std::move(options));
+  statement_.canceller->attach(execution);
   return execution;
+}
+
+Result<bool> StatementRunner::step(cypher::Execution& execution, const cypher::PreparedQuery& query, size_t max_rows,
+                                   RowSink sink, std::optional<cypher::PlanDescription>* profile) {
+  bool ended = false;
+  GRAFT_TRY_ASSIGN(cypher::RowBatch batch, execution.next(max_rows, &ended));
+  GRAFT_TRY(sink(execution, batch, ended));
+  if (ended && query.mode() != cypher::QueryMode::kProfile) return true;
+  GRAFT_TRY(execution.run_within([&] {
+    if (ended) *profile = execution.profile();
+    batch = {};  // the rows count as the statement's memory until they are freed within the statement
+    return Status();
+  }));
+  return ended;
+}
+
+// A backup reads whole pages and log entries, and has to work however little memory queries may use.
+bool StatementRunner::serves_backup() const {
+  return prepared_->is_server_call() && prepared_->effects().has(cypher::Effect::kTransfersPages);
+}
+
+std::shared_ptr<StatementResult> StatementRunner::open(PastVersions::View view, graph::GraphTransaction* transaction,
+                                                       RunOn role, std::unique_ptr<cypher::BatchTransactions> batches) {
+  auto result = std::make_shared<StatementResult>(setting_, prepared_, statement_.canceller);
+  const env::Duration time = role == RunOn::kIo        ? kTimeOnIo
+                             : role == RunOn::kControl ? kTimeOnControl
+                                                       : env::Duration(0);
+  cypher::ExecutionOptions options = execution_options(setting_, statement_, *view, transaction, time);
+  options.brief = role == RunOn::kIo;
+  options.batches = batches.get();
+  if (transaction == nullptr && serves_backup()) {
+    options.memory_budget_bytes = std::max(options.memory_budget_bytes, kBytesForBackup);
+    options.memory_pool = nullptr;
+    result->rows_ = RecordBuffer();
+  }
+  result->sources_ = statement_.sources;
+  result->transaction_number_ = statement_.transaction_number;
+  result->batches_ = std::move(batches);
+  result->view_ = std::move(view);
+  result->execution_ = start(*result->view_, transaction, std::move(options));
+  return result;
+}
+
+bool StatementRunner::may_run_on_io(bool writes, env::Duration now) const {
+  using enum cypher::Effect;
+  return prepared_->running_time().is_short() && setting_.services->io_backoff->may_run(now) &&
+         (!writes || (statement_.memory == nullptr && prepared_->effects().only({kReadsGraph, kWritesGraph})));
+}
+
+Result<std::shared_ptr<StatementResult>> StatementRunner::run(PastVersions::View view,
+                                                              graph::GraphTransaction* transaction, RunOn role) {
+  const StatementServices& services = *setting_.services;
+  const bool on_io = role == RunOn::kIo, writes = transaction != nullptr;
+  const env::Duration begun = services.clock.monotonic();
+  if (on_io && !may_run_on_io(writes, begun)) return std::shared_ptr<StatementResult>();
+  const IoStatement::Running running(on_io ? services.io_statement : nullptr, statement_.canceller);
+  std::shared_ptr<StatementResult> result;
+  Status status;
+  const auto attempt = [&] {
+    result = open(std::move(view), transaction, role);
+    // A server call starts the statement again, so no row may leave before the last call.
+    status = role == RunOn::kControl                           ? result->produce(SIZE_MAX, kBytesOnControl)
+             : !writes && serves_backup()                      ? result->produce(SIZE_MAX, SIZE_MAX)
+             : !on_io && (writes || prepared_->calls_server()) ? result->produce_all()
+                                                               : result->produce(kFirstRows, kFirstBytes);
+    const env::Duration ended = services.clock.monotonic();
+    prepared_->running_time().note(status.ok() && result->done() ? ended - begun : kTooLong);
+    if (on_io) services.io_backoff->ran(begun, ended);
+    if (is_final(role, status, *result))
+      return statement_.server_calls == nullptr || !statement_.server_calls->pending();
+    result = nullptr;
+    status = {};
+    return false;
+  };
+  const graph::WriteCounters before = writes ? transaction->counters() : graph::WriteCounters();
+  if (writes && on_io) transaction->limit_cost(replication::kSmallWriteCost);
+  writes ? transaction->try_or_roll_back(attempt) : attempt();
+  if (writes) transaction->limit_cost(std::nullopt);
+  GRAFT_TRY(std::move(status));
+  if (!writes || result == nullptr) return result;
+  result->set_counters(transaction->counters() - before);
+  warn_of_orphans(setting_, statement_, *prepared_, transaction->view());
+  GRAFT_TRY(transaction->memory_status());
+  return result;
 }
 
 Result<StatementRunner::Outcome> StatementRunner::plan_write(graph::GraphTransaction& transaction, LaneBudget budget) {
@@ -144,40 +242,22 @@ Result<StatementRunner::Outcome> StatementRunner::write(graph::GraphTransaction&
 // `clock` measures the budget; null stands for the statement's own clock.
 Result<StatementRunner::Outcome> StatementRunner::execute(graph::GraphTransaction& transaction, LaneBudget budget,
                                                           const env::Clock* clock, RowSink sink) {
-  if (statement_.sources != nullptr) statement_.sources->rewind();
   cypher::ExecutionOptions options =
       execution_options(setting_, statement_, transaction.view(), &transaction, budget.time);
   if (clock != nullptr) options.clock = clock;
   options.brief = budget.applies();
-  const std::shared_ptr<cypher::Execution> execution =
-      start(setting_, prepared_, transaction.view(), &transaction, std::move(options), *statement_.canceller);
+  const std::shared_ptr<cypher::Execution> execution = start(transaction.view(), &transaction, std::move(options));
   if (budget.applies()) transaction.limit_cost(replication::kLaneCost);
   const absl::Cleanup over = [&] {
     transaction.limit_cost(std::nullopt);
     statement_.canceller->detach();
   };
-  Result<Outcome> outcome = drain(*execution, transaction, sink);
-  if (outcome.ok()) return outcome;
+  Result<bool> ended = false;
+  while (ended.ok() && !*ended) ended = step(*execution, *prepared_, kRowsPerStep, sink, &profile_);
+  Status status = ended.ok() ? transaction.check_before_triggers() : Status(ended.error());
+  if (status.ok()) return Outcome::kDone;
   failure_cause_ = execution->failure_cause();
-  return over_budget_or(std::move(outcome).error(), budget.time);
-}
-
-Result<StatementRunner::Outcome> StatementRunner::drain(cypher::Execution& execution,
-                                                        graph::GraphTransaction& transaction, RowSink sink) {
-  for (bool done = false; !done;) {
-    GRAFT_TRY_ASSIGN(cypher::RowBatch batch, execution.next(kRowsPerStep, &done));
-    GRAFT_TRY_ASSIGN(const Outcome taken, sink(execution, batch, done));
-    if (taken != Outcome::kDone) return taken;
-    if (done) break;
-    // The batch counts as the statement's memory until it is freed within the statement.
-    GRAFT_TRY(execution.run_within([&] {
-      batch = {};
-      return Status();
-    }));
-  }
-  if (prepared_->mode() == cypher::QueryMode::kProfile) profile_ = execution.profile();
-  GRAFT_TRY(transaction.check_before_triggers());
-  return Outcome::kDone;
+  return over_budget_or(std::move(status).error(), budget.time);
 }
 
 StatementRunner::WholeRun StatementRunner::run_whole(const StatementSetting& setting, Statement statement,
@@ -188,10 +268,10 @@ StatementRunner::WholeRun StatementRunner::run_whole(const StatementSetting& set
   runner.begin(meter);
   WholeRun run;
   uint64_t rows = 0;
-  const auto count_rows = [&](cypher::Execution&, const cypher::RowBatch& batch, bool) -> Result<Outcome> {
+  const auto count_rows = [&](cypher::Execution&, const cypher::RowBatch& batch, bool) {
     if (rows == 0 && !batch.values.empty()) run.first_value = batch.values.front();
     rows += batch.rows();
-    return Outcome::kDone;
+    return Status();
   };
   run.outcome = with_memory_errors([&]() -> Result<Outcome> {
     GRAFT_TRY(admit_to_tenant(setting, &statement));  // no session ends a planning that exceeds the time limit

@@ -8,6 +8,7 @@
 
 #include "server/audit/transaction_entries.h"
 #include "server/statement/containment.h"
+#include "server/statement/result.h"
 #include "server/statement/statement_meter.h"
 
 namespace graft::server {
@@ -21,11 +22,12 @@ class StatementRunner {
     bool insists = false;   // tries even a statement that is expected to take longer
     bool applies() const { return time != env::Duration(0); }
   };
-  // Takes the next rows. Returns kOverBudget if the rows are too many for the lane.
-  using RowSink = absl::FunctionRef<Result<Outcome>(cypher::Execution&, const cypher::RowBatch&, bool is_last)>;
+  // Takes the next rows. On the lane, kQueryMemory sends the statement to a worker.
+  using RowSink = absl::FunctionRef<Status(cypher::Execution&, const cypher::RowBatch&, bool is_last)>;
 
   // `setting` and `statement` must outlive the runner.
-  StatementRunner(const StatementSetting& setting, Statement& statement) : setting_(setting), statement_(statement) {}
+  StatementRunner(const StatementSetting& setting, Statement& statement, Prepared prepared = nullptr)
+      : setting_(setting), statement_(statement), prepared_(std::move(prepared)) {}
   const StatementSetting& setting() const { return setting_; }
   const Statement& statement() const { return statement_; }
 
@@ -38,10 +40,19 @@ class StatementRunner {
   // Call on the meter's thread after admit(), since only admitted statements appear in the statistics.
   void report_admission() const;
 
-  // Starts an admitted statement whose rows the caller pulls, and attaches the execution to the canceller.
-  static std::shared_ptr<cypher::Execution> start(const StatementSetting& setting, Prepared prepared,
-                                                  const graph::GraphView& view, graph::GraphTransaction* transaction,
-                                                  cypher::ExecutionOptions options, Canceller& canceller);
+  // Runs an admitted statement of a client far enough for the first reply, which for a write in `transaction` is its
+  // end. The result shares ownership of the view. The io role runs only statements that have always been short. That
+  // role and the control role run a statement to its end, or return null: then the statement has had no effect, and a
+  // worker must run it. Call within contained().
+  Result<std::shared_ptr<StatementResult>> run(PastVersions::View view, graph::GraphTransaction* transaction,
+                                               RunOn role);
+  // Only starts the statement. `batches` begins the transactions of CALL { } IN TRANSACTIONS.
+  std::shared_ptr<StatementResult> open(PastVersions::View view, graph::GraphTransaction* transaction,
+                                        RunOn role = RunOn::kWorker,
+                                        std::unique_ptr<cypher::BatchTransactions> batches = nullptr);
+  // Passes the next rows of any execution to the sink. Returns true at the end, where PROFILE sets *profile.
+  static Result<bool> step(cypher::Execution& execution, const cypher::PreparedQuery& query, size_t max_rows,
+                           RowSink sink, std::optional<cypher::PlanDescription>* profile);
 
   // Runs an admitted statement to its end, with a new plan if the catalog has changed. Call within contained(). Roll
   // the transaction back unless the outcome is kDone.
@@ -74,7 +85,10 @@ class StatementRunner {
   Result<Outcome> plan_write(graph::GraphTransaction& transaction, LaneBudget budget);
   Result<Outcome> execute(graph::GraphTransaction& transaction, LaneBudget budget, const env::Clock* clock,
                           RowSink sink);
-  Result<Outcome> drain(cypher::Execution& execution, graph::GraphTransaction& transaction, RowSink sink);
+  std::shared_ptr<cypher::Execution> start(const graph::GraphView& view, graph::GraphTransaction* transaction,
+                                           cypher::ExecutionOptions options);
+  bool may_run_on_io(bool writes, env::Duration now) const;
+  bool serves_backup() const;
 
   const StatementSetting& setting_;
   Statement& statement_;

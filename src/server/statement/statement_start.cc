@@ -213,7 +213,7 @@ Result<bool> StatementStart::read(PastVersions::View view, const StartFacts& fac
   if (may_wait && started_.change_wait == nullptr && prepared_->effects().has(Effect::kFollowsChanges))
     started_.change_wait = std::make_shared<cypher::ChangeWait>();
   view = view_for_read(std::move(view));
-  GRAFT_TRY_ASSIGN(result_, StatementResult::read(setting_, started_, prepared_, std::move(view), facts.role));
+  GRAFT_TRY_ASSIGN(result_, runner_.run(std::move(view), nullptr, facts.role));
   return result_ != nullptr;
 }
 
@@ -276,7 +276,7 @@ void StatementStart::await_leadership(Done done) {
     return services_.replica.wait_for_leader(kLeaderWait,
                                              flow_.callback<void>(RequestFlow::Wait::kVersion, std::move(known)));
   }
-  using Writer = std::unique_ptr<replication::ExplicitTransaction>;
+  using Writer = std::unique_ptr<replication::ForkTransaction>;
   auto caught_up = [done = std::move(done)](const Result<Writer>& unused) {
     done(unused.ok() ? Status() : Status(unused.error()));
   };

@@ -48,7 +48,7 @@ class BackgroundRun : public replication::ClientWrite, public std::enable_shared
   bool is_short() const final { return false; }
   graph::DatabaseNo database() const final { return task_.database; }
   replication::Requester requester() const final {
-    return {entry_->number(), stored_.revision, [canceller = task_.canceller] { return canceller->error(); }};
+    return {entry_->number(), [canceller = task_.canceller] { return canceller->error(); }};
   }
   void post_run(env::TaskRunner&, env::Task run) final { services_.tenants->of(task_.database).post(std::move(run)); }
 

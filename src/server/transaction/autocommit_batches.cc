@@ -11,7 +11,7 @@ constexpr size_t kFirstBatchBytes = 64 * 1024;
 
 class ReplicaBatch final : public cypher::BatchTransaction {
  public:
-  ReplicaBatch(std::unique_ptr<replication::ExplicitTransaction> transaction, std::string name,
+  ReplicaBatch(std::unique_ptr<replication::ForkTransaction> transaction, std::string name,
                std::shared_ptr<const StatementSetting> setting)
       : transaction_(std::move(transaction)), name_(std::move(name)), setting_(std::move(setting)) {
     rights = setting_->rights.get();
@@ -19,10 +19,10 @@ class ReplicaBatch final : public cypher::BatchTransaction {
   graph::GraphTransaction& graph() override { return transaction_->graph(); }
   std::string name() const override { return name_; }
   const std::shared_ptr<const StatementSetting>& setting() const { return setting_; }
-  std::unique_ptr<replication::ExplicitTransaction> take() { return std::move(transaction_); }
+  std::unique_ptr<replication::ForkTransaction> take() { return std::move(transaction_); }
 
  private:
-  std::unique_ptr<replication::ExplicitTransaction> transaction_;
+  std::unique_ptr<replication::ForkTransaction> transaction_;
   std::string name_;
   std::shared_ptr<const StatementSetting> setting_;
 };
@@ -100,8 +100,7 @@ void AutocommitStatement::Batches::start(replication::ReadVersion version) {
     auto view = std::make_shared<graph::GraphView>(
         graph::GraphView(owner_.setting_.bound(version.version)).restricted(owner_.setting_.read_access()));
     if (const Result<bool> planned = owner_.runner_.plan(*view); !planned.ok()) return planned.error();
-    owner_.result_ = std::make_shared<StatementResult>(owner_.setting_, owner_.prepared_, owner_.statement_.canceller);
-    owner_.result_->start_batches(owner_.statement_, std::move(view), std::move(batches));
+    owner_.result_ = owner_.runner_.open(std::move(view), nullptr, RunOn::kWorker, std::move(batches));
     return {};
   };
   owner_.flow_.on_worker(nullptr, std::move(work), [this, owner = owner_.shared_from_this()](const Status& status) {
@@ -114,10 +113,9 @@ void AutocommitStatement::Batches::start(replication::ReadVersion version) {
 
 void AutocommitStatement::Batches::commit(std::unique_ptr<cypher::BatchTransaction> batch, std::function<void()> then) {
   auto& own = static_cast<ReplicaBatch&>(*batch);
-  std::unique_ptr<replication::ExplicitTransaction> transaction = own.take();
+  std::unique_ptr<replication::ForkTransaction> transaction = own.take();
   transaction->author = author_of(owner_.setting_, owner_.statement_);
   transaction->requester = requester_of(owner_.setting_, owner_.statement_);
-  transaction->requester.statement = 0;  // a batch begins without waiting, so nothing is remembered for it
   if (batch->asks_for_reservation) {
     auto reserved = [this, owner = owner_.shared_from_this(), then = std::move(then)](const Status& status) {
       owner_.result_->batch_reserved(status);

@@ -8,7 +8,7 @@
 namespace graft::server {
 namespace {
 
-using Ending = replication::ExplicitTransaction::Ending;
+using replication::Ending;
 
 // After this many, a transaction that wants to write begins as a reader, and its first write gets a retryable error.
 constexpr int kMaxElectionsAwaited = 3;
@@ -51,7 +51,7 @@ void ClientTransaction::begin(Begun done) {
 }
 
 void ClientTransaction::begin_write(Begun done) {
-  using Writer = std::unique_ptr<replication::ExplicitTransaction>;
+  using Writer = std::unique_ptr<replication::ForkTransaction>;
   auto then = [self = shared_from_this(), done = std::move(done)](Result<Writer> writer) {
     if (!writer.ok()) self->leader_work_.end();
     if (!writer.ok() && writer.error().code == ErrorCode::kNotLeader) return self->begin_read(true, done);
@@ -203,7 +203,10 @@ void ClientTransaction::produce(std::shared_ptr<StatementResult> result, size_t 
   set_idle(false);
   flow_.on_runner(
       setting_.tenant(), result->canceller(),
-      [self = shared_from_this(), result, rows, bytes] { return result->produce(rows, bytes); },
+      [self = shared_from_this(), graph = graph_, result, rows, bytes] {
+        const auto work = [&] { return result->produce(rows, bytes); };
+        return graph->writer != nullptr ? graph->writer->read_for_earlier_statements(work) : work();
+      },
       [self = shared_from_this(), done = std::move(done)](Status status) {
         const std::optional<Error> why = self->over();
         done(why ? Status(*why) : std::move(status));

@@ -18,7 +18,6 @@
 #include "server/statement/statement_start.h"
 #include "server/transaction/read_confirmation.h"
 #include "server/transaction/transaction_history.h"
-#include "server/transaction/unrecorded_reads.h"
 
 namespace graft::server {
 
@@ -71,12 +70,11 @@ class ClientTransaction : public std::enable_shared_from_this<ClientTransaction>
  private:
   // Shared with the results: a worker may run one when the transaction is gone.
   struct Graph {
-    std::unique_ptr<replication::ExplicitTransaction> writer;  // on the leader, access mode WRITE
-    std::shared_ptr<const graph::GraphView> reader;            // otherwise: a pinned version
-    PastVersions::View past;                         // read in place of either, once a statement has needed it
-    UnrecordedReads unrecorded;                      // of the writer
-    bool confirmed = false;                          // the version that the writer reads
-    std::shared_ptr<ReadConfirmation> confirmation;  // null: not requested ahead
+    std::unique_ptr<replication::ForkTransaction> writer;  // on the leader, access mode WRITE
+    std::shared_ptr<const graph::GraphView> reader;        // otherwise: a pinned version
+    PastVersions::View past;                               // read in place of either, once a statement has needed it
+    bool confirmed = false;                                // the version that the writer reads
+    std::shared_ptr<ReadConfirmation> confirmation;        // null: not requested ahead
     const graph::GraphView& present() const { return writer != nullptr ? writer->graph().view() : *reader; }
   };
 

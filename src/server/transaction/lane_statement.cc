@@ -19,7 +19,7 @@ Result<replication::ClientWrite::Outcome> LaneStatement::run_once(graph::GraphTr
   const graph::WriteCounters before = transaction.counters();
   GRAFT_TRY_ASSIGN(const Outcome outcome, run_now(transaction, budget));
   if (outcome != Outcome::kDone) return outcome;
-  auto told = std::make_shared<Told>(Told{.rows = {.count = rows_.rows()}, .ended = !rows_.has_spilled_rows()});
+  auto told = std::make_shared<Told>(Told{.rows = rows_.rows(), .ended = !rows_.has_spilled_rows()});
   if (rows_.bytes() <= KeyedTransaction::kKeptBytes) told->kept = rows_.messages();
   keyed.answered(std::move(told), transaction.counters() - before);
   GRAFT_TRY_ASSIGN(std::optional<graph::Receipt> receipt, keyed.receipt());
@@ -33,17 +33,14 @@ Result<replication::ClientWrite::Outcome> LaneStatement::run_now(graph::GraphTra
   const bool has_lost = std::exchange(ran_on_worker_, !on_lane) && is_administrative();
   StatementRunner::LaneBudget lane;
   if (on_lane) lane = {has_lost ? replication::kLaneTimeOfRecords : replication::kLaneTime, has_lost};
-  const auto keep_rows = [&](cypher::Execution& execution, const cypher::RowBatch& batch,
-                             bool is_last) -> Result<Outcome> {
+  const auto keep_rows = [&](cypher::Execution& execution, const cypher::RowBatch& batch, bool is_last) -> Status {
     GRAFT_TRY(execution.run_within([&] {
       rows_.append(batch, setting_->format, transaction.view());
       return Status();
     }));
-    if (transaction.has_own_fork())
-      GRAFT_TRY(rows_.charge_or_spill(*setting_, statement_->transaction_number, is_last));
-    else if ((on_lane && rows_.rows() > replication::kLaneRows) || !rows_.try_charge(*setting_))
-      return Outcome::kOverBudget;
-    return Outcome::kDone;
+    if (transaction.has_own_fork()) return rows_.charge_or_spill(*setting_, statement_->transaction_number, is_last);
+    if ((!on_lane || rows_.rows() <= replication::kLaneRows) && rows_.try_charge(*setting_)) return {};
+    return Error{ErrorCode::kQueryMemory, "The statement returns too many rows for the lane."};
   };
   return runner_->write(transaction, lane, keep_rows);
 }

@@ -17,7 +17,7 @@ class ReadConfirmation {
   using Done = std::function<void(Result<replication::Position>)>;
 
   static std::shared_ptr<ReadConfirmation> request(replication::Replica& replica,
-                                                   const replication::ExplicitTransaction& transaction) {
+                                                   const replication::ForkTransaction& transaction) {
     auto self = std::make_shared<ReadConfirmation>();
     const auto waiter = std::make_shared<Done>();
     self->waiter_ = waiter;

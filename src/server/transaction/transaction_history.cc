@@ -3,20 +3,39 @@
 #include <algorithm>
 
 #include "replication/commit/write_limits.h"
+#include "server/statement/statement_runner.h"
 
 namespace graft::server {
 namespace {
 
-constexpr size_t kEntryBytes = 512;  // about what an entry takes beside its text and parameters
+constexpr size_t kEntryBytes = 512;                      // about what an entry takes beside its text and parameters
+constexpr size_t kMaxUnrecordedBytes = size_t{1} << 20;  // small, because this memory is not charged to any pool
+constexpr uint64_t kRowsDroppedAtOnce = 1024;
 
 Error told_otherwise() { return {ErrorCode::kConflict, "The statements of the transaction have other results now."}; }
 
-}  // namespace
+// Stops descending once nothing more could be kept.
+void count_bytes(const graph::Value& value, size_t* bytes) {
+  *bytes += value.heap_bytes();
+  if (*bytes > TransactionHistory::kMaxBytes) return;
+  if (value.type() == graph::ValueType::kList)
+    for (const graph::Value& item : value.items()) count_bytes(item, bytes);
+  if (value.type() == graph::ValueType::kMap)
+    for (const auto& [key, item] : value.as_map()) count_bytes(item, bytes);
+}
 
+// About the memory that it takes to keep a statement, which has its sources, for another run.
 size_t kept_bytes(const Statement& statement) {
   size_t bytes = kEntryBytes + statement.text.size() + statement.sources->bytes();
-  for (const auto& [name, value] : statement.parameters) bytes += name.size() + sizeof(value) + value.heap_bytes();
+  for (const auto& [name, value] : statement.parameters) count_bytes(value, &(bytes += name.size() + sizeof(value)));
   return bytes;
+}
+
+}  // namespace
+
+bool TransactionHistory::has_room_for_unrecorded(const Statement& statement,
+                                                 const cypher::PreparedQuery& prepared) const {
+  return unrecorded_bytes_ + kept_bytes(statement) + prepared.memory_bytes() <= kMaxUnrecordedBytes;
 }
 
 bool TransactionHistory::has_ample_room(const Statement& statement, env::Duration took) const {
@@ -25,7 +44,11 @@ bool TransactionHistory::has_ample_room(const Statement& statement, env::Duratio
 }
 
 void TransactionHistory::add(std::shared_ptr<const Statement> statement, const StatementResult& result,
-                             env::Duration took) {
+                             env::Duration took, const StatementSetting* unrecorded) {
+  if (unrecorded != nullptr) {
+    unrecorded_bytes_ += kept_bytes(*statement) + result.prepared()->memory_bytes();
+    unrecorded_.push_back({{statement, result.told()}, *unrecorded, result.prepared()});
+  }
   if (!complete_) return;
   bytes_ += kept_bytes(*statement);
   took_ += took;
@@ -37,8 +60,7 @@ void TransactionHistory::add(std::shared_ptr<const Statement> statement, const S
   complete_ = !holds_answers && statement->sources->complete() && bytes_ <= kMaxBytes && took_ <= kLongest &&
               share_.resize(bytes_);
   if (complete_) {
-    entries_.push_back({std::move(statement), result.told(), result.counters(),
-                        result.prepared()->type() != cypher::QueryType::kRead});
+    entries_.push_back({std::move(statement), result.told(), result.counters()});
   } else {
     entries_ = {};
     share_.resize(0);
@@ -54,42 +76,52 @@ Result<replication::ClientWrite::Outcome> TransactionHistory::run(graph::GraphTr
   const env::Duration begun = setting_.services->clock.monotonic(), limit = with_budget ? on_lane : 2 * kLongest;
   StatementSetting setting = setting_;
   GRAFT_TRY(renew_rights(transaction.view(), &setting));
-  transaction.act_for(setting.limits());
   for (const Entry& entry : entries_) {
     const env::Duration left = limit - (setting_.services->clock.monotonic() - begun);
-    Status status = left > env::Duration(0) ? run_again(setting, entry, left, transaction)
-                                            : Status(Error{ErrorCode::kTimeout, "no time is left"});
-    if (status.ok()) continue;
-    if (with_budget && status.error().code == ErrorCode::kTimeout) return Outcome::kOverBudget;
-    return status.error().code == ErrorCode::kInternal ? status.error() : told_otherwise();
+    const Result<bool> same = left > env::Duration(0)
+                                  ? run_again(entry, setting, nullptr, {.timeout = left}, transaction)
+                                  : Error{ErrorCode::kTimeout, "no time is left"};
+    if (same.ok() && *same) continue;
+    if (!same.ok() && with_budget && same.error().code == ErrorCode::kTimeout) return Outcome::kOverBudget;
+    return !same.ok() && same.error().code == ErrorCode::kInternal ? same.error() : told_otherwise();
   }
   if (receipt_) GRAFT_TRY(transaction.add_receipt(*receipt_));
   return Outcome::kDone;
 }
 
-Status TransactionHistory::run_again(const StatementSetting& setting, const Entry& entry, env::Duration timeout,
-                                     graph::GraphTransaction& transaction) {
+// The graph is still unchanged, so this yields the read set that the reads would have had.
+Status TransactionHistory::record_reads(graph::GraphTransaction& transaction, const Statement& current) {
+  GRAFT_CHECK(unrecorded_.empty() || !transaction.has_changes());
+  unrecorded_bytes_ = 0;
+  for (const UnrecordedRead& read : std::exchange(unrecorded_, {}))
+    GRAFT_TRY(run_again(read.entry, read.setting, read.prepared, current, transaction));
+  return {};
+}
+
+// Runs the statement as far as its first run has come.
+Result<bool> TransactionHistory::run_again(const Entry& entry, const StatementSetting& setting, Prepared prepared,
+                                           const Statement& limits, graph::GraphTransaction& transaction) {
   Statement statement = *entry.statement;
-  statement.canceller = std::make_shared<Canceller>();
-  statement.timeout = timeout;
-  statement.timeout_code = ErrorCode::kTimeout;
-  const Told& told = *entry.told;
-  GRAFT_TRY_ASSIGN(Prepared prepared, prepare(setting, statement, transaction.view()));
-  StatementResult result(setting, std::move(prepared), statement.canceller);
-  if (entry.writes) {
-    GRAFT_TRY(result.run_write(statement, transaction));
-  } else {
-    result.start(statement, std::shared_ptr<const graph::GraphView>(std::shared_ptr<void>(), &transaction.view()));
-    GRAFT_TRY(result.produce(told.ended ? SIZE_MAX : told.rows.count, SIZE_MAX));
-  }
-  RowDigest rows;
-  do {
-    if (result.rows().has_spilled_rows()) GRAFT_TRY(result.rows().load_spilled_rows());
-    result.rows().take(told.rows.count - rows.count, SIZE_MAX, nullptr, &rows);
-  } while (rows.count < told.rows.count && result.rows().has_spilled_rows());
-  const bool same = rows == told.rows && (!told.ended || result.exhausted()) && result.counters() == entry.counters;
-  result.abandon();
-  return same ? Status() : told_otherwise();
+  statement.canceller = limits.canceller;
+  statement.timeout = limits.timeout;
+  statement.timeout_code = limits.timeout_code;
+  transaction.act_for(setting.limits());
+  StatementRunner runner(setting, statement, std::move(prepared));
+  if (runner.prepared() == nullptr) GRAFT_TRY(runner.plan(transaction.view()));
+  return runner.contained([&]() -> Result<bool> {
+    const graph::WriteCounters before = transaction.counters();
+    const bool writes = runner.prepared()->type() != cypher::QueryType::kRead;
+    const std::shared_ptr<StatementResult> result =
+        runner.open({std::shared_ptr<void>(), &transaction.view()}, writes ? &transaction : nullptr);
+    const RowDigest& rows = result->told()->produced;
+    const uint64_t wanted = entry.told->produced.count + (entry.told->all_produced ? 1 : 0);
+    while (!result->done() && rows.count < wanted) {
+      GRAFT_TRY(result->produce(std::min(kRowsDroppedAtOnce, wanted - rows.count), 1));
+      result->rows().clear();
+    }
+    GRAFT_TRY(transaction.memory_status());
+    return rows == entry.told->produced && transaction.counters() - before == entry.counters;
+  });
 }
 
 }  // namespace graft::server

@@ -11,6 +11,9 @@ namespace graft::server {
 // The statements of an explicit transaction and the replies sent, kept for replay on a newer version. The replay
 // replaces the first run if its replies are byte-identical. Each statement gets the times and random numbers of its
 // first run. Notifications, plans and times are not compared.
+//
+// Most transactions that may write never do, and then need no read set. Their large reads therefore run directly on the
+// base version, unrecorded and in parallel, and are repeated inside the transaction once it needs their read set.
 class TransactionHistory final : public replication::ClientWrite {
  public:
   static constexpr size_t kMaxBytes = size_t{4} << 20;                // of statements and parameters
@@ -18,14 +21,21 @@ class TransactionHistory final : public replication::ClientWrite {
 
   explicit TransactionHistory(StatementSetting setting) : setting_(std::move(setting)), share_(setting_.new_share()) {}
 
-  // A statement that is about to be answered. took: how long it has run so far.
-  void add(std::shared_ptr<const Statement> statement, const StatementResult& result, env::Duration took);
+  // A statement that is about to be answered. took: how long it has run so far. unrecorded: the setting of an
+  // unrecorded read, with the rights that the user has now; otherwise null.
+  void add(std::shared_ptr<const Statement> statement, const StatementResult& result, env::Duration took,
+           const StatementSetting* unrecorded);
   void end_with(graph::Receipt receipt) { receipt_ = std::move(receipt); }
   // False: the transaction was too long or too large to run again, and nothing is kept.
   bool complete() const { return complete_; }
   // Whether the history stays so far below its limits, with this statement too, that a retry's history will fit as
   // well.
   bool has_ample_room(const Statement& statement, env::Duration took) const;
+
+  bool has_unrecorded_reads() const { return !unrecorded_.empty(); }
+  bool has_room_for_unrecorded(const Statement& statement, const cypher::PreparedQuery& prepared) const;
+  // Runs under the time limit and canceller of `current`, before the first change. No result may still be running.
+  Status record_reads(graph::GraphTransaction& transaction, const Statement& current);
 
   // kConflict: the replies differ from those of the first run.
   Result<Outcome> run(graph::GraphTransaction& transaction, Budget budget) override;
@@ -36,22 +46,25 @@ class TransactionHistory final : public replication::ClientWrite {
     std::shared_ptr<const Statement> statement;
     std::shared_ptr<const Told> told;
     graph::WriteCounters counters;
-    bool writes;
   };
-  static Status run_again(const StatementSetting& setting, const Entry& entry, env::Duration timeout,
-                          graph::GraphTransaction& transaction);
+  struct UnrecordedRead {
+    Entry entry;
+    StatementSetting setting;
+    Prepared prepared;
+  };
+  // Returns whether the answer is the same. `limits` supplies the time limit and the canceller.
+  static Result<bool> run_again(const Entry& entry, const StatementSetting& setting, Prepared prepared,
+                                const Statement& limits, graph::GraphTransaction& transaction);
 
   const StatementSetting setting_;
   std::vector<Entry> entries_;
+  std::vector<UnrecordedRead> unrecorded_;
   std::optional<graph::Receipt> receipt_;
   cypher::MemoryShare share_;
-  size_t bytes_ = 0;
+  size_t bytes_ = 0, unrecorded_bytes_ = 0;
   env::Duration took_{0};
   bool complete_ = true;
   bool changes_records_ = false;
 };
-
-// About the memory that it takes to keep a statement, which has its sources, for another run.
-size_t kept_bytes(const Statement& statement);
 
 }  // namespace graft::server

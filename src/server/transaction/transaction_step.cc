@@ -5,6 +5,7 @@
 #include <fmt/format.h>
 
 #include "replication/commit/commit_errors.h"
+#include "replication/commit/contention/reservation.h"
 #include "replication/commit/write_limits.h"
 #include "server/statement/refusals.h"
 #include "server/statement/requester.h"
@@ -14,8 +15,7 @@ namespace {
 
 using replication::Claim;
 
-// Only the rows that have been produced are reserved, so a read that reserves runs this far ahead of its client.
-constexpr size_t kRowsReservedAhead = 10'000, kBytesReservedAhead = size_t{1} << 20;
+constexpr size_t kBytesReservedAhead = size_t{1} << 20;
 
 Error batches_in_transaction() {
   return {ErrorCode::kTransactionStartFailed,
@@ -154,8 +154,8 @@ void ClientTransaction::Step::await_leadership(Done done) {
 PastVersions::View ClientTransaction::Step::view_for_read(PastVersions::View planned) {
   const Graph& graph = *transaction_->graph_;
   unrecorded_ = graph.writer != nullptr && !setting_.database->is_past() && !graph.writer->graph().has_changes() &&
-                prepared_->is_large_pure_read(*planned) && graph.unrecorded.has_room_for(*statement_, *prepared_) &&
-                !graph.writer->reserves_reads();
+                prepared_->is_large_pure_read(*planned) && !graph.writer->holds_reads() &&
+                transaction_->history_->has_room_for_unrecorded(*statement_, *prepared_);
   if (!unrecorded_) return planned;
   return visible_part(std::make_shared<graph::GraphView>(planned->version().in(planned->database())), setting_);
 }
@@ -174,13 +174,7 @@ Status ClientTransaction::Step::repeat_answer() {
 
 Result<bool> ClientTransaction::Step::run_in_transaction(RunOn role) {
   if (repeated_ || prepared_->mode() == cypher::QueryMode::kExplain || only_calls_server()) return true;
-  if (std::exchange(may_recall_, false) && can_run_again() && transaction_->graph_->writer->reserve_as_remembered()) {
-    result_ = nullptr;
-    claim_ = Claim::kStale;
-    return true;
-  }
   if (result_ == nullptr) {
-    result_ = std::make_shared<StatementResult>(setting_, prepared_, statement_->canceller);
     GRAFT_TRY_ASSIGN(const bool has_run, run_write(role));
     if (!has_run) return false;
   }
@@ -193,19 +187,25 @@ Result<bool> ClientTransaction::Step::run_write(RunOn role) {
   if (prepared_->effects().has(cypher::Effect::kCommitsBatches)) return batches_in_transaction();
   if (tx.graph_->writer == nullptr) return not_leader_error(services_.replica);
   graph::GraphTransaction& graph = tx.graph_->writer->graph();
-  if (role != RunOn::kWorker)
-    return tx.results_.empty() && tx.graph_->unrecorded.empty() ? result_->try_write_briefly(*statement_, graph)
-                                                                : false;
-  // Open results must not see this write.
-  for (auto& [number, open] : tx.results_) GRAFT_TRY(open->produce_all(statement_->canceller.get()));
-  GRAFT_TRY(tx.graph_->unrecorded.record(graph, *statement_));
-  Status written;
-  graph.try_or_roll_back([&] {
-    written = result_->run_write(*statement_, graph);
-    return pending_call() == nullptr;
+  if (role != RunOn::kWorker && has_unfinished_reads()) return false;
+  GRAFT_TRY(finish_earlier_reads());
+  graph.act_for(setting_.limits());
+  GRAFT_TRY_ASSIGN(result_, runner_.contained([&] { return runner_.run({tx.graph_, &graph.view()}, &graph, role); }));
+  return result_ != nullptr;
+}
+
+bool ClientTransaction::Step::has_unfinished_reads() const {
+  return !transaction_->results_.empty() || transaction_->history_->has_unrecorded_reads();
+}
+
+// The earlier statements must see neither a write nor a newer version, and either needs their whole read set.
+Status ClientTransaction::Step::finish_earlier_reads() {
+  if (!has_unfinished_reads()) return {};
+  ClientTransaction& tx = *transaction_;
+  return tx.graph_->writer->read_for_earlier_statements([&]() -> Status {
+    for (auto& [number, open] : tx.results_) GRAFT_TRY(open->produce_all(statement_->canceller.get()));
+    return tx.history_->record_reads(tx.graph_->writer->graph(), *statement_);
   });
-  GRAFT_TRY(std::move(written));
-  return true;
 }
 
 // The rows of a write take effect only with the commit, which proves leadership. For any other answer, leadership must
@@ -213,11 +213,15 @@ Result<bool> ClientTransaction::Step::run_write(RunOn role) {
 void ClientTransaction::Step::started(Status status) {
   ClientTransaction& tx = *transaction_;
   if (auto why = tx.over()) return answer(*std::move(why));
+  if (has_failed_on_stale_data(status)) {
+    stale_failure_ = std::move(status);
+    return renew();
+  }
+  if (status.ok() && claim_ != Claim::kFirm) return renew();
+  if (status.ok()) status = stale_failure_;
   if (status.ok() && !only_calls_server()) {
-    if (claim_ == Claim::kBlocked || (claim_ == Claim::kStale && can_run_again())) return renew();
-    if (claim_ == Claim::kStale) tx.graph_->writer->withdraw();  // the commit decides
     if (tx.is_outdated_ && tx.graph_->writer->graph().has_changes()) {
-      tx.graph_->writer->end_statements(replication::ExplicitTransaction::Ending::kConflict);
+      tx.graph_->writer->end_statements(replication::Ending::kConflict);
       return answer(replication::conflict_error());
     }
     if (prepared_->type() != cypher::QueryType::kRead && tx.may_write() && tx.graph_->writer->graph().has_changes())
@@ -253,12 +257,12 @@ void ClientTransaction::Step::opened() {
   result_->keep_charge(std::move(statement_->memory));
   runner_.is_audited_change() ? runner_.audit_with_commit(tx.entries_) : runner_.audit({});
   if (tx.history_ != nullptr && prepared_->mode() != cypher::QueryMode::kExplain && !only_calls_server() && !repeated_)
-    tx.history_->add(statement_, *result_, took_);
+    tx.history_->add(statement_, *result_, took_, unrecorded_ ? &setting_ : nullptr);
   if (is_keyed()) {
     if (tx.keyed_->wants_rows()) result_->keep_told_rows(KeyedTransaction::kKeptBytes);
     tx.keyed_->answered(result_->told(), result_->counters());
   }
-  if (unrecorded_) tx.graph_->unrecorded.add(setting_, statement_, *result_);
+  if (tx.may_write()) tx.graph_->writer->end_statement();
   tx.results_[number] = std::move(result_);
   tx.set_idle(true);
   done_(number);
@@ -274,16 +278,11 @@ bool ClientTransaction::Step::takes_part_in_reservations() const {
 bool ClientTransaction::Step::before_run(RunOn role) {
   ClientTransaction& tx = *transaction_;
   if (!try_begin_leader_work()) return false;
-  if (!takes_part_in_reservations()) {
-    may_recall_ = false;  // the transaction may have begun again, after this member has handed over its leadership
-    return true;
-  }
-  replication::ExplicitTransaction& writer = *tx.graph_->writer;
+  if (!takes_part_in_reservations()) return true;
+  replication::ForkTransaction& writer = *tx.graph_->writer;
   if (tx.commit_canceller_ == nullptr) {
     tx.commit_canceller_ = std::make_shared<Canceller>();
     writer.requester = requester_of(tx.setting_, *statement_, tx.commit_canceller_, tx.limit_);
-    if (statement_->memory == nullptr) writer.requester.parameters = digest_of(*statement_);  // slow to hash if large
-    may_recall_ = true;
   }
   writer.begin_statement(tag_of(tx.setting_, *statement_, prepared_, static_cast<uint64_t>(tx.next_result_) + 1));
   if (role == RunOn::kWorker && !tx.writes_ && !tx.graph_->confirmed && tx.graph_->confirmation == nullptr)
@@ -293,26 +292,28 @@ bool ClientTransaction::Step::before_run(RunOn role) {
 
 Status ClientTransaction::Step::claim() {
   const ClientTransaction& tx = *transaction_;
-  replication::ExplicitTransaction& writer = *tx.graph_->writer;
-  const bool reads_ahead = !result_->done() && prepared_->type() == cypher::QueryType::kRead && writer.reserves_reads();
-  if (reads_ahead) GRAFT_TRY(result_->produce(kRowsReservedAhead, kBytesReservedAhead));
+  replication::ForkTransaction& writer = *tx.graph_->writer;
+  // Only data that has been read can be reserved. A large result streams all the same, unless that has led to a retry.
+  if (writer.holds_reads() && !result_->done() && prepared_->type() == cypher::QueryType::kRead) {
+    const bool is_retry = writer.reservation()->retry() != replication::Attempt::Match::kNone;
+    GRAFT_TRY(is_retry ? result_->produce_all() : result_->produce(SIZE_MAX, kBytesReservedAhead));
+  }
   took_ = services_.clock.monotonic() - attempted_at_;
-  is_repeatable_ =
-      tx.results_.empty() && (!reads_ahead || result_->done()) && tx.history_->has_ample_room(*statement_, took_);
-  claim_ = writer.claim(is_repeatable_);
+  claim_ = writer.claim(tx.history_->has_ample_room(*statement_, took_));
   return {};
 }
 
-// No open result may be reading the transaction's current version.
-bool ClientTransaction::Step::can_run_again() const {
-  return reruns_ < replication::kMaxWorkerRuns && transaction_->results_.empty() && transaction_->history_->complete();
+// A transaction that has waited for a lock expects its checks to see the work of the former holder.
+bool ClientTransaction::Step::has_failed_on_stale_data(const Status& status) const {
+  using enum ErrorCode;
+  constexpr std::array kCausedByData{kConstraintViolation, kProcedureCallFailed, kArithmetic, kType, kArgument};
+  return !status.ok() && std::ranges::count(kCausedByData, status.error().code) != 0 && stale_failure_.ok() &&
+         claim_ == Claim::kFirm && transaction_->may_write() && transaction_->graph_->writer->has_read_stale_data();
 }
 
-// Other transactions are changing data that the statement used, and none of its output has been sent yet. The
-// transaction waits for them under a reservation, and continues on the newest version, provided its earlier replies
-// still hold there.
+// Other transactions are changing data that the statement used, and none of its output has been sent yet.
 void ClientTransaction::Step::renew() {
-  using Writer = std::unique_ptr<replication::ExplicitTransaction>;
+  using Writer = std::unique_ptr<replication::ForkTransaction>;
   transaction_->awaits_renewal_ = true;
   auto renewed = [self = shared_from_this()](Result<Writer> fresh) {
     ClientTransaction& tx = *self->transaction_;
@@ -321,39 +322,49 @@ void ClientTransaction::Step::renew() {
     // A dropped database would read as empty in the new version.
     if (status.ok()) status = graph::check_online(tx.database().record);
     if (!status.ok() || tx.over()) return self->started(status);
+    self->renewed_ = std::move(fresh).value();
+    if (const auto action = self->resume(RunOn::kIo)) return self->proceed(*action);
     self->flow_.on_runner(
         self->setting_.tenant(), self->statement_->canceller,
-        [self, writer = std::move(fresh).value()]() mutable { return self->run_renewed(std::move(writer)); },
+        [self] { return self->resume(RunOn::kWorker).value_or(StartAction::kRun); },
         [self](const Result<StartAction>& action) { self->proceed(action); });
   };
   services_.replica.renew(*transaction_->graph_->writer,
                           flow_.callback<Writer>(RequestFlow::Wait::kVersion, std::move(renewed)));
 }
 
-// On a worker.
-Result<StartAction> ClientTransaction::Step::run_renewed(std::unique_ptr<replication::ExplicitTransaction> writer) {
+// Claims the run again. If the run is stale, the transaction moves to the newest version, where the statement runs once
+// more. Returns nullopt only on the io role, if the work needs a worker.
+std::optional<Result<StartAction>> ClientTransaction::Step::resume(RunOn role) {
   ClientTransaction& tx = *transaction_;
-  if (claim_ == Claim::kBlocked) {
-    claim_ = tx.graph_->writer->claim(is_repeatable_);
-    // Do not rerun here if the run is still valid, or after a second conflict: the wider reservation needs a new wait.
-    if (claim_ != Claim::kStale || reruns_ > 0 || !can_run_again()) return StartAction::kRun;
-  }
-  if (result_ != nullptr) ++reruns_;
-  writer->requester = tx.graph_->writer->requester;
-  writer->graph().repeat_ids(tx.graph_->writer->graph().given_ids());  // the client may have seen these ids
-  if (const auto repeated = tx.history_->run(writer->graph(), TransactionHistory::Budget::kWorker); !repeated.ok()) {
-    GRAFT_CHECK(result_ != nullptr);        // a null result_ means the first statement, which has no history to repeat
-    reruns_ = replication::kMaxWorkerRuns;  // give up renewing, and continue on the old version
-    tx.is_outdated_ = true;
+  replication::ForkTransaction& old = *tx.graph_->writer;
+  const bool is_brief = old.is_small() && old.graph().replay_cost() <= replication::kSmallWriteCost &&
+                        !has_unfinished_reads() && prepared_->running_time().is_short();
+  if (role == RunOn::kIo && !is_brief) return std::nullopt;
+  claim_ = old.claim(false);
+  if (claim_ != Claim::kStale) {
+    renewed_ = nullptr;
     return StartAction::kRun;
   }
+  if (const Status finished = finish_earlier_reads(); !finished.ok()) return finished.error();
+  const bool may_move = reruns_ < replication::kMaxWorkerRuns;
+  const bool is_refreshed = may_move && renewed_->refresh(old);
+  if (!is_refreshed && role == RunOn::kIo) return std::nullopt;
   claim_ = Claim::kFirm;
   auto graph = std::make_shared<Graph>();
-  graph->writer = std::move(writer);
-  tx.position_ = graph->writer->read_position();
+  graph->writer = std::move(renewed_);
+  if (!is_refreshed && !(may_move && tx.history_->complete() && graph->writer->repeat(old, *tx.history_))) {
+    old.withdraw();
+    old.end_statement();
+    tx.is_outdated_ = may_move;  // otherwise the commit decides
+    return StartAction::kRun;
+  }
+  ++reruns_;
+  stale_failure_ = {};
   result_ = nullptr;
+  tx.position_ = graph->writer->read_position();
   tx.graph_ = std::move(graph);
-  return attempt(RunOn::kWorker);
+  return attempt(role);
 }
 
 }  // namespace graft::server

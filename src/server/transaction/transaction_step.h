@@ -46,21 +46,22 @@ class ClientTransaction::Step final : public StatementStart, public std::enable_
 
   bool takes_part_in_reservations() const;
   Status claim();
-  bool can_run_again() const;
+  bool has_unfinished_reads() const;
+  Status finish_earlier_reads();
+  bool has_failed_on_stale_data(const Status& status) const;
   void renew();
-  Result<StartAction> run_renewed(std::unique_ptr<replication::ExplicitTransaction> writer);
+  std::optional<Result<StartAction>> resume(RunOn role);
 
   const std::shared_ptr<ClientTransaction> transaction_;
   const std::shared_ptr<Statement> statement_;
   const std::function<void(Result<int64_t>)> done_;
   env::Duration attempted_at_{0}, took_{0};
-  // KStale with a null result_ means that the statement has not run yet.
   replication::Claim claim_ = replication::Claim::kFirm;
+  std::unique_ptr<replication::ForkTransaction> renewed_;  // on the newest version, from renew() until resume()
+  Status stale_failure_;                                   // of the last run, which stands if there is no other
   int reruns_ = 0;
-  bool may_recall_ = false;    // this is the first statement on the graph, and ConflictMemory has not been asked yet
-  bool is_repeatable_ = true;  // see ExplicitTransaction::claim
-  bool unrecorded_ = false;    // result_ is one of the UnrecordedReads
-  bool repeated_ = false;      // result_ is from a receipt
+  bool unrecorded_ = false;  // result_ is an unrecorded read: see TransactionHistory
+  bool repeated_ = false;    // result_ is from a receipt
 };
 
 }  // namespace graft::server

@@ -92,6 +92,10 @@ void AccessPaths::estimate_seek(const QueryGraph& g, LeafChoice* leaf) const {
   if (equal_keys > 0) leaf->rows *= equal_keys == index.keys.size() ? 1 / distinct : std::pow(distinct, -0.5);
   if (equal_keys > 0)
     leaf->conflict_cost = index.unique && equal_keys == index.keys.size() ? 0 : kSharedValueConflictCost;
+  const auto is_literal = [](const SeekKey& key) {
+    return key.kind == SeekKind::kEqual && key.lower->kind == ExprKind::kLiteral;
+  };
+  if (equal_keys > 0 && std::ranges::all_of(leaf->keys, is_literal)) leaf->conflict_cost += kLiteralConflictCost;
   leaf->rows = std::min(sampled_rows(g, *leaf), entries);
   const SeekKind last = leaf->keys.back().kind;
   const bool scans = (last == SeekKind::kContains || last == SeekKind::kEndsWith) &&

@@ -14,6 +14,7 @@ namespace graft::cypher {
 // or index range, however few entities there are today. A plan may handle this many more rows to avoid such a read.
 inline constexpr double kScanConflictCost = 1'000;
 inline constexpr double kSharedValueConflictCost = 16;  // for an indexed value that many entities may come to have
+inline constexpr double kLiteralConflictCost = 0.01;    // all runs share a literal key, which therefore loses a tie
 
 // An access path: how to find a node or relationship without coming from another one.
 struct LeafChoice {

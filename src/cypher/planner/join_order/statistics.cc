@@ -22,9 +22,12 @@ bool changed_much(uint64_t then, uint64_t now) {
   return high > 1'000 && high > low * 4;
 }
 
+// Growth counts from the start, because a bad plan makes transactions conflict however small the graph is.
 bool still_hold(const std::vector<CountUsed>& counts, const graph::GraphView& view) {
-  return std::none_of(counts.begin(), counts.end(),
-                      [&](const CountUsed& used) { return changed_much(used.count, used.now(view)); });
+  return std::none_of(counts.begin(), counts.end(), [&](const CountUsed& used) {
+    const uint64_t now = used.now(view);
+    return now > 4 * (used.count + 1) || changed_much(used.count, now);
+  });
 }
 
 uint64_t Statistics::ask(CountUsed what) const {

@@ -1,0 +1,27 @@
+#pragma once
+
+#include <cstdint>
+
+#include "graph/read/read_set.h"
+
+namespace graft::replication {
+
+// The data that a write reserves. Two footprints conflict if one reads data that the other writes.
+struct Footprint {
+  // Whether the reads stand for themselves, for all data of their kinds (graph::Outline), or for the whole database.
+  enum class Width : uint8_t { kExact, kOutline, kDatabase };
+
+  graph::ReadSet read;
+  graph::WriteSet written;
+  Width width = Width::kExact;
+
+  bool is_changed_by(const graph::WriteSet& other) const {
+    return width == Width::kDatabase || (width == Width::kOutline && read.outline().meets(other.outline())) ||
+           conflicts(read, other);
+  }
+  bool conflicts_with(const Footprint& other) const {
+    return is_changed_by(other.written) || other.is_changed_by(written);
+  }
+};
+
+}  // namespace graft::replication

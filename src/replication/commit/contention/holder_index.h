@@ -1,0 +1,78 @@
+#pragma once
+
+// Finds the reservations that may conflict with a footprint, in a time that does not grow with the number of other
+// reservations. The index may name too many holders, but never too few. Not thread-safe.
+
+#include <algorithm>
+#include <cstdint>
+#include <utility>
+#include <vector>
+
+#include <absl/container/btree_map.h>
+#include <absl/container/btree_set.h>
+
+#include "replication/commit/contention/footprint.h"
+
+namespace graft::replication {
+
+class HolderIndex {
+ public:
+  using Holder = uint64_t;
+  // All writers wait while the index changes. A holder of more words is therefore named for every footprint instead.
+  static constexpr size_t kMaxWords = 512;
+
+  void add(Holder holder, const Footprint& footprint) {
+    std::vector<uint64_t>& keys = keys_of_[holder];
+    if (keys.size() > kMaxWords || !is_small(footprint)) return static_cast<void>(unindexed_.insert(holder));
+    const auto add_word = [&](uint64_t key, uint64_t bits) {
+      uint64_t& known = bits_[{key, holder}];
+      if (known == 0) keys.push_back(key);
+      known |= bits;
+    };
+    footprint.read.for_each_word(add_word);
+    footprint.written.terms().for_each_word([&](uint64_t key, uint64_t bits) { add_word(key | kWritten, bits); });
+  }
+
+  void remove(Holder holder) {
+    const auto removed = keys_of_.extract(holder);
+    if (!removed) return;
+    for (const uint64_t key : removed.mapped()) bits_.erase({key, holder});
+    unindexed_.erase(holder);
+  }
+
+  // Both add the possible conflicts to *found.
+  void find(const graph::WriteSet& written, absl::btree_set<Holder>* found) const {
+    if (!is_small(written.terms())) return find_all(found);
+    found->insert(unindexed_.begin(), unindexed_.end());
+    written.terms().for_each_word([&](uint64_t key, uint64_t bits) { find_word(key, bits, found); });
+  }
+  void find(const Footprint& footprint, absl::btree_set<Holder>* found) const {
+    if (!is_small(footprint)) return find_all(found);
+    find(footprint.written, found);
+    footprint.read.for_each_word([&](uint64_t key, uint64_t bits) { find_word(key | kWritten, bits, found); });
+  }
+
+  bool empty() const { return keys_of_.empty(); }
+
+ private:
+  static constexpr uint64_t kWritten = uint64_t{1} << 63;  // a word's key leaves its highest bits unused
+
+  static bool is_small(const graph::TermSet& terms) { return terms.words() <= kMaxWords && !terms.is_everything(); }
+  static bool is_small(const Footprint& footprint) {
+    return footprint.width == Footprint::Width::kExact && is_small(footprint.read.terms()) &&
+           is_small(footprint.written.terms());
+  }
+  void find_all(absl::btree_set<Holder>* found) const {
+    for (const auto& [holder, keys] : keys_of_) found->insert(holder);
+  }
+  void find_word(uint64_t key, uint64_t bits, absl::btree_set<Holder>* found) const {
+    for (auto it = bits_.lower_bound({key, 0}); it != bits_.end() && it->first.first == key; ++it)
+      if ((it->second & bits) != 0) found->insert(it->first.second);
+  }
+
+  absl::btree_map<std::pair<uint64_t, Holder>, uint64_t> bits_;
+  absl::btree_map<Holder, std::vector<uint64_t>> keys_of_;
+  absl::btree_set<Holder> unindexed_;
+};
+
+}  // namespace graft::replication
