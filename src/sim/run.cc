@@ -6,6 +6,7 @@
 
 #include "env/trace.h"
 #include "graph/catalog/decoded_cache.h"
+#include "replication/commit/contention/rules.h"
 #include "replication/commit/write_route.h"
 #include "sim/checkers/deposed_leader.h"
 #include "sim/checkers/liveness.h"
@@ -68,6 +69,7 @@ class Run {
     env::trace_sink(
         [this](env::TraceLevel, std::string_view component, std::string_view text) {
           if (component == replication::kRouteComponent) result_.report.count(route_count_key(text));
+          if (component == replication::kContentionComponent) result_.report.count("rule " + std::string(text));
           if (text.starts_with("purging the dropped database")) result_.report.count(CopiesWorkload::kPurgedForRoom);
           if (!options_.verbose) return;
           std::fprintf(

@@ -8,6 +8,7 @@
 #include <fstream>
 #include <sstream>
 
+#include "replication/commit/contention/rules.h"
 #include "replication/commit/write_route.h"
 #include "sim/run.h"
 #include "sim/workloads/busy.h"
@@ -55,6 +56,8 @@ TEST(AllWorkloads, HoldUnderFaultsAndTakeEveryRouteOfAWrite) {
     if (route == "lane") route = "forwarded";  // the usual route has no line in the trace; forwarding has one
     EXPECT_GT(total.counted(route_count_key(route)), 0u) << route;
   }
+  for (const std::string_view rule : replication::kContentionRuleNames)
+    EXPECT_GT(total.counted("rule " + std::string(rule)), 0u) << rule;
   for (const char* what : {KeysWorkload::kDropped, ExpiryWorkload::kExpired, ExpiryWorkload::kHubExpired,
                            CrossingWorkload::kFailuresCompared, HandoversWorkload::kHandovers,
                            TextsWorkload::kCompressed, TextsWorkload::kDivided, TextsWorkload::kRepacked})

@@ -12,7 +12,8 @@ std::optional<std::string> check_progress(size_t statements, const Completion& c
   const auto is_brief = [&](Duration attempt) { return attempt < reservation_timeout * 4 / 5; };
   const auto conflicts = std::ranges::count_if(completion.conflicts, is_brief);
   // A new leader does not know of the earlier attempts.
-  const bool starved = statements == 1 ? conflicts > 0 : conflicts > 2 && !completion.leader_changed;
+  const bool starved =
+      statements == 1 ? conflicts > 0 : completion.conflicts.size() >= kMaxConflicts && !completion.leader_changed;
   if (!starved) return std::nullopt;
   return fmt::format("a transaction of {} statements got {} conflicts, the last attempt on {}", statements, conflicts,
                      completion.server);

@@ -14,7 +14,7 @@ namespace request = server::bolt_request;
 using std::chrono::microseconds;
 using std::chrono::milliseconds;
 
-constexpr int kAttempts = 3;
+constexpr int kAttempts = 3;  // apart from those that end in a conflict
 
 std::string address_of(const std::string& host) { return env::Address{host, kBoltPort}.to_string(); }
 
@@ -261,8 +261,9 @@ void Driver::refused(const server::BoltReply& failure) {
 
 // The attempt had no effect. Drivers do not repeat an auto-commit statement that they have sent.
 void Driver::attempt_failed(bool retriable) {
-  if (!retriable || attempts_ >= kAttempts || (commit_sent_ && !transaction_.is_explicit))
-    return finish(Outcome::kFailed);
+  const bool gives_up =
+      attempts_ >= kAttempts + std::ssize(completion_.conflicts) || completion_.conflicts.size() >= kMaxConflicts;
+  if (!retriable || gives_up || (commit_sent_ && !transaction_.is_explicit)) return finish(Outcome::kFailed);
   cluster_.report().count("retries");
   cluster_.scheduler().after(milliseconds(random_.between(1, 60)) * attempts_, [this] { attempt(); });
 }

@@ -41,6 +41,8 @@ struct Transaction {
   Duration longest_pause = std::chrono::milliseconds(2);  // after a statement, apart from a few much longer pauses
 };
 
+inline constexpr size_t kMaxConflicts = 10;  // after so many, a client gives its transaction up
+
 enum class Outcome { kCommitted, kFailed, kUnknown };  // kFailed: certainly without effect
 
 struct Completion {

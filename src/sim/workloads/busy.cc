@@ -37,9 +37,12 @@ void BusyWorkload::operate(int client) {
 void BusyWorkload::contend(int client, const std::string& what, Transaction transaction, Done done) {
   if (transaction.is_explicit && random().chance(0.04))
     transaction.dies_after = random().chance(0.5) ? Duration::zero() : 3 * kReservationTimeout;
+  if (transaction.is_explicit && random().chance(0.04))
+    transaction.queries[0].text = lengthened(transaction.queries[0].text);
   auto judge = [this, what, statements = transaction.queries.size(), done = std::move(done)](const Completion& ended) {
     if (const std::optional<std::string> starved = check_progress(statements, ended, kReservationTimeout))
       cluster().ignores_reservations() ? report().count(kStarved) : report().violation(what + ": " + *starved);
+    if (statements > 1) report().count(fmt::format("transactions with {} conflicts", ended.conflicts.size()));
     if (done != nullptr) done(ended);
   };
   write(client, what, std::move(transaction), std::move(judge));

@@ -10,6 +10,7 @@
 #include "env/trace.h"
 #include "graph/access/database_records.h"
 #include "graph/pages/receipt_table.h"
+#include "sim/checkers/progress.h"
 #include "sim/graph_helpers.h"
 
 namespace graft::sim {
@@ -98,6 +99,7 @@ Transaction KeysWorkload::increment(const Key& key) {
     };
     transaction.queries = {{add + answer, parameters}, {"WITH $value AS value " + mark + answer, parameters, value}};
   }
+  if (key.number % 16 == 0) transaction.queries[0].text = lengthened(transaction.queries[0].text);
   return transaction;
 }
 

@@ -29,11 +29,12 @@ std::vector<std::string> SessionsWorkload::set_up() const {
   return {"CREATE CONSTRAINT accounts IF NOT EXISTS FOR (a:Account) REQUIRE a.id IS UNIQUE",
           "CREATE INDEX nights IF NOT EXISTS FOR (s:Stay) ON (s.night)",
           "MERGE (t:Tenant) ON CREATE SET t.funds = 0, t.views = 0",
-          fmt::format("UNWIND range(0, {}) AS id MERGE (a:Account {{id: id}}) ON CREATE SET a.funds = {}",
-                      accounts_ - 1, kOpeningFunds)};
+          fmt::format("UNWIND range(0, {}) AS id MERGE (a:Account {{id: id}}) ON CREATE SET a.funds = {}", accounts_,
+                      kOpeningFunds)};  // the last account is only read
 }
 
 void SessionsWorkload::operate(int client) {
+  if (random().chance(0.08)) return draw_accounts(client);
   const uint64_t dice = random().below(10);
   dice < 5 ? transfer(client) : dice < 7 ? book(client) : dice < 9 ? count_view(client) : audit(client);
 }
@@ -48,9 +49,12 @@ Transaction SessionsWorkload::begin_session() {
 
 void SessionsWorkload::contend(int client, const std::string& what, Transaction transaction, Done done) {
   if (transaction.is_explicit && random().chance(0.01)) transaction.dies_after = 3 * kReservationTimeout;
+  if (transaction.is_explicit && random().chance(0.04))
+    transaction.queries[0].text = lengthened(transaction.queries[0].text);
   auto judge = [this, what, statements = transaction.queries.size(), done = std::move(done)](const Completion& ended) {
     const std::optional<std::string> starved = check_progress(statements, ended, kReservationTimeout);
     if (starved && !cluster().ignores_reservations()) report().violation(what + ": " + *starved);
+    if (statements > 1) report().count(fmt::format("transactions with {} conflicts", ended.conflicts.size()));
     if (done != nullptr) done(ended);
   };
   write(client, what, std::move(transaction), std::move(judge));
@@ -77,6 +81,7 @@ void SessionsWorkload::transfer(int client) {
 void SessionsWorkload::book(int client) {
   const graph::Map night = {{"night", integer(bookings_++ / 3)}};
   Transaction transaction = begin_session();
+  if (random().chance(0.7)) transaction.queries.push_back(load_funds(accounts_));  // looks like the start of a transfer
   transaction.queries.push_back({random().chance(0.5)
                                      ? "MATCH (s:Stay {night: $night}) RETURN count(s)"
                                      : "MATCH (s:Stay) WHERE $night <= s.night < $night + 1 RETURN count(s)",
@@ -86,6 +91,18 @@ void SessionsWorkload::book(int client) {
   };
   transaction.queries.push_back({"WITH $stays AS stays WHERE stays = 0 CREATE (:Stay {night: $night})", night, stays});
   contend(client, "bookings", std::move(transaction));
+}
+
+// A large statement that reads other accounts after each change, so that it may have to widen its request.
+void SessionsWorkload::draw_accounts(int client) {
+  Transaction transaction;
+  transaction.is_explicit = random().chance(0.7);
+  transaction.queries = {
+      {"MATCH (t:Tenant), (first:Account {id: 0}) WITH abs(first.funds) + t.views AS lot "
+       "UNWIND [i IN range(0, $accounts - 1, 3) | (lot + i) % $accounts] + range(100, 1100) AS id "
+       "MATCH (a:Account {id: id}) SET a.drawn = a.funds",
+       {{"accounts", integer(accounts_)}}}};
+  contend(client, "draws", std::move(transaction));
 }
 
 void SessionsWorkload::count_view(int client) {

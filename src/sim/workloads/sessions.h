@@ -19,6 +19,7 @@ class SessionsWorkload final : public Workload {
   void operate(int client) override;
   void transfer(int client);
   void book(int client);
+  void draw_accounts(int client);
   void count_view(int client);
   void audit(int client);
   Transaction begin_session();
