@@ -1,4 +1,4 @@
-"""The sanitizers' settings, and their short tier in `make check`. scripts/run-sanitizers has the long run."""
+"""The sanitizers' settings, and their short tier. scripts/run-sanitizers has the long run."""
 
 from collections.abc import Iterator
 from dataclasses import dataclass
@@ -6,7 +6,7 @@ from pathlib import Path
 
 import suites
 from jobs import Job, Pool
-from suites import COMPUTING, SERVERS, Layer
+from suites import SERVERS, Layer
 
 ROOT = Path(__file__).resolve().parents[1]
 
@@ -18,6 +18,10 @@ REPETITIONS = [
     "*TheSameSeedGivesTheSameSums*",
     "PlannerTest.StatementsOfThousandsOfClauses",
 ]
+
+# Only the long run has these tests. With the short tier's build, the tests of fibers crash TSan's own runtime, and each
+# test of a cold cluster takes a minute.
+NOT_SHORT = "Fiber.*:ColdClusterTest.*"
 
 
 @dataclass
@@ -52,7 +56,7 @@ class Half:
     def short_unit_tests(self, pool: Pool) -> Iterator[Job]:
         for layer in self.short_layers:
             yield (built := self.build_short(f"{layer}_test"))
-            command = [f"{self.short_folder}/bin/{layer}_test"]
+            command = [f"{self.short_folder}/bin/{layer}_test", f"--gtest_filter=-{NOT_SHORT}"]
             yield Job(f"{self.preset}: unit {layer}", command, pool, built, self.env, quiet=True)
 
 
@@ -88,12 +92,11 @@ TSAN = Half(
 HALVES = {half.preset: half for half in (ASAN, TSAN)}
 
 
-def short_tier(waiting: Pool) -> list[Job]:
+def short_tsan_jobs(waiting: Pool) -> list[Job]:
     """waiting: the pool for unit tests with real timeouts."""
     server = TSAN.build_short("lgraph_server")
     modules = suites.modules_with("races")
     return [
-        *ASAN.short_unit_tests(COMPUTING),
         server,
         TSAN.real_servers("real servers", SERVERS, modules, "races and not slow", server, TSAN.short_folder),
         *TSAN.short_unit_tests(waiting),
