@@ -85,7 +85,7 @@ def test_large_requests_and_results(cluster: Cluster) -> None:
 def test_an_upload_may_take_longer_than_a_connection_may_be_idle(cluster: Cluster) -> None:
     def trickle():
         for byte in b'{"statement": "RETURN 1"}'.ljust(35):
-            time.sleep(1)
+            time.sleep(1)  # the upload as a whole has to outlast the idle timeout
             yield bytes([byte])
 
     with connect(cluster.followers()[0]) as client:
