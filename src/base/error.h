@@ -83,9 +83,22 @@ std::string_view neo4j_status(ErrorCode code);
 // True if a driver's managed transaction may safely retry.
 bool is_retryable(ErrorCode code);
 
+// Tells apart the errors of one code. The values are in base/error_detail.h, so that a new one recompiles little.
+enum class ErrorDetail : uint8_t;
+
+// How much the failed request has changed. Only a request without an effect may be run again unchecked.
+enum class ErrorEffect : uint8_t { kNone, kPartial, kUnknown };
+
+constexpr ErrorEffect usual_effect(ErrorCode code) {
+  return code == ErrorCode::kUnknownOutcome ? ErrorEffect::kUnknown : ErrorEffect::kNone;
+}
+
+// The message is for people. Programs decide by the other fields, which are set where the error arises.
 struct Error {
   ErrorCode code = ErrorCode::kInternal;
   std::string message;
+  ErrorDetail detail{};
+  ErrorEffect effect = usual_effect(code);
 };
 
 }  // namespace graft

@@ -310,7 +310,7 @@ class Engine final : public QueryEngine, public NestedStatements {
     if (const Status used = check_used_databases(prepared.used_databases(), parameters, context.view(),
                                                  context.view().database(), context.options().moment, true);
         !used.ok())
-      throw_error(used.error().code, used.error().message);
+      throw_error(used.error());
     return start_nested_execution({query, prepared.plan_for(context.view())}, prepared.mode(), prepared.language(),
                                   context, std::move(parameters), prepared.fingerprint());
   }
@@ -322,7 +322,7 @@ class Engine final : public QueryEngine, public NestedStatements {
       const NestedMark mark(context.options(), statement_fingerprint(text));
       auto made = prepare(text, context.view(), nullptr);  // the caller's WorkMeter applies its limits
       context.check();
-      if (const auto* error = std::get_if<QueryError>(&made)) throw_error(error->code, error->message);
+      if (const auto* error = std::get_if<QueryError>(&made)) throw_error(error->error());
       query = std::get<std::shared_ptr<const PreparedQuery>>(std::move(made));
     }
     return query;
@@ -398,7 +398,7 @@ class Engine final : public QueryEngine, public NestedStatements {
     statement.used_databases = parse(text, &arena, &shape, default_language(view)).used_databases;
     auto placeholder = std::make_shared<Prepared>(text, plan_again("RETURN 0", view, *procedures_, {}), nullptr,
                                                   std::vector<Notification>(), statement, Analysis(), false, 0, shape);
-    placeholder->deferred_error = Error{error.code, error.message};
+    placeholder->deferred_error = error.error();
     return placeholder;
   }
 

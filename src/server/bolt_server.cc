@@ -1,5 +1,6 @@
 #include "server/bolt_server.h"
 
+#include "base/error_detail.h"
 #include "cypher/runtime/spill_space.h"
 #include "env/trace.h"
 #include "server/admin/erasure_procedures.h"
@@ -134,12 +135,12 @@ void BoltServer::end_largest(const Tenant* tenant, size_t next, IoSessions* hold
     const std::shared_ptr<Session> session = holder->find(number);
     const env::Duration now = holder->services().clock.monotonic();
     if (session == nullptr || session->reclaimable_bytes(now, tenant) == 0) return;  // it has moved on
-    session->end_work(
-        {ErrorCode::kOutOfMemory,
-         tenant == nullptr
-             ? cypher::kEndedForMemory
-             : "The transaction was rolled back: it held much memory while it was idle, and others had "
-               "none left (total_query_memory_mb, or the database's option totalQueryMemory). Try again."});
+    session->end_work(tenant == nullptr
+                          ? cypher::ended_for_memory()
+                          : Error{ErrorCode::kOutOfMemory,
+                                  "The transaction held much memory while it was idle, and others had none left "
+                                  "(total_query_memory_mb, or the database's option totalQueryMemory).",
+                                  ErrorDetail::kInterrupted});
   });
 }
 

@@ -1,6 +1,7 @@
 #include "server/io_sessions.h"
 
 #include <algorithm>
+#include "base/error_detail.h"
 #include "graph/access/access_records.h"
 #include "server/auth/users.h"
 
@@ -80,9 +81,8 @@ bool IoSessions::all_are_silent(env::Duration time) const {
 void IoSessions::end_idle_work(env::Duration time) {
   for (const auto& session : open()) {
     if (!session->is_silent_for(time)) continue;
-    session->end_work(
-        {ErrorCode::kUnavailable,
-         "The transaction was rolled back, because it was idle while this member was stopping. Try again."});
+    session->end_work({ErrorCode::kUnavailable, "The transaction was idle while this member was stopping.",
+                       ErrorDetail::kInterrupted});
   }
   role().post_after(time / 10, [this, time] { end_idle_work(time); });
 }

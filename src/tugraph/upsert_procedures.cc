@@ -2,6 +2,7 @@
 #include <algorithm>
 #include <optional>
 
+#include "base/error_detail.h"
 #include "cypher/procedures/builtin.h"
 #include "cypher/runtime/query_context.h"
 #include "graph/catalog/schema_check.h"
@@ -105,7 +106,7 @@ void attempt(GraphMutations& t, int64_t* good, Tally* tally, F&& work) {
   }
   t.rollback_to(savepoint);
   if (status.error().code != ErrorCode::kConstraintViolation) throw_error(status.error());  // no fault of the row
-  bool duplicate = status.error().message.find("already exists") != std::string::npos;
+  const bool duplicate = status.error().detail == ErrorDetail::kDuplicateValue;
   ++(duplicate ? tally->index_conflict : tally->data_error);
 }
 

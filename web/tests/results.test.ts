@@ -29,6 +29,7 @@ const between = (id: number, from: number, to: number) =>
 const unknownName = {
   code: 'Neo.ClientError.Statement.SyntaxError',
   gqlStatus: '42N62',
+  diagnosticRecord: { _detail: 'UndefinedVariable' },
   message:
     'Variable `aple` not defined: did you mean `apple`? (line 1, column 39 (offset: 38))\n' +
     '"EXPLAIN MATCH (apple:Apple) RETURN aple"\n   ^',

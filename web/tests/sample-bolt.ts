@@ -12,7 +12,7 @@ export interface Answer {
   fields?: string[];
   rows?: Iterable<unknown[]>;
   summary?: Fields;
-  failure?: { code: string; message: string };
+  failure?: { code: string; message: string; diagnostic_record?: { _detail: string } };
   never?: boolean;
 }
 export type Answers = (statement: string, parameters: Fields) => Answer;

@@ -47,6 +47,7 @@ const unknown = (statement: string) => {
   const before = statement.slice(0, offset).split('\n');
   return {
     code: 'Neo.ClientError.Statement.SyntaxError',
+    diagnostic_record: { _detail: 'UndefinedVariable' },
     message:
       'Variable `aple` not defined: did you mean `apple`? ' +
       `(line ${before.length}, column ${before.at(-1)!.length + 1} (offset: ${offset}))\n"x"\n ^`,

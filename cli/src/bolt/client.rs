@@ -356,8 +356,7 @@ fn needs_write_access(failure: &Failure) -> bool {
 
 /// True for "CALL { } IN TRANSACTIONS", copies of databases and some procedures, which only run in autocommit mode.
 fn refuses_transaction(failure: &Failure) -> bool {
-    matches!(failure, Failure::Server(f) if (f.message.contains("explicit transaction") || f.message.contains("auto-commit transaction"))
-        && (f.code.ends_with(".TransactionStartFailed") || f.code.ends_with(".ProcedureCallFailed")))
+    matches!(failure, Failure::Server(f) if f.detail == "NeedsAutocommit")
 }
 
 /// Runs a statement, commits and passes on the rows. The last batch, usually the only one, follows after the commit.

@@ -24,6 +24,8 @@ impl Position {
 #[derive(Clone, Debug)]
 pub struct ServerFailure {
     pub code: String,
+    /// Tells apart the failures of one code, such as "DatabaseStopped". May be empty.
+    pub detail: String,
     pub message: String,
     pub position: Option<Position>,
 }
@@ -48,8 +50,10 @@ impl ServerFailure {
         let text = |key| metadata.get(key).and_then(Value::as_text);
         let message = text("message").unwrap_or("The server gives no reason.");
         let (words, position) = split_position(message);
+        let detail = metadata.get("diagnostic_record").and_then(|record| record.get("_detail"));
         ServerFailure {
             code: text("neo4j_code").or(text("code")).unwrap_or("Neo.DatabaseError.General.UnknownError").to_owned(),
+            detail: detail.and_then(Value::as_text).unwrap_or_default().to_owned(),
             message: words.to_owned(),
             position,
         }
@@ -62,7 +66,7 @@ impl ServerFailure {
 
     /// The database is stopped, or not complete. The code is that of a missing leader, but waiting will not help.
     pub fn is_closed_database(&self) -> bool {
-        self.code.ends_with(".DatabaseUnavailable") && self.message.starts_with("The database '")
+        matches!(self.detail.as_str(), "DatabaseStopped" | "DatabaseIncomplete")
     }
 
     fn is_for_leader(&self) -> bool {
@@ -91,7 +95,7 @@ impl Failure {
     }
 
     pub fn is_fenced(&self) -> bool {
-        self.is_unavailable() && self.to_string().contains("this cluster is fenced")
+        matches!(self, Failure::Server(failure) if failure.detail == "Fenced")
     }
 
     pub fn is_unknown_database(&self) -> bool {

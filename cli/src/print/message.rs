@@ -81,8 +81,8 @@ fn hint(failure: &Failure) -> Option<String> {
         "Neo.ClientError.Database.DatabaseNotFound" => "SHOW DATABASES lists them, SHOW DROPPED DATABASES those that can come back",
         "Neo.TransientError.General.DatabaseUnavailable" if !server.is_closed_database() => ":cluster shows which members answer",
         "Neo.DatabaseError.Transaction.TransactionCommitFailed" => "check whether the change is in the graph",
-        _ if server.message.contains("executed in a user database") => ":use DATABASE chooses one",
-        _ if server.message.starts_with("Unknown function") => "SHOW FUNCTIONS lists them",
+        _ if server.detail == "NeedsUserDatabase" => ":use DATABASE chooses one",
+        _ if server.detail == "UnknownFunction" => "SHOW FUNCTIONS lists them",
         _ => return meant(&server.message).map(|word| format!("did you mean {}?", printable(word))),
     };
     Some(text.to_owned())
@@ -188,7 +188,7 @@ mod tests {
 
     fn server(message: &str, line: usize, column: usize) -> Failure {
         let position = Some(Position { line, column });
-        Failure::Server(ServerFailure { code: "Neo.X".to_owned(), message: message.to_owned(), position })
+        Failure::Server(ServerFailure { code: "Neo.X".to_owned(), detail: String::new(), message: message.to_owned(), position })
     }
 
     #[test]

@@ -84,7 +84,7 @@ void add_export_procedures(ProcedureRegistry& registry) {
       add_procedures(
           registry,
           {{fmt::format("export.{}.{}{}{}", format.name, start, kTarget, is_script ? kScriptColumns : kProgressColumns),
-            body, fmt::format("Exports {} as {}.", subject, format.title), kTakesLong}});
+            body, fmt::format("Exports {} as {}.", subject, format.title), kExports}});
     };
     add("all(", "database", "the whole graph");
     add("data(nodes :: LIST<NODE>, rels :: LIST<RELATIONSHIP>, ", "data", "nodes and relationships");
@@ -93,7 +93,7 @@ void add_export_procedures(ProcedureRegistry& registry) {
         "the result of a statement");
   }
   add_procedures(registry, {{fmt::format("export.cypher.schema({}{}", kTarget, kScriptColumns), export_schema,
-                             "Exports the indexes and constraints as a Cypher script.", kTakesLong}});
+                             "Exports the indexes and constraints as a Cypher script.", kExports}});
 }
 
 }  // namespace graft::cypher::apoc

@@ -3,6 +3,7 @@
 #include <numeric>
 
 #include "apoc/functions/helpers.h"
+#include "base/error_detail.h"
 
 namespace graft::cypher::apoc {
 namespace {
@@ -137,7 +138,8 @@ Value coll_sum_longs(QueryContext& context, Arguments args) {
   for (const Value& number : args[0].items()) {
     context.tick();
     if (number.type() != ValueType::kInteger && !fits_integer(number_argument(number)))
-      throw_error(ErrorCode::kArithmetic, "integer overflow: " + graph::to_text(number) + " does not fit in 64 bits");
+      throw_error({ErrorCode::kArithmetic, "integer overflow: " + graph::to_text(number) + " does not fit in 64 bits",
+                   ErrorDetail::kNumberOutOfRange});
     sum = add(sum, number.type() == ValueType::kInteger ? number : whole_if_possible(std::trunc(number.as_float())));
   }
   return sum;

@@ -7,6 +7,7 @@
 
 #include "apoc/functions/helpers.h"
 #include "apoc/functions/simple_date_format.h"
+#include "base/error_detail.h"
 #include "base/utf8.h"
 #include "cypher/functions/date_pattern.h"
 #include "cypher/functions/temporal.h"
@@ -44,7 +45,8 @@ int64_t unit_at(Arguments args, size_t i) { return unit_named(string_at(args, i,
 int64_t in_unit(int64_t amount, int64_t from_millis, int64_t to_millis) {
   const __int128 result = static_cast<__int128>(amount) * from_millis / to_millis;
   if (result > INT64_MAX || result < INT64_MIN)
-    throw_error(ErrorCode::kArithmetic, "integer overflow: the time does not fit in 64 bits in that unit");
+    throw_error({ErrorCode::kArithmetic, "integer overflow: the time does not fit in 64 bits in that unit",
+                 ErrorDetail::kNumberOutOfRange});
   return static_cast<int64_t>(result);
 }
 

@@ -53,6 +53,7 @@ void add_procedures(ProcedureRegistry& registry, std::initializer_list<Procedure
     info.runs_batches = has(kRunsBatches);
     info.eager = has(kWritesEagerly);
     if (has(kAdministers)) info.effects.add({Effect::kWritesGraph, Effect::kChangesDatabases});
+    if (has(kExports)) info.effects.add({Effect::kWritesFiles});
     info.database_input = procedure.database_input;
     info.description = procedure.description;
     info.call = failing_as(info.name, [body = procedure.call, takes_long = info.takes_long](const ProcedureCall& call) {

@@ -20,6 +20,7 @@ enum ProcedureTrait : uint8_t {
   kChangesSchema = 8 | kWrites,
   kWritesEagerly = 16 | kWrites,
   kAdministers = 32 | kWrites,  // is audited, and cannot be hidden in a text that another procedure runs
+  kExports = 64 | kTakesLong,
 };
 
 struct Procedure {

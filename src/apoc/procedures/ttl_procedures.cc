@@ -2,6 +2,7 @@
 
 #include "apoc/functions/helpers.h"
 #include "apoc/procedures/support.h"
+#include "base/error_detail.h"
 #include "cypher/runtime/query_context.h"
 #include "graph/write/expiry.h"
 
@@ -27,7 +28,8 @@ std::unique_ptr<ProcedureRows> set_ttl(const ProcedureCall& call, int64_t from_m
   if (__builtin_mul_overflow(call.arguments[1].as_integer(), apoc::unit_millis(call.arguments[2].as_string()),
                              &at_ms) ||
       __builtin_add_overflow(at_ms, from_ms, &at_ms))
-    throw_error(ErrorCode::kArithmetic, "integer overflow: the time does not fit in 64 bits as milliseconds");
+    throw_error({ErrorCode::kArithmetic, "integer overflow: the time does not fit in 64 bits as milliseconds",
+                 ErrorDetail::kNumberOutOfRange});
   graph::GraphMutations& writer = call.query.writer();
   const graph::NodeId node = call.arguments[0].as_node();
   unwrap(writer.set_node_property(node, writer.property_key("ttl"), graph::Value::integer(at_ms)));

@@ -5,6 +5,7 @@
 #include <cmath>
 
 #include "apoc/functions/helpers.h"
+#include "base/error_detail.h"
 #include "cypher/functions/unicode.h"
 
 namespace graft::cypher::apoc {
@@ -123,7 +124,8 @@ constexpr std::pair<std::string_view, int> kNumerals[] = {{"M", 1000}, {"CM", 90
 Value arabic_to_roman(QueryContext& context, Arguments args) {
   if (!args[0].is_number()) return {};
   const double number = args[0].as_number();
-  if (number > INT32_MAX) throw_error(ErrorCode::kArgument, "The number is too large for Roman numerals");
+  if (number > INT32_MAX)
+    throw_error({ErrorCode::kArgument, "The number is too large for Roman numerals", ErrorDetail::kNumberOutOfRange});
   int left = number > 0 ? static_cast<int>(number) : 0;
   std::string text;
   for (const auto& [numeral, value] : kNumerals)

@@ -6,6 +6,7 @@
 #include <absl/strings/ascii.h>
 #include <fmt/format.h>
 
+#include "base/error_detail.h"
 #include "base/utf8.h"
 #include "graph/erasure/erasure_records.h"
 #include "graph/read/stored_format.h"
@@ -30,8 +31,7 @@ namespace {
 }
 
 void require_complete(const DatabaseRecord& database) {
-  if (const Status complete = graph::check_complete(database); !complete.ok())
-    throw_error(complete.error().code, complete.error().message);
+  if (const Status complete = graph::check_complete(database); !complete.ok()) throw_error(complete.error());
 }
 
 [[noreturn]] void refuse_unknown_dropped(std::string_view name, const std::optional<std::string>& id) {
@@ -167,8 +167,9 @@ void DatabaseEditor::create_copy(const std::string& name,
                                  const std::function<void(graph::DatabaseOptions*)>& set_options, IfThere if_there) {
   DatabaseCopy* copy = context_.options().copy.get();
   if (copy == nullptr) {
-    throw_error(ErrorCode::kTransactionStartFailed,
-                "CREATE DATABASE ... AS COPY OF commits in many steps: run it in an auto-commit transaction.");
+    throw_error({ErrorCode::kTransactionStartFailed,
+                 "CREATE DATABASE ... AS COPY OF commits in many steps: run it in an auto-commit transaction.",
+                 ErrorDetail::kNeedsAutocommit});
   }
   copy->target.reset();
   const std::optional<DatabaseRecord> before = graph::find_database(view(), name);

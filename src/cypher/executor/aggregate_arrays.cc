@@ -7,6 +7,7 @@
 #include <cmath>
 #include <string>
 
+#include "base/error_detail.h"
 #include "cypher/executor/aggregate_states.h"
 #include "cypher/functions/temporal.h"
 
@@ -18,7 +19,8 @@ using graph::ValueType;
 namespace {
 
 [[noreturn]] void throw_count_overflow() {
-  throw_error(ErrorCode::kArithmetic, "integer overflow: a count does not fit in 64 bits");
+  throw_error(
+      {ErrorCode::kArithmetic, "integer overflow: a count does not fit in 64 bits", ErrorDetail::kNumberOutOfRange});
 }
 
 inline void add_count(int64_t* count, int64_t more) {

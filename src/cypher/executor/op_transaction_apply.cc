@@ -6,6 +6,7 @@
 
 #include <chrono>
 
+#include "base/error_detail.h"
 #include "cypher/executor/executor.h"
 #include "cypher/executor/operators.h"
 #include "cypher/executor/row_buffer.h"
@@ -88,6 +89,7 @@ class TransactionApply final : public Operator {
     if (!error) return set_status(true, true, "");
     if (apply_.options->on_error == InTransactions::kFail || ends_statement(error->code)) {
       error->message += " (Transactions committed: " + std::to_string(executor_.batches().commits()) + ")";
+      if (executor_.batches().commits() != 0) error->effect = ErrorEffect::kPartial;
       throw *error;
     }
     output_.clear();
@@ -104,9 +106,10 @@ class TransactionApply final : public Operator {
         batch = batches.begin();
         transaction_name_ = batch->name();
       } else if (has_side_effects(*plan_node_.right)) {
-        throw_error(ErrorCode::kTransactionStartFailed,
-                    "A query with 'CALL { ... } IN TRANSACTIONS' can only be executed in an implicit transaction, but "
-                    "tried to execute in an explicit transaction.");
+        throw_error({ErrorCode::kTransactionStartFailed,
+                     "A query with 'CALL { ... } IN TRANSACTIONS' can only be executed in an implicit transaction, but "
+                     "tried to execute in an explicit transaction.",
+                     ErrorDetail::kNeedsAutocommit});
       }
       run_rows(batch == nullptr ? nullptr : &batch->graph());
     } catch (const QueryError& error) {
@@ -115,7 +118,7 @@ class TransactionApply final : public Operator {
     if (batch == nullptr) return std::nullopt;
     Status committed = batches.commit(std::move(batch), [this](graph::GraphMutations& other) { run_rows(&other); });
     if (committed.ok()) return std::nullopt;
-    return QueryError{committed.error().code, committed.error().message, std::nullopt};
+    return QueryError::of(committed.error());
   }
 
   // transaction: null if the right side only reads.

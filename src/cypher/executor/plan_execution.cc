@@ -151,7 +151,7 @@ class PlanExecution final : public Execution {
       });
     } catch (const QueryError& e) {
       failure_cause_ = e.cause;
-      return Error{e.code, e.message};
+      return e.error();
     } catch (const std::exception& e) {
       return internal_error(e);
     }

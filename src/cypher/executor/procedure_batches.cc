@@ -12,7 +12,7 @@ Status outcome_of_batch(const std::function<void()>& work) {
     work();
     return {};
   } catch (const QueryError& error) {
-    return Error{error.code, error.message};
+    return error.error();
   }
 }
 
@@ -44,8 +44,10 @@ class CommittedBatches final : public ProcedureBatches {
     Status status = outcome_of_batch([&] { in(batch->graph()); });
     if (status.ok()) status = runner_.commit(std::move(batch), in);
     if (!status.ok() && ends_statement(status.error().code)) {
-      throw_error(status.error().code,
-                  status.error().message + " (Transactions committed: " + std::to_string(runner_.commits()) + ")");
+      Error error = status.error();
+      error.message += " (Transactions committed: " + std::to_string(runner_.commits()) + ")";
+      if (runner_.commits() != 0) error.effect = ErrorEffect::kPartial;
+      throw_error(error);
     }
     return status;
   }

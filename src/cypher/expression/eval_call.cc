@@ -5,6 +5,7 @@
 #include <algorithm>
 #include <optional>
 
+#include "base/error_detail.h"
 #include "cypher/expression/evaluators.h"
 #include "cypher/expression/kernels.h"
 #include "cypher/functions/entities.h"
@@ -181,7 +182,7 @@ class Call final : public Evaluator {
     throw QueryError{ErrorCode::kType,
                      "Invalid input for function '" + function_.name + "()': expected " + type_words(allowed(i)) +
                          " but was " + std::string(graph::type_name(value.type())) + ", as in " + function_.signature,
-                     position_};
+                     position_, std::nullopt, ErrorDetail::kInvalidInput};
   }
 
   const FunctionInfo& function_;
@@ -236,7 +237,9 @@ class Coalesce final : public Evaluator {
 
 EvaluatorPtr make_call(Compiler& compiler, const Expr& e) {
   const FunctionInfo* function = e.function != nullptr ? e.function : builtin_function(e.name);
-  if (function == nullptr) throw QueryError{ErrorCode::kSyntax, "Unknown function '" + e.name + "'", e.position};
+  if (function == nullptr)
+    throw QueryError{ErrorCode::kSyntax, "Unknown function '" + e.name + "'", e.position, std::nullopt,
+                     ErrorDetail::kUnknownFunction};
   if (!function->is_scalar()) {
     throw QueryError{ErrorCode::kSyntax, "The aggregation " + function->name + "() cannot be used here", e.position};
   }

@@ -1,6 +1,7 @@
 // Functions on lists and paths.
 #include <algorithm>
 
+#include "base/error_detail.h"
 #include "cypher/functions/function_helpers.h"
 #include "cypher/functions/string_kernels.h"
 #include "cypher/functions/unicode.h"
@@ -37,7 +38,8 @@ Value size(QueryContext& context, Arguments args) {
     return Value::integer(static_cast<int64_t>(args[0].as_vector().dimension()));
   if (args[0].type() != ValueType::kList) throw_type("String or List", args[0]);
   if (args[0].list_size() > INT64_MAX)
-    throw_error(ErrorCode::kArithmetic, "integer overflow: the size of the range does not fit in 64 bits");
+    throw_error({ErrorCode::kArithmetic, "integer overflow: the size of the range does not fit in 64 bits",
+                 ErrorDetail::kNumberOutOfRange});
   return Value::integer(static_cast<int64_t>(args[0].list_size()));
 }
 

@@ -3,6 +3,7 @@
 #include <bit>
 #include <cmath>
 
+#include "base/error_detail.h"
 #include "cypher/functions/function_helpers.h"
 #include "cypher/functions/temporal.h"
 #include "cypher/functions/unicode.h"
@@ -16,15 +17,17 @@ using graph::ValueType;
 namespace {
 
 [[noreturn]] void overflow(std::string_view operation, const Value& a, const Value& b) {
-  throw_error(ErrorCode::kArithmetic, "integer overflow: result of " + graph::to_text(a) + " " +
-                                          std::string(operation) + " " + graph::to_text(b) +
-                                          " is larger than a 64-bit integer");
+  throw_error({ErrorCode::kArithmetic,
+               "integer overflow: result of " + graph::to_text(a) + " " + std::string(operation) + " " +
+                   graph::to_text(b) + " is larger than a 64-bit integer",
+               ErrorDetail::kNumberOutOfRange});
 }
 
 [[noreturn]] void cannot(std::string_view operation, const Value& a, const Value& b) {
-  throw_error(ErrorCode::kType, "Type mismatch: cannot " + std::string(operation) + " " +
-                                    std::string(graph::type_name(a.type())) + " and " +
-                                    std::string(graph::type_name(b.type())));
+  throw_error({ErrorCode::kType,
+               "Type mismatch: cannot " + std::string(operation) + " " + std::string(graph::type_name(a.type())) +
+                   " and " + std::string(graph::type_name(b.type())),
+               ErrorDetail::kTypeMismatch});
 }
 
 [[noreturn]] void throw_too_deep() {
@@ -156,7 +159,7 @@ Value multiply(const Value& a, const Value& b) {
 Value divide(const Value& a, const Value& b) {
   if (either_null(a, b)) return {};
   if (both_integers(a, b)) {
-    if (b.as_integer() == 0) throw_error(ErrorCode::kArithmetic, "/ by zero");
+    if (b.as_integer() == 0) throw_error({ErrorCode::kArithmetic, "/ by zero", ErrorDetail::kDivisionByZero});
     if (a.as_integer() == INT64_MIN && b.as_integer() == -1) overflow("/", a, b);
     return Value::integer(a.as_integer() / b.as_integer());
   }
@@ -168,7 +171,7 @@ Value divide(const Value& a, const Value& b) {
 Value modulo(const Value& a, const Value& b) {
   if (either_null(a, b)) return {};
   if (both_integers(a, b)) {
-    if (b.as_integer() == 0) throw_error(ErrorCode::kArithmetic, "/ by zero");
+    if (b.as_integer() == 0) throw_error({ErrorCode::kArithmetic, "/ by zero", ErrorDetail::kDivisionByZero});
     return Value::integer(b.as_integer() == -1 ? 0 : a.as_integer() % b.as_integer());
   }
   if (both_numbers(a, b)) return Value::floating(std::fmod(a.as_number(), b.as_number()));

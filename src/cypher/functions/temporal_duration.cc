@@ -4,6 +4,7 @@
 #include <limits>
 #include <string>
 
+#include "base/error_detail.h"
 #include "cypher/functions/field_name.h"
 #include "cypher/functions/temporal.h"
 #include "cypher/functions/temporal_parse.h"
@@ -223,7 +224,8 @@ Value multiply_duration(const Value& duration, double factor) {
 }
 
 Value divide_duration(const Value& duration, double divisor) {
-  if (divisor == 0) throw QueryError{ErrorCode::kArithmetic, "/ by zero", {}};
+  if (divisor == 0)
+    throw QueryError{ErrorCode::kArithmetic, "/ by zero", {}, std::nullopt, ErrorDetail::kDivisionByZero};
   return scale(duration, 1.0L / static_cast<long double>(divisor));
 }
 

@@ -5,6 +5,7 @@
 #include <cmath>
 #include <string>
 
+#include "base/error_detail.h"
 #include "cypher/functions/temporal_duration.h"
 #include "cypher/parser/position.h"
 #include "graph/value/calendar.h"
@@ -19,7 +20,9 @@ using namespace graph;  // calendar
   throw QueryError{
       ErrorCode::kSyntax,
       "Text cannot be parsed to a " + std::string(graph::type_name(type)) + ": '" + std::string(text) + "'",
-      {}};
+      {},
+      std::nullopt,
+      ErrorDetail::kTemporalFormat};
 }
 
 // A cursor over the text. Each take_* returns false and stays where it is if the text does not match.

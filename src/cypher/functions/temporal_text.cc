@@ -10,7 +10,7 @@ Result<graph::Value> temporal_from_text(graph::ValueType type, std::string_view 
     const graph::Value value = graph::Value::string(text);
     return type == graph::ValueType::kDuration ? make_duration(value) : make_temporal(type, value, {});
   } catch (const QueryError& error) {
-    return Error{error.code, error.message};
+    return error.error();
   }
 }
 

@@ -6,6 +6,7 @@
 #include <algorithm>
 #include <charconv>
 
+#include "base/error_detail.h"
 #include "base/utf8.h"
 #include "base/work_meter.h"
 
@@ -38,8 +39,8 @@ class Lexer {
   }
 
  private:
-  [[noreturn]] void fail(std::string message, Position position) const {
-    throw QueryError{ErrorCode::kSyntax, std::move(message), position};
+  [[noreturn]] void fail(std::string message, Position position, ErrorDetail detail = {}) const {
+    throw QueryError{ErrorCode::kSyntax, std::move(message), position, std::nullopt, detail};
   }
 
   [[noreturn]] static void fail_too_long() {
@@ -263,7 +264,8 @@ class Lexer {
     while (peek() != string.quote && peek() != '{') {
       if (byte_ >= text_.size())
         fail(std::string("String literal is not closed: ") + string.quote + " is missing", string.start);
-      if (peek() == '}') fail("Invalid input '}': write '\\}' for a brace in an interpolated string", at_);
+      if (peek() == '}')
+        fail("Invalid input '}': write '\\}' for a brace in an interpolated string", at_, ErrorDetail::kInvalidInput);
       const bool brace = peek() == '\\' && (peek(1) == '{' || peek(1) == '}');
       if (peek() == '\\' && !brace) {
         scan_escape(&token->value);
@@ -361,7 +363,7 @@ class Lexer {
     size_t next = 0;
     code_at(byte_, &next);
     fail("Invalid input '" + std::string(text_.substr(byte_, next - byte_)) + "': this character has no meaning here",
-         at_);
+         at_, ErrorDetail::kInvalidInput);
   }
 
   void pair_brackets(std::vector<LexToken>* out, const LexToken& token) {

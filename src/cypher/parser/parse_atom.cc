@@ -5,6 +5,7 @@
 #include <cstdlib>
 #include <limits>
 
+#include "base/error_detail.h"
 #include "cypher/parser/parser_impl.h"
 
 namespace graft::cypher {
@@ -68,7 +69,7 @@ Expr* Parser::number(bool negative) {
       if (c != '_' && (c | 32) != 'f' && (c | 32) != 'd') digits += c;
     }
     const double d = std::strtod(digits.c_str(), nullptr);
-    if (std::isinf(d)) fail("floating point number is too large", t.position);
+    if (std::isinf(d)) fail("floating point number is too large", t.position, ErrorDetail::kNumberOutOfRange);
     e->literal = graph::Value::floating(d);
   } else {
     unsigned base = 10;
@@ -77,7 +78,8 @@ Expr* Parser::number(bool negative) {
     if (digits.size() > 1 && digits[0] == '0' && (digits[1] | 32) == 'o') base = 8;
     if (base != 10) digits.remove_prefix(2);
     const std::optional<uint64_t> n = parse_unsigned(digits, base);
-    if (!n || (*n == uint64_t{1} << 63 && !negative)) fail("integer is too large", t.position);
+    if (!n || (*n == uint64_t{1} << 63 && !negative))
+      fail("integer is too large", t.position, ErrorDetail::kNumberOutOfRange);
     e->literal = graph::Value::integer(static_cast<int64_t>(negative ? ~*n + 1 : *n));
   }
   ++next_;

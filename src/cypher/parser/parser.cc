@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <limits>
 
+#include "base/error_detail.h"
 #include "base/utf8.h"
 #include "cypher/parser/lexer.h"
 #include "cypher/parser/parser_impl.h"
@@ -101,9 +102,11 @@ uint64_t Parser::expect_unsigned(const char* what) {
   uint64_t n = 0;
   for (char c : t.raw) {
     if (c == '_') continue;
-    if (c < '0' || c > '9') fail("Invalid input '" + std::string(t.raw) + "': expected a decimal integer", t.position);
+    if (c < '0' || c > '9')
+      fail("Invalid input '" + std::string(t.raw) + "': expected a decimal integer", t.position,
+           ErrorDetail::kInvalidInput);
     if (n > (static_cast<uint64_t>(std::numeric_limits<int64_t>::max()) - static_cast<uint64_t>(c - '0')) / 10)
-      fail("integer is too large", t.position);
+      fail("integer is too large", t.position, ErrorDetail::kNumberOutOfRange);
     n = n * 10 + static_cast<uint64_t>(c - '0');
   }
   ++next_;
@@ -118,8 +121,8 @@ std::string Parser::expect_string(const char* what) {
   return tokens_[next_++].value;
 }
 
-void Parser::fail(std::string message, Position position) const {
-  throw QueryError{ErrorCode::kSyntax, std::move(message), position};
+void Parser::fail(std::string message, Position position, ErrorDetail detail) const {
+  throw QueryError{ErrorCode::kSyntax, std::move(message), position, std::nullopt, detail};
 }
 
 namespace {
@@ -148,7 +151,7 @@ void Parser::unexpected() {
       message += quoted(wanted[i]);
     }
   }
-  fail(std::move(message), t.position);
+  fail(std::move(message), t.position, ErrorDetail::kInvalidInput);
 }
 
 std::string Parser::text_since(size_t first_token) const {

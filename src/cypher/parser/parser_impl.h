@@ -47,7 +47,7 @@ class Parser {
   uint64_t expect_unsigned(const char* what);
   std::string expect_string(const char* what);
   [[noreturn]] void unexpected();  // error at the current token that lists what was expected
-  [[noreturn]] void fail(std::string message, Position position) const;
+  [[noreturn]] void fail(std::string message, Position position, ErrorDetail detail = {}) const;
   Position here() const { return token().position; }
   bool expected(std::string_view what) const;  // remembers it for unexpected(); returns false
   std::string text_since(size_t first_token) const;

@@ -19,6 +19,13 @@ struct QueryError {
   std::string message;  // with the caret picture appended when there is a position
   std::optional<Position> position;
   std::optional<ErrorCode> cause = std::nullopt;  // the code that a procedure has replaced with its own
+  ErrorDetail detail{};
+  ErrorEffect effect = usual_effect(code);
+
+  static QueryError of(const Error& error) {
+    return {error.code, error.message, std::nullopt, std::nullopt, error.detail, error.effect};
+  }
+  Error error() const { return {code, message, detail, effect}; }
 };
 
 enum class QueryMode : uint8_t { kNormal, kExplain, kProfile };

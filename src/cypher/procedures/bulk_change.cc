@@ -30,7 +30,7 @@ Result<BulkPosition> bulk_change_step(const BulkChange& change, const BulkPositi
   try {
     return advance(change, at, transaction);
   } catch (const QueryError& error) {
-    return Error{error.code, error.message};
+    return error.error();
   }
 }
 
@@ -39,7 +39,7 @@ Status give_up_bulk_change(const BulkChange& change, graph::GraphMutations& tran
     change.give_up(transaction);
     return {};
   } catch (const QueryError& error) {
-    return Error{error.code, error.message};
+    return error.error();
   }
 }
 

@@ -112,7 +112,7 @@ Result<std::string> stored_database_name(std::string_view name) {
   try {
     return only_neo4j ? checked_database_name(name) : checked_graph_name(name);
   } catch (const QueryError& error) {
-    return Error{error.code, error.message};
+    return error.error();
   }
 }
 

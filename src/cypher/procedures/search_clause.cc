@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "base/error_detail.h"
 #include "cypher/procedures/text_rows.h"
 #include "cypher/runtime/query_context.h"
 #include "cypher/search/text_search.h"
@@ -13,8 +14,9 @@ namespace {
 size_t search_count(const graph::Value& value) {
   if (value.type() == graph::ValueType::kInteger && value.as_integer() >= 0)
     return static_cast<size_t>(value.as_integer());
-  throw_error(ErrorCode::kArgument,
-              "Invalid input. '" + graph::to_text(value) + "' is not a valid value. Must be a non-negative integer.");
+  throw_error({ErrorCode::kArgument,
+               "Invalid input. '" + graph::to_text(value) + "' is not a valid value. Must be a non-negative integer.",
+               ErrorDetail::kNegativeCount});
 }
 
 const graph::IndexDefinition& searched_index(const ProcedureCall& call, graph::IndexKind kind) {

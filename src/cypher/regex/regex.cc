@@ -12,6 +12,7 @@
 #include <span>
 #include <utility>
 
+#include "base/error_detail.h"
 #include "base/utf8.h"
 #include "cypher/regex/alphabet.h"
 #include "cypher/regex/regex_cache.h"
@@ -29,8 +30,10 @@ Error invalid_regex(const std::string& why, std::string_view pattern) {
   constexpr size_t kMaxShownBytes = 1000;
   size_t shown = std::min(pattern.size(), kMaxShownBytes);
   while (shown > 0 && shown < pattern.size() && U8_IS_TRAIL(pattern[shown])) --shown;
-  return {ErrorCode::kSemantic, "Invalid Regex: " + why + ": '" + std::string(pattern.substr(0, shown)) +
-                                    (shown < pattern.size() ? "...'" : "'")};
+  return {
+      ErrorCode::kSemantic,
+      "Invalid Regex: " + why + ": '" + std::string(pattern.substr(0, shown)) + (shown < pattern.size() ? "...'" : "'"),
+      ErrorDetail::kInvalidRegex};
 }
 
 // Returns text.size() + 1 if `at` is the end of the text.

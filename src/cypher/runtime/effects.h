@@ -31,6 +31,7 @@ enum class Effect : uint8_t {
   kFollowsChanges,  // reads a change stream, so its version must be linearizable
   kSearchesText,    // in the full-text index that the procedure's first argument names
   kLoadsFiles,
+  kWritesFiles,
   kCommitsBatches,  // CALL { } IN TRANSACTIONS
   kFreesSpace,      // the procedure only drops stored data: see only_frees_space()
 };

@@ -217,11 +217,8 @@ struct RowBatch {
   const graph::MadeEntities* made_entities = nullptr;  // null: there are none; lives as long as the execution
 };
 
-// Of work that is cancelled with kOutOfMemory.
-inline constexpr const char* kEndedForMemory =
-    "The transaction was rolled back: this member is beyond its memory limit (memory_limit_mb) and no other "
-    "transaction "
-    "held more, or the disk for temporary files is nearly full. Try again, or provide more memory or disk space.";
+// The error of work that is cancelled with kOutOfMemory.
+Error ended_for_memory();
 
 // Work on a statement, as other threads see it. Thread-safe.
 class Cancellable {

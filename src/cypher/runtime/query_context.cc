@@ -5,6 +5,7 @@
 #include <absl/cleanup/cleanup.h>
 #include <absl/container/flat_hash_map.h>
 
+#include "base/error_detail.h"
 #include "base/mutex.h"
 #include "cypher/runtime/quarantine_check.h"
 #include "env/memory_shortage.h"
@@ -138,7 +139,7 @@ void QueryContext::check() {
   if (const int why = cancelled_.load(std::memory_order_relaxed); why != kNotCancelled) {
     const auto code = static_cast<ErrorCode>(why);
     if (code == ErrorCode::kTimeout) throw_timeout();
-    if (code == ErrorCode::kOutOfMemory) throw_error(code, kEndedForMemory);
+    if (code == ErrorCode::kOutOfMemory) throw_error(ended_for_memory());
     throw_error(
         code,
         code == ErrorCode::kTransactionTerminated
@@ -220,13 +221,23 @@ graph::TypeId QueryContext::deleted_relationship_type(graph::RelationshipId id) 
   return is_deleted_relationship(id) ? deleted_->types.at(id >> graph::kSlotBits) : graph::kNoToken;
 }
 
+Error ended_for_memory() {
+  return {
+      ErrorCode::kOutOfMemory,
+      "This member is beyond its memory limit (memory_limit_mb) and no other transaction held more, or the disk for "
+      "temporary files is nearly full. If that happens again, provide more memory or disk space.",
+      ErrorDetail::kInterrupted};
+}
+
 void throw_error(ErrorCode code, std::string message) { throw QueryError{code, std::move(message), std::nullopt}; }
 
-void throw_error(const Error& error) { throw QueryError{error.code, error.message, std::nullopt}; }
+void throw_error(const Error& error) { throw QueryError::of(error); }
 
 void throw_type(std::string_view expected, const graph::Value& actual) {
-  throw_error(ErrorCode::kType, "Type mismatch: expected " + std::string(expected) + " but was " +
-                                    std::string(graph::type_name(actual.type())));
+  throw_error(
+      {ErrorCode::kType,
+       "Type mismatch: expected " + std::string(expected) + " but was " + std::string(graph::type_name(actual.type())),
+       ErrorDetail::kTypeMismatch});
 }
 
 }  // namespace graft::cypher

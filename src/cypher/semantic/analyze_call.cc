@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "base/check.h"
+#include "base/error_detail.h"
 #include "cypher/parser/access_command.h"
 #include "cypher/parser/database_command.h"
 #include "cypher/procedures/registry.h"
@@ -118,7 +119,7 @@ void Analyzer::call_procedure(CallProcedureClause* c, Scope* scope, bool standal
       const std::string near = nearest_name(item.field, known);
       fail("Unknown procedure output: `" + item.field + "`" + (near.empty() ? "" : ": did you mean `" + near + "`?") +
                " Signature: " + info->signature,
-           item.position);
+           item.position, ErrorDetail::kUnknownColumn);
     }
     item.slot = new_slot(item.name);
     declare(scope, item.name, item.slot, type_of(mask_of_type(output->type)), item.position);
@@ -157,7 +158,8 @@ void Analyzer::check_subquery_result(const SingleQuery& part, const Scope& outer
     const Position position = item.has_alias ? item.alias_position : item.expression->position;
     if (!item.has_alias && item.expression->kind != ExprKind::kVariable)
       fail("Expression in CALL { RETURN ... } must be aliased (use AS)", position);
-    if (outer.contains(item.name)) fail("Variable `" + item.name + "` already declared in outer scope", position);
+    if (outer.contains(item.name))
+      fail("Variable `" + item.name + "` already declared in outer scope", position, ErrorDetail::kRedeclaredVariable);
   }
 }
 
@@ -166,7 +168,8 @@ void Analyzer::call_subquery(CallSubqueryClause* c, Scope* scope) {
   Scope imported = c->scope_star ? *scope : Scope{};
   for (Expr* import : c->imports) {
     variable(import, *scope);
-    if (import->kind != ExprKind::kVariable) fail("Variable `" + import->name + "` not defined", import->position);
+    if (import->kind != ExprKind::kVariable)
+      fail("Variable `" + import->name + "` not defined", import->position, ErrorDetail::kUndefinedVariable);
     imported.insert(*scope->find(import->name));
   }
   for (const char* hidden : {kLineVariable, kFileVariable}) {

@@ -13,6 +13,7 @@
 
 #include <algorithm>
 
+#include "base/error_detail.h"
 #include "base/work_meter.h"
 #include "cypher/semantic/analyzer_impl.h"
 #include "cypher/semantic/tugraph_syntax.h"
@@ -124,7 +125,8 @@ void Analyzer::pass_to_next(Chain* chain) {
     if (!item.has_alias && item.expression->kind != ExprKind::kVariable)
       fail("Expression in RETURN followed by NEXT must be aliased (use AS)", item.alias_position);
     if (chain->fixed.contains(item.name))
-      fail("Variable `" + item.name + "` already declared in outer scope", item.alias_position);
+      fail("Variable `" + item.name + "` already declared in outer scope", item.alias_position,
+           ErrorDetail::kRedeclaredVariable);
   }
 }
 

@@ -6,6 +6,7 @@
 #include <absl/strings/match.h>
 
 #include "base/edit_distance.h"
+#include "base/error_detail.h"
 #include "base/work_meter.h"
 #include "cypher/parser/spelling.h"
 #include "cypher/plan/determinism.h"
@@ -120,7 +121,7 @@ void Analyzer::require(const Type& type, TypeMask allowed, const Expr* at, Error
   if (allowed & kFloatMask) accepted |= kIntegerMask;
   if ((type.mask & accepted) == 0)
     throw QueryError{code, "Type mismatch: expected " + describe(allowed) + " but was " + describe_type(type),
-                     start_of(at)};
+                     start_of(at), std::nullopt, ErrorDetail::kTypeMismatch};
 }
 
 Type Analyzer::literal(const graph::Value& v) { return v.is_null() ? Type{} : type_of(type_mask(v.type())); }
@@ -143,7 +144,8 @@ Type Analyzer::variable(Expr* e, const Scope& scope) {
   std::vector<std::string> known;
   for (const auto& [name, info] : scope) known.push_back(name);
   const std::string near = nearest_name(e->name, known);
-  fail("Variable `" + e->name + "` not defined" + (near.empty() ? "" : ": did you mean `" + near + "`?"), e->position);
+  fail("Variable `" + e->name + "` not defined" + (near.empty() ? "" : ": did you mean `" + near + "`?"), e->position,
+       ErrorDetail::kUndefinedVariable);
 }
 
 void Analyzer::children(Expr* e, const Scope& scope, const Context& context) {
@@ -421,8 +423,9 @@ Type Analyzer::function(Expr* e, const Scope& scope, const Context& context) {
     for (const FunctionInfo* function : procedures_.functions()) known.push_back(function->name);
     const std::string near = nearest_name(e->name, known);
     if (const std::string advice = procedures_.explain_unknown({e->name, CalledAs::kFunction, near}); !advice.empty())
-      fail("Unknown function '" + e->name + "'" + advice, e->position);
-    fail("Unknown function '" + e->name + "'" + (near.empty() ? "" : ": did you mean '" + near + "'?"), e->position);
+      fail("Unknown function '" + e->name + "'" + advice, e->position, ErrorDetail::kUnknownFunction);
+    fail("Unknown function '" + e->name + "'" + (near.empty() ? "" : ": did you mean '" + near + "'?"), e->position,
+         ErrorDetail::kUnknownFunction);
   }
   if (e->function->twin) e->function = e->function->twin;
   if (language_ == LanguageVersion::kCypher25 && e->function->cypher25) e->function = e->function->cypher25.get();
@@ -434,7 +437,7 @@ Type Analyzer::function(Expr* e, const Scope& scope, const Context& context) {
   if (count < f.min_args || (f.max_args >= 0 && count > f.max_args)) {
     fail(std::string(count < f.min_args ? "Insufficient" : "Too many") + " parameters for function '" + f.name +
              "': " + f.signature,
-         e->position);
+         e->position, ErrorDetail::kArgumentCount);
   }
   if (f.aggregating) return aggregation(e, scope, context);
   if (e->distinct)
@@ -492,7 +495,8 @@ Type Analyzer::reduce(Expr* e, const Scope& scope, const Context& context) {
   Scope inner = scope;
   e->slot = new_slot(e->name);
   e->slot2 = new_slot(e->name2);
-  if (e->name == e->name2) fail("Variable `" + e->name + "` already declared", e->position);
+  if (e->name == e->name2)
+    fail("Variable `" + e->name + "` already declared", e->position, ErrorDetail::kRedeclaredVariable);
   inner[e->name] = {e->slot, Type{}};
   inner[e->name2] = {e->slot2, type_of(source.mask == kListMask ? source.element : kAnyMask)};
   const Type step = expression(e->children[2], inner, context.local());

@@ -1,5 +1,6 @@
 #include <algorithm>
 
+#include "base/error_detail.h"
 #include "base/work_meter.h"
 #include "cypher/semantic/analyzer_impl.h"
 
@@ -104,7 +105,7 @@ void Analyzer::declare_node(NodePattern* node, Scope* scope, std::set<std::strin
   if (it != scope->end()) {
     check_not_dropped(node->variable, it->second, node->position);
     if (!(it->second.type.mask & kNodeMask))
-      fail(type_conflict(node->variable, "Node", it->second.type), node->position);
+      fail(type_conflict(node->variable, "Node", it->second.type), node->position, ErrorDetail::kEntityTypeConflict);
     node->slot = it->second.slot;
     node->bound = !here->contains(node->variable);
     node->may_be_other = it->second.type.mask != kNodeMask;
@@ -134,7 +135,7 @@ void Analyzer::declare_relationship(RelationshipPattern* r, Scope* scope, std::s
     const char* name = r->var_length ? "List<Relationship>" : "Relationship";
     const bool fits = (it->second.type.mask & wanted.mask) != 0 &&
                       (!r->var_length || (it->second.type.element & kRelationshipMask) != 0);
-    if (!fits) fail(type_conflict(r->variable, name, it->second.type), r->position);
+    if (!fits) fail(type_conflict(r->variable, name, it->second.type), r->position, ErrorDetail::kEntityTypeConflict);
     r->bound = !here->contains(r->variable);
     r->slot = r->bound ? it->second.slot : new_slot("", kind);
     if (!r->bound) r->same_as = it->second.slot;
@@ -308,7 +309,7 @@ void Analyzer::written_node(NodePattern* node, Scope* scope, bool alone, bool me
   auto it = node->variable.empty() ? scope->end() : scope->find(node->variable);
   if (it != scope->end()) {
     if (!(it->second.type.mask & kNodeMask))
-      fail(type_conflict(node->variable, "Node", it->second.type), node->position);
+      fail(type_conflict(node->variable, "Node", it->second.type), node->position, ErrorDetail::kEntityTypeConflict);
     if (alone || node->labels || node->properties) {
       fail("Can't create node `" + node->variable +
                "` with labels or properties here. The variable is already declared in this context",

@@ -1,5 +1,6 @@
 #include <algorithm>
 
+#include "base/error_detail.h"
 #include "base/work_meter.h"
 #include "cypher/semantic/analyzer_impl.h"
 
@@ -7,7 +8,8 @@ namespace graft::cypher {
 
 void Analyzer::check_let(const ProjectionClause& c, const Scope& scope) {
   for (const ProjectionItem& item : c.items) {
-    if (scope.contains(item.name)) fail("Variable `" + item.name + "` already declared", item.alias_position);
+    if (scope.contains(item.name))
+      fail("Variable `" + item.name + "` already declared", item.alias_position, ErrorDetail::kRedeclaredVariable);
   }
 }
 
@@ -42,7 +44,7 @@ void Analyzer::expand_star(ProjectionClause* c, const Scope& scope, const Scope&
 void Analyzer::projection_item(ProjectionClause* c, ProjectionItem* item, const Scope&) {
   const bool variable = item->expression->kind == ExprKind::kVariable;
   if (c->kind == ClauseKind::kWith && !item->has_alias && !variable) {
-    fail("Expression in WITH must be aliased (use AS)", item->alias_position);
+    fail("Expression in WITH must be aliased (use AS)", item->alias_position, ErrorDetail::kMissingAlias);
   }
 }
 
@@ -183,11 +185,12 @@ void Analyzer::page_count(Expr* e, const char* clause, int64_t least) {
   if (e->kind == ExprKind::kLiteral) {
     const graph::Value& v = e->literal;
     if (v.type() != graph::ValueType::kInteger || v.as_integer() < least) {
-      fail("Invalid input. '" + graph::to_text(v) + what, e->position);
+      fail("Invalid input. '" + graph::to_text(v) + what, e->position, ErrorDetail::kNegativeCount);
     }
   }
   if (e->kind == ExprKind::kNegate && e->children[0]->kind == ExprKind::kLiteral) {
-    fail("Invalid input. '-" + graph::to_text(e->children[0]->literal) + what, e->position);
+    fail("Invalid input. '-" + graph::to_text(e->children[0]->literal) + what, e->position,
+         ErrorDetail::kNegativeCount);
   }
   Context context;
   context.place = clause;
@@ -212,7 +215,8 @@ void Analyzer::projection(ProjectionClause* c, Scope* scope, const Scope& fixed)
   for (size_t i = 0; i < c->items.size(); ++i) {
     ProjectionItem& item = c->items[i];
     if (!names.insert(item.name).second)
-      fail("Multiple result columns with the same name are not supported: `" + item.name + "`", item.alias_position);
+      fail("Multiple result columns with the same name are not supported: `" + item.name + "`", item.alias_position,
+           ErrorDetail::kDuplicateColumn);
     const bool passes_through = item.expression->kind == ExprKind::kVariable && item.expression->name == item.name;
     item.slot = passes_through ? item.expression->slot : new_slot(item.name);
     projected[item.name] = {item.slot, types[i]};

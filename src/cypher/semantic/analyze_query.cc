@@ -1,5 +1,6 @@
 #include <algorithm>
 
+#include "base/error_detail.h"
 #include "base/work_meter.h"
 #include "cypher/procedures/registry.h"
 #include "cypher/semantic/analyzer_impl.h"
@@ -27,8 +28,8 @@ Analysis Analyzer::run(Statement* statement) {
   return std::move(out_);
 }
 
-void Analyzer::fail(std::string message, Position position) {
-  throw QueryError{ErrorCode::kSyntax, std::move(message), position};
+void Analyzer::fail(std::string message, Position position, ErrorDetail detail) {
+  throw QueryError{ErrorCode::kSyntax, std::move(message), position, std::nullopt, detail};
 }
 
 Slot Analyzer::new_slot(const std::string& name, SlotKind kind) {
@@ -39,7 +40,7 @@ Slot Analyzer::new_slot(const std::string& name, SlotKind kind) {
 
 void Analyzer::declare(Scope* scope, const std::string& name, Slot slot, Type type, Position position) {
   if (!scope->emplace(name, VariableInfo{slot, type}).second)
-    fail("Variable `" + name + "` already declared", position);
+    fail("Variable `" + name + "` already declared", position, ErrorDetail::kRedeclaredVariable);
 }
 
 // ---- Queries ------------------------------------------------------------------------------------------------------
@@ -86,7 +87,8 @@ void Analyzer::union_columns(Query* q) {
     std::sort(names.begin(), names.end());
     std::sort(first.begin(), first.end());
     if (names != first)
-      fail("All sub queries in an UNION must have the same return column names", q->union_positions[i - 1]);
+      fail("All sub queries in an UNION must have the same return column names", q->union_positions[i - 1],
+           ErrorDetail::kDifferentColumns);
   }
   for (size_t i = 0; i < q->slots.size(); ++i) q->slots[i] = new_slot(q->columns[i]);
 }

@@ -1,5 +1,6 @@
 #include <algorithm>
 
+#include "base/error_detail.h"
 #include "cypher/semantic/analyzer_impl.h"
 #include "cypher/semantic/command_effects.h"
 #include "cypher/semantic/show_columns.h"
@@ -220,7 +221,7 @@ void Analyzer::show(ShowCommand* c, Scope* scope, const Scope& fixed) {
       const std::string near = nearest_name(item.field, names);
       fail("Trying to YIELD non-existing column: `" + item.field + "`" +
                (near.empty() ? "" : ": did you mean `" + near + "`?"),
-           item.position);
+           item.position, ErrorDetail::kUnknownColumn);
     }
     item.slot = new_slot(item.name);
     declare(scope, item.name, item.slot, Type{}, item.position);

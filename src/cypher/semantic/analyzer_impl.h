@@ -41,7 +41,7 @@ class Analyzer {
   Analysis run(Statement* statement);
 
  private:
-  [[noreturn]] static void fail(std::string message, Position position);
+  [[noreturn]] static void fail(std::string message, Position position, ErrorDetail detail = {});
   Slot new_slot(const std::string& name, SlotKind kind = SlotKind::kValue);
   void declare(Scope* scope, const std::string& name, Slot slot, Type type, Position position);
 

@@ -7,6 +7,7 @@
 #include <fmt/format.h>
 
 #include "base/codec.h"
+#include "base/error_detail.h"
 #include "base/utf8.h"
 #include "graph/access/kept_graphs.h"
 
@@ -111,20 +112,22 @@ Error no_such_database(std::string_view name) {
 }
 
 Error dropped_database() {
-  return {ErrorCode::kDatabaseNotFound, "The database has been dropped, and the transaction was rolled back."};
+  return {ErrorCode::kDatabaseNotFound, "The database has been dropped.", ErrorDetail::kInterrupted};
 }
 
 Status check_online(const DatabaseRecord& database) {
   if (!database.stopped) return {};
   return Error{ErrorCode::kUnavailable,
-               fmt::format("The database '{0}' is stopped: START DATABASE `{0}` brings it back.", database.name)};
+               fmt::format("The database '{0}' is stopped: START DATABASE `{0}` brings it back.", database.name),
+               ErrorDetail::kDatabaseStopped};
 }
 
 Status check_complete(const DatabaseRecord& database) {
   if (!database.copying) return {};
   return Error{ErrorCode::kUnavailable,
                fmt::format("The database '{}' is still being copied: try again when SHOW DATABASES lists it as online.",
-                           database.name)};
+                           database.name),
+               ErrorDetail::kDatabaseIncomplete};
 }
 
 Status check_writable(const DatabaseRecord& database) {

@@ -72,6 +72,7 @@ struct SchemaTask {
   struct Joined {
     ErrorCode code = ErrorCode::kInternal;
     std::string refusal;  // if not empty, the waiter gets this error once the task has succeeded
+    ErrorDetail detail{};
     bool operator==(const Joined&) const = default;
   };
   std::optional<Joined> joined = std::nullopt;

@@ -6,6 +6,7 @@
 #include <cmath>
 #include <limits>
 
+#include "base/error_detail.h"
 #include "graph/value/calendar.h"
 #include "graph/value/geometry.h"
 #include "graph/value/vector.h"
@@ -160,9 +161,10 @@ Status fit_field(const SchemaField& field, Value* value) {
   if (value->is_null() || type == nullptr) return {};
   std::optional<Value> converted = type->convert(*value);
   if (!converted) {
-    return Error{ErrorCode::kConstraintViolation, "Field `" + field.name + "` is " + field.type + ": " +
-                                                      to_text(*value) + " (" + std::string(type_name(value->type())) +
-                                                      ") does not fit"};
+    return Error{ErrorCode::kConstraintViolation,
+                 "Field `" + field.name + "` is " + field.type + ": " + to_text(*value) + " (" +
+                     std::string(type_name(value->type())) + ") does not fit",
+                 ErrorDetail::kPropertyType};
   }
   *value = std::move(*converted);
   return {};

@@ -5,6 +5,7 @@
 
 #include <fmt/format.h>
 
+#include "base/error_detail.h"
 #include "base/work_meter.h"
 #include "graph/erasure/erasure_records.h"
 #include "graph/history/time_limit.h"
@@ -26,14 +27,15 @@ bool was_current_at_erasure(const StreamCursor& cursor, const GraphView& view, c
   return distance < erasure->current_cursors_us.size() && erasure->current_cursors_us[distance] == cursor.time_us;
 }
 
-// server/bolt/gql_status.cc distinguishes these errors by their wording.
-Error invalid_cursor(std::string_view why) {
-  return {ErrorCode::kInvalidChangeIdentifier, fmt::format("The change identifier {}.", why)};
+Error invalid_cursor(std::string_view why, ErrorDetail detail = ErrorDetail::kNone) {
+  return {ErrorCode::kInvalidChangeIdentifier, fmt::format("The change identifier {}.", why), detail};
 }
 
 Error outdated_cursor(std::string_view why) {
-  return invalid_cursor(fmt::format(
-      "is outdated: {}. Changes have been missed: copy the data again, and go on from db.cdc.current()", why));
+  return invalid_cursor(
+      fmt::format("is outdated: {}. Changes have been missed: copy the data again, and go on from db.cdc.current()",
+                  why),
+      ErrorDetail::kOutdatedCursor);
 }
 
 }  // namespace
@@ -70,13 +72,15 @@ StreamCursor earliest_cursor(const GraphView& view, uint64_t now_us) {
 Result<StreamCursor> parse_cursor(std::string_view text, const GraphView& view, uint64_t now_us) {
   const std::optional<StreamCursor> cursor = decode_cursor(text);
   if (!cursor) return invalid_cursor("is malformed: give an id from db.cdc.current(), earliest() or query()");
-  if (cursor->database != view.database()) return invalid_cursor("belongs to another database");
+  if (cursor->database != view.database())
+    return invalid_cursor("belongs to another database", ErrorDetail::kForeignCursor);
   HistoryCursor history(view.reader());
   const HistoryState state = readable_history(view, now_us);
   if (cursor->generation < state.stream_generation) return outdated_cursor("txLogEnrichment has been OFF since");
   if (cursor->generation > state.stream_generation || cursor->tx > state.last_tx) {
     return invalid_cursor(
-        fmt::format("lies in the future: it names commit {}, and the last one here is {}", cursor->tx, state.last_tx));
+        fmt::format("lies in the future: it names commit {}, and the last one here is {}", cursor->tx, state.last_tx),
+        ErrorDetail::kFutureCursor);
   }
   const TxId earliest = std::max(state.base_tx, state.uncaptured_tx);
   if (std::pair(cursor->tx, cursor->seq) < std::pair(earliest, StreamCursor::kEndOfCommit)) {

@@ -8,9 +8,13 @@
 namespace graft::graph {
 
 // The ids that a transaction assigned, in order and run-length encoded, so that a rerun can assign the same ids. Each
-// id has a key that identifies the entity's labels or type.
+// id has a key that identifies the names of the entity's labels or type, since another leader may number them
+// otherwise.
 class IdRuns {
  public:
+  struct Run {
+    uint64_t key, begin, end;
+  };
   struct Position {
     size_t run = 0;
     uint64_t offset = 0;
@@ -37,6 +41,21 @@ class IdRuns {
     return at;
   }
 
+  void add(const Run& run) {
+    size_ += run.end - run.begin;
+    runs_.push_back(run);
+  }
+  const std::vector<Run>& runs() const { return runs_; }
+
+  // Returns the ids that follow the first `skipped` ids.
+  IdRuns after(uint64_t skipped) const {
+    IdRuns later;
+    for (auto run = runs_.rbegin(); run != runs_.rend() && skipped + later.size_ < size_; ++run)
+      later.add({run->key, run->end - std::min(run->end - run->begin, size_ - skipped - later.size_), run->end});
+    std::ranges::reverse(later.runs_);
+    return later;
+  }
+
   uint64_t size() const { return size_; }
   void truncate(uint64_t size) {
     while (size_ > size) {
@@ -50,9 +69,6 @@ class IdRuns {
   size_t heap_bytes() const { return runs_.capacity() * sizeof(Run); }
 
  private:
-  struct Run {
-    uint64_t key, begin, end;
-  };
   std::vector<Run> runs_;
   uint64_t size_ = 0;
 };

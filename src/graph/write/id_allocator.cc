@@ -82,6 +82,17 @@ void IdAllocator::advance_past(const GraphView& view) {
   state_->keys.load(catalog.key_tokens(), meta.next_key);
 }
 
+NextBlocks IdAllocator::next_blocks() const {
+  MutexLock lock(state_->mutex);
+  return {state_->next_node_block, state_->next_relationship_block};
+}
+
+void IdAllocator::skip_to(NextBlocks next) {
+  MutexLock lock(state_->mutex);
+  state_->next_node_block = std::max(state_->next_node_block, next.nodes);
+  state_->next_relationship_block = std::max(state_->next_relationship_block, next.relationships);
+}
+
 NodeId IdAllocator::allocate_node(std::span<const LabelId> sorted_labels) {
   std::string_view key(reinterpret_cast<const char*>(sorted_labels.data()), sorted_labels.size_bytes());
   MutexLock lock(state_->mutex);

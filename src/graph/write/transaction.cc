@@ -125,8 +125,16 @@ LabelId GraphMutations::label(std::string_view name) { return state_->token(Chan
 TypeId GraphMutations::type(std::string_view name) { return state_->token(ChangeKind::kTypeToken, name); }
 PropertyKeyId GraphMutations::property_key(std::string_view name) { return state_->token(ChangeKind::kKeyToken, name); }
 
+// The key of an id in GivenIds. It does not depend on the order of the tokens.
+static uint64_t key_of_names(const TokenTable& table, std::span<const uint32_t> tokens) {
+  uint64_t key = 0;
+  for (const uint32_t token : tokens) key += table.has(token) ? checksum64(table.name(token)) : 0;
+  return key;
+}
+
 NodeId GraphMutations::State::node_id(const std::vector<LabelId>& labels) {
-  uint64_t key = checksum64({reinterpret_cast<const char*>(labels.data()), labels.size() * sizeof(LabelId)});
+  if (given == nullptr && repeated == nullptr) return ids.allocate_node(labels);
+  const uint64_t key = key_of_names(writer.catalog().label_tokens(), labels);
   const std::optional<NodeId> again = repeated != nullptr ? repeated->nodes.take(key, &next_node) : std::nullopt;
   const NodeId id = again ? *again : ids.allocate_node(labels);
   if (given != nullptr) given->nodes.add(key, id);
@@ -134,10 +142,12 @@ NodeId GraphMutations::State::node_id(const std::vector<LabelId>& labels) {
 }
 
 RelationshipId GraphMutations::State::relationship_id(TypeId type) {
+  if (given == nullptr && repeated == nullptr) return ids.allocate_relationship(type);
+  const uint64_t key = key_of_names(writer.catalog().type_tokens(), {&type, 1});
   const std::optional<RelationshipId> again =
-      repeated != nullptr ? repeated->relationships.take(type, &next_relationship) : std::nullopt;
+      repeated != nullptr ? repeated->relationships.take(key, &next_relationship) : std::nullopt;
   const RelationshipId id = again ? *again : ids.allocate_relationship(type);
-  if (given != nullptr) given->relationships.add(type, id);
+  if (given != nullptr) given->relationships.add(key, id);
   return id;
 }
 

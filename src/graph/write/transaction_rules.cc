@@ -4,6 +4,7 @@
 
 #include <absl/algorithm/container.h>
 
+#include "base/error_detail.h"
 #include "graph/catalog/schema_check.h"
 #include "graph/pages/btree.h"
 #include "graph/read/restricted_reads.h"
@@ -64,8 +65,10 @@ Status GraphMutations::State::check_value(EntityKind kind, uint64_t id, Property
     for (const ConstraintDefinition* c : catalog.lookup().constraints_on(kind, token)) {
       if (c->kind != ConstraintKind::kPropertyType || !absl::c_linear_search(c->keys, key)) continue;
       if (!conforms(c->property_type, *value))
-        return Error{ErrorCode::kConstraintViolation, "Property `" + name + "` must be " + c->property_type +
-                                                          " (constraint `" + c->name + "`), not " + to_text(*value)};
+        return Error{ErrorCode::kConstraintViolation,
+                     "Property `" + name + "` must be " + c->property_type + " (constraint `" + c->name + "`), not " +
+                         to_text(*value),
+                     ErrorDetail::kPropertyType};
     }
   }
   if (schemas != 0 && schemas == tokens.size() && !declared) {
@@ -118,8 +121,10 @@ Status GraphMutations::State::check_new_label(NodeId id, LabelId label) {
     if (c.kind != ConstraintKind::kPropertyType) continue;
     if (reads() != nullptr) reads()->read_property(id, false, c.keys[0]);
     if (!conforms(c.property_type, writer.property(EntityKind::kNode, id, c.keys[0])))
-      return Error{ErrorCode::kConstraintViolation, "Node(" + std::to_string(id) + "): a property is not " +
-                                                        c.property_type + " as constraint `" + c.name + "` asks"};
+      return Error{ErrorCode::kConstraintViolation,
+                   "Node(" + std::to_string(id) + "): a property is not " + c.property_type + " as constraint `" +
+                       c.name + "` asks",
+                   ErrorDetail::kPropertyType};
   }
   const LabelSchema* schema = catalog.schema(EntityKind::kNode, label);
   if (schema == nullptr) return {};
@@ -135,10 +140,12 @@ Status GraphMutations::State::check_new_label(NodeId id, LabelId label) {
     const std::string rule = "Field `" + field.name + "` is " + field.type;
     const RestrictedReads* restriction = seen().restriction();
     if (restriction != nullptr && !restriction->sees_property(EntityKind::kNode, id, *k))
-      return Error{ErrorCode::kConstraintViolation, rule + ", and the node has another value that you may not see"};
+      return Error{ErrorCode::kConstraintViolation, rule + ", and the node has another value that you may not see",
+                   ErrorDetail::kPropertyType};
     GRAFT_TRY(fits);
     return Error{ErrorCode::kConstraintViolation,
-                 rule + ": set it to " + to_text(value) + " before the node gets the label"};
+                 rule + ": set it to " + to_text(value) + " before the node gets the label",
+                 ErrorDetail::kPropertyType};
   }
   return {};
 }
@@ -174,9 +181,10 @@ Status GraphMutations::State::check_present(EntityKind kind, uint64_t id) {
     if (writer.has_property(kind, id, key)) return {};
     std::string who = relationship ? "Relationship(" : "Node(";
     std::string of = relationship ? "type `" + catalog.type_name(token) : "label `" + catalog.label_name(token);
-    return Error{ErrorCode::kConstraintViolation, who + std::to_string(id) + ") with " + of +
-                                                      "` must have the property `" + catalog.property_key_name(key) +
-                                                      "`"};
+    return Error{
+        ErrorCode::kConstraintViolation,
+        who + std::to_string(id) + ") with " + of + "` must have the property `" + catalog.property_key_name(key) + "`",
+        ErrorDetail::kMissingProperty};
   };
   for (uint32_t token : writer.labels_or_type(kind, id)) {
     for (const ConstraintDefinition* c : catalog.lookup().constraints_on(kind, token)) {
@@ -206,7 +214,8 @@ Error GraphMutations::State::still_connected(NodeId id) const {
       visible = run.neighbour(i) == id || reads->sees_node(run.neighbour(i));
   }
   if (!visible) return {ErrorCode::kForbidden, text + " that you may not see."};
-  return {ErrorCode::kConstraintViolation, text + ". To delete this node, you must first delete its relationships."};
+  return {ErrorCode::kConstraintViolation, text + ". To delete this node, you must first delete its relationships.",
+          ErrorDetail::kRemainingRelationships};
 }
 
 Status GraphMutations::State::check_pending() {

@@ -387,7 +387,8 @@ Status GraphMutations::join_build(const ConstraintDefinition& constraint, const 
   GRAFT_TRY(s.check_format(kFormatWithHistory, "Waiting for a constraint that is being built"));
   for (SchemaTask& task : schema_tasks(s.writer.catalog())) {
     if (task.constraint != constraint.name) continue;
-    task.joined = answer.ok() ? SchemaTask::Joined() : SchemaTask::Joined{answer.error().code, answer.error().message};
+    task.joined = answer.ok() ? SchemaTask::Joined()
+                              : SchemaTask::Joined{answer.error().code, answer.error().message, answer.error().detail};
     s.counters.unfinished.push_back(std::move(task));
   }
   // Only a transaction with a change takes the routes of a commit, which end in the wait. Every commit trims anyway.

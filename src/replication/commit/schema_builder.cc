@@ -245,7 +245,8 @@ std::optional<Status> SchemaBuilder::outcome_locked(const storage::VersionRef& v
   }
   if (!all_done) return std::nullopt;
   for (const SchemaTask& task : tasks)
-    if (task.joined && !task.joined->refusal.empty()) return Status(Error{task.joined->code, task.joined->refusal});
+    if (task.joined && !task.joined->refusal.empty())
+      return Status(Error{task.joined->code, task.joined->refusal, task.joined->detail});
   return Status();
 }
 

@@ -5,6 +5,7 @@
 #include <fmt/format.h>
 
 #include "base/codec.h"
+#include "base/error_detail.h"
 #include "env/printable.h"
 
 namespace graft::replication {
@@ -62,7 +63,8 @@ Status Problems::check(ProblemKind kind) const {
   const auto found = raised_.find(kind);
   if (found == raised_.end()) return {};
   const Problem& problem = found->second.front();
-  return Error{ErrorCode::kUnavailable, problem.cause + ". " + problem.remedy()};
+  return Error{ErrorCode::kUnavailable, problem.cause + ". " + problem.remedy(),
+               kind == ProblemKind::kFenced ? ErrorDetail::kFenced : ErrorDetail::kNone};
 }
 
 std::vector<Problem> Problems::list() const {

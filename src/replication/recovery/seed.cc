@@ -4,6 +4,7 @@
 
 #include <fmt/format.h>
 
+#include "base/error_detail.h"
 #include "env/checked_text.h"
 #include "graph/write/staged_changes.h"
 #include "replication/commit/fork_writer.h"
@@ -25,7 +26,8 @@ Status check_free_for_seed(env::FileSystem& fs, const std::string& directory) {
     if (name == "lock" || name == "lost+found" || name == "seed.tmp") continue;
     if (unfinished && (name == "seed" || name == "store")) continue;
     return Error{ErrorCode::kInvalidArgument,
-                 fmt::format("directory {} is not empty (it contains '{}'): give a new or empty one", directory, name)};
+                 fmt::format("directory {} is not empty (it contains '{}'): give a new or empty one", directory, name),
+                 ErrorDetail::kDirectoryNotEmpty};
   }
   return {};
 }

@@ -2,6 +2,7 @@
 
 #include <nlohmann/json.hpp>
 
+#include "base/error_detail.h"
 #include "base/version.h"
 #include "graph/catalog/catalog_data.h"
 #include "graph/write/transaction.h"
@@ -218,7 +219,7 @@ void add_routing_procedure(cypher::ProcedureRegistry& registry, const replicatio
   routing.description = "Which members take writes, reads and this question.";
   routing.call = [&replica, has_host = !advertised_bolt(config).host.empty()](const ProcedureCall& call) {
     const replication::ReplicaStatus status = replica.status();
-    if (status.fenced) throw cypher::QueryError{ErrorCode::kUnavailable, status.reason};
+    if (status.fenced) throw cypher::QueryError::of({ErrorCode::kUnavailable, status.reason, ErrorDetail::kFenced});
     const Value* address = call.arguments[0].find("address");
     const bool named =
         address != nullptr && address->type() == graph::ValueType::kString && status.members.size() == 1 && !has_host;

@@ -8,6 +8,7 @@
 #include <cmath>
 #include <functional>
 
+#include "base/error_detail.h"
 #include "cypher/query.h"
 #include "graph/access/access_rights.h"
 #include "graph/access/owner.h"
@@ -73,8 +74,9 @@ struct Gathered {
 List own_part(const SharedStatistics& statistics, MemberPart part, const ProcedureCall& call) {
   call.query.refuse_briefly();
   if (statistics != nullptr) return part(*statistics, call);
-  cypher::throw_error(ErrorCode::kProcedureCallFailed,
-                      "This member keeps no statistics of statements: set statement_statistics to true.");
+  cypher::throw_error({ErrorCode::kProcedureCallFailed,
+                       "This member keeps no statistics of statements: set statement_statistics to true.",
+                       ErrorDetail::kStatisticsDisabled});
 }
 
 // Returns false if the member fails or does not answer by the deadline.

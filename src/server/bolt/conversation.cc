@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "base/error_detail.h"
 #include "server/bolt/messages.h"
 #include "server/bolt/value_codec.h"
 
@@ -76,6 +77,13 @@ Error BoltReply::error() const {
   Error error{ErrorCode::kInternal, std::string(text("message"))};
   for (int code = static_cast<int>(ErrorCode::kAlreadyCommitted); code >= 0; --code) {
     if (neo4j_status(static_cast<ErrorCode>(code)) == status()) error.code = static_cast<ErrorCode>(code);
+  }
+  error.effect = usual_effect(error.code);  // all that an older server says
+  if (const Value* record = body.find(kDiagnosticRecord);
+      record != nullptr && record->type() == graph::ValueType::kMap) {
+    const BoltReply facts{tag, *record};
+    error.detail = detail_named(facts.text(kDetailKey));
+    error.effect = std::max(error.effect, effect_named(facts.text(kEffectKey)));
   }
   return error;
 }

@@ -1,4 +1,5 @@
 #include "server/bolt/gql_status.h"
+#include "base/error_detail.h"
 
 namespace graft::server {
 namespace {
@@ -6,8 +7,7 @@ namespace {
 struct StatusRow {
   ErrorCode code;
   GqlStatus status;
-  // A prefix and a substring of the message, for codes that map to several statuses.
-  std::string_view begins = {}, holds = {};
+  ErrorDetail detail = ErrorDetail::kNone;  // for codes that map to several statuses
 };
 
 // The first matching row wins. Only internal server errors have no row.
@@ -32,39 +32,22 @@ constexpr StatusRow kStatusRows[] = {
     {ErrorCode::kExternalResource, {"22N43", "error: data exception - unable to load external resource"}},
     {ErrorCode::kConstraintViolation,
      {"22N77", "error: data exception - property presence verification failed"},
-     "",
-     "` must have the property"},
+     ErrorDetail::kMissingProperty},
     {ErrorCode::kConstraintViolation,
      {"G1001", "error: dependent object error - edges still exist"},
-     "",
-     "you must first delete its relationships"},
+     ErrorDetail::kRemainingRelationships},
     {ErrorCode::kConstraintViolation,
      {"22N78", "error: data exception - property type verification failed"},
-     "Property `",
-     "` must be "},
-    {ErrorCode::kConstraintViolation,
-     {"22N78", "error: data exception - property type verification failed"},
-     "Field `",
-     ""},
-    {ErrorCode::kConstraintViolation,
-     {"22N78", "error: data exception - property type verification failed"},
-     "",
-     "): a property is not "},
+     ErrorDetail::kPropertyType},
     {ErrorCode::kConstraintViolation,
      {"22N79", "error: data exception - property uniqueness verification failed"},
-     "",
-     " already exists with "},
-    {ErrorCode::kConstraintViolation,
-     {"22N79", "error: data exception - property uniqueness verification failed"},
-     "Both ",
-     ""},
+     ErrorDetail::kDuplicateValue},
     {ErrorCode::kConstraintViolation, {"22000", "error: data exception"}},
     {ErrorCode::kLabelNotFound, {"22N59", "error: data exception - token does not exist"}},
     {ErrorCode::kConstraintNotFound, {"22N64", "error: data exception - constraint does not exist"}},
     {ErrorCode::kEquivalentRuleExists,
      {"22N65", "error: data exception - equivalent constraint already exists"},
-     "An equivalent constraint",
-     ""},
+     ErrorDetail::kOfConstraint},
     {ErrorCode::kEquivalentRuleExists, {"22N70", "error: data exception - equivalent index already exists"}},
     {ErrorCode::kConstraintAlreadyExists, {"22N66", "error: data exception - conflicting constraint already exists"}},
     {ErrorCode::kConstraintNameTaken, {"22N67", "error: data exception - duplicated constraint name"}},
@@ -73,8 +56,7 @@ constexpr StatusRow kStatusRows[] = {
     {ErrorCode::kIndexNameTaken, {"22N71", "error: data exception - index with the same name already exists"}},
     {ErrorCode::kRepeatedProperty,
      {"22N75", "error: data exception - constraint contains duplicated tokens"},
-     "Constraint",
-     ""},
+     ErrorDetail::kOfConstraint},
     {ErrorCode::kRepeatedProperty, {"22N76", "error: data exception - index contains duplicated tokens"}},
     {ErrorCode::kCancelled, {"25N14", "error: invalid transaction state - transaction termination client error"}},
     {ErrorCode::kTimeout, {"25N14", "error: invalid transaction state - transaction termination client error"}},
@@ -96,16 +78,13 @@ constexpr StatusRow kStatusRows[] = {
     {ErrorCode::kChangeCaptureDisabled, {"52N37", "error: procedure exception - procedure execution error"}},
     {ErrorCode::kInvalidChangeIdentifier,
      {"52N29", "error: procedure exception - outdated change identifier"},
-     "",
-     "is outdated"},
+     ErrorDetail::kOutdatedCursor},
     {ErrorCode::kInvalidChangeIdentifier,
      {"52N30", "error: procedure exception - future change identifier"},
-     "",
-     "in the future"},
+     ErrorDetail::kFutureCursor},
     {ErrorCode::kInvalidChangeIdentifier,
      {"52N31", "error: procedure exception - wrong database"},
-     "",
-     "another database"},
+     ErrorDetail::kForeignCursor},
     {ErrorCode::kInvalidChangeIdentifier, {"52N26", "error: procedure exception - invalid change identifier"}},
     {ErrorCode::kDatabaseNotFound, {"42N00", "error: syntax error or access rule violation - no such database"}},
     {ErrorCode::kParameterMissing,
@@ -135,57 +114,47 @@ constexpr StatusRow kStatusRows[] = {
 };
 
 struct CauseRow {
-  std::string_view begins, holds;  // a prefix and a substring of the message
+  ErrorDetail detail;
   GqlStatus status;
 };
 
-// The status of the cause behind a failure, found by the wording of our own messages. The first matching row wins.
 constexpr CauseRow kCauses[] = {
-    {"Variable `", "not defined", {"42N62", "error: syntax error or access rule violation - variable not defined"}},
-    {"Variable `",
-     "already declared",
+    {ErrorDetail::kUndefinedVariable, {"42N62", "error: syntax error or access rule violation - variable not defined"}},
+    {ErrorDetail::kRedeclaredVariable,
      {"42N59", "error: syntax error or access rule violation - variable already defined"}},
-    {"Unknown function", "", {"42N48", "error: syntax error or access rule violation - no such function"}},
-    {"There is no procedure",
-     "",
-     {"42N08", "error: syntax error or access rule violation - no such procedure or function"}},
-    {"Type mismatch", "defined with conflicting type", {"22N27", "error: data exception - invalid entity type"}},
-    {"Type mismatch", "", {"22NB1", "error: data exception - type mismatch"}},
-    {"",
-     "parameters for function",
+    {ErrorDetail::kUnknownFunction, {"42N48", "error: syntax error or access rule violation - no such function"}},
+    {ErrorDetail::kEntityTypeConflict, {"22N27", "error: data exception - invalid entity type"}},
+    {ErrorDetail::kTypeMismatch, {"22NB1", "error: data exception - type mismatch"}},
+    {ErrorDetail::kArgumentCount,
      {"42I13", "error: syntax error or access rule violation - invalid number of procedure or function arguments"}},
-    {"Expression in WITH", "", {"42N21", "error: syntax error or access rule violation - unaliased return item"}},
-    {"All sub queries in an UNION",
-     "",
+    {ErrorDetail::kMissingAlias, {"42N21", "error: syntax error or access rule violation - unaliased return item"}},
+    {ErrorDetail::kDifferentColumns,
      {"42N39", "error: syntax error or access rule violation - incompatible return columns"}},
-    {"Multiple result columns",
-     "",
+    {ErrorDetail::kDuplicateColumn,
      {"42N38", "error: syntax error or access rule violation - duplicate return item name"}},
-    {"Invalid input. ", "", {"42N31", "error: syntax error or access rule violation - specified number out of range"}},
-    {"Invalid input", "", {"42I06", "error: syntax error or access rule violation - invalid input"}},
-    {"", "number is too large", {"22003", "error: data exception - numeric value out of range"}},
-    {"integer", "", {"22003", "error: data exception - numeric value out of range"}},
-    {"/ by zero", "", {"22012", "error: data exception - division by zero"}},
-    {"Text cannot be parsed", "", {"22N36", "error: data exception - invalid temporal format"}},
-    {"Invalid Regex", "", {"22N11", "error: data exception - invalid argument"}},
+    {ErrorDetail::kNegativeCount,
+     {"42N31", "error: syntax error or access rule violation - specified number out of range"}},
+    {ErrorDetail::kInvalidInput, {"42I06", "error: syntax error or access rule violation - invalid input"}},
+    {ErrorDetail::kNumberOutOfRange, {"22003", "error: data exception - numeric value out of range"}},
+    {ErrorDetail::kDivisionByZero, {"22012", "error: data exception - division by zero"}},
+    {ErrorDetail::kTemporalFormat, {"22N36", "error: data exception - invalid temporal format"}},
+    {ErrorDetail::kInvalidRegex, {"22N11", "error: data exception - invalid argument"}},
 };
-
-bool has_wording(std::string_view message, const auto& row) {
-  return message.starts_with(row.begins) && message.find(row.holds) != std::string_view::npos;
-}
 
 }  // namespace
 
 GqlStatus gql_status(const Error& error) {
   for (const StatusRow& row : kStatusRows) {
-    if (row.code == error.code && has_wording(error.message, row)) return row.status;
+    if (row.code == error.code && (row.detail == ErrorDetail::kNone || row.detail == error.detail)) return row.status;
   }
   return {"50N42", "error: general processing exception - unexpected error"};
 }
 
-std::optional<GqlStatus> gql_cause(std::string_view message, GqlStatus failure) {
+std::optional<GqlStatus> gql_cause(const Error& error) {
+  if (error.code == ErrorCode::kProcedureNotFound)
+    return GqlStatus{"42N08", "error: syntax error or access rule violation - no such procedure or function"};
   for (const CauseRow& row : kCauses) {
-    if (has_wording(message, row)) return row.status.code == failure.code ? std::nullopt : std::optional(row.status);
+    if (row.detail == error.detail) return row.status;
   }
   return std::nullopt;
 }

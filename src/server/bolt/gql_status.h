@@ -17,8 +17,7 @@ struct GqlStatus {
 
 GqlStatus gql_status(const Error& error);
 
-// Returns a more specific status to report as the cause of `failure`, if there is one. `message` is the error's text
-// without the source position.
-std::optional<GqlStatus> gql_cause(std::string_view message, GqlStatus failure);
+// Returns a more specific status to report as the cause of the error, if there is one.
+std::optional<GqlStatus> gql_cause(const Error& error);
 
 }  // namespace graft::server

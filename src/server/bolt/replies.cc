@@ -3,6 +3,7 @@
 #include <cstdio>
 #include <utility>
 
+#include "base/error_detail.h"
 #include "server/bolt/framing.h"
 #include "server/bolt/gql_status.h"
 #include "server/bolt/packstream.h"
@@ -53,13 +54,20 @@ void write_status(PackWriter* writer, GqlStatus status, const Place& place) {
   writer->entry("description", std::string(status.description) + ". " + std::string(place.words));
 }
 
-void write_diagnostics(PackWriter* writer, const Place& place, std::string_view classification) {
-  writer->string("diagnostic_record");
-  writer->map_header(place.line > 0 ? 5 : 4);
+// Begins the diagnostic record, which has `more` further entries.
+void write_facts(PackWriter* writer, const Error& error, size_t more) {
+  writer->string(kDiagnosticRecord);
+  writer->map_header(2 + more);
+  writer->entry(kDetailKey, detail_name(error.detail));
+  writer->entry(kEffectKey, effect_name(error.effect));
+}
+
+void write_diagnostics(PackWriter* writer, const Error& error, const Place& place) {
+  write_facts(writer, error, place.line > 0 ? 5 : 4);
   writer->entry("OPERATION", "");
   writer->entry("OPERATION_CODE", "0");
   writer->entry("CURRENT_SCHEMA", "/");
-  writer->entry("_classification", classification);
+  writer->entry("_classification", classification(neo4j_status(error.code)));
   if (place.line == 0) return;
   writer->string("_position");
   writer->map_header(3);
@@ -98,25 +106,27 @@ void append_failure(const Error& error, BoltVersion version, std::string* out) {
   const std::string_view status = neo4j_status(error.code);
   writer.structure_header(1, static_cast<uint8_t>(ReplyTag::kFailure));
   if (!version.has_gql_failures()) {
-    writer.map_header(2);
+    const bool has_facts = error.detail != ErrorDetail::kNone || error.effect != ErrorEffect::kNone;
+    writer.map_header(has_facts ? 3 : 2);
     writer.entry("code", status);
     writer.entry("message", text);
+    if (has_facts) write_facts(&writer, error, 0);
     return append(message, out);
   }
   const GqlStatus gql = gql_status(error);
   const Place place = place_of(text);
-  const std::optional<GqlStatus> cause = gql_cause(place.words, gql);
+  const std::optional<GqlStatus> cause = gql_cause(error);
   writer.map_header(cause ? 6 : 5);
   writer.entry("neo4j_code", status);
   writer.entry("message", text);
   write_status(&writer, gql, place);
-  write_diagnostics(&writer, place, classification(status));
+  write_diagnostics(&writer, error, place);
   if (cause) {
     writer.string("cause");
     writer.map_header(4);
     writer.entry("message", place.words);
     write_status(&writer, *cause, place);
-    write_diagnostics(&writer, place, classification(status));
+    write_diagnostics(&writer, error, place);
   }
   append(message, out);
 }

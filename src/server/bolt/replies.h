@@ -15,6 +15,10 @@ namespace graft::server {
 // The message type: its structure tag.
 enum class ReplyTag : uint8_t { kSuccess = 0x70, kRecord = 0x71, kIgnored = 0x7E, kFailure = 0x7F };
 
+// The map of a FAILURE that has the error's detail and effect, and their keys.
+inline constexpr std::string_view kDiagnosticRecord = "diagnostic_record", kDetailKey = "_detail",
+                                  kEffectKey = "_effect";
+
 void append_success(const graph::Map& metadata, std::string* out);
 // code and message before 5.7, GQL status fields from then on.
 void append_failure(const Error& error, BoltVersion version, std::string* out);

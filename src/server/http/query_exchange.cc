@@ -245,6 +245,7 @@ void QueryExchange::fail_conversion(Error error) {
   error.message = "The result cannot be sent as JSON. " + error.message;
   if (head_.route.kind == Kind::kQuery || head_.route.kind == Kind::kCommit) {
     error.message += " Any changes may have been committed.";
+    error.effect = ErrorEffect::kUnknown;
     if (error.code == ErrorCode::kOutOfMemory) error.code = ErrorCode::kUnknownOutcome;
   }
   fail(error);

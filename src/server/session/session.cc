@@ -2,6 +2,7 @@
 
 #include <fmt/format.h>
 
+#include "base/error_detail.h"
 #include "cypher/runtime/spill_space.h"
 #include "env/trace_limited.h"
 #include "graph/read/hidden_values.h"
@@ -279,7 +280,7 @@ void Session::fail(const Error& symptom) {
   if (error.code == ErrorCode::kOutOfMemory)
     env::trace_limited(env::TraceLevel::kWarning, "server", "out of memory for {}: {}", channel_.peer(), error.message);
   services_.metrics->failed(error.code);
-  channel_.fail(error);
+  channel_.fail(with_advice(error));
   drop_work();
   if (state_ >= State::kReady && state_ != State::kClosed) state_ = State::kFailed;
 }
@@ -295,7 +296,7 @@ void Session::fail_and_close(const Error& symptom) {
   const Error error = failure_cause(symptom, services_.replica, nullptr);
   env::trace(env::TraceLevel::kDebug, "bolt", "{}: closing: {}", channel_.peer(), error.message);
   services_.metrics->failed(error.code);
-  channel_.fail(error);
+  channel_.fail(with_advice(error));
   close();
 }
 
@@ -336,10 +337,10 @@ void Session::sweep(env::Duration now) {
     return close();
   }
   if (const env::Duration limit = services_.limits.idle_timeout; limit > env::Duration(0) && is_idle(now, limit)) {
-    end_work(
-        {ErrorCode::kTimeout,
-         fmt::format("The transaction was rolled back: nothing was done in it for {} s (idle_transaction_timeout_ms).",
-                     std::chrono::duration_cast<std::chrono::seconds>(limit).count())});
+    end_work({ErrorCode::kTimeout,
+              fmt::format("Nothing was done in the transaction for {} s (idle_transaction_timeout_ms).",
+                          std::chrono::duration_cast<std::chrono::seconds>(limit).count()),
+              ErrorDetail::kInterrupted});
   }
   if (waits_for() != Wait::kNothing && waits_for() != Wait::kClient) last_at_work_ = now;
   if (transaction_ != nullptr && transaction_->holds_up_handover() &&
@@ -348,9 +349,11 @@ void Session::sweep(env::Duration now) {
               "The transaction was rolled back, because it was idle while the leader was handing over. Try again."});
   }
   if (entry_ != nullptr && services_.spill != nullptr && services_.spill->must_give_way(entry_->number())) {
-    end_work({ErrorCode::kOutOfMemory,
-              "The transaction was ended, because the disk that holds its temporary files (temp_directory) is nearly "
-              "full. Make room on that disk, and try again."});
+    end_work(
+        {ErrorCode::kOutOfMemory,
+         "The disk that holds the transaction's temporary files (temp_directory) is nearly full: make room on that "
+         "disk.",
+         ErrorDetail::kInterrupted});
   }
   if (is_idle(now, env::Duration(0))) release_lost_pin();
   if (routing_.leader() != nullptr) go_on([&] { routing_.leader()->sweep(now); });

@@ -32,7 +32,7 @@ class Canceller {
   std::optional<Error> error() const {
     MutexLock lock(mutex_);
     if (!why_) return std::nullopt;
-    if (*why_ == ErrorCode::kOutOfMemory) return Error{*why_, cypher::kEndedForMemory};
+    if (*why_ == ErrorCode::kOutOfMemory) return cypher::ended_for_memory();
     if (*why_ == ErrorCode::kTimeout)
       return Error{*why_, "The transaction has reached its time limit, such as the database's transactionTimeout."};
     return Error{*why_,

@@ -1,5 +1,6 @@
 #include "server/statement/database_choice.h"
 
+#include "base/error_detail.h"
 #include "graph/access/kept_graphs.h"
 #include "graph/access/owner.h"
 #include "server/auth/users.h"
@@ -136,9 +137,10 @@ Result<graph::DatabaseNo> snapshot_root(const graph::GraphView& view, const Data
 
 Error lost_database_error(const graph::GraphView& newest, std::string_view name) {
   if (!graph::find_database(newest, name)) return graph::dropped_database();
-  return {ErrorCode::kUnavailable, "The database '" + std::string(name) +
-                                       "' has been replaced. The transaction began in the one that has been dropped, "
-                                       "and was rolled back. Try again."};
+  return {ErrorCode::kUnavailable,
+          "The database '" + std::string(name) +
+              "' has been replaced. The transaction began in the one that has been dropped.",
+          ErrorDetail::kInterrupted};
 }
 
 }  // namespace graft::server

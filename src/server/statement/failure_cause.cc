@@ -1,5 +1,6 @@
 #include "server/statement/failure_cause.h"
 
+#include "base/error_detail.h"
 #include "graph/read/lost_pin.h"
 #include "server/statement/database_choice.h"
 
@@ -37,6 +38,13 @@ Error failure_cause(const Error& error, const replication::Replica& replica, con
   const graph::GraphView view(newest);
   if (*used > graph::database_counts(view).last_number || graph::database_by_number(view, *used)) return error;
   return lost_database_error(view, failed->database());
+}
+
+Error with_advice(Error error) {
+  if (error.detail != ErrorDetail::kInterrupted || error.effect != ErrorEffect::kNone) return error;
+  error.message += " The transaction was rolled back.";
+  if (is_retryable(error.code)) error.message += " Try again.";
+  return error;
 }
 
 }  // namespace graft::server

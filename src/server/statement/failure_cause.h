@@ -12,4 +12,7 @@ namespace graft::server {
 // `failed` is the transaction in which the error occurred, or null.
 Error failure_cause(const Error& error, const replication::Replica& replica, const RunningTransaction* failed);
 
+// Completes the message of interrupted work by its effect, which is not known where the interruption arises.
+Error with_advice(Error error);
+
 }  // namespace graft::server

@@ -145,7 +145,9 @@ Error retryable_with_key(const Error& unknown_outcome) {
   return {ErrorCode::kUnavailable,
           "It is not known whether the transaction has been committed. Run it again with the same idempotency key. The "
           "cause: " +
-              unknown_outcome.message};
+              unknown_outcome.message,
+          {},
+          ErrorEffect::kUnknown};
 }
 
 KeyedTransaction::KeyedTransaction(const StatementSetting& setting, std::string_view key)

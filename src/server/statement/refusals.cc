@@ -1,4 +1,5 @@
 #include "server/statement/refusals.h"
+#include "base/error_detail.h"
 
 namespace graft::server {
 
@@ -34,7 +35,8 @@ Error not_on_system_error(const std::string& text) {
   return Error{
       ErrorCode::kSemantic,
       "Not a recognised system command or procedure. This Cypher command can only be executed in a user database: " +
-          text};
+          text,
+      ErrorDetail::kNeedsUserDatabase};
 }
 
 }  // namespace graft::server

@@ -146,6 +146,6 @@ cypher::ExecutionOptions execution_options(const StatementSetting& setting, cons
   return options;
 }
 
-Error to_error(const cypher::QueryError& error) { return {error.code, error.message}; }
+Error to_error(const cypher::QueryError& error) { return error.error(); }
 
 }  // namespace graft::server

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "base/error_detail.h"
 #include "server/statement/change_wait.h"
 #include "server/statement/index_wait.h"
 #include "server/statement/keyed_transaction.h"
@@ -180,9 +181,11 @@ Status StatementStart::check_may_call(const cypher::ServerCall& call) const {
     return Error{ErrorCode::kArgument, "An argument of " + name + " is null."};
   if (call.bulk_change != nullptr || !handler_of(call).changes_cluster()) return {};
   if (!in_transaction_ && prepared_->type() == cypher::QueryType::kRead) return {};
-  return Error{ErrorCode::kProcedureCallFailed, name +
-                                                    " cannot be rolled back, so it cannot be called inside an explicit "
-                                                    "transaction or in a statement that writes: call it on its own."};
+  return Error{ErrorCode::kProcedureCallFailed,
+               name +
+                   " cannot be rolled back, so it cannot be called inside an explicit "
+                   "transaction or in a statement that writes: call it on its own.",
+               ErrorDetail::kNeedsAutocommit};
 }
 
 void StatementStart::run_handler(Done done) {
@@ -261,8 +264,8 @@ void StatementStart::move_to(RunOn role) {
   Tenant& tenant = setting_.tenant();
   const bool exempt = &tenant == &services_.tenants->administration();
   if (tenant.backlog() + (exempt ? 0 : services_.worker.backlog()) > kMaxWaitingForWorkers) {
-    return started(
-        Error{ErrorCode::kOverloaded, "The server is overloaded: too many statements wait to be run. Try again."});
+    return started(Error{ErrorCode::kOverloaded, "The server is overloaded: too many statements wait to be run.",
+                         ErrorDetail::kInterrupted});
   }
   flow_.on_runner(tenant, started_.canceller, work, then);
 }

@@ -6,6 +6,7 @@
 
 #include <fmt/format.h>
 
+#include "base/error_detail.h"
 #include "server/statement/database_choice.h"
 
 namespace graft::server {
@@ -128,7 +129,8 @@ void RunningTransaction::check_database(const graph::GraphView& newest, env::Dur
       limit_ms && now - origin_.monotonic > std::chrono::milliseconds(*limit_ms)) {
     return on_end_({ErrorCode::kTimeout,
                     "The transaction has been open for longer than the database's option "
-                    "transactionTimeout allows, and was rolled back. Split it, or raise the limit."});
+                    "transactionTimeout allows. Split it, or raise the limit.",
+                    ErrorDetail::kInterrupted});
   }
   const Status online = record ? graph::check_online(*record) : Status(lost_database_error(newest, database()));
   if (online.ok() || newest.pin_cancelled()) return;  // damaged pages read as absent

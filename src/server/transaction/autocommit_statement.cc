@@ -1,7 +1,5 @@
 #include "server/transaction/autocommit_statement.h"
 
-#include <absl/strings/match.h>
-#include <absl/strings/str_replace.h>
 #include "server/cluster/member_wait.h"
 #include "server/statement/orphan_watch.h"
 #include "server/statement/refusals.h"
@@ -144,12 +142,11 @@ Error AutocommitStatement::reported_error(Error error) const {
             "(Transactions committed: at least " +
                 std::to_string(batches_->durable_commits()) + ")";
   if (neo4j_status(error.code) == neo4j_status(ErrorCode::kNotLeader))
-    return {ErrorCode::kUnknownOutcome, "The leader has changed while the statement ran. " + remains};
+    error = {ErrorCode::kUnknownOutcome, "The leader has changed while the statement ran."};
   if (error.code == ErrorCode::kConflict)
-    return {ErrorCode::kUnknownOutcome, "The statement has lost a conflict with another writer. " + remains};
+    error = {ErrorCode::kUnknownOutcome, "The statement has lost a conflict with another writer."};
   if (is_retryable(error.code)) error.code = ErrorCode::kUnknownOutcome;
-  absl::StrReplaceAll({{"rolled back", "interrupted"}, {" Try again.", ""}}, &error.message);
-  if (!absl::StrContains(error.message, "Transactions committed"))
+  if (std::exchange(error.effect, ErrorEffect::kPartial) != ErrorEffect::kPartial)
     error.message += (error.message.ends_with('.') ? " " : ". ") + remains;
   return error;
 }
@@ -258,7 +255,8 @@ Error AutocommitStatement::abort_error(Error why) const {
   return {ErrorCode::kUnknownOutcome,
           "The statement has been committed: do not run it again. The rest of its result was discarded before it was "
           "read, because of " +
-              std::string(neo4j_status(why.code)) + "."};
+              std::string(neo4j_status(why.code)) + ".",
+          why.detail, ErrorEffect::kPartial};
 }
 
 void AutocommitStatement::end(Error why) {

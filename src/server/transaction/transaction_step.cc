@@ -4,6 +4,7 @@
 
 #include <fmt/format.h>
 
+#include "base/error_detail.h"
 #include "replication/commit/commit_errors.h"
 #include "replication/commit/contention/reservation.h"
 #include "replication/commit/write_limits.h"
@@ -20,7 +21,8 @@ constexpr size_t kBytesReservedAhead = size_t{1} << 20;
 Error batches_in_transaction() {
   return {ErrorCode::kTransactionStartFailed,
           "A query with 'CALL { ... } IN TRANSACTIONS' can only be executed in an implicit transaction, but tried to "
-          "execute in an explicit transaction."};
+          "execute in an explicit transaction.",
+          ErrorDetail::kNeedsAutocommit};
 }
 
 }  // namespace

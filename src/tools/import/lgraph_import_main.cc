@@ -8,6 +8,7 @@
 #include <csignal>
 #include <cstdlib>
 
+#include "base/error_detail.h"
 #include "base/version.h"
 #include "env/duration_text.h"
 #include "env/posix/file_system.h"
@@ -390,7 +391,7 @@ int main(int argc, char** argv) {
   const graft::Status done = run(app, arguments);
   if (!done.ok())
     fmt::print(stderr, "lgraph_import: {}\n", graft::escape_controls_in_lines(without_passwords(done.error().message)));
-  if (!done.ok() && done.error().message.find("is not empty") != std::string::npos) {
+  if (!done.ok() && done.error().detail == graft::ErrorDetail::kDirectoryNotEmpty) {
     if (arguments.overwrite) std::fputs(kOverwriteAdvice, stderr);
     if (!arguments.target.database.empty()) std::fputs(kSecondGraphAdvice, stderr);
   }

@@ -5,6 +5,7 @@ export interface Failure {
   message: string; // the first sentence, without position
   code: string;
   status: string; // GQLSTATUS, may be empty
+  detail?: string; // tells apart the failures of one code
   line?: number; // from 1
   column?: number; // from 1
   offset?: number; // from 0, in the statement
@@ -42,7 +43,8 @@ const read = (error: unknown): Failure => {
     message = String(error),
     code = '',
     gqlStatus = '',
-  } = error as { message?: string; code?: string; gqlStatus?: string };
+    diagnosticRecord,
+  } = error as { message?: string; code?: string; gqlStatus?: string; diagnosticRecord?: { _detail?: string } };
   const at = place.exec(message);
   const text = (at ? message.slice(0, at.index) : message).trim();
   const near = /[`'"]([^`'"]+)[`'"](?: not defined| registered [^:]*)?: did you mean [`'"]([^`'"]+)[`'"]\?/.exec(text);
@@ -50,6 +52,7 @@ const read = (error: unknown): Failure => {
     message: plain(text),
     code,
     status: gqlStatus,
+    ...(diagnosticRecord?._detail && { detail: diagnosticRecord._detail }),
     ...(at && { line: Number(at[1]), column: Number(at[2]), offset: Number(at[3]) }),
     ...(near && { wrong: near[1], suggestion: near[2] }),
   };
@@ -65,10 +68,10 @@ const plain = (text: string): string =>
 const titles: [RegExp, string][] = [
   [/^Command /, 'This command does not work'],
   [/DatabaseNotFound/, 'There is no such database'],
-  [/DatabaseUnavailable .* is stopped/, 'The database is stopped'],
+  [/DatabaseStopped/, 'The database is stopped'],
   [/WriteOnReadOnly/, 'This can only be read'],
   [/DatabaseLimitReached/, 'The database is full'],
-  [/not defined|Unknown function|no procedure|non-existing column|Unknown procedure output/, 'This name is not known'],
+  [/UndefinedVariable|UnknownFunction|UnknownColumn|ProcedureNotFound/, 'This name is not known'],
   [/ConstraintValidationFailed/, 'A constraint forbids this'],
   [/SyntaxError/, 'This is not valid Cypher'],
   [/ParameterMissing/, 'A parameter has no value'],
@@ -87,7 +90,7 @@ const titles: [RegExp, string][] = [
 export const isForbidden = (failure: Failure) => /Forbidden/.test(failure.code);
 
 export const titleOf = (failure: Failure): string =>
-  titles.find(([words]) => words.test(`${failure.code} ${failure.message}`))?.[1] ?? 'The statement failed';
+  titles.find(([words]) => words.test(`${failure.code} ${failure.detail ?? ''}`))?.[1] ?? 'The statement failed';
 
 const missing: [RegExp, string][] = [
   [/UnknownLabel/, 'No node has the label'],

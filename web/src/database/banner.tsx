@@ -19,7 +19,7 @@ const start = () =>
     .write(system, `START DATABASE ${backticked(presentOf(database.value))}`)
     .then(checkDatabase, tell);
 
-const isStopped = (failure: Failure) => / is stopped/.test(failure.message);
+const isStopped = (failure: Failure) => failure.detail === 'DatabaseStopped';
 const isDropped = (failure: Failure) => /DatabaseNotFound/.test(failure.code);
 
 const reasonOf = (failure: Failure): string => {

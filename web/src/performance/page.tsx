@@ -106,7 +106,7 @@ const Missing = ({ rows }: { rows: { missing: number[] }[] }) => {
 };
 
 const reasonOf = (failure: Failure) => {
-  if (/statement_statistics/.test(failure.message)) return 'Statistics are switched off';
+  if (failure.detail === 'StatisticsDisabled') return 'Statistics are switched off';
   return isForbidden(failure) ? 'You may not see these statistics' : 'The statistics cannot be read';
 };
 

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "base/error_detail.h"
 #include "cypher/executor/executor.h"
 #include "cypher/executor/operators.h"
 #include "cypher/functions/entities.h"
@@ -100,15 +101,16 @@ class SchemaCommand final : public Operator {
   }
 
   std::vector<graph::PropertyKeyId> keys_of(const std::vector<std::string>& names, EntityKind entity,
-                                            const std::vector<uint32_t>& tokens, const char* what) {
+                                            const std::vector<uint32_t>& tokens, bool of_constraint) {
     std::vector<graph::PropertyKeyId> keys;
     for (const std::string& name : names) keys.push_back(LateToken(LateToken::kPropertyKey, name).make(context()));
     std::vector<graph::PropertyKeyId> sorted = keys;
     std::sort(sorted.begin(), sorted.end());
     if (std::adjacent_find(sorted.begin(), sorted.end()) != sorted.end()) {
-      throw_error(ErrorCode::kRepeatedProperty, std::string(what) + " on " +
-                                                    schema_text(catalog(), entity, tokens, keys) +
-                                                    " includes a property more than once.");
+      throw_error({ErrorCode::kRepeatedProperty,
+                   (of_constraint ? "Constraint on " : "Index on ") + schema_text(catalog(), entity, tokens, keys) +
+                       " includes a property more than once.",
+                   of_constraint ? ErrorDetail::kOfConstraint : ErrorDetail::kNone});
     }
     return keys;
   }
@@ -165,7 +167,7 @@ class SchemaCommand final : public Operator {
     definition.entity = command.entity;
     for (const std::string& name : command.labels_or_types)
       definition.labels_or_types.push_back(token(command.entity, name));
-    definition.keys = keys_of(command.keys, command.entity, definition.labels_or_types, "Index");
+    definition.keys = keys_of(command.keys, command.entity, definition.labels_or_types, false);
     std::string kind = to_lower(index_type_name(definition.kind));
     std::string what =
         definition.kind == IndexKind::kLookup
@@ -226,7 +228,7 @@ class SchemaCommand final : public Operator {
     definition.kind = command.constraint_kind;
     definition.entity = command.entity;
     definition.label_or_type = token(command.entity, command.label_or_type);
-    definition.keys = keys_of(command.keys, command.entity, {definition.label_or_type}, "Constraint");
+    definition.keys = keys_of(command.keys, command.entity, {definition.label_or_type}, true);
     if (command.type != nullptr) definition.property_type = to_text(*command.type);
     static constexpr std::string_view kKinds[] = {"uniqueness", "key", "property existence", "property type"};
     std::string what = std::string(definition.entity == EntityKind::kNode ? "node " : "relationship ") +
@@ -251,7 +253,7 @@ class SchemaCommand final : public Operator {
       refuse_conflicts(definition, same, alike);
     } catch (const QueryError& refusal) {
       // Applications take "already exists" for a success, so that answer has to wait for the proof too.
-      if (same == nullptr || !context().writer().join_build(*same, Error{refusal.code, refusal.message}).ok()) throw;
+      if (same == nullptr || !context().writer().join_build(*same, refusal.error()).ok()) throw;
       return;
     }
     unwrap(context().writer().create_constraint(std::move(definition)));
@@ -260,8 +262,9 @@ class SchemaCommand final : public Operator {
   void refuse_conflicts(const ConstraintDefinition& definition, const ConstraintDefinition* same,
                         const ConstraintDefinition* alike) const {
     if (same != nullptr && has_name_of(*same, definition) && same->property_type == definition.property_type) {
-      throw_error(ErrorCode::kEquivalentRuleExists,
-                  "An equivalent constraint already exists, '" + constraint_text(catalog(), *same) + "'.");
+      throw_error({ErrorCode::kEquivalentRuleExists,
+                   "An equivalent constraint already exists, '" + constraint_text(catalog(), *same) + "'.",
+                   ErrorDetail::kOfConstraint});
     }
     require_name_free(definition.name);
     if (same == nullptr) same = alike;

@@ -5,6 +5,7 @@
 #include <numeric>
 
 #include "base/check.h"
+#include "base/error_detail.h"
 #include "cypher/executor/executor.h"
 
 namespace graft::cypher {
@@ -12,7 +13,8 @@ namespace graft::cypher {
 using graph::NodeId;
 
 void throw_too_many_matches() {
-  throw_error(ErrorCode::kArithmetic, "integer overflow: a count of matches does not fit in 64 bits");
+  throw_error({ErrorCode::kArithmetic, "integer overflow: a count of matches does not fit in 64 bits",
+               ErrorDetail::kNumberOutOfRange});
 }
 
 namespace {

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "base/error_detail.h"
 #include "graph/access/database_records.h"
 #include "graph/read/equal_seek.h"
 #include "graph/read/pair_unique.h"
@@ -71,7 +72,7 @@ Error UniquenessCheck::duplicate(const IndexDefinition& index, uint64_t other, u
     text += "`" + catalog.property_key_name(index.keys[i]) + "`";
     if (!secret) text += " = " + to_text(writer_.property(index.entity, other, index.keys[i]));
   }
-  return {ErrorCode::kConstraintViolation, text};
+  return {ErrorCode::kConstraintViolation, text, ErrorDetail::kDuplicateValue};
 }
 
 // Not recorded in the read set: a commit checks again.
