@@ -119,6 +119,11 @@ def tls_keys(directory):
     return {"ssl_auth": True, "server_key": str(key), "server_cert": str(certificate)}
 
 
+def files_below(directory):
+    """Skips the folders that a running server removes meanwhile, at which Path.rglob would fail."""
+    return [pathlib.Path(parent, name) for parent, _, names in os.walk(directory) for name in names]
+
+
 class Server:
     """One lgraph_server process and its directory."""
 

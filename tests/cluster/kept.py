@@ -8,7 +8,7 @@ import pathlib
 import re
 
 from bolt import BEGIN, COMMIT, ROLLBACK
-from harness import AUTH, Cluster, wait_for
+from harness import AUTH, Cluster, files_below, wait_for
 from test_idempotency import WORD, Client, wait_format
 
 NUMBERS = itertools.count()
@@ -195,7 +195,11 @@ def join(cluster, node):
 
 
 def bytes_in(directory):
-    return sum(path.stat().st_blocks * 512 for path in pathlib.Path(directory).rglob("*") if path.is_file())
+    total = 0
+    for path in files_below(directory):
+        with contextlib.suppress(FileNotFoundError):  # a running server has removed it
+            total += path.stat().st_blocks * 512
+    return total
 
 
 def store_bytes(server):

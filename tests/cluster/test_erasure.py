@@ -1,12 +1,11 @@
 """db.erasure.run: a marker in deleted values is searched for in all files (docs/secure/erasure.md)."""
 
 import collections
-import pathlib
 import tempfile
 
 import pytest
 from backups import create, tool
-from harness import Server, wait_for
+from harness import Server, files_below, wait_for
 from kept import Graph, new_database, reader, steady, user_with
 from page_file import decompressed, symbol_tables
 from test_idempotency import wait_format
@@ -39,7 +38,7 @@ def has_marker(path):
 
 def files_with_marker(directory):
     found = []
-    for path in pathlib.Path(directory).rglob("*"):
+    for path in files_below(directory):
         try:
             found += [path.name] if path.is_file() and has_marker(path) else []
         except FileNotFoundError:  # a running server has removed it
