@@ -63,8 +63,8 @@ RunningMember::RunningMember(const MemberContext& context, const AppliedPoint& p
       lane_(chain_, driver_, context.board, context.room,
             std::make_shared<Reservations>(context.options.reservation_timeout, context.lane, context.clock,
                                            context.options.metrics->registry),
-            context.lane, context.prefetch, context.clock, context.options.max_transaction_bytes,
-            context.options.max_record_bytes),
+            context.lane, context.prefetch, context.clock,
+            {context.options.max_transaction_bytes, context.options.max_record_bytes}),
       schema_builder_(chain_, lane_, slices_, context.background, context.clock, context.options.max_in_index_slice),
       checkpointer_(
           {context.options.checkpoint_log_bytes, context.options.checkpoint_dirty_bytes,
@@ -93,7 +93,7 @@ RunningMember::RunningMember(const MemberContext& context, const AppliedPoint& p
       heal_offers_(driver_, chain_, waiters_, context.board, context.directory, context.snapshots, context.clock,
                    context.raft),
       snapshot_source_(context.board, context.directory, context.snapshots, *this, context.clock),
-      clients_({context.options.max_transaction_bytes, context.options.max_record_bytes, context.options.large_bytes,
+      clients_({context.options.large_bytes,
                 std::min(context.options.huge_bytes, context.options.max_transaction_bytes - 1)},
                context.board, context.room, chain_, lane_, waiters_, schema_builder_, driver_, flow_, prefetch_,
                context.files.log(), context.clock, context.worker, context.options.metrics->registry) {

@@ -25,8 +25,6 @@ namespace graft::replication {
 class ClientWork {
  public:
   struct Limits {
-    uint64_t max_transaction_bytes = 0;
-    uint64_t max_record_bytes = 0;
     uint64_t large_bytes = 0;  // see large_commit.h
     uint64_t huge_bytes = 0;   // see shadow_commit.h
   };

@@ -9,6 +9,7 @@
 #include "graph/catalog/stored_statement.h"
 #include "graph/read/stored_size.h"
 #include "replication/disk/disk_room.h"
+#include "storage/sizes.h"
 
 namespace graft::replication {
 namespace {
@@ -38,6 +39,20 @@ Status blame_triggers(const CommitAdmission::Write& write, Status verdict) {
                   verdict.error().message, titles.empty() ? "a trigger" : titles)};
 }
 
+Error huge_with_records() {
+  return {ErrorCode::kTransactionTooLarge,
+          "A transaction that has outgrown its memory cannot also change users, databases or snapshots, or call "
+          "db.dropDB: do that in a transaction of its own."};
+}
+
+Error change_too_large(uint64_t bytes, uint64_t limit_bytes) {
+  return {
+      ErrorCode::kTransactionTooLarge,
+      fmt::format("the transaction changes {} bytes, the limit is {}; split it, for instance with CALL {{ ... }} IN "
+                  "TRANSACTIONS",
+                  bytes, limit_bytes)};
+}
+
 }  // namespace
 
 Status CommitAdmission::admit(const graph::GraphView& records, const Write& write, uint64_t checkpoint_bytes) {
@@ -49,14 +64,39 @@ Status CommitAdmission::admit(const graph::GraphView& records, const Write& writ
                             !write.replaces_graph;
   if (write.origin == Origin::kCluster) return {};
   GRAFT_TRY(board_.check_not_fenced());
-  if (only_records) return {};
   const std::optional<graph::DatabaseRecord> database = graph::database_by_number(records, write.database);
+  if (database && write.changes != nullptr && write.origin == Origin::kClient)
+    GRAFT_TRY(check_changes(*write.changes, *database));
+  if (only_records) return {};
   if (!database) return graph::dropped_database();
   if (write.origin == Origin::kClient) GRAFT_TRY(graph::check_writable(*database));
   Status verdict = check_room(write, checkpoint_bytes);
   if (write.after == nullptr || only_removes(write)) return verdict;
   if (verdict.ok()) verdict = check_size(*database, *write.after, counters.catalog_bytes);
   return blame_triggers(write, std::move(verdict));
+}
+
+Result<std::string> CommitAdmission::admit_fork(graph::GraphTransaction& fork, const storage::VersionRef& head,
+                                                uint64_t large_bytes) const {
+  GRAFT_TRY(fork.check_constraints());
+  GRAFT_TRY(fork.memory_status());
+  if (fork.is_huge() || fork.change_bytes() > large_bytes) {
+    fork.view().write_pending();
+    // A huge transaction is judged by its size too, since no other write can change its database before the commit.
+    const Write write{.origin = Origin::kClient,
+                      .database = head.root(),
+                      .counters = fork.counters(),
+                      .log_bytes = fork.is_huge() ? 0 : fork.change_bytes(),
+                      .after = fork.is_huge() ? &fork.fork() : nullptr};
+    GRAFT_TRY(CommitAdmission(limits_, board_, room_)
+                  .admit(graph::GraphView(head.in(0)), write, storage::checkpoint_bytes(fork.fork().base_version())));
+  }
+  if (fork.is_huge())
+    return fork.write_set().has_written_system_records() ? Result<std::string>(huge_with_records()) : std::string();
+  // The route is now fixed, so the fork must not become huge when concurrent commits are added to it.
+  fork.allow_huge(0);
+  GRAFT_TRY(check_changes(fork, graph::database_of(fork.view()).value_or(graph::DatabaseRecord())));
+  return fork.change_set();
 }
 
 Status CommitAdmission::check_room(const Write& write, uint64_t checkpoint_bytes) const {
@@ -90,13 +130,15 @@ Status CommitAdmission::check_size(const graph::DatabaseRecord& database, const 
                            database.name, readable_bytes(bytes), readable_bytes(*limit))};
 }
 
-Status check_record_size(graph::GraphTransaction& transaction, uint64_t max_bytes) {
-  const std::optional<graph::DatabaseRecord> database = graph::database_of(transaction.view());
-  if (!database || database->copying) return {};
-  const graph::HistoryOptions history = graph::history_options(database->options);
+Status CommitAdmission::check_changes(graph::GraphTransaction& changes, const graph::DatabaseRecord& database) const {
+  if (changes.change_bytes() > limits_.transaction_bytes)
+    return change_too_large(changes.change_bytes(), limits_.transaction_bytes);
+  if (database.copying) return {};
+  const uint64_t max_bytes = limits_.record_bytes;
+  const graph::HistoryOptions history = graph::history_options(database.options);
   if (history.capture == graph::Enrichment::kOff || !history.keeps_records()) return {};
-  const uint64_t limit = std::min(max_bytes, database->options.query_memory_bytes.value_or(max_bytes));
-  if (transaction.draft_record(history.capture, limit)) return {};
+  const uint64_t limit = std::min(max_bytes, database.options.query_memory_bytes.value_or(max_bytes));
+  if (changes.draft_record(history.capture, limit)) return {};
   return Error{ErrorCode::kQueryMemory,
                fmt::format("The transaction's record for change streams needs more memory than its limit of {} ({}): "
                            "with txLogEnrichment each event repeats keys, and with FULL all properties. Change fewer "

@@ -2,11 +2,6 @@
 
 // Errors shared by several stages of the commit path. Each of them means that the commit had no effect.
 
-#include <cstdint>
-#include <string_view>
-
-#include <fmt/format.h>
-
 #include "base/error.h"
 
 namespace graft::replication {
@@ -33,14 +28,6 @@ inline Error closes_own_database() {
   return {ErrorCode::kSemantic,
           "A transaction cannot write to a database and also drop it, replace it, stop it or make it read-only. It was "
           "rolled back: send that command in a transaction of its own."};
-}
-
-// subject: "statement" or "transaction".
-inline Error change_too_large(std::string_view subject, uint64_t bytes, uint64_t limit_bytes) {
-  return {ErrorCode::kTransactionTooLarge,
-          fmt::format("the {} changes {} bytes, the limit is {}; split it, for instance with CALL {{ ... }} IN "
-                      "TRANSACTIONS",
-                      subject, bytes, limit_bytes)};
 }
 
 }  // namespace graft::replication

@@ -65,7 +65,7 @@ class Lane::TrimJob final : public LaneJob {
 
 Lane::Lane(Chain& chain, Consensus& consensus, const StatusBoard& board, const DiskRoom& room,
            std::shared_ptr<Reservations> reservations, env::RoleHandle role, env::RoleHandle prefetch_role,
-           const env::Clock& clock, uint64_t max_transaction_bytes, uint64_t max_record_bytes)
+           const env::Clock& clock, CommitAdmission::Limits limits)
     : chain_(chain),
       consensus_(consensus),
       board_(board),
@@ -73,9 +73,7 @@ Lane::Lane(Chain& chain, Consensus& consensus, const StatusBoard& board, const D
       role_(std::move(role)),
       prefetch_role_(std::move(prefetch_role)),
       clock_(clock),
-      max_transaction_bytes_(max_transaction_bytes),
-      max_record_bytes_(max_record_bytes),
-      admission_(board, room) {}
+      admission_(limits, board, room) {}
 
 Lane::~Lane() { reservations_->forget_waiters(); }
 
@@ -174,14 +172,11 @@ bool Lane::delay_if_bulk(const std::shared_ptr<LaneJob>& job, graph::ReplayCost 
 
 // The gate that every commit passes. An admitted candidate may still have to wait for a reservation before record().
 Status Lane::admit(const Chain::Batch& batch, const LaneJob& job, const Candidate& candidate) {
-  const CommitAdmission::Write write = job.for_admission(candidate.write);
+  CommitAdmission::Write write = job.for_admission(candidate.write);
+  write.changes = candidate.transaction;
   const uint64_t checkpoint_bytes = storage::checkpoint_bytes(batch.head);
-  // The history record of a job's own fork was checked before the job came to the lane.
-  if (candidate.transaction == nullptr) return admission_.admit(graph::GraphView(batch.head), write, checkpoint_bytes);
-  GRAFT_TRY(admission_.admit(candidate.transaction->view(), write, checkpoint_bytes));
-  const auto& history = history_options_.of(candidate.transaction->view(), job.database);
-  if (job.origin != LaneJob::Origin::kClient || !history || history->capture == graph::Enrichment::kOff) return {};
-  return check_record_size(*candidate.transaction, max_record_bytes_);
+  return write.changes == nullptr ? admission_.admit(graph::GraphView(batch.head), write, checkpoint_bytes)
+                                  : admission_.admit(write.changes->view(), write, checkpoint_bytes);
 }
 
 // Charges an admitted candidate to its database, and adds the change set to the batch.
@@ -328,7 +323,7 @@ std::unique_ptr<storage::Fork> Lane::take_ready(const Chain::Batch& batch, const
   return std::move(ready->fork);
 }
 
-// One job was too large or met a bug, so the batch's fork is dropped. The other jobs have no results yet.
+// One job met a bug, so the batch's fork is dropped. The other jobs have no results yet.
 void Lane::run_again(std::vector<Ran> ran) {
   MutexLock lock(mutex_);
   for (auto it = ran.rbegin(); it != ran.rend(); ++it) queue_.push_first(std::move(it->job));
@@ -405,11 +400,6 @@ void Lane::run_job(const Chain::Batch& batch, ForkWriter& writer, std::shared_pt
   std::vector<graph::DatabaseNo> altered;
   if (candidate) {
     std::string change_set = transaction.take_change_set(header_for(batch, *job, transaction.view()));
-    if (change_set.size() > max_transaction_bytes_) {
-      made->spoilt = true;
-      job->finish(change_too_large("statement", change_set.size(), max_transaction_bytes_));
-      return;
-    }
     if (job->counters.contains_system_updates()) altered = altered_databases(change_set, transaction.view());
     record(*job, *candidate, std::move(change_set), made);
   }

@@ -93,7 +93,7 @@ class Lane {
 
   Lane(Chain& chain, Consensus& consensus, const StatusBoard& board, const DiskRoom& room,
        std::shared_ptr<Reservations> reservations, env::RoleHandle role, env::RoleHandle prefetch_role,
-       const env::Clock& clock, uint64_t max_transaction_bytes, uint64_t max_record_bytes);
+       const env::Clock& clock, CommitAdmission::Limits limits);
   ~Lane();
 
   // Any role. first: jump the queue; for internal cluster jobs.
@@ -111,7 +111,7 @@ class Lane {
   // The time of commits: this member's wall clock, or the cluster's if the two are far apart. So one wrong clock
   // expires no history. Any role.
   env::Duration wall() const { return clock_.wall() + clock_error(); }
-  uint64_t max_record_bytes() const { return max_record_bytes_; }
+  const CommitAdmission& admission() const { return admission_; }
   const std::shared_ptr<Reservations>& reservations() const { return reservations_; }
   WarmWrites& warm_writes() { return warm_writes_; }
 
@@ -161,7 +161,6 @@ class Lane {
   const std::shared_ptr<Reservations> reservations_;
   env::RoleHandle role_, prefetch_role_;
   const env::Clock& clock_;
-  const uint64_t max_transaction_bytes_, max_record_bytes_;
   WarmWrites warm_writes_;
 
   mutable Mutex mutex_;

@@ -8,7 +8,6 @@
 #include "replication/commit/large_commit.h"
 #include "replication/commit/shadow_commit.h"
 #include "replication/commit/write_limits.h"
-#include "storage/sizes.h"
 
 namespace graft::replication {
 namespace {
@@ -28,12 +27,6 @@ Error terms_used_up() {
   return {ErrorCode::kTransactionTooLarge,
           "This cluster has had too many elections to number a large transaction. Use smaller transactions, or "
           "restore a backup into a new cluster."};
-}
-
-Error huge_with_records() {
-  return {ErrorCode::kTransactionTooLarge,
-          "A transaction that has outgrown its memory cannot also change users, databases or snapshots, or call "
-          "db.dropDB: do that in a transaction of its own."};
 }
 
 // Reruns a transaction's statements after a conflict. Created entities get the same ids as before, since the client may
@@ -130,7 +123,9 @@ class ClientWork::RoutedWrite : public std::enable_shared_from_this<RoutedWrite>
   }
 
   void choose_commit_route(std::unique_ptr<ForkTransaction> fork) {
-    Result<std::string> change_set = change_set_of(*fork);
+    if (fork->outlived_term()) return finish(leadership_lost_in_transaction());
+    Result<std::string> change_set = work_.lane_.admission().admit_fork(
+        fork->graph(), work_.chain_.standing_at_head().applied.version.in(database_), work_.limits_.large_bytes);
     if (!change_set.ok()) return finish(change_set.error());
     progress_.route = WriteRoute::kWorker;
     progress_.change_bytes = change_set->size();
@@ -277,41 +272,6 @@ class ClientWork::RoutedWrite : public std::enable_shared_from_this<RoutedWrite>
     const Status ran = fork.run(*write_);
     if (ran.ok() && fork.graph().has_changes()) return commit(std::move(forked).value());
     finish_without_commit(fork, ran);
-  }
-
-  // Saves sending a large transaction that the lane would refuse in the end. A huge one is judged by its size too,
-  // since no other write can change its database before the commit.
-  Status admit_early(ForkTransaction& fork) const {
-    const graph::GraphTransaction& graph = fork.graph();
-    if (!graph.is_huge() && graph.change_bytes() <= work_.limits_.large_bytes) return {};
-    graph.view().write_pending();
-    return CommitAdmission(work_.board_, work_.room_)
-        .admit(graph::GraphView(work_.chain_.standing_at_head().applied.version),
-               {.origin = LaneJob::Origin::kClient,
-                .database = database_,
-                .counters = graph.counters(),
-                .log_bytes = graph.is_huge() ? 0 : graph.change_bytes(),
-                .after = graph.is_huge() ? &graph.fork() : nullptr},
-               storage::checkpoint_bytes(graph.fork().base_version()));
-  }
-
-  // Empty for a huge transaction.
-  Result<std::string> change_set_of(ForkTransaction& fork) const {
-    if (fork.outlived_term()) return leadership_lost_in_transaction();
-    GRAFT_TRY(fork.graph().check_constraints());
-    GRAFT_TRY(fork.graph().memory_status());
-    GRAFT_TRY(admit_early(fork));
-    if (fork.graph().is_huge()) {
-      if (fork.graph().write_set().has_written_system_records()) return huge_with_records();
-      return std::string();
-    }
-    // The route is now fixed, so the fork must not become huge when concurrent commits are added to it.
-    fork.graph().allow_huge(0);
-    std::string change_set = fork.graph().change_set();
-    if (change_set.size() > work_.limits_.max_transaction_bytes)
-      return change_too_large("transaction", change_set.size(), work_.limits_.max_transaction_bytes);
-    GRAFT_TRY(check_record_size(fork.graph(), work_.limits_.max_record_bytes));
-    return change_set;
   }
 
   void commit_in_parts(std::unique_ptr<ForkTransaction> fork, std::string change_set) {
