@@ -109,6 +109,11 @@ class ReplicaHandle final : public Replica {
   std::vector<ClusterEvent> events() const override { return life_->core()->monitor().events(); }
   ClusterProblems problems() const override { return life_->core()->monitor().problems(); }
   raft::MemberId leader_hint() const override { return life_->core()->board().leader_hint(); }
+  bool leads_alone() const override {
+    const Running running(*life_);
+    return running && running->clients().leads_alone();
+  }
+  FormatVersion format() const override { return life_->core()->board().format(); }
   bool routes_may_be_stale() const override { return life_->core()->board().routes_may_be_stale(); }
   QuorumLatency latency() const override { return life_->core()->board().latency(); }
   std::optional<env::Duration> cluster_time() const override { return life_->core()->board().cluster_time(); }

@@ -66,6 +66,10 @@ struct ReplicaOptions {
   std::string default_password_record;                           // value of kDefaultUserKey, written at genesis
   std::string cluster_secret;                                    // shared by all members; empty: none
   env::Transport::Accept accept_client;  // accepts forwarded client connections; null: refuse them
+  // These two are called on the raft role, and may be null. The second lets the clients of a leader that is being
+  // removed turn to other members. Its callback may come on any role.
+  std::function<void()> on_new_leader;
+  std::function<void(std::function<void()> done)> drain_clients;
   std::shared_ptr<MemberMetrics> metrics = std::make_shared<MemberMetrics>();
   std::shared_ptr<MemoryBudget> memory = std::make_shared<MemoryBudget>();
   std::shared_ptr<Quarantine> quarantine = std::make_shared<Quarantine>();
@@ -110,6 +114,8 @@ class Replica {
   virtual std::vector<ClusterEvent> events() const = 0;  // oldest first
   virtual ClusterProblems problems() const = 0;
   virtual raft::MemberId leader_hint() const = 0;
+  virtual bool leads_alone() const = 0;          // as the only voter
+  virtual FormatVersion format() const = 0;      // that the cluster writes
   virtual bool routes_may_be_stale() const = 0;  // see StatusBoard
   virtual QuorumLatency latency() const = 0;
   virtual std::optional<env::Duration> cluster_time() const = 0;  // see StatusBoard
@@ -135,8 +141,7 @@ class Replica {
 
   virtual void read(ReadRequest request, std::function<void(Result<ReadVersion>)> done) = 0;
 
-  // A planned handover waits until the ticket is destroyed. Returns nullopt while a handover pauses new work: ask again
-  // soon. Any thread.
+  // See RunningWork. Returns nullopt while a handover holds such work back: ask again soon. Any thread.
   virtual std::optional<WorkTicket> issue_ticket(Work work) = 0;
 
   // Leader only: kNotLeader names the leader's Bolt address.

@@ -79,9 +79,10 @@ RunningMember::RunningMember(const MemberContext& context, const AppliedPoint& p
       flow_(chain_, lane_, context.clock, context.raft),
       transfer_({self_, context.options.directory}, driver_, chain_, lane_, context.board, admission_,
                 context.transport, context.directory, context.reports, context.clock, context.raft),
-      membership_({self_, context.options.tick_interval, context.options.heartbeat_ticks}, driver_, chain_, lane_,
-                  context.board, transfer_, context.directory, context.reports, context.clock, context.raft,
-                  context.apply),
+      membership_(
+          {self_, context.options.tick_interval, context.options.heartbeat_ticks, context.options.drain_clients},
+          driver_, chain_, lane_, context.board, transfer_, context.directory, context.reports, context.clock,
+          context.raft, context.apply),
       cluster_watch_(cluster_options(context), chain_, lane_, context.board, membership_, context.random,
                      context.apply),
       room_watch_({self_, context.options.directory}, context.room, admission_, driver_, chain_, lane_, context.board,
@@ -170,9 +171,11 @@ void RunningMember::publish_applied(const AppliedPoint& point) {
 
 void RunningMember::on_applied(const AppliedPoint& point, std::vector<AppliedChange> changes) {
   GRAFT_CHECK(context_.apply.is_current());
-  publish_applied(point);
   std::shared_ptr<Leadership> leadership = chain_.leadership();
-  if (leadership && leadership != last_leadership_) {
+  const bool begins_to_lead = leadership && leadership != last_leadership_;
+  if (begins_to_lead) transfer_.on_leadership(point);
+  publish_applied(point);
+  if (begins_to_lead) {
     last_leadership_ = leadership;
     cluster_watch_.on_leadership();
     clients_.drop_unfinished(point, leadership->term);
@@ -258,6 +261,7 @@ void RunningMember::on_raft_state(const RaftState& state) {
     context_.options.metrics->elections.Increment();
   context_.monitor.on_raft_state(state.term, state.leader);
   transfer_.on_raft_state();
+  if (state.leader != 0 && context_.options.on_new_leader) context_.options.on_new_leader();
   if (state.role == raft::Role::kLeader) {
     context_.apply.post([this] { applier_.poke(); });
   } else {

@@ -14,6 +14,12 @@ constexpr env::Duration kDrainInterval = std::chrono::milliseconds(10);
 // Ending a statement with less than this part of the process's memory would not help.
 constexpr uint64_t kWorthEndingParts = 64;
 
+void poll_until(IoSessions& group, const std::function<bool()>& holds, env::Duration deadline,
+                const std::function<void()>& done) {
+  if (holds() || group.services().clock.monotonic() >= deadline) return done();
+  group.role().post_after(kDrainInterval, [=, &group] { poll_until(group, holds, deadline, done); });
+}
+
 }  // namespace
 
 Result<std::unique_ptr<BoltServer>> BoltServer::start(std::vector<SessionServices> services, env::Transport& transport,
@@ -158,6 +164,21 @@ void BoltServer::await_expired_routes(std::function<void()> done) {
   const std::function<void()> expired = when_all_groups_done(std::move(done));
   for (IoSessions& group : groups_)
     group.role().post([&group, expired] { group.role().post_after(group.longest_route_lifetime(), expired); });
+}
+
+void BoltServer::await_departure_of_clients(std::function<void()> done) {
+  const env::Duration deadline = services().clock.monotonic() + replication::kLongestRequestAtStop;
+  await_expired_routes([this, deadline, ended = when_all_groups_done(std::move(done))] {
+    for (IoSessions& group : groups_) {
+      group.role().post([&group, deadline, ended] {
+        poll_until(group, group.watch_local_transactions(replication::kLongestSilenceAtStop), deadline, ended);
+      });
+    }
+  });
+}
+
+void BoltServer::follow_leader() {
+  for (IoSessions& group : groups_) group.role().post([&group] { group.follow_leader(); });
 }
 
 void BoltServer::end_idle_work_after(env::Duration time) {

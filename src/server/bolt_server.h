@@ -38,6 +38,9 @@ class BoltServer {
   void drain(env::Duration idle_timeout, env::Duration timeout, std::function<void()> done);
   // Goes on serving until the routing tables that connected drivers may hold have expired.
   void await_expired_routes(std::function<void()> done);
+  // The same, and then until the transactions that run on this member have ended, for at most the time of a stop.
+  void await_departure_of_clients(std::function<void()> done);
+  void follow_leader();  // call when another member has become the leader
   // Stops accepting connections, closes the open ones and cancels their work.
   void stop(std::function<void()> done);
   // Accepts an in-process connection, or one that another member forwards for its client.

@@ -87,11 +87,27 @@ void IoSessions::end_idle_work(env::Duration time) {
   role().post_after(time / 10, [this, time] { end_idle_work(time); });
 }
 
+void IoSessions::follow_leader() {
+  for (const auto& session : open()) session->follow_leader();
+}
+
+std::function<bool()> IoSessions::watch_local_transactions(env::Duration silence) const {
+  std::vector<std::pair<std::weak_ptr<Session>, uint64_t>> present;
+  for (const auto& session : open())
+    if (const uint64_t number = session->local_transaction(); number != 0) present.emplace_back(session, number);
+  return [present = std::move(present), silence] {
+    return std::ranges::all_of(present, [&](const auto& each) {
+      const std::shared_ptr<Session> session = each.first.lock();
+      return session == nullptr || session->local_transaction() != each.second || session->is_silent_for(silence);
+    });
+  };
+}
+
 bool IoSessions::close_unless_busy() {
   bool all = true;
   for (const auto& session : open()) {
     if (session->is_busy()) all = false;
-    else session->close();
+    else session->close_as_member();
   }
   return all;
 }

@@ -2,6 +2,7 @@
 
 // The sessions of one io role, and their periodic housekeeping.
 
+#include <functional>
 #include <memory>
 #include <unordered_map>
 #include <vector>
@@ -30,6 +31,10 @@ class IoSessions {
   };
   // The session with the most Session::reclaimable_bytes. The result's `bytes` is 0 if no session has any.
   Holder largest_holder(const Tenant* tenant) const;
+
+  void follow_leader();  // see Session
+  // Returns a test of whether the transactions that run on this member now have ended, moved, or been silent so long.
+  std::function<bool()> watch_local_transactions(env::Duration silence) const;
 
   // Closes the sessions that have no request or transaction in progress. Returns false if busy sessions remain.
   bool close_unless_busy();

@@ -148,6 +148,13 @@ Status Server::start(replication::ReplicaOptions options) {
     BoltServer* const clients = clients_;
     return clients == nullptr ? nullptr : clients->accept(std::move(connection), true);
   };
+  options.on_new_leader = [this] {
+    if (BoltServer* const clients = clients_) clients->follow_leader();
+  };
+  options.drain_clients = [this](std::function<void()> done) {
+    BoltServer* const clients = clients_;
+    clients == nullptr ? done() : clients->await_departure_of_clients(std::move(done));
+  };
   const auto before_triggers = std::make_shared<BeforeTriggers>(owner_sessions_);
   options.commit_hook = before_triggers;
   options.server_job = std::make_shared<BackgroundStatements>(owner_sessions_, before_triggers, roles_.background,

@@ -56,18 +56,6 @@ def test_a_handover_waits_for_batches_while_others_write(cluster, cause):
     assert batches(other) == 400
 
 
-def test_a_forgotten_transaction_does_not_prevent_a_transfer(cluster):
-    cluster.wait_serving()
-    leader = cluster.leader()
-    with cluster.driver() as driver, driver.session(database="default") as session:
-        forgotten = session.begin_transaction()
-        forgotten.run("CREATE (:Batch)").consume()
-        transfer(leader, cluster.followers()[0])
-        with pytest.raises(neo4j.exceptions.Neo4jError, match="idle while") as raised:
-            forgotten.commit()
-    assert raised.value.is_retryable() and batches(leader) == 0
-
-
 def nested_read(driver, tx, pause):
     tx.run("CREATE (:Batch {nested: 'read'})").consume()
     driver.execute_query("MATCH (r:Release) RETURN r", database_="default")
@@ -127,7 +115,7 @@ def working_clients(driver, server):
 
 @pytest.mark.parametrize("route", ["routing", "leader", "successor", pytest.param("other", marks=pytest.mark.races)])
 def test_a_transfer_fails_no_working_client(cluster, route):
-    cluster.wait_serving()
+    wait_for(lambda: all(s.raft_status()["format"] >= 8 for s in cluster.alive()), "format 8")
     leader, (successor, other) = cluster.leader(), cluster.followers()
     leader.write("CREATE (b:Batch:Log {nested: 1, writes: 1, late: 1}) DELETE b")
     target = {"routing": cluster, "leader": leader, "successor": successor, "other": other}[route]
@@ -154,7 +142,7 @@ def test_reads_hold_up_no_handover_and_finish_on_their_own_version(cluster, caus
             leader.query("TERMINATE TRANSACTION $id", {"id": report["id"]})
         other.write("CREATE (:Batch)")
         assert reader.run(count).value() == [0]
-        with pytest.raises((neo4j.exceptions.Neo4jError, neo4j.exceptions.WriteServiceUnavailable)) as raised:
+        with pytest.raises(neo4j.exceptions.WriteServiceUnavailable) as raised:
             reader.run("CREATE (:Batch)").consume()
     assert raised.value.is_retryable() and batches(other) == 1
 

@@ -208,7 +208,7 @@ def writer_before_a_better_leader(cluster: Cluster, _: Mount) -> Case:
     better.stop()
     configure(better, leader_priority=2)
     with leader.driver() as driver, driver.session() as session, session.begin_transaction() as transaction:
-        transaction.run("CREATE ()").consume()
+        transaction.run("CREATE INDEX FOR (n:Held) ON (n.k)").consume()  # such a transaction cannot move
         better.start().wait_serving()
         yield leader
 

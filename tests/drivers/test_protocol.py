@@ -107,6 +107,42 @@ def test_gql_statuses(standalone):
         assert {statement: status_of(bolt, statement) for statement in wanted} == wanted
 
 
+@pytest.mark.parametrize("version", [(5, 4), (5, 8)])
+def test_a_failure_has_its_detail_and_its_effect(standalone, version):
+    wanted = {
+        "RETURN missing": ("UndefinedVariable", "none", "42N62"),
+        "WITH 1 AS a UNWIND [1] AS a RETURN a": ("RedeclaredVariable", "none", "42N59"),
+        "RETURN missing(1)": ("UnknownFunction", "none", "42N48"),
+        "RETURN abs(1, 2)": ("ArgumentCount", "none", "42I13"),
+        "MATCH (a)-[a]->() RETURN a": ("EntityTypeConflict", "none", "22N27"),
+        "RETURN abs('a')": ("TypeMismatch", "none", "22NB1"),
+        "WITH 1 RETURN 1": ("MissingAlias", "none", "42N21"),
+        "RETURN 1 AS a UNION RETURN 1 AS b": ("DifferentColumns", "none", "42N39"),
+        "RETURN 1 AS a, 2 AS a": ("DuplicateColumn", "none", "42N38"),
+        "RETURN 1 LIMIT -1": ("NegativeCount", "none", "42N31"),
+        "RETURN )": ("InvalidInput", "none", "42I06"),
+        "RETURN 9223372036854775807 + 1": ("NumberOutOfRange", "none", "22003"),
+        "RETURN date('never')": ("TemporalFormat", "none", "22N36"),
+        "RETURN 'a' =~ '('": ("InvalidRegex", "none", "22N11"),
+        "RETURN 1 / 0": ("DivisionByZero", "none", "22012"),
+        "UNWIND [1, 0] AS i CALL (i) { CREATE ({n: 1 / i}) } IN TRANSACTIONS OF 1 ROW": (
+            "DivisionByZero",
+            "partial",
+            "22012",
+        ),
+    }
+    with Bolt(standalone.address, version, AUTH) as bolt:
+        for statement, (detail, effect, cause) in wanted.items():
+            with pytest.raises(Failure) as failure:
+                bolt.run(statement)
+            metadata = failure.value.metadata
+            assert (metadata["diagnostic_record"]["_detail"], metadata["diagnostic_record"]["_effect"]) == (
+                detail,
+                effect,
+            )
+            assert version < (5, 7) or metadata["cause"]["gql_status"] == cause
+
+
 def test_an_unknown_outcome_is_no_rollback(tmp_path):
     with Cluster(tmp_path) as cluster, Bolt(cluster.leader().address, (5, 8), AUTH) as bolt:
         bolt.ask(BEGIN, {})
@@ -116,6 +152,7 @@ def test_an_unknown_outcome_is_no_rollback(tmp_path):
         with pytest.raises(Failure) as failure:
             bolt.ask(COMMIT)
         assert failure.value.metadata["gql_status"] == "08007", failure.value.metadata
+        assert failure.value.metadata["diagnostic_record"]["_effect"] == "unknown"
 
 
 @pytest.mark.parametrize(

@@ -405,6 +405,7 @@ bool Chain::try_open() {
   if (!watched_.empty() && watched_.back().mark.term == leader_term_) return false;
   auto leadership = std::make_shared<Leadership>(applied_.version.number(), write_sets_);
   leadership->term = leader_term_;
+  leadership->number = generation_;
   leadership_ = std::move(leadership);
   predecessor_ = applied_.mark.term == leader_term_ ? applied_.mark.number : 0;
   last_number_ = std::max(last_number_, predecessor_);

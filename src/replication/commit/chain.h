@@ -54,7 +54,10 @@ struct Leadership {
   explicit Leadership(storage::VersionNo since, std::shared_ptr<env::MemoryPool> write_sets = nullptr)
       : recent_writes(since, forks, std::move(write_sets)) {}
 
+  LeadershipId id() const { return {term, number}; }
+
   raft::Term term = 0;
+  uint64_t number = 0;
   IdAllocators ids;
   OpenForks forks;
   RecentWrites recent_writes;

@@ -38,6 +38,7 @@ class ClientWork {
   void set_commit_hook(std::shared_ptr<CommitHook> hook) { hook_ = std::move(hook); }  // before the first write
 
   ReadVersion applied() const;
+  bool leads_alone() const { return consensus_.leads_alone(); }
   void read(ReadRequest request, std::function<void(Result<ReadVersion>)> done);
   void autocommit(std::shared_ptr<ClientWrite> write, CommitCallback done);
   void begin(std::vector<std::string> bookmarks, TransactionCallback done);

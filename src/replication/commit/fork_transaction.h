@@ -41,6 +41,7 @@ class ForkTransaction {
   std::optional<uint64_t> undrops() const { return undrops_of(base_.version, database()); }
   Position read_position() const { return position_; }
   bool outlived_term() const { return !leadership_->alive; }  // then only confirmed reads can go on
+  bool has_written() const;                                   // or locked
   // Whether the reads and changes so far are so few that a thread with other clients may claim or check them.
   bool is_small() const;
 
@@ -92,7 +93,6 @@ class ForkTransaction {
   };
 
   void open_fork();
-  bool has_written() const;
   bool is_exempt() const;
   void take_run();
   void take_earlier_reads();

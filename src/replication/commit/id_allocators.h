@@ -1,9 +1,11 @@
 #pragma once
 
-#include <unordered_map>
+#include <map>
+#include <vector>
 
 #include "base/mutex.h"
 #include "graph/write/id_allocator.h"
+#include "replication/commit/handover_record.h"
 
 namespace graft::replication {
 
@@ -25,16 +27,32 @@ class IdAllocators {
     return entry.ids;
   }
 
+  // The databases in which ids have been given that `version` does not show, with the positions of their allocators.
+  std::vector<HandoverRecord::GivenBlocks> beyond(const storage::VersionRef& version, LeadershipId leadership) {
+    std::vector<HandoverRecord::GivenBlocks> given;
+    MutexLock lock(mutex_);
+    for (const auto& [database, entry] : allocators_) {
+      const graph::Meta meta = graph::read_meta(version.reader_of(database));
+      const graph::NextBlocks next = entry.ids.next_blocks();
+      if (!graph::NextBlocks{meta.next_node_block, meta.next_relationship_block}.covers(next))
+        given.push_back({leadership, database, next});
+    }
+    return given;
+  }
+
  private:
   struct Entry {
     explicit Entry(const graph::GraphView& view)
-        : ids(view), has_seen_pages(!view.reader().table(graph::kMetaTable).empty()) {}
+        : ids(view), has_seen_pages(!view.reader().table(graph::kMetaTable).empty()) {
+      for (const HandoverRecord::GivenBlocks& given : HandoverRecord::read(view).given)
+        if (given.database == view.database()) ids.skip_to(given.next);
+    }
     graph::IdAllocator ids;
     bool has_seen_pages;
   };
 
   Mutex mutex_;
-  std::unordered_map<graph::DatabaseNo, Entry> allocators_ ABSL_GUARDED_BY(mutex_);
+  std::map<graph::DatabaseNo, Entry> allocators_ ABSL_GUARDED_BY(mutex_);
 };
 
 }  // namespace graft::replication

@@ -6,14 +6,14 @@
 #include <fmt/format.h>
 
 #include "env/trace.h"
+#include "replication/commit/lane_jobs.h"
 #include "replication/commit/requests.h"
 
 namespace graft::replication {
 namespace {
 
-// Bounds of the time in which open transactions may end while new transactions wait.
-constexpr env::Duration kLastTransactions = std::chrono::milliseconds(300);
-constexpr env::Duration kLastLongTransactions = std::chrono::seconds(10);
+// The wait for work that cannot move, if the transfer is optional or urgent.
+constexpr env::Duration kBriefWait = std::chrono::milliseconds(300);
 constexpr env::Duration kLeavePollInterval = std::chrono::milliseconds(10);
 constexpr env::Duration kPlacementInterval = std::chrono::milliseconds(100);
 constexpr env::Duration kPlacementAfterWork = std::chrono::seconds(15);  // after kGaveUpWaiting
@@ -104,7 +104,21 @@ void LeadershipTransfer::give_way(env::Duration lag) {
   begin(best_successor(), "the followers lag", [](const Status&) {});
 }
 
+// A member that does not move its transactions within an election timeout counts as failed.
+void LeadershipTransfer::on_raft_state() {
+  advance();
+  if (!driver_.leads()) return work_->limit_arrivals(0);
+  work_->await_arrivals();
+  arrivals_end_ = clock_.monotonic() + driver_.election_timeout() + board_.latency().failover();
+}
+
+void LeadershipTransfer::on_leadership(const AppliedPoint& point) {
+  const HandoverRecord record = HandoverRecord::read(graph::GraphView(point.version));
+  work_->limit_arrivals(record.term + 1 == point.term ? record.holders : 0);
+}
+
 void LeadershipTransfer::on_tick(const raft::RaftStatus& status) {
+  if (clock_.monotonic() >= arrivals_end_) work_->limit_arrivals(0);
   advance();
   report_blockage();
   if (status.role != raft::Role::kLeader) return log_stall_.clear();
@@ -115,7 +129,8 @@ void LeadershipTransfer::on_tick(const raft::RaftStatus& status) {
 
 void LeadershipTransfer::report_blockage() {
   if (!driver_.leads() || !placement_.wants_move()) postponed_reason_.clear();
-  const bool waits = transfer_ && transfer_->had_writers_at - transfer_->begun >= kReportedWait;
+  const bool waits =
+      transfer_ && transfer_->phase <= Phase::kBoundWorkEnds && clock_.monotonic() - transfer_->begun >= kReportedWait;
   const std::string& reason = waits ? transfer_->reason : postponed_reason_;
   board_.problems().set(ProblemKind::kHandoverBlocked,
                         reason.empty() ? "" : reason + ", but running writes hold up the handover");
@@ -228,15 +243,16 @@ Status LeadershipTransfer::start(Transfer transfer) {
     };
   }
   Transfer& started = transfer_.emplace(std::move(transfer));
-  started.begun = started.had_writers_at = clock_.monotonic();
-  work_->set_time(started.begun);
-  if (started.urgency >= Urgency::kFault) {
-    work_->pause_now();
-    enter(Phase::kNewWorkIsPaused,
-          started.urgency == Urgency::kHung ? env::Duration(0) : kLastTransactions + board_.latency().request());
+  started.begun = clock_.monotonic();
+  work_->mark_present_work();
+  if (started.urgency == Urgency::kHung) {
+    work_->close(true);
+    enter(Phase::kRecordCommits, env::Duration(0));
+  } else if (started.urgency == Urgency::kFault) {
+    await_bound_work(started);
   } else {
-    await_present_work(started);
-    if (work_->has_writers())
+    enter(Phase::kPresentWorkEnds, kLongestRequestAtStop);
+    if (work_->has_present_work())
       env::trace(env::TraceLevel::kInfo, "replica", "{}; the handover waits for running work", started.reason);
   }
   advance();
@@ -250,43 +266,60 @@ void LeadershipTransfer::enter(Phase phase, env::Duration timeout) {
   chain_.set_draining(phase >= Phase::kLaneDrains);
 }
 
-void LeadershipTransfer::await_present_work(Transfer& transfer) {
-  work_->pause_after_present_work();
-  enter(Phase::kPresentWorkEnds, transfer.begun + kLongestRequestAtStop - clock_.monotonic());
+void LeadershipTransfer::await_bound_work(Transfer& transfer) {
+  work_->hold_new_bound_work();
+  const bool is_brief = transfer.urgency == Urgency::kOptional || transfer.urgency == Urgency::kFault;
+  enter(Phase::kBoundWorkEnds, is_brief ? kBriefWait + board_.latency().request()
+                                        : transfer.begun + kLongestRequestAtStop - clock_.monotonic());
 }
 
 void LeadershipTransfer::advance_wait(Transfer& transfer) {
-  const env::Duration now = clock_.monotonic(), waited = now - transfer.begun;
-  work_->set_time(now);
-  const bool optional = transfer.urgency == Urgency::kOptional;
-  if (!optional && waited >= kLongestSilenceAtStop) work_->set_overdue();
-  if (transfer.phase == Phase::kPresentWorkEnds && work_->is_paused()) {
-    // Work that began during the wait is likely to take as long as the awaited work. A transaction that takes
-    // far longer than usual may be waiting for a call that the pause holds back.
-    const env::Duration extra =
-        optional ? env::Duration(0) : std::min({2 * waited, 4 * work_->longest_writer(), kLastLongTransactions});
-    transfer.had_writers_at = now;
-    work_->pause_now();  // also if an earlier reader begins to write
-    enter(Phase::kNewWorkIsPaused, kLastTransactions + extra + board_.latency().request());
+  const env::Duration now = clock_.monotonic();
+  if (transfer.urgency != Urgency::kOptional && now - transfer.begun >= kLongestSilenceAtStop) work_->set_overdue();
+  if (transfer.phase == Phase::kPresentWorkEnds && !work_->has_present_work()) await_bound_work(transfer);
+  if (transfer.phase <= Phase::kBoundWorkEnds) {
+    const bool is_late = now >= transfer.deadline;
+    if (is_late && transfer.urgency < Urgency::kStop) {
+      return end(Error{kGaveUpWaiting,
+                       "this member remains the leader, because running writes have not ended in time. SHOW "
+                       "TRANSACTIONS lists them: wait for them or terminate them, and try again"});
+    }
+    if ((transfer.phase == Phase::kPresentWorkEnds && !is_late) || !work_->close(is_late)) return;
+    enter(Phase::kCommitsEnd, kDrainToHandOver + board_.latency().request());
   }
-  if (work_->has_writers()) {
-    transfer.had_writers_at = now;
-  } else if (transfer.phase == Phase::kNewWorkIsPaused) {
-    const env::Duration grace_ends = transfer.had_writers_at + RunningWork::kGraceForReaders;
-    if (work_->is_idle() || now >= std::min(grace_ends + board_.latency().request(), transfer.deadline))
-      return drain(transfer);
-  }
-  if (now < transfer.deadline) return;
-  if (transfer.urgency >= Urgency::kFault) return drain(transfer);
-  if (!optional && waited < kLongestRequestAtStop) return await_present_work(transfer);
-  if (transfer.urgency == Urgency::kStop) {
-    transfer.urgency = Urgency::kFault;  // short transactions still get their moment
-    work_->pause_now();
-    return enter(Phase::kNewWorkIsPaused, kLastTransactions + board_.latency().request());
-  }
-  end(Error{kGaveUpWaiting,
-            "this member remains the leader, because running writes have not ended in time. SHOW TRANSACTIONS lists "
-            "them: wait for them or terminate them, and try again"});
+  if (transfer.phase == Phase::kCommitsEnd && (!work_->has_commits() || now >= transfer.deadline))
+    return record_open_transactions(transfer);
+  if (transfer.phase == Phase::kRecordCommits && now >= transfer.deadline) drain(transfer);
+}
+
+// No statement is answered any more, so the record covers all ids that a client has seen.
+void LeadershipTransfer::record_open_transactions(Transfer& transfer) {
+  const uint64_t holders = work_->holders();
+  const std::shared_ptr<Leadership> leadership = chain_.leadership();
+  if (holders == 0 || leadership == nullptr) return drain(transfer);
+  enter(Phase::kRecordCommits, kDrainTimeout + board_.latency().request());
+  auto write = [holders, leadership](graph::GraphTransaction& transaction) -> Status {
+    if (!leadership->alive) return {};
+    HandoverRecord record = HandoverRecord::read(transaction.view());
+    record.term = leadership->term;
+    record.holders = holders;
+    std::erase_if(record.given, [&](const HandoverRecord::GivenBlocks& given) {
+      const raft::Term term = given.leadership.term;
+      // A later term is that of the cluster from whose backup this one was restored.
+      return given.leadership == leadership->id() || term > record.term ||
+             term + HandoverRecord::kTermsKept < record.term;
+    });
+    std::ranges::copy(leadership->ids.beyond(transaction.fork().base_version(), leadership->id()),
+                      std::back_inserter(record.given));
+    transaction.set_system_record(HandoverRecord::kKey, record.encode());
+    return {};
+  };
+  const auto written = [this, role = role_](const Result<raft::LogIndex>&) {
+    role.post([this] {
+      if (transfer_ && transfer_->phase == Phase::kRecordCommits) drain(*transfer_);
+    });
+  };
+  lane_.submit(std::make_shared<SystemJob>(std::move(write), std::nullopt, written), true);
 }
 
 void LeadershipTransfer::drain(Transfer& transfer) {
@@ -329,7 +362,7 @@ void LeadershipTransfer::end(Status status) {
   if (!transfer_) return;
   std::function<void(Status)> done = std::move(transfer_->done);
   transfer_.reset();
-  work_->resume();
+  work_->open();
   chain_.set_draining(false);
   lane_.kick();
   done(std::move(status));

@@ -18,10 +18,9 @@ namespace graft::replication {
 // Transfers leadership to another member: on request, because this leader is impaired, or to a better leader
 // (leader_placement.h). Raft role unless noted.
 //
-// Every planned transfer waits for running work by the same rule. First the present work ends, while new work is
-// admitted as usual. Then new work is paused for a short time, so that the work that began meanwhile can end too. If
-// that time is too short, the pause ends and the wait starts again. Once no writer is left, and readers have had a
-// moment, the lane drains, Raft hands over, and the transfer ends when another member leads.
+// Every planned transfer takes the same steps (ADR 0037). First the present work ends, while new work is admitted as
+// usual. Then new work that cannot move is held back, until none is left. Then all work pauses: the last commits end,
+// the open transactions are recorded, the lane drains, and Raft hands over.
 class LeadershipTransfer {
  public:
   struct Options {
@@ -44,7 +43,8 @@ class LeadershipTransfer {
   // Most members have not applied this leader's entries for `lag`.
   void give_way(env::Duration lag);
   void on_tick(const raft::RaftStatus& status);
-  void on_raft_state() { advance(); }
+  void on_raft_state();
+  void on_leadership(const AppliedPoint& point);  // apply role; before clients can see the leadership
   void abandon(const Error& error) { end(error); }
   // Tests whether a member has disk space and has stored everything that is committed at this call.
   PeerReports::Ready keeps_up() const;
@@ -54,13 +54,20 @@ class LeadershipTransfer {
  private:
   // In ascending order. A transfer that still waits for work gives way to a more urgent transfer.
   enum class Urgency : uint8_t {
-    kOptional,   // to a better leader: gives up after one brief pause
+    kOptional,   // to a better leader: holds work back only briefly, and then gives up
     kRequested,  // by an operator: gives up after kLongestRequestAtStop
     kStop,       // cuts off the work that is left after that time
-    kFault,      // cuts off the work that is left after one brief pause
+    kFault,      // cuts off the work that is left after a brief wait
     kHung,       // waits for no work
   };
-  enum class Phase : uint8_t { kPresentWorkEnds, kNewWorkIsPaused, kLaneDrains, kRaftTransfers };
+  enum class Phase : uint8_t {
+    kPresentWorkEnds,
+    kBoundWorkEnds,
+    kCommitsEnd,
+    kRecordCommits,
+    kLaneDrains,
+    kRaftTransfers
+  };
   struct Transfer {
     raft::MemberId to = 0;  // 0: the best successor, which is chosen after the wait
     Urgency urgency = Urgency::kOptional;
@@ -68,15 +75,15 @@ class LeadershipTransfer {
     std::function<void(Status)> done;
     Phase phase = Phase::kPresentWorkEnds;
     env::Duration begun{0}, deadline{0};  // of the transfer, and of the phase
-    env::Duration had_writers_at{0};
   };
   raft::MemberId best_successor() const;
   bool gives_way_to(Urgency urgency) const;
   // On error, no transfer has begun and done is not called.
   Status start(Transfer transfer);
   void start_or_fail(const Transfer& transfer);
-  void await_present_work(Transfer& transfer);
+  void await_bound_work(Transfer& transfer);
   void advance_wait(Transfer& transfer);
+  void record_open_transactions(Transfer& transfer);
   void drain(Transfer& transfer);
   Result<raft::MemberId> hand_over_now();
   void advance();
@@ -106,6 +113,7 @@ class LeadershipTransfer {
   std::string postponed_reason_;  // of an optional transfer that has given up, while that transfer is still wanted
   bool has_left_ = false;         // a stop has had its wait
   std::optional<env::Duration> gave_way_at_;
+  env::Duration arrivals_end_{0};  // see RunningWork::await_arrivals
 };
 
 }  // namespace graft::replication

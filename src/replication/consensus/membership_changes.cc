@@ -76,7 +76,7 @@ Status check_removal(const graph::GraphView& view, raft::MemberId id) {
 }  // namespace
 
 MembershipChanges::MembershipChanges(Options options, RaftDriver& driver, const Chain& chain, Lane& lane,
-                                     const StatusBoard& board, LeadershipTransfer& transfer, PeerDirectory& directory,
+                                     StatusBoard& board, LeadershipTransfer& transfer, PeerDirectory& directory,
                                      PeerReports& reports, const env::Clock& clock, env::RoleHandle raft_role,
                                      env::RoleHandle apply_role)
     : options_(options),
@@ -217,20 +217,31 @@ Status MembershipChanges::check_majority_without(raft::MemberId id, const PeerRe
           id, left.size(), missed.size(), fmt::join(missed, ", "), missed.empty() ? 0 : missed.front())};
 }
 
-// The leader asks its successor to remove it.
+// The leader hands over, and leaves the routing tables as at a stop. It can forward its clients' work only while it is
+// a member, so the removal comes last.
 void MembershipChanges::remove_self(bool force, Done done) {
   transfer_.request(0, "this member is being removed", [this, force, done = std::move(done)](Status transferred) {
     if (!transferred.ok()) return done(std::move(transferred));
-    role_.post([this, force, done] {
-      const bool asked = directory_.call(board_.leader(), CallKind::kRemove, encode_removal(options_.self, force),
-                                         [done](const Result<std::string>& answer) {
-                                           if (!answer.ok()) return done(answer.error());
-                                           if (answer->empty()) return done(Status());
-                                           done(Error{ErrorCode::kUnavailable, *answer});
-                                         });
-      if (!asked) done(board_.not_leader_error());
-    });
+    board_.set_leaving();
+    const auto ended = [&board = board_, done](const Status& removed) {
+      if (!removed.ok()) board.take_back_leaving();
+      done(removed);
+    };
+    const auto ask = [this, role = role_, force, ended] {
+      role.post([=, this] { ask_for_own_removal(force, ended); });
+    };
+    options_.drain_clients ? options_.drain_clients(ask) : ask();
   });
+}
+
+void MembershipChanges::ask_for_own_removal(bool force, const Done& done) {
+  const bool asked = directory_.call(board_.leader(), CallKind::kRemove, encode_removal(options_.self, force),
+                                     [done](const Result<std::string>& answer) {
+                                       if (!answer.ok()) return done(answer.error());
+                                       if (answer->empty()) return done(Status());
+                                       done(Error{ErrorCode::kUnavailable, *answer});
+                                     });
+  if (!asked) done(board_.not_leader_error());
 }
 
 void MembershipChanges::hold_format(bool held, Done done) {

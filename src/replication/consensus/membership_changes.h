@@ -19,8 +19,9 @@ class MembershipChanges {
     raft::MemberId self = 0;
     env::Duration tick_interval{0};
     uint32_t heartbeat_ticks = 0;
+    std::function<void(std::function<void()>)> drain_clients;  // see ReplicaOptions
   };
-  MembershipChanges(Options options, RaftDriver& driver, const Chain& chain, Lane& lane, const StatusBoard& board,
+  MembershipChanges(Options options, RaftDriver& driver, const Chain& chain, Lane& lane, StatusBoard& board,
                     LeadershipTransfer& transfer, PeerDirectory& directory, PeerReports& reports,
                     const env::Clock& clock, env::RoleHandle raft_role, env::RoleHandle apply_role);
 
@@ -45,6 +46,7 @@ class MembershipChanges {
   void try_change(SystemJob::Work work, std::optional<ConfigurationChange> change, env::Duration deadline, Done done);
   Status check_majority_without(raft::MemberId id, const PeerReports::Unavailable& unavailable) const;
   void remove_self(bool force, Done done);
+  void ask_for_own_removal(bool force, const Done& done);
   void remove_other(raft::MemberId id, Done done);
   void promote(raft::MemberId id);
   void record_keys();
@@ -54,7 +56,7 @@ class MembershipChanges {
   RaftDriver& driver_;
   const Chain& chain_;
   Lane& lane_;
-  const StatusBoard& board_;
+  StatusBoard& board_;
   LeadershipTransfer& transfer_;
   PeerDirectory& directory_;
   PeerReports& reports_;

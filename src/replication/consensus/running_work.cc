@@ -6,116 +6,85 @@
 #include "base/check.h"
 
 namespace graft::replication {
-namespace {
-
-// Before the pause nobody is held up, so a new transaction gets this long to show whether it writes.
-constexpr env::Duration kTimeToFirstWrite = std::chrono::seconds(2);
-constexpr size_t kMaxKindsOfWork = 4096;
-// These two only rank work below and above every measured transaction.
-constexpr env::Duration kShortestWork = std::chrono::microseconds(1), kLongestWork = std::chrono::hours(24);
-
-}  // namespace
 
 WorkTicket& WorkTicket::operator=(WorkTicket other) noexcept {
   std::swap(issuer_, other.issuer_);
-  std::swap(number_, other.number_);
+  std::swap(work_, other.work_);
+  std::swap(epoch_, other.epoch_);
   return *this;
 }
 
 WorkTicket::~WorkTicket() {
-  if (issuer_ == nullptr) return;
-  const MutexLock lock(issuer_->mutex_);
-  issuer_->open_.erase(number_);
+  if (issuer_ != nullptr) issuer_->take_back(*this);
 }
 
 bool WorkTicket::is_overdue() const {
-  if (issuer_ == nullptr) return false;
+  if (issuer_ == nullptr || !RunningWork::is_awaited(work_.kind)) return false;
   const MutexLock lock(issuer_->mutex_);
-  return issuer_->overdue_ && issuer_->expected_duration(issuer_->open_.at(number_)) > env::Duration(0);
+  return issuer_->overdue_;
 }
 
-void WorkTicket::note_write() {
-  if (issuer_ == nullptr) return;
-  const MutexLock lock(issuer_->mutex_);
-  if (Work& work = issuer_->open_.at(number_); work.kind != 0) work.length = WorkLength::kLong;
-}
-
-void WorkTicket::note_duration(env::Duration took) {
-  if (issuer_ == nullptr) return;
-  const MutexLock lock(issuer_->mutex_);
-  const Work& work = issuer_->open_.at(number_);
-  auto& durations = issuer_->durations_;
-  if (work.length == WorkLength::kReadOnly) return;
-  GRAFT_CHECK(work.kind != 0);
-  if (durations.size() >= kMaxKindsOfWork) durations.clear();
-  took = std::max(took, 2 * kShortestWork);
-  env::Duration& average = durations.try_emplace(work.kind, took).first->second;
-  average += (took - average) / 8;
+bool RunningWork::admits(const Work& work) const {
+  if (work.kind == WorkKind::kArrival) return true;
+  if (stage_ == Stage::kClosed) return false;
+  if (stage_ == Stage::kHoldsNewBoundWork && work.kind == WorkKind::kBound && work.is_new) return false;
+  return arrived_ >= expected_arrivals_ || work.is_arriving || work.kind == WorkKind::kCommit;
 }
 
 std::optional<WorkTicket> RunningWork::issue(Work work) {
   WorkTicket ticket;
   const MutexLock lock(mutex_);
-  // With this factor, all kinds of work end within about three times the duration of the longest kind.
-  if (pauses() && expected_duration(work) * 3 / 2 >= longest_up_to(newest_)) {
-    // A stalled writer of the same kind may be waiting for this very read. As a last resort, the read starts without a
-    // kind, so that the handover does not wait for its transaction even if a write follows.
-    const auto is_stalled = [&work, due = now_ - kGraceForReaders - 2 * expected_duration(work)](const auto& ticket) {
-      return ticket.second.kind == work.kind && ticket.second.length == WorkLength::kLong && ticket.second.begun < due;
-    };
-    if (!overdue_ || work.length != WorkLength::kReadOnly || std::ranges::none_of(open_, is_stalled))
-      return std::nullopt;
-    work.kind = 0;
-  }
-  ticket.number_ = open_.emplace_hint(open_.end(), ++newest_, work)->first;
+  if (!admits(work)) return std::nullopt;
+  ++open_[static_cast<size_t>(work.kind)];
+  holders_ += work.holds_data ? 1 : 0;
+  ticket.work_ = work;
+  ticket.epoch_ = epoch_;
   ticket.issuer_ = shared_from_this();
   return ticket;
 }
 
-env::Duration RunningWork::expected_duration(const Work& work) const {
-  if (const auto measured = durations_.find(work.kind); measured != durations_.end()) {
-    // A report may begin like a writer, but a writer would have ended by now.
-    const bool is_report =
-        work.length == WorkLength::kReadOnly && now_ - work.begun > kGraceForReaders + 4 * measured->second;
-    return is_report ? env::Duration(0) : measured->second;
-  }
-  if (work.length == WorkLength::kReadOnly) return env::Duration(0);
-  return work.length == WorkLength::kShort ? kShortestWork : kLongestWork;
-}
-
-env::Duration RunningWork::longest_up_to(uint64_t last_ticket) const {
-  env::Duration longest(0);
-  for (auto each = open_.begin(); each != open_.end() && each->first <= last_ticket; ++each)
-    longest = std::max(longest, expected_duration(each->second));
-  return longest;
-}
-
-bool RunningWork::pauses() const {
-  if (!last_awaited_) return false;
-  return std::all_of(open_.begin(), open_.upper_bound(*last_awaited_),
-                     [now = now_](const auto& ticket) { return now - ticket.second.begun >= kTimeToFirstWrite; }) &&
-         longest_up_to(*last_awaited_) == env::Duration(0);
-}
-
-void RunningWork::set_time(env::Duration now) {
+void RunningWork::take_back(const WorkTicket& ticket) {
+  const Work& work = ticket.work_;
   const MutexLock lock(mutex_);
-  now_ = now;
+  --open_[static_cast<size_t>(work.kind)];
+  holders_ -= work.holds_data ? 1 : 0;
+  present_ -= is_awaited(work.kind) && ticket.epoch_ < epoch_ ? 1 : 0;
+  arrived_ += work.kind == WorkKind::kArrival ? 1 : 0;
 }
 
-void RunningWork::pause_after_present_work() {
+void RunningWork::mark_present_work() {
   const MutexLock lock(mutex_);
-  last_awaited_ = newest_;
+  stage_ = Stage::kOpen;
+  ++epoch_;
+  present_ = open_[static_cast<size_t>(WorkKind::kRepeatable)] + open_[static_cast<size_t>(WorkKind::kBound)];
 }
 
-void RunningWork::pause_now() {
+bool RunningWork::has_present_work() const {
   const MutexLock lock(mutex_);
-  last_awaited_ = 0;
+  return present_ != 0;
 }
 
-void RunningWork::resume() {
+void RunningWork::hold_new_bound_work() {
   const MutexLock lock(mutex_);
-  last_awaited_.reset();
-  overdue_ = false;
+  stage_ = Stage::kHoldsNewBoundWork;
+}
+
+bool RunningWork::close(bool force) {
+  const MutexLock lock(mutex_);
+  if (!force && open_[static_cast<size_t>(WorkKind::kBound)] != 0) return false;
+  stage_ = Stage::kClosed;
+  return true;
+}
+
+bool RunningWork::has_commits() const {
+  const MutexLock lock(mutex_);
+  GRAFT_CHECK(stage_ == Stage::kClosed);
+  return open_[static_cast<size_t>(WorkKind::kCommit)] != 0;
+}
+
+uint64_t RunningWork::holders() const {
+  const MutexLock lock(mutex_);
+  return holders_;
 }
 
 void RunningWork::set_overdue() {
@@ -123,19 +92,21 @@ void RunningWork::set_overdue() {
   overdue_ = true;
 }
 
-bool RunningWork::is_paused() const {
+void RunningWork::open() {
   const MutexLock lock(mutex_);
-  return pauses();
+  stage_ = Stage::kOpen;
+  overdue_ = false;
 }
 
-env::Duration RunningWork::longest_writer() const {
+void RunningWork::await_arrivals() {
   const MutexLock lock(mutex_);
-  return longest_up_to(newest_);
+  arrived_ = 0;
+  expected_arrivals_ = UINT64_MAX;
 }
 
-bool RunningWork::is_idle() const {
+void RunningWork::limit_arrivals(uint64_t most) {
   const MutexLock lock(mutex_);
-  return open_.empty();
+  expected_arrivals_ = std::min(expected_arrivals_, most);
 }
 
 }  // namespace graft::replication

@@ -1,34 +1,30 @@
 #pragma once
 
-// Counts the clients' work that a change of leader would cut off, so that a planned handover can wait for that work.
-// A writing statement, and a transaction in the mode WRITE, holds one ticket until its answer. Thread-safe.
-//
-// A pause holds new work back only when no clearly longer work is running. Short writes therefore go on beside a long
-// one, and so does a call that an application makes inside an open transaction, which could not end without that call.
+// Counts the clients' work on the leader, so that a planned handover can wait for the work that cannot move to the next
+// leader. Each piece of work declares its kind with a ticket. Thread-safe.
 
+#include <array>
 #include <cstdint>
-#include <map>
 #include <memory>
 #include <optional>
-#include <unordered_map>
 
 #include "base/mutex.h"
-#include "env/clock.h"
 
 namespace graft::replication {
 
-enum class WorkLength : uint8_t {
-  kReadOnly,  // a transaction that has written nothing so far
-  kShort,     // one write that is expected to fit on the lane
-  kLong,
+enum class WorkKind : uint8_t {
+  kMovable,     // no handover waits for it
+  kRepeatable,  // it would have to run again, so a handover waits for it if it began before that handover
+  kCommit,      // of a small transaction
+  kBound,       // it cannot move
+  kArrival,     // a transaction that held data on the former leader is being repeated here
 };
 
 struct Work {
-  WorkLength length = WorkLength::kLong;
-  // Identifies transactions that begin alike; 0: none. If such transactions have written before, their measured
-  // duration replaces `length`.
-  uint64_t kind = 0;
-  env::Duration begun{0};  // monotonic; needed only with a kind
+  WorkKind kind = WorkKind::kBound;
+  bool is_new = true;        // nobody can be waiting for it yet, so holding it back causes no deadlock
+  bool holds_data = false;   // in an open transaction, which its member moves as soon as it knows the next leader
+  bool is_arriving = false;  // a statement of a transaction that has a ticket of kArrival
 };
 
 class RunningWork;
@@ -39,51 +35,53 @@ class WorkTicket {
   WorkTicket(WorkTicket&&) noexcept = default;
   WorkTicket& operator=(WorkTicket other) noexcept;
   ~WorkTicket();
-  // Whether a handover has waited so long for this work that the work should be ended if its client is silent.
+  // Whether a handover has waited so long for this work that the work should give way if its client is silent.
   bool is_overdue() const;
-  void note_write();                       // the transaction is no longer kReadOnly
-  void note_duration(env::Duration took);  // call when the transaction has committed
 
  private:
   friend class RunningWork;
   std::shared_ptr<RunningWork> issuer_;
-  uint64_t number_ = 0;
+  Work work_;
+  uint64_t epoch_ = 0;
 };
 
 class RunningWork : public std::enable_shared_from_this<RunningWork> {
  public:
-  // The time that a handover gives a transaction that has only read, and may be about to write.
-  static constexpr env::Duration kGraceForReaders = std::chrono::milliseconds(200);
-
-  // Returns nullopt while such work is paused.
+  // Returns nullopt while such work is held back.
   std::optional<WorkTicket> issue(Work work);
 
-  // Begins the pause once all present writers have returned their tickets, and the present readers are no longer new.
-  void pause_after_present_work();
-  void pause_now();
-  void resume();
-  void set_overdue();                // until resume()
-  void set_time(env::Duration now);  // call periodically during a handover
-  bool is_paused() const;
-  env::Duration longest_writer() const;  // by expected durations
-  bool has_writers() const {
-    return longest_writer() > env::Duration(0);
-  }  // including transactions that are expected to write
-  bool is_idle() const;
+  // ---- the steps of a handover, in their order
+  void mark_present_work();  // and holds back nothing
+  bool has_present_work() const;
+  void hold_new_bound_work();
+  // Holds back all work, and returns true. Without force, it does nothing while bound work is running.
+  bool close(bool force);
+  bool has_commits() const;
+  uint64_t holders() const;  // the tickets with holds_data
+  void set_overdue();
+  void open();  // ends the handover
+
+  // ---- on a new leader
+  // Holds back all statements but those of arriving transactions, so that these get their data back before others can
+  // change it. That ends when as many tickets of kArrival have been returned as limit_arrivals() says.
+  void await_arrivals();
+  void limit_arrivals(uint64_t most);
 
  private:
   friend class WorkTicket;
-  env::Duration expected_duration(const Work& work) const ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);  // 0: a reader
-  env::Duration longest_up_to(uint64_t last_ticket) const ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
-  bool pauses() const ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
+  enum class Stage : uint8_t { kOpen, kHoldsNewBoundWork, kClosed };
+  static bool is_awaited(WorkKind kind) { return kind == WorkKind::kRepeatable || kind == WorkKind::kBound; }
+  bool admits(const Work& work) const ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
+  void take_back(const WorkTicket& ticket);
 
   mutable Mutex mutex_;
-  std::map<uint64_t, Work> open_ ABSL_GUARDED_BY(mutex_);                          // by the ticket's number
-  std::unordered_map<uint64_t, env::Duration> durations_ ABSL_GUARDED_BY(mutex_);  // moving averages, by Work::kind
-  uint64_t newest_ ABSL_GUARDED_BY(mutex_) = 0;
-  std::optional<uint64_t> last_awaited_ ABSL_GUARDED_BY(mutex_);
-  env::Duration now_ ABSL_GUARDED_BY(mutex_){0};
+  Stage stage_ ABSL_GUARDED_BY(mutex_) = Stage::kOpen;
   bool overdue_ ABSL_GUARDED_BY(mutex_) = false;
+  std::array<uint64_t, static_cast<size_t>(WorkKind::kArrival) + 1> open_ ABSL_GUARDED_BY(mutex_) = {};  // by kind
+  uint64_t holders_ ABSL_GUARDED_BY(mutex_) = 0;
+  uint64_t epoch_ ABSL_GUARDED_BY(mutex_) = 0;    // counts the calls of mark_present_work()
+  uint64_t present_ ABSL_GUARDED_BY(mutex_) = 0;  // awaited tickets of earlier epochs
+  uint64_t arrived_ ABSL_GUARDED_BY(mutex_) = 0, expected_arrivals_ ABSL_GUARDED_BY(mutex_) = 0;
 };
 
 }  // namespace graft::replication

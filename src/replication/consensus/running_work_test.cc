@@ -5,74 +5,60 @@
 namespace graft::replication {
 namespace {
 
-TEST(RunningWork, PausesLongWorkAfterThePresentWorkAndShortWorkLast) {
+TEST(RunningWork, AHandoverWaitsOnlyForPresentOrBoundWork) {
   const auto work = std::make_shared<RunningWork>();
-  std::optional<WorkTicket> present = work->issue({WorkLength::kShort});
-  work->pause_after_present_work();
-  std::optional<WorkTicket> later = work->issue({WorkLength::kLong});
-  EXPECT_TRUE(later.has_value());
-  EXPECT_FALSE(work->is_paused());
-
+  std::optional<WorkTicket> present = work->issue({WorkKind::kRepeatable});
+  const std::optional<WorkTicket> idle = work->issue({.kind = WorkKind::kMovable, .holds_data = true});
+  work->mark_present_work();
+  const std::optional<WorkTicket> later = work->issue({WorkKind::kRepeatable});
+  std::optional<WorkTicket> bound = work->issue({WorkKind::kBound});
+  EXPECT_TRUE(work->has_present_work());
   present.reset();
-  EXPECT_FALSE(work->issue({WorkLength::kLong}).has_value());
-  EXPECT_TRUE(work->issue({WorkLength::kShort}).has_value());
-  EXPECT_FALSE(work->is_idle());
+  EXPECT_FALSE(work->has_present_work());
 
-  later.reset();
-  EXPECT_FALSE(work->issue({WorkLength::kShort}).has_value());
-  EXPECT_TRUE(work->is_idle());
-  work->resume();
-  EXPECT_TRUE(work->issue({WorkLength::kLong}).has_value());
+  work->hold_new_bound_work();
+  EXPECT_FALSE(work->issue({WorkKind::kBound}).has_value());
+  EXPECT_TRUE(work->issue({.kind = WorkKind::kBound, .is_new = false}).has_value());
+  EXPECT_TRUE(work->issue({WorkKind::kRepeatable}).has_value());
+  EXPECT_FALSE(work->close(false));
+  bound.reset();
+  std::optional<WorkTicket> commit = work->issue({WorkKind::kCommit});
+  EXPECT_TRUE(work->close(false));
+
+  EXPECT_FALSE(work->issue({.kind = WorkKind::kMovable, .is_new = false}).has_value());
+  EXPECT_TRUE(work->has_commits());
+  commit.reset();
+  EXPECT_FALSE(work->has_commits());
+  EXPECT_EQ(work->holders(), 1u);
+  work->open();
+  EXPECT_TRUE(work->issue({WorkKind::kBound}).has_value());
 }
 
-WorkTicket issued(RunningWork& work, Work wanted) {
-  std::optional<WorkTicket> ticket = work.issue(wanted);
-  EXPECT_TRUE(ticket.has_value());
-  return std::move(ticket).value_or(WorkTicket());
-}
-
-TEST(RunningWork, AdmitsTheCallsInsideAnOpenTransaction) {
+TEST(RunningWork, OnlyAwaitedWorkBecomesOverdue) {
   const auto work = std::make_shared<RunningWork>();
-  const Work outer{WorkLength::kLong, 1}, inner_write{WorkLength::kLong, 2}, inner_read{WorkLength::kReadOnly, 3};
-  issued(*work, outer).note_duration(std::chrono::milliseconds(20));
-  issued(*work, inner_write).note_duration(std::chrono::milliseconds(5));
-  WorkTicket open = issued(*work, outer);
-  work->pause_now();
-  EXPECT_FALSE(work->issue(outer).has_value());
-  EXPECT_TRUE(work->issue(inner_write).has_value());
-  EXPECT_TRUE(work->issue(inner_read).has_value());
-  open = {};
-  EXPECT_FALSE(work->issue(inner_write).has_value());
-}
-
-TEST(RunningWork, AdmitsAReadThatBeginsLikeItsStalledCallerAsALastResort) {
-  const auto work = std::make_shared<RunningWork>();
-  issued(*work, {WorkLength::kLong, 1}).note_duration(std::chrono::milliseconds(20));
-  WorkTicket outer = issued(*work, {WorkLength::kLong, 1});
-  const Work inner{WorkLength::kReadOnly, 1, std::chrono::seconds(6)};
-  work->pause_now();
-  work->set_time(inner.begun);
-  EXPECT_FALSE(work->issue(inner).has_value());
+  const WorkTicket bound = work->issue({WorkKind::kBound}).value_or(WorkTicket());
+  const WorkTicket movable = work->issue({WorkKind::kMovable}).value_or(WorkTicket());
+  EXPECT_FALSE(bound.is_overdue());
   work->set_overdue();
-  WorkTicket admitted = issued(*work, inner);
-  admitted.note_write();
-  outer = {};
-  EXPECT_FALSE(work->has_writers());
+  EXPECT_TRUE(bound.is_overdue());
+  EXPECT_FALSE(movable.is_overdue());
 }
 
-TEST(RunningWork, CountsAReaderAsAWriterOnlyIfItsKindWrites) {
+TEST(RunningWork, ANewLeaderAdmitsOtherWorkAfterTheLastArrival) {
   const auto work = std::make_shared<RunningWork>();
-  const Work load{WorkLength::kReadOnly, 1};
-  WorkTicket open = issued(*work, load);
-  EXPECT_FALSE(work->has_writers());
-  open.note_write();
-  EXPECT_TRUE(work->has_writers());
-  open.note_duration(std::chrono::seconds(1));
+  work->await_arrivals();
+  work->limit_arrivals(2);
+  for (int arrival = 0; arrival < 2; ++arrival) {
+    const std::optional<WorkTicket> arriving = work->issue({WorkKind::kArrival});
+    EXPECT_TRUE(work->issue({.kind = WorkKind::kRepeatable, .is_arriving = true}).has_value());
+    EXPECT_FALSE(work->issue({WorkKind::kRepeatable}).has_value());
+  }
+  EXPECT_TRUE(work->issue({WorkKind::kRepeatable}).has_value());
 
-  open = issued(*work, load);
-  EXPECT_TRUE(work->has_writers());
-  work->set_time(std::chrono::seconds(5));
-  EXPECT_FALSE(work->has_writers());
+  work->await_arrivals();
+  work->limit_arrivals(0);  // the time is up
+  work->limit_arrivals(2);
+  EXPECT_TRUE(work->issue({WorkKind::kRepeatable}).has_value());
 }
 
 }  // namespace

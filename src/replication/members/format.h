@@ -14,7 +14,7 @@
 //   6  stored statements; origins; erasures keep later history; users' identities; databases' default languages
 //   7  divided column pages; compressed texts; short leaves; sorted index builds; repacking; packs named by their pages
 //   8  the history records a rule when it is proven; copies keep the backlogs of triggers; jobs are marked as waiting;
-//      unused symbol tables are freed
+//      unused symbol tables are freed; open transactions continue on the next leader
 
 #include <cstdint>
 
@@ -25,5 +25,6 @@ using FormatVersion = uint8_t;
 inline constexpr FormatVersion kOldestFormat = 1;
 extern const FormatVersion kNewestFormat;  // that this program reads and writes
 inline constexpr FormatVersion kFormatWithParts = 2;
+inline constexpr FormatVersion kFormatWithContinuations = 8;
 
 }  // namespace graft::replication

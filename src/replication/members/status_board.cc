@@ -170,12 +170,12 @@ bool StatusBoard::misses_member() const {
 bool StatusBoard::routes_may_be_stale() const {
   if (misses_member()) return true;
   MutexLock lock(mutex_);
-  return leaving_ || leader_ == 0 || clock_.monotonic() < stale_routes_until_;
+  return leaving_ != 0 || leader_ == 0 || clock_.monotonic() < stale_routes_until_;
 }
 
 bool StatusBoard::is_leaving() const {
   MutexLock lock(mutex_);
-  return leaving_;
+  return leaving_ != 0;
 }
 
 ClusterView StatusBoard::cluster() const {
@@ -407,7 +407,12 @@ void StatusBoard::begin_catching_up() {
 
 void StatusBoard::set_leaving() {
   MutexLock lock(mutex_);
-  leaving_ = true;
+  ++leaving_;
+}
+
+void StatusBoard::take_back_leaving() {
+  MutexLock lock(mutex_);
+  GRAFT_CHECK(leaving_-- > 0);
 }
 
 void StatusBoard::set_caught_up() {

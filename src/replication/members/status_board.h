@@ -170,7 +170,8 @@ class StatusBoard {
   void set_erasure(uint64_t finished, std::string leftovers);  // see MemberProfile for these three
   void set_archived(raft::LogIndex index);
   void set_spare_bytes(uint64_t bytes);
-  void set_leaving();  // the process is about to stop, so this member is no longer ready
+  void set_leaving();        // this member is about to stop or to be removed, so it is not ready
+  void take_back_leaving();  // undoes one such call
   void set_placement(std::string zone, uint32_t leader_priority);
   // For this long the member reports priority 0, so that leadership does not return to an impaired member.
   void decline_leadership(env::Duration time);
@@ -205,7 +206,7 @@ class StatusBoard {
   std::vector<MemberSpeed> compare_speeds(env::Duration now) const ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
   void update_latency(env::Duration now) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
   bool is_ready() const ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_) {
-    return state_ == ReplicaState::kServing && caught_up_ && !differs_ && !leaving_;
+    return state_ == ReplicaState::kServing && caught_up_ && !differs_ && leaving_ == 0;
   }
   void settle_waiters();
 
@@ -227,7 +228,7 @@ class StatusBoard {
   env::Duration had_leader_at_ ABSL_GUARDED_BY(mutex_);
   std::optional<env::Duration> opened_at_ ABSL_GUARDED_BY(mutex_);
   bool caught_up_ ABSL_GUARDED_BY(mutex_) = false;
-  bool leaving_ ABSL_GUARDED_BY(mutex_) = false;
+  int leaving_ ABSL_GUARDED_BY(mutex_) = 0;
   raft::MemberId last_leader_ ABSL_GUARDED_BY(mutex_) = 0;
   env::Duration stale_routes_until_ ABSL_GUARDED_BY(mutex_){0};
   MemberProfile profile_ ABSL_GUARDED_BY(mutex_);  // without the measured times

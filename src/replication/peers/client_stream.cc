@@ -27,7 +27,7 @@ void ClientStream::open(std::shared_ptr<env::MemberConnection> connection) {
 
 std::shared_ptr<env::ConnectionHandler> ClientStream::handler() const {
   MutexLock lock(mutex_);
-  return handler_;
+  return handler_ != nullptr ? handler_ : closing_.lock();
 }
 
 std::shared_ptr<env::MemberConnection> ClientStream::connection() const {
@@ -84,15 +84,23 @@ void ClientStream::on_sent() {
 }
 
 // Handler and connection refer to each other: the task that reports the close owns the handler, so that nothing leaks
-// if the task never runs.
+// if the task never runs. The bytes that were received before are delivered first.
 void ClientStream::on_closed(const Error& reason) {
   std::shared_ptr<env::ConnectionHandler> to;
   {
     MutexLock lock(mutex_);
     to = std::exchange(handler_, nullptr);
+    if (to != nullptr) closing_ = to;
     connection_ = nullptr;
   }
-  if (to != nullptr) io_.post([to = std::move(to), reason] { to->on_closed(reason); });
+  if (to == nullptr) return;
+  io_.post([self = shared_from_this(), to = std::move(to), reason] {
+    {
+      MutexLock lock(self->mutex_);
+      self->closing_.reset();
+    }
+    to->on_closed(reason);
+  });
 }
 
 void ClientStream::pause(bool paused) {

@@ -54,7 +54,8 @@ class ClientStream final : public env::Connection,
   mutable Mutex mutex_;
   std::shared_ptr<env::MemberConnection> connection_ ABSL_GUARDED_BY(mutex_);
   std::shared_ptr<env::ConnectionHandler> handler_ ABSL_GUARDED_BY(mutex_);  // null at the end
-  size_t undelivered_ ABSL_GUARDED_BY(mutex_) = 0;                           // bytes on their way to the io role
+  std::weak_ptr<env::ConnectionHandler> closing_ ABSL_GUARDED_BY(mutex_);  // the handler, until it is told of the close
+  size_t undelivered_ ABSL_GUARDED_BY(mutex_) = 0;                         // bytes on their way to the io role
   bool handler_pauses_ ABSL_GUARDED_BY(mutex_) = false;
   bool paused_ ABSL_GUARDED_BY(mutex_) = false;
 };

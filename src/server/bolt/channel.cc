@@ -84,25 +84,50 @@ void BoltChannel::put_back(std::string message) {
 
 // ---- bytes out ----
 
+void BoltChannel::filter_records() {
+  if (filter_ != nullptr && filtered_bytes_ < out_.size())
+    out_.erase(filtered_bytes_, filter_->filter_records(std::string_view(out_).substr(filtered_bytes_)));
+  filtered_bytes_ = out_.size();
+}
+
+template <class Append>
+void BoltChannel::reply(Append append) {
+  filter_records();
+  append();
+  if (filter_ != nullptr) filter_->filter_reply(&out_, filtered_bytes_);
+  filtered_bytes_ = out_.size();
+}
+
 void BoltChannel::succeed(const graph::Map& metadata) {
-  if (!std::exchange(answered_ahead_, false)) append_success(metadata, &out_);
+  reply([&] { append_success(metadata, &out_); });
 }
-void BoltChannel::fail(const Error& error) { append_failure(error, version(), &out_); }
+void BoltChannel::fail(const Error& error) {
+  reply([&] { append_failure(error, version(), &out_); });
+}
 void BoltChannel::ignore() {
-  if (!std::exchange(answered_ahead_, false)) append_ignored(&out_);
+  reply([&] { append_ignored(&out_); });
 }
-void BoltChannel::relay(std::string_view reply) {
-  if (is_reply(reply, ReplyTag::kFailure) || !std::exchange(answered_ahead_, false)) append_message(reply, &out_);
+void BoltChannel::relay(std::string_view message) {
+  reply([&] { append_message(message, &out_); });
+}
+
+void BoltChannel::send_unasked(std::string_view message) {
+  filter_records();
+  append_message(message, &out_);
+  filtered_bytes_ = out_.size();
 }
 
 void BoltChannel::flush() {
   GRAFT_CHECK(io_.is_current());
+  filter_records();
   if (out_.empty()) return;
+  filtered_bytes_ = 0;
   last_sent_ = clock_.monotonic();
   connection_->send(std::exchange(out_, {}));
 }
 
-bool BoltChannel::is_clogged() const {
+bool BoltChannel::is_clogged() {
+  filter_records();
   const size_t most = resets_waiting_ == 0 ? kMaxUnsentBytes : kMaxUnsentBytesBeforeReset;
   return connection_->unsent_bytes() + out_.size() > most;
 }

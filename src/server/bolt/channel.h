@@ -26,6 +26,21 @@ class BoltChannel {
   BoltChannel(std::shared_ptr<env::Connection> connection, const env::TaskRunner& io, const env::Clock& clock,
               cypher::MemoryPool* memory);
 
+  // Sees all replies and records before they are sent.
+  class Filter {
+   public:
+    virtual ~Filter() = default;
+    // Gets whole framed RECORDs. Returns how many of the first bytes the client must not get.
+    virtual size_t filter_records(std::string_view records) = 0;
+    // May change or remove the framed reply that begins at (*out)[begin] and ends with *out.
+    virtual void filter_reply(std::string* out, size_t begin) = 0;
+  };
+  // Call after the handshake. The filter must outlive all later replies.
+  void set_filter(Filter* filter) {
+    filter_ = filter;
+    filtered_bytes_ = out_.size();
+  }
+
   enum class Input : uint8_t {
     kTaken,
     kRefused,   // the handshake has failed
@@ -53,14 +68,12 @@ class BoltChannel {
   void succeed(const graph::Map& metadata = {});
   void fail(const Error& error);
   void ignore();
-  // A request was answered with SUCCESS before it was handled, and is handled now. Its real SUCCESS is left out. If it
-  // fails instead, its FAILURE stands for the next request, whose IGNORED is left out.
-  void note_answered_ahead() { answered_ahead_ = true; }
-  void relay(std::string_view reply);       // another member's SUCCESS, FAILURE or IGNORED
-  std::string* records() { return &out_; }  // takes RECORD messages, framed
+  void relay(std::string_view message);         // another member's SUCCESS, FAILURE or IGNORED
+  void send_unasked(std::string_view message);  // to another member
+  std::string* records() { return &out_; }      // takes RECORD messages, framed
   void flush();
   // True if the client is not reading its replies, so the caller should wait.
-  bool is_clogged() const;
+  bool is_clogged();
   size_t unsent_bytes() const { return connection_->unsent_bytes(); }
   // Sends a keep-alive if nothing was sent for a while.
   void keep_alive(env::Duration now);
@@ -74,6 +87,9 @@ class BoltChannel {
  private:
   Input feed_messages(std::string_view bytes);
   bool account_memory();
+  void filter_records();
+  template <class Append>
+  void reply(Append append);
 
   const std::shared_ptr<env::Connection> connection_;
   const env::TaskRunner& io_;
@@ -87,8 +103,9 @@ class BoltChannel {
   size_t resets_waiting_ = 0;
   cypher::MemoryShare memory_;
   bool reading_paused_ = false;
-  bool answered_ahead_ = false;
+  Filter* filter_ = nullptr;
   std::string out_;
+  size_t filtered_bytes_ = 0;  // of out_
   env::Duration last_sent_{0};
 };
 

@@ -116,6 +116,8 @@ std::string encode_request(std::string_view name, const graph::List& fields);
 // Whether an encoded request is the one of this name, by its tag alone.
 bool is_request(std::string_view message, std::string_view name);
 
+inline bool is_fetch(std::string_view message) { return is_request(message, "PULL") || is_request(message, "DISCARD"); }
+
 // Detects a RESET without decoding. It must be noticed before the messages ahead of it are handled.
 bool is_reset(std::string_view message);
 

@@ -2,6 +2,8 @@
 
 #include <utility>
 
+#include "server/bolt/continuation.h"
+
 namespace graft::server {
 
 void RemoteBoltClient::open(std::shared_ptr<env::Connection> connection) {
@@ -41,11 +43,12 @@ void RemoteBoltClient::on_data(std::string_view bytes) {
   if (const Status received = talk_.receive(bytes); !received.ok()) return end(received.error().message);
   while (talk_.has_reply()) {
     std::string message = talk_.take_reply();
-    if (answers_.empty()) continue;  // an earlier reply's callback disconnected
-    if (is_reply(message, ReplyTag::kRecord)) {
+    if (has_ended()) return;  // an earlier reply's callback has disconnected
+    if (is_note(message) || is_reply(message, ReplyTag::kRecord)) {
       on_record_(message);
       continue;
     }
+    if (answers_.empty()) continue;  // see Session::close_as_member
     const Answered done = std::move(answers_.front());
     answers_.pop_front();
     done(std::move(message));

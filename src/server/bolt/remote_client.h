@@ -20,7 +20,7 @@ class RemoteBoltClient final : public env::ConnectionHandler {
   // Receives the final reply to a request. kUnavailable: the connection closed first.
   using Answered = std::function<void(Result<std::string>)>;
 
-  // on_record: receives each RECORD that precedes a reply.
+  // on_record: receives each RECORD that precedes a reply, and each note (continuation.h).
   RemoteBoltClient(BoltVersion version, const env::TaskRunner& io, const env::Clock& clock,
                    std::function<void(std::string_view)> on_record)
       : talk_(version), io_(io), clock_(clock), on_record_(std::move(on_record)) {}
@@ -28,6 +28,7 @@ class RemoteBoltClient final : public env::ConnectionHandler {
   // Requests made before flush() are pipelined after the handshake.
   void open(std::shared_ptr<env::Connection> connection);
   void ask(std::string_view request, Answered done);
+  void tell(std::string_view message) { talk_.send(message); }  // a message that gets no reply
   void flush();
   // No callback follows. Destructors call it, so its role is not checked.
   void hang_up();

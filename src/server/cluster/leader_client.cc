@@ -5,6 +5,7 @@
 
 #include <fmt/format.h>
 
+#include "base/error_detail.h"
 #include "base/secret.h"
 #include "env/key_pair.h"
 #include "server/bolt/messages.h"
@@ -18,17 +19,15 @@ constexpr size_t kMaxSentAlongBytes = 1 << 20, kMaxSentAlong = 64;
 // A server sends a waiting client several keep-alives within this time.
 constexpr env::Duration kLongestSilence = std::chrono::seconds(3);
 
-bool is_fetch(std::string_view request) { return is_request(request, "PULL") || is_request(request, "DISCARD"); }
-
 bool has_more(std::string_view success) {
   const Result<BoltReply> reply = BoltReply::decode(success);
   const graph::Value* more = reply.ok() ? reply->body.find("has_more") : nullptr;
   return more != nullptr && more->type() == graph::ValueType::kBoolean && more->as_boolean();
 }
 
-// A FAILURE of a request that had no effect, because the member is not the leader.
-bool is_from_follower(std::string_view answer) {
-  if (!is_reply(answer, ReplyTag::kFailure)) return false;
+// The request had no effect, because the member is not the leader or an unheard COMMIT before it has failed.
+bool is_turned_away(std::string_view answer) {
+  if (!is_reply(answer, ReplyTag::kFailure)) return is_reply(answer, ReplyTag::kIgnored);
   const Result<BoltReply> reply = BoltReply::decode(answer);
   return reply.ok() && reply->status() == neo4j_status(ErrorCode::kNotLeader);
 }
@@ -63,38 +62,50 @@ void LeaderClient::release() {
 
 // A fetch may end an auto-commit statement, so nothing goes along behind it. A COMMIT always travels alone: if the
 // connection is lost, the client has to hear whether the leader can have received one.
-void LeaderClient::take_requests(std::string first, const Requests& queued) {
+void LeaderClient::take_requests(std::string first, Queued queued) {
   GRAFT_CHECK(requests_.empty());
   requests_.push_back(std::move(first));
   size_t bytes = 0;
-  for (const std::string& next : queued) {
+  for (const std::string& next : queued.requests) {
     const std::string& last = requests_.back();
     const bool stays_open =
         is_request(last, "RUN") || (in_transaction_ && (is_fetch(last) || is_request(last, "BEGIN")));
     const bool belongs = is_fetch(next) || (in_transaction_ && is_request(next, "RUN"));
     bytes += next.size();
-    if (!stays_open || !belongs || bytes > kMaxSentAlongBytes || requests_.size() > kMaxSentAlong) return;
+    if (!stays_open || !belongs || bytes > kMaxSentAlongBytes ||
+        requests_.size() > std::min(queued.most, kMaxSentAlong))
+      return;
     requests_.push_back(next);
   }
 }
 
-void LeaderClient::begin(std::string request, const Requests& queued, Start start, Answered done) {
+void LeaderClient::begin(std::string request, Queued queued, Start start, Answered done) {
   GRAFT_CHECK(services_->io.is_current());
   begins_ = true;
   in_transaction_ = is_request(request, "BEGIN");
   deadline_ = services_->clock.monotonic() + start.patience + services_->replica.latency().failover();
-  reads_only_ = start.reads_only;
+  start_ = std::move(start);
   take_requests(std::move(request), queued);
   done_ = std::move(done);
   find_leader();
 }
 
-void LeaderClient::ask(std::string request, const Requests& queued, Answered done) {
+void LeaderClient::ask(std::string request, Queued queued, Answered done) {
   GRAFT_CHECK(services_->io.is_current());
   begins_ = false;
   take_requests(std::move(request), queued);
   done_ = std::move(done);
   send();
+}
+
+bool LeaderClient::try_commit_unheard() {
+  GRAFT_CHECK(services_->io.is_current() && in_transaction_ && done_ == nullptr);
+  if (pool_ != nullptr && is_connected()) return false;
+  clean_ = true;
+  if (!is_connected()) return true;
+  remote_->ask(bolt_request::commit(), [](const Result<std::string>&) {});
+  remote_->flush();
+  return true;
 }
 
 void LeaderClient::reset() {
@@ -165,6 +176,7 @@ void LeaderClient::log_in(const env::KeptSecret& message, bool is_last) {
                  const auto self = weak.lock();
                  if (self == nullptr || self->attempt_ != attempt) return;
                  if (!answer.ok()) return self->try_again(answer.error());
+                 if (is_turned_away(*answer)) return self->try_again(not_leader_error(self->services_->replica));
                  if (!is_reply(*answer, ReplyTag::kSuccess))
                    return self->finish(Answer{*answer, Answer::Then::kFailed});
                  self->logged_in_ = is_last;
@@ -173,8 +185,10 @@ void LeaderClient::log_in(const env::KeptSecret& message, bool is_last) {
 }
 
 void LeaderClient::send() {
-  if (!is_connected()) return take_answer(Error{ErrorCode::kUnavailable, "the connection to it has ended"});
+  if (!is_connected()) return lose_connection({ErrorCode::kUnavailable, "the connection to it has ended"}, false);
   clean_ = false;
+  sent_at_ = services_->clock.monotonic();
+  if (begins_ && !start_.continuation.empty()) remote_->tell(start_.continuation);
   for (const std::string& request : requests_) {
     remote_->ask(request, [weak = weak_from_this(), attempt = attempt_](Result<std::string> answer) {
       const auto self = weak.lock();
@@ -184,28 +198,32 @@ void LeaderClient::send() {
   remote_->flush();
 }
 
+void LeaderClient::lose_connection(const Error& why, bool was_sent) {
+  clean_ = true;
+  const bool commits = in_transaction_ ? is_request(requests_.front(), "COMMIT") : begins_;
+  const bool has_committed = !in_transaction_ && !begins_;  // an auto-commit write, before its first row
+  if (!start_.reads_only && (has_committed || (commits && was_sent))) {
+    return finish(
+        Error{ErrorCode::kUnknownOutcome,
+              "The leader was lost during the commit, and it is not known whether the changes have been made: " +
+                  why.message});
+  }
+  if (begins_) return try_again(why);
+  finish(Error{ErrorCode::kLeadershipLost, "The leader was lost.", ErrorDetail::kInterrupted});
+}
+
 void LeaderClient::take_answer(Result<std::string> message) {
   GRAFT_CHECK(services_->io.is_current());
   if (done_ == nullptr) return;
+  if (!message.ok()) return lose_connection(message.error(), true);
   std::string& request = requests_.front();
-  if (!message.ok()) {
-    clean_ = true;                                                                       // the connection is gone
-    if (begins_ && (in_transaction_ || reads_only_)) return try_again(message.error());  // nothing was committed
-    const bool may_have_committed = !reads_only_ && (!in_transaction_ || is_request(request, "COMMIT"));
-    return finish(may_have_committed
-                      ? Error{ErrorCode::kUnknownOutcome,
-                              "The leader was lost during the commit, and it is not known whether the changes have "
-                              "been made: " +
-                                  message.error().message}
-                      : Error{ErrorCode::kLeadershipLost,
-                              "The leader was lost, and the transaction was rolled back. Try again."});
-  }
-  if (begins_ && is_from_follower(*message)) {
+  if (begins_ && !clean_ && is_turned_away(*message)) {
+    deadline_ += services_->clock.monotonic() - sent_at_;  // a long statement may have run until the leader changed
     reset();
     return try_again(not_leader_error(services_->replica));
   }
   begins_ = false;
-  if (requests_.size() > 1) {  // after a failure the leader ignores the rest, so the last reply tells the state
+  if (requests_.size() > 1 && is_reply(*message, ReplyTag::kSuccess)) {
     wipe(&request);
     requests_.pop_front();
     return on_reply_(*message);

@@ -42,8 +42,8 @@ class LeaderClient : public std::enable_shared_from_this<LeaderClient> {
   using Requests = std::deque<std::string>;
   static constexpr env::Duration kPatience = std::chrono::seconds(10);
 
-  // client: "address:port". on_record: receives each RECORD that precedes a reply. on_reply: receives the replies to
-  // all requests of a call but the last.
+  // client: "address:port". on_record: see RemoteBoltClient. on_reply: receives the replies of a call that are not its
+  // last. A FAILURE is the last, since the leader ignores the further requests.
   LeaderClient(std::shared_ptr<const StatementServices> services, std::string client, ClientLogin login,
                Listener on_record, Listener on_reply);
   ~LeaderClient();  // disconnects, which cancels any running work
@@ -54,12 +54,21 @@ class LeaderClient : public std::enable_shared_from_this<LeaderClient> {
   struct Start {
     env::Duration patience = kPatience;  // to find a leader that takes the request, beyond the time of a failover
     bool reads_only = false;             // so a lost connection leaves no outcome unknown
+    std::string continuation = {};       // the message that precedes a BEGIN; may be empty
   };
-  // Forwards the RUN or BEGIN that starts a statement or transaction. queued: the client's further requests; those
-  // that certainly belong to the same statement or transaction are sent along.
-  void begin(std::string request, const Requests& queued, Start start, Answered done);
+  // The client's further requests. Those that certainly belong to the same statement or transaction are sent along.
+  struct Queued {
+    const Requests& requests;
+    size_t most;
+  };
+  // Forwards the RUN or BEGIN that starts a statement or transaction.
+  void begin(std::string request, Queued queued, Start start, Answered done);
   // Forwards later requests of that statement or transaction.
-  void ask(std::string request, const Requests& queued, Answered done);
+  void ask(std::string request, Queued queued, Answered done);
+  // Ends a transaction that has only read, without waiting for the reply. Returns false, and does nothing, if the
+  // connection has to be idle soon for the pool.
+  bool try_commit_unheard();
+  raft::MemberId leader() const { return leader_; }  // of the last statement or transaction
   // Ends the open result or transaction. A request in flight gets its reply soon.
   void reset();
   void pause_reading(bool pause);
@@ -72,9 +81,10 @@ class LeaderClient : public std::enable_shared_from_this<LeaderClient> {
   void find_leader();
   void connected(Result<std::shared_ptr<env::Connection>> connection);
   void log_in(const env::KeptSecret& message, bool is_last);
-  void take_requests(std::string first, const Requests& queued);
+  void take_requests(std::string first, Queued queued);
   void send();
   void take_answer(Result<std::string> message);
+  void lose_connection(const Error& why, bool was_sent);
   void try_again(const Error& why);
   void finish(Result<Answer> answer);
 
@@ -94,11 +104,11 @@ class LeaderClient : public std::enable_shared_from_this<LeaderClient> {
   // The requests in flight.
   Requests requests_;
   uint64_t attempt_ = 0;  // replies to an earlier attempt are dropped
-  bool reads_only_ = false;
+  Start start_;
   Answered done_;
   bool has_more_ = false;  // the last answer has left a result open
   bool begins_ = false;    // it is sent again if it had no effect
-  env::Duration deadline_{0};
+  env::Duration deadline_{0}, sent_at_{0};
   bool in_transaction_ = false;  // since BEGIN
 };
 

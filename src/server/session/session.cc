@@ -96,6 +96,7 @@ void Session::on_data(std::string_view bytes) {
       const BoltVersion version = channel_.version();
       format_ = {version.has_element_ids(), version.major >= 5, version.has_vectors(), version.has_uuids()};
       state_ = State::kConnected;
+      channel_.set_filter(&routing_.kept());
     }
     if (channel_.resets_waiting() > resets) interrupt();
     switch (input) {
@@ -110,7 +111,13 @@ void Session::on_data(std::string_view bytes) {
 void Session::process() {
   if (processing_) return;
   processing_ = true;
-  while (state_ != State::kClosed && waits_for() == Wait::kNothing && channel_.has_message()) {
+  while (state_ != State::kClosed && waits_for() == Wait::kNothing) {
+    if (routing_.kept().take_divergence()) {
+      drop_work();
+      state_ = State::kFailed;
+    }
+    routing_.follow_leader();
+    if (!channel_.has_message()) break;
     if (channel_.is_clogged()) {
       begin_wait(Wait::kClient);
       break;
@@ -139,9 +146,17 @@ void Session::out_of_memory() {
 void Session::handle(std::string message) {
   last_request_ = services_.clock.monotonic();
   const bool logged_in = state_ >= State::kReady;
+  // A member never passes a client's message on between two transactions without having decoded it.
+  if (forwarded_ && is_continuation(message) && (state_ == State::kReady || state_ == State::kFailed))
+    return routing_.take_announcement(message);
+  // A client that gives its transaction up need not hear that the transaction has failed to move.
+  if (routing_.kept().has_failed() && !routing_.kept().is_replaying() && is_request(message, "ROLLBACK"))
+    return handle_reset();
   if (logged_in && !is_reset(message) && !is_goodbye(message) &&
       (state_ == State::kFailed || channel_.resets_waiting() > 0))
     return channel_.ignore();
+  routing_.kept().take_request(message);
+  if (transaction_ != nullptr) transaction_->count_request(message.size());
   if (state_ == State::kOnLeader && !is_reset(message) && !is_goodbye(message))
     return routing_.ask_leader(std::move(message));
   if (!logged_in) {
@@ -272,6 +287,7 @@ Error Session::client_error(const Error& symptom) const {
 }
 
 void Session::fail(const Error& symptom) {
+  if (routing_.try_move_after(symptom)) return;
   const Error error = client_error(symptom);
   meter_.failed(error.code, entry_.get(), last_request_);
   if (error.code == ErrorCode::kOverloaded)
@@ -296,6 +312,7 @@ void Session::fail_and_close(const Error& symptom) {
   const Error error = failure_cause(symptom, services_.replica, nullptr);
   env::trace(env::TraceLevel::kDebug, "bolt", "{}: closing: {}", channel_.peer(), error.message);
   services_.metrics->failed(error.code);
+  routing_.kept().give_up();
   channel_.fail(with_advice(error));
   close();
 }
@@ -314,6 +331,14 @@ void Session::end(bool at_once) {
   channel_.close(at_once);
 }
 
+void Session::close_as_member() {
+  const bool is_between_requests = waits_for() == Wait::kNothing && !channel_.has_message();
+  if (forwarded_ && is_between_requests && state_ > State::kHandshake && state_ != State::kStreaming &&
+      state_ != State::kOnLeader && state_ != State::kClosed)
+    channel_.fail(not_leader_error(services_.replica));
+  close();
+}
+
 void Session::on_closed(const Error&) {
   GRAFT_CHECK(services_.io.is_current());
   close();
@@ -325,7 +350,7 @@ bool Session::is_silent_for(env::Duration time) const {
   const bool has_unread_rows = (state_ == State::kStreaming && !statement_->over()) ||
                                (transaction_ != nullptr && transaction_->has_unread_rows()) ||
                                (state_ == State::kOnLeader && routing_.leader()->has_unread_rows());
-  const env::Duration last_active = std::max({last_request_, last_at_work_, services_.last_paused->load()});
+  const env::Duration last_active = std::max(last_request_, last_at_work_);
   return !has_unread_rows && services_.clock.monotonic() - last_active > time;
 }
 
@@ -345,8 +370,8 @@ void Session::sweep(env::Duration now) {
   if (waits_for() != Wait::kNothing && waits_for() != Wait::kClient) last_at_work_ = now;
   if (transaction_ != nullptr && transaction_->holds_up_handover() &&
       is_silent_for(replication::kLongestSilenceAtStop)) {
-    end_work({ErrorCode::kLeadershipLost,
-              "The transaction was rolled back, because it was idle while the leader was handing over. Try again."});
+    end_work({ErrorCode::kLeadershipLost, "The transaction was idle while the leader was handing over.",
+              ErrorDetail::kInterrupted});
   }
   if (entry_ != nullptr && services_.spill != nullptr && services_.spill->must_give_way(entry_->number())) {
     end_work(

@@ -75,6 +75,13 @@ class Session final : public env::ConnectionHandler, public RequestFlow {
   // The client has sent no request, awaits no work of the server, and has no result to work through.
   bool is_silent_for(env::Duration time) const;
   void close() { end(false); }
+  // For a stop. Tells a forwarding member that a request which is on its way here has had no effect.
+  void close_as_member();
+  void follow_leader() {
+    go_on([] {});
+  }  // call when another member may have become the leader
+  // Identifies the explicit transaction that runs on this member, or has not begun yet. 0: there is none.
+  uint64_t local_transaction() const { return transaction_ != nullptr || routing_.has_deferred_begin() ? begins_ : 0; }
   // A request or a transaction is under way, or the client is choosing a version. Neo4j's Python driver does not retry
   // if that choice meets a closed socket.
   bool is_busy() const {
@@ -148,7 +155,7 @@ class Session final : public env::ConnectionHandler, public RequestFlow {
                              const storage::VersionRef& version);
   void answer_route(const RouteRequest& request);
   Status take_extra(const TransactionExtra& extra);
-  std::shared_ptr<RunningTransaction> enter_registry(const TransactionExtra& extra);
+  std::shared_ptr<RunningTransaction> enter_registry(const TransactionExtra& extra, env::Duration age = {});
   bool is_idle(env::Duration now, env::Duration limit) const;
   // An autocommit write may run for long before it is proposed. Afterwards a cancellation changes nothing.
   bool runs_write() const { return statement_ != nullptr && waits_for() == Wait::kCommit; }
@@ -194,6 +201,7 @@ class Session final : public env::ConnectionHandler, public RequestFlow {
   std::shared_ptr<RunningTransaction> entry_;       // its entry in the transaction registry
   std::shared_ptr<AutocommitStatement> statement_;  // from RUN to the end of kStreaming
   std::shared_ptr<ClientTransaction> transaction_;  // in kTransaction
+  uint64_t begins_ = 0;                             // counts the BEGINs
   bool begins_transaction_ = false;                 // a BEGIN waits for its version
   env::TimerId timer_ = 0;                          // ends transaction_
 

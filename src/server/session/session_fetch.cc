@@ -95,6 +95,7 @@ void Session::end_fetch() {
   StatementResult& result = *fetch.result;
   const env::Duration now = services_.clock.monotonic();
   meter_.fetched(now - last_request_, result.rows_told(), result.exhausted() ? entry_.get() : nullptr);
+  if (transaction_ != nullptr) routing_.tell_keeper(fetch.qid);
   if (!result.exhausted()) return channel_.succeed({{"has_more", graph::Value::boolean(true)}});
   graph::Map metadata =
       summary(result, (transaction_ != nullptr ? transaction_->database() : statement_->database()).name(),

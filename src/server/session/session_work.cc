@@ -62,6 +62,7 @@ void Session::run_autocommit(RunRequest& request) {
   Statement statement = statement_from(request, entry_);
   statement.timeout = limit.time;
   statement.timeout_code = limit.code;
+  statement.can_be_forwarded = routing_.can_forward_later();
   // Until it is planned, which may take long.
   const bool home = request.extra.database.empty() && login_.setting().rights != nullptr;
   if (home || (may_be_new(request.extra.database) && request.extra.database.size() <= kLongestDatabaseName))
@@ -82,17 +83,13 @@ void Session::run_autocommit(RunRequest& request) {
 }
 
 void Session::run_in_transaction(RunRequest& request) {
-  if (const auto over = transaction_->over()) {
-    if (!routing_.try_restart_transaction(*over)) fail(*over);
-    return;
-  }
+  if (const auto over = transaction_->over()) return fail(*over);
   transaction_->run(std::make_shared<Statement>(statement_from(request, entry_)), meter_,
                     [this](const Result<int64_t>& qid) {
                       entry_->note_memory(transaction_->memory_bytes());
                       login_.note_rights(transaction_->rights());
-                      if (!qid.ok() && routing_.try_restart_transaction(qid.error())) return;
-                      routing_.forget_kept_request();
                       if (!qid.ok()) return refuse(qid.error());
+                      routing_.tell_keeper(*qid);
                       answer_run(*transaction_->result(*qid), transaction_->database(), *qid);
                     });
 }
@@ -126,7 +123,9 @@ void Session::add_home_database(graph::Map* metadata) const {
 void Session::handle_begin(BeginRequest& request) {
   if (Status status = take_extra(request.extra); !status.ok()) return fail(status.error());
   const bool writes = request.extra.mode == AccessMode::kWrite;
-  if (writes && routing_.knows_leader_elsewhere()) {
+  ++begins_;
+  if (writes) routing_.keep_begin();
+  if (writes && routing_.should_begin_elsewhere()) {
     if (!routing_.defer_begin(request.extra)) routing_.begin_on_leader();
     return;
   }
@@ -136,13 +135,13 @@ void Session::handle_begin(BeginRequest& request) {
     if (!transaction.ok())
       return routing_.should_forward_after(transaction.error()) ? routing_.begin_on_leader()
                                                                 : refuse(transaction.error());
-    if (writes && routing_.knows_leader_elsewhere())
+    if (writes && routing_.should_begin_elsewhere())
       return routing_.begin_on_leader();  // it has been elected meanwhile
     // The forwarding member looks for the new leader if the BEGIN fails, but not if a later statement does.
     if (writes && forwarded_ && !(*transaction)->may_write()) return fail(not_leader_error(services_.replica));
-    (*transaction)->may_write() ? routing_.keep_begin() : routing_.forget_kept_request();
+    routing_.forget_kept_request();
     transaction_ = std::move(transaction).value();
-    entry_ = enter_registry(transaction_->extra());
+    entry_ = enter_registry(transaction_->extra(), transaction_->earlier_age());
     entry_->note_database(transaction_->database().record, false);
     login_.note_rights(transaction_->rights());
     in_home_database_ = transaction_->extra().database.empty();
@@ -160,13 +159,13 @@ void Session::handle_begin(BeginRequest& request) {
     add_home_database(&metadata);
     channel_.succeed(metadata);
   };
-  std::make_shared<ClientTransaction>(*this, login_.setting_for_work(), std::move(request.extra))
+  std::make_shared<ClientTransaction>(*this, login_.setting_for_work(), std::move(request.extra),
+                                      routing_.take_continuation())
       ->begin(std::move(begun));
 }
 
 // From here on nobody else can end the transaction: its outcome must be reported.
 void Session::handle_commit() {
-  routing_.forget_kept_request();
   // Whoever terminated it may have been answered on another io role before this one has got the message.
   if (entry_->terminated()) end_work({ErrorCode::kTransactionTerminated, Canceller::kTerminatedMessage});
   if (const auto over = transaction_->over()) return fail(*over);
@@ -265,7 +264,7 @@ void Session::answer_route(const RouteRequest& request) {
 
 // ---- as seen from outside: SHOW and TERMINATE TRANSACTIONS, time limits ----
 
-std::shared_ptr<RunningTransaction> Session::enter_registry(const TransactionExtra& extra) {
+std::shared_ptr<RunningTransaction> Session::enter_registry(const TransactionExtra& extra, env::Duration age) {
   TransactionOrigin origin;
   origin.user = login_.setting().user;
   origin.identity = login_.setting().identity();
@@ -281,8 +280,8 @@ std::shared_ptr<RunningTransaction> Session::enter_registry(const TransactionExt
   origin.connection = "bolt-" + std::to_string(number_);
   origin.request_address = routing_address_.empty() ? services_.bolt_address : routing_address_;
   origin.metadata = extra.metadata;
-  origin.wall = services_.clock.wall();
-  origin.monotonic = services_.clock.monotonic();
+  origin.wall = services_.clock.wall() - age;
+  origin.monotonic = services_.clock.monotonic() - age;
   auto mine = std::make_shared<std::weak_ptr<RunningTransaction>>();
   auto end = [weak = std::weak_ptr(self()), mine, &io = services_.io](const Error& why) {
     io.post([weak, mine, why] {
@@ -299,6 +298,8 @@ void Session::end_work(const Error& why) {
   GRAFT_CHECK(services_.io.is_current());
   const Wait wait = waits_for();
   if (statement_ == nullptr && transaction_ == nullptr) return;
+  if (transaction_ != nullptr && why.code != ErrorCode::kLeadershipLost && why.code != ErrorCode::kUnavailable)
+    routing_.forbid_move();
   if (wait == Wait::kVersion || (wait == Wait::kClient && fetch_)) {
     give_up_wait();
     return go_on([&] { fail(statement_ != nullptr ? statement_->abort_error(why) : why); });

@@ -1,7 +1,7 @@
 #pragma once
 
-// The ticket of one auto-commit statement or explicit transaction, for which a planned handover waits
-// (replication/consensus/running_work.h). Thread-safe, except that begin_later() belongs to the io role.
+// The ticket of one auto-commit statement or explicit transaction (replication/consensus/running_work.h). Thread-safe,
+// except that begin_later() belongs to the io role.
 
 #include <functional>
 #include <optional>
@@ -16,29 +16,27 @@ class LeaderWork {
  public:
   LeaderWork(RequestFlow& flow, const StatementServices& services) : flow_(flow), services_(services) {}
 
-  // Takes a ticket, unless one is held. Returns false while a handover pauses new work.
+  // Declares what the work is from now on, unless it is already bound. Returns false while a handover holds such work
+  // back.
   bool try_begin(replication::Work work) {
     const MutexLock lock(mutex_);
-    if (ticket_) return true;
-    if (work.kind != 0) work.begun = services_.clock.monotonic();
-    ticket_ = services_.replica.issue_ticket(wanted_ = work);
-    if (!ticket_) *services_.last_paused = services_.clock.monotonic();
-    return ticket_.has_value();
+    if (ticket_ && held_.kind == replication::WorkKind::kBound) return true;
+    std::optional<replication::WorkTicket> ticket = services_.replica.issue_ticket(wanted_ = work);
+    if (!ticket) return false;
+    // An older ticket may be one that a handover waits for.
+    if (!ticket_ || held_.kind != work.kind || held_.holds_data != work.holds_data) ticket_ = std::move(ticket);
+    held_ = work;
+    return true;
   }
-  // Repeats the last try_begin(), and calls `then` once a ticket is held. Another member probably leads by then. `then`
+  // Repeats the last try_begin(), and calls `then` once it has succeeded. Another member probably leads by then. `then`
   // must keep this object alive.
   void begin_later(std::function<void()> then) {
     auto poll = [this, then = std::move(then)](const Status&) { try_begin(wanted_) ? then() : begin_later(then); };
     services_.io.post_after(
         kPollInterval, [resume = flow_.callback<void>(RequestFlow::Wait::kVersion, std::move(poll))] { resume({}); });
   }
-  void note_write() {
+  void end() {
     const MutexLock lock(mutex_);
-    if (ticket_) ticket_->note_write();
-  }
-  void end(bool transaction_has_committed = false) {
-    const MutexLock lock(mutex_);
-    if (ticket_ && transaction_has_committed) ticket_->note_duration(services_.clock.monotonic() - wanted_.begun);
     ticket_.reset();
   }
   bool is_overdue() const {
@@ -53,6 +51,7 @@ class LeaderWork {
   const StatementServices& services_;
   replication::Work wanted_;
   mutable Mutex mutex_;
+  replication::Work held_ ABSL_GUARDED_BY(mutex_);
   std::optional<replication::WorkTicket> ticket_ ABSL_GUARDED_BY(mutex_);
 };
 

@@ -94,6 +94,7 @@ class StatementResult {
   const graph::GraphView* view() const { return view_.get(); }  // null: it has ended
   const graph::WriteCounters& counters() const { return counters_; }
   const std::optional<cypher::PlanDescription>& plan() const { return plan_; }  // of EXPLAIN or PROFILE
+  StatementSources* sources() const { return sources_.get(); }                  // may be null
   const std::shared_ptr<Canceller>& canceller() const { return canceller_; }
 
  private:

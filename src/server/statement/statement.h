@@ -87,8 +87,6 @@ struct SharedServices {
   std::shared_ptr<StatementStatistics> statistics;      // null: none are kept
   std::shared_ptr<const replication::Quarantine> quarantine = std::make_shared<replication::Quarantine>();
   std::shared_ptr<OrphanWatch> orphans = nullptr;  // null: there is no authentication
-  // When a handover last held a request back. That request's application may have another transaction open meanwhile.
-  std::shared_ptr<std::atomic<env::Duration>> last_paused = std::make_shared<std::atomic<env::Duration>>();
   std::shared_ptr<const replication::Problems> problems = nullptr;
 
   Status check_not_fenced() const { return problems ? problems->check(replication::ProblemKind::kFenced) : Status(); }
@@ -168,11 +166,12 @@ struct Statement {
   env::Duration timeout{0};
   std::shared_ptr<Canceller> canceller = std::make_shared<Canceller>();
   ErrorCode timeout_code = ErrorCode::kTimeout;
-  std::string_view timeout_setting = {};                    // see ExecutionOptions
-  std::shared_ptr<StatementSources> sources;                // null: the server's clock and random numbers
-  std::shared_ptr<cypher::MemoryShare> memory;              // of text and parameters; null: they are small
-  uint64_t transaction_number = 0;                          // in the TransactionRegistry
-  std::weak_ptr<RunningTransaction> entry;                  // there
+  bool can_be_forwarded = false;                // if the leader changes before the statement has had an effect
+  std::string_view timeout_setting = {};        // see ExecutionOptions
+  std::shared_ptr<StatementSources> sources;    // null: the server's clock and random numbers
+  std::shared_ptr<cypher::MemoryShare> memory;  // of text and parameters; null: they are small
+  uint64_t transaction_number = 0;              // in the TransactionRegistry
+  std::weak_ptr<RunningTransaction> entry;      // there
   mutable std::shared_ptr<cypher::LibraryEffects> effects;  // made by the first run in a transaction
   std::shared_ptr<cypher::ChangeWait> change_wait;          // see ExecutionOptions for these three
   std::shared_ptr<cypher::ServerCalls> server_calls;

@@ -1,6 +1,7 @@
 #pragma once
 
 #include <cstdint>
+#include <utility>
 #include <vector>
 
 #include "env/clock.h"
@@ -27,6 +28,16 @@ class StatementSources final : public env::Clock, public env::Random {
   }
 
   void rewind() { next_time_ = next_number_ = 0; }
+  // Sets the values that the statement has drawn on another leader. Call before the first run.
+  void supply(std::vector<env::Duration> times, std::vector<uint64_t> numbers) {
+    times_ = std::move(times);
+    numbers_ = std::move(numbers);
+  }
+  // Returns the values that no earlier call has returned.
+  void take_untold(std::vector<env::Duration>* times, std::vector<uint64_t>* numbers) {
+    times->assign(times_.begin() + std::exchange(told_times_, std::ssize(times_)), times_.end());
+    numbers->assign(numbers_.begin() + std::exchange(told_numbers_, std::ssize(numbers_)), numbers_.end());
+  }
   // False: there are too many to keep.
   bool complete() const { return times_.size() < kMost && numbers_.size() < kMost; }
   size_t bytes() const { return (times_.size() + numbers_.size()) * sizeof(uint64_t); }
@@ -38,6 +49,7 @@ class StatementSources final : public env::Clock, public env::Random {
   mutable size_t next_time_ = 0;
   std::vector<uint64_t> numbers_;
   size_t next_number_ = 0;
+  ptrdiff_t told_times_ = 0, told_numbers_ = 0;
 };
 
 }  // namespace graft::server

@@ -9,8 +9,6 @@
 
 namespace graft::server {
 
-using replication::WorkLength;
-
 AutocommitStatement::AutocommitStatement(RequestFlow& flow, StatementSetting setting, Statement statement,
                                          TransactionExtra extra)
     : StatementStart(flow, std::move(setting), statement_, extra_),
@@ -89,9 +87,9 @@ void AutocommitStatement::started(Status status) {
   if (!status.ok() || result_ != nullptr) return finish(std::move(status));
   Result<std::string> source = prepared_->copied_database(statement_.parameters);
   if (!source.ok()) return finish(source.error());
-  const bool is_long = !source->empty() || prepared_->commits_in_batches() || prepared_->expects_large_write() ||
-                       prepared_->type() == cypher::QueryType::kSchema || prepared_->running_time().writes_too_long();
-  if (!begin_leader_work(is_long ? WorkLength::kLong : WorkLength::kShort)) return;
+  const bool commits_in_steps =
+      !source->empty() || prepared_->commits_in_batches() || prepared_->type() == cypher::QueryType::kSchema;
+  if (!begin_leader_work(statement_.can_be_forwarded && !commits_in_steps && !has_had_effect_)) return;
   begin_audit();
   if (!source->empty()) {
     if (const storage::VersionRef applied = services_.replica.applied().version)
@@ -103,8 +101,10 @@ void AutocommitStatement::started(Status status) {
   batches_->run();
 }
 
-bool AutocommitStatement::begin_leader_work(WorkLength length) {
-  if (setting_.is_stored || leader_work_.try_begin({length})) return true;  // a job's scheduler holds the ticket
+bool AutocommitStatement::begin_leader_work(bool can_move) {
+  using enum replication::WorkKind;
+  if (setting_.is_stored) return true;  // a job's scheduler holds the ticket
+  if (leader_work_.try_begin({can_move ? kRepeatable : kBound, !has_had_effect_})) return true;
   leader_work_.begin_later([self = shared_from_this()] { self->restart({}); });
   return false;
 }
@@ -119,7 +119,7 @@ void AutocommitStatement::call_server() {
   const cypher::ServerCall& call = *pending_call();
   const CallEffect effect = call.bulk_change != nullptr ? CallEffect::kCommits : handler_of(call).effect;
   if (effect == CallEffect::kHandsOver) leader_work_.end();
-  if (effect == CallEffect::kCommits && !begin_leader_work(WorkLength::kLong)) return;
+  if (effect == CallEffect::kCommits && !begin_leader_work(false)) return;
   begin_audit();
   if (call.bulk_change != nullptr) return run_bulk_change();
   run_handler([self = shared_from_this(), effect](const Status& status) {

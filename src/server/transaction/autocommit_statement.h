@@ -72,7 +72,7 @@ class AutocommitStatement final : public StatementStart, public std::enable_shar
   void started(Status status) override;
 
   // Returns false if a handover pauses new work. The statement then starts again after the pause.
-  bool begin_leader_work(replication::WorkLength length);
+  bool begin_leader_work(bool can_move);
   void begin_audit();
   Error reported_error(Error error) const;
   void finish(Status status);

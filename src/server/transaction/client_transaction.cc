@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "base/error_detail.h"
 #include "server/statement/refusals.h"
 #include "server/transaction/transaction_step.h"
 
@@ -19,8 +20,12 @@ constexpr size_t kMaxOpenResults = 10'000;
 constexpr env::Duration kFollowerTime = std::chrono::seconds(2);
 
 Error leadership_lost() {
-  return {ErrorCode::kLeadershipLost,
-          "The leader has changed since the transaction began, and it was rolled back. Try again."};
+  return {ErrorCode::kLeadershipLost, "The leader has changed since the transaction began.", ErrorDetail::kInterrupted};
+}
+
+TimeLimit remaining(TimeLimit limit, env::Duration age) {
+  if (limit.time > env::Duration(0)) limit.time = std::max(limit.time - age, env::Duration(1));
+  return limit;
 }
 
 Error too_many_results() {
@@ -30,12 +35,14 @@ Error too_many_results() {
 
 }  // namespace
 
-ClientTransaction::ClientTransaction(RequestFlow& flow, StatementSetting setting, TransactionExtra extra)
+ClientTransaction::ClientTransaction(RequestFlow& flow, StatementSetting setting, TransactionExtra extra,
+                                     std::optional<Continuation> continuation)
     : flow_(flow),
       setting_(std::move(setting)),
       services_(*setting_.services),
       extra_(std::move(extra)),
-      limit_(server::time_limit(extra_.timeout, services_.limits.transaction_timeout)),
+      mobility_(flow, services_, std::move(continuation)),
+      limit_(remaining(server::time_limit(extra_.timeout, services_.limits.transaction_timeout), mobility_.age())),
       linearizable_(extra_.mode == AccessMode::kWrite || extra_.database.find('@') != std::string::npos),
       entries_(services_.audit) {}
 
@@ -53,7 +60,7 @@ void ClientTransaction::begin(Begun done) {
 void ClientTransaction::begin_write(Begun done) {
   using Writer = std::unique_ptr<replication::ForkTransaction>;
   auto then = [self = shared_from_this(), done = std::move(done)](Result<Writer> writer) {
-    if (!writer.ok()) self->leader_work_.end();
+    writer.ok() ? self->mobility_.begin_on_leader() : self->mobility_.end();
     if (!writer.ok() && writer.error().code == ErrorCode::kNotLeader) return self->begin_read(true, done);
     if (!writer.ok()) return done(writer.error());
     auto graph = std::make_shared<Graph>();
@@ -181,7 +188,7 @@ void ClientTransaction::set_idle(bool idle) {
 }
 
 void ClientTransaction::drop() {
-  leader_work_.end();
+  mobility_.end();
   // A worker may still be charging the changes.
   if (!flow_.has_worker() && graph_ != nullptr && may_write()) {
     graph_->writer->graph().release_charge();
@@ -196,6 +203,13 @@ void ClientTransaction::drop() {
 std::shared_ptr<StatementResult> ClientTransaction::result(int64_t number) const {
   const auto found = results_.find(number);
   return found == results_.end() ? nullptr : found->second;
+}
+
+std::optional<TransactionNote> ClientTransaction::take_note(int64_t number, bool with_bookmark) {
+  if (over_ || !may_write()) return std::nullopt;
+  const bool is_complete = with_bookmark && graph_->confirmed && !writes_ && !keyed_ && !graph_->writer->has_written();
+  return mobility_.take_note(static_cast<uint64_t>(number), results_.at(number)->sources(),
+                             is_complete ? confirmed_position_.bookmark() : "");
 }
 
 void ClientTransaction::produce(std::shared_ptr<StatementResult> result, size_t rows, size_t bytes,
@@ -219,7 +233,7 @@ void ClientTransaction::produce(std::shared_ptr<StatementResult> result, size_t 
 std::function<void(Result<replication::Position>)> ClientTransaction::recorded(
     std::function<void(Result<replication::Position>)> done) {
   return [self = shared_from_this(), done = std::move(done)](Result<replication::Position> position) {
-    self->leader_work_.end(position.ok());
+    self->mobility_.end();
     if (self->entries_.empty()) return done(std::move(position));
     const Status status = position.ok() ? Status() : Status(position.error());
     auto then = [done, position](const Status&) { done(position); };
@@ -241,6 +255,12 @@ void ClientTransaction::commit(std::function<void(Result<replication::Position>)
   if (graph_->writer == nullptr) return done(leaderless_ ? position_.not_before(extra_.bookmarks) : position_);
   if (Status allowed = renew_setting(&setting_); !allowed.ok()) return done(allowed.error());
   set_idle(false);
+  if (!mobility_.try_commit(graph_->writer->is_small())) {
+    return mobility_.work().begin_later([self = shared_from_this(), done = std::move(done)] {
+      const std::optional<Error> why = self->over();
+      why ? done(*why) : self->commit(done);
+    });
+  }
   done = recorded(std::move(done));
   graph_->writer->author = author_of(setting_, {.entry = entry_});
   // The checks read the graph; ending the results frees what they hold.
@@ -284,7 +304,7 @@ void ClientTransaction::end(Error why) {
   GRAFT_CHECK(services_.io.is_current());
   if (over_) return;
   over_ = std::move(why);
-  leader_work_.end();
+  mobility_.end();
   if (flow_.waits_for() == RequestFlow::Wait::kWorker) return;
   if (may_write()) graph_->writer->graph().release_charge();
   if (graph_->writer != nullptr) graph_->writer->withdraw();

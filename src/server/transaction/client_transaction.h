@@ -14,17 +14,18 @@
 #include "server/audit/transaction_entries.h"
 #include "server/bolt/messages.h"
 #include "server/statement/keyed_transaction.h"
-#include "server/statement/leader_work.h"
 #include "server/statement/statement_start.h"
 #include "server/transaction/read_confirmation.h"
 #include "server/transaction/transaction_history.h"
+#include "server/transaction/transaction_mobility.h"
 
 namespace graft::server {
 
 class ClientTransaction : public std::enable_shared_from_this<ClientTransaction> {
  public:
   // flow: the waiting client's; must outlive every wait.
-  ClientTransaction(RequestFlow& flow, StatementSetting setting, TransactionExtra extra);
+  ClientTransaction(RequestFlow& flow, StatementSetting setting, TransactionExtra extra,
+                    std::optional<Continuation> continuation);
 
   // Receives this transaction, ready for statements. On the leader it may write. Elsewhere it reads a linearizable
   // version, and its writes fail and name the leader.
@@ -62,10 +63,16 @@ class ClientTransaction : public std::enable_shared_from_this<ClientTransaction>
   void drop();
   // The reason the transaction is no longer usable, if any.
   std::optional<Error> over() const;
-  bool holds_up_handover() const { return leader_work_.is_overdue(); }
   uint64_t memory_bytes() const { return over_ || !setting_.account ? 0 : setting_.account->used(); }
   // Not while a worker has it. Null: it has ended.
   const graph::GraphView* view() const { return over_ ? nullptr : &graph_->present(); }
+
+  // See TransactionMobility.
+  env::Duration earlier_age() const { return mobility_.age(); }
+  void count_request(size_t bytes) { mobility_.count_request(bytes); }
+  std::optional<TransactionNote> take_note(int64_t number, bool with_bookmark);
+  bool holds_up_handover() const { return mobility_.holds_up_handover(); }
+  bool has_outlived_leader() const { return !over_ && may_write() && graph_->writer->outlived_term(); }
 
  private:
   // Shared with the results: a worker may run one when the transaction is gone.
@@ -99,10 +106,10 @@ class ClientTransaction : public std::enable_shared_from_this<ClientTransaction>
   StatementSetting setting_;
   const StatementServices& services_;
   const TransactionExtra extra_;
+  TransactionMobility mobility_;
   const TimeLimit limit_;
   env::Duration deadline_{0};
-  LeaderWork leader_work_{flow_, services_};  // from the first statement of a transaction that may write
-  bool writes_ = false;                       // a statement has begun that writes, or that gets a receipt
+  bool writes_ = false;  // a statement has begun that writes, or that gets a receipt
 
   std::shared_ptr<Graph> graph_ = std::make_shared<Graph>();
   replication::Position position_;

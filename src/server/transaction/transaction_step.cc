@@ -38,8 +38,10 @@ ClientTransaction::Step::Step(std::shared_ptr<ClientTransaction> transaction, st
 
 void ClientTransaction::Step::take_time_and_sources() {
   const ClientTransaction& tx = *transaction_;
-  if (tx.history_ != nullptr && statement_->server_calls == nullptr)
+  if (tx.history_ != nullptr && statement_->server_calls == nullptr) {
     statement_->sources = std::make_shared<StatementSources>(services_.clock, services_.random);
+    tx.mobility_.supply_sources(number(), *statement_->sources);
+  }
   if (tx.limit_.time == env::Duration(0)) return;
   statement_->timeout =
       std::max(env::Duration(std::chrono::milliseconds(1)), tx.deadline_ - services_.clock.monotonic());
@@ -120,10 +122,14 @@ Result<PastVersions::View> ClientTransaction::Step::past() {
 
 // A consumer of changes has nothing to lose in a handover: its transaction begins again after the wait.
 void ClientTransaction::Step::release_version(StartAction wait) {
-  if (wait == StartAction::kAwaitCommit) transaction_->leader_work_.end();
+  if (wait == StartAction::kAwaitCommit) transaction_->mobility_.work().end();
 }
 
 void ClientTransaction::Step::renew_version(Freshness needed, Done done) {
+  if (!is_first()) {  // it has waited for a handover, and keeps its version
+    const std::optional<Error> why = transaction_->over();
+    return done(why ? Status(*why) : Status());
+  }
   transaction_->linearizable_ |= needed == Freshness::kLinearizable;
   transaction_->begin_again([self = shared_from_this(), done = std::move(done)](const Status& status) {
     if (status.ok()) self->take_time_and_sources();
@@ -131,23 +137,22 @@ void ClientTransaction::Step::renew_version(Freshness needed, Done done) {
   });
 }
 
-// Only the first statement can wait for a handover, since the transaction can then still move to the next leader.
 bool ClientTransaction::Step::try_begin_leader_work() {
-  using enum replication::WorkLength;
   ClientTransaction& tx = *transaction_;
   if (!tx.may_write()) return true;
-  const bool writes =
-      is_keyed() || (prepared_->type() != cypher::QueryType::kRead && prepared_->mode() != cypher::QueryMode::kExplain);
-  const uint64_t kind = (prepared_->fingerprint() + 2 * uint64_t{tx.database().number()}) | 1;
-  if (is_first() && !tx.leader_work_.try_begin({writes ? kLong : kReadOnly, kind})) return false;
-  if (writes && !std::exchange(tx.writes_, true) && !is_first()) tx.leader_work_.note_write();
-  return true;
+  const bool runs = prepared_->mode() != cypher::QueryMode::kExplain;
+  const bool writes = is_keyed() || (runs && prepared_->type() != cypher::QueryType::kRead);
+  has_begun_ = has_begun_ || tx.mobility_.try_begin_statement(runs ? prepared_->effects() : cypher::Effects(), writes);
+  tx.writes_ |= writes && has_begun_;
+  if (has_begun_) tx.mobility_.before_run(number(), *tx.graph_->writer);
+  return has_begun_;
 }
 
 void ClientTransaction::Step::await_leadership(Done done) {
-  transaction_->leader_work_.begin_later([self = shared_from_this(), done = std::move(done)] {
+  transaction_->mobility_.work().begin_later([self = shared_from_this(), done = std::move(done)] {
     const replication::Replica& replica = self->services_.replica;
-    done(replica.leader_hint() == replica.self() ? Status() : Status(not_leader_error(replica)));
+    self->has_begun_ = true;
+    done(!self->is_first() || replica.leader_hint() == replica.self() ? Status() : Status(not_leader_error(replica)));
   });
 }
 
@@ -254,7 +259,6 @@ void ClientTransaction::Step::call_server() {
 
 void ClientTransaction::Step::opened() {
   ClientTransaction& tx = *transaction_;
-  const int64_t number = tx.next_result_++;
   if (statement_->server_calls != nullptr) statement_->server_calls->forbid_interruptions();
   result_->keep_charge(std::move(statement_->memory));
   runner_.is_audited_change() ? runner_.audit_with_commit(tx.entries_) : runner_.audit({});
@@ -264,10 +268,19 @@ void ClientTransaction::Step::opened() {
     if (tx.keyed_->wants_rows()) result_->keep_told_rows(KeyedTransaction::kKeptBytes);
     tx.keyed_->answered(result_->told(), result_->counters());
   }
-  if (tx.may_write()) tx.graph_->writer->end_statement();
-  tx.results_[number] = std::move(result_);
+  tx.results_[tx.next_result_++] = std::move(result_);
+  if (!tx.may_write()) return done_(tx.last_result());
+  tx.graph_->writer->end_statement();
+  if (tx.mobility_.try_answer(*statement_, *tx.graph_->writer, tx.history_->complete())) return send_answer();
+  tx.mobility_.work().begin_later([self = shared_from_this()] { self->send_answer(); });
+}
+
+void ClientTransaction::Step::send_answer() {
+  ClientTransaction& tx = *transaction_;
+  if (const std::optional<Error> why = tx.over()) return done_(*why);
+  tx.mobility_.answered(number() - 1, *tx.graph_->writer);
   tx.set_idle(true);
-  done_(number);
+  done_(tx.last_result());
 }
 
 // ---- reservations ----
@@ -286,7 +299,7 @@ bool ClientTransaction::Step::before_run(RunOn role) {
     tx.commit_canceller_ = std::make_shared<Canceller>();
     writer.requester = requester_of(tx.setting_, *statement_, tx.commit_canceller_, tx.limit_);
   }
-  writer.begin_statement(tag_of(tx.setting_, *statement_, prepared_, static_cast<uint64_t>(tx.next_result_) + 1));
+  writer.begin_statement(tag_of(tx.setting_, *statement_, prepared_, number() + 1));
   if (role == RunOn::kWorker && !tx.writes_ && !tx.graph_->confirmed && tx.graph_->confirmation == nullptr)
     tx.graph_->confirmation = ReadConfirmation::request(services_.replica, writer);
   return true;

@@ -38,11 +38,13 @@ class ClientTransaction::Step final : public StatementStart, public std::enable_
   bool only_calls_server() const {
     return prepared_->is_server_call() && prepared_->type() == cypher::QueryType::kRead;
   }
+  uint64_t number() const { return static_cast<uint64_t>(transaction_->next_result_); }
   bool try_begin_leader_work();
   void take_time_and_sources();
   Result<bool> run_write(RunOn role);
   void answer(Status status);
   void opened();
+  void send_answer();
 
   bool takes_part_in_reservations() const;
   Status claim();
@@ -60,6 +62,7 @@ class ClientTransaction::Step final : public StatementStart, public std::enable_
   std::unique_ptr<replication::ForkTransaction> renewed_;  // on the newest version, from renew() until resume()
   Status stale_failure_;                                   // of the last run, which stands if there is no other
   int reruns_ = 0;
+  bool has_begun_ = false;   // no handover holds its start back any more
   bool unrecorded_ = false;  // result_ is an unrecorded read: see TransactionHistory
   bool repeated_ = false;    // result_ is from a receipt
 };

@@ -7,7 +7,7 @@
 namespace graft::sim {
 namespace {
 
-constexpr int kHandoverClients = 5;
+constexpr int kHandoverClients = 7;
 constexpr int64_t kAlteredNodes = 6;
 
 }  // namespace
@@ -30,6 +30,8 @@ void HandoversWorkload::operate(int client) {
     case 0: return alter_label(client);
     case 1: return administer(client);
     case 2: return read_or_wait(client);
+    case 3:
+    case 4: return map_objects(client);
     default: return create(client);
   }
 }
@@ -70,6 +72,24 @@ void HandoversWorkload::create(int client) {
        .in_batches = true}};
   created_ += 2;
   expect_success(client, "writes", kinds[random().below(std::size(kinds))]);
+}
+
+// The transaction pauses for longer than a handover takes, and relies on the id and the random number that it has seen.
+// Each client has its own label, so the earlier answers stay the same.
+void HandoversWorkload::map_objects(int client) {
+  const std::string label = fmt::format("Made:Mapped{}_{}", client, created_ / 40);  // now and then a new block of ids
+  const auto seen = [](const std::vector<Rows>& earlier) {
+    return graph::Map{{"id", integer(integer_at(earlier[1], 0, 0))}, {"luck", integer(integer_at(earlier[1], 0, 1))}};
+  };
+  created_ += 2;
+  expect_success(
+      client, "mapped objects",
+      {.queries =
+           {{"UNWIND range(1, 5) AS i RETURN i, rand()"},
+            {fmt::format("CREATE (n:{} {{luck: toInteger(rand() * 1e9)}}) RETURN id(n), n.luck, timestamp()", label)},
+            {"MATCH (n) WHERE id(n) = $id AND n.luck = $luck CREATE (n)-[r:HAS]->(:Made) RETURN id(r)", {}, seen}},
+       .is_explicit = true,
+       .longest_pause = std::chrono::milliseconds(300)});
 }
 
 void HandoversWorkload::alter_label(int client) {

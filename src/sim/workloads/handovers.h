@@ -21,6 +21,7 @@ class HandoversWorkload final : public Workload {
   void operate(int client) override;
   void hand_over();
   void create(int client);
+  void map_objects(int client);
   void alter_label(int client);
   void administer(int client);
   void read_or_wait(int client);

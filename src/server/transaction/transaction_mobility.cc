@@ -1,0 +1,145 @@
+#include "server/transaction/transaction_mobility.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "graph/pages/layout.h"
+
+namespace graft::server {
+namespace {
+
+using replication::WorkKind;
+
+// Other effects would happen twice, or depend on the member.
+bool can_run_anywhere(cypher::Effects effects) {
+  using enum cypher::Effect;
+  return effects.empty() ||
+         effects.only({kReadsGraph, kListsSchema, kWritesGraph, kReadsRecords, kFollowsChanges, kSearchesText});
+}
+
+graph::NextBlocks blocks_after(const graph::GivenIds& ids) {
+  const auto after = [](const graph::IdRuns& given) {
+    uint64_t next = 0;
+    for (const graph::IdRuns::Run& run : given.runs()) next = std::max(next, graph::block_of(run.end - 1) + 1);
+    return next;
+  };
+  return {after(ids.nodes), after(ids.relationships)};
+}
+
+// Whether it is certain that no leader has given these ids to another transaction.
+bool may_give_again(const StatementDraws& draws, replication::ForkTransaction& writer) {
+  if (draws.database != writer.database()) return false;
+  if (!draws.giver || *draws.giver == writer.leadership()->id()) return true;
+  const auto record = replication::HandoverRecord::read(graph::GraphView(writer.base_point().version));
+  return std::ranges::any_of(record.given, [&](const auto& given) {
+    return given.leadership == *draws.giver && given.database == draws.database &&
+           given.next.covers(blocks_after(draws.ids));
+  });
+}
+
+}  // namespace
+
+TransactionMobility::TransactionMobility(RequestFlow& flow, const StatementServices& services,
+                                         std::optional<Continuation> continuation)
+    : services_(services),
+      work_(flow, services),
+      can_move_(continuation.has_value()),
+      earlier_(std::move(continuation).value_or(Continuation())),
+      told_{.can_move = can_move_} {}
+
+void TransactionMobility::begin_on_leader() {
+  if (!earlier_.holds_data || is_arriving_.exchange(true)) return;
+  arrival_ = services_.replica.issue_ticket({WorkKind::kArrival});
+}
+
+void TransactionMobility::count_request(size_t bytes) {
+  request_bytes_ += kBytesOfKeptRequest + bytes;
+  can_move_ &= request_bytes_ <= kMaxMovableBytes;
+}
+
+void TransactionMobility::end() {
+  work_.end();
+  arrival_.reset();
+}
+
+// A transaction that has only read is never bound, since it can finish its reads on a former leader.
+bool TransactionMobility::try_declare(WorkKind kind_if_movable, bool writes) {
+  const bool is_bound = !can_move_ && (writes || holds_data_);
+  return work_.try_begin({.kind = is_bound ? WorkKind::kBound : kind_if_movable,
+                          .is_new = !holds_data_,
+                          .holds_data = holds_data_ && can_move_,
+                          .is_arriving = is_arriving_});
+}
+
+void TransactionMobility::supply_sources(uint64_t statement, StatementSources& sources) const {
+  if (const auto draws = earlier_.draws.find(statement); draws != earlier_.draws.end())
+    sources.supply(draws->second.times, draws->second.numbers);
+}
+
+bool TransactionMobility::try_begin_statement(cypher::Effects effects, bool writes) {
+  can_move_ &= can_run_anywhere(effects);
+  return try_declare(writes || (holds_data_ && !is_short_) ? WorkKind::kRepeatable : WorkKind::kMovable, writes);
+}
+
+void TransactionMobility::before_run(uint64_t statement, replication::ForkTransaction& writer) {
+  const graph::GraphTransaction::Progress before = writer.graph().progress();
+  earlier_nodes_ = before.node_ids;
+  earlier_relationships_ = before.relationship_ids;
+  const auto draws = earlier_.draws.find(statement);
+  if (draws != earlier_.draws.end() && draws->second.has_ids() && may_give_again(draws->second, writer))
+    writer.graph().repeat_ids(std::make_shared<graph::GivenIds>(draws->second.ids));
+}
+
+// The ids of an answer that passes here are covered by the record of a later handover.
+bool TransactionMobility::try_answer(const Statement& statement, replication::ForkTransaction& writer, bool is_short) {
+  const bool has_left_graph = statement.effects != nullptr && !statement.effects->empty();
+  can_move_ &=
+      !has_left_graph && (statement.sources == nullptr || statement.sources->complete()) && !writer.graph().is_huge();
+  is_short_ = is_short;
+  const bool holds_data = writer.has_written();
+  const WorkKind kind = !holds_data  ? WorkKind::kMovable
+                        : !can_move_ ? WorkKind::kBound
+                        : is_short   ? WorkKind::kMovable
+                                     : WorkKind::kRepeatable;
+  return work_.try_begin(
+      {.kind = kind, .is_new = false, .holds_data = holds_data && can_move_, .is_arriving = is_arriving_});
+}
+
+void TransactionMobility::answered(uint64_t statement, replication::ForkTransaction& writer) {
+  holds_data_ = writer.has_written();
+  if (statement + 1 >= earlier_.statements) {
+    is_arriving_ = false;
+    arrival_.reset();
+  }
+  const std::shared_ptr<const graph::GivenIds> given = writer.graph().given_ids();
+  if (!can_move_ || given == nullptr) return;
+  untold_ = {.ids = {given->nodes.after(earlier_nodes_), given->relationships.after(earlier_relationships_)},
+             .database = writer.database()};
+  earlier_nodes_ = given->nodes.size();
+  earlier_relationships_ = given->relationships.size();
+  if (!untold_.has_ids()) return;
+  const storage::VersionRef applied = services_.replica.applied().version;
+  const graph::Meta meta = applied ? graph::read_meta(applied.reader_of(writer.database())) : graph::Meta();
+  if (!graph::NextBlocks{meta.next_node_block, meta.next_relationship_block}.covers(blocks_after(untold_.ids)))
+    untold_.giver = writer.leadership()->id();
+}
+
+bool TransactionMobility::try_commit(bool is_small) {
+  if (!holds_data_) return true;
+  return work_.try_begin({.kind = is_small && is_short_ ? WorkKind::kCommit : WorkKind::kBound, .is_new = false});
+}
+
+std::optional<TransactionNote> TransactionMobility::take_note(uint64_t statement, StatementSources* sources,
+                                                              std::string bookmark) {
+  if (!told_.can_move) return std::nullopt;
+  can_move_ &= sources == nullptr || sources->complete();
+  if (!can_move_) return told_ = TransactionNote();
+  StatementDraws draws = std::exchange(untold_, {});
+  if (sources != nullptr) sources->take_untold(&draws.times, &draws.numbers);
+  if (draws.empty() && told_.holds_data == holds_data_ && told_.bookmark == bookmark) return std::nullopt;
+  told_.holds_data = holds_data_;
+  told_.bookmark = bookmark;
+  return TransactionNote{true, holds_data_, std::move(bookmark), statement, std::move(draws)};
+}
+
+}  // namespace graft::server

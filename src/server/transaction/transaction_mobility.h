@@ -1,0 +1,60 @@
+#pragma once
+
+// The leader's side of moving an explicit transaction (ADR 0037). It knows whether the transaction can move, and tells
+// that to a handover by a ticket, and to the client's member by notes. If the transaction has come from another leader,
+// its statements get their earlier times, random numbers and ids here.
+//
+// Io role. A worker that runs one of the transaction's statements may call the methods for the start of a statement.
+
+#include <atomic>
+#include <optional>
+#include <string>
+
+#include "server/bolt/continuation.h"
+#include "server/statement/leader_work.h"
+
+namespace graft::server {
+
+class TransactionMobility {
+ public:
+  // Without a continuation, nobody keeps the transaction's requests for a leader that can take them.
+  TransactionMobility(RequestFlow& flow, const StatementServices& services, std::optional<Continuation> continuation);
+
+  env::Duration age() const { return earlier_.age; }  // when it began here
+  void begin_on_leader();
+  void count_request(size_t bytes);
+  void end();
+
+  // ---- the start of a statement. Statements count from 0
+  void supply_sources(uint64_t statement, StatementSources& sources) const;
+  // The three try_ methods return false while a handover holds the step back. Then call work().begin_later().
+  bool try_begin_statement(cypher::Effects effects, bool writes);
+  void before_run(uint64_t statement, replication::ForkTransaction& writer);
+
+  // is_short: running all statements so far again would be quick.
+  bool try_answer(const Statement& statement, replication::ForkTransaction& writer, bool is_short);
+  void answered(uint64_t statement, replication::ForkTransaction& writer);
+  bool try_commit(bool is_small);
+  LeaderWork& work() { return work_; }
+  bool holds_up_handover() const { return work_.is_overdue(); }
+
+  // Returns nullopt if the client's member knows all of that already. `sources` may be null.
+  std::optional<TransactionNote> take_note(uint64_t statement, StatementSources* sources, std::string bookmark);
+
+ private:
+  bool try_declare(replication::WorkKind kind_if_movable, bool writes);
+
+  const StatementServices& services_;
+  LeaderWork work_;
+  std::optional<replication::WorkTicket> arrival_;
+  std::atomic<bool> is_arriving_{false};
+  bool can_move_;
+  const Continuation earlier_;
+  size_t request_bytes_ = 0;
+  bool holds_data_ = false, is_short_ = true;               // as of the last answer
+  uint64_t earlier_nodes_ = 0, earlier_relationships_ = 0;  // the number of ids before the current run
+  StatementDraws untold_;
+  TransactionNote told_;
+};
+
+}  // namespace graft::server
