@@ -189,10 +189,10 @@ class ReplicaHandle final : public Replica {
     if (!running) return done(running.error());
     running->clients().await_schema(std::move(tasks), timeout, std::move(done));
   }
-  void reach_member(raft::MemberId id, std::string client, env::TaskRunner& io,
+  void reach_member(raft::MemberId id, std::string client, bool use_spare, env::TaskRunner& io,
                     std::shared_ptr<env::ConnectionHandler> handler,
                     std::function<void(Result<std::shared_ptr<env::Connection>>)> done) override {
-    life_->core()->reach_member(id, std::move(client), io, std::move(handler), std::move(done));
+    life_->core()->reach_member(id, std::move(client), use_spare, io, std::move(handler), std::move(done));
   }
   void add_member(Member member, std::function<void(Status)> done) override {
     const Running running(*life_);

@@ -172,7 +172,9 @@ class Replica {
 
   // Opens a connection to a member's `accept_client` on behalf of a client, "address:port". The handler's calls come
   // on `io`, after `done`. kUnavailable: there is no such member, or it does not answer.
-  virtual void reach_member(raft::MemberId id, std::string client, env::TaskRunner& io,
+  // With use_spare, the connection may have been opened earlier, so `done` does not prove that the member still
+  // answers.
+  virtual void reach_member(raft::MemberId id, std::string client, bool use_spare, env::TaskRunner& io,
                             std::shared_ptr<env::ConnectionHandler> handler,
                             std::function<void(Result<std::shared_ptr<env::Connection>>)> done) = 0;
 

@@ -284,19 +284,42 @@ void ReplicaCore::stop(std::function<void()> done) {
   running->stop(std::move(done));
 }
 
-void ReplicaCore::reach_member(raft::MemberId id, std::string client, env::TaskRunner& io,
+void ReplicaCore::reach_member(raft::MemberId id, std::string client, bool use_spare, env::TaskRunner& io,
                                std::shared_ptr<env::ConnectionHandler> handler,
                                std::function<void(Result<std::shared_ptr<env::Connection>>)> done) {
   const ReplicaStatus status = board_.status();
   const Member* member = find_member(status.members, id);
   if (member == nullptr) return done(Error{ErrorCode::kUnavailable, "there is no such member"});
-  auto stream = std::make_shared<ClientStream>(io, std::move(client));
-  stream->set_handler(std::move(handler));
-  role(roles_.raft).post([this, member = *member, stream = std::move(stream), done = std::move(done)] {
-    peers_->open_client_stream(member, stream, [stream, done](const Status& opened) {
-      opened.ok() ? done(std::shared_ptr<env::Connection>(stream)) : done(opened.error());
-    });
-  });
+  use_spare &= status.format >= kFormatWithContinuations;
+  role(roles_.raft)
+      .post([this, member = *member, client = std::move(client), use_spare, &io, handler = std::move(handler),
+             done = std::move(done)] {
+        const auto spare = spare_streams_.find(member.id);
+        const bool opens_spare = use_spare && (spare == spare_streams_.end() || spare->second != nullptr);
+        std::shared_ptr<ClientStream> stream =
+            opens_spare ? std::exchange(spare_streams_[member.id], nullptr) : nullptr;
+        if (stream != nullptr && stream->try_claim(io, client, handler)) {
+          done(std::shared_ptr<env::Connection>(stream));
+        } else {
+          stream = std::make_shared<ClientStream>(io, client);
+          stream->set_handler(handler);
+          peers_->open_client_stream(member, stream, [stream, done](const Status& opened) {
+            opened.ok() ? done(std::shared_ptr<env::Connection>(stream)) : done(opened.error());
+          });
+        }
+        if (opens_spare) open_spare_stream(member);
+      });
+}
+
+void ReplicaCore::open_spare_stream(const Member& member) {
+  const auto spare = std::make_shared<ClientStream>(roles_.io, ClientStream::kSpare);
+  peers_->open_client_stream(member, spare,
+                             [this, raft = role(roles_.raft), id = member.id, spare](const Status& opened) {
+                               raft.post([this, id, spare, is_open = opened.ok()] {
+                                 if (is_open) spare_streams_[id] = spare;
+                                 else spare_streams_.erase(id);
+                               });
+                             });
 }
 
 // ---- peer events

@@ -50,7 +50,7 @@ class ReplicaCore final : public std::enable_shared_from_this<ReplicaCore>,
   RunningMember* running() const { return published_; }  // null until the files are open, and while pages heal
   std::vector<std::shared_ptr<storage::Store>> stores() const;
   void stop(std::function<void()> done);
-  void reach_member(raft::MemberId id, std::string client, env::TaskRunner& io,
+  void reach_member(raft::MemberId id, std::string client, bool use_spare, env::TaskRunner& io,
                     std::shared_ptr<env::ConnectionHandler> handler,
                     std::function<void(Result<std::shared_ptr<env::Connection>>)> done);
 
@@ -98,6 +98,7 @@ class ReplicaCore final : public std::enable_shared_from_this<ReplicaCore>,
   void on_store_damage(const Error& error);
   Status open_files();
   void make_monitor();
+  void open_spare_stream(const Member& member);
   Status start_peers();
   void answer_probe(const Member& from, Respond respond);
   Status reinstate_if_needed();
@@ -138,6 +139,9 @@ class ReplicaCore final : public std::enable_shared_from_this<ReplicaCore>,
   std::unique_ptr<ClusterMonitor> monitor_;
   std::unique_ptr<PeerTransport> peers_;
   std::unique_ptr<SnapshotExchange> snapshots_;
+
+  // Raft role. An entry is null while its stream is being opened.
+  std::map<raft::MemberId, std::shared_ptr<ClientStream>> spare_streams_;
   std::unique_ptr<PeerStarts> starts_;
   std::unique_ptr<ReinstatementAnswers> reinstatement_answers_;
   std::atomic<bool> started_{false};  // start() is done; until then peers must retry

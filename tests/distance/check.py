@@ -29,6 +29,8 @@ TARGETS = {
         "auto-commit write by a follower: round trips": (le, 2.5),
         "HTTP write by a follower: round trips": (le, 2.5),
         "managed write by a follower: round trips": (le, 3.5),
+        "execute_query read by a follower: round trips": (le, 2.5),
+        "login and write by a follower: round trips": (le, 3.5),
     },
     "reach:rtt=350,sync=200": ANSWERED,
     "crowd": {"hot node, managed (16): per commit time": (ge, 4), "* failed": (le, 0)},

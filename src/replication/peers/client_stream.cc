@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "base/secret.h"
+#include "env/printable.h"
 
 namespace graft::replication {
 
@@ -11,12 +12,48 @@ void ClientStream::set_handler(std::shared_ptr<env::ConnectionHandler> handler) 
   handler_ = std::move(handler);
 }
 
+bool ClientStream::try_claim(env::TaskRunner& io, const std::string& client,
+                             std::shared_ptr<env::ConnectionHandler> handler) {
+  {
+    MutexLock lock(mutex_);
+    GRAFT_CHECK(client_ == kSpare && handler_ == nullptr);
+    if (connection_ == nullptr) return false;
+    io_ = &io;
+    client_ = client;
+    handler_ = std::move(handler);
+  }
+  send(client + '\n');
+  return true;
+}
+
+std::string ClientStream::peer() const {
+  MutexLock lock(mutex_);
+  return client_;
+}
+
 void ClientStream::accept(env::Transport::Accept accept) {
-  io_.post([self = shared_from_this(), accept = std::move(accept)] {
-    std::shared_ptr<env::ConnectionHandler> handler = accept(self);
-    if (handler == nullptr) return self->abort();
-    self->set_handler(std::move(handler));
+  io_.load()->post([self = shared_from_this(), accept = std::move(accept)] {
+    if (self->peer() == kSpare) self->accept_ = accept;
+    else self->serve(accept);
   });
+}
+
+void ClientStream::serve(const env::Transport::Accept& accept) {
+  std::shared_ptr<env::ConnectionHandler> handler = accept(shared_from_this());
+  handler == nullptr ? abort() : set_handler(std::move(handler));
+}
+
+// Returns the bytes that follow the address.
+std::string_view ClientStream::take_address(std::string_view bytes) {
+  const size_t end = bytes.find('\n');
+  address_ = env::printable(address_.append(bytes.substr(0, end)));  // which limits the length too
+  if (end == std::string_view::npos) return {};
+  {
+    MutexLock lock(mutex_);
+    client_ = address_;
+  }
+  serve(std::exchange(accept_, nullptr));
+  return bytes.substr(end + 1);
 }
 
 void ClientStream::open(std::shared_ptr<env::MemberConnection> connection) {
@@ -64,13 +101,15 @@ void ClientStream::on_data(std::string_view bytes) {
     undelivered_ += bytes.size();
     steer();
   }
-  io_.post([self = shared_from_this(), copy = std::string(bytes)]() mutable { self->deliver(std::move(copy)); });
+  io_.load()->post(
+      [self = shared_from_this(), copy = std::string(bytes)]() mutable { self->deliver(std::move(copy)); });
 }
 
 void ClientStream::deliver(std::string bytes) {
-  GRAFT_CHECK(io_.is_current());
+  GRAFT_CHECK(io_.load()->is_current());
   const size_t size = bytes.size();
-  if (const auto to = handler()) to->on_data(bytes);
+  const std::string_view data = accept_ != nullptr ? take_address(bytes) : bytes;
+  if (const auto to = handler(); to != nullptr && !data.empty()) to->on_data(data);
   wipe(&bytes);  // may contain a password
   MutexLock lock(mutex_);
   undelivered_ -= size;
@@ -78,7 +117,7 @@ void ClientStream::deliver(std::string bytes) {
 }
 
 void ClientStream::on_sent() {
-  io_.post([self = shared_from_this()] {
+  io_.load()->post([self = shared_from_this()] {
     if (const auto to = self->handler()) to->on_sent();
   });
 }
@@ -94,7 +133,7 @@ void ClientStream::on_closed(const Error& reason) {
     connection_ = nullptr;
   }
   if (to == nullptr) return;
-  io_.post([self = shared_from_this(), to = std::move(to), reason] {
+  io_.load()->post([self = shared_from_this(), to = std::move(to), reason] {
     {
       MutexLock lock(self->mutex_);
       self->closing_.reset();

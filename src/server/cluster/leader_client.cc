@@ -149,7 +149,7 @@ void LeaderClient::find_leader() {
   }
   remote_ = std::make_shared<RemoteBoltClient>(login_.version, services_->io, services_->clock, on_record_);
   services_->replica.reach_member(
-      leader, client_, services_->io, remote_,
+      leader, client_, true, services_->io, remote_,
       [weak = weak_from_this(), remote = remote_, services = services_](Result<std::shared_ptr<env::Connection>> made) {
         services->io.post([weak, remote, made = std::move(made)] {
           const auto self = weak.lock();

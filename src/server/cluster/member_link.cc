@@ -35,7 +35,7 @@ std::shared_ptr<MemberLink> MemberLink::open(const StatementServices& services, 
       if (made.ok()) (*made)->abort();
     });
   };
-  services.replica.reach_member(member, client, services.io, link->remote_, std::move(connected));
+  services.replica.reach_member(member, client, false, services.io, link->remote_, std::move(connected));
   return link;
 }
 

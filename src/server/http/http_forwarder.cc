@@ -60,7 +60,7 @@ class HttpForwarder::Exchange final : public HttpResponder, public std::enable_s
         if (!resume(weak, [&](Exchange& self) { self.on_connected(link); }) && link.ok()) (*link)->abort();
       });
     };
-    forwarder_->replica_.reach_member(request_.owner, std::string(kForwardedHttpPrefix) + reply_.peer(),
+    forwarder_->replica_.reach_member(request_.owner, std::string(kForwardedHttpPrefix) + reply_.peer(), false,
                                       forwarder_->io_, std::make_shared<LinkHandler>(weak_from_this()), done);
   }
 

@@ -152,7 +152,7 @@ class FakeReplica final : public replication::Replica {
   void await_schema(std::vector<graph::SchemaTask> tasks, env::Duration, std::function<void(Status)> done) override {
     schema_waits.emplace_back(std::move(tasks), std::move(done));
   }
-  void reach_member(raft::MemberId, std::string client, env::TaskRunner&,
+  void reach_member(raft::MemberId, std::string client, bool, env::TaskRunner&,
                     std::shared_ptr<env::ConnectionHandler> handler,
                     std::function<void(Result<std::shared_ptr<env::Connection>>)> done) override {
     ways_to_leader.push_back({std::move(client), std::move(handler), std::move(done)});
