@@ -209,7 +209,7 @@ void BoltServer::stop(std::function<void()> done) {
   const std::function<void()> closed = when_all_groups_done(std::move(done));
   for (IoSessions& group : groups_) {
     group.role().post([&group, closed] {
-      group.close_all();
+      group.close_for_stop();
       closed();
     });
   }

@@ -112,6 +112,11 @@ bool IoSessions::close_unless_busy() {
   return all;
 }
 
+void IoSessions::close_for_stop() {
+  for (const auto& session : open()) session->close_as_member();
+  close_all();
+}
+
 void IoSessions::close_all() {
   for (const auto& session : open()) session->close();
   sessions_.clear();

@@ -39,6 +39,7 @@ class IoSessions {
   // Closes the sessions that have no request or transaction in progress. Returns false if busy sessions remain.
   bool close_unless_busy();
   env::Duration longest_route_lifetime() const;  // see Session::route_lifetime
+  void close_for_stop();
   void close_all();
   bool all_are_silent(env::Duration time) const;
   // For shutdown: rolls back transactions that have been idle for `time`, now and periodically from now on.

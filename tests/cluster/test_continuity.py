@@ -40,9 +40,12 @@ def shared(tmp_path_factory):
 
 @contextlib.contextmanager
 def transaction(target, **keys):
-    with target.driver() as driver, driver.session(database="default") as session:
-        with contextlib.closing(session.begin_transaction(**keys)) as tx:
-            yield tx
+    with (
+        target.driver() as driver,
+        driver.session(database="default") as session,
+        contextlib.closing(session.begin_transaction(**keys)) as tx,
+    ):
+        yield tx
 
 
 def hand_over(cluster, successor=None):
@@ -83,6 +86,16 @@ def test_a_transaction_keeps_its_ids_times_and_random_numbers(shared, route):
         tx.commit()
     assert stored(shared, node) == [[*node.values(), link["id"]]]
     assert count(shared, f"New_{route}") == 2
+
+
+def test_an_id_stays_valid_if_its_block_is_committed_later(shared):
+    with transaction(shared.followers()[1]) as tx:
+        node = tx.run(SAVE.format(label="Overtaken")).single()
+        shared.leader().write("CREATE (:Overtaken)")
+        hand_over(shared)
+        tx.run(LINK, id=node["id"]).consume()
+        tx.commit()
+    assert len(stored(shared, node)) == 1
 
 
 def test_a_partly_fetched_result_goes_on(shared):
@@ -191,7 +204,9 @@ def clients_without_retries(driver, work):
 
     def await_commits():
         seen = list(commits)
-        wait_for(lambda: any(c.done() for c in clients) or all(map(int.__gt__, commits, seen)), "all clients commit", 90)
+        wait_for(
+            lambda: any(c.done() for c in clients) or all(map(int.__gt__, commits, seen)), "all clients commit", 90
+        )
 
     with ThreadPoolExecutor(len(commits)) as pool:
         clients = [pool.submit(repeat, number) for number in range(len(commits))]

@@ -54,10 +54,11 @@ struct Leadership {
   explicit Leadership(storage::VersionNo since, std::shared_ptr<env::MemoryPool> write_sets = nullptr)
       : recent_writes(since, forks, std::move(write_sets)) {}
 
-  LeadershipId id() const { return {term, number}; }
+  IdPeriod id_period() const { return {term, number, handovers}; }
 
   raft::Term term = 0;
   uint64_t number = 0;
+  std::atomic<uint64_t> handovers{0};
   IdAllocators ids;
   OpenForks forks;
   RecentWrites recent_writes;

@@ -9,8 +9,9 @@ HandoverRecord HandoverRecord::read(const graph::GraphView& view) {
   ByteReader in(bytes);
   HandoverRecord record{in.varint(), in.varint()};
   while (in.ok() && !in.done()) {
-    record.given.push_back(
-        {{in.varint(), in.varint()}, static_cast<graph::DatabaseNo>(in.varint()), {in.varint(), in.varint()}});
+    record.given.push_back({{in.varint(), in.varint(), in.varint()},
+                            static_cast<graph::DatabaseNo>(in.varint()),
+                            {in.varint(), in.varint()}});
   }
   return in.ok() ? record : HandoverRecord();
 }
@@ -20,9 +21,9 @@ std::string HandoverRecord::encode() const {
   ByteWriter out(&bytes);
   out.varint(term);
   out.varint(holders);
-  for (const auto& [leadership, database, next] : given) {
+  for (const auto& [period, database, next] : given) {
     for (const uint64_t number :
-         {leadership.term, leadership.number, uint64_t{database}, next.nodes, next.relationships})
+         {period.term, period.leadership, period.handovers, uint64_t{database}, next.nodes, next.relationships})
       out.varint(number);
   }
   return bytes;

@@ -14,11 +14,16 @@
 
 namespace graft::replication {
 
-// Names a Leadership within the cluster. A term can have several, each with its own id allocators.
-struct LeadershipId {
+// A period in which a leader gave out ids. A term can have several Leaderships, each with its own allocators, and each
+// attempt to hand over ends a period.
+struct IdPeriod {
   raft::Term term = 0;
-  uint64_t number = 0;
-  bool operator==(const LeadershipId&) const = default;
+  uint64_t leadership = 0;
+  uint64_t handovers = 0;  // before this period
+  // Whether this is the same period, or a later one of the same allocators.
+  bool includes(const IdPeriod& other) const {
+    return term == other.term && leadership == other.leadership && handovers >= other.handovers;
+  }
 };
 
 struct HandoverRecord {
@@ -26,8 +31,9 @@ struct HandoverRecord {
   // A transaction that holds data moves at each change of the leader, so older entries are of no use.
   static constexpr raft::Term kTermsKept = 16;
 
+  // The ids of a period that has such an entry are all in committed blocks, or below the entry of their database.
   struct GivenBlocks {
-    LeadershipId leadership;
+    IdPeriod period;
     graph::DatabaseNo database = 0;
     graph::NextBlocks next;
   };

@@ -28,14 +28,14 @@ class IdAllocators {
   }
 
   // The databases in which ids have been given that `version` does not show, with the positions of their allocators.
-  std::vector<HandoverRecord::GivenBlocks> beyond(const storage::VersionRef& version, LeadershipId leadership) {
+  std::vector<HandoverRecord::GivenBlocks> beyond(const storage::VersionRef& version, IdPeriod period) {
     std::vector<HandoverRecord::GivenBlocks> given;
     MutexLock lock(mutex_);
     for (const auto& [database, entry] : allocators_) {
       const graph::Meta meta = graph::read_meta(version.reader_of(database));
       const graph::NextBlocks next = entry.ids.next_blocks();
       if (!graph::NextBlocks{meta.next_node_block, meta.next_relationship_block}.covers(next))
-        given.push_back({leadership, database, next});
+        given.push_back({period, database, next});
     }
     return given;
   }

@@ -303,13 +303,14 @@ void LeadershipTransfer::record_open_transactions(Transfer& transfer) {
     HandoverRecord record = HandoverRecord::read(transaction.view());
     record.term = leadership->term;
     record.holders = holders;
+    const IdPeriod period{leadership->term, leadership->number, leadership->handovers++};
     std::erase_if(record.given, [&](const HandoverRecord::GivenBlocks& given) {
-      const raft::Term term = given.leadership.term;
+      const raft::Term term = given.period.term;
       // A later term is that of the cluster from whose backup this one was restored.
-      return given.leadership == leadership->id() || term > record.term ||
-             term + HandoverRecord::kTermsKept < record.term;
+      return period.includes(given.period) || term > period.term || term + HandoverRecord::kTermsKept < period.term;
     });
-    std::ranges::copy(leadership->ids.beyond(transaction.fork().base_version(), leadership->id()),
+    record.given.push_back({period});  // also if all its blocks are committed
+    std::ranges::copy(leadership->ids.beyond(transaction.fork().base_version(), period),
                       std::back_inserter(record.given));
     transaction.set_system_record(HandoverRecord::kKey, record.encode());
     return {};

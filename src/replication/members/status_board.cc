@@ -101,7 +101,7 @@ ReplicaStatus StatusBoard::status() const {
 void StatusBoard::describe_others(env::Duration now, ReplicaStatus* status) const {
   for (const Member& member : cluster_.members) {
     if (member.id == self_) {
-      if (state_ != ReplicaState::kServing) status->not_serving.push_back(self_);
+      if (state_ != ReplicaState::kServing || leaving_ != 0) status->not_serving.push_back(self_);
       continue;
     }
     const Peer& other = peer(member.id);

@@ -34,10 +34,11 @@ void write_draws(const StatementDraws& draws, ByteWriter& out) {
   write_id_runs(draws.ids.nodes, out);
   write_id_runs(draws.ids.relationships, out);
   out.varint(draws.database);
-  out.u8(draws.giver ? 1 : 0);
-  if (!draws.giver) return;
-  out.varint(draws.giver->term);
-  out.varint(draws.giver->number);
+  out.u8(draws.period ? 1 : 0);
+  if (!draws.period) return;
+  out.varint(draws.period->term);
+  out.varint(draws.period->leadership);
+  out.varint(draws.period->handovers);
 }
 
 StatementDraws read_draws(ByteReader& in) {
@@ -46,7 +47,7 @@ StatementDraws read_draws(ByteReader& in) {
   for (uint64_t left = in.varint(); left != 0 && in.ok(); --left) draws.numbers.push_back(in.u64());
   draws.ids = {read_id_runs(in), read_id_runs(in)};
   draws.database = static_cast<graph::DatabaseNo>(in.varint());
-  if (in.u8() != 0) draws.giver = {in.varint(), in.varint()};
+  if (in.u8() != 0) draws.period = {in.varint(), in.varint(), in.varint()};
   return draws;
 }
 

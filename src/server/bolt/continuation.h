@@ -25,8 +25,8 @@ struct StatementDraws {
   std::vector<uint64_t> numbers;  // random ones
   graph::GivenIds ids;
   graph::DatabaseNo database = 0;  // of the ids
-  // Who gave the ids. Nullopt: their blocks are committed, so no later leader gives them again.
-  std::optional<replication::LeadershipId> giver;
+  // When the ids were given. Nullopt: their blocks are committed, so no later leader gives them again.
+  std::optional<replication::IdPeriod> period;
 
   bool has_ids() const { return ids.nodes.size() + ids.relationships.size() != 0; }
   bool empty() const { return times.empty() && numbers.empty() && !has_ids(); }

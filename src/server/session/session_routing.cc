@@ -150,9 +150,11 @@ bool SessionRouting::try_move_after(const Error& error) {
 }
 
 bool SessionRouting::has_other_leader() const {
+  const bool is_forwarded = session_.state_ == Session::State::kOnLeader;
+  if (!is_forwarded && (session_.transaction_ == nullptr || !session_.transaction_->has_outlived_leader()))
+    return false;
   const raft::MemberId leader = services_.replica.leader_hint();
-  if (session_.state_ == Session::State::kOnLeader) return leader != 0 && leader != leader_->leader();
-  return leader != 0 && session_.transaction_ != nullptr && session_.transaction_->has_outlived_leader();
+  return leader != 0 && (!is_forwarded || leader != leader_->leader());
 }
 
 void SessionRouting::follow_leader() {

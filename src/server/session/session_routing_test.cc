@@ -159,6 +159,34 @@ TEST_F(RoutingTest, ALeaderThatIsLostDuringAWriteLeavesItsOutcomeOpen) {
   EXPECT_EQ(heard(), "SUCCESS");
 }
 
+TEST_F(RoutingTest, AWriteThatCrossesTheCloseOfAStoppingLeaderIsSentAgain) {
+  log_in();
+  write(run("WRITE"));
+  let_through();
+  commit_on_leader();
+  say(pull());
+  exchange();
+  EXPECT_EQ(heard(), "SUCCESS*2");
+
+  far_session_->close_as_member();
+  write(run("WRITE"));
+  near_handler_->on_data(far_->sent);
+  near_handler_->on_closed(Error{ErrorCode::kUnavailable, "closed"});
+  io_.pass(std::chrono::milliseconds(100));
+  settle();
+  EXPECT_EQ(heard(), "");
+  let_through();
+  commit_on_leader();
+  EXPECT_EQ(heard(), "SUCCESS");
+}
+
+TEST_F(RoutingTest, AClientCannotAnnounceAContinuation) {
+  log_in();
+  say(encode_continuation({}));
+  settle();
+  EXPECT_EQ(heard(), "FAILURE");
+}
+
 TEST_F(RoutingTest, AResetEndsTheSearchAndWhatRunsOnTheLeader) {
   log_in();
   write(run("WRITE"));

@@ -139,6 +139,8 @@ void Session::handle_begin(BeginRequest& request) {
       return routing_.begin_on_leader();  // it has been elected meanwhile
     // The forwarding member looks for the new leader if the BEGIN fails, but not if a later statement does.
     if (writes && forwarded_ && !(*transaction)->may_write()) return fail(not_leader_error(services_.replica));
+    // A client that routes learns from the failure of its first write that its table is outdated.
+    if (!(*transaction)->may_write() && !routing_.kept().is_replaying()) routing_.forbid_move();
     routing_.forget_kept_request();
     transaction_ = std::move(transaction).value();
     entry_ = enter_registry(transaction_->extra(), transaction_->earlier_age());

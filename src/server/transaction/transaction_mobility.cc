@@ -29,12 +29,9 @@ graph::NextBlocks blocks_after(const graph::GivenIds& ids) {
 // Whether it is certain that no leader has given these ids to another transaction.
 bool may_give_again(const StatementDraws& draws, replication::ForkTransaction& writer) {
   if (draws.database != writer.database()) return false;
-  if (!draws.giver || *draws.giver == writer.leadership()->id()) return true;
+  if (!draws.period || writer.leadership()->id_period().includes(*draws.period)) return true;
   const auto record = replication::HandoverRecord::read(graph::GraphView(writer.base_point().version));
-  return std::ranges::any_of(record.given, [&](const auto& given) {
-    return given.leadership == *draws.giver && given.database == draws.database &&
-           given.next.covers(blocks_after(draws.ids));
-  });
+  return std::ranges::any_of(record.given, [&](const auto& given) { return given.period.includes(*draws.period); });
 }
 
 }  // namespace
@@ -121,7 +118,7 @@ void TransactionMobility::answered(uint64_t statement, replication::ForkTransact
   const storage::VersionRef applied = services_.replica.applied().version;
   const graph::Meta meta = applied ? graph::read_meta(applied.reader_of(writer.database())) : graph::Meta();
   if (!graph::NextBlocks{meta.next_node_block, meta.next_relationship_block}.covers(blocks_after(untold_.ids)))
-    untold_.giver = writer.leadership()->id();
+    untold_.period = writer.leadership()->id_period();
 }
 
 bool TransactionMobility::try_commit(bool is_small) {
