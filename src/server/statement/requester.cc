@@ -1,5 +1,7 @@
 #include "server/statement/requester.h"
 
+#include <array>
+
 #include <absl/strings/ascii.h>
 
 #include "base/checksum.h"
@@ -9,7 +11,7 @@ namespace {
 
 // Object mappers generate the names of variables and parameters. The key therefore has only a shape's punctuation, and
 // the names after a dot, or after a colon outside a map.
-uint64_t statement_key(const StatementSetting& setting, std::string_view shape) {
+uint64_t key_of_shape(std::string_view shape) {
   std::string kept, brackets, dropped;
   kept.reserve(shape.size());
   bool is_quoted = false, keeps_name = false;
@@ -24,7 +26,21 @@ uint64_t statement_key(const StatementSetting& setting, std::string_view shape) 
     if ((c == ')' || c == ']' || c == '}') && !brackets.empty()) brackets.pop_back();
     keeps_name = c == '.' || (c == ':' && !brackets.ends_with('{'));
   }
-  return checksum64(kept, checksum64(setting.user, setting.database->number()));
+  return checksum64(kept);
+}
+
+struct KnownShape {
+  uint64_t hash = 0, key = 0;
+  std::shared_ptr<const std::string> text;  // a copy, because a tag must not keep a large plan alive
+};
+
+// Applications repeat a few statements, so each thread keeps the copies and keys of its recent shapes.
+const KnownShape& known_shape(const cypher::StatementShape& shape) {
+  thread_local std::array<KnownShape, 64> recent;
+  KnownShape& known = recent[shape.hash % recent.size()];
+  if (known.text == nullptr || known.hash != shape.hash)
+    known = {shape.hash, key_of_shape(shape.text), std::make_shared<const std::string>(shape.text)};
+  return known;
 }
 
 }  // namespace
@@ -34,8 +50,9 @@ replication::StatementTag tag_of(const StatementSetting& setting, const Statemen
   replication::StatementTag tag{.number = number};
   if (statement.run != nullptr) tag.waits = {statement.run, &statement.run->waits};
   if (prepared == nullptr) return tag;
-  tag.shape = std::make_shared<const std::string>(prepared->shape().text);  // must not keep a large plan alive
-  if (number != 0) tag.key = statement_key(setting, *tag.shape);
+  const KnownShape& shape = known_shape(prepared->shape());
+  tag.shape = shape.text;
+  if (number != 0) tag.key = checksum64(setting.user, shape.key + setting.database->number());
   return tag;
 }
 

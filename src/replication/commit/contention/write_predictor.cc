@@ -19,6 +19,16 @@ constexpr uint64_t kReadsToldApart = 4;
 // A transaction learns from its first statements only, which bounds its memory.
 constexpr size_t kMaxKeptReads = 4096;
 
+Footprint intents_among(const auto& reads) {
+  Footprint intents;
+  for (const auto& read : reads) {
+    if (!read.is_intent) continue;
+    intents.read.add(read.data);
+    intents.written.add_intent(read.data);
+  }
+  return intents;
+}
+
 }  // namespace
 
 int8_t* WritePredictor::Lessons::find(uint64_t key) {
@@ -59,35 +69,23 @@ std::shared_ptr<Footprint> TransactionIntents::predict(const std::vector<graph::
     const uint64_t place = 2 * std::min(count->second++, kReadsToldApart) + (read.found ? 1 : 0);
     if (!written.overwrites(read)) reads_.push_back({read, statement_, hash_of_pair(statement_ + place, read.kind)});
   }
-  std::shared_ptr<Footprint> intents;
   const MutexLock lock(predictor_.mutex_);
   const auto lessons = predictor_.databases_.find(database_);
   const int8_t* const known = lessons == predictor_.databases_.end() ? nullptr : lessons->second.find(statement_);
   vain_waits_ = known == nullptr ? int8_t{0} : *known;
   if (known == nullptr) return nullptr;
-  for (Read& read : std::span(reads_).subspan(earlier_reads_)) {
+  const std::span<Read> own = std::span(reads_).subspan(earlier_reads_);
+  for (Read& read : own) {
     if (lessons->second.find(read.lesson) == nullptr) continue;
     const int8_t* const credit = lessons->second.find(hash_of_pair(read.statement, read.data.term));
     read.is_intent = credit == nullptr || *credit > 0;
     read.vain_waits = vain_waits_;
     trace_rule(read.is_intent ? ContentionRule::kIntent : ContentionRule::kExemption);
-    if (!read.is_intent) continue;
-    if (intents == nullptr) intents = std::make_shared<Footprint>();
-    intents->read.add(read.data);
-    intents->written.add_intent(read.data);
   }
-  return intents;
+  return std::ranges::any_of(own, &Read::is_intent) ? std::make_shared<Footprint>(intents_among(own)) : nullptr;
 }
 
-Footprint TransactionIntents::all() const {
-  Footprint intents;
-  for (const Read& read : reads_) {
-    if (!read.is_intent) continue;
-    intents.read.add(read.data);
-    intents.written.add_intent(read.data);
-  }
-  return intents;
-}
+Footprint TransactionIntents::all() const { return intents_among(reads_); }
 
 void TransactionIntents::learn(const graph::WriteSet& written, Outcome outcome) {
   std::vector<Read> reads = std::exchange(reads_, {});
