@@ -84,7 +84,7 @@ class Side final : public Consensus, public ApplierHost {
   std::shared_ptr<Reservations> reservations =
       std::make_shared<Reservations>(std::chrono::seconds(2), env::RoleHandle(runner_, life_), clock_, metrics);
   DiskRoom room{fs_, nullptr, clock_, "db", 0};
-  Lane lane{chain, *this, board, room, reservations, {runner_, life_}, {runner_, life_}, clock_, 100'000, 100'000};
+  Lane lane{chain, *this, board, room, reservations, {runner_, life_}, {runner_, life_}, clock_, {100'000, 100'000}};
   Applier applier{chain, *this, env::RoleHandle(runner_, life_)};
   std::vector<Proposal> proposals;
   std::vector<std::function<void(Status)>> confirmations;
