@@ -363,6 +363,43 @@ TEST(RaftNode, ReadIndexAsksAMajority) {
   EXPECT_EQ(c[1].reads.size(), 1u);  // a deposed leader does not answer: no lease
 }
 
+int messages_of_read(Cluster& c, const std::string& context) {
+  c.sent = 0;
+  EXPECT_TRUE(c.node(1).read_index(context).ok());
+  c.settle();
+  return c.sent;
+}
+
+TEST(RaftNode, FurtherReadsOfOneTickAskOnlyTheQuickestMajority) {
+  Cluster c({1, 2, 3, 4, 5});
+  c.elect(1);
+  c.cut = {2, 3};
+  messages_of_read(c, "first");
+  c.cut.clear();
+  EXPECT_EQ(messages_of_read(c, "second"), 4);
+  EXPECT_EQ(c[1].reads.size(), 2u);
+  c.cut = {5};
+  messages_of_read(c, "third");
+  EXPECT_EQ(c[1].reads.size(), 2u);
+  c.tick(1, {1});
+  EXPECT_EQ(c[1].reads.size(), 3u);
+  c.cut.clear();
+  EXPECT_EQ(messages_of_read(c, "fourth"), 8);
+}
+
+TEST(RaftNode, ReadsCheckForLostEntriesOnceInATick) {
+  Cluster c({1, 2});
+  c.elect(1);
+  messages_of_read(c, "first");
+  c.cut = {2};
+  ASSERT_TRUE(c.node(1).propose(c.term(1), {"lost"}).ok());
+  c.settle();
+  c.cut.clear();
+  EXPECT_EQ(messages_of_read(c, "second"), 2);
+  c.tick(1, {1});
+  EXPECT_EQ(c[2].applied, Texts{"lost"});
+}
+
 TEST(RaftNode, ReadIndexWithoutALeaderSaysSo) {
   Cluster c({1, 2, 3});
   EXPECT_EQ(c.node(1).read_index("x").error().code, ErrorCode::kUnavailable);

@@ -5,6 +5,7 @@ mod allocator;
 mod check;
 mod ffi;
 mod node;
+mod read_rounds;
 mod tail;
 mod trace;
 mod wire;
@@ -110,7 +111,7 @@ pub unsafe extern "C" fn graft_raft_destroy(raft: *mut Raft) {
 #[no_mangle]
 pub unsafe extern "C" fn graft_raft_tick(raft: *mut Raft, error: *mut ErrorText) -> i32 {
     code(call(raft, error, |n| {
-        n.raw.tick();
+        n.tick();
         Ok(())
     }))
 }

@@ -8,6 +8,7 @@ use raft::{Config, ProgressState, RawNode, ReadOnlyOption, ReadState, SnapshotSt
 use slog::Logger;
 
 use crate::ffi::*;
+use crate::read_rounds::ReadRounds;
 use crate::tail::Tail;
 use crate::{check, ffi, wire};
 
@@ -32,6 +33,7 @@ pub struct Node {
     election_ticks: usize,
     timeout_ticks: usize,
     timeout_drawn_for: (u64, StateRole),
+    read_rounds: ReadRounds,
 }
 
 pub struct Encoded {
@@ -132,6 +134,7 @@ impl Node {
             election_ticks: o.election_ticks as usize,
             timeout_ticks: 0,
             timeout_drawn_for: (u64::MAX, StateRole::Follower),
+            read_rounds: ReadRounds::default(),
         };
         node.settle_timeout();
         Ok(node)
@@ -179,7 +182,12 @@ impl Node {
         }
         let accepted = (m.get_msg_type() == MessageType::MsgAppendResponse && !m.reject)
             .then_some((m.from, m.term, m.index));
+        let answer = (m.get_msg_type() == MessageType::MsgHeartbeatResponse).then(|| (m.from, m.context.clone()));
+        let first = self.raw.raft.msgs.len();
         self.raw.step(m).map_err(|e| (INVALID, e.to_string()))?;
+        if let Some((member, context)) = answer {
+            self.read_rounds.on_answer(&mut self.raw.raft, member, &context, first);
+        }
         if let Some((member, term, index)) = accepted {
             self.end_probe(member, term, index);
         }
@@ -220,9 +228,14 @@ impl Node {
         m
     }
 
+    pub fn tick(&mut self) {
+        self.read_rounds = ReadRounds::default();
+        self.raw.tick();
+    }
+
     pub fn tick_heartbeat(&mut self) {
         let elapsed = std::mem::take(&mut self.raw.raft.election_elapsed);
-        self.raw.tick();
+        self.tick();
         self.raw.raft.election_elapsed = elapsed;
     }
 
@@ -329,7 +342,9 @@ impl Node {
         if raft.state == StateRole::Leader && !raft.commit_to_current_term() {
             return Err((UNAVAILABLE, "the leader has not committed an entry of its term yet".into()));
         }
+        let first = raft.msgs.len();
         self.raw.read_index(context.to_vec());
+        self.read_rounds.on_round(&mut self.raw.raft, context, first);
         Ok(())
     }
 
