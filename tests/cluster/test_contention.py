@@ -122,6 +122,29 @@ def test_readers_of_a_popular_node_stop_queueing_and_other_nodes_keep_their_inte
     assert_the_second_reader_waits(app, 2)
 
 
+def test_one_statement_loads_a_shared_node_and_then_the_node_that_it_changes(app):
+    def work(transaction, account):
+        value(transaction, LOAD, id=0)
+        add_one(transaction, account)
+
+    with app.begin() as teacher:
+        work(teacher, 1)
+    for account in (2, 3):
+        work(app.begin(), account)
+    assert app.waits() == 0
+
+
+def test_data_that_writers_contend_for_keeps_its_intent_through_a_burst_of_readers(app):
+    app.update(0)
+    assert_the_second_reader_waits(app, 1)
+    with app.begin() as first:
+        value(first, LOAD, id=1)
+        readers = [app.start_waiting(app.driver.execute_query, LOAD, id=1) for _ in range(8)]
+    for reader in readers:
+        reader.result(60)
+    assert_the_second_reader_waits(app, 1)
+
+
 def assert_the_second_reader_waits(app, account, load=LOAD):
     with app.begin() as first:
         seen = value(first, load, id=account)
