@@ -10,6 +10,7 @@ import statistics
 import subprocess
 import sys
 import tempfile
+import time
 from collections import Counter
 from collections.abc import Iterator
 from contextlib import ExitStack, contextmanager, suppress
@@ -105,6 +106,7 @@ def measure(system: System, workload: str, options: argparse.Namespace) -> Run:
     with subprocess.Popen(command, stdin=subprocess.PIPE, stdout=subprocess.PIPE, text=True, env=login) as clients:
         assert clients.stdin and clients.stdout
         if line := clients.stdout.readline():
+            time.sleep(1)  # the followers still apply the filling, which is not the workload's CPU time
             before = {pid: cpu_ns_by_thread_name(pid) for pid in system.pids}
             print("go", file=clients.stdin, flush=True)
             line = clients.stdout.readline()
