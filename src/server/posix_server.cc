@@ -9,6 +9,7 @@
 #include "env/memory_shortage.h"
 #include "env/posix/machine.h"
 #include "env/posix/process.h"
+#include "env/posix/supervisor.h"
 #include "env/posix/trace.h"
 #include "env/trace.h"
 #include "server/auth/users.h"
@@ -18,6 +19,8 @@ namespace graft::server {
 namespace {
 
 constexpr env::Duration kCertificateInterval = std::chrono::seconds(1);
+// An interrupted backup leaves its repository consistent, so a stop does not wait long for one.
+constexpr env::Duration kBackupStopTime = std::chrono::seconds(5);
 
 // Client connections leave an eighth of the descriptor limit for other members and the server's own files. Member
 // connections leave half of that.
@@ -89,7 +92,9 @@ void PosixServer::stop_role(env::TaskRunner& role) {
   for (env::AsioTransport* transport : {&raft_transport_, &bolt_transport_}) {
     if (std::ranges::count(transport->runners(), &role) > 0) return transport->stop();
   }
-  dynamic_cast<env::ThreadRunner&>(role).stop();
+  const auto stop = [&role] { dynamic_cast<env::ThreadRunner&>(role).stop(); };
+  if (&role != &backup_ || config_.backup_to.empty()) return stop();
+  env::finish_stop_within(kBackupStopTime, "the repository in 'backup_to' does not answer: the stop does not wait", stop);
 }
 
 Status PosixServer::probe(bool running) {

@@ -33,6 +33,8 @@ namespace graft::server {
 namespace {
 
 constexpr env::Duration kStopTime = replication::kLongestRequestAtStop + std::chrono::seconds(60);
+// A server ends by itself in time for a supervisor that waits for kStopTime.
+constexpr env::Duration kOwnStopTime = kStopTime - std::chrono::seconds(10);
 
 constexpr const char* kCrashLoopAdvice =
     "The lines above have the cause. If only this member fails, replace it (docs/operate/members.md). If all members "
@@ -114,6 +116,7 @@ Status serve(const ParsedConfig& parsed, bool temporary, env::Launch* launch, Ex
   const bool keys_are_safe = env::protect_key_memory();
   env::take_signals();
   env::require_thread_stacks();
+  env::limit_stop_time(kOwnStopTime);
   env::wait_for_memory_when_short();
   env::return_free_memory_in_background();
   std::unique_ptr<env::PidFile> pid_file;  // outlives the server: -d restart and -d stop wait until the ports are free
@@ -121,8 +124,6 @@ Status serve(const ParsedConfig& parsed, bool temporary, env::Launch* launch, Ex
   if (Status usable = server.probe(); !usable.ok()) {
     // After a restart, no terminal waits for this error.
     if (launch != nullptr) env::write_crash_line(crash_log, usable.error().message);
-    // A busy port usually becomes free by itself, so systemd should keep trying.
-    if (launch == nullptr && server.probe(true).ok()) env::tell_supervisor(env::ServerEvent::kStopRequested);
     return usable;
   }
   GRAFT_TRY(env::trace_setup(trace));
@@ -221,6 +222,7 @@ int run_command(Command command, const ParsedConfig& parsed, ExtendRegistry exte
   if (!status.ok() && launch != nullptr) env::trace(env::TraceLevel::kError, "server", "{}", status.error().message);
   env::trace_flush();
   if (status.ok()) return 0;
+  env::tell_supervisor(env::ServerEvent::kStartRefused);
   if (launch == nullptr) return complain(status.error().message);
   launch->failed("lgraph_server: " + status.error().message);
   return 1;

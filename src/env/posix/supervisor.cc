@@ -12,12 +12,16 @@
 #include <cerrno>
 #include <cstring>
 #include <fstream>
+#include <future>
 #include <iterator>
+#include <thread>
 
 #include <fmt/format.h>
 
 #include "env/posix/clock.h"
 #include "env/posix/machine.h"
+#include "env/posix/trace.h"
+#include "env/trace.h"
 
 namespace graft::env {
 namespace {
@@ -26,16 +30,19 @@ constexpr int kMaxFailedStarts = 5;
 // A start has failed if the server ends before it has served for this long.
 constexpr Duration kStableUptime = std::chrono::minutes(1);
 constexpr Duration kFirstRestartPause = std::chrono::milliseconds(500);
+constexpr int kMaxPauseDoublings = 4;
 constexpr timespec kOomSampleInterval{30, 0};
 
 // Shared memory between the supervisor and its current child, or the content of the file of record_start().
 struct SupervisedState {
   std::atomic<Duration> serving_since{Duration::max()};
-  std::atomic<bool> stop_requested{false}, crashed_in_statement{false};
-  int failed_starts = 0;
+  std::atomic<bool> stop_requested{false}, crashed_in_statement{false}, start_refused{false};
+  int failed_starts = 0, refused_starts = 0;
 };
 
 SupervisedState* supervised = nullptr;
+std::atomic<bool> has_taken_stop_signal{false};
+std::string claimed_pid_file;
 PidFile* supervisors_pid_file = nullptr;  // the supervisor never removes the file, which a new server may own by then
 
 // Operators' scripts look for the server with pgrep, pidof or ps, and expect one process.
@@ -95,6 +102,9 @@ bool await_child(pid_t child, uint64_t oom_kills_before, const CrashReportOption
 
 // Call once after each server has ended. Returns an error if no further server is to start.
 Status count_failed_start() {
+  const bool was_refused = supervised->start_refused.exchange(false);
+  supervised->refused_starts = was_refused ? supervised->refused_starts + 1 : 0;
+  if (was_refused) return {};
   const Duration serving_since = supervised->serving_since.exchange(Duration::max());
   const bool was_stable = serving_since < PosixClock().monotonic() - kStableUptime;
   // A statement's crash must not count, or a client could exhaust the attempts.
@@ -104,6 +114,25 @@ Status count_failed_start() {
   return Error{ErrorCode::kUnavailable,
                fmt::format("the server has failed {} times in a row soon after its start, and is not started again",
                            kMaxFailedStarts)};
+}
+
+Duration pause_after(int attempts) {
+  return attempts < 2 ? Duration(0) : kFirstRestartPause * (1 << std::min(attempts - 2, kMaxPauseDoublings));
+}
+
+// A server takes its signals only once it has started, and its start may hang too.
+bool is_asked_to_stop() {
+  sigset_t pending;
+  ::sigpending(&pending);
+  return has_taken_stop_signal || sigismember(&pending, SIGTERM) == 1 || sigismember(&pending, SIGINT) == 1;
+}
+
+[[noreturn]] void exit_without_waiting(const std::string& complaint, bool is_clean) {
+  ::alarm(2);  // the disks of the log and of the pid file may hang too
+  trace(TraceLevel::kError, "server", "{}", complaint);
+  trace_flush();
+  if (is_clean) ::unlink(claimed_pid_file.c_str());
+  ::_exit(is_clean ? 0 : 1);
 }
 
 // Returns false if an operator has started another server since the crash.
@@ -127,8 +156,7 @@ void prepare_restart(const SupervisorOptions& options) {
     ::_exit(1);
   }
   if (!hold_pid_file(options.pid_file)) ::_exit(0);
-  const int failed_starts = supervised->failed_starts;
-  const Duration pause = failed_starts < 2 ? Duration(0) : kFirstRestartPause * (1 << (failed_starts - 2));
+  const Duration pause = pause_after(std::max(supervised->failed_starts, supervised->refused_starts));
   write_crash_line(options.log, fmt::format("the server has ended unexpectedly, and is started again in {} ms",
                                             pause / std::chrono::milliseconds(1)));
   if (pause > Duration(0) && wait_for_signal(pause) == Signal::kStop) ::_exit(0);
@@ -183,6 +211,7 @@ Status record_start(const std::string& path) {
   }
   Status counted = count_failed_start();
   supervised->stop_requested = !counted.ok();  // the operator's next start gets new attempts
+  std::this_thread::sleep_for(pause_after(supervised->refused_starts));
   return counted;
 }
 
@@ -194,12 +223,38 @@ Result<std::unique_ptr<PidFile>> claim_pid_file(const std::string& path) {
     GRAFT_TRY(file->write_own_pid());
   }
   if (supervised != nullptr) supervised->serving_since = PosixClock().monotonic();
+  claimed_pid_file = path;
   return file;
 }
 
+void limit_stop_time(Duration limit) {
+  std::thread([limit] {
+    ::prctl(PR_SET_NAME, "stop-limit");
+    while (!is_asked_to_stop()) std::this_thread::sleep_for(std::chrono::seconds(1));
+    std::this_thread::sleep_for(limit);
+    exit_without_waiting(fmt::format("the stop has not finished in {} s, perhaps because a disk hangs: the process ends",
+                                     limit / std::chrono::seconds(1)),
+                         false);
+  }).detach();
+}
+
+void finish_stop_within(Duration limit, const std::string& complaint, const std::function<void()>& step) {
+  std::promise<void> finished;
+  const std::jthread guard([&, done = finished.get_future()] {
+    if (done.wait_for(limit) == std::future_status::timeout) exit_without_waiting(complaint, true);
+  });
+  step();
+  finished.set_value();
+}
+
 void tell_supervisor(ServerEvent event) {
+  if (event == ServerEvent::kStopRequested) has_taken_stop_signal = true;
   if (supervised == nullptr) return;
-  (event == ServerEvent::kStopRequested ? supervised->stop_requested : supervised->crashed_in_statement) = true;
+  switch (event) {
+    case ServerEvent::kStopRequested: supervised->stop_requested = true; return;
+    case ServerEvent::kCrashedInStatement: supervised->crashed_in_statement = true; return;
+    case ServerEvent::kStartRefused: supervised->start_refused = true; return;
+  }
 }
 
 }  // namespace graft::env
