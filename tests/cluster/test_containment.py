@@ -312,3 +312,19 @@ def test_a_read_that_sets_metadata_is_planned_as_a_read(standalone, prefix):
         "CALL (p) { MATCH (p)-[:OWNS]->(c) RETURN count(c) AS cars } RETURN sum(cars) AS cars"
     )
     assert rows == ([] if prefix else [{"cars": 1000}])
+
+
+def test_a_login_causes_two_crashes_however_many_users_it_impersonates(tmp_path):
+    server = Server.standalone(tmp_path)
+    with in_background(server):
+        for name in "ada", "bo", "cy":
+            server.write(f"CREATE USER {name} SET PASSWORD 'long enough' CHANGE NOT REQUIRED")
+            server.write(f"GRANT ROLE reader TO {name}")
+            with (
+                server.driver() as driver,
+                driver.session(impersonated_user=name) as session,
+                pytest.raises((neo4j.exceptions.DriverError, neo4j.exceptions.DatabaseError)) as failure,
+            ):
+                session.run("RETURN graft.test.fault('null', '', 0)").consume()
+            wait_ready(server)
+        assert "quarantined" in str(failure.value) and crashes(server) == 2

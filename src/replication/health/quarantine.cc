@@ -14,6 +14,8 @@ namespace {
 
 std::string_view as_recorded(std::string_view name) { return name.substr(0, env::CrashRecord::kMaxNameBytes); }
 
+constexpr std::string_view kBeforeLogin = "login '", kAfterLogin = "' at ";
+
 bool same_shape_and_user(const QuarantineEntry& a, const QuarantineEntry& b) {
   return a.fingerprint == b.fingerprint && a.user == b.user;
 }
@@ -32,8 +34,8 @@ void keep_later_entry(const QuarantineEntry& entry, std::vector<QuarantineEntry>
   else if (*known < entry) *known = entry;
 }
 
-// Crashes in two databases yield an entry for all databases, which every member derives alike. The subsumed entries
-// stay, because they tell which triggers and jobs have crashed, and are cleared together with the wide entry.
+// Two crashes of one user, or of one login, yield an entry for that name in all databases, which every member derives
+// alike. The subsumed entries stay, because they tell which triggers and jobs have crashed, and are cleared together with the wide entry.
 void widen_repeated_crashes(std::vector<QuarantineEntry>* entries) {
   std::vector<QuarantineEntry> active;
   for (QuarantineEntry& entry : *entries) {
@@ -41,11 +43,17 @@ void widen_repeated_crashes(std::vector<QuarantineEntry>* entries) {
       entry.cleared = true;
     if (!entry.cleared) active.push_back(entry);
   }
-  for (QuarantineEntry entry : active) {
-    if (std::ranges::count_if(active, [&](const auto& other) { return same_shape_and_user(other, entry); }) < 2)
-      continue;
-    entry.database.clear();
-    keep_later_entry(entry, entries);
+  for (const QuarantineEntry& entry : active) {
+    for (const std::string_view name : {std::string_view(entry.user), login_of(entry.client, entry.user)}) {
+      const auto is_alike = [&](const QuarantineEntry& other) {
+        return other.fingerprint == entry.fingerprint && (other.user == name || login_of(other.client, other.user) == name);
+      };
+      if (std::ranges::count_if(active, is_alike) < 2) continue;
+      QuarantineEntry wide = entry;
+      wide.user = name;
+      wide.database.clear();
+      keep_later_entry(wide, entries);
+    }
   }
 }
 
@@ -105,6 +113,17 @@ void Quarantine::merge(const std::vector<QuarantineEntry>& entries, env::Duratio
   });
   if (entries_.size() > kMaxEntries) entries_.erase(entries_.begin(), entries_.end() - kMaxEntries);
   empty_.store(entries_.empty(), std::memory_order_release);
+}
+
+std::string impersonating_client(std::string_view login, std::string_view address) {
+  return fmt::format("{}{}{}{}", kBeforeLogin, login, kAfterLogin, address);
+}
+
+std::string_view login_of(std::string_view client, std::string_view user) {
+  if (!client.starts_with(kBeforeLogin)) return user;
+  client.remove_prefix(kBeforeLogin.size());
+  const size_t end = client.rfind(kAfterLogin);
+  return end == std::string_view::npos ? user : client.substr(0, end);
 }
 
 std::string encode_quarantine(const std::vector<QuarantineEntry>& entries) {

@@ -57,6 +57,12 @@ class Quarantine {
   std::atomic<bool> empty_{true};
 };
 
+// The `client` of a statement that `login` runs as another user. A crash record has no other place for the login, and
+// members of earlier releases pass this text on unchanged.
+std::string impersonating_client(std::string_view login, std::string_view address);
+// The login in such a text, or else `user`. A login whose name is cut off is not recognised.
+std::string_view login_of(std::string_view client, std::string_view user);
+
 // The same bytes go into a file and to other members. Damaged bytes decode to no entries.
 std::string encode_quarantine(const std::vector<QuarantineEntry>& entries);
 std::vector<QuarantineEntry> decode_quarantine(std::string_view bytes);

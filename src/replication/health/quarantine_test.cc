@@ -55,6 +55,24 @@ TEST(Quarantine, CrashesInTwoDatabasesCoverAllUntilTheyAreCleared) {
   EXPECT_FALSE(quarantine.find(7, "ann", "mail"));
 }
 
+TEST(Quarantine, CrashesAsTwoImpersonatedUsersCoverTheLogin) {
+  QuarantineEntry first = crash_of(7), second = crash_of(7, kCrashTime + std::chrono::seconds(1));
+  first.client = impersonating_client("app", "127.0.0.1:5");
+  second.client = impersonating_client("app", "127.0.0.1:6");
+  second.user = "bo";
+  Quarantine quarantine;
+  quarantine.merge({first}, kCrashTime);
+  EXPECT_FALSE(quarantine.find(7, "app", "shop"));
+  quarantine.merge({second}, kCrashTime);
+  EXPECT_TRUE(quarantine.find(7, "app", "mail") && quarantine.find(7, "ann", "shop"));
+  EXPECT_FALSE(quarantine.find(7, "cy", "shop") || quarantine.find(7, "ann", "mail"));
+
+  std::vector<QuarantineEntry> listed = quarantine.in_force();
+  for (QuarantineEntry& entry : listed) entry.cleared = true;
+  quarantine.merge(listed, kCrashTime);
+  EXPECT_TRUE(quarantine.in_force().empty());
+}
+
 TEST(Quarantine, KeepsTheNewestEntries) {
   Quarantine quarantine;
   for (int i = 0; i < 100; ++i) quarantine.merge({crash_of(i, kCrashTime - env::Duration(i))}, kCrashTime);

@@ -213,7 +213,9 @@ std::vector<Map> Information::settings(const cypher::ProcedureContext& caller) {
 
 Status Information::check_quarantine(const env::StatementIdentity& statement) const {
   if (quarantine_.empty()) return {};
-  const auto entry = quarantine_.find(statement.fingerprint, statement.user, statement.database);
+  auto entry = quarantine_.find(statement.fingerprint, statement.user, statement.database);
+  const std::string_view login = replication::login_of(statement.client, statement.user);
+  if (!entry) entry = quarantine_.find(statement.fingerprint, login, statement.database);
   return entry ? quarantine_error(*entry, clock_.wall()) : Status();
 }
 

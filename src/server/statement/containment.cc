@@ -4,6 +4,11 @@
 
 namespace graft::server {
 
+std::string reported_client(const StatementSetting& setting) {
+  if (setting.impersonator.empty()) return setting.client;
+  return replication::impersonating_client(setting.impersonator, setting.client);
+}
+
 Status check_quarantine(const StatementSetting& setting, uint64_t fingerprint) {
   const replication::Quarantine& quarantine = *setting.services->quarantine;
   if (quarantine.empty()) return {};

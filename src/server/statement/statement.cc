@@ -135,7 +135,7 @@ cypher::ExecutionOptions execution_options(const StatementSetting& setting, cons
     options.random = statement.sources.get();
   }
   options.database = setting.database->name();
-  options.client = setting.client;
+  options.client = reported_client(setting);
   options.moment = setting.database->moment_text;
   options.change_wait = statement.change_wait;
   options.server_calls = statement.server_calls;
