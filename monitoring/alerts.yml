@@ -134,15 +134,8 @@ groups:
           description: Its trace says why. lgraph_backup list shows what can be restored.
 
       - alert: GraftCertificateExpires
-        expr: graft_certificate_expiry_timestamp_seconds - time() < 30 * 86400
+        expr: max by (job) (graft_problems{kind="certificate_expires"}) > 0
         labels: {severity: warning}
         annotations:
-          summary: "The certificate of {{ $labels.instance }} expires in {{ $value | humanizeDuration }}."
-          description: Replace the files server_cert and server_key; the server takes them by itself.
-
-      - alert: GraftClientAuthorityExpires
-        expr: graft_client_ca_expiry_timestamp_seconds - time() < 30 * 86400
-        labels: {severity: warning}
-        annotations:
-          summary: "An authority in client_ca of {{ $labels.instance }} expires in {{ $value | humanizeDuration }}."
-          description: Add its successor to the file client_ca, give the clients new certificates, then remove it.
+          summary: A certificate in server_cert or client_ca expires soon.
+          description: lgraph_server -d status names the member and the file. The server takes a new file by itself.

@@ -197,9 +197,12 @@ def failing_job(cluster: Cluster, _: Mount) -> Case:
     yield
     leader = cluster.leader()
     wait_for(lambda: leader.raft_status()["format"] >= 6, "the format with jobs")
-    leader.write("CALL apoc.periodic.repeat($name, 'UNWIND [0] AS i CREATE ({x: 1 / i})', 1)", {"name": SECRET})
+    leader.write("CREATE DATABASE shop WAIT")
+    with leader.driver() as driver:
+        job = "CALL apoc.periodic.repeat($name, 'UNWIND [0] AS i CREATE ({x: 1 / i})', 1)"
+        driver.execute_query(job, name=SECRET, database_="shop")
     yield leader
-    leader.write("CALL apoc.periodic.cancel($name)", {"name": SECRET})
+    leader.write("STOP DATABASE shop")
 
 
 def writer_before_a_better_leader(cluster: Cluster, _: Mount) -> Case:

@@ -123,7 +123,7 @@ def test_programs_show_a_certificate(strict, tmp_path, command):
     ],
 )
 def test_check_looks_30_days_ahead(tmp_path, key, days, code, words):
-    issued = {name: Issued(tmp_path, name, days if name == key else 365) for name in ("server_cert", "client_ca")}
+    issued = {name: Issued(tmp_path, name, days if name == key else 365, -365) for name in ("server_cert", "client_ca")}
     keys = {**issued["server_cert"].keys, "ssl_auth": "required", "client_ca": str(issued["client_ca"].file)}
     done = Server.standalone(tmp_path, **keys).command("--check")
     told = [line for line in (done.stdout + done.stderr).splitlines() if " expire" in line]
@@ -131,8 +131,14 @@ def test_check_looks_30_days_ahead(tmp_path, key, days, code, words):
     assert all(f"'{key}'" in line and f"{words} {issued[key].end:%FT%TZ}" in line for line in told)
 
 
+@pytest.mark.parametrize("days_left", [7, 2, 1])
+def test_a_certificate_for_a_week_is_announced_in_its_last_quarter(tmp_path, days_left):
+    done = Server.standalone(tmp_path, **Issued(tmp_path, "server", days_left, days_left - 7).keys).command("--check")
+    assert ("expires at" in done.stdout) == (days_left == 1)
+
+
 def test_a_server_announces_the_expiry_and_keeps_a_valid_certificate(tmp_path):
-    soon = Issued(tmp_path, "server", ends=20)
+    soon = Issued(tmp_path, "server", ends=20, begins=-365)
     with Server.standalone(tmp_path, **soon.keys) as server:
         warning = f"expires at {soon.end:%FT%TZ}"
         server.wait_serving()

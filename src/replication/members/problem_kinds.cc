@@ -71,7 +71,8 @@ constexpr ProblemTraits kProblemKinds[] = {
     {.kind = ProblemKind::kStoredStatement,
      .name = "stored_statement",
      .event = "has a failing trigger or job",
-     .remedy = "Read the error in apoc.trigger.list() or apoc.periodic.list(). The leader's log names the database"},
+     .remedy = "Read the error in apoc.trigger.list() or apoc.periodic.list(). The leader's log names the database. "
+               "A job that has failed for good is listed until apoc.periodic.cancel() removes it"},
     {.kind = ProblemKind::kHandoverBlocked,
      .name = "handover_blocked",
      .event = "cannot hand over its leadership",

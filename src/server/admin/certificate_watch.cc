@@ -9,7 +9,7 @@
 namespace graft::server {
 namespace {
 
-constexpr env::Duration kExpiryNotice = std::chrono::days(30);  // as in monitoring/alerts.yml
+constexpr env::Duration kExpiryNotice = std::chrono::days(30);
 constexpr env::Duration kExpiryReminder = std::chrono::days(1);
 
 void add_expiry_warning(const char* key, const std::string& what, const env::Validity& validity, env::Duration now,
@@ -19,10 +19,12 @@ void add_expiry_warning(const char* key, const std::string& what, const env::Val
                     fmt::format("{} {}", state, env::utc_time_text(time))});
   };
   constexpr std::string_view kRenew = "replace the file; a running server takes it by itself";
+  // A short-lived certificate is renewed after about two thirds of its lifetime.
+  const env::Duration notice = std::min(kExpiryNotice, validity.end / 4 - validity.begin / 4);
   if (now > validity.end) add(true, "expired at", validity.end, kRenew);
   else if (now < validity.begin)
     add(true, "is not valid before", validity.begin, "check this machine's clock, or replace the file");
-  else if (validity.end - now <= kExpiryNotice) add(false, "expires at", validity.end, kRenew);
+  else if (validity.end - now <= notice) add(false, "expires at", validity.end, kRenew);
 }
 
 void report_certificates(const std::vector<CertificateWarning>& warnings, replication::Problems& problems) {

@@ -1,6 +1,6 @@
 #pragma once
 
-// Warns about the expiry of server_cert and client_ca, starting 30 days ahead.
+// Warns about the expiry of server_cert and client_ca, in the last 30 days or the last quarter of the lifetime.
 
 #include <optional>
 #include <string>

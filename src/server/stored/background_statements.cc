@@ -155,14 +155,14 @@ bool BackgroundStatements::check(const std::shared_ptr<Tracked>& tracked, const 
   const bool is_paused = stored.runs_in_background() && progress.incarnation != graph::database_incarnation(view);
   const std::optional<Status>& outcome = tracked->unrecorded_outcome;
   tracked->next_check = now() + kStoredCheckInterval;
+  const bool is_closed = !database || !graph::check_writable(*database).ok();
   tracked->failing =
-      database && !is_paused &&
+      !is_closed && !is_paused &&
       (!progress.error.empty() || tracked->failed_attempts > kUnreportedAttempts || (outcome && !outcome->ok()) ||
        is_far_behind(view, *database, progress.cursor, 1000 * round.now_ms()) ||
        (stored.guards_commits() && !database->copying &&
         !BackgroundTask{sessions_, tracked->database, tracked->stored}.owners_setting(view).ok()));
   const bool is_scheduled = graph::is_scheduled(view, stored, progress);
-  const bool is_closed = !database || !graph::check_writable(*database).ok();
   tracked->holds_up_queue =
       is_scheduled && progress.error.empty() && stored.occasion == graph::StoredStatement::Occasion::kOnce;
   tracked->was_closed = progress.in_batches && (tracked->was_closed || is_closed);
