@@ -156,15 +156,17 @@ void ClusterMonitor::judge_members(const ReplicaStatus& status) {
     health.member = member;
     health.leads = member.id == status.leader;
     if (status.leader == 0) health.lag.reset();  // only a leader can tell how much has been committed
-    if (member.id == options_.self && status.is_cut_off() && health.reason.empty())
-      health.reason = "it has no contact with a leader, so its lag is unknown";
+    const bool is_cut_off = member.id == options_.self && status.is_cut_off() && health.reason.empty();
+    if (is_cut_off) health.reason = "it has no contact with a leader, so its lag is unknown";
     board_.set_lagging(member.id, health.health == Health::kLagging);
     const MemberSpeed& speed = *status.speed(member.id);
     health.profile = speed.profile;
     health.round_trip = speed.round_trip;
     if (speed.slow && health.reason.empty() && watched.shown.health != Health::kLagging)
       health.reason = "its disk or its links are much slower than those of the other members";
-    if ((health.health == Health::kUp || health.health == Health::kLagging) && !health.reason.empty())
+    // Where nobody leads, `no_leader` is the problem, and this member is not at fault.
+    const bool is_at_fault = !health.reason.empty() && (!is_cut_off || status.reported_leader != 0);
+    if ((health.health == Health::kUp || health.health == Health::kLagging) && is_at_fault)
       health.degraded_since = watched.shown.degraded_since.value_or(wall);
     if (!health.last_seen) health.since = history_.away_since(member.id).value_or(health.since);
     if (member.id != options_.self && status.state != ReplicaState::kRemoved)

@@ -15,7 +15,7 @@ void add_problem_of_health(const MemberHealth& member, const ReplicaStatus& stat
   switch (member.health) {
     case Health::kAway:
       // Nobody should bring back the members of a cluster that has been replaced.
-      if (!status.fenced) add(ProblemKind::kAway, "the member does not answer");
+      if (!status.fenced) add(ProblemKind::kAway, "the member is away: " + member.reason);
       return;
     case Health::kFailed: return add(ProblemKind::kFailed, "the member has stopped serving: " + member.reason);
     case Health::kHealing: return add(ProblemKind::kHealing, member.reason);

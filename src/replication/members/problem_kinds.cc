@@ -83,7 +83,7 @@ constexpr ProblemTraits kProblemKinds[] = {
      .stops_writes = true,
      .cluster_wide = true,
      .remedy = "Unless an election ends this within seconds, start a majority of the voters or repair their network"},
-    {.kind = ProblemKind::kAway, .name = "away", .remedy = "Start the member, or repair its machine or the network"},
+    {.kind = ProblemKind::kAway, .name = "away", .remedy = "Unless the cause names a remedy, start the member, or repair its machine or the network"},
     {.kind = ProblemKind::kFailed,
      .name = "failed",
      .critical = true,

@@ -32,7 +32,7 @@ const Track = ({ member, entries, leads }: { member: Member; entries: number | n
 };
 
 const lagText = (member: Member, entries: number | null) => {
-  if (entries === null) return 'not heard yet';
+  if (entries === null) return member.applied === undefined ? 'not heard yet' : 'no leader';
   if (entries > 0) return `${number(entries)} behind`;
   return alive(member) ? 'level' : 'when last seen';
 };
