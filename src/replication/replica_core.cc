@@ -113,9 +113,12 @@ Status ReplicaCore::start_peers() {
                                          role(roles_.background), [this](Error error) { fail(std::move(error)); });
   reinstatement_answers_ = std::make_unique<ReinstatementAnswers>(
       board_, *directory_, *starts_, *peers_,
-      [this]() -> std::optional<Promises> {
-        if (files_->healing()) return std::nullopt;  // an answer also vouches for the list of voters, which is lost
-        return running_ ? running_->promises() : files_->promises();
+      [this](ReinstateAnswer* answer) {
+        const std::optional<Promises> promises = running_ ? running_->promises() : files_->promises();
+        answer->promises = promises.value_or(Promises{});
+        // Such an answer also vouches for the list of voters, which a healing member has lost.
+        if (promises && !files_->healing()) answer->kind = ReinstateAnswer::Kind::kPromises;
+        else answer->waits_too = reinstater_ && !running_;
       },
       raft, role(roles_.log));
   return {};

@@ -48,6 +48,7 @@ std::string encode_reinstate_answer(const ReinstateAnswer& answer) {
   writer.u64(answer.promises.term);
   writer.u64(answer.promises.log.term);
   writer.u64(answer.promises.log.index);
+  writer.u8(answer.waits_too ? 1 : 0);
   return out;
 }
 
@@ -65,6 +66,7 @@ Result<ReinstateAnswer> decode_reinstate_answer(std::string_view bytes) {
   answer.promises.term = reader.u64();
   answer.promises.log.term = reader.u64();
   answer.promises.log.index = reader.u64();
+  answer.waits_too = reader.ok() && !reader.done() && reader.u8() == 1;
   if (!reader.ok() || kind < 1 || kind > 5) return malformed_reinstate("answer");
   answer.kind = static_cast<ReinstateAnswer::Kind>(kind);
   return answer;
@@ -97,26 +99,34 @@ void Reinstatement::start_round() {
   asked_ = known_.size();
 }
 
-// The voters that have not reported their promises; empty if all have.
+// The voters that have not reported their promises; empty if all have. Voters that wait like this member would wait for
+// each other for ever, so a majority that has reported stands in for them.
 std::string Reinstatement::missing() const {
   std::string text;
+  size_t reported = 0;
+  bool all_others_wait = true;
   for (const Member& member : members_) {
     if (member.id == self_ || member.learner || member.promoting) continue;
     const auto heard = round_.find(member.id);
-    if (heard != round_.end() && heard->second.ok() && heard->second->kind == ReinstateAnswer::Kind::kPromises)
+    const bool answered = heard != round_.end() && heard->second.ok();
+    if (answered && heard->second->kind == ReinstateAnswer::Kind::kPromises) {
+      ++reported;
       continue;
+    }
+    all_others_wait = all_others_wait && answered && heard->second->waits_too;
     const std::string why = heard == round_.end() ? "not asked yet"
                             : heard->second.ok()  ? heard->second->text
                                                   : heard->second.error().message;
     text += fmt::format("{}node {}: {}", text.empty() ? "" : "; ", member.id, why);
   }
-  return text;
+  const size_t voters = std::ranges::count_if(members_, &Member::has_vote);
+  return all_others_wait && 2 * reported > voters ? "" : text;
 }
 
 Promises Reinstatement::promised() const {
   Promises most;
   for (const auto& [id, answer] : round_) {
-    if (!answer.ok() || answer->kind != ReinstateAnswer::Kind::kPromises) continue;
+    if (!answer.ok() || (answer->kind != ReinstateAnswer::Kind::kPromises && !answer->waits_too)) continue;
     most.term = std::max(most.term, answer->promises.term);
     most.log = std::max(most.log, answer->promises.log);
   }

@@ -44,6 +44,8 @@ struct ReinstateAnswer {
   raft::LogIndex applied = 0;  // the responder's
   std::vector<Member> members;
   Promises promises;  // kPromises: the responder's own, as a voter
+  // kLater: the responder cannot heal before it is reinstated itself. `promises` are those in its log, if it has one.
+  bool waits_too = false;
 };
 std::string encode_reinstate_answer(const ReinstateAnswer& answer);
 Result<ReinstateAnswer> decode_reinstate_answer(std::string_view bytes);

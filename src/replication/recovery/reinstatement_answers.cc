@@ -55,12 +55,8 @@ void ReinstatementAnswers::tell_promises(const Respond& respond) const {
   ReinstateAnswer answer;
   answer.applied = board_.status().raft.applied;
   answer.members = directory_.members();
-  if (const std::optional<Promises> promises = promises_()) {
-    answer.kind = ReinstateAnswer::Kind::kPromises;
-    answer.promises = *promises;
-  } else {
-    answer.text = "is being rebuilt itself";
-  }
+  promises_(&answer);
+  if (answer.kind != ReinstateAnswer::Kind::kPromises) answer.text = "is being rebuilt itself";
   respond(encode_reinstate_answer(answer));
 }
 

@@ -17,9 +17,9 @@ class ReinstatementAnswers {
   // A recently heard member may be restarting, so another process may not replace it yet.
   static constexpr env::Duration kSilence = std::chrono::seconds(5);
 
-  // promises: this member's own; nothing while it is being rebuilt.
+  // promises: fills in this member's own, as far as it knows them.
   ReinstatementAnswers(const StatusBoard& board, const PeerDirectory& directory, PeerStarts& starts,
-                       PeerTransport& transport, std::function<std::optional<Promises>()> promises,
+                       PeerTransport& transport, std::function<void(ReinstateAnswer*)> promises,
                        env::RoleHandle raft_role, env::RoleHandle log_role)
       : board_(board),
         directory_(directory),
@@ -40,7 +40,7 @@ class ReinstatementAnswers {
   const PeerDirectory& directory_;
   PeerStarts& starts_;
   PeerTransport& transport_;
-  const std::function<std::optional<Promises>()> promises_;
+  const std::function<void(ReinstateAnswer*)> promises_;
   env::RoleHandle role_;
   env::RoleHandle log_role_;
 };

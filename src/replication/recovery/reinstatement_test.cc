@@ -63,6 +63,20 @@ TEST(Reinstatement, WaitsForEachVoterAndNamesIt) {
   EXPECT_EQ(std::get<Reinstatement::Wait>(step).reason, "node 3: no answer in time");
 }
 
+TEST(Reinstatement, AMajorityStandsInForAVoterThatWaitsToo) {
+  ReinstateAnswer waits = no(ReinstateAnswer::Kind::kLater, "is being rebuilt itself");
+  const ReinstateAnswer heals = waits, whole = promises(7, {4, 90});
+  waits.waits_too = true;
+  waits.promises = {8, {4, 95}};
+  waits = decode_reinstate_answer(encode_reinstate_answer(waits)).value();
+  Reinstatement r(1, nodes({1, 2, 3, 4, 5}), 5, {});
+  EXPECT_TRUE(is<Reinstatement::Wait>(round(r, {{2, heals}, {3, whole}, {4, whole}, {5, whole}})));
+  EXPECT_TRUE(is<Reinstatement::Wait>(round(r, {{2, waits}, {3, waits}, {4, whole}, {5, whole}})));
+  const Answers answers{{2, waits}, {3, whole}, {4, whole}, {5, whole}};
+  EXPECT_TRUE(is<Reinstatement::Bind>(round(r, answers)));
+  EXPECT_EQ(std::get<Reinstatement::Done>(round(r, answers)).forgotten, waits.promises);
+}
+
 TEST(Reinstatement, AnAnswerThatFailsInTheBindingRoundBeginsAnew) {
   Reinstatement r(1, nodes({1, 2}), 5, {});
   EXPECT_TRUE(is<Reinstatement::Bind>(round(r, {{2, promises(7, {4, 90})}})));
