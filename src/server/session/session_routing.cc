@@ -185,6 +185,11 @@ void SessionRouting::redirect_late_read(env::Duration waited) {
     if (!leader_is_sooner) return;
     session_.give_up_wait();
     begin_on_leader();
+  } else if (status.is_cut_off() && status.reported_leader == 0 && !status.hears_majority()) {
+    session_.give_up_wait();
+    session_.fail({ErrorCode::kUnavailable,
+                   "The request needs a leader, and there is none: no majority of the voters can be reached from this "
+                   "member. Start the missing members, or repair their network."});
   } else if (status.is_cut_off() || (own != nullptr && own->slow)) {
     session_.give_up_wait();
     session_.fail(
