@@ -28,7 +28,8 @@ COPY --from=build /stage/usr/local/ /usr/local/
 ENV GRAFT_RUN_AS=graft
 VOLUME ["/var/lib/lgraph/data", "/var/log/lgraph_log"]
 EXPOSE 7070 7687 7688
+# The exit code 2 means that the cluster refuses writes, which a restart of this container would not mend.
 HEALTHCHECK --interval=10s --timeout=10s --start-period=5m \
-  CMD graft-running-server -d status || exit 1
+  CMD graft-running-server -d status || test $? = 2
 ENTRYPOINT ["tini", "--", "graft-entrypoint"]
 CMD ["lgraph_server", "-c", "/usr/local/etc/lgraph.json", "-d", "run"]

@@ -2,13 +2,13 @@
 groups:
   - name: graft
     rules:
-      - alert: GraftNoLeader
-        expr: max by (job) (graft_leader_known) == 0
+      - alert: GraftWritesRefused
+        expr: max by (job) (graft_writes_accepted) == 0
         for: 15s
         labels: {severity: critical}
         annotations:
-          summary: The cluster has no leader. Writes fail, reads go on.
-          description: More than half of the voters are down or cannot reach one another. Bring one back.
+          summary: The cluster commits no writes. Reads go on.
+          description: lgraph_server -d status on any member gives the cause and the remedy.
 
       - alert: GraftMemberDown
         expr: up{job="graft"} == 0
@@ -25,7 +25,7 @@ groups:
           description: Its log has a crash report, unless the process was killed or the machine failed. See docs/operate/crashes.md.
 
       - alert: GraftCriticalProblem
-        expr: max by (job, kind) (graft_problems{kind=~"fenced|audit_log"}) > 0
+        expr: count by (job, kind, member) (graft_problem_start_timestamp_seconds{severity="critical", kind!="no_leader"})
         labels: {severity: critical}
         annotations:
           summary: "The cluster has the problem {{ $labels.kind }}."
@@ -61,13 +61,6 @@ groups:
           summary: "{{ $labels.instance }} has seen {{ $value | humanize }} elections in 15 minutes."
           description: Each one interrupts writes. The network loses messages, or a machine or disk is overloaded.
 
-      - alert: GraftStatementQuarantined
-        expr: max by (job) (graft_quarantined_statements) > 0
-        labels: {severity: critical}
-        annotations:
-          summary: A statement has crashed a member, and all members refuse that statement.
-          description: CALL dbms.quarantine.list() names the user and the client. See docs/operate/crashes.md.
-
       - alert: GraftStoredStatementFailing
         expr: max by (job) (graft_stored_statements_failing) > 0
         for: 1m
@@ -82,12 +75,6 @@ groups:
         annotations:
           summary: "Statements have failed on {{ $labels.instance }} because of a bug in Graft."
           description: The lines of the component "bug" in that member's log have the statements. See docs/operate/crashes.md.
-
-      - alert: GraftWritesRefused
-        expr: graft_disk_free_bytes < graft_disk_needed_bytes
-        labels: {severity: critical}
-        annotations:
-          summary: "The disk of {{ $labels.instance }} is full: it takes no writes."
 
       - alert: GraftDiskNearlyFull
         expr: graft_disk_free_bytes < 4 * graft_disk_needed_bytes

@@ -18,6 +18,8 @@ constexpr env::Duration kScheduleTick = std::chrono::seconds(1);
 constexpr env::Duration kArchiveInterval = std::chrono::seconds(5);
 constexpr env::Duration kRetryInterval = std::chrono::seconds(30);
 constexpr env::Duration kConfirmTime = std::chrono::seconds(5);
+// A step that takes a whole interval makes the next backup overdue. The log archive cannot wait for a long interval.
+constexpr env::Duration kLeastPatience = 2 * kConfirmTime, kMostPatience = std::chrono::minutes(1);
 
 bool is_serving_leader(const replication::ReplicaStatus& status) {
   return status.state == replication::ReplicaState::kServing && status.raft.role == raft::Role::kLeader;
@@ -60,6 +62,18 @@ Status Schedule::start(env::FileSystem& fs) {
   if (options_.archive) replica_.set_archived(0);
   role_.post([this] { tick(); });
   return {};
+}
+
+void Schedule::watch_on(env::TaskRunner& watch) {
+  if (options_.location.empty()) return;
+  watch.post_after(kScheduleTick, [this, &watch] { watch_on(watch); });
+  const env::Duration patience = std::clamp(options_.interval, kLeastPatience, kMostPatience);
+  if (++ticks_without_step_ != patience / kScheduleTick || cancelled_) return;
+  if (options_.archive) replica_.set_archived(replication::kNoArchive);  // as after a failure
+  if (problems_.has(replication::ProblemKind::kBackup)) return;
+  const std::string reason = fmt::format("{} has not answered for {} s", options_.location, in_seconds(patience));
+  note_failure(reason);
+  env::trace(env::TraceLevel::kError, "backup", "{}", reason);
 }
 
 std::string Schedule::report() const {
@@ -127,6 +141,7 @@ void Schedule::end_tick(const Status& done) {
     env::trace(env::TraceLevel::kError, "backup", "backing up to {} failed, and resumes in {} s: {}", options_.location,
                in_seconds(pause), done.error().message);
   }
+  ticks_without_step_ = -(pause / kScheduleTick);
   role_.post_after(pause, [this] { tick(); });
 }
 
@@ -179,6 +194,7 @@ Result<Source> Schedule::pin(bool confirmed) const {
 }
 
 Status Schedule::check_running() const {
+  ticks_without_step_ = 0;
   return cancelled_ ? Error{ErrorCode::kCancelled, "the server is stopping"} : Status();
 }
 

@@ -26,9 +26,10 @@ class Schedule {
   Schedule(Options options, replication::Replica& replica, env::TaskRunner& role, const env::Clock& clock,
            env::Random& random, prometheus::Registry& metrics, replication::Problems& problems);
 
-  Status start(env::FileSystem& fs);    // kInvalidArgument: the location is malformed, or lacks credentials
-  void cancel() { cancelled_ = true; }  // any thread: the work in progress ends soon
-  std::string report() const;           // any thread: one line on how the backups are going; empty without a schedule
+  Status start(env::FileSystem& fs);      // kInvalidArgument: the location is malformed, or lacks credentials
+  void watch_on(env::TaskRunner& watch);  // after start: another role reports a repository that hangs
+  void cancel() { cancelled_ = true; }    // any thread: the work in progress ends soon
+  std::string report() const;             // any thread: one line on how the backups are going; empty without a schedule
 
  private:
   // The leader's cached view of the repository.
@@ -53,7 +54,7 @@ class Schedule {
   Result<Source> pin(bool confirmed) const;
   Status check_base(const std::string& cluster);
   Status archive(const Source& source);
-  Status check_running() const;
+  Status check_running() const;  // at each step of the work
   Status keep_up();
   Status take_backup(const Source& source);
   void remove_old_backups(const std::string& cluster);
@@ -69,6 +70,7 @@ class Schedule {
   prometheus::Gauge& last_success_;
   prometheus::Counter& failures_;
   std::atomic<bool> cancelled_{false};
+  mutable std::atomic<int64_t> ticks_without_step_{0};  // counted, so that a pause of the process is no hang
   std::unique_ptr<ObjectStore> store_;
   std::unique_ptr<Repository> repository_;
   raft::Term known_in_ = 0;  // the term in which known_ was read; 0: read it again

@@ -2,6 +2,7 @@
 
 #include <array>
 
+#include "replication/disk/disk_room.h"
 #include "replication/test_replica.h"
 
 namespace graft::replication {
@@ -250,6 +251,46 @@ TEST_F(FullDiskTest, EverywhereRefusesWritesAndNothingElseUntilThereIsRoom) {
   }
   for (TestDisk& disk : disks_) disk.free = uint64_t{1} << 39;
   EXPECT_TRUE(eventually([&] { return try_write().ok(); }));
+}
+
+TEST_F(FullDiskTest, ACommitThatFitsOnNoMajorityIsRefusedAlone) {
+  start_on_disks();
+  TestNode& first = leader();
+  const auto large = std::make_shared<TestWork>([](graph::GraphTransaction& t, bool) -> Result<ClientWrite::Outcome> {
+    for (int i = 0; i < 1000; ++i)
+      GRAFT_TRY(t.create_node({}, {{t.property_key("text"), graph::Value::string(std::string(1000, 'x'))}}));
+    return ClientWrite::Outcome::kDone;
+  });
+  const raft::MemberId one = first.id() % 3 + 1, other = one % 3 + 1;
+  for (const raft::MemberId id : {one, other}) disks_[id - 1].free = DiskRoom::kMinFree + (3 << 19);
+  const auto is_known = [&](raft::MemberId id) {
+    return first.replica().status().speed(id)->profile.spare_bytes < (2 << 20);
+  };
+  ASSERT_TRUE(eventually([&] { return is_known(one) && is_known(other); }));
+  const env::Duration reported = environment_->now();
+  ASSERT_TRUE(eventually([&] { return environment_->now() > reported + std::chrono::milliseconds(200); }));  // a tick
+  EXPECT_NE(first.write(large).error().message.find("majority"), std::string::npos);
+  EXPECT_TRUE(first.write(create_node("person", 2)).ok());
+  disks_[one - 1].free = uint64_t{1} << 39;
+  EXPECT_TRUE(eventually([&] { return first.write(large).ok(); }));
+}
+
+TEST_F(ClusterTest, AllMembersSayThatWritesAreRefusedWhileNoneCompletes) {
+  start_three();
+  const auto all_say = [&](bool accepted) {
+    const auto says = [&](const auto& n) { return n->replica().problems().writes_accepted == accepted; };
+    return eventually([&] { return std::ranges::all_of(nodes_, says); }, kTestTimeout);
+  };
+  for (const auto hang : {&TestNode::hang_log, &TestNode::hang_apply}) {
+    write_somewhere(1);
+    ASSERT_TRUE(all_say(true));
+    const ReleaseFlag released = std::make_shared<std::atomic<bool>>(false);
+    for (auto& n : nodes_) std::invoke(hang, *n, released);
+    leader().replica().autocommit(create_node("person", 2), [](const Result<CommitOutcome>&) {});
+    EXPECT_TRUE(all_say(false));
+    *released = true;
+  }
+  EXPECT_TRUE(all_say(true));
 }
 
 TEST_F(ClusterTest, CleanStopHandsLeadershipOver) {

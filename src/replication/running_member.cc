@@ -287,6 +287,7 @@ void RunningMember::on_tick(const raft::RaftStatus& status) {
   else flow_.clear();
   context_.options.metrics->back_pressure.Set(static_cast<double>(flow_.level()));
   room_watch_.on_tick(status);
+  progress_.on_tick(status, flow_.level() == BackPressure::Level::kAllWait);
   context_.snapshots.on_tick(status);
   if (++ticks_ % kPollTicks == 0) poll_background();
   if (ticks_ % kChargeTicks == 0) context_.background.post([this] { charge_pages(); });

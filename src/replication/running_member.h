@@ -17,6 +17,7 @@
 #include "replication/consensus/room_watch.h"
 #include "replication/disk/size_counter.h"
 #include "replication/health/cluster_monitor.h"
+#include "replication/health/progress_watch.h"
 #include "replication/maintenance/scheduler.h"
 #include "replication/recovery/checkpointer.h"
 #include "replication/recovery/doubts.h"
@@ -168,6 +169,7 @@ class RunningMember final : public ApplierHost, public RaftDriverHost, public Sn
       {self_, chain_, lane_, context_.board, context_.transport, context_.clock, context_.raft, context_.background}};
   ClusterWatch cluster_watch_;
   RoomWatch room_watch_;
+  ProgressWatch progress_{context_.board, admission_, context_.clock};
   OutcomeInquiry outcomes_;
   Doubts doubts_;
   HealOffers heal_offers_;

@@ -94,7 +94,8 @@ void PosixServer::stop_role(env::TaskRunner& role) {
   }
   const auto stop = [&role] { dynamic_cast<env::ThreadRunner&>(role).stop(); };
   if (&role != &backup_ || config_.backup_to.empty()) return stop();
-  env::finish_stop_within(kBackupStopTime, "the repository in 'backup_to' does not answer: the stop does not wait", stop);
+  env::finish_stop_within(kBackupStopTime, "the repository in 'backup_to' does not answer: the stop does not wait",
+                          stop);
 }
 
 Status PosixServer::probe(bool running) {

@@ -163,7 +163,8 @@ int show_status(const Config& config) {
   const Result<std::string> report = env::ask_status(pid_path(config));
   if (report.ok()) {
     fmt::print("{}", *report);
-    return reports_ready(*report) ? 0 : 1;
+    if (!reports_ready(*report)) return 1;
+    return reports_refused_writes(*report) ? 2 : 0;
   }
   const bool stopped = report.error().code == ErrorCode::kNotFound;
   fmt::print("state:     {}\nreason:    {}\ndata:      {}\n", stopped ? "stopped" : "unknown", report.error().message,

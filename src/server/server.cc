@@ -37,7 +37,8 @@ constexpr env::Duration kReplicaStopTime = std::chrono::seconds(20);
 constexpr env::Duration kDrainTime = replication::kLongestSilenceAtStop;    // for open transactions
 constexpr env::Duration kLastAnswersTime = std::chrono::milliseconds(500);  // for the errors of unfinished requests
 
-constexpr env::Duration kCrashIsShownFor = std::chrono::minutes(15);
+// For roles whose tasks are long on a slow disk, and for which no client waits.
+constexpr env::Duration kLongestBackgroundTask = std::chrono::minutes(1);
 
 constexpr uint64_t kLogKeptForArchive = 256 << 20;
 
@@ -111,8 +112,7 @@ Server::~Server() {
   if (roles_.identity != nullptr) platform_.stop_role(*roles_.identity);
   platform_.stop_role(roles_.watch);
   for (env::TaskRunner* role : roles_.io_roles) platform_.stop_role(*role);
-  for (env::TaskRunner* role :
-       {&roles_.worker, &roles_.control, &roles_.login, &roles_.load, &roles_.backup, &roles_.helper})
+  for (env::TaskRunner* role : {&roles_.worker, &roles_.control, &roles_.login, &roles_.load, &roles_.helper})
     platform_.stop_role(*role);
   if (tenants_) tenants_->close();
   http_.reset();
@@ -123,6 +123,7 @@ Server::~Server() {
                                 &roles_.background, &roles_.prefetch})
     platform_.stop_role(*role);
   if (closing_connections_ && vector_indexes_) vector_indexes_->save_at_stop();  // only after a clean stop
+  platform_.stop_role(roles_.backup);  // last, because the process ends here if the repository hangs
   backup_sessions_.reset();
   engine_.reset();
   replica_.reset();
@@ -131,7 +132,6 @@ Server::~Server() {
 void Server::report_crash() {
   problems_->raise(replication::ProblemKind::kCrash,
                    "the member has started again after its process ended unexpectedly");
-  roles_.watch.post_after(kCrashIsShownFor, [this] { problems_->clear(replication::ProblemKind::kCrash); });
 }
 
 Status Server::start(replication::ReplicaOptions options) {
@@ -226,6 +226,7 @@ Status Server::start(replication::ReplicaOptions options) {
   GRAFT_TRY_ASSIGN(http_, HttpServer::start(doors_.http, http_services(site), {config_.host, config_.port}, tls.get()));
   http_clients_ = http_.get();
   watch_for_stalls();
+  backup_schedule_->watch_on(roles_.watch);
   watch_memory(services.past);
   roles_.load.post([this] { load_pages(); });
   if (!config_.disable_auth) roles_.login.post([this] { warn_of_default_password(); });
@@ -419,9 +420,33 @@ void Server::watch_for_stalls() {
     };
     stalls_.add({.name = "io", .runner = *roles_.io_roles[i], .on_stalled = on_silence});
   }
-  stalls_.add({"raft", roles_.raft, "this node neither votes nor replicates"});
-  stalls_.add({"log", roles_.log, "writes to the Raft log wait"});
-  stalls_.add(needed_to_lead("lane", roles_.lane, "writes wait"));
+  using replication::ProblemKind;
+  const auto standstill = [this] { return replica_->latency().standstill(); };
+  const auto raising = [this](ProblemKind kind, std::function<env::Duration()> patience, StallWatch::Role role) {
+    role.patience = std::move(patience);
+    role.on_hang = [this, kind, name = role.name, effect = role.effect](bool hangs) {
+      if (hangs && (kind == ProblemKind::kHang || replica_->leader_hint() == replica_->self()))
+        problems_->raise(kind, fmt::format("thread '{}' makes no progress: {}", name, effect), {}, name);
+      else problems_->clear(kind, name);
+    };
+    return role;
+  };
+  // The leader's own judgement of progress runs on the raft role, and sees only writes that have passed the lane.
+  stalls_.add(raising(ProblemKind::kWritesStalled, standstill,
+                      {"raft", roles_.raft, "this node neither votes nor replicates"}));
+  stalls_.add(raising(ProblemKind::kWritesStalled, standstill, needed_to_lead("lane", roles_.lane, "writes wait")));
+  stalls_.add(raising(ProblemKind::kHang, standstill, {"log", roles_.log, "writes to the Raft log wait"}));
+  const auto untraced = [](bool) {};
+  const auto long_patience = [] { return kLongestBackgroundTask; };
+  stalls_.add(
+      raising(ProblemKind::kHang, long_patience,
+              {"background", roles_.background, "checkpoints and the measuring of disk space wait", {}, {}, untraced}));
+  stalls_.add(raising(ProblemKind::kHang, long_patience,
+                      {"load", roles_.load, "certificates are not read anew", {}, {}, untraced}));
+  if (audit_log_)
+    stalls_.add({"audit", roles_.audit, "", {}, {}, untraced, standstill, [this](bool hangs) {
+                   audit_log_->note_hang(hangs);
+                 }});
   stalls_.add(needed_to_lead("apply", roles_.apply, "commits do not become visible here"));
   stalls_.add({"worker", roles_.worker, "all workers are busy, and statements wait; see SHOW TRANSACTIONS"});
   stalls_.start();

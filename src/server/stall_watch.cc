@@ -37,6 +37,8 @@ void StallWatch::look(env::Duration due) {
     }
     *probe.sent += late;  // not the role's fault
     if (now - *probe.sent < kLimit) continue;
+    probe.hangs = probe.role.on_hang && (probe.hangs || now - *probe.sent >= probe.role.patience());
+    if (probe.hangs) probe.role.on_hang(true);
     const bool begins = !std::exchange(probe.reported, true);
     if (probe.role.on_stalled) {
       probe.role.on_stalled(begins);
@@ -58,6 +60,7 @@ void StallWatch::check_blocked(Probe& probe) {
 
 void StallWatch::came_back(Probe& probe) {
   const std::optional<env::Duration> sent = std::exchange(probe.sent, std::nullopt);
+  if (std::exchange(probe.hangs, false)) probe.role.on_hang(false);
   if (!sent || !std::exchange(probe.reported, false) || probe.role.on_stalled) return;
   env::trace_limited(env::TraceLevel::kWarning, "server", "thread '{}' runs again after {}", probe.role.name,
                      env::duration_text(clock_.monotonic() - *sent));

@@ -25,6 +25,10 @@ class StallWatch {
     std::function<void()> on_blocked;
     // If given, it is called instead of tracing a stall: repeatedly, with `begins` the first time. Watch role.
     std::function<void(bool begins)> on_stalled;
+    // Both or neither; watch role. on_hang(true) is called repeatedly while a stall has outlasted the patience, and
+    // on_hang(false) once when the role runs again.
+    std::function<env::Duration()> patience;
+    std::function<void(bool hangs)> on_hang;
   };
 
   StallWatch(env::TaskRunner& watch, const env::Clock& clock) : watch_(watch), clock_(clock) {}
@@ -36,7 +40,7 @@ class StallWatch {
   struct Probe {
     Role role;
     std::optional<env::Duration> sent;  // empty once it has come back
-    bool reported = false;
+    bool reported = false, hangs = false;
     env::Duration processor_time{0}, blocked_for{0};
   };
   void look(env::Duration due);

@@ -16,7 +16,8 @@ class StallWatchTest : public testing::Test {
 
   StallWatchTest() {
     stalls_.add({"lane", lane_, "writes wait", [this] { return used_; }, [this] { ++calls_; },
-                 [this](bool begins) { stalled_ += begins ? "B" : "."; }});
+                 [this](bool begins) { stalled_ += begins ? "B" : "."; }, [] { return 5s; },
+                 [this](bool hangs) { hangs_ = hangs; }});
     stalls_.start();
   }
 
@@ -34,6 +35,7 @@ class StallWatchTest : public testing::Test {
   ManualRunner lane_{clock_}, watch_{clock_};
   env::Duration used_{0};
   int calls_ = 0;
+  bool hangs_ = false;
   std::string stalled_;  // a letter for each call of on_stalled
   StallWatch stalls_{watch_, clock_};
 };
@@ -47,6 +49,15 @@ TEST_F(StallWatchTest, ABlockedRoleIsReportedUntilItRuns) {
 }
 
 TEST_F(StallWatchTest, ALongTaskIsNotBlocked) { EXPECT_EQ(calls_during(60s, Lane::kBusy), 0); }
+
+TEST_F(StallWatchTest, AStallBeyondThePatienceIsAHangUntilTheRoleRuns) {
+  calls_during(4s, Lane::kBusy);
+  EXPECT_FALSE(hangs_);
+  calls_during(2s, Lane::kBusy);
+  EXPECT_TRUE(hangs_);
+  calls_during(50ms, Lane::kIdle);
+  EXPECT_FALSE(hangs_);
+}
 
 TEST_F(StallWatchTest, APauseOfTheProcessDoesNotCount) {
   calls_during(500ms, Lane::kBlocked);

@@ -2,6 +2,7 @@
 
 import signal
 import socket
+import subprocess
 
 import neo4j
 import pytest
@@ -67,3 +68,13 @@ def test_the_environment_gives_the_first_password_only(tmp_path, monkeypatch):
             driver.execute_query("RETURN 1")
             with pytest.raises(neo4j.exceptions.AuthError):
                 server.query("RETURN 1")
+
+
+def test_an_error_of_the_surroundings_never_ends_the_attempts_of_systemd(tmp_path, monkeypatch):
+    monkeypatch.setenv("GRAFT_START_RECORD", str(tmp_path / "starts"))
+    server = Server.standalone(tmp_path)
+    (tmp_path / "file").touch()
+    for _ in range(6):
+        assert server.command("-d", "run", "--log_dir", str(tmp_path / "file/log")).returncode == 1
+    server.config_path.write_text("{")
+    assert subprocess.run([server.program, "-c", server.config_path, "-d", "run"], check=False).returncode == 78

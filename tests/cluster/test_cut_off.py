@@ -174,7 +174,7 @@ def test_a_member_whose_raft_port_is_closed_says_so_and_sends_clients_on(cluster
     assert "no leader" in wait_for(lambda: health(cut, "current")[1], "balancers are told")
     assert health(cut, "ready")[0] == 200
     wait_for(lambda: "this node is cut off from node" in status(cut), "it hears of the leader")
-    wait_for(lambda: status(cut).count("does not connect to this node") == 2, "it names the direction")
+    wait_for(lambda: status(cut).count("is away: it answers, but does not connect") == 2, "it names the direction")
     for other in others:
         wait_for(lambda s=other: "connects to this node, but cannot be reached" in status(s), "so do the others")
         wait_for(lambda s=other: health(s, "current")[0] == 200, "they are current")

@@ -1,6 +1,6 @@
 """Each kind of problem is raised and cleared, and is looked for in every place on every member.
 
-The fence is in test_promotion.py, and the page in web/tests/server.test.ts.
+The fence is in test_promotion.py, lost writes are in replica_heal_test.cc, and the page in web/tests/server.test.ts.
 """
 
 import concurrent.futures
@@ -19,7 +19,7 @@ import neo4j
 import pytest
 from harness import AUTH, BUILD, SHELL, Cluster, Server, wait_for
 from test_certificates import Issued
-from test_disks import small_disk  # noqa: F401 (a fixture)
+from test_disks import hanging_disk, small_disk  # noqa: F401 (fixtures)
 from test_monitoring import samples
 
 HEALTH = "CALL db.bolt.listRaftHealth()"
@@ -55,6 +55,7 @@ def assert_shown(server: Server, kind: str, node_id: int | None, severity: str, 
         re.DOTALL,
     )
     wait(lambda: text.search(server.command("-d", "status").stdout), "the status")
+    wait(lambda: server.command("-d", "status").returncode == (0 if accepted else 2), "the exit code")
     wait(lambda: text.search(shell(server, ":cluster")), "the shell")
     labels = f'kind="{kind}",member="{node_id or ""}",severity="{severity}"'
     wait(lambda: labels in str(now := samples(server)) and now["graft_writes_accepted"] == accepted, "the metrics")
@@ -82,6 +83,17 @@ def filled(disk: pathlib.Path, left_mb: int) -> Iterator[None]:
         os.posix_fallocate(file.fileno(), 0, shutil.disk_usage(disk).free - (left_mb << 20))
     yield
     (disk / "filler").unlink()
+
+
+@contextlib.contextmanager
+def hanging(*folders: pathlib.Path) -> Iterator[None]:
+    for folder in folders:
+        (folder / "hang").touch()
+    try:
+        yield
+    finally:
+        for folder in folders:
+            (folder / "hang").unlink()
 
 
 def one_disk(left_mb: int) -> Callable[[Cluster, Mount], Case]:
@@ -229,7 +241,36 @@ def stopped(count: int) -> Callable[[Cluster, Mount], Case]:
     return case
 
 
-# By kind: the case, the severity, whether writes go on, and a part of the event's summary.
+def hanging_logs(leader_too: bool, followers: int) -> Callable[[Cluster, Mount], Case]:
+    def case(cluster: Cluster, _: Mount) -> Case:
+        yield
+        leader = cluster.leader()
+        servers = [leader] * leader_too + cluster.followers()[:followers]
+        with concurrent.futures.ThreadPoolExecutor() as pool, hanging(*(server.directory for server in servers)):
+            pool.submit(leader.write, "CREATE ()")
+            yield servers[0] if len(servers) == 1 else None
+
+    return case
+
+
+def hanging_repository(cluster: Cluster, _: Mount) -> Case:
+    configure(*cluster.servers.values(), backup_to=str(cluster.directory / SECRET / "data"), backup_interval_s=1)
+    (cluster.directory / SECRET).mkdir()
+    yield
+    with hanging(cluster.directory / SECRET):
+        yield cluster.leader()
+
+
+def hanging_audit_log(cluster: Cluster, _: Mount) -> Case:
+    server = cluster.servers[1]
+    configure(server, audit_log_dir=str(cluster.directory / SECRET / "data"), audit_log_statements=True)
+    yield
+    with hanging(cluster.directory / SECRET):
+        server.query("RETURN 1")
+        yield server
+
+
+# By kind and variant: the case, the severity, whether writes go on, and a part of the event's summary.
 KINDS = {
     "disk_nearly_full": (one_disk(25), "warning", True, "has a nearly full disk"),
     "disk_full": (one_disk(5), "critical", True, "has a full disk"),
@@ -246,6 +287,11 @@ KINDS = {
     "handover_blocked": (writer_before_a_better_leader, "warning", True, "cannot hand over"),
     "away": (stopped(1), "warning", True, "stopped answering"),
     "no_leader": (stopped(2), "critical", False, "has no leader"),
+    "writes_stalled-all disks hang": (hanging_logs(True, 2), "critical", False, "commits no writes"),
+    "writes_stalled-two disks hang": (hanging_logs(False, 2), "critical", False, "commits no writes"),
+    "hang-one disk hangs": (hanging_logs(False, 1), "critical", True, "has a thread that hangs"),
+    "backup-it hangs": (hanging_repository, "critical", True, "cannot take backups"),
+    "audit_log-it hangs": (hanging_audit_log, "critical", True, "cannot write its audit log"),
 }
 
 
@@ -254,9 +300,16 @@ def wait_event(server: Server, summary: str) -> dict:
     return wait_for(lambda: server.query(question, {"summary": summary}), summary, 60, 0.2)[0]
 
 
-@pytest.mark.parametrize("kind", KINDS)
-def test_a_problem_is_shown_everywhere_until_it_ends(kind: str, tmp_path: pathlib.Path, small_disk: Mount) -> None:  # noqa: F811
-    make_case, severity, accepted, summary = KINDS[kind]
+@pytest.fixture
+def disks_can_hang(hanging_disk: pathlib.Path, monkeypatch: pytest.MonkeyPatch) -> None:  # noqa: F811
+    monkeypatch.setenv("LD_PRELOAD", str(hanging_disk))
+
+
+@pytest.mark.usefixtures("disks_can_hang")
+@pytest.mark.parametrize("variant", KINDS)
+def test_a_problem_is_shown_everywhere_until_it_ends(variant: str, tmp_path: pathlib.Path, small_disk: Mount) -> None:  # noqa: F811
+    kind = variant.partition("-")[0]
+    make_case, severity, accepted, summary = KINDS[variant]
     cluster = Cluster(tmp_path, disable_auth=True)  # saves hashing a password for each look
     case = make_case(cluster, small_disk)
     next(case)
@@ -273,6 +326,59 @@ def test_a_problem_is_shown_everywhere_until_it_ends(kind: str, tmp_path: pathli
             assert_cleared(server, kind)
             if event["event"] == "problem":
                 wait_event(server, f"resolved: {event['summary']}")
+
+
+@pytest.mark.usefixtures("disks_can_hang")
+def test_a_single_server_says_that_its_disk_hangs(tmp_path: pathlib.Path) -> None:
+    with Server.standalone(tmp_path) as server, concurrent.futures.ThreadPoolExecutor() as pool:
+        server.wait_serving()
+        with hanging(server.directory):
+            pool.submit(server.write, "CREATE ()")
+            assert_shown(server, "writes_stalled", None, "critical", False)
+        assert_cleared(server, "writes_stalled")
+
+
+@pytest.mark.usefixtures("disks_can_hang")
+def test_a_hanging_repository_does_not_hold_up_a_stop(tmp_path: pathlib.Path) -> None:
+    folder = tmp_path / SECRET
+    folder.mkdir()
+    with hanging(folder), Server.standalone(tmp_path, backup_to=str(folder / "data")) as server:
+        wait_for(lambda: list(folder.rglob("*.tmp")), "the backup has begun")
+        server.signal(signal.SIGTERM)
+        assert server.process.wait(60) == 0 and "the stop does not wait" in server.console()
+        assert not listed(server.start().wait_serving(), "crash")
+        server.kill()
+
+
+def test_a_full_disk_counts_before_a_stop_and_a_removal(tmp_path: pathlib.Path, small_disk: Mount) -> None:  # noqa: F811
+    cluster = Cluster(tmp_path, disable_auth=True)
+    disk = small_disk(cluster.servers[1].config["directory"])
+    with cluster, filled(disk, 5):
+        for server in cluster.servers[2], cluster.servers[3]:
+            wait_for(lambda s=server: "would cost the majority" in s.command("-d", "status").stdout, "the warning")
+        assert "would cost the majority" not in cluster.servers[1].command("-d", "status").stdout
+        wait_for(lambda: cluster.leader().node_id != 1, "another member leads")
+        with pytest.raises(neo4j.exceptions.Neo4jError, match="no majority"):
+            cluster.leader().write(f"CALL db.bolt.removeRaftNode({5 - cluster.leader().node_id})")
+
+
+def test_a_lost_quorum_is_named_and_blames_no_survivor(cluster: Cluster) -> None:
+    survivor = cluster.followers()[0]
+    assert wait_for(lambda: all(row["version"] for row in survivor.query(HEALTH)), "the versions")
+    for server in cluster.alive():
+        if server is not survivor:
+            server.kill()
+    wait_for(lambda: "no contact with a leader" in str(survivor.query(HEALTH)), "the survivor is cut off")
+    assert listed(survivor, "no_leader") and not listed(survivor, "degraded")
+    reasons = [(row["reason"], row["problems"]) for row in survivor.query(HEALTH) if not row["is_self"]]
+    assert all(reason in problems[-1]["cause"] for reason, problems in reasons)
+    with (
+        survivor.driver() as driver,
+        driver.session() as session,
+        pytest.raises(neo4j.exceptions.TransientError) as error,
+    ):
+        session.begin_transaction().run("CREATE ()").consume()
+    assert "no majority of the voters" in error.value.message
 
 
 def test_only_administrators_see_details_and_activity(tmp_path: pathlib.Path) -> None:

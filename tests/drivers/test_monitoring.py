@@ -57,6 +57,7 @@ def test_what_alerts_and_panels_name_exists(cluster, tmp_path, certificate):
         lambda: any(name.startswith("graft_member_lag") for name in samples(leader)), "the leader reports its members"
     )
     known = {name.split("{")[0] for name in samples(leader)} | {"up"}
+    known.add("graft_problem_start_timestamp_seconds")  # it has samples only during a problem: see test_problems.py
     with Server.standalone(
         tmp_path, **certificate, client_ca=certificate["server_cert"], client_cert_required=False
     ) as encrypted:

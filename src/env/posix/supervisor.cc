@@ -232,9 +232,10 @@ void limit_stop_time(Duration limit) {
     ::prctl(PR_SET_NAME, "stop-limit");
     while (!is_asked_to_stop()) std::this_thread::sleep_for(std::chrono::seconds(1));
     std::this_thread::sleep_for(limit);
-    exit_without_waiting(fmt::format("the stop has not finished in {} s, perhaps because a disk hangs: the process ends",
-                                     limit / std::chrono::seconds(1)),
-                         false);
+    exit_without_waiting(
+        fmt::format("the stop has not finished in {} s, perhaps because a disk hangs: the process ends",
+                    limit / std::chrono::seconds(1)),
+        false);
   }).detach();
 }
 

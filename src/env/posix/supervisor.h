@@ -36,8 +36,8 @@ Status record_start(const std::string& path);
 // Creates the pid file, or takes it over from the supervisor. Call when the server begins to serve.
 Result<std::unique_ptr<PidFile>> claim_pid_file(const std::string& path);
 
-// Ends the process with the exit code 1 if it still runs `limit` after SIGTERM or SIGINT, whatever its threads wait for.
-// Call once, after take_signals().
+// Ends the process with the exit code 1 if it still runs `limit` after SIGTERM or SIGINT, whatever its threads wait
+// for. Call once, after take_signals().
 void limit_stop_time(Duration limit);
 
 // Runs the last step of a stop, which the member's own files do not need. If that step takes longer than `limit`, the

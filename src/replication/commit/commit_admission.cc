@@ -108,8 +108,15 @@ Status CommitAdmission::check_room(const Write& write, uint64_t checkpoint_bytes
   if (removes && write.log_bytes <= kCommandBytes && (write.replaces_graph || !deletes)) return {};
   if (!removes || !room_.level()) GRAFT_TRY(board_.check_room());
   // The changes go to the log, and into a record of the history that may not have been made yet.
-  const std::optional<std::string> lack = room_.lacks_for_commit(checkpoint_bytes + 2 * write.log_bytes, removes);
-  return lack ? Status(no_room_error(*lack)) : Status();
+  const uint64_t bytes = checkpoint_bytes + 2 * write.log_bytes;
+  if (const std::optional<std::string> lack = room_.lacks_for_commit(bytes, removes)) return no_room_error(*lack);
+  // A commit that filled the followers' disks would have all other writes refused with it.
+  const uint64_t spare = board_.spare_bytes_of_majority();
+  if (removes || bytes <= spare) return {};
+  const uint64_t added = room_.added_by_commit(bytes);
+  if (added <= spare) return {};
+  return no_room_error(fmt::format("this commit needs {}, and the disks of a majority of the voters can spare only {}",
+                                   readable_bytes(added), readable_bytes(spare)));
 }
 
 Status CommitAdmission::check_size(const graph::DatabaseRecord& database, const storage::Fork& fork,

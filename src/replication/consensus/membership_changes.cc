@@ -202,9 +202,11 @@ void MembershipChanges::remove_other(raft::MemberId id, Done done) {
 Status MembershipChanges::check_majority_without(raft::MemberId id, const PeerReports::Unavailable& unavailable) const {
   std::vector<raft::MemberId> left = driver_.configuration().voters;
   if (std::erase(left, id) == 0) return {};  // a learner
+  // The status lags by seconds behind a member's death, so the voters have also been asked just now.
+  const ReplicaStatus status = board_.status();
   std::vector<raft::MemberId> missed;
   for (raft::MemberId voter : left) {
-    if (std::ranges::find(unavailable, voter) != unavailable.end()) missed.push_back(voter);
+    if (!status.takes_entries(voter) || std::ranges::count(unavailable, voter) != 0) missed.push_back(voter);
   }
   if ((left.size() - missed.size()) * 2 > left.size()) return {};
   return Error{

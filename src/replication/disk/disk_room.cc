@@ -201,6 +201,11 @@ std::optional<std::string> DiskRoom::lacks_for_commit(uint64_t bytes, bool only_
                      readable_bytes(needed));
 }
 
+uint64_t DiskRoom::added_by_commit(uint64_t bytes) const {
+  MutexLock lock(mutex_);
+  return bytes - std::min(bytes, needed_ - minimum_);
+}
+
 bool DiskRoom::would_exhaust_reserve(uint64_t bytes) const {
   const std::optional<Level> now = level();
   if (!now || now->free > reserve_bytes_ || bytes <= now->free) return false;

@@ -141,6 +141,7 @@ void ClusterMonitor::report_self(const ReplicaStatus& status) {
   self_report_ = {health,       status.raft.term,   self_report_.history_checksum, std::move(reason), status.leader,
                   status.ready, status.is_cut_off()};
   self_report_.fence = options_.fence();
+  self_report_.version = kVersion;
   HealthTracker& tracker = watched_[options_.self].tracker;
   tracker.on_report(self_report_);
   tracker.on_applied(status.raft.applied, commit_, clock_.monotonic());
@@ -202,7 +203,8 @@ void ClusterMonitor::record_absence(const MemberHealth& health) {
 
 void ClusterMonitor::on_peer_applied(raft::MemberId id, raft::LogIndex applied) {
   GRAFT_CHECK(role_.is_current());
-  commit_ = std::max(commit_, applied);
+  // A member with entries that the leader lacks must not make the others look as if they lagged.
+  if (const raft::MemberId leader = board_.leader(); leader == 0 || leader == id) commit_ = std::max(commit_, applied);
   watched_[id].tracker.on_applied(applied, commit_, clock_.monotonic());
 }
 

@@ -28,6 +28,15 @@ TEST_F(ProblemsTest, AProblemKeepsItsStartUntilItIsCleared) {
   EXPECT_TRUE(problems_.check(ProblemKind::kFenced).ok());
 }
 
+TEST_F(ProblemsTest, AnIncidentEndsByItself) {
+  for (int incident = 0; incident < 2; ++incident) {
+    problems_.raise(ProblemKind::kCrash, "crashed");
+    EXPECT_EQ(problems_.list().size(), 1U);
+    time_.pass(traits_of(ProblemKind::kCrash).shown_for);
+    EXPECT_TRUE(problems_.list().empty());
+  }
+}
+
 TEST_F(ProblemsTest, ReportsAreBoundedAndAnOlderReportHasNoProblems) {
   for (int i = 0; i < 100; ++i)
     problems_.raise(ProblemKind::kBackup, "fails", std::string(9000, '\n'), std::to_string(i));
@@ -36,7 +45,7 @@ TEST_F(ProblemsTest, ReportsAreBoundedAndAnOlderReportHasNoProblems) {
   EXPECT_EQ(decode_self_report(bytes).problems, problems_.list());
   EXPECT_TRUE(decode_problems(encode_problems(problems_.list()).substr(0, 600)).empty());
   std::string older = encode_self_report({.term = 7, .wall = clock_.wall()});
-  older.pop_back();
+  older.resize(older.size() - 3);  // no problems, version or stuck members
   EXPECT_EQ(decode_self_report(older).term, 7U);
 }
 

@@ -58,6 +58,9 @@ std::string encode_self_report(const SelfReport& report) {
   out.bytes(report.fence);
   out.u8(report.profile.may_doubt ? 1 : 0);
   out.bytes(encode_problems(report.problems));
+  out.bytes(report.version);
+  out.varint(report.profile.stuck.size());
+  for (const raft::MemberId id : report.profile.stuck) out.varint(id);
   return bytes;
 }
 
@@ -82,6 +85,10 @@ SelfReport decode_self_report(std::string_view bytes) {
     report.profile.may_doubt = in.u8() != 0;
   }
   if (!in.done()) report.problems = decode_problems(in.bytes());
+  if (!in.done()) {
+    report.version = env::printable(in.bytes());
+    for (uint64_t left = in.varint(); left > 0 && in.ok(); --left) report.profile.stuck.push_back(in.varint());
+  }
   if (!in.ok() || report.health > Health::kFailed) return {};
   return report;
 }
@@ -107,6 +114,7 @@ MemberHealth HealthTracker::judge(const Presence& presence, raft::LogIndex commi
   out.health = report_.health;
   out.reason = report_.reason;
   out.term = report_.term;
+  out.version = report_.version;
   out.applied = applied_;
   out.lag = lag_;
   if (const std::optional<env::Duration> contact = presence.last_contact(now)) out.last_seen = wall - (now - *contact);

@@ -32,6 +32,7 @@ struct MemberHealth {
   std::optional<env::Duration> round_trip;           // from the observing member
   std::optional<env::Duration> degraded_since = {};  // wall clock: since when a member that serves has had a `reason`
   std::vector<Problem> problems = {};  // as reported; empty for the observer, and for a member that is away
+  std::string version = {};            // as last reported; empty: not known
 };
 
 // The status that a member reports in each pong.
@@ -48,6 +49,7 @@ struct SelfReport {
   std::string quarantine = {};         // likewise; see encode_quarantine. Empty: there are no entries
   std::string fence = {};              // likewise; the certificate by which the member is fenced, if it is
   std::vector<Problem> problems = {};  // likewise
+  std::string version = {};            // likewise
 };
 std::string encode_self_report(const SelfReport& report);
 // What an older program leaves out has its default, as has all of a malformed report.

@@ -35,7 +35,8 @@ void keep_later_entry(const QuarantineEntry& entry, std::vector<QuarantineEntry>
 }
 
 // Two crashes of one user, or of one login, yield an entry for that name in all databases, which every member derives
-// alike. The subsumed entries stay, because they tell which triggers and jobs have crashed, and are cleared together with the wide entry.
+// alike. The subsumed entries stay, because they tell which triggers and jobs have crashed, and are cleared together
+// with the wide entry.
 void widen_repeated_crashes(std::vector<QuarantineEntry>* entries) {
   std::vector<QuarantineEntry> active;
   for (QuarantineEntry& entry : *entries) {
@@ -46,7 +47,8 @@ void widen_repeated_crashes(std::vector<QuarantineEntry>* entries) {
   for (const QuarantineEntry& entry : active) {
     for (const std::string_view name : {std::string_view(entry.user), login_of(entry.client, entry.user)}) {
       const auto is_alike = [&](const QuarantineEntry& other) {
-        return other.fingerprint == entry.fingerprint && (other.user == name || login_of(other.client, other.user) == name);
+        return other.fingerprint == entry.fingerprint &&
+               (other.user == name || login_of(other.client, other.user) == name);
       };
       if (std::ranges::count_if(active, is_alike) < 2) continue;
       QuarantineEntry wide = entry;

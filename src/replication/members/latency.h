@@ -53,6 +53,8 @@ struct QuorumLatency {
 
   // The time for a request to reach the leader and commit, including the wait for an fsync already in progress.
   env::Duration request() const { return 2 * round_trip + 2 * fsync; }
+  // Work that has made no step for this long hangs. A handover away from one hanging disk takes less time.
+  env::Duration standstill() const { return std::chrono::seconds(5) + request(); }
   // A pre-vote, a vote that candidate and voter each store with three fsyncs, and the new leader's first commit.
   env::Duration election() const { return 4 * round_trip + 8 * fsync; }
   // The silence that a lost and retransmitted heartbeat causes.

@@ -7,6 +7,7 @@
 #include <cstdint>
 #include <optional>
 #include <string>
+#include <vector>
 
 #include "env/clock.h"
 
@@ -27,6 +28,7 @@ struct MemberProfile {
   uint64_t archived = kNoArchive;     // its log archive has the entries up to this index; meaningful on the leader
   uint64_t spare_bytes = UINT64_MAX;  // how much more it can store before it refuses writes
   bool may_doubt = true;  // false: the member agrees with the leader's state and entries, so any lag is only slowness
+  std::vector<uint64_t> stuck = {};  // on the leader: the ids of the members whose logs do not take its entries
 
   env::Duration recent_fsync() const { return fsync_is_recent ? fsync.value_or(env::Duration(0)) : env::Duration(0); }
 };

@@ -2,6 +2,7 @@
 
 // The kinds of problems, with their declared properties. docs/operate/health.md describes them for operators.
 
+#include <chrono>
 #include <cstdint>
 #include <span>
 #include <string_view>
@@ -11,6 +12,9 @@ namespace graft::replication {
 enum class ProblemKind : uint8_t {
   kFenced,
   kNoSpace,
+  kWritesStalled,
+  kLostWrites,
+  kHang,
   kDiskFull,
   kDiskNearlyFull,
   kMemory,
@@ -39,6 +43,7 @@ struct ProblemTraits {
   bool cluster_wide = false;    // all members report the same problem, which is listed once
   const char* event = nullptr;  // follows "node 1" in an event's summary; null: the kind has events of its own, or none
   const char* remedy = "";      // {} stands for the subject
+  std::chrono::minutes shown_for{0};  // of a past incident, which nothing clears; 0: until it is cleared
 };
 
 std::span<const ProblemTraits> problem_kinds();

@@ -40,7 +40,7 @@ void Problems::raise(ProblemKind kind, std::string_view cause, std::string_view 
   MutexLock lock(mutex_);
   std::vector<Problem>& of_kind = raised_[kind];
   if (const auto known = std::ranges::find(of_kind, subject, &Problem::subject); known != of_kind.end()) {
-    problem.since = known->since;
+    if (traits_of(kind).shown_for.count() == 0) problem.since = known->since;
     *known = std::move(problem);
   } else if (of_kind.size() < kMaxSubjects) {
     of_kind.push_back(std::move(problem));
@@ -70,7 +70,12 @@ Status Problems::check(ProblemKind kind) const {
 std::vector<Problem> Problems::list() const {
   std::vector<Problem> all;
   MutexLock lock(mutex_);
-  for (const auto& [kind, of_kind] : raised_) all.insert(all.end(), of_kind.begin(), of_kind.end());
+  for (const auto& [kind, of_kind] : raised_) {
+    const env::Duration shown_for = traits_of(kind).shown_for;
+    for (const Problem& problem : of_kind) {
+      if (shown_for == env::Duration(0) || clock_.wall() - problem.since < shown_for) all.push_back(problem);
+    }
+  }
   return all;
 }
 

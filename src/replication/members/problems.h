@@ -44,7 +44,7 @@ class Problems {
 
   Problems(raft::MemberId self, const env::Clock& clock) : self_(self), clock_(clock) {}
 
-  // Raising a problem again replaces its texts, and keeps its start.
+  // Raising a problem again replaces its texts, and keeps its start unless it is a new incident.
   void raise(ProblemKind kind, std::string_view cause, std::string_view detail = {}, std::string_view subject = {});
   void clear(ProblemKind kind, std::string_view subject = {});
   // Raises the problem, or clears the problem if the cause is empty.

@@ -35,12 +35,23 @@ bool ReplicaStatus::hears_majority() const {
   return 2 * std::ranges::count_if(members, votes) > std::ranges::count_if(members, &Member::has_vote);
 }
 
+bool ReplicaStatus::takes_entries(raft::MemberId id) const {
+  const MemberSpeed *member = speed(id), *judge = speed(leader);
+  return member != nullptr && absence(id) == nullptr && member->profile.spare_bytes != 0 &&
+         (judge == nullptr || std::ranges::count(judge->profile.stuck, id) == 0);
+}
+
+bool ReplicaStatus::has_writing_majority() const {
+  const auto writes = [this](const Member& member) { return member.has_vote() && takes_entries(member.id); };
+  return 2 * std::ranges::count_if(members, writes) > std::ranges::count_if(members, &Member::has_vote);
+}
+
 bool ReplicaStatus::is_needed_for_majority() const {
   const auto voters = std::ranges::count_if(members, &Member::has_vote);
   const Member* own = find_member(members, self);
   if (voters < 3 || state != ReplicaState::kServing || own == nullptr || !own->has_vote()) return false;
   const auto stays_ready = [this](const Member& member) {
-    return member.has_vote() && member.id != self && absence(member.id) == nullptr &&
+    return member.has_vote() && member.id != self && takes_entries(member.id) &&
            !std::ranges::binary_search(not_ready, member.id);
   };
   return hears_majority() && 2 * std::ranges::count_if(members, stays_ready) <= voters;
@@ -338,7 +349,8 @@ bool StatusBoard::halt(ReplicaState state, const std::string& reason) {
     waiters.swap(waiters_);
   }
   // Only a leader has these problems, and the ticks that would clear them end here.
-  for (const ProblemKind kind : {ProblemKind::kNoSpace, ProblemKind::kHandoverBlocked, ProblemKind::kStoredStatement})
+  for (const ProblemKind kind : {ProblemKind::kNoSpace, ProblemKind::kWritesStalled, ProblemKind::kHandoverBlocked,
+                                 ProblemKind::kStoredStatement})
     problems_->clear(kind);
   env::trace(env::TraceLevel::kError, "replica", "node {} stops serving: {}", self_, reason);
   for (const Waiter& waiter : waiters) waiter.done(stopped_serving(reason));

@@ -2,6 +2,7 @@
 
 // A member's status, readable at any time: its state, the cluster's records as applied here, and the leader.
 
+#include <atomic>
 #include <cstdint>
 #include <functional>
 #include <map>
@@ -79,6 +80,10 @@ struct ReplicaStatus {
     return state == ReplicaState::kServing && leaderless_for > Presence::kAwayAfter + failover_allowance;
   }
   bool hears_majority() const;  // of the voters, with this member
+  // The member is present and has disk space, and the leader does not report that its log stands still. The headline,
+  // the warning before a stop and the check of a removal all count the voters by this rule.
+  bool takes_entries(raft::MemberId id) const;
+  bool has_writing_majority() const;
   // The voters have a majority now, and too few would be ready without this member. False with fewer than three
   // voters, where waiting cannot help.
   bool is_needed_for_majority() const;
@@ -127,6 +132,8 @@ class StatusBoard {
   Status check_serving() const;
   Error starting_error() const;  // before anything runs
   Status check_room() const { return problems_->check(ProblemKind::kNoSpace); }
+  // What a majority of the voters can store beyond their needs, if this member is among them. As of the last tick.
+  uint64_t spare_bytes_of_majority() const { return spare_bytes_of_majority_; }
   Status check_not_fenced() const { return problems_->check(ProblemKind::kFenced); }
   Presence presence(raft::MemberId id) const;
   bool misses_member() const;  // some member is away
@@ -167,9 +174,10 @@ class StatusBoard {
   void set_leader(raft::MemberId leader);
   void begin_catching_up();  // the files are open
   void set_caught_up();
-  void set_erasure(uint64_t finished, std::string leftovers);  // see MemberProfile for these three
+  void set_erasure(uint64_t finished, std::string leftovers);  // see MemberProfile for these four
   void set_archived(raft::LogIndex index);
   void set_spare_bytes(uint64_t bytes);
+  void set_stuck_members(std::vector<raft::MemberId> ids);
   void set_leaving();        // this member is about to stop or to be removed, so it is not ready
   void take_back_leaving();  // undoes one such call
   void set_placement(std::string zone, uint32_t leader_priority);
@@ -214,6 +222,7 @@ class StatusBoard {
   const env::Clock& clock_;
   const std::shared_ptr<Problems> problems_;
   LatencyMeter meter_{clock_};
+  std::atomic<uint64_t> spare_bytes_of_majority_{UINT64_MAX};
 
   mutable Mutex mutex_;
   ReplicaState state_ ABSL_GUARDED_BY(mutex_) = ReplicaState::kStarting;

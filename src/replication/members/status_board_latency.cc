@@ -91,7 +91,12 @@ void StatusBoard::update_latency(env::Duration now) {
     if (member.id == self_ || other.presence.is_away(now)) continue;
     others.push_back({member.id, &other.report.profile});
   }
-  meter_.update_quorum(others, voters / 2 + (has_vote ? 0 : 1), leader_, now);
+  const size_t needed = voters / 2 + (has_vote ? 0 : 1);
+  meter_.update_quorum(others, needed, leader_, now);
+  std::ranges::sort(others, std::greater(),
+                    [](const LatencyMeter::Voter& voter) { return voter.profile->spare_bytes; });
+  spare_bytes_of_majority_ =
+      needed == 0 || others.size() < needed ? UINT64_MAX : others[needed - 1].profile->spare_bytes;
 }
 
 void StatusBoard::set_placement(std::string zone, uint32_t leader_priority) {
@@ -114,6 +119,11 @@ void StatusBoard::set_archived(raft::LogIndex index) {
 void StatusBoard::set_spare_bytes(uint64_t bytes) {
   MutexLock lock(mutex_);
   profile_.spare_bytes = bytes;
+}
+
+void StatusBoard::set_stuck_members(std::vector<raft::MemberId> ids) {
+  MutexLock lock(mutex_);
+  profile_.stuck = std::move(ids);
 }
 
 void StatusBoard::decline_leadership(env::Duration time) {

@@ -88,6 +88,17 @@ TEST_F(StatusBoardTest, IsNeededForTheMajorityWhileAnotherIsAwayOrNotReady) {
   EXPECT_FALSE(board_.status().is_needed_for_majority());  // the majority is already lost
 }
 
+TEST_F(StatusBoardTest, IsNeededForTheMajorityWhileAnotherTakesNoEntries) {
+  hear(3, {.profile = {.spare_bytes = 0}});
+  EXPECT_TRUE(board_.status().is_needed_for_majority());
+  hear(3, {.profile = {.stuck = {2}}});  // only the leader judges
+  EXPECT_FALSE(board_.status().is_needed_for_majority());
+  hear(2, {.profile = {.stuck = {3}}});
+  EXPECT_TRUE(board_.status().is_needed_for_majority() && board_.status().has_writing_majority());
+  hear(2, {.profile = {.stuck = {1, 3}}});
+  EXPECT_FALSE(board_.status().has_writing_majority());
+}
+
 TEST_F(StatusBoardTest, OnlyASoleVoterKeepsClientsWaitingUntilItHasCaughtUp) {
   board_.begin_catching_up();
   EXPECT_FALSE(board_.status().starting);

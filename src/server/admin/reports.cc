@@ -140,6 +140,10 @@ std::string status_report(const replication::Replica& replica) {
 
 std::string backup_report(std::string_view health) { return health.empty() ? "" : report_line("backups", health); }
 
+bool reports_refused_writes(std::string_view report) {
+  return report.find(fmt::format("\n{:<11}writes are refused", "health:")) != std::string_view::npos;
+}
+
 bool reports_ready(std::string_view report) { return report.starts_with(report_line("state", "ready")); }
 
 Result<std::string> config_report(const ParsedConfig& parsed, env::FileSystem& fs) {

@@ -22,6 +22,7 @@ Status check_current(const replication::Replica& replica);
 std::string status_report(const replication::Replica& replica);
 std::string backup_report(std::string_view health);  // its line for backup::Schedule::report, if there is one
 bool reports_ready(std::string_view report);
+bool reports_refused_writes(std::string_view report);
 
 // Reports what a server would do with this configuration, and any risks. Writes nothing. Fails if the server would
 // reject its data directory.

@@ -159,12 +159,16 @@ std::function<void()> AuditLog::answer_in_time(AuditEvent event, std::function<v
   auto answered = std::make_shared<std::atomic_flag>();
   timers_.post_after(is_login ? kPatienceOfLogins : kPatience, [this, is_login, answered, done] {
     if (answered->test_and_set()) return;
-    if (!is_login) note_problem("its disk has not answered for some seconds");
+    if (!is_login) note_hang(true);
     done();
   });
   return [answered, done = std::move(done)] {
     if (!answered->test_and_set()) done();
   };
+}
+
+void AuditLog::note_hang(bool hangs) {
+  hangs ? note_problem("its disk has not answered for some seconds") : writer_.post([this] { flush(); });
 }
 
 // An empty string clears the problem.

@@ -75,6 +75,9 @@ class AuditLog {
   // long as its line can wait in memory.
   Status check_writable(bool frees_space = false) const;
 
+  // For whoever watches the writer, since no client waits for most of its lines.
+  void note_hang(bool hangs);
+
  private:
   using Waiting = std::vector<std::function<void()>>;
   struct Batch {

@@ -1,0 +1,44 @@
+#pragma once
+
+#include <map>
+
+#include "env/clock.h"
+#include "raft/raft_node.h"
+#include "replication/disk/write_admission.h"
+#include "replication/members/status_board.h"
+
+namespace graft::replication {
+
+// The leader's judgement of whether writes commit, and of which members take its entries. It looks at progress alone,
+// so it needs to know no cause. Pongs carry both judgements to the other members. Raft role.
+class ProgressWatch {
+ public:
+  ProgressWatch(StatusBoard& board, const WriteAdmission& admission, const env::Clock& clock)
+      : board_(board), admission_(admission), clock_(clock) {}
+
+  // throttled: flow control holds back all writes.
+  void on_tick(const raft::RaftStatus& status, bool throttled);
+
+ private:
+  // Tells whether a log position has stood still for too long while it had somewhere to go.
+  class Standstill {
+   public:
+    bool observe(raft::LogIndex position, bool is_behind, env::Duration passed, env::Duration limit);
+
+   private:
+    raft::LogIndex position_ = 0;
+    env::Duration waited_{0};
+    bool is_stuck_ = false;  // until the position moves, also if the limit grows
+  };
+  std::string cause(bool commits_wait) const;
+
+  StatusBoard& board_;
+  const WriteAdmission& admission_;
+  const env::Clock& clock_;
+  env::Duration last_tick_{0};
+  raft::Term led_term_ = 0;  // 0: this member does not lead
+  Standstill applied_, throttle_;
+  std::map<raft::MemberId, Standstill> logs_;
+};
+
+}  // namespace graft::replication
