@@ -261,7 +261,9 @@ class ReplicaHandle final : public Replica {
 Result<std::unique_ptr<Replica>> Replica::start(const ReplicaOptions& options, const Roles& roles, env::Clock& clock,
                                                 env::Random& random, env::FileSystem& fs,
                                                 env::MemberTransport& transport) {
-  auto life = std::make_shared<ReplicaLife>(options, roles, clock, random, fs, transport);
+  ReplicaOptions lasting = options;  // the problems outlive a core that heals
+  if (lasting.problems == nullptr) lasting.problems = std::make_shared<Problems>(options.self.id, clock);
+  auto life = std::make_shared<ReplicaLife>(std::move(lasting), roles, clock, random, fs, transport);
   if (Status started = life->start(); !started.ok()) {
     roles.raft.post([life = std::move(life)] {});  // its connections end on the raft role
     return started.error();

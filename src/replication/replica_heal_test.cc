@@ -387,6 +387,37 @@ TEST_F(OutvotedLeaderTest, AnIdleClusterHealsWhenADoubtEndsAfterTheLastReport) {
   expect_only_the_outvoted_heals();
 }
 
+// The parameter is the number of later writes, which make the new leader's log shorter or longer than the former one's.
+class LostWritesTest : public HealTest, public ::testing::WithParamInterface<int> {};
+
+TEST_P(LostWritesTest, AMemberWithOtherCommittedEntriesSaysSoAndHeals) {
+  start_three();
+  TestNode &behind = stopped_follower(), &former = leader();
+  TestNode& forgetful = node(6 - behind.id() - former.id() - 1);
+  const auto segments = [&] { return files().list(path(forgetful, "log")).value(); };
+  std::map<std::string, std::string> saved;
+  for (const std::string& name : segments()) saved[name] = content_of(path(forgetful, "log/" + name));
+  for (int i = 0; i < 30; ++i) write_somewhere(i);
+  for (auto& n : nodes_) n->kill();
+  for (const std::string& name : segments()) {
+    if (saved.contains(name)) write_content(path(forgetful, "log/" + name), saved[name]);
+    else ASSERT_TRUE(files().remove(path(forgetful, "log/" + name)).ok());
+  }
+  const raft::LogIndex kept = std::max(log_of(behind)->last_index(), log_of(forgetful)->last_index());
+  for (auto& n : nodes_) n->state_sums_interval = std::chrono::hours(1);
+  ASSERT_TRUE(behind.start().ok() && forgetful.start().ok());
+  write(GetParam());
+  ASSERT_TRUE(former.start().ok());
+  EXPECT_TRUE(eventually([&] { return exists(path(former, "damaged-1")); })) << describe_all();
+  EXPECT_TRUE(all_equal()) << describe_all();
+  const auto names_them = [&](const Problem& p) {
+    return p.cause.find(std::to_string(kept + 1) + " to ") != p.cause.npos;
+  };
+  EXPECT_TRUE(eventually([&] { return std::ranges::any_of(behind.replica().problems().list, names_them); }));
+}
+
+INSTANTIATE_TEST_SUITE_P(LaterWrites, LostWritesTest, testing::Values(1, 100));
+
 TEST_F(HealTest, WaitsForALeaderAndSaysSo) {
   start_three();
   TestNode& n = stopped_follower();

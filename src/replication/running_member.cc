@@ -120,7 +120,8 @@ void RunningMember::start() {
   const AppliedPoint point = chain_.applied();
   publish_applied(point);
   raft::Configuration configuration = configuration_of(members_of(graph::GraphView(point.version)));
-  context_.raft.post([this, index = point.index, configuration = std::move(configuration)] {
+  context_.raft.post([this, index = point.index, term = point.term, configuration = std::move(configuration)] {
+    lost_writes_.on_applied({term, index});
     Status started = context_.files.healing() ? driver_.start_without_pages() : driver_.start(index, configuration);
     if (!started.ok()) return host_.fail_log(std::move(started).error());
     context_.directory.update();
@@ -204,6 +205,7 @@ void RunningMember::report_applied() {
   driver_.applied(news.index, std::move(news.changes));
   context_.monitor.on_applied(news.term, news.index);
   doubts_.report_applied(news.index);
+  lost_writes_.on_applied({news.term, news.index});
 }
 
 void RunningMember::outgrow_forgotten(raft::Term applied) {
@@ -261,6 +263,7 @@ void RunningMember::on_raft_state(const RaftState& state) {
     context_.options.metrics->elections.Increment();
   context_.monitor.on_raft_state(state.term, state.leader);
   transfer_.on_raft_state();
+  lost_writes_.on_leader(state.leader);
   if (state.leader != 0 && context_.options.on_new_leader) context_.options.on_new_leader();
   if (state.role == raft::Role::kLeader) {
     context_.apply.post([this] { applier_.poke(); });
@@ -376,6 +379,7 @@ void RunningMember::on_message(raft::MemberId from, const std::string& message) 
     if (!info.ok() || info->from != from || take_snapshot_offer(from, *info)) return;
     if (info->term >= driver_.state().term) detect_lost_entries(from, raft::heartbeat_commit(message));
   }
+  lost_writes_.on_message(message);
   driver_.step(message);
 }
 

@@ -23,6 +23,7 @@
 #include "replication/recovery/doubts.h"
 #include "replication/recovery/file_eraser.h"
 #include "replication/recovery/heal_offers.h"
+#include "replication/recovery/lost_writes.h"
 #include "replication/recovery/member_files.h"
 #include "replication/recovery/nearest_source.h"
 #include "replication/recovery/scrubber.h"
@@ -172,6 +173,9 @@ class RunningMember final : public ApplierHost, public RaftDriverHost, public Sn
   ProgressWatch progress_{context_.board, admission_, context_.clock};
   OutcomeInquiry outcomes_;
   Doubts doubts_;
+  LostWrites lost_writes_{driver_, context_.board, context_.clock, context_.raft, [this](const Error& error) {
+                            if (!host_.heal_state(error)) host_.fail({ErrorCode::kUnavailable, error.message});
+                          }};
   HealOffers heal_offers_;
   NearestSource snapshot_source_;
   ClientWork clients_;
