@@ -15,14 +15,14 @@ use crate::terminal::Keys;
 
 use super::session::Session;
 
-const COLUMNS: [&str; 13] =
-    ["member", "address", "role", "health", "since", "applied", "lag", "reason", "zone", "round_trip_ms", "fsync_ms", "problems", "headline"];
+const COLUMNS: [&str; 14] =
+    ["member", "address", "role", "health", "since", "applied", "lag", "reason", "zone", "round_trip_ms", "fsync_ms", "problems", "headline", "version"];
 /// Without YIELD, because an older server lacks the last columns. Columns keep their positions in all releases.
 const QUESTION: &str = "CALL db.bolt.listRaftHealth()";
 /// The positions of COLUMNS in the answer. The address takes two: host and port.
-const POSITIONS: [usize; 14] = [0, 1, 2, 5, 6, 7, 10, 11, 12, 14, 16, 17, 18, 20];
+const POSITIONS: [usize; 15] = [0, 1, 2, 5, 6, 7, 10, 11, 12, 14, 16, 17, 18, 20, 21];
 /// The format `table` splits COLUMNS into two tables, because one table would be too wide for most terminals.
-const TABLES: [&[usize]; 2] = [&[0, 1, 2, 3, 4, 5, 6], &[0, 8, 9, 10]];
+const TABLES: [&[usize]; 2] = [&[0, 1, 2, 3, 4, 5, 6], &[0, 8, 9, 10, 13]];
 /// Tables show these three of COLUMNS as lines of text.
 const REASON: usize = 7;
 const PROBLEMS: usize = 11;

@@ -62,7 +62,8 @@ std::vector<std::vector<Value>> health_rows(const replication::Replica& replica,
                     milliseconds_value(h.profile.fsync),
                     Value::list(std::move(problems)),
                     Value::boolean(cluster.writes_accepted),
-                    Value::string(cluster.headline)});
+                    Value::string(cluster.headline),
+                    remark_value(h.version)});
   }
   return rows;
 }
@@ -109,7 +110,8 @@ void add_health_procedures(cypher::ProcedureRegistry& registry, const replicatio
                     {"fsync_ms", "FLOAT"},
                     {"problems", "LIST<MAP>"},
                     {"writes_accepted", "BOOLEAN"},
-                    {"headline", "STRING"}};
+                    {"headline", "STRING"},
+                    {"version", "STRING"}};
   health.mode = cypher::ProcedureMode::kDbms;
   health.effects = {cypher::Effect::kAsksMember};
   health.description = "Which members are up, lag or are away, and their problems, as this member sees them.";

@@ -78,6 +78,7 @@ const Row = ({ state, member }: { state: ClusterState; member: Member }) => {
           <span class="narrow"> · {role.toLowerCase()}</span>
         </small>
         {member.zone && <small>zone {member.zone}</small>}
+        {member.version && <small>version {member.version}</small>}
       </div>
       <div class="role">
         {role}

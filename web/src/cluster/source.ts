@@ -18,6 +18,7 @@ export interface Member {
   applied?: number; // not known before it has been heard
   lag?: number;
   zone?: string;
+  version?: string; // older members do not tell
   roundTripMs?: number; // from the member that this page talks to
   fsyncMs?: number;
 }
@@ -67,6 +68,7 @@ const memberOf = (row: Parameters): Member => ({
   applied: optional(row.applied),
   lag: optional(row.lag),
   zone: typeof row.zone === 'string' ? row.zone : undefined,
+  version: typeof row.version === 'string' ? row.version : undefined,
   roundTripMs: optional(row.round_trip_ms),
   fsyncMs: optional(row.fsync_ms),
 });
