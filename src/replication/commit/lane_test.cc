@@ -285,16 +285,16 @@ TEST_F(LaneTest, AConfigurationChangeHasAnEntryOfItsOwn) {
   EXPECT_EQ(leader.sums(), follower.sums());
 }
 
-TEST_F(LaneTest, ATooLargeOneIsRefusedAndTheOthersOfItsBatchRunAgain) {
+TEST_F(LaneTest, ATooLargeOneIsRefusedAlone) {
   auto small = submit(create(1));
   auto large = submit(create(2, 200'000));
   auto after = submit(create(3));
   runner.run();
-  EXPECT_EQ(large->result->error().code, ErrorCode::kTransactionTooLarge);
-  EXPECT_NE(large->result->error().message.find("100000"), std::string::npos) << large->result->error().message;
-  EXPECT_EQ(small->runs, 2);
   append_proposals();
   commit_all();
+  EXPECT_EQ(large->result->error().code, ErrorCode::kTransactionTooLarge);
+  EXPECT_NE(large->result->error().message.find("100000"), std::string::npos) << large->result->error().message;
+  EXPECT_EQ(small->runs, 1);
   EXPECT_TRUE(small->result->ok());
   EXPECT_TRUE(after->result->ok());
   EXPECT_EQ(leader.view().node_count(), 2u);
