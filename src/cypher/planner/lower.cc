@@ -137,6 +137,7 @@ void PlanBuilder::lower_subquery(Expr* e, const PlanStream& s, Expr* most) {
   const SlotSet saved = std::exchange(locals_, SlotSet{});
 
   const bool few = std::exchange(few_rows_wanted_, wants_one_row(*e));
+  const double page_rows = std::exchange(page_rows_, 0);
   draft_.begin_subplan();
   PlanStream inner;
   const auto limit_rows = [&] {
@@ -172,6 +173,7 @@ void PlanBuilder::lower_subquery(Expr* e, const PlanStream& s, Expr* most) {
   }
   locals_ = saved;
   few_rows_wanted_ = few;
+  page_rows_ = page_rows;
   e->plan = draft_.end_subplan(&inner);
 }
 

@@ -39,11 +39,14 @@ class MatchBuilder {
   void match_clause(const MatchClause& c, QueryGraph* graph, PlanStream* s);
   void match_graph(QueryGraph* graph, const std::vector<Hint>* hints, PlanStream* s, const WantedOrder& wanted = {});
   double cost_at_stake(const QueryGraph& g, const MatchState& chosen, bool sorts) const;
+  bool gives_order_of_page(const QueryGraph& g, const PlanStream& s) const;
+  bool keeps_order_of(const PlanNode* input) const;
   void apply(const PlanStream& inner, const SlotSet& introduced, PlanStream* s);
 
   void emit_steps(QueryGraph* g, const std::vector<MatchStep>& steps, MatchDone* done, PlanStream* s);
   void emit_ordered(QueryGraph* g, const OrderedStart& ordered, const std::vector<MatchStep>& unordered,
                     MatchDone* done, PlanStream* s);
+  void sort_page(const PagedStart& paged, PlanStream* s);
   void emit_step(QueryGraph* g, const MatchStep& step, MatchDone* done, PlanStream* s);
   void filters(QueryGraph* g, std::vector<bool>* done, PlanStream* s, bool all);
   void differ(int edge, const std::vector<Slot>& others, const QueryGraph& g, PlanStream* s);

@@ -153,21 +153,48 @@ void MatchBuilder::match_graph(QueryGraph* graph, const std::vector<Hint>* hints
                      order.share_read(*graph, chosen.steps[0].leaf, wanted, chosen.rows) <= 0;
   estimates_.add_cost_at_stake(*graph, cost_at_stake(*graph, chosen, sorts));
   note_missed_joins(hints, chosen.hints, &notifications_);
+  std::optional<PagedStart> paged;
   if (!ordered && (hints == nullptr || hints->empty())) {
-    if (auto join = choose_subquery_join(*graph, chosen, *s, &order))
+    if (gives_order_of_page(*graph, *s)) paged = order.choose_paged(*graph, start, builder_.page_rows(), chosen);
+    if (auto join = paged ? std::nullopt : choose_subquery_join(*graph, chosen, *s, &order))
       return emit_subquery_join(graph, chosen, &*join, &order, s);
   }
   MatchDone done{std::vector<bool>(graph->predicates.size()), std::vector<bool>(graph->edges.size())};
   filters(graph, &done.predicates, s, false);
   if (ordered) emit_ordered(graph, *ordered, chosen.steps, &done, s);
-  else emit_steps(graph, chosen.steps, &done, s);
+  else emit_steps(graph, paged ? paged->steps : chosen.steps, &done, s);
   emit_paths(*graph, s);
   for (const GraphEdge& edge : graph->last_edges) {
     filters(graph, &done.predicates, s, false);
     emit_selected(graph, edge, false, &done, s);
   }
   filters(graph, &done.predicates, s, true);
+  if (paged && paged->sorted != kNoSlot) sort_page(*paged, s);
   builder_.filter(graph->last_predicates, s);
+}
+
+// If several rows come in, the page follows their order instead.
+bool MatchBuilder::gives_order_of_page(const QueryGraph& g, const PlanStream& s) const {
+  return builder_.page_rows() > 0 && options_.uses(Optimisation::kJoinOrder) && !planned_as_written(g) && s.runs <= 1 &&
+         (has_at_most_one_row(s.top) || (s.rows <= 1 && !has_given_order(s.top)));
+}
+
+bool MatchBuilder::keeps_order_of(const PlanNode* input) const {
+  return builder_.page_rows() > 0 || has_given_order(input);
+}
+
+void MatchBuilder::sort_page(const PagedStart& paged, PlanStream* s) {
+  Expr* key = make_expr(ExprKind::kProperty, {variable_of(paged.sorted, draft_.arena())}, draft_.arena());
+  key->name = paged.key;
+  const Slot slot = draft_.new_slot(SlotKind::kValue);
+  auto* projection = draft_.node<PlanProjection>();
+  projection->items.push_back({slot, key});
+  s->bound.insert(slot);
+  draft_.push(s, projection, s->rows);
+  auto* sort = draft_.node<PlanSort>(PlanOp::kSort);
+  sort->keys.push_back({slot});
+  draft_.push(s, sort, s->rows);
+  s->bound.erase(slot);
 }
 
 void MatchBuilder::emit_ordered(QueryGraph* g, const OrderedStart& ordered, const std::vector<MatchStep>& unordered,
@@ -276,7 +303,7 @@ PlanNode* MatchBuilder::emit_join(QueryGraph* g, const MatchStep& step, MatchDon
     std::swap(by_hash->left_key, by_hash->right_key);
     by_hash->keeps_table = is_deterministic(*by_hash->left);
   } else if (join->op != PlanOp::kCartesianProduct) {
-    static_cast<PlanHashJoin*>(join)->keeps_left_order = has_given_order(join->left);
+    static_cast<PlanHashJoin*>(join)->keeps_left_order = keeps_order_of(join->left);
   }
   s->bound.insert(right.bound.begin(), right.bound.end());
   draft_.place(s, join, step.rows);
@@ -328,7 +355,7 @@ bool MatchBuilder::join_leaf(QueryGraph* g, const MatchStep& step, std::vector<b
   GRAFT_CHECK(join->op == PlanOp::kValueHashJoin);
   join->left = s->top;
   join->right = right.top;
-  static_cast<PlanHashJoin*>(join)->keeps_left_order = has_given_order(join->left);
+  static_cast<PlanHashJoin*>(join)->keeps_left_order = keeps_order_of(join->left);
   s->bound.insert(leaf.node);
   draft_.place(s, join, s->rows * right.rows * 0.1);
   return true;

@@ -132,12 +132,8 @@ void PlanBuilder::matches_before_procedure(std::span<Clause* const> clauses, siz
     else bound.merge(make_query_graph(match->patterns, nullptr, true, bound, &draft_).introduced);
     patterns.push_back(match);
   }
-  // A later SKIP or LIMIT can forbid a merge. Without the later MATCH clauses, no merge reaches across a WITH.
-  for (Clause* later : clauses.subspan(matches)) {
-    if (later->kind != ClauseKind::kMatch) patterns.push_back(later);
-  }
   read_for_each_row(s, [&](PlanStream* rows) {
-    for (size_t i = 0; i < patterns.size() && patterns[i]->kind == ClauseKind::kMatch; ++i) {
+    for (size_t i = 0; i < patterns.size(); ++i) {
       merge_matches(&patterns, i, rows->bound, estimates_, &draft_);
       following_clauses_ = {};
       clause(*patterns[i], rows, fixed);

@@ -112,6 +112,7 @@ PlanStream PlanBuilder::single_query(SingleQuery& part, PlanStream s, const Slot
   s.top = nullptr;
   s.rows = 1;
   const bool before = few_rows_wanted_;
+  const double outer_page_rows = page_rows_;
   const bool outer_between_updates = between_updates_;
   auto updates_left = std::ranges::count_if(part.clauses, may_overwrite);
   const auto all_updates = updates_left;
@@ -129,6 +130,9 @@ PlanStream PlanBuilder::single_query(SingleQuery& part, PlanStream s, const Slot
       procedure_inputs.erase(next, next + removed);
     }
     few_rows_wanted_ = before || (i + 1 < part.clauses.size() && limits(*part.clauses[i + 1]));
+    const bool matches =
+        part.clauses[i]->kind == ClauseKind::kMatch || part.clauses[i]->kind == ClauseKind::kCallSubquery;
+    page_rows_ = matches ? unsorted_page_rows(std::span(part.clauses).subspan(i + 1), outer_page_rows) : 0;
     if (procedure_inputs[i]) {
       i += procedure_input(std::span(part.clauses).subspan(i), &s, fixed) - 1;
       continue;
@@ -137,6 +141,7 @@ PlanStream PlanBuilder::single_query(SingleQuery& part, PlanStream s, const Slot
     clause(*part.clauses[i], &s, fixed);
   }
   few_rows_wanted_ = before;
+  page_rows_ = outer_page_rows;
   between_updates_ = outer_between_updates;
   return s;
 }

@@ -4,6 +4,7 @@
 // costs least (JoinSearch). A pattern with a part that is too large for that is planned greedily.
 
 #include <optional>
+#include <string>
 #include <vector>
 
 #include "cypher/planner/join_order/join_search.h"
@@ -15,6 +16,13 @@ namespace graft::cypher {
 struct OrderedStart {
   std::vector<MatchStep> steps;
   std::optional<uint64_t> budget;  // see SeekFallback; none: it needs no fallback
+};
+
+// Steps whose matches come in the order of an indexed range, for a LIMIT without ORDER BY.
+struct PagedStart {
+  std::vector<MatchStep> steps;
+  Slot sorted = kNoSlot;  // the matches have yet to be sorted by `key` of this entity; kNoSlot: they are in order
+  std::string key = {};
 };
 
 // Made for one MATCH.
@@ -34,8 +42,12 @@ class JoinOrder {
                                              const MatchState& unordered);
   // The share of the leaf's rows that lead to the wanted ones, if matches are spread evenly. 0: it has another order.
   double share_read(const QueryGraph& g, const LeafChoice& leaf, const WantedOrder& wanted, double matches) const;
+  // None: the pattern has no range that a loop could page through (paged_start.cc).
+  std::optional<PagedStart> choose_paged(const QueryGraph& g, MatchState state, double page_rows,
+                                         const MatchState& unordered);
 
  private:
+  std::optional<LeafChoice> paged_range(const QueryGraph& g, MatchState* state);
   static bool is_better_next(const MatchState& a, const MatchState& b, const MatchState& before);
   bool choose_exactly(const QueryGraph& g, MatchState* state);
   bool search_from_both_ends(const QueryGraph& g, const JoinPart& part, MatchState* state);

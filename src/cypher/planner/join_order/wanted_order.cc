@@ -1,5 +1,7 @@
 #include "cypher/planner/join_order/wanted_order.h"
 
+#include <cmath>
+
 #include "cypher/functions/registry.h"
 #include "cypher/plan/graph_access.h"
 #include "cypher/plan/operator_traits.h"
@@ -120,6 +122,21 @@ WantedOrder order_wanted_by(std::span<Clause* const> following) {
     break;
   }
   return out;
+}
+
+double unsorted_page_rows(std::span<Clause* const> following, double outer) {
+  const auto is_key = [](const ProjectionItem& item) { return !contains_aggregation(item.expression); };
+  double before = 0;  // the rows that are read before the page
+  for (const Clause* clause : following) {
+    WorkMeter::steps(1);
+    const ProjectionClause* c = as_projection(clause);
+    if (c == nullptr) continue;
+    const bool aggregates = !std::ranges::all_of(c->items, is_key);
+    if (!c->order.empty() || (aggregates && std::ranges::none_of(c->items, is_key))) return 0;
+    before += aggregates ? HUGE_VAL : expected_count(c->skip);  // groups come in the order of their first rows
+    if (c->limit != nullptr) return before + expected_count(c->limit);
+  }
+  return outer > 0 ? before + outer : 0;
 }
 
 bool has_at_most_one_row(const PlanNode* plan) {

@@ -50,6 +50,10 @@ struct WantedOrder {
 };
 WantedOrder order_wanted_by(std::span<Clause* const> following);
 
+// How many rows of a clause a later LIMIT takes in the order in which they come. Infinity: all rows are read for
+// that page. 0: no such page is taken. `outer` is the same number for the rows that the last clause returns.
+double unsorted_page_rows(std::span<Clause* const> following, double outer);
+
 // A seek keeps its index order only over an input of at most one row. A null plan stands for the argument row.
 bool has_at_most_one_row(const PlanNode* plan);
 

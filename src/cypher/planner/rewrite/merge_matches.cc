@@ -6,7 +6,6 @@
 
 #include <algorithm>
 #include <map>
-#include <span>
 #include <string_view>
 
 #include "cypher/functions/registry.h"
@@ -57,28 +56,11 @@ bool is_property_chain(const Expr* e) {
   return e->kind == ExprKind::kVariable;
 }
 
-// Whether a SKIP or LIMIT selects rows by the order in which the patterns produce them.
-bool takes_unsorted_page(std::span<Clause* const> clauses) {
-  for (const Clause* clause : clauses) {
-    if (clause->kind != ClauseKind::kWith && clause->kind != ClauseKind::kReturn) continue;
-    const auto* projection = static_cast<const ProjectionClause*>(clause);
-    if (!projection->order.empty()) return false;
-    if (projection->skip != nullptr || projection->limit != nullptr) return true;
-  }
-  return false;
-}
-
-bool reads_index_range(const LeafChoice& leaf) {
-  const auto is_range = [](const SeekKey& key) { return key.kind != SeekKind::kEqual && key.kind != SeekKind::kIn; };
-  return std::ranges::any_of(leaf.keys, is_range) || std::ranges::any_of(leaf.either, reads_index_range);
-}
-
 // The clauses that have been merged so far. The run must not be used after add() has refused a clause.
 class MatchRun {
  public:
-  MatchRun(const MatchClause& first, const SlotSet& bound, bool is_paged, const CardinalityEstimator& estimates,
-           PlanDraft* draft)
-      : bound_(bound), is_paged_(is_paged), estimates_(estimates), draft_(*draft), merged_(first) {
+  MatchRun(const MatchClause& first, const SlotSet& bound, const CardinalityEstimator& estimates, PlanDraft* draft)
+      : bound_(bound), estimates_(estimates), draft_(*draft), merged_(first) {
     note_graph(make_query_graph(first.patterns, first.where, true, bound, draft));
   }
 
@@ -312,8 +294,6 @@ class MatchRun {
              !is_scanned(e.to);
     };
     if (std::ranges::any_of(g.edges, has_known_start)) return true;
-    // A loop that continues after the last key of each page relies on the order of the index.
-    if (is_paged_ && std::ranges::any_of(leaves(), reads_index_range)) return true;
     // A pattern with a bound node always starts at that node, and would not use the key of an earlier clause.
     if (std::ranges::none_of(g.nodes, [&](Slot node) { return bound_.contains(node); })) return false;
     return std::ranges::any_of(leaves(), [](const LeafChoice& leaf) { return leaf.rows <= 1; });
@@ -328,7 +308,6 @@ class MatchRun {
   }
 
   const SlotSet& bound_;
-  const bool is_paged_;
   const CardinalityEstimator& estimates_;
   PlanDraft& draft_;
   MatchClause merged_;
@@ -351,7 +330,7 @@ size_t merge_matches(std::vector<Clause*>* clauses, size_t first, const SlotSet&
   const auto limit = begin + static_cast<ptrdiff_t>(std::min(kMaxMergedClauses, clauses->size() - first));
   const auto second = std::find_if_not(begin + 1, limit, plain_with);
   if (second == limit || plain_match(*second) == nullptr) return 0;
-  MatchRun run(*match, bound, takes_unsorted_page(std::span(*clauses).subspan(first)), estimates, draft);
+  MatchRun run(*match, bound, estimates, draft);
   // Unrelated patterns gain nothing from a merge, and keep the order of their rows without it.
   std::vector<Clause*> replacement;
   auto end = begin;
