@@ -195,6 +195,70 @@ TEST(Respelling, OfOnePatternAsSeveralClauses) {
   }
 }
 
+// Patterns on a skewed graph, as one clause and split at random places. The first run may correct a plan.
+TEST(Respelling, OfClausesOnASkewedGraph) {
+  InProcessDatabase database;
+  for (const char* text :
+       {"CREATE CONSTRAINT FOR (n:Member) REQUIRE n.id IS UNIQUE",
+        "CREATE CONSTRAINT FOR (n:Note) REQUIRE n.id IS UNIQUE",
+        "CREATE CONSTRAINT FOR (n:Town) REQUIRE n.id IS UNIQUE", "CREATE INDEX FOR (n:Member) ON (n.age)",
+        "CREATE INDEX FOR (n:Note) ON (n.state)",
+        ("UNWIND range(0, 19) AS t CREATE (town:Town {id: t}) WITH * UNWIND range(t, 5999, 20) AS i "
+         "CREATE (town)<-[:IN]-(u:Member {id: i, name: 'N' + i, age: 18 + i * 7 % 61, kind: 'k' + i % 3}) "
+         "CREATE (u)-[:WROTE]->(:Note {id: 2 * i, by: u.name, state: 'done'}), "
+         "(u)-[:WROTE]->(:Note {id: 2 * i + 1, by: u.name, state: 's' + i})"),
+        "MATCH (a:Note WHERE a.id > 0), (b:Note {id: a.id / 3}) CREATE (a)-[:ANSWERS]->(b)",
+        "MATCH (a:Member) UNWIND [1, 17, 400] AS d MATCH (b:Member {id: (a.id + d) % 6000}) CREATE (a)-[:KNOWS]->(b)",
+        "MATCH (u:Member) WHERE u.id < 5 SET u:Admin"})
+    ASSERT_TRUE(database.run(text).ok()) << text;
+  const Parameters parameters = {
+      {"rows", database.value("[k IN range(1, 50) | {k: k, kind: 'k' + k / 2 % 3, text: '' + k, note: {id: k}}]")},
+      {"many", database.value("[k IN range(1, 1000) | {name: 'n' + k, town: k % 20}]")}};
+  struct Pattern {
+    std::string input;
+    std::vector<std::string> parts;
+    int64_t most_hits = 0;  // a few times those of the best plan
+  };
+  const std::string rows = "UNWIND $rows AS row ", key = "(u)-[:WROTE]->(p:Note {id: row.k}";
+  const Pattern patterns[] = {
+      {"", {"(u:Member {id: 3000})-[:WROTE]->(p)", "(p)-[:ANSWERS*]->(:Note {id: 0})"}, 200},
+      {"", {"(u:Admin)-[:KNOWS]-(v)", "(v)-[:WROTE]->(p:Note {state: 'done'})"}, 500},
+      {"", {"(u WHERE u:Admin OR u:Town)"}, 100},
+      {"UNWIND $many AS row ",
+       {"(u:Member WHERE toLower(u.name) = toLower(row.name))", "(u)-[:IN]->(:Town {id: row.town})"},
+       40'000},
+      {rows, {"(u:Member)", key + " WHERE toLower(p.by) = toLower(u.name))"}, 1'000},
+      {rows, {"(u:Member)", key + " WHERE any(l IN labels(u) WHERE l IN ['Member'] + row.kind))"}, 1'000},
+      {rows, {"(u:Member)", key + " WHERE COUNT { (p)<-[:ANSWERS]-() } > 0)"}, 1'000},
+      {rows, {"(u:Member {kind: row.kind})", "(u)-[:WROTE]->(p:Note {id: row.note.id})"}, 1'000},
+      {rows, {"(u:Member {kind: row.kind})", "(u)-[:WROTE]->(p:Note {by: 'N' + row.k / 2})"}, 60'000},
+      {rows, {"(:Town {id: row.k / 2 % 20})<-[:IN]-(u)", "(u)-[:WROTE]->(:Note {id: toInteger(row.text)})"}, 1'500},
+      {rows, {"(u:Member {kind: 'k1'})", "(u)-[:KNOWS*1..2]->(:Member {id: row.k})"}, 5'000},
+      {rows, {"(u:Member WHERE u.age > 20)", key + ")"}, 1'000}};
+  const auto second_run = [&](const std::string& text) {
+    database.run("PROFILE " + text, parameters).value();
+    return database.run("PROFILE " + text, parameters).value();
+  };
+  std::mt19937 random(1);
+  for (const auto& [input, parts, most_hits] : patterns) {
+    for (uint32_t round = 0; round < 2 * respelling_rounds(); ++round) {
+      constexpr const char* kSplits[] = {" MATCH ", " WITH * MATCH "};
+      const std::string end = round % 2 == 0 ? " RETURN u.id" : " RETURN u.id LIMIT 1000";
+      std::string one = input + "MATCH " + parts[0], several = one;
+      for (const std::string& part : std::span(parts).subspan(1)) {
+        one += ", " + part;
+        several += kSplits[random() % std::size(kSplits)] + part;
+      }
+      SCOPED_TRACE(several + end);
+      const QueryAnswer wanted = second_run(one + end), given = second_run(several + end);
+      EXPECT_FALSE(wanted.rows.empty());
+      EXPECT_EQ(rows_of(given, false), rows_of(wanted, false));
+      expect_similar_work(given, wanted);
+      EXPECT_LE(profiled_hits(given.profile.value()), most_hits);
+    }
+  }
+}
+
 // No index serves the join, so a plan that reads the label again after each write does 50 times the work.
 TEST(Respelling, OfAJoinBesideWrites) {
   InProcessDatabase database;

@@ -7,6 +7,7 @@
 #include <utility>
 
 #include "cypher/executor/search_area.h"
+#include "cypher/expression/data_error.h"
 #include "cypher/functions/operators.h"
 #include "cypher/functions/unicode.h"
 #include "graph/read/equal_seek.h"
@@ -81,6 +82,7 @@ IndexReader::IndexReader(QueryContext& context, SubqueryFactory* subqueries, con
   const auto compiled = [&](const Expr* e) { return e == nullptr ? nullptr : compile(subqueries, context, *e); };
   for (const SeekKey& key : seek.keys) {
     if (key.kind == SeekKind::kExists) break;  // true of all entries
+    each_seek_expression(key, [&](const Expr* e) { defers_errors_ |= e->defers_errors; });
     keys_.push_back({compiled(key.lower), compiled(key.upper), {}});
     for (const SeekBound& bound : key.further) keys_.back().further.push_back(compiled(bound.value));
     if (key.kind == SeekKind::kEqual || key.kind == SeekKind::kIn) choices_.emplace_back();
@@ -95,18 +97,27 @@ void IndexReader::open(const Frame& frame) {
   cursor_entries_ = next_ahead_ = 0;
   runs_.clear();
   merges_ = seek_.merges_list;
-  for (size_t key = 0; key < choices_.size(); ++key) {
-    if (!evaluate_values(key, frame)) return;
-  }
-  if (has_bounds() && !evaluate_bounds(frame)) return;
+  bool may_match = true;
+  HeldError error;
+  const bool failed = !error.attempt([&] { may_match = evaluate_keys(frame); });
+  if (!defers_errors_) error.throw_if_any();
+  if (!may_match) return;
   chosen_.assign(choices_.size(), 0);
-  more_ = index_holds_matches();
+  more_ = !failed && index_holds_matches();
   if (more_ && merges_) return open_runs();
   if (more_) return;
-  exact_keys_ = 0;
+  merges_ = false;
+  exact_keys_ = failed ? keys_.size() : 0;
   sorted_by_word_ = false;
   if (nodes_) cursor_ = context_.view().scan_nodes(seek_.label_or_type.id);
   else cursor_ = std::make_unique<RelationshipIdCursor>(context_.view().scan_relationships(seek_.label_or_type.id));
+}
+
+bool IndexReader::evaluate_keys(const Frame& frame) {
+  for (size_t key = 0; key < choices_.size(); ++key) {
+    if (!evaluate_values(key, frame)) return false;
+  }
+  return !has_bounds() || evaluate_bounds(frame);
 }
 
 bool IndexReader::evaluate_values(size_t key, const Frame& frame) {

@@ -49,7 +49,8 @@ class IndexReader {
     }
   };
 
-  // Returns false if no entity can match.
+  // These return false if no entity can match.
+  bool evaluate_keys(const Frame& frame);
   bool evaluate_values(size_t key, const Frame& frame);
   bool evaluate_bounds(const Frame& frame);
   bool has_bounds() const { return choices_.size() < keys_.size(); }
@@ -72,6 +73,7 @@ class IndexReader {
   QueryContext& context_;
   const PlanIndexSeek& seek_;
   const bool nodes_;
+  bool defers_errors_ = false;  // see planner/rewrite/deferred_errors.h
   std::vector<Key> keys_;
   std::vector<graph::List> choices_;  // for each leading key with = or IN: its values, distinct and ascending
   std::vector<size_t> chosen_;        // the next combination, as indexes into choices_

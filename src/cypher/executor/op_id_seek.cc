@@ -4,6 +4,7 @@
 
 #include "cypher/executor/operators.h"
 #include "cypher/executor/relationship_rows.h"
+#include "cypher/expression/data_error.h"
 #include "graph/value/element_id.h"
 
 namespace graft::cypher {
@@ -29,12 +30,29 @@ class IdSeek final : public Operator {
     found_.clear();
     seen_.clear();
     position_ = 0;
-    Value value = ids_->eval(argument_frame());
+    Value value;
+    if (HeldError error; !error.attempt([&] { value = ids_->eval(argument_frame()); })) {
+      if (!seek_.ids->defers_errors) error.throw_if_any();
+      return find_all();
+    }
     if (seek_.many && value.type() == ValueType::kList) {
       for (const Value& item : value.as_list()) look_up(item);
     } else {
       look_up(value);
     }
+  }
+
+  // See planner/rewrite/deferred_errors.h.
+  void find_all() {
+    const graph::GraphView& view = context().view();
+    const auto nodes = nodes_ ? view.scan_nodes() : nullptr;
+    const auto relationships = nodes_ ? nullptr : view.scan_relationships();
+    for (graph::RelationshipCursor::Item item{};
+         (nodes_ ? nodes->next({&item.id, 1}) : relationships->next({&item, 1})) > 0;) {
+      context().tick();
+      found_.push_back(item.id);
+    }
+    hit(found_.size());
   }
 
   void look_up(const Value& v) {

@@ -46,6 +46,10 @@ class PlanDraft {
   // Of a relationship in MATCH clauses that are planned as one: which of them it stood in. 0: the first.
   void note_clause(Slot relationship, int clause) { clauses_[relationship] = clause; }
   int clause_of(Slot relationship) const { return clauses_.contains(relationship) ? clauses_.at(relationship) : 0; }
+  // Of a predicate in such a clause: see GraphPredicate::guard. An equality is known by its right side, because each
+  // query graph makes new equalities of a pattern's maps.
+  void note_guard(const Expr* e, const SlotSet& guard) { guards_[e] = guard; }
+  SlotSet guard_of(const Expr* e) const { return guards_.contains(e) ? guards_.at(e) : SlotSet(); }
   Token label_token(const std::string& name) const;
   std::vector<Token> type_tokens(const std::vector<std::string>& names) const;
 
@@ -81,6 +85,7 @@ class PlanDraft {
   PlannerOptions options_;
   std::map<Slot, Slot> lengths_;
   std::map<Slot, int> clauses_;
+  std::map<const Expr*, SlotSet> guards_;
   std::vector<PlanNode*> made_;         // all operators, also those that a rewrite has dropped
   std::vector<int> subplan_depths_{0};  // for each plan that is being made: its deepest subplan, with those inside that
 };

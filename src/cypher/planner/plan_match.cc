@@ -534,6 +534,9 @@ void MatchBuilder::filters(QueryGraph* g, std::vector<bool>* done, PlanStream* s
     if (!all_bound(p.needs, s->bound) && !all) continue;
     (*done)[i] = true;
     ready.push_back(p.expression);
+    if (!p.is_early(s->bound)) continue;
+    ready.back() = draft_.node<Expr>(*p.expression);
+    ready.back()->defers_errors = true;
   }
   builder_.filter(std::move(ready), s);
 }

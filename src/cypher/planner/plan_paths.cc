@@ -133,7 +133,7 @@ void MatchBuilder::emit_search(QueryGraph* g, std::span<const MatchStep> steps, 
   for (const MatchStep& step : steps.first(taken)) done->edges[static_cast<size_t>(step.edge)] = true;
   for (size_t i = 0; i < g->predicates.size() && prunes; ++i) {
     const GraphPredicate& p = g->predicates[i];
-    if (done->predicates[i]) continue;
+    if (done->predicates[i] || p.is_early(s->bound)) continue;
     builder.prune_by(p, *g);
     if (std::optional<std::vector<Expr*>> on_row = builder.take_acyclic(p, *g)) {
       builder_.filter(std::move(*on_row), s);

@@ -44,18 +44,19 @@ void narrow_by_dynamic_name(const QueryGraph& g, Slot entity, const MatchState& 
 // `leaves` has all access paths to the entity, beginning with the scan.
 void narrow_by_key_table(const QueryGraph& g, Slot entity, const MatchState& state, std::span<LeafChoice> leaves) {
   const auto seeks_value = [](const LeafChoice& leaf) { return leaf.conflict_cost < kScanConflictCost; };
-  if (!state.scans_by_key || std::ranges::any_of(leaves, seeks_value)) return;
+  if (std::ranges::any_of(leaves, seeks_value)) return;
   const auto is_key = [&](const Expr* property, const Expr* value) {
     return is_known_property(property, value, entity, g, state) && is_repeatable(value) &&
            !slots_of(value, state.bound).empty();
   };
   const bool keyed = std::ranges::any_of(g.predicates, [&](const GraphPredicate& p) {
     const Expr* e = p.expression;
-    return e->kind == ExprKind::kEqual &&
+    const bool cannot_join = p.is_early(state.bound) && !all_bound(p.guard, g.introduced);  // see take_equalities()
+    return (state.scans_by_key || cannot_join) && e->kind == ExprKind::kEqual &&
            (is_key(e->children[0], e->children[1]) || is_key(e->children[1], e->children[0]));
   });
   if (!keyed) return;
-  leaves[0].cost = leaves[0].rows / state.runs + 2;
+  leaves[0].cost = leaves[0].rows / (state.scans_by_key ? state.runs : state.runs * std::max(1.0, state.rows)) + 2;
   leaves[0].rows = std::min(leaves[0].rows, 1.0);
 }
 
@@ -170,9 +171,26 @@ bool AccessPaths::id_seek(const QueryGraph& g, Slot entity, const MatchState& st
     out->cost = out->rows;
     out->conflict_cost = 0;
     out->solved = {static_cast<int>(i)};
-    return true;
+    return defer_key_errors(g, state, out);
   }
   return false;
+}
+
+// If such a key fails, the seek returns all entities. Its predicates therefore remain filters (deferred_errors.h).
+bool AccessPaths::defer_key_errors(const QueryGraph& g, const MatchState& state, LeafChoice* seek) const {
+  std::vector<int> used = seek->narrowed_by;
+  used.insert(used.end(), seek->solved.begin(), seek->solved.end());
+  const auto predicate = [&](int p) -> const GraphPredicate& { return g.predicates[static_cast<size_t>(p)]; };
+  if (std::ranges::none_of(used, [&](int p) { return predicate(p).is_early(state.bound); })) return true;
+  const auto defer = [&](Expr*& key) {
+    key = arena_->make<Expr>(*key);
+    key->defers_errors = true;
+  };
+  if (seek->ids != nullptr) defer(seek->ids);
+  for (SeekKey& key : seek->keys) each_seek_expression(key, defer);
+  seek->solved.clear();
+  seek->narrowed_by = used;
+  return std::ranges::all_of(used, [&](int p) { return is_repeatable(predicate(p).expression); });
 }
 
 // `n IN nodes` names the nodes themselves.

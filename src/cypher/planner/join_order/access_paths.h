@@ -37,6 +37,8 @@ class AccessPaths {
   void relationship_leaves(const QueryGraph& g, int edge, const MatchState& state, std::vector<LeafChoice>* out);
   bool entity_seek(const QueryGraph& g, Slot node, const MatchState& state, LeafChoice* out) const;
   bool id_seek(const QueryGraph& g, Slot entity, const MatchState& state, LeafChoice* out) const;
+  // False: the seek cannot defer the errors of its keys, although it has to.
+  bool defer_key_errors(const QueryGraph& g, const MatchState& state, LeafChoice* seek) const;
 
   // ---- Index seeks (index_seeks.cc)
   void index_leaves(const QueryGraph& g, Slot entity, graph::EntityKind kind,

@@ -187,6 +187,12 @@ double CardinalityEstimator::degree_from(const QueryGraph& g, const GraphEdge& e
   return std::min(1e9, std::pow(std::max(degree, 1.5), std::max(1.0, hops)));
 }
 
+// A search visits one node at a time. That difference matters only if the number of paths is more than a guess.
+double CardinalityEstimator::steps_from(const QueryGraph& g, const GraphEdge& e, bool reversed) const {
+  constexpr double kStepsOfPath = 2;
+  return degree_from(g, e, reversed) * (is_long_path(e) && sampled_paths(g, e, reversed) ? kStepsOfPath : 1);
+}
+
 double CardinalityEstimator::expand_rows(const QueryGraph& g, const GraphEdge& e, bool reversed, bool into) const {
   if (e.bound || e.needs_both_ends) return 1;
   double nodes = 1;

@@ -70,6 +70,8 @@ class CardinalityEstimator {
                         graph::Direction direction) const;
   // Relationships, or paths of variable length, per node at one end of the edge. reversed: from edge.to.
   double degree_from(const QueryGraph& g, const GraphEdge& e, bool reversed) const;
+  // The cost of following them, in rows passed between operators.
+  double steps_from(const QueryGraph& g, const GraphEdge& e, bool reversed) const;
   // The share of the edge's relationships that lead to a node with the labels of the far end. *nodes: how many such
   // nodes there are.
   double share_to(const QueryGraph& g, const GraphEdge& e, bool reversed, double* nodes) const;
@@ -83,7 +85,7 @@ class CardinalityEstimator {
   double expand_rows(const QueryGraph& g, const GraphEdge& e, bool reversed, bool into) const;
 
   // ---- Skew and paths (sampled_edges.cc). The factors are 1 without samples.
-  // The factor by which the degree exceeds the average at a node that is looked up by its key.
+  // The factor by which the degree, or the number of paths, exceeds the average at a node that is looked up by its key.
   double hub_factor(const QueryGraph& g, const GraphEdge& e, Slot node) const;
   double hub_factor(Slot edge, Slot node) const;  // for the edge of a pattern that was planned before
   // The factor by which two edges have more matches at their common node than their average degrees suggest.

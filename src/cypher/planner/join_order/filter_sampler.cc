@@ -124,10 +124,18 @@ double FilterSampler::measure(const SampledFilter& filter, const ExpressionInput
     return std::max(0.5, static_cast<double>(count_passing(filter, ids, &batch, frame))) /
            static_cast<double>(std::max<uint64_t>(among, 1));
   };
+  if (filter.variable == kListInParameters) {
+    const graph::Value list = compile(nullptr, context, *filter.predicates[0])->eval(frame);
+    const size_t length = list.type() == graph::ValueType::kList ? list.items().size() : 1;
+    return std::clamp(static_cast<double>(length), 1.0, kLongestList) / kLongestList;
+  }
   if (const auto& step = filter.relationships) {
     const std::vector<uint64_t> nodes = few_in_index(filter, frame).value_or(std::vector<uint64_t>());
     double sum = 0;
-    for (const graph::NodeId node : nodes) sum += static_cast<double>(view.degree(node, step->direction, step->types));
+    for (const graph::NodeId node : nodes) {
+      sum += filter.path_length > 1 ? graph().paths_from(node, *step, filter.path_length)
+                                    : static_cast<double>(view.degree(node, step->direction, step->types));
+    }
     return std::max(filter.average_share, std::min(1.0, sum / std::max(1.0, filter.relationship_count)));
   }
   if (filter.index != graph::kNoToken && view.access() == nullptr) {

@@ -16,6 +16,10 @@
 namespace graft::cypher {
 
 inline constexpr size_t kSampledEntities = 1024;
+// A SampledFilter with this variable measures the length of a list in the parameters, as a share of kLongestList. Its
+// only predicate is that list.
+inline constexpr Slot kListInParameters = kNoSlot - 1;
+inline constexpr double kLongestList = 1e6;
 
 // Predicates about one variable, and the entities that it ranges over.
 struct SampledFilter {
@@ -29,6 +33,7 @@ struct SampledFilter {
   // If set, the share is that of these relationships which belong to the nodes found in the index. A share below the
   // average is reported as the average, so that only hubs get plans of their own.
   std::optional<GraphSampler::Step> relationships;
+  uint64_t path_length = 1;  // above 1: paths of up to so many relationships are counted instead
   double relationship_count = 0, average_share = 0;
   std::string text;  // identifies the filter within its statement, also across repeated planning
 };

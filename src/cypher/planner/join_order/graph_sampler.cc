@@ -33,11 +33,21 @@ uint64_t GraphSampler::walk(const Step& step, graph::NodeId* node, graph::Relati
 
 GraphSampler::Paths GraphSampler::paths(graph::LabelId from, const Step& step, uint64_t min, uint64_t max,
                                         graph::LabelId to) {
+  const auto [known, is_new] = paths_.try_emplace({from, step, min, max, to});
+  if (is_new) known->second = walk_paths(sample(graph::EntityKind::kNode, from), step, min, max, to);
+  return known->second;
+}
+
+double GraphSampler::paths_from(graph::NodeId node, const Step& step, uint64_t max) {
+  constexpr size_t kWalks = 16;
+  random_ = node;  // every call gets the same estimate for this node
+  return walk_paths(std::vector<uint64_t>(kWalks, node), step, 0, max, graph::kNoToken).visited;
+}
+
+GraphSampler::Paths GraphSampler::walk_paths(std::span<const uint64_t> starts, const Step& step, uint64_t min,
+                                             uint64_t max, graph::LabelId to) {
   constexpr uint64_t kMaxWalkLength = 16;
   constexpr double kMaxPaths = 1e9;
-  const auto [known, is_new] = paths_.try_emplace({from, step, min, max, to});
-  if (!is_new) return known->second;
-  const std::vector<uint64_t>& starts = sample(graph::EntityKind::kNode, from);
   Paths sum;
   std::vector<graph::RelationshipId> trail;
   for (graph::NodeId node : starts) {
@@ -56,7 +66,7 @@ GraphSampler::Paths GraphSampler::paths(graph::LabelId from, const Step& step, u
   const auto mean = [&](double total) {
     return std::min(kMaxPaths, std::max(total, 0.5) / std::max(1.0, static_cast<double>(starts.size())));
   };
-  return known->second = {mean(sum.visited), mean(sum.found)};
+  return {mean(sum.visited), mean(sum.found)};
 }
 
 std::optional<double> GraphSampler::degree_on_arrival(graph::LabelId label, const Step& back, const Step& onward) {

@@ -1,6 +1,7 @@
 #pragma once
 
 #include <map>
+#include <span>
 #include <tuple>
 #include <vector>
 
@@ -26,6 +27,7 @@ class GraphSampler {
   // Here and below, the label kNoToken stands for all nodes. A random walk stands for as many paths as it had choices
   // (Knuth, "Estimating the efficiency of backtrack programs", 1975).
   Paths paths(graph::LabelId from, const Step& step, uint64_t min, uint64_t max, graph::LabelId to);
+  double paths_from(graph::NodeId node, const Step& step, uint64_t max);  // like Paths::visited
   // The mean degree by `onward` of the nodes with the label, each weighted by its degree by `back`. Rows that arrive
   // over relationships meet hubs more often than a scan does. `back` has at most one type.
   std::optional<double> degree_on_arrival(graph::LabelId label, const Step& back, const Step& onward);
@@ -36,6 +38,8 @@ class GraphSampler {
   bool has_label(graph::NodeId node, graph::LabelId label) const {
     return label == graph::kNoToken || view_.has_label(node, label);
   }
+  // The mean of one walk from each start.
+  Paths walk_paths(std::span<const uint64_t> starts, const Step& step, uint64_t min, uint64_t max, graph::LabelId to);
   // Moves to a random neighbour, and returns the number of neighbours.
   uint64_t walk(const Step& step, graph::NodeId* node, graph::RelationshipId* relationship);
 

@@ -131,7 +131,7 @@ bool AccessPaths::index_leaf(const QueryGraph& g, Slot entity, const graph::Inde
   }
   estimate_seek(g, leaf);
   if (whole && !state.for_order) leaf->cost *= kIndexOrderCost;
-  return true;
+  return defer_key_errors(g, state, leaf);
 }
 
 void AccessPaths::index_leaves(const QueryGraph& g, Slot entity, graph::EntityKind kind,

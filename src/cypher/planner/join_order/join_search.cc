@@ -123,7 +123,7 @@ void JoinSearch::estimate_nodes() {
 // remains.
 void JoinSearch::estimate_edge(size_t i) {
   const GraphEdge& e = g_.edges[static_cast<size_t>(edges_[i])];
-  degrees_.push_back({inputs_.estimates.degree_from(g_, e, false), inputs_.estimates.degree_from(g_, e, true)});
+  degrees_.push_back({inputs_.estimates.steps_from(g_, e, false), inputs_.estimates.steps_from(g_, e, true)});
   edge_factor_.push_back(inputs_.estimates.expand_rows(g_, e, false, true));
 }
 

@@ -84,13 +84,40 @@ class GraphBuilder {
     for (GraphEdge& edge : graph_.edges) note_needs(&edge);
     for (GraphEdge& edge : selected_) finish_selected(std::move(edge), scope);
     for (Expr* e : pending_) {
-      if (is_deterministic(*e)) graph_.predicates.push_back({e, slots_of(e, scope)});
+      if (is_deterministic(*e))
+        graph_.predicates.push_back({with_one_label_test(e), slots_of(e, scope), guard_of(e, scope)});
       else graph_.last_predicates.push_back(e);
     }
     return std::move(graph_);
   }
 
  private:
+  // A clause that was considered for a merge may have stayed apart, and then its guard is not part of this pattern.
+  SlotSet guard_of(const Expr* e, const SlotSet& scope) const {
+    SlotSet guard = draft_.guard_of(e->kind == ExprKind::kEqual ? e->children[1] : e);
+    std::erase_if(guard, [&](Slot slot) { return !scope.contains(slot); });
+    return all_bound(guard, bound_) ? SlotSet() : guard;
+  }
+
+  // Spells `n:A OR n:B` as `n:A|B`, which a scan of these labels can serve.
+  Expr* with_one_label_test(Expr* e) const {
+    if (e->kind != ExprKind::kOr || !draft_.uses(Optimisation::kJoinOrder)) return e;
+    LabelExpr either{.kind = LabelExprKind::kOr};
+    Expr* node = nullptr;
+    for (Expr* child : e->children) {
+      const Expr* test = with_one_label_test(child);
+      std::vector<std::string> names;
+      if (test->kind != ExprKind::kHasLabels || test->children[0]->kind != ExprKind::kVariable ||
+          (node != nullptr && node->slot != test->children[0]->slot) || !plain_alternatives(test->labels, &names))
+        return e;
+      node = test->children[0];
+      either.children.push_back(test->labels);
+    }
+    Expr* test = make_expr(ExprKind::kHasLabels, {node}, arena_);
+    test->labels = arena_->make<LabelExpr>(std::move(either));
+    return test;
+  }
+
   // The graph of a path inside a selector or a quantifier. Which slots its predicates need is left open.
   QueryGraph* inner_graph(PathPattern* path, Expr* where) {
     GraphBuilder inner(unique_, bound_, &draft_);
@@ -321,13 +348,13 @@ bool is_entity_variable(const Expr* e, const std::vector<SlotInfo>& slots) {
   return kind == SlotKind::kNode || kind == SlotKind::kRelationship;
 }
 
-}  // namespace
-
 bool is_plain_operand(const Expr* e, const std::vector<SlotInfo>& slots) {
   const bool identifies = e->function != nullptr && (e->function->name == "id" || e->function->name == "elementId");
   return is_one_of(e, {ExprKind::kLiteral, ExprKind::kParameter, ExprKind::kVariable}) ||
          ((identifies || e->kind == ExprKind::kProperty) && is_entity_variable(e->children[0], slots));
 }
+
+}  // namespace
 
 bool never_fails(const Expr* e, const std::vector<SlotInfo>& slots) {
   const auto is_plain = [&](const Expr* operand) { return is_plain_operand(operand, slots); };
@@ -390,6 +417,7 @@ std::vector<std::pair<Expr*, Expr*>> take_equalities(const QueryGraph& g, const 
   for (size_t i = 0; i < g.predicates.size(); ++i) {
     const Expr* e = g.predicates[i].expression;
     if ((*predicate_done)[i] || e->kind != ExprKind::kEqual) continue;
+    if (g.predicates[i].is_early(left) && g.predicates[i].is_early(right)) continue;
     for (size_t side = 0; side < 2 && !(*predicate_done)[i]; ++side) {
       if (!only_of(e->children[side], left) || !only_of(e->children[1 - side], right)) continue;
       out.emplace_back(e->children[side], e->children[1 - side]);

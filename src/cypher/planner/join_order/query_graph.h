@@ -40,9 +40,18 @@ struct GraphEdge {
   const PathPattern* acyclic_path = nullptr;  // the ACYCLIC pattern that it is a part of
 };
 
+// Whether the edge stands for paths that lead beyond the neighbours of a node's neighbours.
+inline bool is_long_path(const GraphEdge& e) { return e.kind != EdgeKind::kSimple && e.length.max.value_or(3) > 2; }
+
 struct GraphPredicate {
   Expr* expression = nullptr;
   SlotSet needs;  // of the match's slots and those bound before
+  // Of a predicate that may fail, in MATCH clauses that are planned as one: the slots by which the earlier clauses
+  // select rows. Until these are bound, the predicate meets rows that it would not have seen, and must defer its
+  // errors.
+  SlotSet guard = {};
+
+  bool is_early(const SlotSet& bound) const { return !all_bound(guard, bound); }
 };
 
 struct NamedPath {
@@ -68,8 +77,7 @@ struct QueryGraph {
 QueryGraph make_query_graph(const std::vector<PathPattern*>& patterns, Expr* where, bool unique, const SlotSet& bound,
                             PlanDraft* draft);
 
-// These two tell whether an operand, or a predicate, fails on no entity.
-bool is_plain_operand(const Expr* e, const std::vector<SlotInfo>& slots);
+// Whether a predicate fails on no entity.
 bool never_fails(const Expr* e, const std::vector<SlotInfo>& slots);
 // Whether a predicate tests one of the node's properties for equality.
 bool has_property_equality(const QueryGraph& g, Slot node);
@@ -83,7 +91,7 @@ SlotSet read_by_steps(const GraphEdge& e);
 bool is_path_function(const PathPattern& path);  // shortestPath() or allShortestPaths()
 
 // Takes the equalities that tie the two sides: (expression of the left side, expression of the right one). They are
-// marked as done.
+// marked as done. A join cannot defer errors, so an equality that is early on both sides remains a filter.
 std::vector<std::pair<Expr*, Expr*>> take_equalities(const QueryGraph& g, const SlotSet& left, const SlotSet& right,
                                                      std::vector<bool>* predicate_done);
 

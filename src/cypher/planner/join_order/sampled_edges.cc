@@ -67,6 +67,12 @@ double CardinalityEstimator::hub_factor(const QueryGraph& g, const GraphEdge& e,
   filter.average_share = 1 / nodes;
   filter.text = std::to_string(filter.variable) + "-" + std::to_string(static_cast<int>(step->direction));
   for (const graph::TypeId type : step->types) filter.text += ":" + std::to_string(type);
+  // A node's own degree says little about the paths that lead on from its neighbours, as at the root of a tree.
+  if (const auto paths = is_long_path(e) ? sampled_paths(g, e, node != e.from) : std::nullopt) {
+    filter.path_length = e.length.max.value_or(UINT64_MAX);
+    filter.relationship_count = nodes * paths->visited;
+    filter.text += "*" + std::to_string(filter.path_length);
+  }
   return known->second = use_sample(std::move(filter)).value_or(1 / nodes) * nodes;
 }
 

@@ -106,7 +106,8 @@ void AccessPaths::union_leaves(const QueryGraph& g, Slot entity, int edge, const
       std::vector<Expr*> conjuncts;
       split_conjunction(alternatives[k], &conjuncts);
       branches[k].predicates[i].expression = conjuncts[0];
-      for (size_t more = 1; more < conjuncts.size(); ++more) branches[k].predicates.push_back({conjuncts[more], {}});
+      for (size_t more = 1; more < conjuncts.size(); ++more)
+        branches[k].predicates.push_back({conjuncts[more], {}, g.predicates[i].guard});
     }
     consider(branches, i);
   }

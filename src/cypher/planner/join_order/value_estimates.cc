@@ -2,6 +2,7 @@
 #include <cmath>
 
 #include "cypher/functions/registry.h"
+#include "cypher/plan/describe.h"
 #include "cypher/plan/expression_traits.h"
 #include "cypher/plan/plan_slots.h"
 #include "cypher/planner/join_order/cardinality_estimator.h"
@@ -53,8 +54,14 @@ std::optional<CardinalityEstimator::ListEstimate> CardinalityEstimator::list_of(
 }
 
 std::optional<double> CardinalityEstimator::list_length(const Expr* list) const {
-  const std::optional<ListEstimate> estimate = list_of(list);
-  return estimate ? std::optional(estimate->length) : std::nullopt;
+  if (const std::optional<ListEstimate> estimate = list_of(list)) return estimate->length;
+  if (list->kind == ExprKind::kVariable && definitions_.contains(list->slot)) list = definitions_.at(list->slot);
+  const Expr* owner = list;
+  while (owner->kind == ExprKind::kProperty) owner = owner->children[0];
+  if (owner->kind != ExprKind::kParameter || !has_samples()) return std::nullopt;
+  const std::optional<double> share =
+      use_sample({.variable = kListInParameters, .predicates = {const_cast<Expr*>(list)}, .text = to_text(*list)});
+  return share ? std::optional(std::max(1.0, std::round(*share * kLongestList))) : std::nullopt;
 }
 
 void CardinalityEstimator::note_alias(Slot slot, Slot original) {

@@ -39,7 +39,7 @@ class EarlyPredicates {
 
   void add(const std::vector<Expr*>& predicates) {
     for (Expr* e : predicates) {
-      if (!may_fail(*e, slots_) || !is_deterministic(*e) || !added_.insert(e).second) continue;
+      if (!(e->defers_errors || may_fail(*e, slots_)) || !is_deterministic(*e) || !added_.insert(e).second) continue;
       e->defers_errors = true;
       found_.push_back(e);
     }
@@ -62,7 +62,10 @@ void defer_errors(PlanLink* top, const PlanNode* input, PlanDraft* draft) {
   // Skip the projections that build named paths.
   while (last != input && last->op == PlanOp::kProjection) last = last->left;
   EarlyPredicates early(input, draft->plan().slots);
-  early.visit(last != input && last->op == PlanOp::kFilter ? last->left : last);  // the last filter sees whole rows
+  const bool sees_whole_rows =
+      last != input && last->op == PlanOp::kFilter &&
+      std::ranges::none_of(static_cast<const PlanFilter*>(last)->predicates, &Expr::defers_errors);
+  early.visit(sees_whole_rows ? last->left : last);
   if (!early.found().empty()) add_recheck(top, early.found(), nullptr, draft);
 }
 

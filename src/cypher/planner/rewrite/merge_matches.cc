@@ -1,10 +1,11 @@
-// A merged clause evaluates the predicates of a later MATCH on entities that an earlier one would have excluded.
-// Filters defer their errors until a row is complete (deferred_errors.h), but keys and conditions on a path's steps
-// fail at once. A clause therefore stays apart if an earlier clause may guard such an expression.
+// A merged clause evaluates the predicates of a later MATCH on entities that an earlier one would have excluded. Each
+// such predicate that may fail gets a guard (GraphPredicate::guard), and so defers its errors until a row is complete.
+// Only the conditions on a path's steps cannot do that, and keep their clause apart.
 
 #include "cypher/planner/rewrite/merge_matches.h"
 
 #include <algorithm>
+#include <iterator>
 #include <map>
 #include <string_view>
 
@@ -71,7 +72,7 @@ class MatchRun {
     return match != nullptr && match->repeatable_elements == merged_.repeatable_elements && add_match(*match);
   }
 
-  // Whether the clause that was added last is a MATCH that reads a variable of the earlier patterns.
+  // Whether the clause that was added last is a MATCH that shares a variable with the earlier patterns.
   bool is_tied() const { return is_tied_; }
 
   // Returns the clauses that replace the run, and notes for each relationship the clause in which it must be unique.
@@ -111,7 +112,14 @@ class MatchRun {
     if (std::ranges::any_of(reads, [&](Slot slot) { return aliases_.contains(slot); }) || !keeps_meaning(g) ||
         hinders_plan(g))
       return false;
-    is_tied_ = std::ranges::any_of(reads, [&](Slot slot) { return graph_.introduced.contains(slot); });
+    SlotSet ties(g.nodes.begin(), g.nodes.end());
+    for (const GraphPredicate& p : g.predicates) {
+      const Expr* e = p.expression;
+      const bool guarded = !never_fails(e, draft_.plan().slots), is_equality = e->kind == ExprKind::kEqual;
+      if (guarded) draft_.note_guard(is_equality ? e->children[1] : e, guard_);
+      if (!guarded || !is_equality) collect_slots(e, &ties);  // otherwise only the written order is sure to have a join
+    }
+    is_tied_ = std::ranges::any_of(ties, [&](Slot slot) { return graph_.introduced.contains(slot); });
     for (const PathPattern* path : match.patterns) note_path(*path);
     note_graph(g);
     merged_.patterns.insert(merged_.patterns.end(), match.patterns.begin(), match.patterns.end());
@@ -126,25 +134,18 @@ class MatchRun {
     graph_.edges.insert(graph_.edges.end(), g.edges.begin(), g.edges.end());
     graph_.predicates.insert(graph_.predicates.end(), g.predicates.begin(), g.predicates.end());
     graph_.introduced.insert(g.introduced.begin(), g.introduced.end());
-    guarded_.insert(g.nodes.begin(), g.nodes.end());
-    for (const GraphEdge& e : g.edges) guarded_.merge(read_by_steps(e));
+    guard_.insert(g.nodes.begin(), g.nodes.end());
+    SlotSet reads;
+    for (const GraphEdge& e : g.edges) {
+      guard_.insert(e.slot);
+      reads.merge(read_by_steps(e));
+    }
     for (const GraphPredicate& p : g.predicates) {
       SlotSet slots;
       collect_slots(p.expression, &slots);
-      if (!all_bound(slots, bound_) || contains_subquery(p.expression))
-        guarded_.merge(slots);  // otherwise it runs first
-      note_compared_maps(*p.expression);
+      if (!all_bound(slots, bound_)) reads.merge(slots);  // otherwise it runs first
     }
-  }
-
-  void note_compared_maps(const Expr& comparison) {
-    if (is_connective(&comparison) || comparison.kind == ExprKind::kCase) return;  // operands may be skipped
-    for (const Expr* e : comparison.children) {
-      if (e == nullptr) continue;
-      note_compared_maps(*e);
-      if (e->kind == ExprKind::kProperty && e->children[0]->kind == ExprKind::kVariable)
-        compared_maps_.insert(e->children[0]->slot);
-    }
+    std::ranges::set_intersection(reads, bound_, std::inserter(guard_, guard_.end()));
   }
 
   void note_path(const PathPattern& path) {
@@ -205,80 +206,32 @@ class MatchRun {
 
   // ---- Conditions for a merge
 
-  bool is_node(Slot slot) const { return draft_.plan().slots[static_cast<size_t>(slot)].kind == SlotKind::kNode; }
+  SlotKind kind_of(Slot slot) const { return draft_.plan().slots[static_cast<size_t>(slot)].kind; }
 
   bool keeps_meaning(const QueryGraph& g) const {
-    const auto is_safe = [&](const GraphPredicate& p) {
-      return needs_no_guard(p.expression) || stays_filter(p.expression);
+    const auto is_of_path = [&](Slot slot) {
+      return (g.introduced.contains(slot) || graph_.introduced.contains(slot)) && kind_of(slot) != SlotKind::kNode &&
+             kind_of(slot) != SlotKind::kRelationship;
     };
-    return g.last_predicates.empty() && std::ranges::all_of(g.nodes, [&](Slot node) { return is_node(node); }) &&
-           std::ranges::all_of(g.edges, [&](const GraphEdge& e) { return has_independent_steps(e); }) &&
-           std::ranges::all_of(g.predicates, is_safe);
+    const auto may_fail_on_steps = [&](const GraphPredicate& p) {
+      SlotSet slots;
+      collect_slots(p.expression, &slots);
+      return std::ranges::any_of(slots, is_of_path) && !never_fails(p.expression, draft_.plan().slots);
+    };
+    return g.last_predicates.empty() && std::ranges::none_of(g.predicates, may_fail_on_steps) &&
+           std::ranges::all_of(g.nodes, [&](Slot node) { return kind_of(node) == SlotKind::kNode; }) &&
+           std::ranges::all_of(g.edges, [&](const GraphEdge& e) { return has_independent_steps(e); });
   }
 
   bool has_independent_steps(const GraphEdge& e) const {
-    return !e.bound &&
+    const auto needs_no_guard = [&](const Expr* p) {  // `row.k` needs none if no clause selects by the incoming row
+      return never_fails(p, draft_.plan().slots) ||
+             (p->kind == ExprKind::kEqual && std::ranges::none_of(guard_, [&](Slot s) { return bound_.contains(s); }) &&
+              is_property_chain(p->children[1]));
+    };
+    return !e.bound && std::ranges::all_of(e.step_predicates, needs_no_guard) &&
            std::ranges::none_of(read_by_steps(e), [&](Slot slot) { return graph_.introduced.contains(slot); }) &&
-           std::ranges::all_of(e.step_predicates, [&](const Expr* p) { return needs_no_guard(p); }) &&
            (e.inner == nullptr || may_be_matched_early(*e.inner, draft_.plan().slots));
-  }
-
-  bool is_new_entity(Slot slot) const {
-    return !bound_.contains(slot) &&
-           (is_node(slot) || draft_.plan().slots[static_cast<size_t>(slot)].kind == SlotKind::kRelationship);
-  }
-
-  // Whether no operand that could fail can become the key of a seek or join.
-  bool stays_filter(const Expr* e) const {
-    SlotSet slots;
-    collect_slots(e, &slots);
-    const auto is_single = [&](Slot slot) { return bound_.contains(slot) || is_new_entity(slot); };
-    if (all_bound(slots, bound_) || !std::ranges::all_of(slots, is_single) || contains_subquery(e)) return false;
-    return e->kind == ExprKind::kNotEqual || (slots.size() == 1 && has_safe_constants(e, slots));
-  }
-
-  // In a predicate about one entity, only an operand without the entity, such as `10 / $d`, can become a key.
-  bool has_safe_constants(const Expr* e, const SlotSet& entity) const {
-    return std::ranges::all_of(e->children, [&](const Expr* c) {
-      if (c == nullptr) return true;
-      return slots_of(c, entity).empty() ? is_safe_operand(c) : !is_connective(e) || has_safe_constants(c, entity);
-    });
-  }
-
-  bool needs_no_guard(const Expr* e) const {
-    if (is_connective(e)) return std::ranges::all_of(e->children, [&](const Expr* c) { return needs_no_guard(c); });
-    if (wants_one_row(*e)) return is_safe_existence_test(*e);
-    if (e->kind == ExprKind::kIn && is_input_value(e->children[1])) return is_safe_operand(e->children[0]);
-    if (is_value_test(e)) return std::ranges::all_of(e->children, [&](const Expr* c) { return is_safe_operand(c); });
-    return never_fails(e, draft_.plan().slots);
-  }
-
-  bool is_safe_existence_test(const Expr& e) const {
-    const bool one_clause = e.query != nullptr && e.query->parts.size() == 1 && e.query->parts[0]->clauses.size() == 1;
-    const MatchClause* match = one_clause ? plain_match(e.query->parts[0]->clauses[0]) : nullptr;
-    if (match == nullptr && (e.pattern == nullptr || !e.children.empty())) return false;
-    const QueryGraph g = match != nullptr ? make_query_graph(match->patterns, match->where, true, {}, &draft_)
-                                          : make_query_graph({e.pattern}, nullptr, true, {}, &draft_);
-    return may_be_matched_early(g, draft_.plan().slots);
-  }
-
-  bool is_safe_operand(const Expr* e) const { return is_plain_operand(e, draft_.plan().slots) || is_input_value(e); }
-
-  // Whether the value is known before the first clause, and no filter of the run may keep the value from failing.
-  bool is_input_value(const Expr* e) const {
-    SlotSet slots;
-    collect_slots(e, &slots);
-    if (!all_bound(slots, bound_)) return false;
-    if (is_plain_operand(e, draft_.plan().slots)) return true;
-    if (e->kind == ExprKind::kList)
-      return std::ranges::all_of(e->children, [&](const Expr* c) { return is_input_value(c); });
-    // The variables of a row belong together, so a filter by one variable guards all of them.
-    const bool filters_input = std::ranges::any_of(guarded_, [&](Slot slot) { return bound_.contains(slot); });
-    // `row.k` fails only if `row` is no map, and then an earlier `row.name` fails too.
-    if (e->kind == ExprKind::kProperty && e->children[0]->kind == ExprKind::kVariable)
-      return !filters_input || compared_maps_.contains(e->children[0]->slot);
-    return !filters_input &&
-           std::ranges::none_of(graph_.introduced, [&](Slot slot) { return has_property_equality(graph_, slot); });
   }
 
   // Whether the separate clauses have a plan that the search for a join order would not consider.
@@ -286,14 +239,6 @@ class MatchRun {
     if (graph_.edges.size() + g.edges.size() > kExactEdges ||
         merged_.patterns.size() + g.nodes.size() > 2 * kMaxMergedClauses)
       return true;
-    // The estimates for paths are too rough to give up a known start, unless the other end would be scanned.
-    const auto is_known = [&](Slot node) { return bound_.contains(node) || has_property_equality(graph_, node); };
-    const auto is_scanned = [&](Slot node) { return graph_.introduced.contains(node) && !is_known(node); };
-    const auto has_known_start = [&](const GraphEdge& e) {
-      return e.kind != EdgeKind::kSimple && (is_known(e.from) || is_known(e.to)) && !is_scanned(e.from) &&
-             !is_scanned(e.to);
-    };
-    if (std::ranges::any_of(g.edges, has_known_start)) return true;
     // A pattern with a bound node always starts at that node, and would not use the key of an earlier clause.
     if (std::ranges::none_of(g.nodes, [&](Slot node) { return bound_.contains(node); })) return false;
     return std::ranges::any_of(leaves(), [](const LeafChoice& leaf) { return leaf.rows <= 1; });
@@ -315,8 +260,7 @@ class MatchRun {
   std::map<Slot, Expr*> aliases_;
   std::map<Slot, int> clause_numbers_;  // by relationship
   QueryGraph graph_;                    // the concatenated graphs of the clauses
-  SlotSet guarded_;                     // the variables by which the clauses may drop rows
-  SlotSet compared_maps_;               // the variables of which the clauses compare a property
+  SlotSet guard_;                       // the variables by which the clauses select rows
   bool is_tied_ = false;
 };
 
