@@ -1,3 +1,4 @@
+#include "cypher/executor/plan_execution.h"
 #include "cypher/parser/shape.h"
 #include "cypher/query.h"
 
@@ -19,12 +20,16 @@ std::string details_without_values(std::string_view details, std::string_view st
 void add_to_outline(const PlanDescription& step, int64_t depth, std::string_view statement, graph::List* out) {
   if (out->size() >= kMaxOutlinedOperators) return;
   std::string details;
+  bool corrected = false;
   for (const auto& [name, value] : step.arguments) {
     if (name == "Details") details = details_without_values(value.as_string(), statement);
+    corrected |= name == kCorrectedArgument;
   }
-  out->push_back(graph::Value::map({{"operator", graph::Value::string(step.operator_name)},
-                                    {"details", graph::Value::string(details)},
-                                    {"depth", graph::Value::integer(depth)}}));
+  graph::Map outline = {{"operator", graph::Value::string(step.operator_name)},
+                        {"details", graph::Value::string(details)},
+                        {"depth", graph::Value::integer(depth)}};
+  if (corrected) outline.emplace_back("corrected", graph::Value::boolean(true));
+  out->push_back(graph::Value::map(std::move(outline)));
   for (const PlanDescription& child : step.children) add_to_outline(child, depth + 1, statement, out);
 }
 

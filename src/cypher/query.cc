@@ -54,7 +54,7 @@ class Prepared final : public PreparedQuery {
   Prepared(std::string_view text, PlannedStatement planned, std::shared_ptr<const Plan> unproved,
            std::vector<Notification> notifications, const Statement& statement, Analysis analysis, bool restricted,
            uint64_t bytes, std::string shape)
-      : text_(text.substr(0, kMaxTextBytes)),
+      : text_(text.substr(0, PlanCache::kMaxTextBytes)),
         planned_(std::move(planned)),
         unproved_(std::move(unproved)),
         notifications_(std::move(notifications)),
@@ -62,7 +62,7 @@ class Prepared final : public PreparedQuery {
         language_(statement.language),
         calls_server_(analysis.calls_server),
         standalone_call_(analysis.standalone_call),
-        bytes_(bytes),
+        bytes_(bytes + text_.size()),
         restricted_(restricted),
         begins_with_batches_(begins_with_batches(*planned_.plan->root)),
         depends_on_call_(std::ranges::any_of(planned_.samples_used, &SampleUsed::each_call)),
@@ -88,7 +88,11 @@ class Prepared final : public PreparedQuery {
   bool is_server_call() const override { return calls_server_ && standalone_call_; }
   bool expects_large_write() const override { return planned_.expects_large_write; }
   const std::vector<Notification>& notifications() const override { return notifications_; }
-  PlanDescription plan() const override { return describe_plan(*planned_.plan, !restricted_); }
+  PlanDescription plan() const override {
+    PlanDescription plan = describe_plan(*planned_.plan, !restricted_);
+    if (planned_.corrected) plan.arguments.emplace_back(kCorrectedArgument, graph::Value::boolean(true));
+    return plan;
+  }
   uint64_t memory_bytes() const override { return bytes_; }
 
   bool commits_in_batches() const override { return effects_.has(Effect::kCommitsBatches) || begins_with_batches_; }
@@ -113,12 +117,14 @@ class Prepared final : public PreparedQuery {
   }
   std::optional<env::Duration> waits_for_members() const override { return wait_; }
   bool is_large_pure_read(const graph::GraphView& view) const override {
-    const PlanNode& root = *planned_.plan->root;
-    return effects_.only({Effect::kReadsGraph}) && Morsels::any_in(root, view) && is_deterministic(root);
+    return Morsels::any_in(*planned_.plan->root, view) && is_pure_read();
   }
 
+  bool is_pure_read() const { return effects_.only({Effect::kReadsGraph}) && is_deterministic(*planned_.plan->root); }
+  const PlannedStatement& planned() const { return planned_; }
   const std::vector<UsedDatabase>& used_databases() const { return used_databases_; }
-  std::string_view text() const { return text_; }
+  std::string_view text() const { return whole_text().substr(0, kMaxTextBytes); }
+  std::string_view whole_text() const { return text_; }  // if the statement can be cached
   LanguageVersion language() const { return language_; }
 
   // The version may be another than the one that the statement was prepared on.
@@ -148,6 +154,7 @@ class Prepared final : public PreparedQuery {
   std::shared_ptr<const ProcedureRegistry> registry;  // owns the stored procedures and functions that the plan calls
   std::optional<Error> deferred_error;                // see Engine::make_placeholder
   bool only_frees_space = false;
+  mutable std::atomic<uint64_t> work_limit{UINT64_MAX};  // see PlanReview
 
  private:
   static constexpr size_t kMaxTextBytes = 2048;     // more than a crash report shows
@@ -288,8 +295,16 @@ class Engine final : public QueryEngine, public NestedStatements {
       for (auto& [name, value] : options.parameters) value = library.convert_parameter(value);
     }
     std::shared_ptr<const Plan> plan(std::move(query), prepared.plan_for(view));  // keeps the text alive too
-    if (needs_graph)
-      return start_execution(std::move(plan), prepared.text(), prepared.mode(), view, transaction, std::move(options));
+    if (needs_graph) {
+      // Others wait for the thread of a brief run. If that run takes too long, it is repeated where it can be reviewed.
+      PlanReview review{options.brief ? UINT64_MAX : prepared.work_limit.load(std::memory_order_relaxed),
+                        [this, &prepared](QueryContext& context, uint64_t work, bool may_start_over) {
+                          return review_plan(prepared, context, work, may_start_over);
+                        },
+                        prepared.planned().corrected};
+      return start_execution(std::move(plan), prepared.text(), prepared.mode(), view, transaction, std::move(options),
+                             std::move(review));
+    }
     // Nobody has checked whether the user may read this graph now, so the statement sees an empty one.
     const auto both = std::make_shared<std::pair<std::shared_ptr<const Plan>, graph::GraphView>>(
         std::move(plan), view.everything().restricted(sees_nothing_));
@@ -339,47 +354,99 @@ class Engine final : public QueryEngine, public NestedStatements {
             default_language(view)};
   }
 
+  // A failure of this planning is no failure of the statement, unless the statement itself has reached a limit.
+  PlanReview::Verdict review_plan(const Prepared& running, QueryContext& context, uint64_t work, bool may_start_over) {
+    PlanReview::Verdict verdict{work_limit_after(static_cast<double>(work))};
+    const size_t heap_before = context.memory().heap_held();
+    std::shared_ptr<const PreparedQuery> better;
+    try {
+      better = better_plan(running, context, work, &verdict.work_limit);
+    } catch (const QueryError&) {
+      context.check();
+    }
+    if (const size_t heap = context.memory().heap_held(); heap > heap_before)
+      context.memory().hand_over(heap - heap_before);  // the cache holds the plan
+    if (better == nullptr) {
+      running.work_limit.store(verdict.work_limit, std::memory_order_relaxed);
+      return verdict;
+    }
+    verdict = {.corrected = true};
+    if (may_start_over && running.is_pure_read())
+      verdict.start_over = {better, static_cast<const Prepared&>(*better).plan_for(context.view())};
+    return verdict;
+  }
+
+  // Replaces a plan that has done `work` and is not finished, if samples lead to another plan.
+  // Otherwise returns null, and sets the work at which to look again.
+  std::shared_ptr<const PreparedQuery> better_plan(const Prepared& running, QueryContext& context, uint64_t work,
+                                                   uint64_t* work_limit) {
+    const graph::GraphView& view = context.view();
+    FilterSampler sampler(view, &context.options());
+    // Only the samples differ, so that a proof or a cache does not pass for a better plan.
+    const PlannedStatement sampled =
+        plan_again(running.whole_text(), view, running.registry != nullptr ? *running.registry : *procedures_,
+                   {.sampler = &sampler, .fixed_graph = running.planned().fixed_graph}, true);
+    if (have_same_operators(sampled, running.planned())) {
+      *work_limit = std::max(*work_limit, work_limit_after(sampled.expected_work));
+      return nullptr;
+    }
+    // Samples can mislead too, so the running plan has to show that it is not far cheaper than the other one.
+    if (const auto proof = static_cast<uint64_t>(std::min(1e18, sampled.expected_work / 2));
+        work < proof && options_.shake == 0) {
+      *work_limit = std::max(proof, 2 * work);
+      return nullptr;
+    }
+    auto better = choose_or_make(running.whole_text(), view, &sampler, &running);
+    const bool fits = better->columns() == running.columns() && better->type() == running.type();  // not a placeholder
+    return fits ? better : nullptr;
+  }
+
+  // refuted: a plan that has to be replaced by one with samples. From then on, all plans of the statement have samples.
   std::shared_ptr<const PreparedQuery> choose_or_make(std::string_view text, const graph::GraphView& view,
-                                                      FilterSampler* sampler) {
+                                                      FilterSampler* sampler, const Prepared* refuted = nullptr) {
+    bool corrects = refuted != nullptr;
     PlanCache::Variants others;
     const PlanBasis basis = basis_of(view);
     PlanCache::Variants known = cache_.variants(text, basis);
     if (known.empty() && view.database() != 0) known = cache_.variants(text, basis.shared());
     for (const auto& cached : known) {
       const auto& prepared = static_cast<const Prepared&>(*cached);
-      if (!prepared.holds_in(view)) continue;
+      if (&prepared == refuted || !prepared.holds_in(view)) continue;
+      corrects |= prepared.planned().corrected;
       if (prepared.use(sampler)) {
         cached_.fetch_add(1, std::memory_order_relaxed);
         return cached;
       }
       if (prepared.depends_on_call()) others.push_back(cached);
     }
-    std::shared_ptr<const PreparedQuery> query = make(text, view, sampler);
+    std::shared_ptr<const PreparedQuery> query = make(text, view, sampler, corrects);
     made_.fetch_add(1, std::memory_order_relaxed);
     if (query->effects().changes_users()) return query;  // there may be a password in it
     // EXPLAIN and PROFILE show the counts that a plan was made with.
-    const bool shared = known.empty() && view.database() != 0 && query->mode() == QueryMode::kNormal;
+    const bool shared = known.empty() && !corrects && view.database() != 0 && query->mode() == QueryMode::kNormal;
     cache_.put(text, shared ? basis.shared() : basis, query, others);
     return query;
   }
 
   // The planner changes the syntax tree, so each planning begins with the text.
   PlannedStatement plan_again(std::string_view text, const graph::GraphView& view, const ProcedureRegistry& registry,
-                              const DataKnowledge& knowledge) const {
+                              const DataKnowledge& knowledge, bool corrects = false) const {
+    PlannerOptions options = options_;
+    if (corrects && options.shake != 0) options.shake = ~options.shake;  // other random costs give another plan
     auto arena = std::make_shared<Arena>();
     Statement statement = parse(text, arena.get(), nullptr, default_language(view));
     Analysis analysis = analyze(&statement, arena.get(), registry);
-    return plan_statement(statement, std::move(analysis), arena, registry, view, options_, knowledge);
+    return plan_statement(statement, std::move(analysis), arena, registry, view, options, knowledge);
   }
 
   // The catalog's version is part of a cached plan's basis, so a new definition replaces the plans that call it.
-  std::shared_ptr<const PreparedQuery> make(std::string_view text, const graph::GraphView& view,
-                                            FilterSampler* sampler) const {
-    if (!may_call_stored_routine(*procedures_, text)) return plan_with(*procedures_, text, view, sampler);
+  std::shared_ptr<const PreparedQuery> make(std::string_view text, const graph::GraphView& view, FilterSampler* sampler,
+                                            bool corrects) const {
+    if (!may_call_stored_routine(*procedures_, text)) return plan_with(*procedures_, text, view, sampler, corrects);
     const int64_t heap_before = env::thread_heap_bytes();
     const auto registry = with_stored_routines(*procedures_, view.catalog_data(), text);
     try {
-      const std::shared_ptr<Prepared> prepared = plan_with(*registry, text, view, sampler, heap_before);
+      const std::shared_ptr<Prepared> prepared = plan_with(*registry, text, view, sampler, corrects, heap_before);
       prepared->registry = registry;
       return prepared;
     } catch (QueryError& error) {
@@ -403,7 +470,7 @@ class Engine final : public QueryEngine, public NestedStatements {
   }
 
   std::shared_ptr<Prepared> plan_with(const ProcedureRegistry& registry, std::string_view text,
-                                      const graph::GraphView& view, FilterSampler* sampler,
+                                      const graph::GraphView& view, FilterSampler* sampler, bool corrects,
                                       int64_t heap_before = env::thread_heap_bytes()) const {
     auto arena = std::make_shared<Arena>();
     std::string shape;
@@ -415,16 +482,19 @@ class Engine final : public QueryEngine, public NestedStatements {
         plan_statement(statement, analysis, arena, registry, view, options_, {.hub_probe = sampler});
     notifications.insert(notifications.end(), planned.notifications.begin(), planned.notifications.end());
     std::shared_ptr<const Plan> unproved;
-    if (is_worth_sampling(planned, options_)) {
+    if (corrects || is_worth_sampling(planned, options_)) {
       const DataKnowledge knowledge{.sampler = sampler, .fixed_graph = !analysis.effects.writes()};
       unproved = planned.plan;
-      planned = plan_with_samples([&] { return plan_again(text, view, registry, knowledge); }, sampler);
+      planned = plan_with_samples([&] { return plan_again(text, view, registry, knowledge, corrects); }, sampler);
+      planned.corrected = corrects;
       if (planned.proofs_used.empty()) unproved = nullptr;
     }
     const auto bytes = static_cast<uint64_t>(std::max<int64_t>(env::thread_heap_bytes() - heap_before, 0));
-    return std::make_shared<Prepared>(text, std::move(planned), std::move(unproved), std::move(notifications),
-                                      statement, std::move(analysis), view.access() != nullptr, bytes,
-                                      std::move(shape));
+    auto prepared =
+        std::make_shared<Prepared>(text, std::move(planned), std::move(unproved), std::move(notifications), statement,
+                                   std::move(analysis), view.access() != nullptr, bytes, std::move(shape));
+    if (text.size() <= PlanCache::kMaxTextBytes) prepared->work_limit = work_limit_of(prepared->planned(), options_);
+    return prepared;
   }
 
   std::shared_ptr<const ProcedureRegistry> procedures_;

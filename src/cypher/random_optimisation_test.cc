@@ -1,6 +1,7 @@
 // No optimisation changes an answer. Each random statement runs without any, with all, with all but one, and with
-// random costs. Rows, errors, the resulting graph and the calls of a volatile function have to be the same, except that
-// a plan may avoid the error in a value that the answer does not need.
+// random costs, which also correct the plan at a random moment. Rows, errors, the resulting graph and the calls of a
+// volatile function have to be the same, except that a plan may avoid the error in a value that the answer does not
+// need.
 //
 // GRAFT_OPTIMISATION_STATEMENTS sets their number, GRAFT_OPTIMISATION_SEED the first seed.
 
@@ -87,6 +88,8 @@ class RandomOptimisations : public testing::Test {
     const auto answer = database.run("PROFILE " + statement.text);
     if (!answer.ok()) return {.error = answer.error()};
     note_operators(answer->profile.value_or(PlanDescription()));
+    const auto is_abandoned = [](const auto& argument) { return argument.first == "AbandonedDbHits"; };
+    started_over_ += std::ranges::count_if(answer->profile.value_or(PlanDescription()).arguments, is_abandoned);
     Observed result{.rows = rows_of(*answer, statement.ordered),
                     .calls = calls_,
                     .hits = hits_in(answer->profile.value_or(PlanDescription()))};
@@ -143,7 +146,7 @@ class RandomOptimisations : public testing::Test {
   env::PosixClock clock_;
   env::ThreadRunner helpers_{"helper", 2};
   env::Processors processors_{helpers_, clock_, {.count = 4, .threads_per_loop = 3, .alone_for = env::Duration(0)}};
-  uint32_t failed_ = 0, with_rows_ = 0, with_calls_ = 0;
+  uint32_t failed_ = 0, with_rows_ = 0, with_calls_ = 0, started_over_ = 0;
 };
 
 TEST_F(RandomOptimisations, KeepGuardsErrorsCallsAndWrites) {
@@ -211,6 +214,7 @@ TEST_F(RandomOptimisations, KeepTheMatchesOfPatterns) {
     }
   }
   EXPECT_GE(with_rows_, count_ / 20);
+  EXPECT_GE(started_over_, count_ / 20);
 }
 
 }  // namespace

@@ -60,6 +60,7 @@ std::optional<std::span<const graph::NodeId>> BatchedSeek::matches(size_t i) {
   if (i >= ends_.size()) return std::nullopt;
   const std::span<const graph::NodeId> found(ids_.begin() + (i == 0 ? 0 : ends_[i - 1]), ids_.begin() + ends_[i]);
   if (!found.empty() && found.front() == graph::kNoId) return std::nullopt;
+  executor_.add_work(found.size());
   if (executor_.profiling()) {
     executor_.counters(seek_).rows += found.size();
     executor_.counters(seek_).hits += found.size();

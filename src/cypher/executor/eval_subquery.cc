@@ -142,6 +142,7 @@ class Degree final : public Evaluator {
  private:
   void begin(size_t rows) {
     reader_.resolve();
+    executor_.add_work(rows);
     if (executor_.profiling()) executor_.counters(plan_).hits += rows;
   }
   graph::NodeId node_of(const Frame& frame, uint32_t row) const {

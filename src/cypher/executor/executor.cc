@@ -40,6 +40,23 @@ Executor::Executor(Executor* statement)
       batches_(context_, *plan_->root),
       argument_(0) {}
 
+void Executor::limit_work(uint64_t limit, std::function<uint64_t()> review) {
+  work_limit_ = limit;
+  review_ = std::move(review);
+}
+
+void Executor::start_over(std::shared_ptr<const Plan> plan) {
+  root_ = nullptr;
+  plan_ = std::move(plan);
+  work_limit_ = UINT64_MAX;
+  locals_.assign(plan_->slots.size(), Value());
+  if (profiling_) counters_.assign(static_cast<size_t>(plan_->node_count), {});
+  tallies_.clear();
+  sort_bounds_.clear();
+  argument_ = Batch(plan_->slots.size());
+  argument_.size = 1;
+}
+
 void Executor::swap_counters(std::vector<OperatorCounters>* other) {
   other->resize(counters_.size());
   counters_.swap(*other);

@@ -2,6 +2,7 @@
 
 // A running plan: owns the context that its operators share, their counters, and the root operator.
 
+#include <functional>
 #include <map>
 #include <memory>
 #include <optional>
@@ -59,6 +60,16 @@ class Executor final : public SubqueryFactory {
     if (node.scans_for >= 0) tally(node.scans_for, scanned, 0);
     if (node.keeps_for >= 0) tally(node.keeps_for, 0, kept);
   }
+  // The database hits of this thread, which are counted without PROFILE too.
+  uint64_t work() const { return work_; }
+  void add_work(uint64_t hits) { work_ += hits; }
+  // Once the work exceeds `limit`, the next check_work() calls `review`, which returns the next limit, or throws.
+  void limit_work(uint64_t limit, std::function<uint64_t()> review);
+  void check_work() {
+    if (work_ > work_limit_) work_limit_ = review_();
+  }
+  // Drops all operators of a read, and runs another plan of the same statement instead. The caller keeps the old plan.
+  void start_over(std::shared_ptr<const Plan> plan);
   BatchRunner& batches() { return batches_; }
   SortBound& bound_of(const PlanSort& top) { return sort_bounds_[top.id]; }
   graph::Value* locals() { return locals_.data(); }
@@ -77,6 +88,8 @@ class Executor final : public SubqueryFactory {
 
   std::shared_ptr<const Plan> plan_;
   bool profiling_;
+  uint64_t work_ = 0, work_limit_ = UINT64_MAX;
+  std::function<uint64_t()> review_;
   OperatorCounters timed_;                          // the sum of all OperatorTimers on this thread
   std::unique_ptr<graph::GraphView> helpers_view_;  // a restricted view serves one thread
   std::optional<QueryContext> own_context_;

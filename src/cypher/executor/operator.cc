@@ -22,6 +22,7 @@ void Operator::open(const Argument& argument) {
 Batch* Operator::pull() {
   GRAFT_CHECK(open_);
   context().check();
+  executor_.check_work();
   const OperatorTimer timer(executor_, plan_node_);
   Batch* batch = next();
   open_ = batch != nullptr;
@@ -82,6 +83,7 @@ std::vector<Slot> slots_only_in(const std::vector<Slot>& wanted, const std::vect
 }
 
 void Operator::hit(uint64_t n) {
+  executor_.add_work(n);
   if (executor_.profiling()) executor_.counters(plan_node_).hits += n;
 }
 

@@ -55,17 +55,17 @@ class SubqueryWork {
 class PlanExecution final : public Execution {
  public:
   PlanExecution(std::shared_ptr<const Plan> plan, std::string_view text, QueryMode mode, const graph::GraphView& view,
-                graph::GraphMutations* transaction, ExecutionOptions options)
+                graph::GraphMutations* transaction, ExecutionOptions options, PlanReview review)
       : plan_(plan),
         user_(options.procedure_context.user),
         client_(options.client),
         database_(options.database),
         identity_{text, options.fingerprint, user_, client_, database_},
         explain_(mode == QueryMode::kExplain),
+        review_(std::move(review)),
         executor_(std::move(plan), mode, &view, transaction, std::move(options)) {
-    if (executor_.plan().root->op == PlanOp::kProduceResults) {
-      columns_ = &static_cast<const PlanResults*>(executor_.plan().root)->columns;
-    }
+    find_columns();
+    executor_.limit_work(review_.work_limit, [this] { return review_plan(); });
   }
 
   ~PlanExecution() override { destroying_.emplace(identity_); }
@@ -106,6 +106,11 @@ class PlanExecution final : public Execution {
     const bool restricted = executor.context().view().access() != nullptr;
     SubqueryWork subqueries(executor);
     return describe_plan(executor.plan(), !restricted, [&](const PlanNode& node, PlanDescription* description) {
+      if (&node == executor.plan().root && review_.corrected) {
+        description->arguments.emplace_back(kCorrectedArgument, Value::boolean(true));
+        if (abandoned_work_ > 0)
+          description->arguments.emplace_back("AbandonedDbHits", Value::integer(abandoned_work_));
+      }
       if (!executor.profiling()) return;
       OperatorCounters counters = executor.counters(node);
       subqueries.add(node, &counters);
@@ -124,6 +129,37 @@ class PlanExecution final : public Execution {
   }
 
  private:
+  // Not a QueryError, so that no operator or expression catches it.
+  struct StartOver {
+    std::shared_ptr<const Plan> plan;
+  };
+
+  void find_columns() {
+    if (executor_.plan().root->op == PlanOp::kProduceResults)
+      columns_ = &static_cast<const PlanResults*>(executor_.plan().root)->columns;
+  }
+
+  uint64_t review_plan() {
+    PlanReview::Verdict verdict = review_.review(executor_.context(), executor_.work(), !has_answered_);
+    review_.corrected |= verdict.corrected;
+    if (verdict.start_over != nullptr) throw StartOver{std::move(verdict.start_over)};
+    return verdict.work_limit;
+  }
+
+  RowBatch rows_of_best_plan(size_t max_rows, bool* done) {
+    try {
+      RowBatch out = rows(max_rows, done);
+      has_answered_ = true;
+      return out;
+    } catch (StartOver& again) {
+      abandoned_work_ = static_cast<int64_t>(executor_.work());
+      batch_ = nullptr;
+      executor_.start_over(std::move(again.plan));
+    }
+    find_columns();
+    return rows(max_rows, done);
+  }
+
   Result<RowBatch> run(size_t max_rows, bool* done) {
     if (executor_.context().options().batches == nullptr || explain_) return guarded_rows(max_rows, done);
     // Runs on a stack of its own, so that it can be suspended in the middle of a plan while a batch is committed.
@@ -140,7 +176,7 @@ class PlanExecution final : public Execution {
   }
 
   Result<RowBatch> guarded_rows(size_t max_rows, bool* done) {
-    return guarded([&]() -> Result<RowBatch> { return rows(max_rows, done); });
+    return guarded([&]() -> Result<RowBatch> { return rows_of_best_plan(max_rows, done); });
   }
 
   template <class Work>
@@ -219,11 +255,13 @@ class PlanExecution final : public Execution {
   std::optional<env::RunningStatement> destroying_;
 
   bool explain_;
+  PlanReview review_;
   Executor executor_;
   const std::vector<std::pair<std::string, Slot>>* columns_ = nullptr;  // null: no rows are returned
   Batch* batch_ = nullptr;
   uint32_t position_ = 0;
-  bool ended_ = false;
+  bool has_answered_ = false, ended_ = false;
+  int64_t abandoned_work_ = 0;
   std::optional<ErrorCode> failure_cause_;
 
   size_t wanted_ = 0;
@@ -236,8 +274,9 @@ class PlanExecution final : public Execution {
 
 std::unique_ptr<Execution> start_execution(std::shared_ptr<const Plan> plan, std::string_view text, QueryMode mode,
                                            const graph::GraphView& view, graph::GraphMutations* transaction,
-                                           ExecutionOptions options) {
-  return std::make_unique<PlanExecution>(std::move(plan), text, mode, view, transaction, std::move(options));
+                                           ExecutionOptions options, PlanReview review) {
+  return std::make_unique<PlanExecution>(std::move(plan), text, mode, view, transaction, std::move(options),
+                                         std::move(review));
 }
 
 }  // namespace graft::cypher

@@ -10,6 +10,7 @@ namespace {
 // The cost of sampling and planning again, in rows passed between operators.
 constexpr double kCostOfSampling = 2 * kSampledEntities;
 constexpr double kShareTolerance = 4;  // as for counts: see changed_much()
+constexpr double kWorkTolerance = 8;   // a hit and a unit of cost differ by a small factor even if all estimates hold
 constexpr double kRarestShare = 1e-9;
 constexpr size_t kMaxVariedVariables = 4;  // each costs two more plannings
 
@@ -75,6 +76,22 @@ bool suits_call(const PlannedStatement& planned, FilterSampler* sampler, bool al
     const std::optional<double> share = sampler->share(used.filter);
     return !share || (used.share && *share >= used.least && *share <= used.most);
   });
+}
+
+// A loop that takes pages by SKIP relies on one order for all of them, which another plan would not keep.
+uint64_t work_limit_of(const PlannedStatement& planned, const PlannerOptions& options) {
+  constexpr uint32_t kLatestRandomMoment = 64;
+  if (!options.uses(Optimisation::kSampling) || planned.cost_at_stake <= 0 || planned.skips_unsorted_rows)
+    return UINT64_MAX;
+  return options.shake != 0 ? options.shake % kLatestRandomMoment : work_limit_after(planned.expected_work);
+}
+
+uint64_t work_limit_after(double work) {
+  return static_cast<uint64_t>(std::min(1e18, kWorkTolerance * work + kCostOfSampling));
+}
+
+bool have_same_operators(const PlannedStatement& a, const PlannedStatement& b) {
+  return shape_of_plan(a) == shape_of_plan(b);
 }
 
 bool proofs_hold(const PlannedStatement& planned, const graph::GraphView& view) {

@@ -4,6 +4,8 @@
 // statement is planned again with samples, which show the selectivity of its filters with this call's parameters, and
 // without the label checks that the counts prove. The second plan is efficient only for calls with similar samples, and
 // correct only for versions of the graph in which the proofs hold.
+//
+// A plan that only seemed cheap is planned with samples once a run has done many times the expected work.
 
 #include <functional>
 
@@ -19,6 +21,13 @@ PlannedStatement plan_with_samples(const std::function<PlannedStatement()>& plan
 
 // Whether the plan is good for the sampler's call. all: also tries the filters that only a change of the data affects.
 bool suits_call(const PlannedStatement& planned, FilterSampler* sampler, bool all);
+
+// The work, in database hits, beyond which a run shows that the plan's estimates were wrong. UINT64_MAX: the plan is
+// never corrected.
+uint64_t work_limit_of(const PlannedStatement& planned, const PlannerOptions& options);
+// The same for a plan that is known to do this much work.
+uint64_t work_limit_after(double work);
+bool have_same_operators(const PlannedStatement& a, const PlannedStatement& b);
 
 bool proofs_hold(const PlannedStatement& planned, const graph::GraphView& view);
 

@@ -102,7 +102,7 @@ class PlanBuilder {
   const bool statement_writes_;
   std::span<Clause* const> following_clauses_;
   QueryType type_ = QueryType::kRead;
-  bool large_write_ = false;
+  bool large_write_ = false, skips_unsorted_rows_ = false;
   bool few_rows_wanted_ = false;  // a LIMIT follows the clause: nothing is to be read ahead
   double page_rows_ = 0;          // of the clause: see unsorted_page_rows()
   bool between_updates_ = false;  // updates before and after the clause may have to run row by row

@@ -152,6 +152,7 @@ void MatchBuilder::match_graph(QueryGraph* graph, const std::vector<Hint>* hints
   const bool sorts = !wanted.keys.empty() && !ordered && !chosen.steps.empty() &&
                      order.share_read(*graph, chosen.steps[0].leaf, wanted, chosen.rows) <= 0;
   estimates_.add_cost_at_stake(*graph, cost_at_stake(*graph, chosen, sorts));
+  estimates_.add_expected_work(chosen.cost * chosen.runs);
   note_missed_joins(hints, chosen.hints, &notifications_);
   std::optional<PagedStart> paged;
   if (!ordered && (hints == nullptr || hints->empty())) {

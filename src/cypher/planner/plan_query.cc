@@ -53,6 +53,7 @@ PlannedStatement PlanBuilder::build(const Statement& statement) {
   PlannedStatement out;
   out.type = type_ == QueryType::kReadWrite && columns.empty() ? QueryType::kWrite : type_;
   out.expects_large_write = large_write_;
+  out.skips_unsorted_rows = skips_unsorted_rows_;
   out.notifications = match_.take_notifications();
   return out;
 }
@@ -159,7 +160,11 @@ void PlanBuilder::clause(const Clause& c, PlanStream* s, const SlotSet& fixed) {
     }
     case ClauseKind::kUnwind: return unwind(static_cast<const UnwindClause&>(c), s);
     case ClauseKind::kWith:
-    case ClauseKind::kReturn: return projection(static_cast<const ProjectionClause&>(c), s, fixed);
+    case ClauseKind::kReturn: {
+      const auto& projected = static_cast<const ProjectionClause&>(c);
+      skips_unsorted_rows_ |= projected.skip != nullptr && projected.order.empty();
+      return projection(projected, s, fixed);
+    }
     case ClauseKind::kCreate:
     case ClauseKind::kInsert: return create(static_cast<const CreateClause&>(c), s);
     case ClauseKind::kMerge: return merge(static_cast<const MergeClause&>(c), s);

@@ -29,6 +29,8 @@ PlannedStatement plan_statement(const Statement& statement, Analysis analysis, s
   out.samples_used = estimates.take_samples_used();
   out.proofs_used = estimates.take_proofs_used();
   out.cost_at_stake = estimates.cost_at_stake();
+  out.expected_work = estimates.expected_work();
+  out.fixed_graph = knowledge.fixed_graph;
   return out;
 }
 

@@ -20,11 +20,14 @@ struct PlannedStatement {
   std::shared_ptr<const Plan> plan;
   QueryType type = QueryType::kRead;
   bool expects_large_write = false;
+  bool fixed_graph = false;  // see DataKnowledge
+  bool corrected = false;    // it has samples because an earlier plan did too much work
   std::vector<CountUsed> counts_used;
   std::vector<SampleUsed> samples_used;
   std::vector<LabelProof> proofs_used;
-  double cost_at_stake = 0;                 // see CardinalityEstimator
-  std::vector<Notification> notifications;  // hints that could not be followed
+  double cost_at_stake = 0, expected_work = 0;  // see CardinalityEstimator
+  bool skips_unsorted_rows = false;             // it has a SKIP without ORDER BY
+  std::vector<Notification> notifications;      // hints that could not be followed
 };
 
 // Plans an analysed statement against the catalog and counts of `view`. Throws QueryError.

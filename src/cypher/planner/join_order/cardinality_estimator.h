@@ -44,6 +44,9 @@ class CardinalityEstimator {
   // The cost of the patterns for which there is a choice: it tells whether samples are worth their time.
   void add_cost_at_stake(const QueryGraph& g, double cost);
   double cost_at_stake() const { return cost_at_stake_; }
+  // The cost of all patterns, which measured work is compared with.
+  void add_expected_work(double cost) { expected_work_ += cost; }
+  double expected_work() const { return expected_work_; }
 
   // Remembers which entities the variables of a pattern range over. Before any estimate about them.
   void note_variables(const QueryGraph& g);
@@ -134,7 +137,7 @@ class CardinalityEstimator {
   const graph::Catalog& catalog_;
   const DataKnowledge knowledge_;
   const bool restricted_;
-  double cost_at_stake_ = 0;
+  double cost_at_stake_ = 0, expected_work_ = 0;
   std::map<Slot, Domain> domains_;
   std::map<Slot, ListEstimate> lists_;
   std::map<Slot, const Expr*> definitions_;
