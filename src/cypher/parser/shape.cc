@@ -2,6 +2,8 @@
 
 #include <absl/strings/match.h>
 
+#include <utility>
+
 #include "base/utf8.h"
 
 namespace graft::cypher {
