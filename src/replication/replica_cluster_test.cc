@@ -258,7 +258,7 @@ TEST_F(FullDiskTest, ACommitThatFitsOnNoMajorityIsRefusedAlone) {
   TestNode& first = leader();
   const auto large = std::make_shared<TestWork>([](graph::GraphTransaction& t, bool) -> Result<ClientWrite::Outcome> {
     for (int i = 0; i < 1000; ++i)
-      GRAFT_TRY(t.create_node({}, {{t.property_key("text"), graph::Value::string(std::string(1000, 'x'))}}));
+      GRAFT_TRY(t.create_node({}, {{t.property_key("text"), graph::Value::string(std::string(10'000, 'x'))}}));
     return ClientWrite::Outcome::kDone;
   });
   const raft::MemberId one = first.id() % 3 + 1, other = one % 3 + 1;

@@ -79,6 +79,8 @@ TEST_F(DiskRoomTest, ACommitNeedsRoomForTheWholeCheckpoint) {
   room_.look(0);
   EXPECT_FALSE(room_.lacks_for_commit(52 * kMegabyte, false));
   EXPECT_TRUE(room_.lacks_for_commit(53 * kMegabyte, false));
+  // Another member with this disk could spare 36 MB, and is judged by the same margin.
+  EXPECT_EQ(room_.added_by_commit(52 * kMegabyte), 36 * kMegabyte);
   EXPECT_FALSE(room_.lacks_for_commit(68 * kMegabyte, true));
   room_.checkpoint_wrote(kMegabyte);
   EXPECT_TRUE(room_.lacks_for_commit(68 * kMegabyte, true));
