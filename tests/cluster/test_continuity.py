@@ -135,6 +135,32 @@ def test_a_terminated_transaction_does_not_come_back(shared, is_forwarded):
     assert raised.value.code == "Neo.ClientError.Transaction.Terminated" and count(shared, "Terminated") == 0
 
 
+def test_a_transaction_does_not_enter_a_new_database_of_the_same_name(shared):
+    leader = shared.leader()
+    leader.write("CREATE DATABASE tenant")
+    shared.wait_applied()
+    with shared.followers()[1].driver() as driver, driver.session(database="tenant") as session:
+        tx = session.begin_transaction()
+        tx.run("CREATE (:Secret)").consume()
+        leader.write("DROP DATABASE tenant")
+        leader.write("CREATE DATABASE tenant")
+        hand_over(shared)
+        with pytest.raises(neo4j.exceptions.DatabaseUnavailable, match="has been replaced"):
+            tx.commit()
+        assert session.run("MATCH (n) RETURN count(n)").value() == [0]
+
+
+def test_an_idle_transaction_with_slow_statements_keeps_its_ids(shared):
+    with transaction(shared.followers()[1]) as tx:
+        tx.run("CALL apoc.util.sleep(1200)").consume()
+        node = tx.run(SAVE.format(label="Slow")).single()
+        hand_over(shared)
+        shared.leader().write("CREATE (:AfterSlow)")
+        tx.run(LINK, id=node["id"]).consume()
+        tx.commit()
+    assert len(stored(shared, node)) == 1
+
+
 def test_the_age_goes_along(shared):
     age = "SHOW TRANSACTIONS YIELD elapsedTime, metaData WHERE metaData.old RETURN elapsedTime.milliseconds AS ms"
     with transaction(shared.followers()[1], metadata={"old": True}) as tx:
@@ -240,6 +266,17 @@ def test_an_application_that_locks_needs_no_retry_at_a_handover(shared):
     with shared.followers()[1].driver() as driver, clients_without_retries(driver, withdraw) as commits:
         hand_over(shared)
     assert shared.leader().write("MATCH (a:Account) RETURN sum(a.used) AS n") == [{"n": sum(commits)}]
+
+
+def test_transactions_that_turn_immovable_do_not_starve_a_handover(shared):
+    def tag(tx, number, pause):
+        tx.run("CREATE (:Tagged)").consume()
+        tx.run("CALL tx.setMetaData({client: $number})", number=number).consume()
+        pause(0.3 + number * 0.03)
+
+    with shared.followers()[1].driver() as driver, clients_without_retries(driver, tag) as commits:
+        hand_over(shared)
+    assert count(shared, "Tagged") == sum(commits)
 
 
 def test_the_removal_of_the_leader_fails_no_transaction(cluster):

@@ -24,7 +24,7 @@ struct StatementDraws {
   std::vector<env::Duration> times;
   std::vector<uint64_t> numbers;  // random ones
   graph::GivenIds ids;
-  graph::DatabaseNo database = 0;  // of the ids
+  graph::DatabaseNo database = 0;  // in which the statement has run
   // When the ids were given. Nullopt: their blocks are committed, so no later leader gives them again.
   std::optional<replication::IdPeriod> period;
 

@@ -43,6 +43,11 @@ Error answers_differ() {
           "transaction was rolled back. Try again."};
 }
 
+Error database_replaced() {
+  return {ErrorCode::kUnavailable,
+          "The transaction's database has been replaced since the transaction began. The transaction was rolled back."};
+}
+
 // Other errors of a statement that has succeeded before mean that the data has changed.
 bool concerns_whole_transaction(ErrorCode code) {
   using enum ErrorCode;
@@ -71,6 +76,8 @@ void KeptTransaction::take_request(std::string_view request) {
 void KeptTransaction::take_note(TransactionNote note) {
   if (!note.can_move) return forget();
   if (!is_kept()) return;
+  if (is_replaying() && database_ && database_ != note.draws.database) return fail(database_replaced());
+  database_ = note.draws.database;
   told_.holds_data = note.holds_data;
   bookmark_ = std::move(note.bookmark);
   if (note.draws.empty()) return;
@@ -99,6 +106,8 @@ void KeptTransaction::forget() {
   begin_ = std::string();
   answered_ = std::vector<Exchange>();
   told_ = replayed_ = {};
+  gets_notes_ = true;
+  database_.reset();
   bookmark_.clear();
   replays_ = 0;
   memory_.resize(bytes_ = 0);
@@ -200,7 +209,7 @@ void KeptTransaction::compare_reply(std::string_view reply) {
 
 void KeptTransaction::keep_reply(std::string_view reply) {
   if (request_.empty()) return;
-  if (!is_request(request_, "RUN") && !is_fetch(request_)) return forget();
+  if (!gets_notes_ || (!is_request(request_, "RUN") && !is_fetch(request_))) return forget();
   const Exchange& kept = answered_.emplace_back(Exchange{std::exchange(request_, {}), records_, std::string(reply)});
   charge(kBytesOfKeptRequest + kept.request.size() + kept.reply.size());
 }

@@ -368,8 +368,8 @@ void Session::sweep(env::Duration now) {
               ErrorDetail::kInterrupted});
   }
   if (waits_for() != Wait::kNothing && waits_for() != Wait::kClient) last_at_work_ = now;
-  if (transaction_ != nullptr && transaction_->holds_up_handover() &&
-      is_silent_for(replication::kLongestSilenceAtStop)) {
+  if (transaction_ != nullptr && is_silent_for(replication::kLongestSilenceAtStop) &&
+      !transaction_->give_way_to_handover()) {
     end_work({ErrorCode::kLeadershipLost, "The transaction was idle while the leader was handing over.",
               ErrorDetail::kInterrupted});
   }

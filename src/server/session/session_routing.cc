@@ -126,8 +126,11 @@ void SessionRouting::keep_begin() {
 std::optional<Continuation> SessionRouting::take_continuation() {
   is_kept_elsewhere_ = announced_.has_value();
   if (announced_) return std::exchange(announced_, std::nullopt);
-  if (!kept_.is_kept() || services_.replica.format() < replication::kFormatWithContinuations) return std::nullopt;
-  return kept_.continuation(services_.clock.monotonic());
+  if (!kept_.is_kept()) return std::nullopt;
+  if (services_.replica.format() >= replication::kFormatWithContinuations)
+    return kept_.continuation(services_.clock.monotonic());
+  kept_.expect_no_notes();
+  return std::nullopt;
 }
 
 void SessionRouting::tell_keeper(int64_t result) {

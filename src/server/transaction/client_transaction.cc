@@ -208,7 +208,7 @@ std::shared_ptr<StatementResult> ClientTransaction::result(int64_t number) const
 std::optional<TransactionNote> ClientTransaction::take_note(int64_t number, bool with_bookmark) {
   if (over_ || !may_write()) return std::nullopt;
   const bool is_complete = with_bookmark && graph_->confirmed && !writes_ && !keyed_ && !graph_->writer->has_written();
-  return mobility_.take_note(static_cast<uint64_t>(number), results_.at(number)->sources(),
+  return mobility_.take_note(static_cast<uint64_t>(number), graph_->writer->database(), results_.at(number)->sources(),
                              is_complete ? confirmed_position_.bookmark() : "");
 }
 

@@ -71,7 +71,7 @@ class ClientTransaction : public std::enable_shared_from_this<ClientTransaction>
   env::Duration earlier_age() const { return mobility_.age(); }
   void count_request(size_t bytes) { mobility_.count_request(bytes); }
   std::optional<TransactionNote> take_note(int64_t number, bool with_bookmark);
-  bool holds_up_handover() const { return mobility_.holds_up_handover(); }
+  bool give_way_to_handover() { return mobility_.give_way_to_handover(); }
   bool has_outlived_leader() const { return !over_ && may_write() && graph_->writer->outlived_term(); }
 
  private:

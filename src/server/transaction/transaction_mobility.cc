@@ -59,11 +59,12 @@ void TransactionMobility::end() {
   arrival_.reset();
 }
 
-// A transaction that has only read is never bound, since it can finish its reads on a former leader.
+// A transaction that has only read is never bound, since it can finish its reads on a former leader. One that is about
+// to become bound counts as new work, since it can still move if a handover holds it back here.
 bool TransactionMobility::try_declare(WorkKind kind_if_movable, bool writes) {
   const bool is_bound = !can_move_ && (writes || holds_data_);
   return work_.try_begin({.kind = is_bound ? WorkKind::kBound : kind_if_movable,
-                          .is_new = !holds_data_,
+                          .is_new = !holds_data_ || told_.can_move,
                           .holds_data = holds_data_ && can_move_,
                           .is_arriving = is_arriving_});
 }
@@ -110,8 +111,7 @@ void TransactionMobility::answered(uint64_t statement, replication::ForkTransact
   }
   const std::shared_ptr<const graph::GivenIds> given = writer.graph().given_ids();
   if (!can_move_ || given == nullptr) return;
-  untold_ = {.ids = {given->nodes.after(earlier_nodes_), given->relationships.after(earlier_relationships_)},
-             .database = writer.database()};
+  untold_ = {.ids = {given->nodes.after(earlier_nodes_), given->relationships.after(earlier_relationships_)}};
   earlier_nodes_ = given->nodes.size();
   earlier_relationships_ = given->relationships.size();
   if (!untold_.has_ids()) return;
@@ -126,14 +126,22 @@ bool TransactionMobility::try_commit(bool is_small) {
   return work_.try_begin({.kind = is_small && is_short_ ? WorkKind::kCommit : WorkKind::kBound, .is_new = false});
 }
 
-std::optional<TransactionNote> TransactionMobility::take_note(uint64_t statement, StatementSources* sources,
-                                                              std::string bookmark) {
+bool TransactionMobility::give_way_to_handover() {
+  if (!work_.is_overdue()) return true;
+  if (can_move_) try_declare(WorkKind::kMovable, false);  // fails only if the handover has stopped waiting
+  return can_move_;
+}
+
+std::optional<TransactionNote> TransactionMobility::take_note(uint64_t statement, graph::DatabaseNo database,
+                                                              StatementSources* sources, std::string bookmark) {
   if (!told_.can_move) return std::nullopt;
   can_move_ &= sources == nullptr || sources->complete();
   if (!can_move_) return told_ = TransactionNote();
   StatementDraws draws = std::exchange(untold_, {});
   if (sources != nullptr) sources->take_untold(&draws.times, &draws.numbers);
-  if (draws.empty() && told_.holds_data == holds_data_ && told_.bookmark == bookmark) return std::nullopt;
+  if (draws.empty() && told_.holds_data == holds_data_ && told_.bookmark == bookmark && told_database_ == database)
+    return std::nullopt;
+  told_database_ = draws.database = database;
   told_.holds_data = holds_data_;
   told_.bookmark = bookmark;
   return TransactionNote{true, holds_data_, std::move(bookmark), statement, std::move(draws)};

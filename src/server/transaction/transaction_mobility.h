@@ -36,10 +36,12 @@ class TransactionMobility {
   void answered(uint64_t statement, replication::ForkTransaction& writer);
   bool try_commit(bool is_small);
   LeaderWork& work() { return work_; }
-  bool holds_up_handover() const { return work_.is_overdue(); }
+  // Call while the client is silent. Returns false if a handover has waited too long, and the transaction cannot move.
+  bool give_way_to_handover();
 
   // Returns nullopt if the client's member knows all of that already. `sources` may be null.
-  std::optional<TransactionNote> take_note(uint64_t statement, StatementSources* sources, std::string bookmark);
+  std::optional<TransactionNote> take_note(uint64_t statement, graph::DatabaseNo database, StatementSources* sources,
+                                           std::string bookmark);
 
  private:
   bool try_declare(replication::WorkKind kind_if_movable, bool writes);
@@ -55,6 +57,7 @@ class TransactionMobility {
   uint64_t earlier_nodes_ = 0, earlier_relationships_ = 0;  // the number of ids before the current run
   StatementDraws untold_;
   TransactionNote told_;
+  std::optional<graph::DatabaseNo> told_database_;
 };
 
 }  // namespace graft::server

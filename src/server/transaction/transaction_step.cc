@@ -148,10 +148,13 @@ bool ClientTransaction::Step::try_begin_leader_work() {
   return has_begun_;
 }
 
+// The work that the handover awaits may need this transaction's data, so that data lapses like a silent client's.
 void ClientTransaction::Step::await_leadership(Done done) {
+  transaction_->set_idle(true);
   transaction_->mobility_.work().begin_later([self = shared_from_this(), done = std::move(done)] {
     const replication::Replica& replica = self->services_.replica;
     self->has_begun_ = true;
+    self->transaction_->set_idle(false);
     done(!self->is_first() || replica.leader_hint() == replica.self() ? Status() : Status(not_leader_error(replica)));
   });
 }
