@@ -287,7 +287,9 @@ TEST_F(LaneTest, AConfigurationChangeHasAnEntryOfItsOwn) {
 
 TEST_F(LaneTest, ATooLargeOneIsRefusedAlone) {
   auto small = submit(create(1));
-  auto large = submit(create(2, 200'000));
+  auto large = std::make_shared<TestJob>(create(2, 200'000));
+  large->origin = LaneJob::Origin::kClient;
+  leader.lane.submit(large);
   auto after = submit(create(3));
   runner.run();
   append_proposals();
