@@ -55,7 +55,8 @@ def assert_shown(server: Server, kind: str, node_id: int | None, severity: str, 
         re.DOTALL,
     )
     wait(lambda: text.search(server.command("-d", "status").stdout), "the status")
-    wait(lambda: server.command("-d", "status").returncode == (0 if accepted else 2), "the exit code")
+    exit_code = 0 if accepted else 1 if kind == "fenced" else 2  # a fenced member is not ready
+    wait(lambda: server.command("-d", "status").returncode == exit_code, "the exit code")
     wait(lambda: text.search(shell(server, ":cluster")), "the shell")
     labels = f'kind="{kind}",member="{node_id or ""}",severity="{severity}"'
     wait(lambda: labels in str(now := samples(server)) and now["graft_writes_accepted"] == accepted, "the metrics")

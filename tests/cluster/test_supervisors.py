@@ -52,11 +52,23 @@ def test_a_wrong_configuration_is_hopeless(tmp_path: pathlib.Path, monkeypatch: 
     assert server.command("-d", "start").returncode == 1
 
 
-def test_five_failed_starts_are_hopeless(tmp_path: pathlib.Path, monkeypatch: pytest.MonkeyPatch) -> None:
+def die_early(server, times):
+    for _ in range(times):
+        with server:
+            server.wait_serving()
+            server.kill()
+
+
+def exit_code_of_a_refused_start(server, tmp_path):
+    (tmp_path / "file").touch()
+    return server.command("-d", "run", "--directory", str(tmp_path / "file")).returncode
+
+
+def test_five_early_deaths_are_hopeless(tmp_path: pathlib.Path, monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setenv(VARIABLE, str(tmp_path / "starts"))
     server = Server.standalone(tmp_path)
-    (tmp_path / "data").write_text("not a directory")
-    assert [server.command("-d", "run").returncode for _ in range(7)] == [1] * 5 + [HOPELESS, 1]
+    die_early(server, 5)
+    assert [exit_code_of_a_refused_start(server, tmp_path) for _ in range(2)] == [HOPELESS, 1]
 
 
 def test_a_busy_port_is_not_hopeless(tmp_path, monkeypatch):
@@ -71,9 +83,8 @@ def test_which_ends_count_as_failed_starts(tmp_path: pathlib.Path, monkeypatch: 
     monkeypatch.setenv(VARIABLE, str(tmp_path / "starts"))
     server = Server.standalone(tmp_path)
     server.program = FAULTY
-    (tmp_path / "file").touch()
-    failing = ("-d", "run", "--directory", str(tmp_path / "file"))
-    assert [server.command(*failing).returncode for _ in range(4)] == [1] * 4
+    die_early(server, 4)
+    assert exit_code_of_a_refused_start(server, tmp_path) == 1  # which does not count
     with server:
         server.wait_serving()
         if end == "stop":
@@ -82,4 +93,4 @@ def test_which_ends_count_as_failed_starts(tmp_path: pathlib.Path, monkeypatch: 
             with pytest.raises(neo4j.exceptions.DriverError):
                 server.query("RETURN graft.test.fault('abort', '', 0)")
         server.kill()
-    assert server.command(*failing).returncode == (HOPELESS if end == "kill" else 1)
+    assert exit_code_of_a_refused_start(server, tmp_path) == (HOPELESS if end == "kill" else 1)
