@@ -71,9 +71,7 @@ def unit_tests(folder: str, layer: Layer, waiting: Pool, timeout_s: int, prefix:
 
 
 def modules_with(marker: str) -> list[str]:
-    return sorted(
-        str(path) for path in Path("tests").glob("*/test_*.py") if f"mark.{marker}" in path.read_text("utf-8")
-    )
+    return sorted(str(path) for path in Path("tests").rglob("test_*.py") if f"mark.{marker}" in path.read_text("utf-8"))
 
 
 def pytest(name: str, pool: Pool, tests: list[str], markers: str = "", workers: int = 0, timeout_s: int = 600) -> Job:

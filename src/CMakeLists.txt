@@ -16,9 +16,9 @@ target_sources(graft_base PRIVATE ${CMAKE_CURRENT_BINARY_DIR}/version.cc)
 graft_layer(env DEPS base
   LIBS boost_context spdlog::spdlog OpenSSL::SSL OpenSSL::Crypto curl minizip z zstd absl::symbolize absl::civil_time
   UNITS "cold posix/aws_* posix/curl_*"
-        "cold checked_text crash_record downloader host key_pair stack_trace zip_entry posix/certificate posix/crash_*
-              posix/machine posix/process posix/service posix/supervisor posix/temporary posix/terminal posix/trace
-              posix/sql/*")
+        "cold checked_text crash/crash_record crash/stack_trace host input/downloader input/zip_entry key_pair
+              posix/certificate posix/crash_* posix/machine posix/process posix/service posix/supervisor posix/temporary
+              posix/terminal posix/trace posix/sql/*")
 if(NOT CMAKE_BUILD_TYPE STREQUAL "Release")
   set_source_files_properties(env/posix/aws_client.cc env/posix/aws_signature.cc env/posix/curl_downloader.cc
     PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON)
@@ -43,14 +43,15 @@ graft_layer(backup DEPS replication graph raft storage env base LIBS zstd expat 
 graft_layer(algorithms DEPS env base UNITS "loops embeddings" "core **")
 graft_layer(cypher DEPS algorithms graph storage env base
   LIBS re2 icuuc icui18n absl::flat_hash_map absl::flat_hash_set absl::btree absl::strings absl::time
-  UNITS "loops expression/column expression/kernels executor/aggregate_arrays executor/group_table executor/node_counts
-               executor/op_expand executor/row_order executor/multiway/branch_root executor/multiway/counted_branch"
+  UNITS "loops expression/column expression/kernels executor/aggregate/aggregate_arrays executor/aggregate/node_counts
+               executor/group_table executor/op_expand executor/row_order executor/multiway/branch_root
+               executor/multiway/counted_branch"
         "cold access/* executor/commands/* procedures/database_options procedures/graph_summary procedures/history_*
               procedures/index_* procedures/legacy_* procedures/overview_* procedures/restore procedures/schema_text
               procedures/snapshot_* procedures/statistics_* procedures/system_* procedures/test_* procedures/token_*"
         "warm planner/* planner/*/* plan/*"
         "warm parser/* semantic/* procedures/* regex/* functions/*_pattern*"
-        "core executor/* executor/multiway/* paths/* *"
+        "core executor/* executor/*/* paths/* *"
         "core **"
   EXCEPT_TESTS script_test.cc)
 graft_layer(apoc DEPS cypher LIBS expat UNITS "warm functions/* procedures/path*" "cold **" TESTS_WITH cypher)

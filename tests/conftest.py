@@ -7,11 +7,12 @@ import sys
 import pytest
 
 TESTS = pathlib.Path(__file__).resolve().parent
-sys.path[:0] = sorted({str(module.parent) for module in TESTS.glob("*/test_*.py")})
+MODULES = [*TESTS.glob("*/test_*.py"), *TESTS.glob("cluster/*/test_*.py")]
+sys.path[:0] = sorted({str(module.parent) for module in MODULES})
 
 # The slowest modules start first, so that no worker begins a slow module near the end of the run.
 LONGEST = [
-    "cluster/test_tutorial.py",
+    "cluster/operations/test_tutorial.py",
     "cluster/test_failover.py",
     "drivers/test_statements.py",
     "cluster/test_acid.py",
@@ -22,7 +23,7 @@ LONGEST = [
     "cluster/test_large.py",
     "cluster/test_manual.py",
     "cluster/test_disks.py",
-    "cluster/test_cut_off.py",
+    "cluster/failover/test_cut_off.py",
     "drivers/test_one_client.py",
     "tools/test_backup_databases.py",
     "tools/test_backup_moments.py",

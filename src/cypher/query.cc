@@ -1,8 +1,8 @@
 #include "cypher/query.h"
 
 #include "cypher/default_language.h"
-#include "cypher/executor/morsels.h"
 #include "cypher/executor/nested_execution.h"
+#include "cypher/executor/parallel/morsels.h"
 #include "cypher/executor/plan_execution.h"
 #include "cypher/parser/database_command.h"
 #include "cypher/parser/parser.h"
@@ -19,8 +19,8 @@
 #include "cypher/semantic/notifications.h"
 #include "cypher/server_command.h"
 #include "cypher/used_database.h"
+#include "env/crash/running_statement.h"
 #include "env/heap.h"
-#include "env/running_statement.h"
 #include "graph/read/read_access.h"
 #include "graph/read/relabelling.h"
 

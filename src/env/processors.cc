@@ -7,7 +7,7 @@
 #include <mutex>
 #include <vector>
 
-#include "env/running_statement.h"
+#include "env/crash/running_statement.h"
 
 namespace graft::env {
 

@@ -1,6 +1,6 @@
 #include "env/task_runner.h"
 
-#include "env/running_statement.h"
+#include "env/crash/running_statement.h"
 
 namespace graft::env {
 namespace {

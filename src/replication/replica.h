@@ -123,7 +123,7 @@ class Replica {
   virtual void wait_for_leader(env::Duration timeout, std::function<void(Status)> done) = 0;
 
   // Rewrites the database of a transaction that has just begun, and orders all members to wipe their files
-  // (commit/graph_rewrite.h). Their progress shows in MemberProfile::erasure.
+  // (commit/stepped/graph_rewrite.h). Their progress shows in MemberProfile::erasure.
   virtual void erase_deleted(std::unique_ptr<ForkTransaction> transaction, bool confirmed,
                              std::function<void(Status)> done) = 0;
 

@@ -5,7 +5,7 @@
 #include <absl/cleanup/cleanup.h>
 
 #include "graph/pages/sorted_build.h"
-#include "replication/commit/back_pressure.h"
+#include "replication/commit/pressure/back_pressure.h"
 #include "replication/test_replica.h"
 
 namespace graft::replication {

@@ -6,7 +6,7 @@
 
 #include "base/check.h"
 #include "env/disk_use.h"
-#include "env/scratch_memory.h"
+#include "env/memory/scratch_memory.h"
 #include "storage/page_file.h"
 #include "storage/page_file_format.h"
 #include "storage/store.h"

@@ -5,7 +5,7 @@
 
 #include <gtest/gtest.h>
 
-#include "env/scratch_memory.h"
+#include "env/memory/scratch_memory.h"
 #include "storage/rebase.h"
 #include "storage/test_model.h"
 

@@ -1,5 +1,5 @@
 """Further programs with the official drivers, run inside the projects of examples/. Languages whose tools are missing
-are skipped by name. tests/cluster/test_tutorial.py runs the examples themselves."""
+are skipped by name. tests/cluster/operations/test_tutorial.py runs the examples themselves."""
 
 import os
 import re

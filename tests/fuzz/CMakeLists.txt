@@ -8,7 +8,8 @@ list(GET libfuzzer -1 libfuzzer)
 
 set(covered)
 foreach(folder
-    backup cypher/parser cypher/regex cypher/search cypher/semantic graph/value graph/write server/auth server/bolt
+    backup cypher/parser cypher/regex cypher/search cypher/semantic graph/value graph/write graph/write/databases
+    graph/write/maintenance server/auth server/bolt
     server/http server/session storage tables tools/formats tools/import)
   file(GLOB sources CONFIGURE_DEPENDS ${CMAKE_SOURCE_DIR}/src/${folder}/*.cc)
   list(FILTER sources EXCLUDE REGEX "(_test|_main)\\.cc$")

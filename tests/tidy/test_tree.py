@@ -177,6 +177,8 @@ def room(path):
         return layer, "write"
     if path.is_relative_to("replication/commit"):  # the reservations use the leadership, and are used by the lane
         return layer, "commit"
+    if folders[:1] == ["executor"] and folders[-1] not in ("multiway", "commands"):  # operators use their parts
+        return layer, "executor"
     return layer, "/".join(folders) or "."
 
 

@@ -4,8 +4,8 @@
 #include <zlib.h>
 
 #include "cypher/runtime/import_file.h"
-#include "env/decompressor.h"
-#include "env/input_file.h"
+#include "env/input/decompressor.h"
+#include "env/input/input_file.h"
 
 namespace graft::cypher::apoc {
 namespace {

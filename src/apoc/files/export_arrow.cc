@@ -5,7 +5,7 @@
 #include "apoc/files/contents.h"
 #include "apoc/files/export.h"
 #include "apoc/functions/json_value.h"
-#include "cypher/executor/row_spool.h"
+#include "cypher/executor/spill/row_spool.h"
 #include "cypher/functions/entities.h"
 
 namespace graft::cypher::apoc {

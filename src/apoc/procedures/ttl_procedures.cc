@@ -4,7 +4,7 @@
 #include "apoc/procedures/support.h"
 #include "base/error_detail.h"
 #include "cypher/runtime/query_context.h"
-#include "graph/write/expiry.h"
+#include "graph/write/maintenance/expiry.h"
 
 namespace graft::cypher {
 namespace {

@@ -6,8 +6,8 @@
 #include "cypher/procedures/warnings.h"
 #include "graph/access/owner.h"
 #include "graph/history/change_stream.h"
-#include "graph/write/database_changes.h"
-#include "graph/write/kept_backlog.h"
+#include "graph/write/databases/database_changes.h"
+#include "graph/write/databases/kept_backlog.h"
 
 namespace graft::cypher::apoc {
 namespace {

@@ -11,8 +11,8 @@
 #include "graph/erasure/erasure_records.h"
 #include "graph/read/stored_format.h"
 #include "graph/read/stored_size.h"
-#include "graph/write/database_changes.h"
-#include "graph/write/kept_backlog.h"
+#include "graph/write/databases/database_changes.h"
+#include "graph/write/databases/kept_backlog.h"
 
 namespace graft::cypher {
 

@@ -11,7 +11,7 @@
 #include "cypher/access/access_editor.h"
 #include "graph/access/database_records.h"
 #include "graph/read/stored_format.h"
-#include "graph/write/kept_changes.h"
+#include "graph/write/databases/kept_changes.h"
 
 namespace graft::cypher {
 
@@ -38,7 +38,7 @@ class DatabaseEditor {
   // database for the server to fill (see DatabaseCopy).
   void create_copy(const std::string& name, const std::function<void(graph::DatabaseOptions*)>& set_options,
                    IfThere if_there);
-  // An empty database that refuses clients (graph/write/database_changes.h). The caller checks the rights.
+  // An empty database that refuses clients (graph/write/databases/database_changes.h). The caller checks the rights.
   graph::DatabaseNo create_unfinished(const std::string& name, graph::DatabaseOptions options);
   void drop(const std::string& name, bool if_exists, bool with_aliases, bool destroy = false);
   // Without `id`, restores the most recently dropped database called `name`. `new_name` must be validated, or empty to

@@ -9,7 +9,7 @@
 #include <string>
 #include <vector>
 
-#include "env/input_file.h"
+#include "env/input/input_file.h"
 #include "graph/value/value.h"
 
 namespace graft::cypher {

@@ -6,7 +6,7 @@
 #include <span>
 #include <vector>
 
-#include "cypher/executor/node_counts.h"
+#include "cypher/executor/aggregate/node_counts.h"
 #include "cypher/plan/multiway_join.h"
 #include "cypher/search/neighbours.h"
 

@@ -5,12 +5,12 @@
 #include <algorithm>
 #include <numeric>
 
-#include "cypher/executor/aggregate_states.h"
+#include "cypher/executor/aggregate/aggregate_states.h"
+#include "cypher/executor/aggregate/group_overflow.h"
 #include "cypher/executor/executor.h"
-#include "cypher/executor/group_overflow.h"
 #include "cypher/executor/group_table.h"
 #include "cypher/executor/operators.h"
-#include "cypher/executor/pipeline_breaker.h"
+#include "cypher/executor/parallel/pipeline_breaker.h"
 
 namespace graft::cypher {
 

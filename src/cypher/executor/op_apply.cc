@@ -1,11 +1,11 @@
 // Apply, SemiApply, AntiSemiApply: run the right side once per left row.
 
 #include <numeric>
-#include "cypher/executor/batched_seek.h"
 #include "cypher/executor/executor.h"
 #include "cypher/executor/neighbour_set.h"
 #include "cypher/executor/operators.h"
-#include "cypher/executor/pipeline_reader.h"
+#include "cypher/executor/parallel/pipeline_reader.h"
+#include "cypher/executor/seek/batched_seek.h"
 
 namespace graft::cypher {
 

@@ -1,10 +1,10 @@
 #include <algorithm>
 
+#include "cypher/executor/aggregate/group_overflow.h"
 #include "cypher/executor/executor.h"
-#include "cypher/executor/group_overflow.h"
 #include "cypher/executor/group_table.h"
-#include "cypher/executor/morsels.h"
 #include "cypher/executor/operators.h"
+#include "cypher/executor/parallel/morsels.h"
 #include "cypher/plan/operator_traits.h"
 
 namespace graft::cypher {

@@ -1,6 +1,6 @@
 #include "cypher/executor/executor.h"
 #include "cypher/executor/operators.h"
-#include "cypher/executor/row_spool.h"
+#include "cypher/executor/spill/row_spool.h"
 
 namespace graft::cypher {
 

@@ -2,12 +2,12 @@
 
 #include <algorithm>
 
+#include "cypher/executor/aggregate/node_counts.h"
 #include "cypher/executor/executor.h"
 #include "cypher/executor/expand_output.h"
-#include "cypher/executor/keyed_neighbours.h"
-#include "cypher/executor/node_counts.h"
 #include "cypher/executor/operators.h"
 #include "cypher/executor/row_key.h"
+#include "cypher/executor/seek/keyed_neighbours.h"
 #include "cypher/executor/walked.h"
 #include "cypher/search/neighbours.h"
 

@@ -4,8 +4,8 @@
 
 #include "cypher/executor/executor.h"
 #include "cypher/executor/expand_output.h"
-#include "cypher/executor/keyed_neighbours.h"
 #include "cypher/executor/operators.h"
+#include "cypher/executor/seek/keyed_neighbours.h"
 #include "cypher/executor/walked.h"
 #include "cypher/search/neighbours.h"
 

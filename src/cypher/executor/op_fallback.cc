@@ -7,7 +7,7 @@
 
 #include "cypher/executor/executor.h"
 #include "cypher/executor/operators.h"
-#include "cypher/executor/pipeline_reader.h"
+#include "cypher/executor/parallel/pipeline_reader.h"
 
 namespace graft::cypher {
 namespace {

@@ -3,9 +3,9 @@
 #include <algorithm>
 
 #include "cypher/executor/executor.h"
-#include "cypher/executor/index_reader.h"
 #include "cypher/executor/operators.h"
 #include "cypher/executor/relationship_rows.h"
+#include "cypher/executor/seek/index_reader.h"
 
 namespace graft::cypher {
 

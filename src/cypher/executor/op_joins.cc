@@ -1,9 +1,9 @@
 // CartesianProduct and Union.
 
 #include "cypher/executor/executor.h"
-#include "cypher/executor/morsels.h"
 #include "cypher/executor/operators.h"
-#include "cypher/executor/row_spool.h"
+#include "cypher/executor/parallel/morsels.h"
+#include "cypher/executor/spill/row_spool.h"
 #include "cypher/plan/plan_writes.h"
 
 namespace graft::cypher {

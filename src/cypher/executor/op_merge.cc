@@ -4,11 +4,11 @@
 #include <numeric>
 #include <utility>
 
-#include "cypher/executor/batched_seek.h"
 #include "cypher/executor/entity_writer.h"
 #include "cypher/executor/executor.h"
 #include "cypher/executor/operators.h"
 #include "cypher/executor/row_buffer.h"
+#include "cypher/executor/seek/batched_seek.h"
 #include "cypher/plan/plan_slots.h"
 
 namespace graft::cypher {

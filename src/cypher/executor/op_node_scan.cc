@@ -4,10 +4,10 @@
 
 #include <algorithm>
 
-#include "cypher/executor/entity_finder.h"
 #include "cypher/executor/executor.h"
-#include "cypher/executor/morsels.h"
 #include "cypher/executor/operators.h"
+#include "cypher/executor/parallel/morsels.h"
+#include "cypher/executor/seek/entity_finder.h"
 #include "cypher/functions/entities.h"
 #include "graph/read/dense_ids.h"
 

@@ -1,8 +1,8 @@
-#include "cypher/executor/entity_finder.h"
 #include "cypher/executor/executor.h"
-#include "cypher/executor/morsels.h"
 #include "cypher/executor/operators.h"
+#include "cypher/executor/parallel/morsels.h"
 #include "cypher/executor/relationship_rows.h"
+#include "cypher/executor/seek/entity_finder.h"
 #include "cypher/functions/entities.h"
 
 namespace graft::cypher {

@@ -1,7 +1,7 @@
 // ProduceResults and EmptyResult: the root.
 
 #include "cypher/executor/operators.h"
-#include "cypher/executor/pipeline_reader.h"
+#include "cypher/executor/parallel/pipeline_reader.h"
 
 namespace graft::cypher {
 

@@ -6,12 +6,12 @@
 
 #include "cypher/executor/executor.h"
 #include "cypher/executor/operators.h"
-#include "cypher/executor/pipeline_breaker.h"
+#include "cypher/executor/parallel/pipeline_breaker.h"
+#include "cypher/executor/parallel/team.h"
 #include "cypher/executor/row_buffer.h"
 #include "cypher/executor/row_count.h"
 #include "cypher/executor/row_order.h"
-#include "cypher/executor/sorted_runs.h"
-#include "cypher/executor/team.h"
+#include "cypher/executor/spill/sorted_runs.h"
 #include "cypher/plan/plan_writes.h"
 
 namespace graft::cypher {

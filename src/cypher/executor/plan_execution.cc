@@ -8,9 +8,9 @@
 #include "cypher/plan/failure.h"
 #include "cypher/plan/plan_slots.h"
 #include "cypher/runtime/internal_error.h"
+#include "env/crash/running_statement.h"
 #include "env/fiber.h"
 #include "env/memory_shortage.h"
-#include "env/running_statement.h"
 
 namespace graft::cypher {
 

@@ -66,7 +66,7 @@ class Batch {
 
 std::span<const uint32_t> identity_rows(uint32_t n);  // 0, 1, ... n - 1; n <= kMaxBatchRows
 
-struct Morsel;  // executor/morsels.h
+struct Morsel;  // executor/parallel/morsels.h
 
 // The row that the right side of an Apply, or a subquery expression, starts from.
 struct Argument {

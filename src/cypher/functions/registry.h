@@ -95,12 +95,12 @@ inline constexpr FunctionEffects kPure{GraphReach::kNothing, Stability::kForever
 enum class AggregateKind : uint8_t {
   kObject,     // an Aggregator for each group
   kAllValues,  // the same, and it keeps all its values
-  kCount,      // this one and the following: arrays by group (executor/aggregate_arrays.cc)
+  kCount,      // this one and the following: arrays by group (executor/aggregate/aggregate_arrays.cc)
   kSum,
   kAverage,
   kMin,
   kMax,
-  kCollect,  // executor/aggregate_lists.cc
+  kCollect,  // executor/aggregate/aggregate_lists.cc
 };
 
 using ScalarFunction = graph::Value (*)(QueryContext& context, std::span<const graph::Value> arguments);

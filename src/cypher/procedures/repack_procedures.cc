@@ -7,7 +7,7 @@
 #include "cypher/procedures/builtin.h"
 #include "graph/history/event_values.h"
 #include "graph/read/stored_format.h"
-#include "graph/write/repack.h"
+#include "graph/write/maintenance/repack.h"
 
 namespace graft::cypher {
 namespace {

@@ -6,7 +6,7 @@
 #include <fmt/format.h>
 
 #include "cypher/access/database_editor.h"
-#include "graph/write/database_changes.h"
+#include "graph/write/databases/database_changes.h"
 
 namespace graft::cypher {
 namespace {

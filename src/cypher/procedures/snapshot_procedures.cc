@@ -14,8 +14,8 @@
 #include "graph/history/event_values.h"
 #include "graph/history/history_table.h"
 #include "graph/read/stored_format.h"
-#include "graph/write/kept_backlog.h"
-#include "graph/write/kept_changes.h"
+#include "graph/write/databases/kept_backlog.h"
+#include "graph/write/databases/kept_changes.h"
 
 namespace graft::cypher {
 namespace {

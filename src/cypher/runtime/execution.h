@@ -18,7 +18,7 @@
 #include "cypher/runtime/run_report.h"
 #include "env/clock.h"
 #include "env/file.h"
-#include "env/memory_pool.h"
+#include "env/memory/memory_pool.h"
 #include "env/processors.h"
 #include "env/random.h"
 #include "env/task_runner.h"
@@ -204,7 +204,7 @@ struct ExecutionOptions : ExecutionLimits, ExecutionServices, StateBetweenRuns {
   uint64_t fingerprint = 0;                              // the same: parser/fingerprint.h
   std::string client;                                    // address and port, for the report of a bug
   int nesting = 0;                                       // the nested statements that are running, one within the other
-  uint64_t morsel_rows = 32768;                          // the work of one morsel: executor/morsels.h
+  uint64_t morsel_rows = 32768;                          // the work of one morsel: executor/parallel/morsels.h
   bool row_by_row = false;                               // the oracle of tests: boxed values, one row at a time
 };
 

@@ -2,7 +2,7 @@
 
 #include <cstdint>
 
-#include "env/downloader.h"
+#include "env/input/downloader.h"
 
 namespace graft::cypher {
 

@@ -5,8 +5,8 @@
 #include <stdexcept>
 
 #include "base/failed_check.h"
+#include "env/crash/stack_trace.h"
 #include "env/printable.h"
-#include "env/stack_trace.h"
 #include "env/trace_limited.h"
 
 namespace graft::cypher {

@@ -8,7 +8,7 @@
 #include <new>
 
 #include "base/error.h"
-#include "env/running_statement.h"
+#include "env/crash/running_statement.h"
 
 namespace graft::cypher {
 

@@ -3,8 +3,8 @@
 // Applies the server's quarantine to running and to nested statements (docs/internals/adr/0032-containment.md).
 
 #include "cypher/runtime/query_context.h"
-#include "env/crashed_statements.h"
-#include "env/quarantine_check.h"
+#include "env/crash/crashed_statements.h"
+#include "env/crash/quarantine_check.h"
 
 namespace graft::cypher {
 

@@ -5,7 +5,7 @@
 #include <utility>
 
 #include "cypher/runtime/execution.h"
-#include "env/memory_pool.h"
+#include "env/memory/memory_pool.h"
 
 namespace graft::cypher {
 

@@ -14,7 +14,7 @@
 #include "base/result.h"
 #include "env/disk_space.h"
 #include "env/file.h"
-#include "env/scratch_memory.h"
+#include "env/memory/scratch_memory.h"
 #include "env/task_runner.h"
 
 namespace graft::cypher {

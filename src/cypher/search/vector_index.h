@@ -15,7 +15,7 @@
 #include "base/mutex.h"
 #include "cypher/search/vector_files.h"
 #include "env/clock.h"
-#include "env/memory_pool.h"
+#include "env/memory/memory_pool.h"
 #include "env/processors.h"
 #include "env/task_runner.h"
 #include "graph/read/view.h"

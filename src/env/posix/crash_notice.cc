@@ -16,7 +16,7 @@
 #include <cstring>
 #include <tuple>
 
-#include "env/crash_record.h"
+#include "env/crash/crash_record.h"
 #include "env/posix/clock.h"
 
 namespace graft::env {

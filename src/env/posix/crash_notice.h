@@ -10,7 +10,7 @@
 #include <vector>
 
 #include "base/result.h"
-#include "env/running_statement.h"
+#include "env/crash/running_statement.h"
 
 namespace graft::env {
 

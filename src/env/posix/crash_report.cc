@@ -18,10 +18,10 @@
 #include <utility>
 
 #include "base/failed_check.h"
+#include "env/crash/running_statement.h"
+#include "env/memory/scratch_mapping.h"
 #include "env/posix/crash_notice.h"
 #include "env/posix/supervisor.h"
-#include "env/running_statement.h"
-#include "env/scratch_mapping.h"
 
 // The signal handler may have interrupted any code, including the allocator. The handler therefore must not allocate or
 // take a lock, and cannot use the normal log writer.

@@ -1,7 +1,7 @@
 #pragma once
 
-// On SIGSEGV, SIGBUS, SIGILL, SIGFPE, SIGTRAP or SIGABRT: writes the running statements (env/running_statement.h) and
-// the stack trace to the server log, and then lets the signal end the process, with a core dump if core dumps are
+// On SIGSEGV, SIGBUS, SIGILL, SIGFPE, SIGTRAP or SIGABRT: writes the running statements (env/crash/running_statement.h)
+// and the stack trace to the server log, and then lets the signal end the process, with a core dump if core dumps are
 // enabled.
 
 #include <string>

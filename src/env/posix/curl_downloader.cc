@@ -10,7 +10,7 @@
 #include <utility>
 
 #include "base/version.h"
-#include "env/content_encoding.h"
+#include "env/input/content_encoding.h"
 
 namespace graft::env {
 namespace {

@@ -1,6 +1,6 @@
 #pragma once
 
-#include "env/downloader.h"
+#include "env/input/downloader.h"
 
 namespace graft::env {
 

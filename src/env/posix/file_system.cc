@@ -18,8 +18,8 @@
 #include <span>
 
 #include "env/mapped.h"
+#include "env/memory/scratch_mapping.h"
 #include "env/posix/unsized_file.h"
-#include "env/scratch_mapping.h"
 #include "env/trace.h"
 
 namespace graft::env {

@@ -8,7 +8,7 @@
 #include <string_view>
 #include <vector>
 
-#include "env/scratch_memory.h"
+#include "env/memory/scratch_memory.h"
 
 namespace graft::graph {
 

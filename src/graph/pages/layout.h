@@ -24,7 +24,7 @@
 //   columns (per key)         entity id >> 8             ColumnHeader and values of 256 slots: see column.h
 //   kColumnParts              see column_parts.h         the cells of a column page that has outgrown one page
 //   kSymbolTables             see symbol_table.h         the symbols with which a key's texts are compressed
-//   kRepackProgress           0                          see write/repack.h
+//   kRepackProgress           0                          see write/maintenance/repack.h
 //   kNodeRows, ...Rows        entity id >> 3             8 entities' values of keys without a column page: see row.h
 //   kNodeSparse, ...Sparse    block                      what is left of nearly empty column pages: see sparse.h
 //   kReceiptIds, kReceipts    B+trees                    answers of transactions with a key: see receipt_table.h

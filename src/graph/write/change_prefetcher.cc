@@ -14,7 +14,7 @@
 #include "graph/pages/symbol_table.h"
 #include "graph/read/block_sequence.h"
 #include "graph/write/indexing/run_merge.h"
-#include "graph/write/repack.h"
+#include "graph/write/maintenance/repack.h"
 #include "graph/write/writer.h"
 
 namespace graft::graph {

@@ -17,7 +17,7 @@
 #include "graph/history/history_writer.h"
 #include "graph/pages/receipt_table.h"
 #include "graph/search/analysis_version.h"
-#include "graph/write/graph_exchange.h"
+#include "graph/write/databases/graph_exchange.h"
 #include "graph/write/staged_changes.h"
 
 namespace graft::graph {

@@ -2,7 +2,7 @@
 
 #include <absl/algorithm/container.h>
 
-#include "graph/write/repack.h"
+#include "graph/write/maintenance/repack.h"
 
 namespace graft::graph {
 namespace {

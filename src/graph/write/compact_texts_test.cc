@@ -7,7 +7,7 @@
 #include "graph/read/property_reader.h"
 #include "graph/read/stored_format.h"
 #include "graph/read/stored_size.h"
-#include "graph/write/repack.h"
+#include "graph/write/maintenance/repack.h"
 #include "graph/write/test_model.h"
 
 namespace graft::graph {

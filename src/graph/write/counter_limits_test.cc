@@ -6,7 +6,7 @@
 #include "graph/pages/degrees.h"
 #include "graph/read/dense_ids.h"
 #include "graph/search/segment_merge.h"
-#include "graph/write/kept_changes.h"
+#include "graph/write/databases/kept_changes.h"
 #include "graph/write/lost_ids.h"
 #include "graph/write/staged_changes.h"
 #include "graph/write/test_model.h"

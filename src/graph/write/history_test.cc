@@ -11,7 +11,7 @@
 #include "graph/read/read_set.h"
 #include "graph/read/stored_format.h"
 #include "graph/write/change_targets.h"
-#include "graph/write/graph_copy.h"
+#include "graph/write/databases/graph_copy.h"
 #include "graph/write/undo.h"
 #include "storage/private_version.h"
 #include "storage/rebase.h"

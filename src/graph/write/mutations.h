@@ -8,12 +8,12 @@
 #include <string_view>
 
 #include "base/result.h"
-#include "env/memory_pool.h"
-#include "env/scratch_memory.h"
+#include "env/memory/memory_pool.h"
+#include "env/memory/scratch_memory.h"
 #include "graph/catalog/catalog.h"
 #include "graph/pages/receipt_table.h"
 #include "graph/read/view.h"
-#include "graph/write/graph_exchange.h"
+#include "graph/write/databases/graph_exchange.h"
 
 namespace graft::graph {
 

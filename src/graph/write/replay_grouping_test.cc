@@ -3,7 +3,7 @@
 #include <random>
 
 #include "graph/search/search_options.h"
-#include "graph/write/database_changes.h"
+#include "graph/write/databases/database_changes.h"
 #include "graph/write/staged_changes.h"
 #include "graph/write/test_model.h"
 #include "graph/write/writer.h"

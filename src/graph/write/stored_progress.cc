@@ -8,7 +8,7 @@
 #include "base/utf8.h"
 #include "graph/access/database_records.h"
 #include "graph/history/change_stream.h"
-#include "graph/write/kept_backlog.h"
+#include "graph/write/databases/kept_backlog.h"
 
 namespace graft::graph {
 namespace {

@@ -2,7 +2,7 @@
 
 #include <algorithm>
 
-#include "env/scratch_mapping.h"
+#include "env/memory/scratch_mapping.h"
 #include "graph/write/transaction_state.h"
 
 namespace graft::graph {

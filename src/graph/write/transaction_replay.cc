@@ -1,7 +1,7 @@
 // Applies encoded change sets. Safe on any bytes.
 
 #include "base/check.h"
-#include "graph/write/repack.h"
+#include "graph/write/maintenance/repack.h"
 #include "graph/write/transaction_state.h"
 
 namespace graft::graph {

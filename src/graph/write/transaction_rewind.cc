@@ -4,7 +4,7 @@
 #include "graph/history/schema_changes.h"
 #include "graph/read/proven_rules.h"
 #include "graph/read/stored_format.h"
-#include "graph/write/kept_backlog.h"
+#include "graph/write/databases/kept_backlog.h"
 #include "graph/write/transaction_state.h"
 
 namespace graft::graph {

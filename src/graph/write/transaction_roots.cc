@@ -1,8 +1,8 @@
 // Changes of whole graphs: copies, exchanges, and keeping one that is about to be dropped (ADR 0028).
 
 #include "graph/read/stored_format.h"
-#include "graph/write/database_changes.h"
-#include "graph/write/kept_changes.h"
+#include "graph/write/databases/database_changes.h"
+#include "graph/write/databases/kept_changes.h"
 #include "graph/write/transaction_state.h"
 
 namespace graft::graph {

@@ -12,7 +12,7 @@
 #include "graph/search/search_options.h"
 #include "graph/search/search_terms.h"
 #include "graph/write/counter_limits.h"
-#include "graph/write/expiry.h"
+#include "graph/write/maintenance/expiry.h"
 #include "graph/write/stored_progress.h"
 #include "graph/write/transaction_state.h"
 

@@ -165,7 +165,7 @@ struct GraphMutations::State {  // many methods: each kind of change is checked,
   struct Huge {
     explicit Huge(env::ScratchMemory::Source source);
     Status status() const;
-    std::atomic<bool> detached = false;  // the disk has refused a write: see env/scratch_mapping.h
+    std::atomic<bool> detached = false;  // the disk has refused a write: see env/memory/scratch_mapping.h
     env::ScratchMemory scratch;
     std::vector<std::string_view> change_sets;  // of what came before `changes`
     size_t change_bytes = 0;                    // of those, without their first bytes

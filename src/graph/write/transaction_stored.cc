@@ -9,7 +9,7 @@
 #include "graph/access/access_rights.h"
 #include "graph/history/entity_set.h"
 #include "graph/read/stored_format.h"
-#include "graph/write/kept_backlog.h"
+#include "graph/write/databases/kept_backlog.h"
 #include "graph/write/stored_progress.h"
 #include "graph/write/transaction_state.h"
 

@@ -9,7 +9,7 @@
 #include "graph/history/history_table.h"
 #include "graph/read/stored_format.h"
 #include "graph/read/stored_size.h"
-#include "graph/write/kept_backlog.h"
+#include "graph/write/databases/kept_backlog.h"
 #include "graph/write/writer.h"
 
 namespace graft::graph {

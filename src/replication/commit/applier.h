@@ -13,7 +13,7 @@
 #include <vector>
 
 #include "base/mutex.h"
-#include "env/memory_pool.h"
+#include "env/memory/memory_pool.h"
 #include "env/role_handle.h"
 #include "graph/write/transaction.h"
 #include "raft/raft_node.h"

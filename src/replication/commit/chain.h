@@ -34,8 +34,8 @@
 #include "replication/commit/envelope.h"
 #include "replication/commit/id_allocators.h"
 #include "replication/commit/open_forks.h"
+#include "replication/commit/pressure/send_window.h"
 #include "replication/commit/recent_writes.h"
-#include "replication/commit/send_window.h"
 #include "storage/store.h"
 
 namespace graft::replication {

@@ -12,10 +12,10 @@
 #include "replication/commit/flow_control.h"
 #include "replication/commit/lane.h"
 #include "replication/commit/lane_jobs.h"
+#include "replication/commit/pressure/write_prefetch.h"
 #include "replication/commit/requests.h"
 #include "replication/commit/schema_builder.h"
-#include "replication/commit/stepped_commit.h"
-#include "replication/commit/write_prefetch.h"
+#include "replication/commit/stepped/stepped_commit.h"
 #include "replication/commit/write_route.h"
 #include "replication/disk/disk_room.h"
 

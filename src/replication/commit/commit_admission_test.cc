@@ -1,7 +1,7 @@
 // A database's limits, on a running member: what counts towards maxSize, and the size of a commit's record.
 
 #include "graph/read/stored_size.h"
-#include "graph/write/database_changes.h"
+#include "graph/write/databases/database_changes.h"
 #include "replication/test_replica.h"
 
 namespace graft::replication {

@@ -18,7 +18,6 @@
 #include "env/clock.h"
 #include "env/role_handle.h"
 #include "graph/write/transaction.h"
-#include "replication/commit/back_pressure.h"
 #include "replication/commit/chain.h"
 #include "replication/commit/commit_admission.h"
 #include "replication/commit/commit_headers.h"
@@ -26,9 +25,10 @@
 #include "replication/commit/contention/reservation.h"
 #include "replication/commit/fork_writer.h"
 #include "replication/commit/lane_queue.h"
+#include "replication/commit/pressure/back_pressure.h"
+#include "replication/commit/pressure/warm_writes.h"
 #include "replication/commit/recent_writes.h"
 #include "replication/commit/requests.h"
-#include "replication/commit/warm_writes.h"
 #include "replication/members/status_board.h"
 
 namespace graft::replication {

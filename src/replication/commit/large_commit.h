@@ -17,7 +17,7 @@
 #include "graph/write/change_targets.h"
 #include "graph/write/staged_changes.h"
 #include "replication/commit/later_changes.h"
-#include "replication/commit/stepped_commit.h"
+#include "replication/commit/stepped/stepped_commit.h"
 
 namespace graft::replication {
 

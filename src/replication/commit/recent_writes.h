@@ -8,7 +8,7 @@
 #include "base/mutex.h"
 #include "base/result.h"
 #include "env/clock.h"
-#include "env/memory_pool.h"
+#include "env/memory/memory_pool.h"
 #include "graph/read/read_set.h"
 #include "replication/commit/open_forks.h"
 #include "storage/types.h"

@@ -4,9 +4,9 @@
 
 #include "replication/commit/client_work.h"
 #include "replication/commit/commit_errors.h"
-#include "replication/commit/graph_rewrite.h"
 #include "replication/commit/large_commit.h"
-#include "replication/commit/shadow_commit.h"
+#include "replication/commit/stepped/graph_rewrite.h"
+#include "replication/commit/stepped/shadow_commit.h"
 #include "replication/commit/write_limits.h"
 
 namespace graft::replication {

@@ -24,7 +24,7 @@
 #include "env/role_handle.h"
 #include "graph/write/transaction.h"
 #include "replication/commit/chain.h"
-#include "replication/commit/slice_driver.h"
+#include "replication/commit/stepped/slice_driver.h"
 
 namespace graft::replication {
 

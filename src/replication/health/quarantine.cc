@@ -6,8 +6,8 @@
 
 #include "base/checksum.h"
 #include "base/codec.h"
-#include "env/crash_record.h"
-#include "env/crashed_statements.h"
+#include "env/crash/crash_record.h"
+#include "env/crash/crashed_statements.h"
 
 namespace graft::replication {
 namespace {

@@ -2,7 +2,7 @@
 
 #include <gtest/gtest.h>
 
-#include "env/crash_record.h"
+#include "env/crash/crash_record.h"
 
 namespace graft::replication {
 namespace {

@@ -1,7 +1,7 @@
 #pragma once
 
-// Deletes expired entities and receipts (graph/write/expiry.h) in short, ordinary commits. No progress is stored: a new
-// leader starts from scratch.
+// Deletes expired entities and receipts (graph/write/maintenance/expiry.h) in short, ordinary commits. No progress is
+// stored: a new leader starts from scratch.
 
 #include <map>
 #include <memory>
@@ -9,8 +9,8 @@
 #include <vector>
 
 #include "graph/read/stored_format.h"
-#include "graph/write/expiry.h"
-#include "replication/commit/slice_driver.h"
+#include "graph/write/maintenance/expiry.h"
+#include "replication/commit/stepped/slice_driver.h"
 #include "replication/maintenance/maintenance_job.h"
 
 namespace graft::replication {

@@ -5,7 +5,7 @@
 #include <utility>
 
 #include "env/trace.h"
-#include "graph/write/kept_changes.h"
+#include "graph/write/databases/kept_changes.h"
 
 namespace graft::replication {
 namespace {

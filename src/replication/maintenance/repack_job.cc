@@ -4,7 +4,7 @@
 
 #include "env/trace_limited.h"
 #include "graph/access/database_records.h"
-#include "graph/write/repack.h"
+#include "graph/write/maintenance/repack.h"
 
 namespace graft::replication {
 namespace {

@@ -4,13 +4,13 @@
 #include <vector>
 
 #include "graph/read/stored_format.h"
-#include "replication/commit/slice_driver.h"
+#include "replication/commit/stepped/slice_driver.h"
 #include "replication/maintenance/maintenance_job.h"
 #include "replication/members/status_board.h"
 
 namespace graft::replication {
 
-// Starts the repackings that users have ordered (graph/write/repack.h), for one database at a time.
+// Starts the repackings that users have ordered (graph/write/maintenance/repack.h), for one database at a time.
 class RepackJob final : public MaintenanceJob {
  public:
   RepackJob(SliceDriver& slices, const StatusBoard& board) : slices_(slices), board_(board) {}

@@ -7,7 +7,7 @@
 #include <string_view>
 #include <utility>
 
-#include "env/memory_pool.h"
+#include "env/memory/memory_pool.h"
 
 namespace graft::replication {
 

@@ -7,7 +7,7 @@
 
 #include "cypher/query.h"
 #include "env/clock.h"
-#include "env/quarantine_check.h"
+#include "env/crash/quarantine_check.h"
 #include "replication/replica.h"
 #include "server/config/config.h"
 #include "server/statement/statement.h"

@@ -1,7 +1,7 @@
 #pragma once
 
 // The server's part of a restore (cypher/procedures/restore.h): it replays the change sets of a copy
-// (graph/write/graph_copy.h) that lgraph_backup has made.
+// (graph/write/databases/graph_copy.h) that lgraph_backup has made.
 
 #include <string>
 

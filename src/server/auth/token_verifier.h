@@ -12,8 +12,8 @@
 
 #include "base/mutex.h"
 #include "base/secret.h"
-#include "env/downloader.h"
 #include "env/file.h"
+#include "env/input/downloader.h"
 #include "env/task_runner.h"
 #include "server/auth/signed_token.h"
 #include "server/auth/user.h"

@@ -3,8 +3,8 @@
 #include "base/edit_distance.h"
 #include "base/user_text.h"
 #include "base/utf8.h"
-#include "env/downloader.h"
 #include "env/host.h"
+#include "env/input/downloader.h"
 #include "replication/members/memory_budget.h"
 #include "server/config/advertised.h"
 

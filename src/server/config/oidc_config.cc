@@ -10,7 +10,7 @@
 
 #include "base/user_text.h"
 #include "base/utf8.h"
-#include "env/downloader.h"
+#include "env/input/downloader.h"
 
 namespace graft::server {
 namespace {

@@ -11,7 +11,7 @@
 #include "graph/history/history_table.h"
 #include "graph/read/read_access.h"
 #include "graph/read/stored_format.h"
-#include "graph/write/kept_backlog.h"
+#include "graph/write/databases/kept_backlog.h"
 #include "replication/members/member_records.h"
 
 namespace graft::server {

@@ -8,7 +8,7 @@
 #include <string>
 #include <vector>
 
-#include "graph/write/graph_copy.h"
+#include "graph/write/databases/graph_copy.h"
 #include "graph/write/transaction.h"
 #include "server/statement/result.h"
 #include "server/statement/statement.h"

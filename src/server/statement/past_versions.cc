@@ -9,7 +9,7 @@
 #include "graph/read/lost_pin.h"
 #include "graph/read/read_access.h"
 #include "graph/read/stored_format.h"
-#include "graph/write/snapshot_view.h"
+#include "graph/write/databases/snapshot_view.h"
 #include "server/statement/statement.h"
 #include "storage/private_version.h"
 

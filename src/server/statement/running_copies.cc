@@ -2,7 +2,7 @@
 
 #include <algorithm>
 
-#include "graph/write/database_changes.h"
+#include "graph/write/databases/database_changes.h"
 #include "server/statement/statement.h"
 
 namespace graft::server {

@@ -12,7 +12,7 @@
 
 #include "base/mutex.h"
 #include "graph/access/database_records.h"
-#include "graph/write/graph_copy.h"
+#include "graph/write/databases/graph_copy.h"
 
 namespace graft::replication {
 class ClientWrite;

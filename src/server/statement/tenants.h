@@ -12,7 +12,7 @@
 #include <vector>
 
 #include "base/mutex.h"
-#include "env/memory_pool.h"
+#include "env/memory/memory_pool.h"
 #include "env/task_runner.h"
 #include "graph/value/ids.h"
 

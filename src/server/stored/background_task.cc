@@ -1,7 +1,7 @@
 #include "server/stored/background_task.h"
 
-#include "env/crash_record.h"
-#include "env/crashed_statements.h"
+#include "env/crash/crash_record.h"
+#include "env/crash/crashed_statements.h"
 #include "server/statement/quarantine_error.h"
 
 namespace graft::server {

@@ -1,7 +1,7 @@
 #include "server/stored/background_writes.h"
 
 #include "graph/history/deletion_finder.h"
-#include "graph/write/kept_backlog.h"
+#include "graph/write/databases/kept_backlog.h"
 #include "server/statement/statement_runner.h"
 #include "server/stored/trigger_parameters.h"
 

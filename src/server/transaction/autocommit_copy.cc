@@ -1,13 +1,14 @@
 // CREATE DATABASE ... AS COPY OF. The statement itself copies the current state or a snapshot, by sharing pages. For a
-// past moment, or before format 4, the statement creates an unfinished database (graph/write/database_changes.h). Many
-// short commits then fill that database from a pinned version of the source, and a last commit opens it.
+// past moment, or before format 4, the statement creates an unfinished database
+// (graph/write/databases/database_changes.h). Many short commits then fill that database from a pinned version of the
+// source, and a last commit opens it.
 
 #include <fmt/format.h>
 
 #include "graph/history/history_table.h"
 #include "graph/read/stored_format.h"
-#include "graph/write/database_changes.h"
-#include "graph/write/graph_copy.h"
+#include "graph/write/databases/database_changes.h"
+#include "graph/write/databases/graph_copy.h"
 #include "server/statement/keyed_transaction.h"
 #include "server/transaction/stepped_write.h"
 

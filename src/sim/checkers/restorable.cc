@@ -4,7 +4,7 @@
 
 #include "backup/create.h"
 #include "graph/access/database_records.h"
-#include "graph/write/graph_copy.h"
+#include "graph/write/databases/graph_copy.h"
 #include "tools/backup/restore.h"
 
 namespace graft::sim {

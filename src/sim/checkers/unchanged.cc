@@ -8,7 +8,7 @@
 #include "graph/access/database_records.h"
 #include "graph/access/kept_graphs.h"
 #include "graph/catalog/catalog_data.h"
-#include "graph/write/expiry.h"
+#include "graph/write/maintenance/expiry.h"
 #include "graph/write/stored_progress.h"
 #include "sim/checkers/roots.h"
 

@@ -6,7 +6,7 @@
 
 #include "graph/history/history_table.h"
 #include "graph/write/counter_limits.h"
-#include "graph/write/database_changes.h"
+#include "graph/write/databases/database_changes.h"
 #include "graph/write/writer.h"
 #include "replication/commit/fork_writer.h"
 #include "replication/members/member_records.h"

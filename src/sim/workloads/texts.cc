@@ -4,7 +4,7 @@
 
 #include <fmt/format.h>
 
-#include "graph/write/repack.h"
+#include "graph/write/maintenance/repack.h"
 #include "sim/graph_helpers.h"
 
 namespace graft::sim {

@@ -16,7 +16,7 @@
 #include "env/duration_text.h"
 #include "env/posix/temporary.h"
 #include "env/posix/thread_runner.h"
-#include "graph/write/expiry.h"
+#include "graph/write/maintenance/expiry.h"
 #include "graph/write/stored_progress.h"
 #include "tables/progress.h"
 #include "tools/backup/database_restore.h"

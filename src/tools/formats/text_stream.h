@@ -3,7 +3,7 @@
 #include <memory>
 #include <string>
 
-#include "env/input_file.h"
+#include "env/input/input_file.h"
 
 namespace graft::tools {
 

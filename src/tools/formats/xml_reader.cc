@@ -5,7 +5,7 @@
 
 #include <memory>
 
-#include "env/input_file.h"
+#include "env/input/input_file.h"
 #include "tables/bad_input.h"
 
 namespace graft::tools {

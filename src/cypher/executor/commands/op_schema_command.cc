@@ -10,7 +10,7 @@
 #include "cypher/procedures/database_options.h"
 #include "cypher/procedures/schema_text.h"
 #include "graph/search/search_options.h"
-#include "graph/write/expiry.h"
+#include "graph/write/maintenance/expiry.h"
 
 namespace graft::cypher {
 

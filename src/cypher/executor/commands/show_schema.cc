@@ -9,7 +9,7 @@
 #include "graph/read/proven_rules.h"
 #include "graph/search/search_options.h"
 #include "graph/value/cypher_text.h"
-#include "graph/write/expiry.h"
+#include "graph/write/maintenance/expiry.h"
 
 namespace graft::cypher {
 

@@ -40,7 +40,7 @@ void narrow_by_dynamic_name(const QueryGraph& g, Slot entity, const MatchState& 
   if (keyed) scan->conflict_cost = kSharedValueConflictCost;
 }
 
-// A repeated scan finds a value from the input row in a table that all runs share (executor/key_table.h).
+// A repeated scan finds a value from the input row in a table that all runs share (executor/seek/key_table.h).
 // `leaves` has all access paths to the entity, beginning with the scan.
 void narrow_by_key_table(const QueryGraph& g, Slot entity, const MatchState& state, std::span<LeafChoice> leaves) {
   const auto seeks_value = [](const LeafChoice& leaf) { return leaf.conflict_cost < kScanConflictCost; };

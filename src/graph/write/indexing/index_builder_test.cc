@@ -8,7 +8,7 @@
 #include "graph/pages/sorted_build.h"
 #include "graph/read/stored_format.h"
 #include "graph/write/change_prefetcher.h"
-#include "graph/write/graph_copy.h"
+#include "graph/write/databases/graph_copy.h"
 #include "graph/write/test_model.h"
 #include "graph/write/writer.h"
 #include "testing/setting.h"

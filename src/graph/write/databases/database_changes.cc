@@ -1,0 +1,165 @@
+#include "graph/write/databases/database_changes.h"
+
+#include <fmt/format.h>
+#include <algorithm>
+
+#include "base/check.h"
+#include "graph/access/access_records.h"
+#include "graph/catalog/catalog_data.h"
+#include "graph/catalog/stored_statement.h"
+#include "graph/read/stored_format.h"
+#include "graph/read/stored_size.h"
+#include "graph/write/maintenance/expiry.h"
+
+namespace graft::graph {
+namespace {
+
+// The commit frees the database's pages unless the graph is kept for UNDROP. Even an empty graph is kept, because a
+// concurrent write may commit before the drop.
+void erase_database_number(GraphMutations& transaction, const DatabaseRecord& database, const Dropping* dropping) {
+  const GraphView& view = transaction.view().everything();
+  const DatabaseNo number = database.number;
+  if (may_write_format(view, kFormatWithKeptGraphs)) {
+    auto expires_ms = dropping != nullptr ? purge_time_ms(database, dropping->time_ms) : std::nullopt;
+    if (dropping != nullptr && dropping->spares_snapshots) {
+      for (const KeptGraph& snapshot : snapshots_of(view, number))
+        expires_ms =
+            expires_ms == 0 || snapshot.expires_ms == 0 ? 0 : std::max(expires_ms.value_or(0), snapshot.expires_ms);
+    }
+    KeptChanges changes(transaction);
+    if (expires_ms) {
+      changes.put_dropped(number, database, *dropping, *expires_ms);
+    } else {
+      changes.purge_snapshots(number);
+      Origin origin = origin_of(view, number);
+      origin.lineage.add(database.name);  // the name's record may be gone already
+      changes.remove_origin(number, origin);
+    }
+  }
+  transaction.set_system_record(database_number_key(number), number == 0 ? kDroppedRecord : "");
+  DatabaseCounts counts = database_counts(transaction.view());
+  --counts.databases;
+  transaction.set_system_record(kDatabaseCountsKey, encode_database_counts(counts));
+}
+
+// Also removes the privileges that name the database, so that a later database of that name does not inherit them.
+void erase_database_name(GraphMutations& transaction, const std::string& name, absl::FunctionRef<void()> check) {
+  transaction.set_system_record(database_key(name), name == kDefaultDatabase ? kDroppedRecord : "");
+  for (auto& [role_name, role] : all_roles(transaction.view())) {
+    check();
+    if (std::erase_if(role.privileges, [&](const Privilege& p) { return p.database == name; }) > 0)
+      transaction.set_system_record(role_key(role_name), encode_role(role));
+  }
+}
+
+void erase_unfinished_name(GraphMutations& transaction, const DatabaseRecord& unfinished) {
+  GRAFT_CHECK(unfinished.copying);
+  for (const auto& [alias, target] : all_aliases(transaction.view()))
+    if (target == unfinished.name) erase_alias(transaction, alias);
+  erase_database_name(transaction, unfinished.name, [] {});
+}
+
+}  // namespace
+
+void put_database(GraphMutations& transaction, const DatabaseRecord& database) {
+  transaction.set_system_record(database_key(database.name), encode_database(database));
+}
+
+Status open_with_content(GraphMutations& transaction, DatabaseRecord database, const GraphView& content) {
+  if (const std::optional<uint64_t> limit = database.options.max_bytes;
+      limit && graph_size(content.reader(), kCountOnLane).data_bytes + catalog_bytes(content.reader()) > *limit) {
+    return Error{ErrorCode::kDatabaseFull,
+                 fmt::format("The data is larger than the maxSize of the database '{}', so nothing has changed. Raise "
+                             "the limit in OPTIONS, or with ALTER DATABASE.",
+                             database.name)};
+  }
+  pause_expiry(content, &database.options);
+  // A paused `after` trigger gets the commits from now on when it is resumed.
+  for (const StoredStatementPtr& statement : content.catalog_data().stored_statements()) {
+    const HistoryOptions history = history_options(database.options);
+    if (statement->occasion == StoredStatement::Occasion::kAfterCommit && history.keeps_records() &&
+        history.capture == Enrichment::kOff)
+      database.options.enrichment = Enrichment::kDiff;
+  }
+  database.copying = false;
+  put_database(transaction, database);
+  return {};
+}
+
+void erase_alias(GraphMutations& transaction, std::string_view alias) {
+  const std::string key = alias_key(alias);
+  transaction.set_system_record(key, key == alias_key(kDefaultAlias) ? kDroppedRecord : "");
+}
+
+bool holds_anything(const GraphView& graph) {
+  const CatalogData& catalog = graph.catalog_data();
+  return graph.meta().node_count != 0 || !catalog.constraints().empty() || !catalog.schemas().empty() ||
+         !catalog.stored_statements().empty() ||
+         std::ranges::any_of(catalog.indexes(), [](const auto& index) { return index.kind != IndexKind::kLookup; });
+}
+
+void erase_database(GraphMutations& transaction, const DatabaseRecord& database, const Dropping* dropping,
+                    absl::FunctionRef<void()> check) {
+  erase_database_name(transaction, database.name, check);
+  erase_database_number(transaction, database, dropping);
+  if (dropping != nullptr) return;
+  // A predecessor that was dropped as a whole is another database, and can still be undropped.
+  std::vector<KeptGraph> earlier = dropped_databases(transaction.view().everything(), database.name);
+  for (; !earlier.empty() && earlier.back().owner == kEarlierState; earlier.pop_back())
+    KeptChanges(transaction).purge(earlier.back());
+}
+
+void undrop_database(GraphMutations& transaction, const KeptGraph& dropped, const std::string& name) {
+  KeptChanges changes(transaction);
+  changes.inherit_origin(dropped.number, dropped.number);  // keeps the former name in the lineage
+  changes.forget(dropped);
+  DatabaseRecord database = dropped.database;
+  database.name = name;
+  ++database.undrops;
+  pause_expiry(GraphView(transaction.view().version().in(database.number)), &database.options);
+  put_database(transaction, database);
+  transaction.set_system_record(database_number_key(database.number), name);
+  DatabaseCounts counts = database_counts(transaction.view());
+  ++counts.databases;
+  transaction.set_system_record(kDatabaseCountsKey, encode_database_counts(counts));
+}
+
+void erase_unfinished_database(GraphMutations& transaction, const DatabaseRecord& unfinished) {
+  erase_unfinished_name(transaction, unfinished);
+  erase_database_number(transaction, unfinished, nullptr);
+}
+
+// Database numbers only increase, so a higher number means a later creation.
+Result<std::optional<DatabaseRecord>> database_to_replace(const GraphView& view, const DatabaseRecord& unfinished,
+                                                          const std::string& name) {
+  std::optional<DatabaseRecord> database = find_database(view, name);
+  if (!database || (database->number < unfinished.number && !alias_target(view, name))) return database;
+  return Error{ErrorCode::kDatabaseExists,
+               fmt::format("The name '{}' has meanwhile been given to another database or alias, which stays as it is. "
+                           "Start again to replace that one.",
+                           name)};
+}
+
+Status swap_in(GraphMutations& transaction, const DatabaseRecord& unfinished, DatabaseRecord opened,
+               const GraphView& content, const Dropping& dropping) {
+  GRAFT_CHECK(database_key(opened.name) != database_key(unfinished.name));
+  if (const std::optional<DatabaseRecord> replaced = find_database(transaction.view(), opened.name)) {
+    GRAFT_CHECK(replaced->name == opened.name);
+    KeptChanges changes(transaction);
+    for (KeptGraph& snapshot : snapshots_of(transaction.view().everything(), replaced->number)) {
+      changes.forget(snapshot);
+      snapshot.owner = unfinished.number;
+      changes.put(snapshot);
+    }
+    Dropping replacing = dropping;
+    replacing.replaces_content = true;
+    erase_database_number(transaction, *replaced, &replacing);
+  }
+  erase_unfinished_name(transaction, unfinished);
+  opened.number = unfinished.number;
+  opened.undrops = 0;
+  transaction.set_system_record(database_number_key(opened.number), opened.name);
+  return open_with_content(transaction, std::move(opened), content);
+}
+
+}  // namespace graft::graph
