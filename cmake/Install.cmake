@@ -2,7 +2,8 @@
 # The documents keep their places, so that the links between them work (tests/tidy/test_links.py).
 get_filename_component(graft_root ${CMAKE_CURRENT_LIST_DIR} DIRECTORY)
 foreach(document README.md CHANGELOG.md CONTRIBUTING.md SECURITY.md LICENSE bench/README.md tests/README.md
-                 tests/differential/README.md tests/generator/README.md bench/peers/films.cypher)
+                 tests/differential/README.md tests/generator/README.md bench/peers/films.cypher
+                 src/replication/commit/README.md)
   get_filename_component(folder ${document} DIRECTORY)
   install(FILES ${graft_root}/${document} DESTINATION share/doc/graft/${folder} COMPONENT docs)
 endforeach()

@@ -15,7 +15,7 @@ project = "Graft"
 release = runpy.run_path(str(Path(__file__).parents[1] / "version.py"))["read_version"]()
 extensions = ["myst_parser"]
 root_doc = "docs/README"
-include_patterns = ["README.md", "CHANGELOG.md", "CONTRIBUTING.md", "SECURITY.md"]
+include_patterns = ["README.md", "CHANGELOG.md", "CONTRIBUTING.md", "SECURITY.md", "src/replication/commit/README.md"]
 include_patterns += [f"{folder}/**.md" for folder in ("docs", "examples", "bench", "tests")]
 exclude_patterns = [".*", "**/.*", "build", "cluster", "**/node_modules", "**/target"]
 
