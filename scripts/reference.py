@@ -46,22 +46,14 @@ TEMPORAL = """\
 `date`, with results of their own types.
 """
 ALGORITHMS = """\
-Each [algorithm](../../develop/algorithms.md) is called as `gds.NAME.MODE{arguments}`. `stats`,
-`mutate` and `write` yield its summary, `configuration :: MAP` and, unless struck out, `preProcessingMillis`,
-`computeMillis` and `postProcessingMillis`. `mutate` adds `mutateMillis`, and `write`, the only one that changes data,
-`writeMillis`. Both add `nodePropertiesWritten` where the modes have an N, and `relationshipsWritten` for an R. These times
-and counts are integers.
+Call an [algorithm](../../develop/algorithms.md) as `gds.NAME.MODE{arguments}`. Its entry lists the
+columns of each mode that it has. The examples use the projection that `:help gds.graph.project` shows.
 
 `gds.NAME.MODE.estimate(graphNameOrConfiguration, algoConfiguration)` gives the memory that a call needs, in the columns
 of `gds.graph.project.estimate`.
 """
 ALGORITHM_ARGUMENTS = "(graphName :: STRING?, configuration = {} :: MAP)"
 MODES = ("stream", "stats", "mutate", "write")
-USUAL_COLUMNS = [
-    "configuration :: MAP",
-    *(f"{step}Millis :: INTEGER" for step in ("preProcessing", "compute", "postProcessing")),
-]
-WRITTEN = {"nodePropertiesWritten :: INTEGER": "N", "relationshipsWritten :: INTEGER": "R"}
 IMPLIED_TYPES = {r"\{\}": "MAP", "true|false": "BOOLEAN", r"-?\d+": "INTEGER", "'[^']*'": "STRING"}  # by the default
 FEWEST_SHARED_COLUMNS = 4  # fewer are shorter than a reference to them
 
@@ -194,22 +186,13 @@ def split_algorithms(rows: list[Row]) -> tuple[dict[str, dict[str, Row]], list[R
     return algorithms, others
 
 
-def summary(modes: dict[str, Row]) -> str:
-    """Describes the columns of the modes other than stream, where the rule in ALGORITHMS does not cover them."""
-    yielded = {mode: columns(row) for mode, row in modes.items() if mode != "stream"}
-    ruled = {*USUAL_COLUMNS, *WRITTEN, "mutateMillis :: INTEGER", "writeMillis :: INTEGER"}
-    own = defaultdict(list)  # by the modes that have them
-    for column in dict.fromkeys(column for listed in yielded.values() for column in listed if column not in ruled):
-        own[tuple(mode for mode in yielded if column in yielded[mode])].append(column)
-    parts = [
-        code(listed) + (f" in {', '.join(some)}" if len(some) < len(yielded) else "") for some, listed in own.items()
-    ]
-    for column in USUAL_COLUMNS:
-        if lacking := [mode for mode in yielded if column not in yielded[mode]]:
-            parts.append(
-                f"<del>{column.split()[0]}</del>" + (f" in {', '.join(lacking)}" if len(lacking) < len(yielded) else "")
-            )
-    return "; ".join(parts)
+def algorithm_entry(name: str, modes: dict[str, Row], common_keys: Collection[str]) -> list[str]:
+    rows = [modes[mode] for mode in MODES if mode in modes]
+    lines = [f"### gds.{name}", "", meaning(rows[0]) + key_links(rows, without=common_keys), ""]
+    lines += ["| mode | columns |", "|---|---|"]
+    lines += [table_row(f"`{mode}`", code(columns(modes[mode]))) for mode in MODES if mode in modes]
+    example = next((row["example"] for row in rows if row["example"]), None)
+    return [*lines, "", *(["```cypher", example, "```", ""] if example else [])]
 
 
 def algorithm_section(algorithms: dict[str, dict[str, Row]]) -> list[str]:
@@ -221,18 +204,9 @@ def algorithm_section(algorithms: dict[str, dict[str, Row]]) -> list[str]:
         f"All algorithms share some configuration.{shared} The keys for mutating and writing need those modes.",
         "",
     ]
-    lines += ["| NAME | modes | columns of `stream` | summary | meaning |", "|---" * 5 + "|"]
-    first_with: dict[str, str] = {}
-    for name, modes in sorted(algorithms.items(), key=lambda item: item[0].lower()):
-        present = [mode for mode in MODES if mode in modes]
-        written = sorted({WRITTEN[column] for row in modes.values() for column in columns(row) if column in WRITTEN})
-        streamed = code(columns(modes["stream"])) if "stream" in modes else ""
-        if streamed.count(", ") + 1 >= FEWEST_SHARED_COLUMNS and first_with.setdefault(streamed, name) != name:
-            streamed = f"as `{first_with[streamed]}`"
-        listed = ["all"] if len(present) == len(MODES) else present
-        text = meaning(modes[present[0]]) + key_links([modes[mode] for mode in present], without=common)
-        lines.append(table_row(f"`{name}`", ", ".join(listed + written), streamed, summary(modes), text))
-    return [*lines, ""]
+    for name in sorted(algorithms, key=str.lower):
+        lines += algorithm_entry(name, algorithms[name], common)
+    return lines
 
 
 def procedure_groups(rows: list[Row]) -> dict[str, list[Row]]:

@@ -23,7 +23,8 @@ def test_reference_page_is_the_servers(standalone):
         "`db.labels() :: (label :: STRING)`\n\nThe labels in use.\n\n```cypher\nCALL db.labels()" in made["database.md"]
     )
     assert "`db.dropDB()`\n\n`SCHEMA` " in made["tugraph.md"] and "| `abs(" in made["functions.md"]
-    assert "| `pageRank` | all, N | `nodeId :: INTEGER, score :: FLOAT` |" in made["gds.md"]
+    page_rank = made["gds.md"].split("### gds.pageRank\n")[1].split("###")[0]
+    assert "| `stream` | `nodeId :: INTEGER, score :: FLOAT` |" in page_rank and "CALL gds.pageRank" in page_rank
     assert "| `config` | `maxLevel` | `-1` |" in made["apoc.md"]
     stored = {file.name: file.read_text() for file in REFERENCE.glob("*.md")}
     assert made == stored, "run: .venv/bin/python scripts/reference.py"
@@ -37,7 +38,9 @@ def test_the_reference_shortens_rows_but_leaves_no_name_out(standalone):
         name = name.removesuffix(".estimate").replace("gds.linkprediction", "gds.alpha.linkprediction")
         name = re.sub(r"^(local)?(date)?time\.(?!from)", "date.", name)
         algorithm = re.fullmatch(r"gds\.(.*)\.(stream|stats|mutate|write)", name)
-        by_rule = algorithm and re.search(rf"\n\| `{re.escape(algorithm[1])}` \| (all|[^|]*{algorithm[2]})", page)
+        by_rule = algorithm and re.search(
+            rf"# gds\.{re.escape(algorithm[1])}\n\n.*\n\n(\|.*\n)+\| `{algorithm[2]}`", page
+        )
         return by_rule or f"| `{name}(" in page or f"# {name}\n" in page or f"Also `{name}`." in page
 
     assert len(names) > 500 and [name for name in names if not is_there(name)] == []
