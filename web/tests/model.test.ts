@@ -88,8 +88,12 @@ describe.skipIf(!ready)('the model of a shop', () => {
     await at.page.getByLabel('Cypher statement').getByText('before_import').waitFor();
   });
 
-  it('leads from the list of clauses to an example', async () => {
-    await run(at.page, ':help clauses');
+  it('leads from the manual to the list of clauses, and on to an example', async () => {
+    await at.page.keyboard.press('Control+k');
+    await at.page.getByRole('option', { name: 'Manual' }).click();
+    await at.page.getByRole('dialog').getByText('/usr/share/doc/graft', { exact: true }).waitFor();
+    expect(await faults(at.page)).toEqual([]);
+    await at.page.getByRole('button', { name: 'List the clauses of Cypher' }).click();
     await at.page.locator('.help').getByRole('button', { name: 'CREATE INDEX' }).click();
     await at.page.locator('.help .call').getByText('customer_name').waitFor();
     expect(await faults(at.page)).toEqual([]);

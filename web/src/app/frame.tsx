@@ -16,6 +16,7 @@ import { IconButton, Keys, modifier } from '../ui/controls';
 import { openMenu } from '../ui/overlay';
 import { number } from '../ui/text';
 import { openPalette } from './palette';
+import { openManual } from './manual';
 import { openPassword } from './password';
 import { pages, route, type Page } from './routes';
 import { authDisabled, hasPassword, session, signOut } from './session';
@@ -60,10 +61,12 @@ const Navigation = () => {
 
 const openAccount = (event: Event) => {
   const shortcuts = { text: 'Keyboard shortcuts', note: '?', run: openShortcuts };
-  if (authDisabled.value) return openMenu(event, [shortcuts]);
+  const manual = { text: 'Manual', run: openManual };
+  if (authDisabled.value) return openMenu(event, [shortcuts, manual]);
   openMenu(event, [
     hasPassword() && { text: 'Change password…', run: openPassword },
     shortcuts,
+    manual,
     '-',
     { text: 'Sign out', run: signOut },
   ]);

@@ -12,6 +12,7 @@ import { run, text } from '../query/run';
 import { Keys } from '../ui/controls';
 import { closeDialog, dialogOpen, openDialog } from '../ui/overlay';
 import { Picker } from '../ui/picker';
+import { openManual } from './manual';
 import { openPassword } from './password';
 import { go } from './routes';
 import { authDisabled, hasPassword, session, signOut } from './session';
@@ -70,6 +71,7 @@ const commands = (): Command[] => [
   ...clusterCommands(),
   { group: 'View', text: 'Switch between light and dark', keys: 'T', run: switchTheme },
   { group: 'View', text: 'Keyboard shortcuts', keys: '?', run: openShortcuts },
+  { group: 'View', text: 'Manual', run: openManual },
   ...(hasPassword() ? [{ group: 'View', text: 'Change the password…', run: openPassword }] : []),
   ...(authDisabled.value ? [] : [{ group: 'View', text: 'Sign out', run: signOut }]),
 ];

@@ -1,4 +1,5 @@
 // Before the first result: a small graph to load, and queries to begin with.
+import { openManual } from '../app/manual';
 import { system } from '../bolt/connections';
 import { NoGraph } from '../database/banner';
 import { isPast } from '../database/name';
@@ -83,7 +84,11 @@ export const First = () => {
           <button type="button" class="link" onClick={() => run(':help clauses')}>
             See each clause with an example
           </button>
-          , or read <code>docs/cypher/README.md</code> in the manual that comes with Graft.
+          , or read the guide in{' '}
+          <button type="button" class="link" onClick={openManual}>
+            the manual
+          </button>
+          .
         </p>
       </div>
     </div>
