@@ -49,6 +49,20 @@ describe.skipIf(!ready)('the Performance page', () => {
     ]);
   });
 
+  it('leaves out the statements of its own search', async () => {
+    await at.page.getByRole('link', { name: 'Query' }).click();
+    await at.page.getByRole('button', { name: 'Find a node' }).click();
+    await at.page.keyboard.type('499');
+    await at.page.getByRole('option', { name: /499/ }).click();
+    await at.page.getByRole('link', { name: 'Performance' }).click();
+    await at.page.getByText('own searches and counts are left out').waitFor();
+    const listed = await at.page.locator('.costs tbody th').allInnerTexts();
+    expect(listed).toContain(shape);
+    // The editor shows and runs the statement that fetches the chosen node, so that one counts as the user's.
+    const byThisTest = /^(RETURN \?|SHOW INDEXES YIELD|UNWIND range|CREATE INDEX|MATCH \(found\))/;
+    expect(listed.filter((query) => query !== shape && !byThisTest.test(query))).toEqual([]);
+  });
+
   it('clears the figures', async () => {
     await button('Clear…').click();
     await button('Clear the figures').click();

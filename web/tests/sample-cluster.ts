@@ -180,7 +180,7 @@ export class Sample {
       );
     }
     if (text.startsWith('SHOW CONSTRAINTS')) return table(['label', 'key'], [['Apple', 'name']]);
-    if (text.includes('AS list')) return table(['list'], []);
+    if (text.includes('AS forGraftPage')) return table(['forGraftPage'], []);
     if (text.includes('elementId(n) = $id')) {
       const near = links.filter((l) => l.fields[6] === parameters.id || l.fields[7] === parameters.id);
       return table(

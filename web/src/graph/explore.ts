@@ -3,6 +3,7 @@ import { connections } from '../app/session';
 import type { Parameters } from '../bolt/connections';
 import type { Node, Path, Relationship } from '../bolt/values';
 import { quoted } from '../cypher/tokens';
+import { ownColumn } from '../performance/own';
 import { result, setGraph, type Result } from '../query/run';
 import { mostConnecting, type GraphData } from './data';
 
@@ -62,8 +63,8 @@ const stepOf = ({ type, outgoing }: Omit<Bundle, 'count'>, name = ''): string =>
 // With a fixed type and direction, the server counts without reading the relationships.
 export const bundlesOf = async (database: string, id: string): Promise<Bundle[]> => {
   const listOf = async (list: string) =>
-    (await ask(database, `MATCH (a) WHERE elementId(a) = $id RETURN ${list} AS list`, { id })).flatMap(
-      (row) => row.list,
+    (await ask(database, `MATCH (a) WHERE elementId(a) = $id RETURN ${list} AS ${ownColumn}`, { id })).flatMap(
+      (row) => row[ownColumn],
     );
   const types = (await listOf('apoc.node.relationship.types(a)')).map(String);
   const kinds = types.flatMap((type) => [true, false].map((outgoing) => ({ type, outgoing })));

@@ -4,13 +4,14 @@ import { connections } from '../app/session';
 import { readFailure } from '../bolt/errors';
 import type { Node } from '../bolt/values';
 import { quoted } from '../cypher/tokens';
+import { ownColumn } from '../performance/own';
 import { names } from '../schema/names';
 import { foldInCypher, groupByLabels, hitOf, mostFound, patternsOf, type Group, type Hit } from './matching';
 
 const mostNamedKeys = 100;
 const mostFloats = 32; // a longer list of floats is an embedding, whose digits would match every number
 const passTime = 3000; // ms of the server's time for each pass over the labels
-const returned = `RETURN n LIMIT ${mostFound + 1}`; // the extra node shows that there are more
+const returned = `RETURN n AS ${ownColumn} LIMIT ${mostFound + 1}`; // the extra node shows that there are more
 const lateScan = `Not all nodes could be searched within ${passTime / 1000} s. An index on the property finds them at once.`;
 const lateWordScan = 'All nodes were searched for the text as typed, but not all for lists and other spellings.';
 

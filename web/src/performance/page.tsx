@@ -15,6 +15,7 @@ import { useLoaded, type Loaded } from '../ui/load';
 import { openDialog, toast } from '../ui/overlay';
 import { list, number, plural } from '../ui/text';
 import { Costs } from './costs';
+import { isOwn } from './own';
 import { clearFigures, readAdvice, readCosts, type Advice } from './source';
 
 const mostQueries = 3; // the maximum number of statements that are listed under an advised index
@@ -129,6 +130,7 @@ const Figures = ({ database }: { database: string }) => {
   const { value: costs, failure } = useLoaded(() => readCosts(database), [looks]);
   const advice = useLoaded(() => readAdvice(database), [looks]);
   const admin = session.value?.admin;
+  const listed = costs?.filter((cost) => !isOwn(cost.query)) ?? [];
   return (
     <main class="page performance" id="main">
       <header class="verdict">
@@ -166,7 +168,8 @@ const Figures = ({ database }: { database: string }) => {
           </section>
           <section aria-labelledby="costs">
             <h2 id="costs">Costliest statements</h2>
-            {costs.length ? <Costs costs={costs} /> : <p class="note">None has been counted yet.</p>}
+            {listed.length ? <Costs costs={listed} /> : <p class="note">None has been counted yet.</p>}
+            {listed.length < costs.length && <p class="note">This page’s own searches and counts are left out.</p>}
             {!admin && <p class="note">Other users’ statements are listed only if you have SHOW TRANSACTION.</p>}
           </section>
         </>
