@@ -1,10 +1,12 @@
 """The programs of docs/develop/connecting.md write while their first member is down and their second one follows."""
 
 import re
+import socket
 import sys
 
+import neo4j
 import pytest
-from harness import ROOT, Cluster
+from harness import AUTH, ROOT, Cluster, Server
 from test_examples import run_in_example
 
 # The file for each language's program within its example, and the commands that run the program.
@@ -34,3 +36,16 @@ def test_the_program(language, last_member, tmp_path):
     program.write_text(re.sub(r"(?<!graft:)7687", str(last_member.config["bolt_port"]), text))
     file, commands = LANGUAGES[language]
     assert "Oslo" in run_in_example(language, commands, last_member.bolt_uri, tmp_path, [(program, file)])
+
+
+def test_a_dns_name_of_all_members_replaces_the_resolver(last_member: Server, monkeypatch: pytest.MonkeyPatch) -> None:
+    look_up = socket.getaddrinfo
+
+    def with_members(host: str, *arguments: int, **options: int) -> list[object]:
+        hosts = ["127.0.0.2", "127.0.0.3", "127.0.0.4"] if host == "graft" else [host]
+        return [found for one in hosts for found in look_up(one, *arguments, **options)]
+
+    monkeypatch.setattr(socket, "getaddrinfo", with_members)
+    uri = f"neo4j://graft:{last_member.config['bolt_port']}"
+    with neo4j.GraphDatabase.driver(uri, auth=AUTH, connection_timeout=3) as driver:
+        assert driver.execute_query("CREATE (:Town)", database_="default").summary.counters.nodes_created == 1
