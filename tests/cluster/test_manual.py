@@ -23,6 +23,7 @@ GUIDES = {
     "backup": ["operate/backup.md", "operate/restore.md", "operate/disaster-recovery.md"],
     "import": ["migrate/import.md", "reference/import-formats.md", "migrate/export.md"],
     "from-sql": ["migrate/from-sql.md"],
+    "single-server": ["operate/single-server.md", "secure/tls.md"],
 }
 STEP = re.compile(r"^(?:node(\d))?\$ (.*<<'?EOF'?\n(?s:.*?)\nEOF|(?:.*\\\n)*.*)\n((?:(?!(?:node\d)?\$ ).*\n)*)", re.M)
 # These only look. Like an operator, the test repeats them until the cluster has caught up.
