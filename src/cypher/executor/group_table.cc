@@ -154,6 +154,12 @@ void GroupTable::look_up(Keys keys, uint32_t first, uint32_t count, uint32_t* gr
   if (plain && keys.size() == 1 && words_identify(keys[0])) {
     const uint64_t* const words = keys[0].words();
     const Column& stored = keys_[0];
+    for (uint32_t i = 0; i < count && entries_.size() > kEntriesInCache; ++i)
+      __builtin_prefetch(&entries_[hashes[i] >> 32 >> shift_]);
+    for (uint32_t i = 0; i < count && entries_.size() > kEntriesInCache; ++i) {  // the key is a cache miss of its own
+      const uint32_t group = entries_[hashes[i] >> 32 >> shift_].group;
+      __builtin_prefetch(stored.words() + (group == kNone ? 0 : group));
+    }
     const auto same = [&](uint32_t group, uint32_t row) { return stored.words()[group] == words[row]; };
     probe(hashes.data(), first, count, groups, same, missing);
   } else if (plain && keys.size() == 1 && keys[0].form() == Column::Form::kStrings) {
@@ -235,12 +241,16 @@ inline size_t GroupTable::add_key(Keys keys, uint32_t row, bool plain) {
 void GroupTable::reserve(size_t groups) {
   if (2 * groups <= entries_.size()) return;
   if (groups >= size_t{1} << 30) throw_error(ErrorCode::kQueryMemory, "The query has more than a billion groups");
-  const std::vector<Entry> old = std::exchange(entries_, std::vector<Entry>(std::bit_ceil(2 * groups)));
+  std::vector<Entry> old = std::exchange(entries_, std::vector<Entry>(std::bit_ceil(2 * groups)));
   shift_ = 32 - std::countr_zero(entries_.size());
   const size_t mask = entries_.size() - 1;
-  for (size_t i = 0; i < old.size(); ++i) {
+  size_t used = 0;
+  for (const Entry entry : old) {  // without a branch, which a half-full table would mispredict half of the time
+    old[used] = entry;
+    used += entry.group != kNone ? 1 : 0;
+  }
+  for (size_t i = 0; i < used; ++i) {
     if (i % kRowsPerProbe == 0) QueryContext::tick();
-    if (old[i].group == kNone) continue;
     size_t at = old[i].hash >> shift_;
     while (entries_[at].group != kNone) at = (at + 1) & mask;
     entries_[at] = old[i];

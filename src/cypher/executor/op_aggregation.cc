@@ -6,6 +6,7 @@
 #include <numeric>
 
 #include "cypher/executor/aggregate/aggregate_states.h"
+#include "cypher/executor/aggregate/entity_groups.h"
 #include "cypher/executor/aggregate/group_overflow.h"
 #include "cypher/executor/executor.h"
 #include "cypher/executor/group_table.h"
@@ -19,14 +20,16 @@ namespace {
 class AggregationOperator final : public PipelineBreaker, private GroupOverflow::Reducer {
  public:
   AggregationOperator(Executor& executor, const PlanNode& plan, std::span<const SlotExpr> grouping,
-                      std::span<const SlotExpr> aggregations, Slot weight)
+                      std::span<const SlotExpr> aggregations, Slot weight, Slot entity)
       : PipelineBreaker(executor, plan),
         out_(make_batch()),
         keys_(grouping.size()),
         memory_(context()),
         table_(context()),
+        entity_groups_(context()),
         portions_(context()),
-        weight_(weight) {
+        weight_(weight),
+        entity_(entity) {
     for (const SlotExpr& item : grouping) {
       grouping_.emplace_back(item.slot, compile_expression(item.expression));
       own_.push_back(item.slot);
@@ -68,6 +71,7 @@ class AggregationOperator final : public PipelineBreaker, private GroupOverflow:
     built_ = false;
     given_ = count_ = 0;
     table_.clear();
+    entity_groups_.clear();
     overflow_ = nullptr;
     reduced_ = false;
     memory_.reset();
@@ -108,10 +112,7 @@ class AggregationOperator final : public PipelineBreaker, private GroupOverflow:
     const Frame at = frame(batch);
     rows_added_ += rows.size();
     AggregatedRows added{.count = static_cast<uint32_t>(rows.size())};
-    if (!grouping_.empty()) {
-      for (size_t k = 0; k < keys_.size(); ++k) grouping_[k].second->eval_rows(at, rows, &keys_[k]);
-      added.groups = reads_morsel() && !reduces_groups_ ? keep_keys(added.count) : find_groups(keys_, added.count);
-    }
+    if (!grouping_.empty()) added.groups = groups_of(at, rows);
     if (weight_ != kNoSlot) {
       weights_.clear();
       weights_.append(batch.column(weight_), rows, 0);
@@ -124,6 +125,22 @@ class AggregationOperator final : public PipelineBreaker, private GroupOverflow:
       added.arguments = a.values;
       a.states->add(added);
     }
+  }
+
+  const uint32_t* groups_of(const Frame& at, std::span<const uint32_t> rows) {
+    const bool keeps_keys = reads_morsel() && !reduces_groups_;
+    const auto by_keys = [&](std::span<const uint32_t> some) {
+      for (size_t k = 0; k < keys_.size(); ++k) grouping_[k].second->eval_rows(at, some, &keys_[k]);
+      const auto count = static_cast<uint32_t>(some.size());
+      return keeps_keys ? keep_keys(count) : find_groups(keys_, count);
+    };
+    if (keeps_keys || entity_ == kNoSlot || !at.batch->column(entity_).has_ids()) return by_keys(rows);
+    const std::span<const uint64_t> ids = at.batch->column(entity_).ids_at(rows, &ids_);
+    groups_by_entity_.resize(rows.size());
+    unknown_rows_.clear();
+    for (const uint32_t i : entity_groups_.find(ids, groups_by_entity_.data())) unknown_rows_.push_back(rows[i]);
+    entity_groups_.add(ids, unknown_rows_.empty() ? nullptr : by_keys(unknown_rows_), groups_by_entity_.data());
+    return groups_by_entity_.data();
   }
 
   const uint32_t* find_groups(GroupTable::Keys keys, uint32_t count) {
@@ -161,7 +178,7 @@ class AggregationOperator final : public PipelineBreaker, private GroupOverflow:
   size_t plan_parts(size_t morsels) override {
     constexpr size_t kRowsPerGroup = 16, kMinParts = 8;
     const auto repeats = [this](uint64_t different) { return different * 10 <= rows_added_ * 9; };
-    uint64_t most = count_;
+    uint64_t most = std::max<uint64_t>(count_, entity_groups_.entities());
     reduces_groups_ = repeats(count_);
     if (!reduces_groups_ && !grouping_.empty()) table_.reserve(expected_keys(count_, morsels));
     for (Aggregation& a : aggregations_) {
@@ -300,13 +317,15 @@ class AggregationOperator final : public PipelineBreaker, private GroupOverflow:
   std::vector<Aggregation> aggregations_;
   std::vector<Column> keys_, kept_keys_;
   Column weights_;
-  std::vector<uint32_t> groups_;
+  std::vector<uint32_t> groups_, groups_by_entity_, unknown_rows_;
+  std::vector<uint64_t> ids_;
   MemoryAccount memory_;
   GroupTable table_;
+  EntityGroups entity_groups_;
   std::unique_ptr<GroupOverflow> overflow_;  // null: the table takes all keys
   SpillRows evaluated_;
   Portions portions_;
-  const Slot weight_;
+  const Slot weight_, entity_;
   bool built_ = false, reduced_ = false, reduces_groups_ = true;
   uint64_t rows_added_ = 0;
   uint32_t count_ = 0, given_ = 0;  // groups
@@ -317,11 +336,11 @@ class AggregationOperator final : public PipelineBreaker, private GroupOverflow:
 OperatorPtr make_aggregation(Executor& executor, const PlanNode& plan) {
   if (plan.op == PlanOp::kDistinct) {
     return std::make_unique<AggregationOperator>(executor, plan, static_cast<const PlanDistinct&>(plan).grouping,
-                                                 std::span<const SlotExpr>(), kNoSlot);
+                                                 std::span<const SlotExpr>(), kNoSlot, kNoSlot);
   }
   const auto& aggregation = static_cast<const PlanAggregation&>(plan);
   return std::make_unique<AggregationOperator>(executor, plan, aggregation.grouping, aggregation.aggregations,
-                                               aggregation.weight);
+                                               aggregation.weight, aggregation.entity);
 }
 
 }  // namespace graft::cypher

@@ -3,6 +3,7 @@
 // on disk.
 
 #include <algorithm>
+#include <optional>
 
 #include "cypher/executor/executor.h"
 #include "cypher/executor/operators.h"
@@ -49,6 +50,7 @@ class Sort final : public PipelineBreaker {
     left().open(argument());
     buffer_.clear();
     order_.clear();
+    unsorted_.reset();
     runs_ = nullptr;
     if (!reads_morsel()) bound_.form = Column::Form::kUnset;  // the rows of earlier morsels still count
     sorted_ = false;
@@ -59,8 +61,10 @@ class Sort final : public PipelineBreaker {
     if (!std::exchange(sorted_, true) && (limit_ > 0 || has_side_effects(*plan_node_.left))) {
       read_input();
       if (runs_ != nullptr) spill();
+      else if (sort_.on_demand && sort_.op == PlanOp::kSort) unsorted_.emplace(context(), buffer_.rows(), sort_.keys);
       else sort(skip_);
     }
+    if (unsorted_ && given_ == order_.size()) sort_further_rows();
     if (runs_ != nullptr) return next_merged();
     size_t n = std::min<size_t>(kBatchRows, order_.size() - given_);
     if (n == 0) return nullptr;
@@ -154,6 +158,16 @@ class Sort final : public PipelineBreaker {
     order_ = order.rows(end);
   }
 
+  // Each portion takes one pass over the remaining rows, so the portions grow quickly.
+  void sort_further_rows() {
+    constexpr size_t kGrowth = 32;
+    const size_t end = std::min(unsorted_->size(), std::max<size_t>(kBatchRows, kGrowth * given_));
+    unsorted_->partition(given_, end, unsorted_->size());
+    unsorted_->sort(given_, end);
+    order_ = unsorted_->rows(end);
+    if (end == unsorted_->size()) unsorted_.reset();
+  }
+
   // Halves the rows at their median until there is a piece for each thread.
   void sort_in_pieces(RowOrder* order, size_t begin, size_t end, size_t most) {
     Team team(executor_, plan_node_);
@@ -174,6 +188,7 @@ class Sort final : public PipelineBreaker {
   Batch out_;
   RowBuffer buffer_;
   std::unique_ptr<SortedRuns> runs_;  // null: all rows are in the buffer
+  std::optional<RowOrder> unsorted_;  // PlanSort::on_demand: the rows behind order_ have yet to be sorted
   std::vector<uint32_t> order_, within_;
   uint64_t limit_ = UINT64_MAX, skip_ = 0;  // limit_ includes skipped rows
   SortBound own_bound_;

@@ -273,6 +273,7 @@ struct PlanAggregation : PlanNode {
   PlanAggregation() : PlanNode(PlanOp::kEagerAggregation) {}
   std::vector<SlotExpr> grouping, aggregations;
   Slot weight = kNoSlot;  // the slot that says how many equal rows an input row stands for
+  Slot entity = kNoSlot;  // the keys depend only on this node or relationship, which many rows are expected to share
 };
 struct PlanDistinct : PlanNode {
   PlanDistinct() : PlanNode(PlanOp::kDistinct) {}
@@ -288,6 +289,7 @@ struct PlanSort : PlanNode {  // kSort; kTop with limit (a limit that is not a n
   Expr* limit = nullptr;
   Expr* skip = nullptr;       // kTop: returns this many more rows, for the Skip above
   bool shares_bound = false;  // with a PlanTopBound
+  bool on_demand = false;     // kSort: a Limit further up may need only the first rows
 };
 
 // Drops the rows whose first sort key is beyond that of the last row which a Top further up would return by now.

@@ -39,6 +39,29 @@ Slot variable_of_key(const Expr* key, const Plan& plan) {
 
 }  // namespace
 
+// Looking an entity up costs a fraction of reading and hashing its keys, and is wasted unless the entity comes again.
+void PlanRewriter::group_by_entity(PlanAggregation* aggregation) {
+  constexpr double kRowsPerEntity = 4;
+  SlotSet reads;
+  for (const SlotExpr& key : aggregation->grouping) {
+    if (!is_deterministic(*key.expression)) return;
+    add_reads(key.expression, &reads);
+  }
+  if (reads.size() != 1 || !draft_.uses(Optimisation::kLateProjection)) return;
+  const SlotKind kind = draft_.plan().slots[static_cast<size_t>(*reads.begin())].kind;
+  const PlanNode& input = *aggregation->left;
+  const bool repeats = input.estimated_rows >= kRowsPerEntity * estimates_.distinct_rows(input, reads);
+  if (repeats && (kind == SlotKind::kNode || kind == SlotKind::kRelationship)) aggregation->entity = *reads.begin();
+}
+
+// A filter, an expansion or DISTINCT between ORDER BY and LIMIT rules out a Top, but the first rows often suffice.
+void PlanRewriter::sort_on_demand(const PlanNode& limit) {
+  PlanNode* n = limit.left;
+  while (n != nullptr && n->op != PlanOp::kLimit && !has_trait(*n, OperatorTraits::kDrains)) n = n->left;
+  if (n != nullptr && n->op == PlanOp::kSort && draft_.uses(Optimisation::kTopRows))
+    static_cast<PlanSort*>(n)->on_demand = true;
+}
+
 // A filtered expansion whose results are not read only tests its input rows. As a subquery, the test ends at its first
 // match, and can be cached.
 void PlanRewriter::test_existence(PlanLink* link, const SlotSet& needed, const Demand& demand) {

@@ -78,7 +78,11 @@ void PlanRewriter::rewrite(PlanLink* link, SlotSet needed, Demand demand) {
       if (draft_.uses(Optimisation::kHashJoins)) count_joined(*link, needed);
       count_below(link, needed);
     }
-    if ((*link)->op == PlanOp::kEagerAggregation && estimates_.fixed_graph()) group_join_input(*link);
+    if ((*link)->op == PlanOp::kEagerAggregation && estimates_.fixed_graph()) {
+      group_join_input(*link);
+      group_by_entity(static_cast<PlanAggregation*>(*link));
+    }
+    if ((*link)->op == PlanOp::kLimit) sort_on_demand(**link);
     if ((*link)->op == PlanOp::kNodeHashJoin || (is_chain_operator(**link) && !in_chain))
       multiway_.intersect(link, needed);
     test_existence(link, needed, demand);

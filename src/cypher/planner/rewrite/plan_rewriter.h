@@ -51,6 +51,8 @@ class PlanRewriter {
   void skip_duplicates(PlanExpand* expand, const Demand& demand);
   void unroll_path(PlanLink* link, const SlotSet& reads);
   void batch_paths(PlanPathSearch* search);
+  void group_by_entity(PlanAggregation* aggregation);
+  void sort_on_demand(const PlanNode& limit);
   void pass_bound_down(PlanSort* top);
 
   PlanDraft& draft_;
