@@ -430,7 +430,8 @@ class Engine final : public QueryEngine, public NestedStatements {
 
   // The planner changes the syntax tree, so each planning begins with the text.
   PlannedStatement plan_again(std::string_view text, const graph::GraphView& view, const ProcedureRegistry& registry,
-                              const DataKnowledge& knowledge, bool corrects = false) const {
+                              DataKnowledge knowledge, bool corrects = false) const {
+    knowledge.refuted = corrects;
     PlannerOptions options = options_;
     if (corrects && options.shake != 0) options.shake = ~options.shake;  // other random costs give another plan
     auto arena = std::make_shared<Arena>();

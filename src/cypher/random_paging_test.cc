@@ -26,11 +26,12 @@ class RandomPages {
     return {"CREATE INDEX FOR (n:Note) ON (n.seq)",
             "CREATE INDEX FOR ()-[w:WROTE]-() ON (w.seq)",
             "CREATE INDEX FOR (n:Note) ON (n.state)",
+            "CREATE CONSTRAINT FOR (n:Member) REQUIRE n.id IS UNIQUE",
             "CREATE INDEX FOR (n:Member) ON (n.age)",
             "CREATE CONSTRAINT FOR (n:Town) REQUIRE n.id IS UNIQUE",
             "CREATE (:Start {at: 0})",
             ("UNWIND range(0, 3) AS t CREATE (town:Town {id: t}) WITH * UNWIND range(t, 599, 4) AS i "
-             "CREATE (town)<-[:IN]-(u:Member {name: 'n' + i, age: i % 59}) FOREACH (j IN [2 * i, 2 * i + 1] | "
+             "CREATE (town)<-[:IN]-(u:Member {id: i, name: 'n' + i, age: i % 59}) FOREACH (j IN [2 * i, 2 * i + 1] | "
              "CREATE (u)-[:WROTE {seq: j * 7 % 1200}]->(:Note {seq: j * 7919 % 1200, by: u.name, state: j % 3}))"),
             "MATCH (u:Member) WHERE u.age % 7 = 0 SET u:Admin"};
   }
@@ -40,10 +41,11 @@ class RandomPages {
     std::string text = pick({"", "", "WITH 0 AS zero ", "MATCH (s:Start) "});
     const std::string last = text.starts_with("MATCH") ? "s.at + $last" : "$last";
     std::vector<std::string> parts = {pick({"(p:Note)<-[w:WROTE]-(u)", "(u:Member)-[w:WROTE]->(p:Note)"})};
-    for (const std::string& part :
-         {pick({"", "", "(p:Note)", "(p:Note {state: 1})", "(p:Note WHERE p.state > 0)"}),
-          pick({"", "", "(u:Admin)", "(u:Member WHERE u.age > 20)", "(u:Member {age: 7})"}),
-          pick({"", "", "(u)-[:IN]->(:Town)", "(u)-[:IN]->(:Town {id: 1})", "(u)-[:IN]->(t WHERE t.id < 2)"})}) {
+    for (const std::string& part : {pick({"", "", "(p:Note)", "(p:Note {state: 1})", "(p:Note WHERE p.state > 0)"}),
+                                    pick({"", "", "(u:Admin)", "(u:Member WHERE u.age > 20)", "(u:Member {age: 7})",
+                                          "(u:Member WHERE u.id >= 1 + 1)"}),
+                                    pick({"", "", "(u)-[:IN]->(:Town)", "(u)-[:IN]->(:Town {id: 1})",
+                                          "(u)-[:IN]->(t WHERE t.id < 2)", "(u)-[:IN*]->(:Town {id: 1})"})}) {
       if (!part.empty()) parts.push_back(part);
     }
     std::ranges::shuffle(parts, random_);

@@ -222,6 +222,7 @@ TEST(Respelling, OfClausesOnASkewedGraph) {
   const std::string rows = "UNWIND $rows AS row ", key = "(u)-[:WROTE]->(p:Note {id: row.k}";
   const Pattern patterns[] = {
       {"", {"(u:Member {id: 3000})-[:WROTE]->(p)", "(p)-[:ANSWERS*]->(:Note {id: 0})"}, 200},
+      {"WITH {id: 0} AS root ", {"(u:Member {id: 3000})-[:WROTE]->(p)", "(p)-[:ANSWERS*]->(:Note {id: root.id})"}, 200},
       {"", {"(u:Admin)-[:KNOWS]-(v)", "(v)-[:WROTE]->(p:Note {state: 'done'})"}, 500},
       {"", {"(u WHERE u:Admin OR u:Town)"}, 100},
       {"UNWIND $many AS row ",

@@ -6,9 +6,9 @@
 #include "cypher/executor/executor.h"
 #include "cypher/executor/expand_output.h"
 #include "cypher/executor/operators.h"
-#include "cypher/executor/row_key.h"
 #include "cypher/executor/seek/keyed_neighbours.h"
 #include "cypher/executor/walked.h"
+#include "cypher/expression/row_key.h"
 #include "cypher/search/neighbours.h"
 
 namespace graft::cypher {

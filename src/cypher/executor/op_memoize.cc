@@ -3,8 +3,8 @@
 #include "cypher/executor/executor.h"
 #include "cypher/executor/operators.h"
 #include "cypher/executor/row_buffer.h"
-#include "cypher/executor/row_key.h"
 #include "cypher/expression/data_error.h"
+#include "cypher/expression/row_key.h"
 #include "cypher/runtime/spill_space.h"
 
 namespace graft::cypher {

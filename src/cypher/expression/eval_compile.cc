@@ -6,6 +6,7 @@
 #include "cypher/expression/evaluators.h"
 #include "cypher/expression/kernels.h"
 #include "cypher/expression/mentions.h"
+#include "cypher/expression/row_key.h"
 
 namespace graft::cypher {
 
@@ -196,10 +197,24 @@ void to_booleans(Column* column) {
   column->resize(nulls);
 }
 
+// Returns false if the expression has variables of its own, which are no columns.
+static bool add_columns(const Expr* e, SlotSet* slots) {
+  if (e == nullptr) return true;
+  if (e->kind == ExprKind::kVariable) slots->insert(e->slot);
+  else if (e->slot != kNoSlot || e->pattern != nullptr || e->query != nullptr || e->labels != nullptr) return false;
+  return e->plan == nullptr && std::ranges::all_of(e->children, [&](const Expr* c) { return add_columns(c, slots); });
+}
+
 Predicate::Predicate(SubqueryFactory* subqueries, QueryContext& context, const std::vector<Expr*>& conjuncts,
                      const std::vector<Slot>& locals) {
-  for (const Expr* e : conjuncts)
+  for (const Expr* e : conjuncts) {
     conjuncts_.push_back({compile(subqueries, context, *e, locals), e->defers_errors, !has_volatile_call(e)});
+    SlotSet slots;
+    if (!e->defers_errors || e->kind != ExprKind::kEqual || !locals.empty() || !add_columns(e->children[1], &slots))
+      continue;
+    conjuncts_.back().key = compile(subqueries, context, *e->children[1]);
+    conjuncts_.back().key_slots.assign(slots.begin(), slots.end());
+  }
 }
 
 bool Predicate::all_hold(std::span<const Conjunct> conjuncts, const Frame& frame) {
@@ -231,9 +246,17 @@ void Predicate::filter(const Frame& frame, std::vector<uint32_t>* rows) const {
     if (!rest[0].in_batches || !HeldError().attempt(filter_batch)) break;
   }
   if (rest.empty()) return;
+  std::optional<RowKey> last_key;
+  bool key_fails = false;
   std::erase_if(*rows, [&](uint32_t row) {
     QueryContext::tick();
-    return !all_hold(rest, {frame.context, frame.batch, row, frame.locals});
+    const Frame at{frame.context, frame.batch, row, frame.locals};
+    if (RowKey key(*frame.batch, row, rest[0].key_slots); rest[0].key != nullptr && key != last_key) {
+      key_fails = !HeldError().attempt([&] { rest[0].key->eval(at); });
+      last_key = std::move(key);
+    }
+    if (key_fails) frame.context.note_deferred_error();
+    return !all_hold(rest.subspan(key_fails ? 1 : 0), at);
   });
 }
 

@@ -73,6 +73,10 @@ class Predicate {
     EvaluatorPtr evaluator;
     bool defers_errors = false;
     bool in_batches = true;  // false: volatile, so a batch that fails could not be repeated row by row
+    // Of an equality that defers its errors: the right side, and the slots that it reads. A seek whose key has failed
+    // returns all entities, which would otherwise each cost an exception.
+    EvaluatorPtr key = nullptr;
+    std::vector<Slot> key_slots = {};
   };
   static bool all_hold(std::span<const Conjunct> conjuncts, const Frame& frame);
 

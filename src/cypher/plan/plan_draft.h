@@ -43,9 +43,9 @@ class PlanDraft {
   // need not have them built. kNoSlot: there is none.
   void note_length(Slot of, Slot length) { lengths_[of] = length; }
   Slot length_of(Slot slot) const;
-  // Of a relationship in MATCH clauses that are planned as one: which of them it stood in. 0: the first.
-  void note_clause(Slot relationship, int clause) { clauses_[relationship] = clause; }
-  int clause_of(Slot relationship) const { return clauses_.contains(relationship) ? clauses_.at(relationship) : 0; }
+  // Of a node or relationship in MATCH clauses that are planned as one: which of them binds it. 0: the first.
+  void note_clause(Slot entity, int clause) { clauses_[entity] = clause; }
+  int clause_of(Slot entity) const { return clauses_.contains(entity) ? clauses_.at(entity) : 0; }
   // Of a predicate in such a clause: see GraphPredicate::guard. An equality is known by its right side, because each
   // query graph makes new equalities of a pattern's maps.
   void note_guard(const Expr* e, const SlotSet& guard) { guards_[e] = guard; }

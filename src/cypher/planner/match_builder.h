@@ -39,7 +39,7 @@ class MatchBuilder {
   void match_clause(const MatchClause& c, QueryGraph* graph, PlanStream* s);
   void match_graph(QueryGraph* graph, const std::vector<Hint>* hints, PlanStream* s, const WantedOrder& wanted = {});
   double cost_at_stake(const QueryGraph& g, const MatchState& chosen, bool sorts) const;
-  bool gives_order_of_page(const QueryGraph& g, const PlanStream& s) const;
+  std::optional<WantedPage> wanted_page(const QueryGraph& g, const PlanStream& s) const;
   bool keeps_order_of(const PlanNode* input) const;
   void apply(const PlanStream& inner, const SlotSet& introduced, PlanStream* s);
 
@@ -93,6 +93,7 @@ class MatchBuilder {
   CardinalityEstimator& estimates_;
   const PlannerOptions options_;
   std::vector<Notification> notifications_;
+  bool has_paged_start_ = false;  // a pattern so far has the order of a page, which later joins have to keep
 };
 
 // The relationships that this one must differ from, of those that are done.

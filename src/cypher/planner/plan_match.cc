@@ -156,7 +156,8 @@ void MatchBuilder::match_graph(QueryGraph* graph, const std::vector<Hint>* hints
   note_missed_joins(hints, chosen.hints, &notifications_);
   std::optional<PagedStart> paged;
   if (!ordered && (hints == nullptr || hints->empty())) {
-    if (gives_order_of_page(*graph, *s)) paged = order.choose_paged(*graph, start, builder_.page_rows(), chosen);
+    if (const auto page = wanted_page(*graph, *s)) paged = order.choose_paged(*graph, start, *page, chosen);
+    has_paged_start_ |= paged.has_value();
     if (auto join = paged ? std::nullopt : choose_subquery_join(*graph, chosen, *s, &order))
       return emit_subquery_join(graph, chosen, &*join, &order, s);
   }
@@ -174,14 +175,18 @@ void MatchBuilder::match_graph(QueryGraph* graph, const std::vector<Hint>* hints
   builder_.filter(graph->last_predicates, s);
 }
 
-// If several rows come in, the page follows their order instead.
-bool MatchBuilder::gives_order_of_page(const QueryGraph& g, const PlanStream& s) const {
-  return builder_.page_rows() > 0 && options_.uses(Optimisation::kJoinOrder) && !planned_as_written(g) && s.runs <= 1 &&
-         (has_at_most_one_row(s.top) || (s.rows <= 1 && !has_given_order(s.top)));
+std::optional<WantedPage> MatchBuilder::wanted_page(const QueryGraph& g, const PlanStream& s) const {
+  if (builder_.page_rows() <= 0 || !options_.uses(Optimisation::kJoinOrder) || planned_as_written(g) || s.runs > 1)
+    return std::nullopt;
+  WantedPage page{builder_.page_rows(), builder_.following_clauses(),
+                  has_at_most_one_row(s.top) || (s.rows <= 1 && !has_given_order(s.top)), g.introduced};
+  const auto later = std::erase_if(page.of_first_clause, [&](Slot slot) { return draft_.clause_of(slot) > 0; });
+  if (later == 0) page.of_first_clause.clear();
+  return page;
 }
 
 bool MatchBuilder::keeps_order_of(const PlanNode* input) const {
-  return builder_.page_rows() > 0 || has_given_order(input);
+  return (has_paged_start_ && builder_.page_rows() > 0) || has_given_order(input);
 }
 
 void MatchBuilder::sort_page(const PagedStart& paged, PlanStream* s) {

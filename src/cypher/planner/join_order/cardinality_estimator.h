@@ -26,6 +26,7 @@ struct DataKnowledge {
   FilterSampler* sampler = nullptr;    // null: selectivities are guessed
   bool fixed_graph = false;            // the statement reads one state of the graph, and changes nothing
   FilterSampler* hub_probe = nullptr;  // without `sampler`: only finds out whether a pattern starts at a hub
+  bool refuted = false;                // a plan of the statement has done many times the work that it expected
 };
 
 // Estimates how many rows the parts of a pattern have, from the counts of the graph and from samples.
@@ -123,6 +124,7 @@ class CardinalityEstimator {
       const Domain& domain) const;  // the narrowest label, or the type; none: it is unknown
   std::optional<GraphSampler::Step> step_from(const GraphEdge& e, Slot node) const;
   std::optional<GraphSampler::Paths> sampled_paths(const QueryGraph& g, const GraphEdge& e, bool reversed) const;
+  double unknown_hub_factor(const QueryGraph& g, const GraphEdge& e, Slot node) const;
   void note_key(Slot node, const QueryGraph& g);
   std::optional<double> use_sample(SampledFilter filter) const;
   double guess_equality(const Expr* e) const;

@@ -5,6 +5,11 @@
 #include "base/work_meter.h"
 
 namespace graft::cypher {
+namespace {
+
+constexpr uint64_t kMaxWalkLength = 16;
+
+}  // namespace
 
 const std::vector<uint64_t>& GraphSampler::sample(graph::EntityKind entity, uint32_t label_or_type) {
   constexpr size_t kSampleSize = 256;
@@ -44,9 +49,20 @@ double GraphSampler::paths_from(graph::NodeId node, const Step& step, uint64_t m
   return walk_paths(std::vector<uint64_t>(kWalks, node), step, 0, max, graph::kNoToken).visited;
 }
 
+double GraphSampler::paths_on_arrival(graph::LabelId from, const Step& step, uint64_t max) {
+  const auto [known, is_new] = paths_on_arrival_.try_emplace({from, step, max});
+  if (!is_new) return known->second;
+  const Step there{graph::reversed(step.direction), step.types};
+  std::vector<uint64_t> ends = sample(graph::EntityKind::kNode, from);
+  graph::RelationshipId ignored = graph::kNoId;
+  for (graph::NodeId& node : ends) {
+    for (uint64_t length = 0; length < std::min(max, kMaxWalkLength) && walk(there, &node, &ignored) > 0;) ++length;
+  }
+  return known->second = walk_paths(ends, step, 0, max, graph::kNoToken).visited;
+}
+
 GraphSampler::Paths GraphSampler::walk_paths(std::span<const uint64_t> starts, const Step& step, uint64_t min,
                                              uint64_t max, graph::LabelId to) {
-  constexpr uint64_t kMaxWalkLength = 16;
   constexpr double kMaxPaths = 1e9;
   Paths sum;
   std::vector<graph::RelationshipId> trail;

@@ -28,6 +28,9 @@ class GraphSampler {
   // (Knuth, "Estimating the efficiency of backtrack programs", 1975).
   Paths paths(graph::LabelId from, const Step& step, uint64_t min, uint64_t max, graph::LabelId to);
   double paths_from(graph::NodeId node, const Step& step, uint64_t max);  // like Paths::visited
+  // The same for a node at which such paths from other nodes end. Most of them end at nodes with many paths, such as
+  // the root of a tree.
+  double paths_on_arrival(graph::LabelId from, const Step& step, uint64_t max);
   // The mean degree by `onward` of the nodes with the label, each weighted by its degree by `back`. Rows that arrive
   // over relationships meet hubs more often than a scan does. `back` has at most one type.
   std::optional<double> degree_on_arrival(graph::LabelId label, const Step& back, const Step& onward);
@@ -47,6 +50,7 @@ class GraphSampler {
   uint64_t random_ = 0;
   std::map<std::pair<graph::EntityKind, uint32_t>, std::vector<uint64_t>> samples_;
   std::map<std::tuple<graph::LabelId, Step, uint64_t, uint64_t, graph::LabelId>, Paths> paths_;
+  std::map<std::tuple<graph::LabelId, Step, uint64_t>, double> paths_on_arrival_;
   std::map<std::tuple<graph::LabelId, Step, Step>, std::optional<double>> degrees_;
   std::map<std::tuple<graph::EntityKind, uint32_t, graph::PropertyKeyId>, double> values_;
 };

@@ -19,6 +19,12 @@ bool continues_after_key(const LeafChoice& leaf) {
   return bounded && std::ranges::count(leaf.keys, SeekKind::kIn, &SeekKey::kind) == 0;
 }
 
+Slot entity_of(const QueryGraph& g, const LeafChoice& leaf) {
+  return leaf.edge < 0 ? leaf.node : g.edges[static_cast<size_t>(leaf.edge)].slot;
+}
+
+graph::PropertyKeyId last_key_of(const LeafChoice& leaf) { return leaf.index->keys[leaf.keys.size() - 1]; }
+
 bool stands_alone(const QueryGraph& g, Slot node) {
   return std::ranges::none_of(g.edges, [&](const GraphEdge& e) { return e.from == node || e.to == node; });
 }
@@ -30,17 +36,23 @@ bool has_same_leaf(const MatchStep& a, const MatchStep& b) {
 
 }  // namespace
 
-// A loop needs a key that tells its rows apart, and gives it another bound each time. A node apart from the pattern may
-// hold that bound, and is then found first.
-std::optional<LeafChoice> JoinOrder::paged_range(const QueryGraph& g, MatchState* state) {
+// A loop has to get its key back, and gives the key another bound each time. A literal can be such a bound only in a
+// generated text, and only for a key that tells the rows apart. A node apart from the pattern may hold the bound, and
+// is then found first.
+std::optional<LeafChoice> JoinOrder::paged_range(const QueryGraph& g, const WantedPage& page, MatchState* state) {
   const auto rank = [&](const LeafChoice& leaf) {
-    return std::tuple(inputs_.estimates.is_key(*leaf.index), leaf.keys.back().lower->kind != ExprKind::kLiteral,
-                      leaf.keys.size(), inputs_.estimates.statistics().index_distinct(leaf.index->id));
+    const Expr& bound = *leaf.keys.back().lower;
+    return std::tuple(
+        bound.kind != ExprKind::kLiteral,
+        use_of_key(page.following, entity_of(g, leaf), inputs_.catalog.property_key_name(last_key_of(leaf))),
+        inputs_.estimates.is_key(*leaf.index), -int64_t{bound.position.offset}, leaf.keys.size());
   };
   std::optional<LeafChoice> best;
   const auto consider = [&](const MatchState& before) {
     for (LeafChoice& leaf : paths_.leaves(g, before)) {
-      if (!continues_after_key(leaf) || (best && rank(leaf) <= rank(*best))) continue;
+      if (!continues_after_key(leaf)) continue;
+      const auto [varies, use, is_key, position, keys] = rank(leaf);
+      if (use == KeyUse::kNone || (!varies && !is_key) || (best && rank(leaf) <= rank(*best))) continue;
       best = std::move(leaf);
       *state = before;
     }
@@ -55,11 +67,20 @@ std::optional<LeafChoice> JoinOrder::paged_range(const QueryGraph& g, MatchState
   return best;
 }
 
-std::optional<PagedStart> JoinOrder::choose_paged(const QueryGraph& g, MatchState state, double page_rows,
+// Paths do not multiply if the nodes have at most one relationship each on average, as in a tree. The answer comes from
+// counts and not from samples, so that it is the same for all pages of a loop.
+bool JoinOrder::may_have_countless_paths(const QueryGraph& g, const GraphEdge& e) const {
+  const auto degree = [&](Slot node, graph::Direction direction) {
+    return inputs_.estimates.average_degree(inputs_.estimates.labels_of(g, node), e.types, direction);
+  };
+  return is_long_path(e) && std::min(degree(e.from, e.direction), degree(e.to, graph::reversed(e.direction))) > 1;
+}
+
+std::optional<PagedStart> JoinOrder::choose_paged(const QueryGraph& g, MatchState state, const WantedPage& page,
                                                   const MatchState& unordered) {
   state.edge_done.resize(g.edges.size());
   for (const GraphPredicate& p : g.predicates) state.predicate_done.push_back(all_bound(p.needs, state.bound));
-  const std::optional<LeafChoice> range = paged_range(g, &state);
+  const std::optional<LeafChoice> range = paged_range(g, page, &state);
   if (!range) return std::nullopt;
   apply_step(g, {.leaf = *range}, &state);
   const auto [own, other] = std::ranges::mismatch(state.steps, unordered.steps, has_same_leaf);
@@ -68,20 +89,23 @@ std::optional<PagedStart> JoinOrder::choose_paged(const QueryGraph& g, MatchStat
     for (MatchStep& step : same.steps) step.instead.clear();  // it may start elsewhere
     return same;
   }
-  // Paths from a key may be countless, and either way to the order could list them all for a single page.
-  const bool has_paths = std::ranges::any_of(g.edges, [](const GraphEdge& e) { return e.kind != EdgeKind::kSimple; });
-  if (has_paths && (other->kind == MatchStep::kExpand || other->leaf.conflict_cost < kScanConflictCost))
+  // Either way to the order could list all of countless paths for a single page, and several incoming rows have an
+  // order of their own. Then the plan starts at the range only if the statement is written that way.
+  const auto is_countless = [&](const GraphEdge& e) { return may_have_countless_paths(g, e); };
+  const bool is_free = page.one_input_row && std::ranges::none_of(g.edges, is_countless);
+  const auto comes_later = [&](const GraphEdge& e) { return e.clause > 0 || !is_countless(e); };
+  if (!is_free && !(page.of_first_clause.contains(entity_of(g, *range)) && std::ranges::all_of(g.edges, comes_later)))
     return std::nullopt;
 
   state.has_input = true;
   if (MatchState exact = state; choose_exactly(g, &exact)) state = std::move(exact);
   else greedy(g, &state);
-  const double page_cost = std::min(1.0, page_rows / std::max(1.0, unordered.rows)) * state.cost;
-  if (inputs_.shaken(page_cost + range->conflict_cost, 0) < unordered.cost + unordered.rows + unordered.conflict_cost)
+  const double page_cost = std::min(1.0, page.rows / std::max(1.0, unordered.rows)) * state.cost;
+  if (inputs_.shaken(page_cost + range->conflict_cost, 0) < unordered.cost + unordered.rows + unordered.conflict_cost ||
+      (!is_free && page.one_input_row))
     return PagedStart{std::move(state.steps)};
-  const Slot entity = range->edge < 0 ? range->node : g.edges[static_cast<size_t>(range->edge)].slot;
-  return PagedStart{unordered.steps, entity,
-                    inputs_.catalog.property_key_name(range->index->keys[range->keys.size() - 1])};
+  if (!is_free) return std::nullopt;
+  return PagedStart{unordered.steps, entity_of(g, *range), inputs_.catalog.property_key_name(last_key_of(*range))};
 }
 
 }  // namespace graft::cypher

@@ -55,7 +55,7 @@ void CardinalityEstimator::note_key(Slot node, const QueryGraph& g) {
 
 double CardinalityEstimator::hub_factor(const QueryGraph& g, const GraphEdge& e, Slot node) const {
   const auto key = keys_.find(node);
-  if (key == keys_.end()) return 1;
+  if (key == keys_.end()) return unknown_hub_factor(g, e, node);
   const auto [known, is_new] = hub_factors_.try_emplace({e.slot, node}, 1);
   const auto step = is_new ? step_from(e, node) : std::nullopt;
   if (!step) return known->second;
@@ -74,6 +74,24 @@ double CardinalityEstimator::hub_factor(const QueryGraph& g, const GraphEdge& e,
     filter.text += "*" + std::to_string(filter.path_length);
   }
   return known->second = use_sample(std::move(filter)).value_or(1 / nodes) * nodes;
+}
+
+// The samples cannot look at a node that is given by its id or by a value of the row, or whose key the user may not
+// probe. Once the estimates have failed, such a node is taken for one at which many long paths end.
+double CardinalityEstimator::unknown_hub_factor(const QueryGraph& g, const GraphEdge& e, Slot node) const {
+  const auto singles_out = [&](const GraphPredicate& p) {
+    return p.expression->kind == ExprKind::kEqual && p.needs.contains(node) &&
+           std::ranges::none_of(p.needs, [&](Slot slot) { return slot != node && g.introduced.contains(slot); });
+  };
+  if (!knowledge_.refuted || !is_long_path(e) || !has_samples() || !g.introduced.contains(node) ||
+      std::ranges::none_of(g.predicates, singles_out))
+    return 1;
+  const auto paths = sampled_paths(g, e, node != e.from);
+  const auto step = step_from(e, node);
+  const auto other = token_of({.names = labels_of(g, node == e.from ? e.to : e.from)});
+  if (!paths || !step || !other) return 1;
+  const double arrived = knowledge_.sampler->graph().paths_on_arrival(*other, *step, e.length.max.value_or(UINT64_MAX));
+  return std::max(1.0, arrived / paths->visited);
 }
 
 double CardinalityEstimator::hub_factor(Slot edge, Slot node) const {

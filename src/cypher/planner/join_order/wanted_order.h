@@ -4,6 +4,7 @@
 
 #include <algorithm>
 #include <span>
+#include <string_view>
 #include <vector>
 
 #include "base/work_meter.h"
@@ -53,6 +54,11 @@ WantedOrder order_wanted_by(std::span<Clause* const> following);
 // How many rows of a clause a later LIMIT takes in the order in which they come. Infinity: all rows are read for
 // that page. 0: no such page is taken. `outer` is the same number for the rows that the last clause returns.
 double unsorted_page_rows(std::span<Clause* const> following, double outer);
+
+// Whether later clauses can pass a property of an entity on to the next call of a loop. Without clauses, as before
+// a procedure, the use is not known.
+enum class KeyUse : uint8_t { kNone, kPossible, kNamed };
+KeyUse use_of_key(std::span<Clause* const> following, Slot entity, std::string_view key);
 
 // A seek keeps its index order only over an input of at most one row. A null plan stands for the argument row.
 bool has_at_most_one_row(const PlanNode* plan);

@@ -8,6 +8,7 @@
 #include <iterator>
 #include <map>
 #include <string_view>
+#include <utility>
 
 #include "cypher/functions/registry.h"
 #include "cypher/plan/expression_traits.h"
@@ -75,7 +76,7 @@ class MatchRun {
   // Whether the clause that was added last is a MATCH that shares a variable with the earlier patterns.
   bool is_tied() const { return is_tied_; }
 
-  // Returns the clauses that replace the run, and notes for each relationship the clause in which it must be unique.
+  // Returns the clauses that replace the run, and notes for each entity the clause that binds it.
   std::vector<Clause*> replacement() {
     for (const auto& [slot, clause] : clause_numbers_) draft_.note_clause(slot, clause);
     std::vector<Clause*> clauses = {draft_.node<MatchClause>(merged_)};
@@ -107,7 +108,12 @@ class MatchRun {
     }
     match.where = substituted(match.where);
     collect_slots(match.where, &reads);
-    const QueryGraph g = make_query_graph(match.patterns, match.where, true, bound_, &draft_);
+    QueryGraph g = make_query_graph(match.patterns, match.where, true, bound_, &draft_);
+    if (std::ranges::any_of(g.edges, &GraphEdge::bound) &&
+        std::ranges::any_of(g.nodes, [&](Slot node) { return has_property_equality(g, node); })) {
+      for (PathPattern* path : match.patterns) tie_by_ids(path, &match.where);
+      g = make_query_graph(match.patterns, match.where, true, bound_, &draft_);
+    }
     reads.insert(g.nodes.begin(), g.nodes.end());
     if (std::ranges::any_of(reads, [&](Slot slot) { return aliases_.contains(slot); }) || !keeps_meaning(g) ||
         hinders_plan(g))
@@ -123,10 +129,30 @@ class MatchRun {
     for (const PathPattern* path : match.patterns) note_path(*path);
     note_graph(g);
     merged_.patterns.insert(merged_.patterns.end(), match.patterns.begin(), match.patterns.end());
-    if (match.where != nullptr)
-      merged_.where =
-          merged_.where ? make_expr(ExprKind::kAnd, {merged_.where, match.where}, draft_.arena()) : match.where;
+    if (match.where != nullptr) add_conjunct(match.where, &merged_.where);
     return true;
+  }
+
+  void add_conjunct(Expr* conjunct, Expr** where) const {
+    *where = *where == nullptr ? conjunct : make_expr(ExprKind::kAnd, {*where, conjunct}, draft_.arena());
+  }
+
+  // If only a relationship ties a path to the earlier clauses, the path gets a relationship of its own with the same
+  // id. A key of the later clause can then start the search, and the earlier pattern is found by that id.
+  void tie_by_ids(PathPattern* path, Expr** where) const {
+    const auto has_bound_node = [](const PatternPart* part) { return part->node != nullptr && part->node->bound; };
+    if (std::ranges::any_of(path->parts, has_bound_node)) return;
+    const auto id_of = [&](Slot slot) { return call_of("id", variable_of(slot, draft_.arena()), draft_.arena()); };
+    for (const PatternPart* part : path->parts) {
+      RelationshipPattern* r = part->relationship;
+      if (r == nullptr || !r->bound || r->var_length || !graph_.introduced.contains(r->slot) ||
+          kind_of(r->slot) != SlotKind::kRelationship)
+        continue;
+      const Slot earlier = std::exchange(r->slot, draft_.new_slot(SlotKind::kRelationship));
+      r->bound = false;
+      r->variable.clear();
+      add_conjunct(make_expr(ExprKind::kEqual, {id_of(earlier), id_of(r->slot)}, draft_.arena()), where);
+    }
   }
 
   void note_graph(const QueryGraph& g) {
@@ -155,7 +181,10 @@ class MatchRun {
     };
     if (path.slot != kNoSlot) pass_through(path.slot);
     for (const PatternPart* part : path.parts) {
-      if (part->node != nullptr && !part->node->bound && !part->node->variable.empty()) pass_through(part->node->slot);
+      if (part->node != nullptr && !part->node->bound) {
+        number(part->node->slot);
+        if (!part->node->variable.empty()) pass_through(part->node->slot);
+      }
       if (part->relationship != nullptr) {
         number(part->relationship->slot);
         if (!part->relationship->variable.empty()) pass_through(part->relationship->slot);
@@ -258,7 +287,7 @@ class MatchRun {
   MatchClause merged_;
   std::vector<ProjectionClause> projections_;  // the WITH clauses that define aliases
   std::map<Slot, Expr*> aliases_;
-  std::map<Slot, int> clause_numbers_;  // by relationship
+  std::map<Slot, int> clause_numbers_;  // by node or relationship
   QueryGraph graph_;                    // the concatenated graphs of the clauses
   SlotSet guard_;                       // the variables by which the clauses select rows
   bool is_tied_ = false;
