@@ -2,7 +2,7 @@
 
 use crate::bolt::value::Value;
 
-const ARGUMENTS: [(&str, &str); 9] = [
+const ARGUMENTS: [(&str, &str); 11] = [
     ("Details", "details"),
     ("EstimatedRows", "estimated rows"),
     ("Rows", "rows"),
@@ -12,6 +12,8 @@ const ARGUMENTS: [(&str, &str); 9] = [
     ("PageCacheMisses", "page faults"),
     ("DiskWaitTime", "disk wait ns"),
     ("WrittenBytes", "written bytes"),
+    ("Corrected", "corrected"),
+    ("AbandonedDbHits", "abandoned db hits"),
 ];
 
 /// Columns and rows, without empty columns. None if the summary has no plan.

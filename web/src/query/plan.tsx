@@ -94,6 +94,7 @@ export const Plan = ({ result }: { result: Result }) => {
           {measured
             ? 'In the order in which it runs. The bar is the share of the time.'
             : 'In the order in which it runs. Rows are estimates.'}
+          {'Corrected' in plan.arguments && ' An earlier plan did far more work than expected, and was replaced.'}
         </p>
         {!measured && (
           <Button onClick={() => run(`PROFILE ${bare(result.text)}`, { show: 'plan', where: result.database })}>
