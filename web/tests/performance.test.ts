@@ -55,7 +55,7 @@ describe.skipIf(!ready)('the Performance page', () => {
     await at.page.keyboard.type('499');
     await at.page.getByRole('option', { name: /499/ }).click();
     await at.page.getByRole('link', { name: 'Performance' }).click();
-    await at.page.getByText('own searches and counts are left out').waitFor();
+    await at.page.getByText('own statements are left out').waitFor();
     const listed = await at.page.locator('.costs tbody th').allInnerTexts();
     expect(listed).toContain(shape);
     // The editor shows and runs the statement that fetches the chosen node, so that one counts as the user's.

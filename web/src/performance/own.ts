@@ -7,14 +7,20 @@ export const ownColumn = 'forGraftPage';
 // The page's fixed statements, as the statistics spell them.
 const fixed = new Set([
   'CALL db.labels()',
+  'CALL db.history.window()',
   'CALL db.propertyKeys()',
+  'CALL db.schema.model()',
   'CALL dbms.meta.countDetail()',
+  'MATCH (found) WHERE elementId(found) = ? RETURN found',
   'MATCH (n) RETURN count(n) AS nodes',
   'MATCH (a) WHERE elementId(a) IN $ids WITH collect(a) AS nodes ' +
     'UNWIND nodes AS a MATCH (a)-[r]->(b) WHERE b IN nodes RETURN r LIMIT $most',
   'SHOW CONSTRAINTS YIELD type, entityType, labelsOrTypes, properties WHERE entityType = ? AND type =~ ? AND ' +
     'size(properties) = ? RETURN labelsOrTypes[?] AS label, properties[?] AS key',
+  'SHOW CONSTRAINTS YIELD *',
+  'SHOW INDEXES YIELD * WHERE owningConstraint IS NULL',
   'SHOW INDEXES WHERE type IN [?] AND entityType = ? AND state = ?',
 ]);
 
-export const isOwn = (query: string): boolean => query.includes(` AS ${ownColumn}`) || fixed.has(query);
+export const isOwn = (query: string): boolean =>
+  query.includes(` AS ${ownColumn}`) || query.startsWith('CALL db.history($before) YIELD txId, ') || fixed.has(query);
