@@ -93,6 +93,8 @@ def definition(element: str, function: str, rows: Iterable[str]) -> str:
 
 if __name__ == "__main__":
     guide = [Path(file) for file in sys.argv[2:] if file.endswith(".md")]
+    contents = (guide[0].parent / "README.md").read_text(encoding="utf-8")
+    guide.sort(key=lambda page: contents.rfind(f"({page.name})"))  # the clauses are listed in the guide's order
     sections = [each for file in sys.argv[2:] if file.endswith(".ini") for each in read_sections(Path(file)).items()]
     Path(sys.argv[1]).write_text(
         '// Made by cmake/procedure_help.py.\n#include "libraries/help_sections.h"\n'
