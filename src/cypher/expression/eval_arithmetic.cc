@@ -105,8 +105,9 @@ EvaluatorPtr make_arithmetic(Compiler& compiler, const Expr& e) {
   if (e.kind == ExprKind::kNegate) return std::make_unique<Unary>(compiler.compile(*e.children[0]), negate);
   if (e.kind == ExprKind::kPlus) return std::make_unique<Unary>(compiler.compile(*e.children[0]), unary_plus);
   BinaryOperation operation = operation_of(e);
-  return std::make_unique<Binary>(compiler.compile(*e.children[0]), compiler.compile(*e.children[1]), e.kind, operation,
-                                  compiler.takes(e));
+  auto binary = std::make_unique<Binary>(compiler.compile(*e.children[0]), compiler.compile(*e.children[1]), e.kind,
+                                         operation, compiler.takes(e));
+  return with_text_comparison(compiler, e, std::move(binary));
 }
 
 }  // namespace graft::cypher

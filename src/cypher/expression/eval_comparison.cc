@@ -210,7 +210,7 @@ EvaluatorPtr make_comparison(Compiler& compiler, const Expr& e) {
   if (e.kind == ExprKind::kIn) return std::make_unique<In>(compiler.context(), std::move(left), std::move(right));
   limit_count(*left, *right);
   limit_count(*right, *left);
-  return std::make_unique<ComparisonOf>(std::move(left), std::move(right), e.kind);
+  return with_text_comparison(compiler, e, std::make_unique<ComparisonOf>(std::move(left), std::move(right), e.kind));
 }
 
 }  // namespace graft::cypher

@@ -66,6 +66,10 @@ EvaluatorPtr make_case(Compiler& compiler, const Expr& expression);
 EvaluatorPtr make_comprehension(Compiler& compiler, const Expr& expression);  // list comprehension, quantifiers, reduce
 EvaluatorPtr make_path(Compiler& compiler, const Expr& expression);           // path, unique relationships
 
+// Returns `general`, the evaluator of a binary operator, or a faster one if a property is compared with a constant
+// string.
+EvaluatorPtr with_text_comparison(Compiler& compiler, const Expr& expression, EvaluatorPtr general);
+
 // Evaluates an expression whose parts apply to different rows, as those of CASE do: each part gets only the rows that
 // no earlier one has decided, so that it neither costs nor fails for the others.
 class UndecidedRows {

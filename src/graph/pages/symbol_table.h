@@ -24,6 +24,8 @@ inline constexpr uint32_t kMaxSymbolTables = 31;
 inline constexpr size_t kMaxCompressibleBytes = 32 << 10;
 
 struct SymbolTable {
+  static constexpr uint8_t kEscape = 255;  // the code before a byte that stands for itself
+
   uint64_t symbols[255] = {};
   uint8_t lengths[255] = {};
   uint8_t count = 0;

@@ -7,9 +7,12 @@
 #include <utility>
 
 #include "base/check.h"
+#include "base/work_meter.h"
 #include "graph/pages/column_parts.h"
 #include "graph/pages/row.h"
 #include "graph/pages/symbol_table.h"
+#include "graph/pages/text_comparer.h"
+#include "graph/read/restricted_reads.h"
 #include "graph/value/date_time_word.h"
 
 namespace graft::graph {
@@ -22,6 +25,7 @@ constexpr uint64_t kInParts = 0xfb;
 // Marks a word that still refers to a compressed cell. Decoding comes last, since a later value may prove unfit.
 constexpr uint64_t kCompressedWord = uint64_t{1} << 63;
 constexpr size_t kIdsPerPrefetch = 128;
+constexpr size_t kComparedBytesPerStep = 256;
 constexpr size_t kPrefetchedBytes = sizeof(ColumnHeader) + kColumnSlots * sizeof(uint64_t);
 constexpr size_t kMaxCachedPages = size_t{1} << 18;
 // Scattered ids in ascending order often fall into two adjacent pages by chance. Only a longer run of pages is a scan.
@@ -112,6 +116,56 @@ ValueType PropertyReader::read(std::span<const uint64_t> ids, uint64_t* words, s
                                TextArena* texts) {
   if (view_.restriction() != nullptr || key_ >= kMaxPropertyKeys) return ValueType::kNull;
   view_.record_property_reads(kind_, ids, key_);
+  if (!read_words(ids, words, nulls)) return ValueType::kNull;
+  if (has_compressed_ && (texts == nullptr || !decompress({words, ids.size()}, texts))) return ValueType::kNull;
+  return type_ == ValueType::kNull ? ValueType::kInteger : type_;
+}
+
+void PropertyReader::compare(std::span<const uint64_t> ids, const TextComparer& text, uint64_t* results,
+                             std::vector<uint8_t>* nulls) {
+  GRAFT_CHECK(key_ < kMaxPropertyKeys);
+  view_.record_property_reads(kind_, ids, key_);
+  const RestrictedReads* const restriction = view_.restriction();
+  const bool fit = restriction == nullptr && read_words(ids, results, nulls);
+  if (fit && (type_ == ValueType::kString || type_ == ValueType::kNull) && compare_words(results, ids.size(), text))
+    return;
+  nulls->assign(ids.size(), 0);
+  ColumnReader column(view_.reader(), view_.meta().generation, kind_, key_);
+  for (size_t i = 0; i < ids.size(); ++i) {
+    if (i % ColumnReader::kPrefetchIds == 0) column.prefetch(ids.subspan(i));
+    WorkMeter::steps(1 + text.size() / kComparedBytesPerStep);
+    const bool is_visible = ids[i] <= kMaxEntityId && (!restriction || restriction->sees_property(kind_, ids[i], key_));
+    const std::optional<bool> result = is_visible ? text.test(column.stored(ids[i])) : std::nullopt;
+    (*nulls)[i] = result ? 0 : 1;
+    results[i] = result.value_or(false) ? 1 : 0;
+  }
+  if (std::ranges::count(*nulls, 1) == 0) nulls->clear();
+}
+
+// Replaces the words of strings by their results. Returns false if a symbol table is damaged.
+bool PropertyReader::compare_words(uint64_t* __restrict words, size_t count, const TextComparer& text) {
+  if (!has_compressed_) {
+    for (size_t i = 0; i < count; ++i) words[i] = text.accepts(word_string(words[i])) ? 1 : 0;
+    return true;
+  }
+  const SymbolTable* symbols = nullptr;
+  for (size_t i = 0; i < count; ++i) {
+    if (!is_compressed_word(words[i])) {
+      words[i] = text.accepts(word_string(words[i])) ? 1 : 0;
+      continue;
+    }
+    const CompressedValue value = compressed_value(words[i]);
+    if (symbols == nullptr || symbols->number != value.table_number()) {
+      symbols = column().symbol_table(value.table_number());
+      if (symbols == nullptr) return false;
+    }
+    words[i] = text.accepts(value, *symbols) ? 1 : 0;
+  }
+  return true;
+}
+
+// Leaves compressed strings as they are. Returns false if the values do not fit into words of one type.
+bool PropertyReader::read_words(std::span<const uint64_t> ids, uint64_t* words, std::vector<uint8_t>* nulls) {
   if (!view_.is_version()) pages_[0] = {};
   table_ = view_.reader().table(column_table(view_.meta().generation, kind_, key_));
   other_tables_.reset();
@@ -123,11 +177,10 @@ ValueType PropertyReader::read(std::span<const uint64_t> ids, uint64_t* words, s
   for (size_t begin = 0; begin < ids.size(); begin += step) {
     const size_t end = std::min(ids.size(), begin + step);
     if (scattered) prefetch_cells(ids.subspan(begin, end - begin));
-    if (!read_range(ids, begin, end, words, nulls)) return ValueType::kNull;
+    if (!read_range(ids, begin, end, words, nulls)) return false;
   }
-  if (has_compressed_ && (texts == nullptr || !decompress({words, ids.size()}, texts))) return ValueType::kNull;
   if (misses_ >= 32 && misses_ * 64 > ids.size() && view_.is_version()) grow_cache();
-  return type_ == ValueType::kNull ? ValueType::kInteger : type_;
+  return true;
 }
 
 // Clearing a larger cache takes time too. The cache therefore grows only after it has missed once for each of its

@@ -14,6 +14,8 @@
 
 namespace graft::graph {
 
+class TextComparer;
+
 // A short string in one word: its address, with its length in the upper 16 bits.
 inline constexpr size_t kMaxWordStringBytes = 512;
 inline uint64_t string_word(std::string_view text) {
@@ -27,8 +29,8 @@ inline std::string_view word_string(uint64_t word) {
 // Remembers where the pages are, so that a value at a random place costs one cache miss, as in an array.
 class PropertyReader {
  public:
-  // strings: return short strings, which point into the pages. Only for a view of an immutable version, since a
-  // transaction changes its pages.
+  // strings: return short strings, which point into the pages. With read(), that is only for a view of an
+  // immutable version, since a transaction changes its pages.
   PropertyReader(const GraphView& view, EntityKind kind, PropertyKeyId key, bool strings);
 
   // Sets words[i] to the bits (column_format.h) or the string_word() of the value of ids[i]. If any value is null,
@@ -37,6 +39,9 @@ class PropertyReader {
   // Compressed strings are decoded into `texts`, and do not fit without that arena.
   ValueType read(std::span<const uint64_t> ids, uint64_t* words, std::vector<uint8_t>* nulls,
                  TextArena* texts = nullptr);
+  // Sets results[i] to whether the comparison holds for the value of ids[i], and *nulls like read() where the result is
+  // null. Takes values of any type and size, in any view, and decodes no text. Fastest in a reader of strings.
+  void compare(std::span<const uint64_t> ids, const TextComparer& text, uint64_t* results, std::vector<uint8_t>* nulls);
   // Sets present[i] to whether ids[i] has the property, without reading values. Returns false in a restricted view.
   bool read_presence(std::span<const uint64_t> ids, uint64_t* present) const;
 
@@ -54,6 +59,8 @@ class PropertyReader {
   };
   enum class Cell : uint8_t { kValue, kNull, kUnfit };
 
+  bool read_words(std::span<const uint64_t> ids, uint64_t* words, std::vector<uint8_t>* nulls);
+  bool compare_words(uint64_t* words, size_t count, const TextComparer& text);
   void grow_cache();
   void prefetch_cells(std::span<const uint64_t> ids) const;
   bool read_range(std::span<const uint64_t> ids, size_t begin, size_t end, uint64_t* words,
