@@ -26,7 +26,7 @@ endif()
 graft_layer(testing DEPS env base LIBS gtest UNITS "warm **")  # all tests link it
 graft_layer(storage DEPS env base UNITS "core **")
 include(${CMAKE_SOURCE_DIR}/cmake/StopWords.cmake)
-graft_isolated_crate(graft_fsst src/graph/pages/fsst FUNCTIONS train new_encoder free_encoder encode decode)
+graft_isolated_crate(graft_fsst src/graph/pages/fsst FUNCTIONS train decode)
 graft_layer(graph DEPS storage env base
   LIBS graft_stop_words argon2 stemmer icuuc icui18n absl::flat_hash_map absl::flat_hash_set absl::btree absl::civil_time
     nlohmann_json::nlohmann_json graft_fsst

@@ -36,6 +36,6 @@ enum class ColumnChange : uint8_t {
 
 // Sets (or, for null, removes) one value in an existing column page: in place if its form has room for that.
 ColumnChange write_column(storage::Fork& fork, uint32_t generation, EntityKind kind, PropertyKeyId key,
-                          storage::PageView page, uint64_t id, const Value& value, ValueForms forms, bool may_compress);
+                          storage::PageView page, uint64_t id, const Value& value, ValueForms forms);
 
 }  // namespace graft::graph

@@ -46,13 +46,13 @@ class ColumnWriter {
         slot_(column_slot(id)),
         forms_(forms) {}
 
-  ColumnChange write(storage::PageView page, const Value& value, bool may_compress) {
+  ColumnChange write(storage::PageView page, const Value& value) {
     const ColumnHeader* h = header_of(page);
     const bool was = h->test(slot_);
     const bool stray = was && h->exceptions != 0 && column_cell(page, slot_).type == ValueType::kNull;
     const uint32_t count = h->valid_count + (value.is_null() ? 0 : 1) - (was ? 1 : 0);  // afterwards
     symbol_table_ = h->symbol_table();
-    if (symbol_table_ != 0 && may_compress && !value.is_null()) load_compressor();
+    if (symbol_table_ != 0 && !value.is_null()) load_compressor();
     if (h->is_divided()) {
       if (write_in_part(fork_, column_, *h, id_, value.is_null() ? std::string() : encode(value))) loosened_ = true;
     } else if (value.is_null() && !stray) {
@@ -380,9 +380,8 @@ class ColumnWriter {
 }  // namespace
 
 ColumnChange write_column(storage::Fork& fork, uint32_t generation, EntityKind kind, PropertyKeyId key,
-                          storage::PageView page, uint64_t id, const Value& value, ValueForms forms,
-                          bool may_compress) {
-  return ColumnWriter(fork, generation, kind, key, id, forms).write(page, value, may_compress);
+                          storage::PageView page, uint64_t id, const Value& value, ValueForms forms) {
+  return ColumnWriter(fork, generation, kind, key, id, forms).write(page, value);
 }
 
 void write_column_page(storage::Fork& fork, uint32_t generation, EntityKind kind, PropertyKeyId key,

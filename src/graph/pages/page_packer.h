@@ -23,14 +23,6 @@ class PagePacker {
   void note_columns(EntityKind kind, storage::PageNo no) { all_columns_.emplace(kind, no); }  // for all keys
   void note_ends(uint64_t block) { ends_.insert(block); }
 
-  // Whether a single value of this column should be compressed at once. Rows with hundreds of texts would miss the
-  // cache of encoders for nearly each value, so their further columns are compressed when their pages are packed.
-  bool try_admit_encoder(const ColumnId& column) {
-    constexpr size_t kMostEncoders = 48;
-    if (encoded_columns_.size() < kMostEncoders) encoded_columns_.insert(column.number());
-    return encoded_columns_.contains(column.number());
-  }
-
   // Views of the fork's pages become invalid.
   void pack(storage::Fork& fork, uint32_t generation);
 
@@ -40,7 +32,7 @@ class PagePacker {
  private:
   std::map<std::tuple<EntityKind, storage::PageNo, PropertyKeyId>, bool> columns_;
   std::set<std::pair<EntityKind, storage::PageNo>> all_columns_;
-  std::set<uint64_t> ends_, encoded_columns_;
+  std::set<uint64_t> ends_;
 };
 
 }  // namespace graft::graph

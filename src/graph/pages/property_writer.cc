@@ -43,10 +43,7 @@ void PropertyWriter::write(uint64_t id, const Value& value) {
 
 void PropertyWriter::write_in_column(storage::PageView page, uint64_t id, const Value& value) {
   const bool may_pack = packer_ != nullptr;
-  const bool may_compress =
-      may_pack && header_of(page)->symbol_table() != 0 && packer_->try_admit_encoder({generation_, kind_, key_});
-  const ColumnChange change =
-      write_column(fork_, generation_, kind_, key_, page, id, value, value_forms(), may_compress);
+  const ColumnChange change = write_column(fork_, generation_, kind_, key_, page, id, value, value_forms());
   if (change == ColumnChange::kErased) list_column(fork_, generation_, kind_, column_page(id), key_, false, may_pack);
   else if (change != ColumnChange::kSmall && may_pack)
     packer_->note_column(kind_, key_, column_page(id), change == ColumnChange::kThinned);

@@ -3,9 +3,11 @@
 #include <algorithm>
 #include <array>
 #include <cstddef>
+#include <cstring>
 #include <vector>
 
 #include <absl/container/fixed_array.h>
+#include <absl/container/flat_hash_map.h>
 #ifdef __SANITIZE_ADDRESS__
 #include <sanitizer/asan_interface.h>
 #endif
@@ -24,9 +26,6 @@ struct FsstBytes {
   size_t size;
 };
 void graft_fsst_train(const FsstBytes* sample, size_t count, SymbolTable* out);
-void* graft_fsst_new_encoder(const SymbolTable* table);
-void graft_fsst_free_encoder(void* encoder);
-size_t graft_fsst_encode(const void* encoder, FsstBytes text, char* out, size_t room);
 size_t graft_fsst_decode(const SymbolTable* table, FsstBytes codes, char* out, size_t room);
 }
 
@@ -45,35 +44,92 @@ FsstBytes fsst_bytes(std::string_view bytes) {
   return {bytes.data(), bytes.size()};
 }
 
-// An encoder takes 170 KB, and 30 µs to make. Encoders are found by their symbols, so roots and forks that give the
-// same number to different tables cannot be confused.
-class EncoderCache {
+}  // namespace
+
+// Finds the longest symbol at each place of a text, as the library's encoder does. That one takes 170 KB, so a row with
+// dozens of texts misses the processor's caches at most symbols. This one takes about 4 KB.
+class TextEncoder {
  public:
-  std::shared_ptr<void> encoder_for(const SymbolTable& table) {
-    if (std::shared_ptr<void> cached = find(table.checksum)) return cached;
-    std::shared_ptr<void> made(graft_fsst_new_encoder(&table), graft_fsst_free_encoder);
-    const MutexLock lock(mutex_);
-    // A random victim, because rows with more columns than entries would always miss a cache that drops its oldest.
-    last_draw_ = last_draw_ * 6364136223846793005 + 1;
-    const size_t place = used_ < kEntries ? used_++ : (last_draw_ >> 32) % kEntries;
-    checksums_[place] = table.checksum;
-    return encoders_[place] = made;
+  static constexpr size_t kPadding = sizeof(uint64_t);
+
+  explicit TextEncoder(const SymbolTable& table) {
+    singles_.fill(SymbolTable::kEscape);
+    uint16_t rows = 1, columns = 1;  // the first row and the first column stay empty
+    for (uint8_t code = 0; code < table.count; ++code) {
+      if (table.lengths[code] != 2) continue;
+      const uint64_t symbol = table.symbols[code];
+      if (rows_[symbol & 0xff] == 0) rows_[symbol & 0xff] = rows++;
+      if (columns_[symbol >> 8 & 0xff] == 0) columns_[symbol >> 8 & 0xff] = static_cast<uint8_t>(columns++);
+    }
+    for (uint16_t& row : rows_) row = static_cast<uint16_t>(row * columns);
+    pairs_.assign(size_t{rows} * columns, SymbolTable::kEscape);
+    for (uint8_t code = 0; code < table.count; ++code) {
+      const uint64_t symbol = table.symbols[code];
+      if (table.lengths[code] == 1) singles_[symbol & 0xff] = code;
+      else if (table.lengths[code] == 2) pairs_[pair_place(symbol)] = code;
+      else longer_[longer_place(symbol)] = code;
+    }
+  }
+
+  // Reads up to kPadding bytes behind the text. `out` needs twice the text's size. Returns the number of codes.
+  size_t encode(const SymbolTable& table, std::string_view text, char* out) const {
+    size_t count = 0;
+    for (size_t at = 0; at < text.size();) {
+      uint64_t word = 0;
+      std::memcpy(&word, text.data() + at, sizeof(word));
+      const size_t left = text.size() - at;
+      uint8_t code = longer_[longer_place(word)];
+      size_t length = table.lengths[code];
+      if (length == 0 || length > left || (word ^ table.symbols[code]) << (64 - 8 * length) != 0) {
+        code = pairs_[pair_place(word)];
+        length = 2;
+        if (code == SymbolTable::kEscape || left < 2) {
+          code = singles_[word & 0xff];
+          length = 1;
+        }
+      }
+      out[count] = static_cast<char>(code);
+      out[count + 1] = static_cast<char>(word);
+      count += code == SymbolTable::kEscape ? 2 : 1;
+      at += length;
+    }
+    return count;
   }
 
  private:
-  static constexpr size_t kEntries = 128;
+  static constexpr size_t kLongerPlaces = 2048;
 
-  std::shared_ptr<void> find(uint64_t checksum) {
-    const MutexLock lock(mutex_);
-    const auto place = static_cast<size_t>(std::ranges::find(checksums_, checksum) - checksums_.begin());
-    return place < used_ ? encoders_[place] : nullptr;
+  size_t pair_place(uint64_t word) const { return rows_[word & 0xff] + columns_[word >> 8 & 0xff]; }
+  // The library's training gives no two symbols the same place under this hash. A clash would only cost compression.
+  static size_t longer_place(uint64_t word) {
+    const uint64_t prefix = word & 0xffffff;
+    return (prefix * 2971215073 ^ prefix >> 15) % kLongerPlaces;
   }
 
+  std::array<uint8_t, 256> singles_{}, columns_{};
+  std::array<uint16_t, 256> rows_{};
+  std::vector<uint8_t> pairs_;  // a row for each first byte of a symbol of two bytes, a column for each second byte
+  std::array<uint8_t, kLongerPlaces> longer_{};  // a free place names code 0, which encode() tests like any other
+};
+
+namespace {
+
+// Encoders are found by their symbols, so roots and forks that give the same number to different tables cannot be
+// confused.
+class EncoderCache {
+ public:
+  std::shared_ptr<const TextEncoder> encoder_for(const SymbolTable& table) {
+    const MutexLock lock(mutex_);
+    if (const auto found = encoders_.find(table.checksum); found != encoders_.end()) return found->second;
+    if (encoders_.size() == kEntries) encoders_.clear();
+    return encoders_.emplace(table.checksum, std::make_shared<const TextEncoder>(table)).first->second;
+  }
+
+ private:
+  static constexpr size_t kEntries = 2048;
+
   Mutex mutex_;
-  std::array<uint64_t, kEntries> checksums_ ABSL_GUARDED_BY(mutex_) = {};
-  std::array<std::shared_ptr<void>, kEntries> encoders_ ABSL_GUARDED_BY(mutex_);
-  size_t used_ ABSL_GUARDED_BY(mutex_) = 0;
-  uint64_t last_draw_ ABSL_GUARDED_BY(mutex_) = 0;
+  absl::flat_hash_map<uint64_t, std::shared_ptr<const TextEncoder>> encoders_ ABSL_GUARDED_BY(mutex_);
 };
 
 }  // namespace
@@ -126,13 +182,10 @@ ValueCompressor::ValueCompressor(const SymbolTable& table) : table_(table) {
   encoder_ = cache->encoder_for(table);
 }
 
-bool ValueCompressor::append_codes(std::string_view text, std::string* out) const {
-  if (encoder_ == nullptr) return false;
-  absl::FixedArray<char, 1024> codes(2 * text.size() + sizeof(uint64_t));
-  const size_t count = graft_fsst_encode(encoder_.get(), fsst_bytes(text), codes.data(), codes.size());
-  if (count > codes.size()) return false;
-  out->append(codes.data(), count);
-  return true;
+void ValueCompressor::append_codes(std::string_view text, std::string* out) const {
+  absl::FixedArray<char, 2048> buffer(3 * text.size() + TextEncoder::kPadding);
+  char* const codes = std::fill_n(std::ranges::copy(text, buffer.data()).out, TextEncoder::kPadding, '\0');
+  out->append(codes, encoder_->encode(table_, {buffer.data(), text.size()}, codes));
 }
 
 void ValueCompressor::try_compress(std::string* encoded) const {
@@ -141,9 +194,9 @@ void ValueCompressor::try_compress(std::string* encoded) const {
   const uint8_t form = StoredValue{*encoded}.text() ? CompressedValue::kString : CompressedValue::kList;
   std::string compressed(1, static_cast<char>(form + table_.number));
   ByteWriter(&compressed).varint(text.size());
-  if (!append_codes(text, &compressed) || 8 * compressed.size() > 7 * encoded->size()) return;
-  // The library pads a text with zeros, so a symbol that ends in zeros can match beyond the text's end. Decoding costs
-  // an eighth of encoding, and keeps that fault or any other fault of the encoder out of the pages.
+  append_codes(text, &compressed);
+  if (8 * compressed.size() > 7 * encoded->size()) return;
+  // Decoding costs a fraction of encoding, and keeps any fault of the encoder out of the pages.
   absl::FixedArray<char, 1024> decoded(text.size() + CompressedValue::kSlack);
   if (!CompressedValue(compressed).decompress(table_, decoded.data())) return;
   if (std::string_view(decoded.data(), text.size()) == text) *encoded = std::move(compressed);
@@ -154,7 +207,7 @@ uint32_t ValueCompressor::permille(std::span<const std::string_view> sample) con
   std::string codes;
   for (const std::string_view text : sample) {
     plain_bytes += text.size();
-    if (!append_codes(text, &codes)) codes += text;
+    append_codes(text, &codes);
   }
   return static_cast<uint32_t>(1000 * codes.size() / std::max<size_t>(plain_bytes, 1));
 }

@@ -80,6 +80,8 @@ class CompressedValue {
   std::string_view codes_;
 };
 
+class TextEncoder;
+
 class ValueCompressor {
  public:
   explicit ValueCompressor(const SymbolTable& table);  // the table must outlive the compressor
@@ -89,10 +91,10 @@ class ValueCompressor {
   uint32_t permille(std::span<const std::string_view> sample) const;  // as SymbolTable::sample_permille
 
  private:
-  bool append_codes(std::string_view text, std::string* out) const;
+  void append_codes(std::string_view text, std::string* out) const;
 
   const SymbolTable& table_;
-  std::shared_ptr<void> encoder_;  // null if the library refuses the table
+  std::shared_ptr<const TextEncoder> encoder_;
 };
 
 }  // namespace graft::graph

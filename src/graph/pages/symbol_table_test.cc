@@ -30,7 +30,6 @@ SymbolTable table_trained_on(const std::vector<std::string>& texts) {
   return table;
 }
 
-// Uses more tables than the cache of encoders holds.
 TEST(SymbolTable, AnyBytesComeBackUnchanged) {
   std::mt19937_64 random(1);
   size_t compressed = 0;
@@ -52,6 +51,20 @@ TEST(SymbolTable, AnyBytesComeBackUnchanged) {
     }
   }
   EXPECT_GT(compressed, 5000u);
+}
+
+// Fails if the library's training has come to rely on another hash, so that the encoder misses symbols.
+TEST(SymbolTable, EachSymbolTakesOneCode) {
+  std::mt19937_64 random(3);
+  for (int round = 0; round < 20; ++round) {
+    const SymbolTable table = table_trained_on(awkward_texts(random));
+    for (uint8_t code = 0; code < table.count; ++code) {
+      const std::array symbol{
+          std::string_view(reinterpret_cast<const char*>(&table.symbols[code]), table.lengths[code])};
+      ASSERT_EQ(ValueCompressor(table).permille(symbol), 1000u / table.lengths[code]);
+    }
+  }
+  EXPECT_EQ(ValueCompressor(SymbolTable()).permille(std::array{std::string_view("escaped")}), 2000u);
 }
 
 // The sanitizers do not see into the library, so guard bytes stand behind the buffer.

@@ -5,7 +5,7 @@ mod allocator;
 
 use std::mem::MaybeUninit;
 use std::panic::{catch_unwind, AssertUnwindSafe};
-use std::{ptr, slice};
+use std::slice;
 
 use fsst::{Compressor, Decompressor, Symbol};
 
@@ -41,30 +41,6 @@ unsafe extern "C" fn graft_fsst_train(sample: *const Bytes, count: usize, out: &
         out.lengths[..used].copy_from_slice(trained.symbol_lengths());
         out.count = used as u8;
     })
-}
-
-/// Returns null if this version of the library cannot encode with the table.
-#[no_mangle]
-extern "C" fn graft_fsst_new_encoder(table: &Symbols) -> *mut Compressor {
-    let used = usize::from(table.count);
-    or_on_panic(ptr::null_mut(), || {
-        Box::into_raw(Box::new(Compressor::rebuild_from(&table.symbols[..used], &table.lengths[..used])))
-    })
-}
-
-#[no_mangle]
-extern "C" fn graft_fsst_free_encoder(_encoder: Option<Box<Compressor>>) {}
-
-/// `room` must be at least twice the size of the text. Returns the number of codes.
-#[no_mangle]
-unsafe extern "C" fn graft_fsst_encode(
-    encoder: &Compressor,
-    text: Bytes,
-    out: *mut MaybeUninit<u8>,
-    room: usize,
-) -> usize {
-    let text = slice::from_raw_parts(text.data, text.size);
-    or_on_panic(FAILED, || encoder.compress_into(text, slice::from_raw_parts_mut(out, room)))
 }
 
 /// Safe for any codes, provided that no length in the table exceeds 8. Returns the size of the text.
