@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include <absl/cleanup/cleanup.h>
+#include <absl/container/flat_hash_set.h>
 #include <absl/container/inlined_vector.h>
 #include <absl/strings/match.h>
 
@@ -109,25 +110,51 @@ PatternCreator::PatternCreator(Executor& executor, QueryContext& context, const 
   auto compiled = [&](const Expr* e) { return e == nullptr ? nullptr : compile(&executor, context, *e); };
   for (const CreateNodeItem& item : nodes) {
     nodes_.push_back(
-        {&item, LabelNames(executor, context, item.labels, item.dynamic_labels), compiled(item.properties)});
+        {&item, LabelNames(executor, context, item.labels, item.dynamic_labels), compile_properties(item.properties)});
   }
   for (const CreateRelationshipItem& item : relationships) {
-    relationships_.push_back(
-        {&item, LateToken(LateToken::kType, item.type), compiled(item.dynamic_type), compiled(item.properties)});
+    relationships_.push_back({&item, LateToken(LateToken::kType, item.type), compiled(item.dynamic_type),
+                              compile_properties(item.properties)});
   }
 }
 
-graph::PropertyList PatternCreator::properties(const Frame& frame, Evaluator* expression) {
-  if (expression == nullptr) return {};
-  Value map = expression->eval(frame);
-  if (merge_ && map.type() == ValueType::kMap) {
-    for (const auto& [key, value] : map.as_map()) {
-      if (value.is_null()) {
-        throw_error(ErrorCode::kSemantic, "Cannot merge the pattern because of null property value for '" + key + "'");
-      }
-    }
+PatternCreator::Properties PatternCreator::compile_properties(const Expr* map) const {
+  Properties compiled;
+  if (map == nullptr) return compiled;
+  const absl::flat_hash_set<std::string_view> keys(map->names.begin(), map->names.end());
+  if (map->kind != ExprKind::kMap || keys.size() != map->names.size()) return {{}, compile(&executor_, context_, *map)};
+  for (size_t i = 0; i < keys.size(); ++i) {
+    compiled.entries.emplace_back(LateToken(LateToken::kPropertyKey, map->names[i]),
+                                  compile(&executor_, context_, *map->children[i]));
   }
+  return compiled;
+}
+
+void PatternCreator::check_mergeable(const std::string& key, const Value& value) const {
+  if (merge_ && value.is_null())
+    throw_error(ErrorCode::kSemantic, "Cannot merge the pattern because of null property value for '" + key + "'");
+}
+
+graph::PropertyList PatternCreator::properties(const Frame& frame, Properties& source) {
+  if (source.map != nullptr) return properties_in(source.map->eval(frame));
+  graph::PropertyList properties;
+  properties.reserve(source.entries.size());
+  // An expression must not see the keys that this entity brings, so all values come first.
+  for (const auto& [key, value] : source.entries) properties.emplace_back(graph::kNoToken, value->eval(frame));
+  for (size_t i = 0; i < properties.size(); ++i) check_mergeable(source.entries[i].first.name(), properties[i].second);
+  for (size_t i = 0; i < properties.size(); ++i) {
+    context_.tick();
+    LateToken& key = source.entries[i].first;
+    Value& value = properties[i].second;
+    if (!value.is_null()) properties[i] = {key.make(context_), stored_value(value, key.name())};
+  }
+  std::erase_if(properties, [](const auto& property) { return property.first == graph::kNoToken; });
+  return properties;
+}
+
+graph::PropertyList PatternCreator::properties_in(const Value& map) {
   if (map.type() != ValueType::kMap) return to_properties(context_, map);
+  for (const auto& [key, value] : map.as_map()) check_mergeable(key, value);
   graph::PropertyList properties;
   properties.reserve(map.as_map().size());
   for (const auto& [key, value] : map.as_map()) {
@@ -140,7 +167,7 @@ graph::PropertyList PatternCreator::properties(const Frame& frame, Evaluator* ex
 void PatternCreator::create(Batch* batch, uint32_t row) {
   Frame frame{context_, batch, row, executor_.locals()};
   for (NodeItem& node : nodes_) {
-    graph::PropertyList values = properties(frame, node.properties.get());
+    graph::PropertyList values = properties(frame, node.properties);
     graph::NodeId id = unwrap(context_.writer().create_node(node.labels.make(frame), values));
     if (node.item->node != kNoSlot) batch->column(node.item->node).set(row, Value::node(id));
   }
@@ -167,7 +194,7 @@ graph::TypeId PatternCreator::type_of(const Frame& frame, RelationshipItem& item
 
 void PatternCreator::create_relationship(const Frame& frame, RelationshipItem& item, Batch* batch, uint32_t row) {
   graph::NodeId from = end_of(*batch, row, item.item->from), to = end_of(*batch, row, item.item->to);
-  graph::PropertyList values = properties(frame, item.properties.get());
+  graph::PropertyList values = properties(frame, item.properties);
   graph::RelationshipId id = unwrap(context_.writer().create_relationship(type_of(frame, item), from, to, values));
   if (item.item->relationship != kNoSlot) batch->column(item.item->relationship).set(row, Value::relationship(id));
 }

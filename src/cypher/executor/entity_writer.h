@@ -50,17 +50,26 @@ class PatternCreator {
   void create(Batch* batch, uint32_t row);
 
  private:
+  // Either the entries of a map that is written out, which then need not be built for each row, or any other map.
+  struct Properties {
+    std::vector<std::pair<LateToken, EvaluatorPtr>> entries;
+    EvaluatorPtr map;
+  };
   struct NodeItem {
     const CreateNodeItem* item;
     LabelNames labels;
-    EvaluatorPtr properties;
+    Properties properties;
   };
   struct RelationshipItem {
     const CreateRelationshipItem* item;
     LateToken type;
-    EvaluatorPtr dynamic_type, properties;
+    EvaluatorPtr dynamic_type;
+    Properties properties;
   };
-  graph::PropertyList properties(const Frame& frame, Evaluator* expression);
+  Properties compile_properties(const Expr* map) const;
+  graph::PropertyList properties(const Frame& frame, Properties& source);
+  graph::PropertyList properties_in(const graph::Value& map);
+  void check_mergeable(const std::string& key, const graph::Value& value) const;
   void create_relationship(const Frame& frame, RelationshipItem& item, Batch* batch, uint32_t row);
   graph::TypeId type_of(const Frame& frame, RelationshipItem& item) const;
   graph::NodeId end_of(const Batch& batch, uint32_t row, Slot slot) const;
