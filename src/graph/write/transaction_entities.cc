@@ -2,8 +2,6 @@
 
 #include <algorithm>
 
-#include <absl/cleanup/cleanup.h>
-
 #include "base/dcheck.h"
 #include "graph/pages/degrees.h"
 #include "graph/write/counter_limits.h"
@@ -161,9 +159,6 @@ Status GraphMutations::State::charge_replaced(EntityKind kind, uint64_t id, Prop
 Status GraphMutations::State::write_properties(EntityKind kind, uint64_t id, const PropertyList& properties,
                                                PropertyList* written) {
   GRAFT_TRY(charge((1 + properties.size()) * kCostOfChange));  // and the new entity
-  // A new entity's record needs no old values, unless the same commit may have deleted it before.
-  const absl::Cleanup resume = [this, before = mode] { mode = before; };
-  if (!is_checked() && counters.nodes_deleted + counters.relationships_deleted == 0) mode = WriteMode::kReplay;
   written->reserve(properties.size());
   uint64_t keys_seen = 0;
   for (const auto& [key, value] : properties) {
@@ -205,6 +200,8 @@ Status GraphMutations::State::write_property(EntityKind kind, uint64_t id, Prope
   // For a concurrent increment, a counter that stops being a number is as good as removed.
   if (is_checked() && (value->is_null() || (old.is_number() && !value->is_number())))
     terms.note_removed(id, kind == EntityKind::kRelationship, key);
+  // The record of an entity's creation stands for its first values, unless the same commit may have deleted it before.
+  if (is_new && counters.nodes_deleted + counters.relationships_deleted == 0) return {};
   remember({.kind = UndoRecord::Kind::kProperty, .entity = kind, .token = key, .id = id}, old);
   return {};
 }

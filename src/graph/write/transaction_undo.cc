@@ -21,11 +21,16 @@ bool GraphMutations::changes_since(size_t position, std::vector<EntityChange>* o
   using Kind = UndoRecord::Kind;
   using enum EntityChange::Kind;
   if (position > state_->undo.end()) return false;
+  const auto add_created = [&](EntityKind entity, uint64_t id) {
+    out->push_back({kCreated, entity, id});
+    for (const PropertyKeyId key : state_->writer.property_keys(entity, id))
+      out->push_back({kProperty, entity, id, key});
+  };
   for (UndoRecord r; state_->undo.next(&position, &r);) {
     switch (r.kind) {
-      case Kind::kCreatedNode: out->push_back({kCreated, EntityKind::kNode, r.id}); break;
+      case Kind::kCreatedNode: add_created(EntityKind::kNode, r.id); break;
       case Kind::kDeletedNode: out->push_back({kDeleted, EntityKind::kNode, r.id}); break;
-      case Kind::kCreatedRelationship: out->push_back({kCreated, EntityKind::kRelationship, r.id}); break;
+      case Kind::kCreatedRelationship: add_created(EntityKind::kRelationship, r.id); break;
       case Kind::kDeletedRelationship: out->push_back({kDeleted, EntityKind::kRelationship, r.id}); break;
       case Kind::kProperty: out->push_back({kProperty, r.entity, r.id, r.token}); break;
       case Kind::kLabels: out->push_back({kLabels, EntityKind::kNode, r.id}); break;
@@ -39,6 +44,11 @@ bool GraphMutations::changes_since(size_t position, std::vector<EntityChange>* o
 
 void GraphMutations::State::undo_one(const UndoRecord& r) {
   using Kind = UndoRecord::Kind;
+  if (r.kind == Kind::kCreatedNode || r.kind == Kind::kCreatedRelationship) {
+    const EntityKind entity = r.kind == Kind::kCreatedNode ? EntityKind::kNode : EntityKind::kRelationship;
+    for (const PropertyKeyId key : writer.property_keys(entity, r.id))
+      writer.set_property(entity, r.id, key, writer.property(entity, r.id, key), Value());
+  }
   switch (r.kind) {
     case Kind::kLabelToken: writer.edit_catalog().edit_labels().remove(r.token); break;
     case Kind::kTypeToken: writer.edit_catalog().edit_types().remove(r.token); break;
