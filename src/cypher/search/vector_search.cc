@@ -31,7 +31,8 @@ class NeighbourSearch {
     graph::IndexDefinition vectors_only = index_;
     vectors_only.keys.resize(1);
     scan_indexed_properties(context_, vectors_only, [&](uint64_t id, size_t, const graph::Value& value) {
-      if (const std::optional<float> score = passes(id) ? score_of(value) : std::nullopt) nearest_.add({id, *score});
+      if (const std::optional<float> score = passes(id) ? score_of(graph::vector_of(value, options_)) : std::nullopt)
+        nearest_.add({id, *score});
     });
     return nearest_.take();
   }
@@ -61,16 +62,14 @@ class NeighbourSearch {
            (restriction == nullptr || restriction->sees_property(index_.entity, id, index_.keys[0]));
   }
 
-  std::optional<float> score_of(const graph::Value& value) const {
-    const std::optional<std::vector<float>> vector = graph::vector_of(value, options_);
+  std::optional<float> score_of(const std::optional<std::vector<float>>& vector) const {
     if (!vector || vector->size() != query_.size()) return std::nullopt;
     return vector_score(options_.similarity, query_, *vector);
   }
 
   std::optional<float> stored_score(uint64_t id) const {
     WorkMeter::steps(query_.size());
-    return score_of(index_.entity == graph::EntityKind::kNode ? view_.node_property(id, index_.keys[0])
-                                                              : view_.relationship_property(id, index_.keys[0]));
+    return score_of(graph::stored_vector(view_, index_, id, options_));
   }
 
   void compare_block(uint64_t block) {

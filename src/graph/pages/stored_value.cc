@@ -78,6 +78,13 @@ void encode_stored(const Value& value, bool may_pack, std::string* out) {
   else append_float_list<double>(kListOfFloat64, items, out);
 }
 
+std::vector<float> StoredValue::packed_floats() const {
+  if (encoded.empty() || encoded[0] != kListOfFloat32) return {};
+  std::vector<float> numbers((encoded.size() - 1) / sizeof(float));
+  encoded.copy(reinterpret_cast<char*>(numbers.data()), numbers.size() * sizeof(float), 1);
+  return numbers;
+}
+
 Value StoredValue::decode() const {
   if (encoded.empty()) return Value::from_word(type, bits);
   if (const std::optional<std::string_view> string = text()) return Value::string(*string);

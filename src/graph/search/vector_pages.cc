@@ -5,28 +5,49 @@
 #include <cstring>
 
 #include "graph/pages/btree.h"
+#include "graph/pages/column.h"
 #include "graph/pages/layout.h"
+#include "graph/read/restricted_reads.h"
 
 namespace graft::graph {
 
+namespace {
+
+std::optional<std::vector<float>> indexable_vector(std::vector<float> vector, const VectorOptions& options) {
+  if (vector.empty() || vector.size() > kMaxVectorDimensions) return std::nullopt;
+  if (options.dimensions != 0 && vector.size() != options.dimensions) return std::nullopt;
+  double norm = 0;  // not finite if any number is not
+  for (float& number : vector) {
+    norm += double{number} * double{number};
+    if (number == 0) number = 0;  // -0 and 0 are the same
+  }
+  const auto length = static_cast<float>(std::sqrt(norm));
+  if (!std::isfinite(length) || (length == 0 && options.similarity == VectorSimilarity::kCosine)) return std::nullopt;
+  return vector;
+}
+
+}  // namespace
+
 std::optional<std::vector<float>> vector_of(const Value& value, const VectorOptions& options) {
   if (value.type() == ValueType::kVector) return vector_of(vector_as_list(value), options);
-  if (value.type() != ValueType::kList || value.as_list().empty() || value.as_list().size() > kMaxVectorDimensions)
-    return std::nullopt;
-  if (options.dimensions != 0 && value.as_list().size() != options.dimensions) return std::nullopt;
-  std::vector<float> out;
-  out.reserve(value.as_list().size());
-  double norm = 0;
+  if (value.type() != ValueType::kList || value.as_list().size() > kMaxVectorDimensions) return std::nullopt;
+  std::vector<float> numbers;
+  numbers.reserve(value.as_list().size());
   for (const Value& item : value.as_list()) {
     if (!item.is_number()) return std::nullopt;
-    float f = static_cast<float>(item.as_number());
-    if (!std::isfinite(f)) return std::nullopt;
-    norm += double{f} * double{f};
-    out.push_back(f == 0 ? 0.0f : f);  // -0 and 0 are the same
+    numbers.push_back(static_cast<float>(item.as_number()));
   }
-  float length = static_cast<float>(std::sqrt(norm));
-  if (!std::isfinite(length) || (length == 0 && options.similarity == VectorSimilarity::kCosine)) return std::nullopt;
-  return out;
+  return indexable_vector(std::move(numbers), options);
+}
+
+std::optional<std::vector<float>> stored_vector(const GraphView& view, const IndexDefinition& index, uint64_t id,
+                                                const VectorOptions& options) {
+  const PropertyKeyId key = index.keys[0];
+  if (view.restriction() != nullptr && !view.restriction()->sees_property(index.entity, id, key)) return std::nullopt;
+  view.record_property_reads(index.entity, {&id, 1}, key);
+  const StoredValue value = ColumnReader(view.reader(), view.meta().generation, index.entity, key).stored(id);
+  std::vector<float> numbers = value.packed_floats();
+  return numbers.empty() ? vector_of(value.decode(), options) : indexable_vector(std::move(numbers), options);
 }
 
 Sum128 vector_item(IndexId index, uint64_t id, const std::vector<float>& vector) {
