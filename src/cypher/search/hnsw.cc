@@ -10,6 +10,7 @@
 
 #include "base/check.h"
 #include "base/checksum.h"
+#include "env/memory/huge_pages.h"
 
 namespace graft::cypher {
 
@@ -146,6 +147,7 @@ void HnswGraph::reserve(size_t points) {
   // Before version 0.8 the library holds it by a plain pointer, and would free it twice if memory runs out.
   std::unique_ptr<hnswlib::VisitedListPool>(std::exchange(library_->graph.visited_list_pool_, nullptr)).reset();
   library_->graph.resizeIndex(points);
+  env::prefer_huge_pages({library_->graph.data_level0_memory_, points * library_->graph.size_data_per_element_});
 }
 
 HnswGraph::Point HnswGraph::place(std::string_view code) {
