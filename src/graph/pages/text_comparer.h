@@ -35,6 +35,7 @@ class TextComparer {
     if (only_equality_ && plain.size() != size_) return accepts_order(kLess);
     if (!plain.empty() && differs_at_once(static_cast<uint8_t>(plain[0])))
       return accepts_first(static_cast<uint8_t>(plain[0]));
+    // NOLINTNEXTLINE(bugprone-suspicious-stringview-data-usage): the size is passed
     const int order = std::char_traits<char>::compare(plain.data(), padded_.data(), std::min(plain.size(), size_));
     const int by_size = int{plain.size() >= size_} + int{plain.size() > size_};
     return accepts_order(kLess << ((by_size & -int{order == 0}) | (3 & -int{order > 0})));
