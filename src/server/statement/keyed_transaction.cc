@@ -178,7 +178,8 @@ KeyedTransaction::First KeyedTransaction::decode(std::string_view content) {
   return first;
 }
 
-uint64_t digest_of(const Statement& statement) {
+// A hash of the statement's text and parameters.
+static uint64_t digest_of(const Statement& statement) {
   std::string buffer;
   if (!statement.digest)
     statement.digest = digest_of_entries(statement.parameters, checksum64(statement.text), &buffer);

@@ -74,9 +74,6 @@ class KeyedTransaction {
   std::vector<Answered> answered_;
 };
 
-// A hash of the statement's text and parameters.
-uint64_t digest_of(const Statement& statement);
-
 // For a copy of the database as of commit `tx`: returns a filter that drops the receipts of the later commits in the
 // history of `present`.
 Result<graph::ReceiptFilter> receipts_up_to(const graph::GraphView& present, graph::TxId tx);
