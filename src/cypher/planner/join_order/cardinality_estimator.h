@@ -92,6 +92,8 @@ class CardinalityEstimator {
   // The factor by which the degree, or the number of paths, exceeds the average at a node that is looked up by its key.
   double hub_factor(const QueryGraph& g, const GraphEdge& e, Slot node) const;
   double hub_factor(Slot edge, Slot node) const;  // for the edge of a pattern that was planned before
+  // Whether the paths from a node may far outnumber the relationships, as they cannot in a tree.
+  bool may_have_countless_paths(const QueryGraph& g, const GraphEdge& e) const;
   // The factor by which two edges have more matches at their common node than their average degrees suggest.
   double skew_factor(const QueryGraph& g, const GraphEdge& first, const GraphEdge& second, Slot node) const;
 

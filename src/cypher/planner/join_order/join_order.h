@@ -56,7 +56,6 @@ class JoinOrder {
 
  private:
   std::optional<LeafChoice> paged_range(const QueryGraph& g, const WantedPage& page, MatchState* state);
-  bool may_have_countless_paths(const QueryGraph& g, const GraphEdge& e) const;
   static bool is_better_next(const MatchState& a, const MatchState& b, const MatchState& before);
   bool choose_exactly(const QueryGraph& g, MatchState* state);
   bool search_from_both_ends(const QueryGraph& g, const JoinPart& part, MatchState* state);

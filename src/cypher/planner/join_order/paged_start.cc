@@ -36,23 +36,27 @@ bool has_same_leaf(const MatchStep& a, const MatchStep& b) {
 
 }  // namespace
 
-// A loop has to get its key back, and gives the key another bound each time. A literal can be such a bound only in a
-// generated text, and only for a key that tells the rows apart. A node apart from the pattern may hold the bound, and
-// is then found first.
+// A loop has to get its key back, needs a key that tells its rows apart, and continues after another bound each time. A
+// literal can be that bound only in a generated text. A node apart from the pattern may hold the bound, and is then
+// found first.
 std::optional<LeafChoice> JoinOrder::paged_range(const QueryGraph& g, const WantedPage& page, MatchState* state) {
   const auto rank = [&](const LeafChoice& leaf) {
-    const Expr& bound = *leaf.keys.back().lower;
-    return std::tuple(
-        bound.kind != ExprKind::kLiteral,
-        use_of_key(page.following, entity_of(g, leaf), inputs_.catalog.property_key_name(last_key_of(leaf))),
-        inputs_.estimates.is_key(*leaf.index), -int64_t{bound.position.offset}, leaf.keys.size());
+    const SeekKey& range = leaf.keys.back();
+    SlotSet holders = g.introduced;
+    for (const Slot node : g.nodes) holders.erase(node);
+    holders.insert(entity_of(g, leaf));
+    const KeyUse use =
+        use_of_key(page.following, entity_of(g, leaf), inputs_.catalog.property_key_name(last_key_of(leaf)), holders);
+    return std::tuple(inputs_.estimates.is_key(*leaf.index), range.lower->kind != ExprKind::kLiteral,
+                      !range.lower_inclusive, use, -int64_t{range.lower->position.offset}, leaf.keys.size());
   };
   std::optional<LeafChoice> best;
   const auto consider = [&](const MatchState& before) {
     for (LeafChoice& leaf : paths_.leaves(g, before)) {
       if (!continues_after_key(leaf)) continue;
-      const auto [varies, use, is_key, position, keys] = rank(leaf);
-      if (use == KeyUse::kNone || (!varies && !is_key) || (best && rank(leaf) <= rank(*best))) continue;
+      const auto [is_key, varies, excludes_bound, use, position, keys] = rank(leaf);
+      const bool may_be_cursor = use != KeyUse::kNone && (varies || (is_key && excludes_bound));
+      if (!may_be_cursor || (best && rank(leaf) <= rank(*best))) continue;
       best = std::move(leaf);
       *state = before;
     }
@@ -65,15 +69,6 @@ std::optional<LeafChoice> JoinOrder::paged_range(const QueryGraph& g, const Want
     if (JoinSearch(inputs_, g, start, {{}, {node}}).run(&found)) consider(found);
   }
   return best;
-}
-
-// Paths do not multiply if the nodes have at most one relationship each on average, as in a tree. The answer comes from
-// counts and not from samples, so that it is the same for all pages of a loop.
-bool JoinOrder::may_have_countless_paths(const QueryGraph& g, const GraphEdge& e) const {
-  const auto degree = [&](Slot node, graph::Direction direction) {
-    return inputs_.estimates.average_degree(inputs_.estimates.labels_of(g, node), e.types, direction);
-  };
-  return is_long_path(e) && std::min(degree(e.from, e.direction), degree(e.to, graph::reversed(e.direction))) > 1;
 }
 
 std::optional<PagedStart> JoinOrder::choose_paged(const QueryGraph& g, MatchState state, const WantedPage& page,
@@ -91,20 +86,25 @@ std::optional<PagedStart> JoinOrder::choose_paged(const QueryGraph& g, MatchStat
   }
   // Either way to the order could list all of countless paths for a single page, and several incoming rows have an
   // order of their own. Then the plan starts at the range only if the statement is written that way.
-  const auto is_countless = [&](const GraphEdge& e) { return may_have_countless_paths(g, e); };
-  const bool is_free = page.one_input_row && std::ranges::none_of(g.edges, is_countless);
-  const auto comes_later = [&](const GraphEdge& e) { return e.clause > 0 || !is_countless(e); };
-  if (!is_free && !(page.of_first_clause.contains(entity_of(g, *range)) && std::ranges::all_of(g.edges, comes_later)))
-    return std::nullopt;
+  bool is_countless = false, is_endless = false,
+       starts_as_written = page.of_first_clause.contains(entity_of(g, *range));
+  for (const GraphEdge& e : g.edges) {
+    if (!inputs_.estimates.may_have_countless_paths(g, e)) continue;
+    is_countless = true;
+    is_endless |= !e.length.max;
+    starts_as_written &= e.clause > 0;
+  }
+  if ((is_countless || !page.one_input_row) && !starts_as_written) return std::nullopt;
 
   state.has_input = true;
   if (MatchState exact = state; choose_exactly(g, &exact)) state = std::move(exact);
   else greedy(g, &state);
-  const double page_cost = std::min(1.0, page.rows / std::max(1.0, unordered.rows)) * state.cost;
-  if (inputs_.shaken(page_cost + range->conflict_cost, 0) < unordered.cost + unordered.rows + unordered.conflict_cost ||
-      (!is_free && page.one_input_row))
+  // The matches of countless paths are seldom spread evenly over the range.
+  const double share = is_countless ? 1 : std::min(1.0, page.rows / std::max(1.0, unordered.rows));
+  const double sorted_cost = unordered.cost + unordered.rows + unordered.conflict_cost;
+  if (inputs_.shaken(share * state.cost + range->conflict_cost, 0) < sorted_cost || (is_endless && page.one_input_row))
     return PagedStart{std::move(state.steps)};
-  if (!is_free) return std::nullopt;
+  if (!page.one_input_row) return std::nullopt;
   return PagedStart{unordered.steps, entity_of(g, *range), inputs_.catalog.property_key_name(last_key_of(*range))};
 }
 

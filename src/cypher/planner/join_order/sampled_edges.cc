@@ -6,6 +6,8 @@ namespace graft::cypher {
 
 // The estimates for the edges of a pattern that need samples.
 
+constexpr double kPathsPerRelationship = 10;  // beyond this, paths count as countless
+
 std::optional<uint32_t> CardinalityEstimator::token_of(const Domain& domain) const {
   if (domain.names.empty()) return graph::kNoToken;
   if (domain.entity != graph::EntityKind::kNode) return catalog_.type(domain.names[0]);
@@ -35,8 +37,22 @@ std::optional<GraphSampler::Paths> CardinalityEstimator::sampled_paths(const Que
       knowledge_.sampler->graph().paths(*from, *step, e.length.min, e.length.max.value_or(UINT64_MAX), *to);
   // Where paths far outnumber the relationships, a statement can only finish by pruning them, and their number says
   // little.
-  return paths.visited > 10 * static_cast<double>(statistics_.relationship_count()) ? std::nullopt
-                                                                                    : std::optional(paths);
+  return paths.visited > kPathsPerRelationship * static_cast<double>(statistics_.relationship_count())
+             ? std::nullopt
+             : std::optional(paths);
+}
+
+// A tree has at most one relationship for each node. So may a dense core among many unconnected nodes, which only the
+// samples tell from a tree.
+bool CardinalityEstimator::may_have_countless_paths(const QueryGraph& g, const GraphEdge& e) const {
+  if (!is_long_path(e)) return false;
+  const double forward = average_degree(labels_of(g, e.from), e.types, e.direction);
+  if (std::min(forward, average_degree(labels_of(g, e.to), e.types, graph::reversed(e.direction))) > 1) return true;
+  const double relationships = average_degree({}, e.types, e.direction) * nodes_with({});
+  const auto are_countless_from = [&](bool reversed) {
+    return !sampled_paths(g, e, reversed) || degree_from(g, e, reversed) > kPathsPerRelationship * relationships;
+  };
+  return step_from(e, e.from) && (are_countless_from(false) || are_countless_from(true));
 }
 
 void CardinalityEstimator::note_key(Slot node, const QueryGraph& g) {

@@ -39,29 +39,29 @@ double rows_asked_for(std::span<Clause* const> clauses) {
   return 0;
 }
 
-KeyUse use_in(const Expr* e, Slot entity, std::string_view key) {
+KeyUse use_in(const Expr* e, Slot entity, std::string_view key, const SlotSet& holders) {
   if (e == nullptr) return KeyUse::kNone;
   WorkMeter::steps(1);
   if (e->kind == ExprKind::kProperty && e->children[0]->kind == ExprKind::kVariable)
     return e->children[0]->slot == entity && e->name == key ? KeyUse::kNamed : KeyUse::kNone;
   const bool whole =
-      e->pattern != nullptr || e->query != nullptr || (e->kind == ExprKind::kVariable && e->slot == entity);
+      e->pattern != nullptr || e->query != nullptr || (e->kind == ExprKind::kVariable && holders.contains(e->slot));
   KeyUse use = whole ? KeyUse::kPossible : KeyUse::kNone;
-  for (const Expr* child : e->children) use = std::max(use, use_in(child, entity, key));
+  for (const Expr* child : e->children) use = std::max(use, use_in(child, entity, key, holders));
   return use;
 }
 
 }  // namespace
 
-KeyUse use_of_key(std::span<Clause* const> following, Slot entity, std::string_view key) {
+KeyUse use_of_key(std::span<Clause* const> following, Slot entity, std::string_view key, const SlotSet& holders) {
   KeyUse use = following.empty() ? KeyUse::kPossible : KeyUse::kNone;
   for (const Clause* clause : following) {
     const ProjectionClause* c = as_projection(clause);
     if (c == nullptr && clause->kind != ClauseKind::kMatch) use = std::max(use, KeyUse::kPossible);
     if (c == nullptr) continue;
     for (const ProjectionItem& item : c->items) {
-      const bool only_keeps = c->kind == ClauseKind::kWith && item.slot == entity;
-      if (!only_keeps) use = std::max(use, use_in(item.expression, entity, key));
+      const bool only_keeps = c->kind == ClauseKind::kWith && holders.contains(item.slot);
+      if (!only_keeps) use = std::max(use, use_in(item.expression, entity, key, holders));
     }
   }
   return use;

@@ -9,6 +9,7 @@
 
 #include "base/work_meter.h"
 #include "cypher/plan/plan.h"
+#include "cypher/plan/slots_of.h"
 
 namespace graft::cypher {
 
@@ -56,9 +57,9 @@ WantedOrder order_wanted_by(std::span<Clause* const> following);
 double unsorted_page_rows(std::span<Clause* const> following, double outer);
 
 // Whether later clauses can pass a property of an entity on to the next call of a loop. Without clauses, as before
-// a procedure, the use is not known.
+// a procedure, the use is not known. holders: the entity, and the paths and relationships that may lead to it.
 enum class KeyUse : uint8_t { kNone, kPossible, kNamed };
-KeyUse use_of_key(std::span<Clause* const> following, Slot entity, std::string_view key);
+KeyUse use_of_key(std::span<Clause* const> following, Slot entity, std::string_view key, const SlotSet& holders);
 
 // A seek keeps its index order only over an input of at most one row. A null plan stands for the argument row.
 bool has_at_most_one_row(const PlanNode* plan);
