@@ -291,7 +291,7 @@ it.skipIf(!ready)(
     await page.reload();
     await page.getByTitle('Your account').click();
     await page.getByRole('menuitem', { name: 'Keyboard shortcuts' }).waitFor();
-    expect(await page.getByRole('menuitem').count()).toBe(1);
+    expect(await page.getByRole('menuitem').count()).toBe(2);
     expect(problems).toEqual([]);
   },
   slow,

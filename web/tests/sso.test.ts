@@ -97,7 +97,7 @@ describe.skipIf(!ready)('single sign-on', () => {
     expect(await faults(page)).toEqual([]);
     await signInAt('Corp');
     await page.getByRole('button', { name: 'corp:ann' }).click();
-    expect(await page.getByRole('menuitem').allInnerTexts()).toEqual(['Keyboard shortcuts\n?', 'Sign out']);
+    expect(await page.getByRole('menuitem').allInnerTexts()).toEqual(['Keyboard shortcuts\n?', 'Manual', 'Sign out']);
     expect(page.url()).toBe(`${servers.site(1).url}#/access`);
     expect(await page.evaluate(() => sessionStorage.length)).toBe(0);
     expect(await page.evaluate(() => JSON.stringify(localStorage))).not.toContain('eyJ'); // how each JWT begins
