@@ -1,6 +1,7 @@
 // Indexes built late and in slices, constraints, typed schemas.
 
 #include "graph/read/pair_unique.h"
+#include "graph/read/read_set.h"
 #include "graph/read/stored_format.h"
 #include "graph/search/search_options.h"
 #include "graph/write/test_model.h"
@@ -255,6 +256,38 @@ TEST_F(SchemaTest, ARuleOverMuchDataHoldsForWritesWhileTheRestIsChecked) {
   exists.keys = {t_->property_key("nobody has this")};
   ASSERT_TRUE(t_->create_constraint(exists).ok());
   EXPECT_EQ(code(t_->check_existing(task, 0, 400)), ErrorCode::kConstraintCreationFailed);
+}
+
+// A huge commit replaces the graph by a copy that it took earlier, in which the work would be unfinished again.
+TEST_F(SchemaTest, TheEndOfACheckOrBuildConflictsWithAHugeCommit) {
+  for (int i = 0; i < 1500; ++i)
+    ASSERT_TRUE(create(person_, {{id_, Value::integer(i)}, {name_, Value::string("n")}}).ok());
+  const auto add = [&](const char* name, ConstraintKind kind, PropertyKeyId key) {
+    ConstraintDefinition constraint;
+    constraint.name = name;
+    constraint.kind = kind;
+    constraint.label_or_type = person_;
+    constraint.keys = {key};
+    return t_->create_constraint(constraint);
+  };
+  ASSERT_TRUE(add("checked", ConstraintKind::kExists, name_).ok());
+  ASSERT_TRUE(add("built", ConstraintKind::kUnique, id_).ok());
+  ASSERT_TRUE(add("failed", ConstraintKind::kUnique, name_).ok());
+  const std::vector<SchemaTask> tasks = schema_tasks(t_->view().catalog());
+  ASSERT_EQ(tasks.size(), 3u);
+  ReadSet huge, ordinary;
+  huge.read_whole_graph();
+  ordinary.read_rules();
+  for (const SchemaTask& task : tasks) {
+    t_->take_write_set();
+    if (task.kind == SchemaTask::Kind::kBuildIndex) {
+      while (t_->index_build_slice(task.index, 700).value()) t_->take_write_set();
+    } else {
+      ASSERT_TRUE(t_->finish_check(task).ok());
+    }
+    EXPECT_TRUE(conflicts(huge, t_->write_set())) << task.constraint;
+    EXPECT_FALSE(conflicts(ordinary, t_->write_set())) << task.constraint;
+  }
 }
 
 TEST_F(SchemaTest, UndoingAWriteDuringABuildLeavesNothing) {

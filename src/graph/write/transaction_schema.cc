@@ -67,7 +67,10 @@ std::string generated_name(const ConstraintDefinition& constraint) {
   return made_up_name("constraint", bytes);
 }
 
-void GraphMutations::State::remember_catalog() { remember(UndoRecord::Kind::kCatalog, writer.shared_catalog()); }
+void GraphMutations::State::remember_catalog() {
+  if (is_checked()) terms.write_history();  // a shadow that is being filled has the old catalog
+  remember(UndoRecord::Kind::kCatalog, writer.shared_catalog());
+}
 
 Status GraphMutations::State::check_tokens(EntityKind entity, const std::vector<uint32_t>& labels_or_types,
                                            const std::vector<PropertyKeyId>& keys) const {

@@ -82,10 +82,15 @@ void StoredWorkload::start_audit() {
 }
 
 void StoredWorkload::await_background_work(Duration deadline) {
+  // A job stays failed if a full disk has refused its temporary files. An operator would resume that job too.
+  const Query resume{
+      "CALL apoc.periodic.list() YIELD name AS job, state, error WHERE state = 'failed' AND error CONTAINS "
+      "'(temp_directory)' CALL apoc.periodic.resume(job) YIELD name RETURN name"};
   const Query backlog{
       "CALL apoc.periodic.list() YIELD state WHERE state <> 'done' WITH count(*) AS jobs OPTIONAL MATCH (c:after) "
       "RETURN jobs, COUNT { (:Item) } - coalesce(c.commits, 0)"};
-  driver(0).execute({.queries = {backlog}}, [this, deadline](const Completion& completion) {
+  driver(0).execute({.queries = {backlog, resume}, .is_explicit = true}, [this,
+                                                                          deadline](const Completion& completion) {
     if (completion.outcome == Outcome::kCommitted) {
       const int64_t jobs = integer_at(completion.results[0], 0, 0), commits = integer_at(completion.results[0], 0, 1);
       if (jobs == 0 && commits == 0) return close_audit_step();

@@ -50,6 +50,7 @@ class IndexBuilder {
     if (keeps_undo_log(mode_)) undo_.push(record);
   }
   void remember_catalog() {
+    if (mode_ == WriteMode::kChecked) terms_.write_history();  // a shadow that is being filled has the old catalog
     if (keeps_undo_log(mode_)) undo_.push(UndoRecord::Kind::kCatalog, writer_.shared_catalog());
   }
 
