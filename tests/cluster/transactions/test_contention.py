@@ -283,7 +283,8 @@ def test_a_long_transaction_moves_to_newer_versions_with_all_its_work(app):
     with app.begin() as long:
         unread = long.run("UNWIND range(1, 1500) AS x RETURN x")
         value(long, "MATCH (a:Account {id: 9}) SET a.v = a.v + 1")
-        auto(app.driver, "MATCH (a:Account {id: 9}) SET a.v = a.v + 1")
+        with app.begin() as other:  # a single statement would wait for `long` whenever it exceeds its time on the lane
+            value(other, "MATCH (a:Account {id: 9}) SET a.v = a.v + 1")
         told = value(long, "CREATE (d:Doc) RETURN elementId(d)", padding=TOO_LARGE_TO_REPEAT)
         for account in range(3):
             auto(app.driver, ADD, id=account)
