@@ -1,5 +1,7 @@
 """Samples the members' use of resources, checks that this use stays level, and draws the chart."""
 
+import collections
+import contextlib
 import os
 import pathlib
 import re
@@ -26,6 +28,19 @@ def bytes_on_disk(folder):
     return total
 
 
+def client_connections():
+    """Counts this process's connections by the server's port. The drivers' pools follow the leader, and are no leak."""
+    own = set()
+    for descriptor in pathlib.Path("/proc/self/fd").iterdir():
+        with contextlib.suppress(FileNotFoundError):
+            own.add(os.readlink(descriptor))
+    established = "01"
+    rows = (line.split() for line in pathlib.Path("/proc/net/tcp").read_text().splitlines()[1:])
+    return collections.Counter(
+        int(row[2].rpartition(":")[2], 16) for row in rows if row[3] == established and f"socket:[{row[9]}]" in own
+    )
+
+
 class Levels(threading.Thread):
     def __init__(self, cluster, backups):
         super().__init__(daemon=True)
@@ -44,6 +59,7 @@ class Levels(threading.Thread):
     def run(self):
         while not self.ended.wait(SAMPLE_S):
             self.add("disk, MiB", "backups", bytes_on_disk(self.backups) / MIB)
+            clients = client_connections()
             for server in self.cluster.alive():
                 line, process = f"member {server.node_id}", pathlib.Path(f"/proc/{server.process.pid}")
                 self.add("disk, MiB", line, bytes_on_disk(server.config["directory"]) / MIB)
@@ -53,7 +69,7 @@ class Levels(threading.Thread):
                 except OSError:
                     continue
                 if memory:  # otherwise it has just been killed
-                    self.add("open files", line, files)
+                    self.add("open files", line, max(0, files - clients[server.config["bolt_port"]]))
                     self.add("memory, MiB", line, int(memory[1]) / 1024)
 
     def add_latencies(self, latencies):
