@@ -52,7 +52,8 @@ class Lane::TrimJob final : public LaneJob {
   Result<Next> run(graph::GraphTransaction& transaction, const Chain::Batch& batch, const RecentWrites&) override {
     const graph::CommitHeader* header = lane_.header_for(batch, *this, transaction.view());
     if (header != nullptr && history_needs_trimming(transaction.view().reader(), header->options, header->time_us)) {
-      transaction.trim_history(false);
+      // Only a purge conflicts with a huge commit, whose shadow would bring the records back.
+      transaction.trim_history(!header->options.keeps_records());
       lane_.submit(std::make_shared<TrimJob>(lane_, database));
     }
     return Next::kFinish;

@@ -375,6 +375,23 @@ def test_the_database_is_dropped_during_the_commit(shared, leader, db):
             assert db.value("MATCH (n:Seen) RETURN count(n)") == N
 
 
+def test_a_history_that_is_switched_off_and_on_during_the_commit_stays_purged(shared, leader, db):
+    option = f"ALTER DATABASE {db.database} SET OPTION history "
+    db.admin(option + "'1h'")
+    db.plain("CREATE (:Secret)")
+    purged = db.last_commit()
+    with reader(leader, "system") as watcher, Graph(leader, db.database) as writer, Graph(leader, "system") as admin:
+        begin(writer, SET)
+        begin(admin, option + "0")
+        with commit_held_up(shared, watcher, writer):
+            admin.send(COMMIT)
+        admin.answer()
+        admin.plain(option + "'1h'")
+        with contextlib.suppress(Failure):
+            writer.answer()
+    assert [purged] not in db.plain("CALL db.history() YIELD txId")
+
+
 @pytest.mark.parametrize("limit, words", [(2, "temp_limit_mb"), (0, "IN TRANSACTIONS")])
 def test_the_limit_of_temporary_files(tmp_path, limit, words):
     with (
