@@ -5,7 +5,9 @@ import contextlib
 import os
 import pathlib
 import re
+import socket
 import statistics
+import sys
 import threading
 import time
 
@@ -29,16 +31,18 @@ def bytes_on_disk(folder):
 
 
 def client_connections():
-    """Counts this process's connections by the server's port. The drivers' pools follow the leader, and are no leak."""
+    """Counts this process's connections by the server's address. Drivers' pools follow the leader, and are no leak."""
     own = set()
     for descriptor in pathlib.Path("/proc/self/fd").iterdir():
         with contextlib.suppress(FileNotFoundError):
             own.add(os.readlink(descriptor))
-    established = "01"
-    rows = (line.split() for line in pathlib.Path("/proc/net/tcp").read_text().splitlines()[1:])
-    return collections.Counter(
-        int(row[2].rpartition(":")[2], 16) for row in rows if row[3] == established and f"socket:[{row[9]}]" in own
-    )
+    established, counts = "01", collections.Counter()
+    for line in pathlib.Path("/proc/net/tcp").read_text().splitlines()[1:]:
+        _, _, remote, state, *_, inode = line.split()[:10]
+        if state == established and f"socket:[{inode}]" in own:
+            host, port = (int(part, 16) for part in remote.split(":"))
+            counts[socket.inet_ntoa(host.to_bytes(4, sys.byteorder)), port] += 1
+    return counts
 
 
 class Levels(threading.Thread):
@@ -69,7 +73,7 @@ class Levels(threading.Thread):
                 except OSError:
                     continue
                 if memory:  # otherwise it has just been killed
-                    self.add("open files", line, max(0, files - clients[server.config["bolt_port"]]))
+                    self.add("open files", line, files - clients[server.address])
                     self.add("memory, MiB", line, int(memory[1]) / 1024)
 
     def add_latencies(self, latencies):
