@@ -63,7 +63,8 @@ class Half:
 ASAN = Half(
     "asan",
     env={
-        "ASAN_OPTIONS": "detect_leaks=1:strict_string_checks=1",
+        # With the default exit code of 1, a report would pass for a tool's refusal.
+        "ASAN_OPTIONS": "detect_leaks=1:strict_string_checks=1:exitcode=66",
         "UBSAN_OPTIONS": "print_stacktrace=1:abort_on_error=1",  # on an abort, the generator prints its statement
         # Wrong answers are for `make check` to find. Here, fewer random cases reach the same code.
         "GRAFT_BARRIER_STATEMENTS": "900",

@@ -25,7 +25,10 @@ ROOT = pathlib.Path(__file__).resolve().parents[2]
 BUILD = pathlib.Path(os.environ.get("GRAFT_BUILD", ROOT / "build"))
 # Sanitizers: servers still running at the end are stopped, not killed.
 CLEAN_EXIT = bool(os.environ.get("GRAFT_CLEAN_EXIT"))
-SANITIZER_REPORT = re.compile(r"(WARNING|ERROR): \w+Sanitizer|\S+:\d+: runtime error: ")
+SANITIZER_REPORT = re.compile(
+    # The server's own handler takes the fatal signals, so a sanitizer does not report those.
+    r"(WARNING|ERROR|FATAL): \w+Sanitizer|Sanitizer: CHECK failed|\S+:\d+: runtime error: |\[crash\] .* ends with SIG"
+)
 PROGRAM = BUILD / "bin" / "lgraph_server"
 SHELL = BUILD / "bin" / "lgraph_cli"
 AUTH = ("admin", "73@TuGraph")

@@ -207,11 +207,12 @@ def test_the_schedule_goes_on_with_the_next_leader(empty, key, tmp_path):
     with Cluster(tmp_path, **keys) as cluster:
 
         def back_up(nodes):
-            cluster.wait_serving().leader().write(f"CREATE (:person {{id: 0, name: '{PLANTED}'}})")
+            cluster.leader().write(f"CREATE (:person {{id: 0, name: '{PLANTED}'}})")
             wait_for(lambda: nodes in [backup["nodes"] for backup in listed(empty, key)], "a backup", interval=0.3)
 
+        cluster.wait_serving()
         back_up(1)
-        cluster.servers.pop(cluster.leader().node_id).kill()
+        cluster.leader().kill()
         back_up(2)
         assert not any(PASSPHRASE in server.console() for server in cluster.alive())
     assert_hidden(files(empty))
