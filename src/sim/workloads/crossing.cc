@@ -334,6 +334,10 @@ void CrossingWorkload::drop_next() {
   const std::optional<graph::GraphView> view = leaders_view(acknowledged_);
   const std::vector<std::string> statements = view ? dropping_statements(*view) : std::vector<std::string>();
   if (!view || view->pin_cancelled()) return later([this] { drop_next(); });
+  // A removal that was ordered among the faults may take effect only during the audit.
+  std::erase_if(last_steps_, [hosts = member_hosts()](const Transaction& step) {
+    return !step.host.empty() && std::ranges::count(hosts, step.host) == 0;
+  });
   const bool is_last_step = statements.empty();
   if (is_last_step && last_steps_.empty()) return await_freed(Duration(0));
   driver(0).execute(
