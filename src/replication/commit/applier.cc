@@ -127,6 +127,8 @@ void Applier::run() {
 
 void Applier::apply_batch(const std::vector<raft::LogEntry>& batch) {
   if (has_backlog()) run_after({});
+  // Damage may have ended the previous batch in the middle of an entry. The node stops serving only a moment later.
+  if (!chain_.store()->health().ok()) return;
   // A failed replay shares its fork with the entries before it, so those are replayed once more without it.
   size_t end = batch.size();
   std::optional<std::pair<size_t, Error>> failure;

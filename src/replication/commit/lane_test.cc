@@ -65,6 +65,12 @@ class Side final : public Consensus, public ApplierHost {
 
   graph::GraphView view() const { return graph::GraphView(chain.applied().version); }
   std::string sums() const { return graph::state_sums(view()).to_string(); }
+  void fail_store() {
+    const auto checkpoint = store->begin_checkpoint(store->applied(), {.applied_index = chain.applied().index}).value();
+    fs_.crash_after(0);
+    ASSERT_FALSE(checkpoint->step(UINT64_MAX).ok());
+    ASSERT_FALSE(store->health().ok());
+  }
 
  private:
   static storage::StoreOptions store_options() {
@@ -542,6 +548,28 @@ TEST_F(LaneTest, ApplyingStopsBeforeAnEntryThatDoesNotFit) {
   follower.applier.enqueue({raft::LogEntry{stops_at + 2, 2, raft::EntryKind::kNormal, "", ""}});
   runner.run();
   EXPECT_EQ(follower.chain.applied().index, stops_at - 1);
+}
+
+TEST_F(LaneTest, AFailedStoreGetsNoFurtherReplay) {
+  leader.chain.set_format(kNewestFormat);  // a replay with a history keeps an undo log
+  make_tokens();
+  commit_all(follower);
+  const raft::LogIndex applied = follower.chain.applied().index;
+  submit(create(1));
+  runner.run();
+  append_proposals();
+  // Damage makes a node read as absent, so an entry that deletes that node fails after its earlier changes.
+  Envelope half = decode_envelope(log.back().data).value();
+  half.change_sets.back() += "\x05\x63";
+  log.back().data = encode_envelope(half);
+  follower.fail_store();
+  commit_all(follower);
+  half.predecessor = half.mark.number++;
+  follower.applier.enqueue(
+      {raft::LogEntry{log.back().index + 1, 2, raft::EntryKind::kNormal, encode_envelope(half), ""}});
+  runner.run();
+  EXPECT_EQ(follower.chain.applied().index, applied);
+  EXPECT_FALSE(follower.failure.has_value());
 }
 
 TEST_F(LaneTest, AnEntryOfANewerFormatIsOneForAnotherProgram) {
