@@ -94,6 +94,8 @@ void LargeCommit::replay_on_new_fork() {
     new_fork_ = std::make_unique<ForkTransaction>(now.store, now.leadership, now.applied, transaction_->read_position(),
                                                   deps_.lane.reservations());
     later_.emplace(deps_.log, deps_.chain, now.applied);
+    // Without these reads, a store of an unchanged value would become a write that the reservation does not cover.
+    fork().read_set()->add(read_set_);
     on_fork_ = fork().replay(graph::apply_staged(staged_), true).ok();
     hold_fork();
   }
