@@ -12,6 +12,7 @@
 #include "base/check.h"
 
 #if defined(__SANITIZE_ADDRESS__)
+#include <sanitizer/asan_interface.h>
 #include <sanitizer/common_interface_defs.h>
 #elif defined(__SANITIZE_THREAD__)
 #include <sanitizer/tsan_interface.h>
@@ -22,9 +23,18 @@ namespace {
 
 struct Unwind {};  // thrown by suspend() when a fiber is destroyed before its end
 
-}  // namespace
-
-namespace {
+#if defined(__SANITIZE_ADDRESS__)
+// A fiber's first frames never return. ASan would report their red zones in the next mapping at the same address.
+struct FiberStacks : boost::context::protected_fixedsize_stack {
+  using basic_protected_fixedsize_stack::basic_protected_fixedsize_stack;
+  void deallocate(boost::context::stack_context& stack) noexcept {
+    __asan_unpoison_memory_region(static_cast<char*>(stack.sp) - stack.size, stack.size);
+    basic_protected_fixedsize_stack::deallocate(stack);
+  }
+};
+#else
+using FiberStacks = boost::context::protected_fixedsize_stack;
+#endif
 
 thread_local const void* stack_top = nullptr;  // null: the thread's own stack, not yet looked up
 
@@ -99,7 +109,7 @@ struct Fiber::State {
 
 Fiber::Fiber(std::function<void(Fiber&)> body, size_t stack_bytes) : state_(std::make_unique<State>()) {
   state_->body = std::move(body);
-  boost::context::protected_fixedsize_stack stacks(stack_bytes);
+  FiberStacks stacks(stack_bytes);
   boost::context::stack_context stack = stacks.allocate();
   state_->top = stack.sp;
 #if defined(__SANITIZE_ADDRESS__)
