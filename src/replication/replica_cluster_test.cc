@@ -267,12 +267,16 @@ TEST_F(FullDiskTest, ACommitThatFitsOnNoMajorityIsRefusedAlone) {
     return first.replica().status().speed(id)->profile.spare_bytes < (2 << 20);
   };
   ASSERT_TRUE(eventually([&] { return is_known(one) && is_known(other); }));
-  const env::Duration reported = environment_->now();
-  ASSERT_TRUE(eventually([&] { return environment_->now() > reported + std::chrono::milliseconds(200); }));  // a tick
+  const auto tick = [&] {
+    const env::Duration reported = environment_->now();
+    return eventually([&] { return environment_->now() > reported + std::chrono::milliseconds(200); });
+  };
+  ASSERT_TRUE(tick());
   EXPECT_NE(first.write(large).error().message.find("majority"), std::string::npos);
   EXPECT_TRUE(first.write(create_node("person", 2)).ok());
   disks_[one - 1].free = uint64_t{1} << 39;
-  EXPECT_TRUE(eventually([&] { return first.write(large).ok(); }));
+  ASSERT_TRUE(eventually([&] { return !is_known(one); }) && tick());
+  EXPECT_TRUE(first.write(large).ok());
 }
 
 TEST_F(ClusterTest, AllMembersSayThatWritesAreRefusedWhileNoneCompletes) {
