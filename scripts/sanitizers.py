@@ -19,9 +19,17 @@ REPETITIONS = [
     "PlannerTest.StatementsOfThousandsOfClauses",
 ]
 
-# Only the long run has these tests. With the short tier's build, the tests of fibers crash TSan's own runtime, and each
-# test of a cold cluster takes a minute.
-NOT_SHORT = "Fiber.*:ColdClusterTest.*"
+# Only the long run has these tests.
+NOT_SHORT = [
+    "Fiber.*",  # with the short tier's build, these tests crash TSan's own runtime
+    "ColdClusterTest.*",  # each takes a minute
+    # Each of the rest takes about 20 s, and the tier has ten minutes of processor time.
+    "Bootstrap.NoTwoNodesFoundWithDifferentFounders",
+    "SnapshotTransfer.IsWrittenOutOnTheWay",
+    "ChangeTargets.WheneverTheForkTakesAnEarlierChangeFollowersGetTheSameState",
+    "ReplayGrouping.EveryGroupingGivesTheLeadersState",
+    "WriteBatch.GivesTheAnswersAndTheStateOfWritesRowByRow",
+]
 
 
 @dataclass
@@ -56,7 +64,7 @@ class Half:
     def short_unit_tests(self, pool: Pool) -> Iterator[Job]:
         for layer in self.short_layers:
             yield (built := self.build_short(f"{layer}_test"))
-            command = [f"{self.short_folder}/bin/{layer}_test", f"--gtest_filter=-{NOT_SHORT}"]
+            command = [f"{self.short_folder}/bin/{layer}_test", "--gtest_filter=-" + ":".join(NOT_SHORT)]
             yield Job(f"{self.preset}: unit {layer}", command, pool, built, self.env, quiet=True)
 
 
