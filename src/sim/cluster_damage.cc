@@ -29,7 +29,8 @@ int SimCluster::voters_to_spare(raft::MemberId without) {
     if (member.learner || member.promoting || member.id == without) continue;
     voters++;
     for (const auto& m : machines_) {
-      if (m->member && m->id == member.id && !m->damaged && !m->outdated && machines_of(m->id) == 1) whole++;
+      const bool stays = m->member && !m->leaving;  // a removal may take effect after the next damage
+      if (stays && m->id == member.id && !m->damaged && !m->outdated && machines_of(m->id) == 1) whole++;
     }
   }
   return whole - (voters / 2 + 1);
