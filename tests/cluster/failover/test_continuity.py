@@ -293,6 +293,7 @@ def test_a_stop_of_the_leader_fails_no_transaction(cluster):
     assert count(cluster, "Mapped") == count(cluster, "Part") == sum(commits)
 
 
+@pytest.mark.sanitized(tsan=False)  # under TSan, the leader may take longer to exit than a driver waits for the member
 def test_a_stopping_leader_loses_no_reply_to_a_paused_member(cluster):
     leader, member = cluster.leader(), cluster.followers()[0]
     waiting = "SHOW TRANSACTIONS WHERE currentQuery STARTS WITH 'CALL apoc.util.sleep'"
