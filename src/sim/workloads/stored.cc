@@ -89,8 +89,8 @@ void StoredWorkload::await_background_work(Duration deadline) {
   const Query backlog{
       "CALL apoc.periodic.list() YIELD state WHERE state <> 'done' WITH count(*) AS jobs OPTIONAL MATCH (c:after) "
       "RETURN jobs, COUNT { (:Item) } - coalesce(c.commits, 0)"};
-  driver(0).execute({.queries = {backlog, resume}, .is_explicit = true}, [this,
-                                                                          deadline](const Completion& completion) {
+  const Transaction audit{.queries = {backlog, resume}, .is_explicit = true};
+  driver(0).execute(audit, [this, deadline](const Completion& completion) {
     if (completion.outcome == Outcome::kCommitted) {
       const int64_t jobs = integer_at(completion.results[0], 0, 0), commits = integer_at(completion.results[0], 0, 1);
       if (jobs == 0 && commits == 0) return close_audit_step();
