@@ -5,6 +5,7 @@ import contextlib
 import os
 import pathlib
 import shutil
+import signal
 import subprocess
 import time
 from collections.abc import Iterator
@@ -100,6 +101,15 @@ def fill(server):
                 while file.write(os.urandom(size)) == size:
                     pass
     return path
+
+
+def fill_all_but_reserve(server):
+    """A running server would release its reserve just before the disk is full, and fill() would take that too."""
+    server.signal(signal.SIGSTOP)
+    try:
+        return fill(server)
+    finally:
+        server.signal(signal.SIGCONT)
 
 
 def write(driver, number):

@@ -8,7 +8,7 @@ from backups import metric
 from bolt import Failure
 from harness import Server, wait_for
 from kept import Graph, new_database
-from test_disks import fill, refused, small_disk  # noqa: F401 (a fixture)
+from test_disks import fill_all_but_reserve, refused, small_disk  # noqa: F401 (a fixture)
 from test_idempotency import wait_format
 
 Mount = Callable[[pathlib.Path], pathlib.Path]
@@ -61,7 +61,7 @@ def test_a_checkpoint_leaves_the_reserve_to_a_drop(tmp_path: pathlib.Path, small
         with Graph(server.start().wait_serving(), db.database) as db:
             for _ in range(20):
                 db.plain(TEXTS, t="y" * 100_000)
-            fill(server)
+            fill_all_but_reserve(server)
             wait_for(lambda: "given up" in server.console(), "a checkpoint does not fit")
             db.admin("DROP DATABASE DB DESTROY DATA")
             wait_for(lambda: not refused(server), "writes go on", 60)

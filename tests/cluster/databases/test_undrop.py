@@ -23,7 +23,7 @@ from kept import (
     store_bytes,
     user_with,
 )
-from test_disks import fill, refused, small_disk  # noqa: F401 (a fixture)
+from test_disks import fill_all_but_reserve, refused, small_disk  # noqa: F401 (a fixture)
 from test_idempotency import both_ways, wait_format
 
 pytestmark = pytest.mark.sanitized
@@ -454,7 +454,7 @@ def test_a_full_disk_loses_no_snapshot(tmp_path, small_disk):  # noqa: F811
     with Server.standalone(small_disk(tmp_path / "small")) as server, Graph(wait_format(server.wait_serving())) as db:
         content = db.furnish()
         db.plain("CALL db.snapshot.create('one')")
-        filler = fill(server)
+        filler = fill_all_but_reserve(server)
         wait_for(lambda: refused(server), "writes are refused")
         # Snapshots need no pages. They need the audit log, which resumes once the server has released its reserve.
         server.write_when_auditable("CALL db.snapshot.create('two')")

@@ -14,7 +14,7 @@ from backups import create, tool
 from bolt import RESET, Failure
 from harness import Server, wait_for
 from kept import FULL, Graph, new_database, user_with
-from test_disks import fill
+from test_disks import fill_all_but_reserve
 from test_huge import assert_no_files
 from test_idempotency import WORD, wait_format
 
@@ -176,7 +176,7 @@ def test_a_full_disk_refuses_all_growth_but_not_its_remedies(server, system, tmp
     db, earlier = prepared(server, system, ROUTES["backup"], tmp_path)
     (small := new_database(system)).plain("CREATE ()")
     small.admin("DROP DATABASE DB")
-    filler = fill(server)
+    filler = fill_all_but_reserve(server)
     os.truncate(filler, filler.stat().st_size - shutil.disk_usage(directory).total // 25)
 
     def accepts():
