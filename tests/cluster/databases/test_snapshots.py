@@ -134,13 +134,20 @@ def test_a_copy_is_one_commit(leader, db):
         assert copy.plain(BULK_SUM) == db.plain(BULK_SUM)
 
 
+def await_indexes(graph):
+    """Polls, because under a sanitizer db.awaitIndexes would outlast the timeout of the client's socket."""
+    unfinished = "SHOW INDEXES YIELD state WHERE state <> 'ONLINE' RETURN count(*)"
+    wait_for(lambda: graph.value(unfinished) == 0, "the indexes are online", seconds=200, interval=0.1)
+
+
 def test_a_copy_finishes_an_index_that_was_being_built(db):
     db.plain("UNWIND range(1, 30000) AS i CREATE (:Item {i: i})")
     db.each("CREATE INDEX FOR (n:Item) ON (n.i)", CREATE)
     copy = copy_of(db, "AT 'one'")
-    db.each("CALL db.awaitIndexes(20)", RESTORE)
+    await_indexes(db)
+    db.each(RESTORE)
     for graph in (copy, db):
-        graph.plain("CALL db.awaitIndexes(20)")
+        await_indexes(graph)
         assert graph.value("MATCH (n:Item) USING INDEX n:Item(i) WHERE n.i > 0 RETURN count(n)") == 30000
 
 
