@@ -145,7 +145,7 @@ def test_a_copy_finishes_an_index_that_was_being_built(db):
     db.each("CREATE INDEX FOR (n:Item) ON (n.i)", CREATE)
     copy = copy_of(db, "AT 'one'")
     await_indexes(db)
-    db.each(RESTORE)
+    db.plain(RESTORE)
     for graph in (copy, db):
         await_indexes(graph)
         assert graph.value("MATCH (n:Item) USING INDEX n:Item(i) WHERE n.i > 0 RETURN count(n)") == 30000
