@@ -39,6 +39,7 @@ class Half:
     # The GoogleTest filter of each layer, with "*" as the default. A layer without a filter is skipped.
     filters: dict[str, str]
     short_layers: list[str]  # their unit tests belong to the short tier
+    slowdown: int = 1  # the long run multiplies the deadlines and time limits of real-server tests by this factor
 
     @property
     def folder(self) -> str:
@@ -97,6 +98,7 @@ TSAN = Half(
         "cypher": "RandomExecution.*:Vectors.SearchesGoOnBesideTheSync:Vectors.TheGraphDoesNotDepend*",
     },
     short_layers=["replication", "env"],
+    slowdown=10,  # TSan slows a program down 5 to 15 times
 )
 HALVES = {half.preset: half for half in (ASAN, TSAN)}
 

@@ -1,4 +1,4 @@
-"""Set-up for all pytest suites: their helper modules, the order of a parallel run, and GRAFT_NO_SKIPS."""
+"""Set-up for all pytest suites: their helper modules, the order of a parallel run, GRAFT_SLOWDOWN and GRAFT_NO_SKIPS."""
 
 import os
 import pathlib
@@ -31,7 +31,16 @@ LONGEST = [
 ]
 
 
+def lengthen_time_limit(item, factor):
+    own = item.get_closest_marker("timeout")
+    if seconds := own.args[0] if own else item.config.getoption("timeout"):
+        item.add_marker(pytest.mark.timeout(seconds * factor), append=False)
+
+
 def pytest_collection_modifyitems(items):
+    if slowdown := os.environ.get("GRAFT_SLOWDOWN"):
+        for item in items:
+            lengthen_time_limit(item, int(slowdown))
     if "PYTEST_XDIST_WORKER" in os.environ:
         rank = {TESTS / module: position for position, module in enumerate(LONGEST)}
         items.sort(key=lambda item: rank.get(item.path, len(rank)))

@@ -25,6 +25,8 @@ ROOT = pathlib.Path(__file__).resolve().parents[2]
 BUILD = pathlib.Path(os.environ.get("GRAFT_BUILD", ROOT / "build"))
 # Sanitizers: servers still running at the end are stopped, not killed.
 CLEAN_EXIT = bool(os.environ.get("GRAFT_CLEAN_EXIT"))
+# The factor by which a sanitizer's run lengthens each deadline. tests/conftest.py applies it to the tests' time limits.
+SLOWDOWN = int(os.environ.get("GRAFT_SLOWDOWN", "1"))
 SANITIZER_REPORT = re.compile(
     # The server's own handler takes the fatal signals, so a sanitizer does not report those.
     r"(WARNING|ERROR|FATAL): \w+Sanitizer|Sanitizer: CHECK failed|\S+:\d+: runtime error: |\[crash\] .* ends with SIG"
@@ -41,6 +43,7 @@ os.environ.pop("GRAFT_PASSWORD", None)  # a developer's own would become that of
 
 def wait_for(condition, what, seconds=30.0, interval=0.02):
     """Calls condition until it returns something true, and returns that; AssertionError at the deadline."""
+    seconds *= SLOWDOWN
     deadline = time.monotonic() + seconds
     last = None
     while time.monotonic() < deadline:

@@ -208,7 +208,6 @@ def test_a_new_leader_goes_on_and_change_streams_follow(cluster):
     wait_for(lambda: leader.query("RETURN COUNT { (:Session) } AS n")[0]["n"] < 3000, "it begins")
     leader.kill()
     with cluster.driver() as driver, driver.session() as session:
-        # Each commit of the expiry works for a fixed time, so a server under TSan deletes few nodes with each.
-        wait_for(lambda: value(session, "RETURN COUNT { (:Session) }") == 0, "all go", seconds=300)
+        wait_for(lambda: value(session, "RETURN COUNT { (:Session) }") == 0, "all go")
         deleted = "CALL db.cdc.query($from) YIELD event WHERE event.operation = 'd' RETURN count(*)"
         assert session.run(deleted, {"from": cursor}).single()[0] == 3000

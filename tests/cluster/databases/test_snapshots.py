@@ -137,7 +137,7 @@ def test_a_copy_is_one_commit(leader, db):
 def await_indexes(graph):
     """Polls, because under a sanitizer db.awaitIndexes would outlast the timeout of the client's socket."""
     unfinished = "SHOW INDEXES YIELD state WHERE state <> 'ONLINE' RETURN count(*)"
-    wait_for(lambda: graph.value(unfinished) == 0, "the indexes are online", seconds=200, interval=0.1)
+    wait_for(lambda: graph.value(unfinished) == 0, "the indexes are online", interval=0.1)
 
 
 def test_a_copy_finishes_an_index_that_was_being_built(db):

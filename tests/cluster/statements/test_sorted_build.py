@@ -6,7 +6,7 @@ from concurrent.futures import ThreadPoolExecutor
 
 import neo4j
 import pytest
-from harness import Cluster, wait_for
+from harness import SLOWDOWN, Cluster, wait_for
 
 pytestmark = pytest.mark.sanitized
 
@@ -51,7 +51,7 @@ def test_a_sorted_build_survives_a_failover_beside_writers(cluster: Cluster) -> 
         try:
             driver.execute_query("CREATE INDEX by_key FOR (n:Item) ON (n.key)")
             replace_leader_beyond(cluster, 50)  # the merge has begun
-            driver.execute_query("CALL db.awaitIndexes(300)")
+            driver.execute_query("CALL db.awaitIndexes($seconds)", seconds=300 * SLOWDOWN)
         finally:
             stop.set()
         for writer in writers:

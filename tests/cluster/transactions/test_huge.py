@@ -10,7 +10,7 @@ import threading
 import pytest
 from backups import create, metric, restored
 from bolt import BEGIN, COMMIT, Failure
-from harness import Cluster, Server, wait_for
+from harness import SLOWDOWN, STEADY_KEYS, Cluster, Server, wait_for
 from kept import FULL, PEOPLE, Graph, assert_equal_members, new_database, reader, restart, steady
 from test_idempotency import both_ways, wait_format
 from test_large import taken
@@ -39,7 +39,9 @@ DATA_SUMS = ("nodes", "properties", "relationships", "out", "in", "indexes")
 
 @pytest.fixture(scope="module")
 def shared(tmp_path_factory):
-    with steady(tmp_path_factory.mktemp("huge"), **MEMORY) as cluster:
+    # In commit_held_up, the leader has to prepare a commit without followers before the election timeout deposes it.
+    ticks = STEADY_KEYS["bolt_raft_election_tick"] * SLOWDOWN
+    with steady(tmp_path_factory.mktemp("huge"), bolt_raft_election_tick=ticks, **MEMORY) as cluster:
         yield cluster
 
 
@@ -408,6 +410,7 @@ def test_the_limit_of_temporary_files(tmp_path, limit, words):
 
 
 @pytest.mark.slow
+@pytest.mark.sanitized(tsan=False)  # the other tests run the same code, and this size takes over 15 minutes
 def test_memory_does_not_grow_with_the_size(tmp_path):
     with Server.standalone(tmp_path, query_memory_mb=16) as server, Graph(wait_format(server.wait_serving())) as db:
         db.plain(INDEX)
