@@ -55,8 +55,8 @@ bool is_outranked(const ReplicaStatus& status) {
          });
 }
 
-// Detects that heartbeats arrive but entries do not, as on a network path that drops large packets. A slow link or disk
-// does not count, because the followers' pongs then keep arriving.
+// Detects that entries reach no majority. Raft would not notice a network path that drops only large packets, because
+// its heartbeats still arrive. A slow link or disk does not count, because the followers' pongs then keep arriving.
 bool LeaderPlacement::entries_are_blocked(env::Duration now, const ReplicaStatus& status) {
   if (std::exchange(commit_, status.raft.commit) != status.raft.commit || commit_ == status.raft.last_index)
     progress_at_ = now;
@@ -77,7 +77,7 @@ std::optional<Advice> LeaderPlacement::observe(env::Duration now, const ReplicaS
 
   if (entries_are_blocked(now, status)) {
     return Advice{Advice::Kind::kStepDown,
-                  "heartbeats reach the other members, but log entries do not: check the MTU of the network"};
+                  "log entries reach no majority: check that the other members run, and then the network's MTU"};
   }
   const MemberSpeed *own = status.speed(status.self), *other = status.speed(successor);
   std::optional<Advice> advice;
