@@ -23,7 +23,6 @@ if(CMAKE_CXX_COMPILER_ID STREQUAL "GNU" AND CMAKE_CXX_COMPILER_VERSION MATCHES "
   set(tested_compiler ON)
 endif()
 option(GRAFT_WERROR "Treat warnings as errors" ${tested_compiler})
-option(GRAFT_PRECOMPILE "Compile the headers of cmake/precompiled.h once for each layer" OFF)
 set(GRAFT_SANITIZER "" CACHE STRING "Empty, 'address' (with undefined) or 'thread'")
 
 list(APPEND CMAKE_MODULE_PATH ${CMAKE_SOURCE_DIR}/cmake)
@@ -32,13 +31,10 @@ include(GraftLayer)
 
 find_program(CCACHE_PROGRAM ccache)
 if(CCACHE_PROGRAM)
-  if(GRAFT_PRECOMPILE)  # required by ccache for precompiled headers
-    set(CMAKE_CXX_COMPILER_LAUNCHER
-      env CCACHE_SLOPPINESS=pch_defines,time_macros,include_file_mtime,include_file_ctime ${CCACHE_PROGRAM})
-  else()  # without absolute paths, all checkouts on a machine share the cache
-    set(CMAKE_CXX_COMPILER_LAUNCHER env CCACHE_BASEDIR=${CMAKE_SOURCE_DIR} CCACHE_NOHASHDIR=1 ${CCACHE_PROGRAM})
-    add_compile_options(-ffile-prefix-map=${CMAKE_SOURCE_DIR}/=)
-  endif()
+  # Without absolute paths, all checkouts on a machine share the cache. Precompiled headers need the sloppiness.
+  set(CMAKE_CXX_COMPILER_LAUNCHER env CCACHE_BASEDIR=${CMAKE_SOURCE_DIR} CCACHE_NOHASHDIR=1
+    CCACHE_SLOPPINESS=pch_defines,time_macros,include_file_mtime,include_file_ctime ${CCACHE_PROGRAM})
+  add_compile_options(-ffile-prefix-map=${CMAKE_SOURCE_DIR}/=)
   set(CMAKE_C_COMPILER_LAUNCHER ${CCACHE_PROGRAM})
 endif()
 find_program(MOLD_PROGRAM mold)

@@ -22,9 +22,10 @@ function(graft_instrument sanitizer name)
     set_property(TARGET ${copy} PROPERTY ${property} ${value})
   endforeach()
   target_include_directories(${copy} PRIVATE $<TARGET_PROPERTY:${ARGV2},INCLUDE_DIRECTORIES>)
-  target_compile_definitions(${copy} PRIVATE $<TARGET_PROPERTY:${ARGV2},COMPILE_DEFINITIONS> _GLIBCXX_ASSERTIONS)
+  target_compile_definitions(${copy} PRIVATE $<TARGET_PROPERTY:${ARGV2},COMPILE_DEFINITIONS>)
   # -Og compiles as fast as -O0, and a quarter faster than -O1. Instrumented code draws false warnings.
-  target_compile_options(${copy} PRIVATE ${short_${sanitizer}_options} -Og -g1 -UNDEBUG -w)
+  target_compile_options(${copy} PRIVATE ${short_${sanitizer}_options} -Og -g1 -UNDEBUG -D_GLIBCXX_ASSERTIONS -w)
+  graft_precompile(${copy})
 endfunction()
 
 # graft_short_program(<sanitizer> <program> <target with the program's own objects> <instrumented layers...>)

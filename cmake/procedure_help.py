@@ -47,7 +47,7 @@ def patterns_of(title: str, section: dict[str, str]) -> list[str]:
 
 
 def literals(*texts: str) -> str:
-    return ", ".join(json.dumps(text) for text in texts)
+    return ", ".join(f"{json.dumps(text)}sv" for text in texts)
 
 
 def initializer(title: str, section: dict[str, str]) -> str:
@@ -58,7 +58,7 @@ def initializer(title: str, section: dict[str, str]) -> str:
             keys.append("{" + literals(*entry.split(".", 1), default, meaning) + "}")
         elif entry not in ("procedures", "example", "given"):
             sys.exit(f"[{title}] has the unknown entry '{entry}'. Write a key of a map as '.{entry}'.")
-    patterns = literals(*patterns_of(title, section))
+    patterns = ", ".join(map(json.dumps, patterns_of(title, section)))
     return f"    {{{literals(title, section.get('example', ''))}, {{{patterns}}}, {{{', '.join(keys)}}}}},\n"
 
 
@@ -87,7 +87,7 @@ def function_rows(pages: list[Path]) -> Iterator[str]:
 def definition(element: str, function: str, rows: Iterable[str]) -> str:
     return (
         f"\nstd::span<const graft::cypher::{element}> graft::cypher::{function}() {{\n"
-        f"  static const {element} rows[] = {{\n{''.join(rows)}  }};\n  return rows;\n}}\n"
+        f"  static constexpr {element} rows[] = {{\n{''.join(rows)}  }};\n  return rows;\n}}\n"
     )
 
 
@@ -97,7 +97,7 @@ if __name__ == "__main__":
     guide.sort(key=lambda page: contents.rfind(f"({page.name})"))  # the clauses are listed in the guide's order
     sections = [each for file in sys.argv[2:] if file.endswith(".ini") for each in read_sections(Path(file)).items()]
     Path(sys.argv[1]).write_text(
-        '// Made by cmake/procedure_help.py.\n#include "libraries/help_sections.h"\n'
+        '// Made by cmake/procedure_help.py.\n#include "libraries/help_sections.h"\n\nusing namespace std::literals;\n'
         + definition("HelpSection", "help_sections", (initializer(*section) for section in sections))
         + definition("ClauseHelp", "clause_helps", (row for page in guide for row in clause_rows(page)))
         + definition("FunctionExample", "function_examples", function_rows(guide))

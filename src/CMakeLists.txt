@@ -55,7 +55,10 @@ graft_layer(cypher DEPS algorithms graph storage env base
         "core **"
   EXCEPT_TESTS script_test.cc)
 graft_layer(apoc DEPS cypher LIBS expat UNITS "warm functions/* procedures/path*" "cold **" TESTS_WITH cypher)
-graft_layer(gds DEPS cypher algorithms UNITS "core **" TESTS_WITH cypher)
+graft_layer(gds DEPS cypher algorithms TESTS_WITH cypher
+  UNITS "cold catalog* config library older_names operation projection_spec centrality_algorithms structure_algorithms
+              tree_algorithms"
+        "core **")
 graft_layer(tugraph DEPS gds cypher UNITS "cold **" TESTS_WITH cypher)
 include(${CMAKE_SOURCE_DIR}/cmake/ProcedureHelp.cmake)
 graft_layer(libraries DEPS apoc gds tugraph cypher LIBS graft_procedure_help UNITS "cold **" TESTS_WITH cypher)
@@ -65,8 +68,7 @@ include(${CMAKE_SOURCE_DIR}/cmake/Page.cmake)
 graft_layer(server DEPS tables backup libraries cypher replication graph raft storage env base
   LIBS graft_page OpenSSL::Crypto nlohmann_json::nlohmann_json absl::strings CLI11::CLI11
   UNITS "cold admin/* config/* auth/token* auth/sign* crash_announcer posix_server program server"
-        "warm stored/*"
-        "warm http/* auth/* audit/* cluster/* *")
+        "warm http/* auth/* audit/* cluster/* stored/* *")
 add_custom_target(check_includes ALL Python3::Interpreter ${CMAKE_SOURCE_DIR}/tests/tidy/test_tree.py
   COMMENT "Checking that includes go one way")
 # The description of the HTTP port's API, as the server serves it.
