@@ -1,6 +1,6 @@
 # The commands for daily use. `make cluster` and `make test` need no other step.
-.PHONY: all setup configure build server cluster clean-cluster test test-full unit test-sanitizers differential bench soak clean
-.PHONY: programs install uninstall deb dist test-packaging test-slow test-upgrade bench-loops fuzz endurance test-distance
+.PHONY: all setup configure build server cluster clean-cluster test unit differential bench clean
+.PHONY: programs install uninstall deb dist test-packaging test-upgrade bench-loops test-distance
 .PHONY: test-machine test-arm64 bench-standard bench-venv check check-programs docs lint
 
 # scripts/toolchain links Python, Rust or Node.js into this folder if the machine has no suitable version.
@@ -85,7 +85,7 @@ test:
 
 check-programs: setup
 	@$(MAKE) programs
-	cmake --build build -j $(JOBS) --target next_lgraph_server faulty_lgraph_server
+	cmake --build build -j $(JOBS) --target next_lgraph_server faulty_lgraph_server cheap_hashes
 
 # The linters and the type checkers, which need no build.
 lint: setup
@@ -98,16 +98,22 @@ check: setup
 	@$(MAKE) check-programs
 	@JOBS=$(JOBS) scripts/run-tests --tier check
 
+# Each long run works on its own copy of the tree, in build/copies. With the suffix -here, a run uses the tree itself.
+LONG_RUNS = test-slow test-full soak test-sanitizers fuzz endurance
+.PHONY: $(LONG_RUNS) $(LONG_RUNS:=-here)
+$(LONG_RUNS):
+	@scripts/in-copy $@ $(MAKE) $@-here
+
 # The tests that are marked as slow.
-test-slow: check-programs
+test-slow-here: check-programs
 	@JOBS=$(JOBS) scripts/run-tests --tier slow
 
 # All of the above, then the upgrade, the packages, large graphs, more random statements and more simulator seeds.
-test-full: check-programs
+test-full-here: check-programs
 	@JOBS=$(JOBS) scripts/run-tests --tier full
 
 # The longest runs, which a release must pass: huge graphs, many random statements and 2,000 simulator seeds.
-soak: configure
+soak-here: configure
 	@scripts/setup --unit
 	@JOBS=$(JOBS) scripts/run-tests --tier soak
 
@@ -143,16 +149,16 @@ unit: build
 	ctest --test-dir build --output-on-failure -j $(JOBS)
 
 # LAYERS="cypher server" chooses layers, and SANITIZER=asan or tsan one half.
-test-sanitizers: setup
+test-sanitizers-here: setup
 	@JOBS=$(JOBS) scripts/run-sanitizers $(SANITIZER) $(LAYERS)
 
 # Coverage-guided, for five minutes on each parser. FUZZ="60 bolt http" chooses seconds and targets.
-fuzz:
+fuzz-here:
 	@scripts/setup --fuzz
 	@JOBS=$(JOBS) scripts/run-fuzzers $(FUZZ)
 
 # An hour of a service's life on three members, from the last release on: see test-upgrade. MINUTES=10 is shorter.
-endurance: programs
+endurance-here: programs
 	@scripts/setup --endurance
 	@JOBS=$(JOBS) .venv/bin/python tests/endurance/run.py --minutes $(or $(MINUTES),60)
 

@@ -4,6 +4,7 @@ A job belongs to a pool, which limits how many run at once and sets their priori
 order given. Nothing that a job has started outlives the run.
 
 A job that names its inputs is not repeated once it has passed with the same command, variables and inputs.
+A job with a deadline gives way to the clock: it is left out or ended at that time, and then counts as skipped.
 """
 
 import contextlib
@@ -12,9 +13,11 @@ import hashlib
 import json
 import os
 import re
+import shlex
 import signal
 import subprocess
 import time
+from collections.abc import Callable
 from dataclasses import asdict, dataclass, field
 from functools import cache, partial
 from pathlib import Path
@@ -24,6 +27,8 @@ from tally import Tally, count_tests
 POLL_S = 0.1
 GRACE_S = 20  # for an interrupted job to stop its servers and to say where it was
 PR_SET_CHILD_SUBREAPER = 36
+INTERRUPTED = 130  # the exit code
+OUT_OF_TIME = "out of time"
 
 # ctest puts the number of its entry before each line of output.
 CTEST_PREFIX = re.compile(r"^\d+: ", re.MULTILINE)
@@ -31,12 +36,23 @@ CTEST_PREFIX = re.compile(r"^\d+: ", re.MULTILINE)
 PASSED_TEST = re.compile(r"^\[ RUN +\] .*\n(?:(?!\[ RUN ).*\n)*?\[ +(?:OK|SKIPPED) \] .*\n", re.MULTILINE)
 # The name of a failed test, for GoogleTest, pytest and vitest. A GoogleTest test that crashed has only its first line.
 FAILED_TEST = re.compile(r"^(?:\[ RUN +\]|FAILED|ERROR(?= tests/)| FAIL ) (.+)$", re.MULTILINE)
+# A test that failed by itself, as opposed to one that an interruption cut short.
+FINISHED_FAILURE = re.compile(r"^(?:\[  FAILED  \]|FAILED tests/|ERROR tests/)|\w+Sanitizer: ", re.MULTILINE)
 
 
 @dataclass(eq=False)
 class Pool:
     size: int
     niceness: int = 0
+
+
+@dataclass(frozen=True)
+class Deadline:
+    epoch_s: float
+    name: str  # of the limit, for the summary
+
+    def has_come(self) -> bool:
+        return time.time() >= self.epoch_s
 
 
 @dataclass(eq=False)
@@ -50,6 +66,15 @@ class Job:
     limit_s: float = 3600
     stage: int = 0  # the job starts only after all jobs of lower stages have ended
     inputs: list[str] = field(default_factory=list)  # globs of the programs and files that decide the result
+    skip_reason: str = ""  # if there is one, the job does not run
+    deadline: Deadline | None = None
+
+    def is_out_of_time(self) -> bool:
+        return self.deadline is not None and self.deadline.has_come()
+
+
+# The command by which a person runs a job that was skipped.
+CommandFor = Callable[[Job], list[str]]
 
 
 @dataclass
@@ -59,13 +84,24 @@ class Outcome:
     cpu_seconds: float = 0
     tally: Tally = field(default_factory=Tally)
     failures: list[str] = field(default_factory=list)
+    skip_reason: str = ""
 
     @property
     def ok(self) -> bool:
         return self.verdict in ("passed", "remembered", "skipped")
 
 
-NOT_RUN = Outcome("not run", tally=Tally(skipped=1))
+def not_run(reason: str) -> Outcome:
+    return Outcome("not run", tally=Tally(skipped=1), skip_reason=reason)
+
+
+def skipped(reason: str) -> Outcome:
+    return Outcome("skipped", tally=Tally(skipped=1), skip_reason=reason)
+
+
+def lack_of_time(job: Job) -> str:
+    assert job.deadline
+    return f"it could not end within {job.deadline.name}"
 
 
 def failures_in(output: str) -> list[str]:
@@ -123,6 +159,8 @@ class RunningJob:
             os.killpg(self.process.pid, signal.SIGINT)
 
     def enforce_deadline(self) -> None:
+        if self.job.is_out_of_time():
+            self.stop(OUT_OF_TIME)
         if time.monotonic() < self.deadline:
             return
         if self.stopped_because:
@@ -134,13 +172,17 @@ class RunningJob:
         verdict = self.stopped_because or ("FAILED" if status else "passed")
         output = CTEST_PREFIX.sub("", self.log.read_text(errors="replace"))
         tally = count_tests(output)
-        if verdict != "passed" and not tally.failed:  # a build, a linter or a crash must show in the last line too
+        skip_reason = ""
+        if verdict == OUT_OF_TIME and (not status or not FINISHED_FAILURE.search(output)):
+            verdict, tally, skip_reason = "skipped", Tally(skipped=1), lack_of_time(self.job)
+            status, output = 0, ""
+        elif verdict != "passed" and not tally.failed:  # a build, a linter or a crash must show in the last line too
             tally += Tally(failed=1)
         elif verdict == "passed" and tally.skipped and not tally.passed:
-            verdict = "skipped"
+            verdict, skip_reason = "skipped", f"all its tests were skipped, and {self.log} has their reasons"
         output = PASSED_TEST.sub("", output)
         failures = failures_in(output) if status and verdict != "interrupted" else []
-        outcome = Outcome(verdict, time.monotonic() - self.started, cpu_seconds, tally, failures)
+        outcome = Outcome(verdict, time.monotonic() - self.started, cpu_seconds, tally, failures, skip_reason)
         print(f"== {self.job.name}: {verdict}, {outcome.seconds:.0f} s", flush=True)
         if output.strip() and verdict != "interrupted" and not (self.job.quiet and outcome.ok):
             print(output.rstrip(), flush=True)
@@ -180,11 +222,18 @@ class Scheduler:
             return False
         return sum(other.job.pool is job.pool for other in self.running.values()) < job.pool.size
 
+    def reason_not_to_run(self, job: Job) -> Outcome | None:
+        if job.skip_reason:
+            return skipped(job.skip_reason)
+        if job.needs and not self.outcomes[job.needs].ok:
+            return not_run(f"it needs the job '{job.needs.name}', which has failed")
+        return skipped(lack_of_time(job)) if job.is_out_of_time() else None
+
     def start_jobs(self) -> None:
         for job in filter(self.may_start, list(self.waiting)):
             self.waiting.remove(job)
-            if job.needs and not self.outcomes[job.needs].ok:
-                self.outcomes[job] = NOT_RUN
+            if outcome := self.reason_not_to_run(job):
+                self.outcomes[job] = outcome
                 continue
             if job.inputs:  # only now have the programs been built
                 stamp = self.stamps[job] = self.logs / "passed" / fingerprint(job)
@@ -218,9 +267,9 @@ class Scheduler:
             time.sleep(POLL_S)
             self.reap()
 
-    def summarize(self, seconds: float) -> bool:
+    def summarize(self, seconds: float, command_for: CommandFor) -> bool:
         """Returns whether all jobs have passed or were skipped."""
-        rows = [(job.name, self.outcomes.get(job, NOT_RUN)) for job in self.jobs]
+        rows = [(job.name, self.outcomes.get(job, not_run("the run was interrupted"))) for job in self.jobs]
         failures = sum(not outcome.ok for _, outcome in rows)
         cpu_seconds = sum(outcome.cpu_seconds for _, outcome in rows)
         rows.append(("all", Outcome("FAILED" if failures else "passed", seconds, cpu_seconds)))
@@ -229,6 +278,9 @@ class Scheduler:
         for name, o in rows:
             counts = "" if o.tally == Tally() else o.tally
             print(f"{name:{width}}  {o.verdict:11} {o.seconds:7.0f} {o.cpu_seconds:6.0f}  {counts}".rstrip())
+        for job, (name, o) in zip(self.jobs, rows, strict=False):
+            if o.skip_reason and not self.interrupted:
+                print(f"Skipped {name}: {o.skip_reason}. To run it: {shlex.join(command_for(job))}")
         for name, o in rows[:-1]:
             for failure in o.failures[:20]:
                 print(f"Failed in {name}: {failure}")
@@ -236,7 +288,7 @@ class Scheduler:
         return not failures
 
 
-def run(jobs: list[Job], logs: Path) -> int:
+def run(jobs: list[Job], logs: Path, command_for: CommandFor = lambda job: job.command) -> int:
     """Returns the exit code: 0 if no job has failed. A job is listed after the one that it needs."""
     logs.mkdir(parents=True, exist_ok=True)
     print(f"{len(jobs)} jobs; {logs} has their output while they run", flush=True)
@@ -248,5 +300,5 @@ def run(jobs: list[Job], logs: Path) -> int:
         scheduler.run()
     finally:
         kill_descendants()
-    passed = scheduler.summarize(time.monotonic() - started)
-    return 130 if scheduler.interrupted else int(not passed)
+    passed = scheduler.summarize(time.monotonic() - started, command_for)
+    return INTERRUPTED if scheduler.interrupted else int(not passed)

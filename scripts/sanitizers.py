@@ -1,12 +1,14 @@
 """The sanitizers' settings, and their short tier. scripts/run-sanitizers has the long run."""
 
+import os
 from collections.abc import Iterator
 from dataclasses import dataclass
 from pathlib import Path
 
+import passed_commit
 import suites
-from jobs import Job, Pool
-from suites import SERVERS, Layer
+from jobs import Deadline, Job, Pool
+from suites import COMPUTING, SERVERS, Layer
 
 ROOT = Path(__file__).resolve().parents[1]
 
@@ -22,14 +24,15 @@ REPETITIONS = [
 # Only the long run has these tests.
 NOT_SHORT = [
     "Fiber.*",  # with the short tier's build, these tests crash TSan's own runtime
-    "ColdClusterTest.*",  # each takes a minute
     # Each of the rest takes about 20 s, and the tier has ten minutes of processor time.
-    "Bootstrap.NoTwoNodesFoundWithDifferentFounders",
-    "SnapshotTransfer.IsWrittenOutOnTheWay",
     "ChangeTargets.WheneverTheForkTakesAnEarlierChangeFollowersGetTheSameState",
     "ReplayGrouping.EveryGroupingGivesTheLeadersState",
     "WriteBatch.GivesTheAnswersAndTheStateOfWritesRowByRow",
 ]
+
+# The layers that share data between threads, and the files that define the short tier under TSan.
+CONCURRENT_LAYERS = ["base", "env", "storage", "raft", "replication", "server"]
+TSAN_SETTINGS = ["cmake/ShortSanitizers.cmake", "scripts/sanitizers.py", "tests/tsan.supp"]
 
 
 @dataclass
@@ -39,6 +42,8 @@ class Half:
     # The GoogleTest filter of each layer, with "*" as the default. A layer without a filter is skipped.
     filters: dict[str, str]
     short_layers: list[str]  # their unit tests belong to the short tier
+    marker: str  # of the modules with real servers that the long run takes
+    budget_minutes: int | None = None  # of the long run, with its build
     slowdown: int = 1  # the long run multiplies the deadlines and time limits of real-server tests by this factor
 
     @property
@@ -65,7 +70,8 @@ class Half:
     def short_unit_tests(self, pool: Pool) -> Iterator[Job]:
         for layer in self.short_layers:
             yield (built := self.build_short(f"{layer}_test"))
-            command = [f"{self.short_folder}/bin/{layer}_test", "--gtest_filter=-" + ":".join(NOT_SHORT)]
+            chosen = self.filters.get(layer, "*") + "-" + ":".join(NOT_SHORT)
+            command = [f"{self.short_folder}/bin/{layer}_test", f"--gtest_filter={chosen}"]
             yield Job(f"{self.preset}: unit {layer}", command, pool, built, self.env, quiet=True)
 
 
@@ -84,6 +90,7 @@ ASAN = Half(
     },
     filters={"*": "-" + ":".join(REPETITIONS)},
     short_layers=["graph", "storage"],
+    marker="sanitized",
 )
 TSAN = Half(
     "tsan",
@@ -93,22 +100,39 @@ TSAN = Half(
     },
     # The tests that have several threads.
     filters={
-        **dict.fromkeys(("env", "raft", "replication", "algorithms", "server"), "*"),
+        **dict.fromkeys(("env", "raft", "algorithms", "server"), "*"),
+        "replication": "Real*:PeerTransport.*",  # the others run on the simulator's one thread
         "storage": "Stress.*:Checkpoint.WritersAndReadersGoOnMeanwhile",
         "cypher": "RandomExecution.*:Vectors.SearchesGoOnBesideTheSync:Vectors.TheGraphDoesNotDepend*",
     },
     short_layers=["replication", "env"],
+    marker="concurrent",
+    budget_minutes=60,
     slowdown=10,  # TSan slows a program down 5 to 15 times
 )
 HALVES = {half.preset: half for half in (ASAN, TSAN)}
 
 
-def short_tsan_jobs(waiting: Pool) -> list[Job]:
-    """waiting: the pool for unit tests with real timeouts."""
+def short_tsan_jobs(waiting: Pool, only_changes: bool) -> list[Job]:
     server = TSAN.build_short("lgraph_server")
     modules = suites.modules_with("races")
-    return [
+    found = [
         server,
         TSAN.real_servers("real servers", SERVERS, modules, "races and not slow", server, TSAN.short_folder),
         *TSAN.short_unit_tests(waiting),
     ]
+    places = [*(f"src/{layer}" for layer in CONCURRENT_LAYERS), *TSAN_SETTINGS, *modules]
+    if only_changes and not passed_commit.has_changes(places):
+        for job in found:
+            job.skip_reason = f"no concurrent layer differs from the commit {passed_commit.commit()}, which has passed"
+    return found
+
+
+def short_tier(waiting: Pool, only_changes: bool) -> list[Job]:
+    """Comes after all other jobs, and gives way to CI's limit. waiting: the pool for unit tests with real timeouts."""
+    found = [*short_tsan_jobs(waiting, only_changes), *ASAN.short_unit_tests(COMPUTING)]
+    for job in found:
+        job.stage = 1
+        if epoch_s := os.environ.get("CI_DEADLINE"):
+            job.deadline = Deadline(float(epoch_s), "CI's time limit")
+    return found

@@ -52,6 +52,8 @@ jobs:
     timeout-minutes: 90
     steps:
       - uses: actions/checkout@v5
+        with:
+          fetch-depth: 0  # for the commit in .ci/passed-commit
       - uses: actions/setup-node@v6
         with:
           node-version: 24
@@ -62,7 +64,7 @@ jobs:
       - run: git config --global --add safe.directory "$GITHUB_WORKSPACE"
       - run: git clone --depth 1 https://github.com/opencypher/openCypher /tmp/openCypher
       - run: GRAFT_TCK=/tmp/openCypher/tck .ci/run
-      - run: make test-slow
+      - run: make test-slow-here
 
   sanitizers:
     runs-on: ubuntu-latest

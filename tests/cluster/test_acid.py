@@ -9,7 +9,7 @@ import neo4j
 import pytest
 from harness import Server
 
-pytestmark = pytest.mark.sanitized
+pytestmark = [pytest.mark.sanitized, pytest.mark.concurrent]
 
 WORKERS = 8
 ROUNDS = 40

@@ -17,7 +17,7 @@ from harness import AUTH, Server, wait_for
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "drivers"))
 from bolt import BEGIN, DISCARD, HELLO, LOGON, MAGIC, PULL, RESET, RUN, Structure, pack  # noqa: E402
 
-pytestmark = pytest.mark.sanitized
+pytestmark = [pytest.mark.sanitized, pytest.mark.concurrent]
 
 OURS = MAGIC + bytes.fromhex("00000205000000000000000000000000")  # 5.2: HELLO, then LOGON
 

@@ -10,7 +10,7 @@ import pytest
 from bolt import ROUTE, Bolt
 from harness import AUTH, wait_for
 
-pytestmark = pytest.mark.sanitized
+pytestmark = [pytest.mark.sanitized, pytest.mark.concurrent]
 
 
 class Writer(threading.Thread):

@@ -420,7 +420,7 @@ def test_decoded_parameters_count_as_query_memory(tmp_path):
 
 
 @pytest.mark.parametrize("holder", ["result", "result in a transaction", "history"])
-@pytest.mark.sanitized(tsan=False)
+@pytest.mark.sanitized
 def test_idle_clients_give_the_memory_of_their_parameters_back(tmp_path, holder):
     with (
         Server.standalone(tmp_path, query_memory_mb=16, total_query_memory_mb=16) as server,
@@ -479,7 +479,7 @@ WIDE = {
 
 
 @pytest.mark.parametrize("shape", WIDE)
-@pytest.mark.sanitized(tsan=False)
+@pytest.mark.sanitized
 def test_planning_keeps_the_time_limit(standalone, shape):
     with Bolt(standalone.address, (5, 8), AUTH) as bolt, pytest.raises(Failure, match="TransactionTimedOut"):
         bolt.socket.settimeout(SECONDS)

@@ -7,7 +7,7 @@ import pytest
 from bolt import RUN, Bolt
 from harness import AUTH, Server, wait_for
 
-pytestmark = pytest.mark.sanitized
+pytestmark = [pytest.mark.sanitized, pytest.mark.concurrent]
 
 FILL = "UNWIND range(1, 100000) AS i CREATE (:P {i: i, f: 1.0 / i, s: 'name' + i % 5000})"
 QUERIES = [

@@ -9,7 +9,7 @@ import pytest
 from harness import ROOT, wait_for
 
 PROGRAM = """
-import pathlib, sys
+import pathlib, sys, time
 import jobs
 jobs.GRACE_S = 0.2
 one, two = jobs.Pool(1), jobs.Pool(2, niceness=1)
@@ -19,6 +19,7 @@ sys.exit(jobs.run([{}], pathlib.Path("logs")))
 """
 # Ignores Ctrl-C, and has a child in a session of its own, like a server.
 STUBBORN = "trap '' INT; setsid sleep 600 & echo $! >new; mv new child; sleep 600"
+NOTES = ("Failed in ", "Skipped ")  # the lines below the summary's table
 
 
 def start(folder, jobs):
@@ -30,7 +31,7 @@ def start(folder, jobs):
 def finish(runner):
     """The exit code, the output, and the summary's results by job."""
     output = runner.communicate()[0]
-    rows = [row for row in output.rpartition("CPU s\n")[2].splitlines()[:-1] if not row.startswith("Failed in ")]
+    rows = [row for row in output.rpartition("CPU s\n")[2].splitlines()[:-1] if not row.startswith(NOTES)]
     return runner.returncode, output, {row.split()[0]: row.split(maxsplit=1)[1][:11].strip() for row in rows}
 
 
@@ -108,6 +109,36 @@ def test_a_job_that_has_passed_runs_again_only_with_other_inputs(tmp_path):
     assert run("old", 1) == ("remembered", 1)
     assert run("new", 1) == ("passed", 2)
     assert run("new", 2) == ("passed", 3)
+
+
+def test_the_summary_names_each_skipped_job_with_its_reason_and_its_command(tmp_path):
+    jobs = """
+        job("same", "touch ran", skip_reason="nothing differs"), job("kit", "echo 3 skipped"),
+        build := job("build", "false"), job("test", "touch ran", needs=build)"""
+    _, output, _ = finish(start(tmp_path, jobs))
+    assert [line for line in output.splitlines() if line.startswith("Skipped ")] == [
+        "Skipped same: nothing differs. To run it: sh -c 'touch ran'",
+        "Skipped kit: all its tests were skipped, and logs/kit.log has their reasons. To run it: sh -c 'echo 3 skipped'",
+        "Skipped test: it needs the job 'build', which has failed. To run it: sh -c 'touch ran'",
+    ]
+    assert not (tmp_path / "ran").exists()
+
+
+def test_only_jobs_with_a_deadline_give_way_to_it(tmp_path):
+    jobs = f"""
+        slow := job("slow", "{STUBBORN}", one, deadline=(limit := jobs.Deadline(time.time() + 1, "the limit"))),
+        job("late", "touch ran", needs=slow, deadline=limit), job("always", "true", one)"""
+    code, output, results = finish(start(tmp_path, jobs))
+    assert code == 0 and results == {"slow": "skipped", "late": "skipped", "always": "passed", "all": "passed"}
+    assert output.count("it could not end within the limit") == 2 and not (tmp_path / "ran").exists()
+
+
+@pytest.mark.parametrize("failure", ["[  FAILED  ] A.B (1 ms)", "WARNING: ThreadSanitizer: data race"])
+def test_a_deadline_hides_no_earlier_failure(tmp_path, failure):
+    clock = "type('Clock', (), {'has_come': pathlib.Path('failed').exists, 'name': 'the limit'})"
+    jobs = f"""job("slow", "echo '{failure}'; touch failed; sleep 600", deadline={clock})"""
+    code, output, _ = finish(start(tmp_path, jobs))
+    assert code == 1 and failure in output
 
 
 def test_a_hanging_job_is_ended(tmp_path):

@@ -12,25 +12,31 @@ CARGO_TOML = '[package]\nname = "sample"\nversion = "0.1.0"\nedition = "2021"\n'
 BAD_CPP = "inline double half(int n) { return 1.0 * (n / 2); }\n"
 BAD_RUST = "pub fn none(list: &[u8]) -> bool {\n    list.len() == 0\n}\n"
 BAD_SHELL = "#!/bin/sh\nrm $1\n"
+TOOLS = ["scripts/lint", "scripts/passed_commit.py", "scripts/npm-install"]
 
 
 @pytest.fixture
 def tree(tmp_path, monkeypatch):
     """A source tree without git, with the project's lint settings and tools."""
     monkeypatch.setenv("XDG_CACHE_HOME", str(tmp_path / ".cache"))
+    monkeypatch.delenv("GRAFT_PASSED_COMMIT", raising=False)
     (tmp_path / "scripts").mkdir()
-    for name in ("scripts/lint", ".clang-tidy", ".ruff.toml"):
+    for name in ("scripts/lint", "scripts/passed_commit.py", ".clang-tidy", ".ruff.toml"):
         shutil.copy(ROOT / name, tmp_path / name)
     for name in (".venv", "scripts/eslint", "scripts/npm-install"):
         (tmp_path / name).symlink_to(ROOT / name)
     return tmp_path
 
 
-def lint(tree, files, exempt=(), arguments=()):
+def write(tree, files, exempt):
     for name, text in files.items():
         (tree / name).parent.mkdir(parents=True, exist_ok=True)
         (tree / name).write_text(text)
-    (tree / "scripts/lint-exempt.txt").write_text("\n".join(["scripts/lint", "scripts/npm-install", *exempt]))
+    (tree / "scripts/lint-exempt.txt").write_text("\n".join([*TOOLS, *exempt]))
+
+
+def lint(tree, files, exempt=(), arguments=()):
+    write(tree, files, exempt)
     done = subprocess.run([tree / "scripts/lint", *arguments], cwd=tree, capture_output=True, text=True, check=False)
     return done.returncode, done.stdout + done.stderr
 
@@ -87,6 +93,52 @@ def test_a_file_that_has_passed_is_not_checked_again(tree):
     (stamp,) = (tree / ".cache/graft/lint").iterdir()
     os.utime(stamp, (0, 0))
     assert lint(tree, {}) == (0, "") and stamp.stat().st_mtime == 0
+
+
+def commit_as_passed(tree, files, exempt=()):
+    write(tree, files | {".gitignore": "__pycache__\nignored\n"}, exempt)
+    git = ["git", "-c", "user.name=Test", "-c", "user.email=test@example.org", "-c", "commit.gpgsign=false"]
+    for command in ["init", "--quiet"], ["add", "."], ["commit", "--quiet", "--message=Passed"]:
+        subprocess.run([*git, *command], cwd=tree, check=True)
+    write(tree, {".ci/passed-commit": "# A comment\nHEAD\n"}, exempt)
+
+
+# The commit's only fault is in `scripts/old`, so a finding there shows that a run has not relied on the commit.
+PASSED_FILES = {
+    "scripts/old": BAD_SHELL,
+    "src/base/a.h": "using Number = double;\n",
+    "src/base/a.cc": '#include "base/a.h"\ndouble third(Number n) { return 1.0 * (n / 3); }\n',
+    "src/base/a_test.cc": "",
+}
+
+
+@pytest.mark.parametrize(
+    ("change", "reported"),
+    [
+        ({"src/base/a.h": "using Number = double;\n" + BAD_CPP}, "src/base/a.h"),
+        ({"src/base/a.h": "using Number = int;\n"}, "src/base/a.cc"),
+        ({"src/base/a_test.cc": BAD_CPP}, "src/base/a_test.cc"),
+        ({"scripts/new": BAD_SHELL}, "scripts/new"),
+        ({"scripts/ignored": BAD_SHELL}, "scripts/ignored"),
+    ],
+    ids=["header", "includer", "test", "untracked", "ignored"],
+)
+def test_only_what_differs_from_a_passed_commit_is_checked(tree, change, reported):
+    commit_as_passed(tree, PASSED_FILES)
+    assert lint(tree, {}) == (0, "")
+    code, output = lint(tree, change)
+    assert code == 1 and f"{reported}:" in output and "scripts/old" not in output, output
+
+
+@pytest.mark.parametrize("cause", ["--all", "unknown commit", "was exempt", "other rules"])
+def test_a_file_is_checked_unless_the_commit_vouches_for_it(tree, cause):
+    commit_as_passed(tree, {"scripts/old": BAD_SHELL}, ["scripts/old"] if cause == "was exempt" else [])
+    changes = {
+        "unknown commit": {".ci/passed-commit": "0123abcd"},
+        "other rules": {"scripts/lint": (ROOT / "scripts/lint").read_text() + "\n"},
+    }
+    code, output = lint(tree, changes.get(cause, {}), arguments=["--all"] if cause == "--all" else [])
+    assert code == 1 and "SC2086" in output
 
 
 def test_the_list_of_exempt_files_only_shrinks():

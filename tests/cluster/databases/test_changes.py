@@ -9,7 +9,7 @@ import neo4j
 import pytest
 from harness import Cluster, wait_for
 
-pytestmark = pytest.mark.sanitized
+pytestmark = [pytest.mark.sanitized, pytest.mark.concurrent]
 
 NUMBERS = itertools.count()
 RETRIED = (neo4j.exceptions.Neo4jError, neo4j.exceptions.DriverError, OSError)

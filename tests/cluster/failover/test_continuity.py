@@ -11,7 +11,7 @@ import neo4j
 import pytest
 from harness import Cluster, wait_for
 
-pytestmark = pytest.mark.sanitized
+pytestmark = [pytest.mark.sanitized, pytest.mark.concurrent]
 
 # Like an object mapper, the client learns the new node's id, and uses it in a later statement.
 SAVE = "CREATE (n:{label} {{at: datetime(), luck: rand(), key: randomUUID()}}) RETURN elementId(n) AS id, n.at, n.luck, n.key"

@@ -11,7 +11,7 @@ import pytest
 from harness import wait_for
 from test_changes import wait_for_format
 
-pytestmark = pytest.mark.sanitized
+pytestmark = [pytest.mark.sanitized, pytest.mark.concurrent]
 
 # The batches are slow until the test creates a Release node, and would otherwise outlast the test.
 BATCHES = (

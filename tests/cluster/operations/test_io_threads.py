@@ -10,7 +10,7 @@ import pytest
 from bolt import BEGIN, COMMIT, Bolt, Failure
 from harness import AUTH, CLEAN_EXIT, PROGRAM, Server, wait_for
 
-pytestmark = pytest.mark.sanitized
+pytestmark = [pytest.mark.sanitized, pytest.mark.concurrent]
 
 CLIENTS = 6
 

@@ -355,9 +355,11 @@ def test_a_full_disk_counts_before_a_stop_and_a_removal(tmp_path: pathlib.Path, 
     cluster = Cluster(tmp_path, disable_auth=True)
     disk = small_disk(cluster.servers[1].config["directory"])
     with cluster, filled(disk, 5):
-        for server in cluster.servers[2], cluster.servers[3]:
-            wait_for(lambda s=server: "would cost the majority" in s.command("-d", "status").stdout, "the warning")
-        assert "would cost the majority" not in cluster.servers[1].command("-d", "status").stdout
+
+        def members_that_warn() -> list[int]:
+            return [s.node_id for s in cluster.alive() if "would cost the majority" in s.command("-d", "status").stdout]
+
+        wait_for(lambda: members_that_warn() == [2, 3], "only the members with room warn of their stop")
         wait_for(lambda: cluster.leader().node_id != 1, "another member leads")
         with pytest.raises(neo4j.exceptions.Neo4jError, match="no majority"):
             cluster.leader().write(f"CALL db.bolt.removeRaftNode({5 - cluster.leader().node_id})")

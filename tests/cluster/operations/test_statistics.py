@@ -4,7 +4,7 @@ import neo4j
 import pytest
 from harness import Server, wait_for
 
-pytestmark = pytest.mark.sanitized
+pytestmark = [pytest.mark.sanitized, pytest.mark.concurrent]
 
 PASSWORD = "secret password"
 FIND = "MATCH (u:User {name: ?}) RETURN u.id AS id"

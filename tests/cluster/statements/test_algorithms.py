@@ -7,7 +7,7 @@ import neo4j.exceptions
 import pytest
 from harness import Cluster, Server, wait_for
 
-pytestmark = pytest.mark.sanitized
+pytestmark = [pytest.mark.sanitized, pytest.mark.concurrent]
 
 NODES = 12_000  # more than one batch of a write, and than one answer between members
 RING = f"""UNWIND range(0, {NODES - 1}) AS i CREATE (n:N {{i: i}}) WITH collect(n) AS nodes

@@ -412,7 +412,7 @@ def test_definitions_survive_failover_restart_and_restore(cluster, tmp_path):
         goes_on(restored)
 
 
-@pytest.mark.sanitized(asan=False, tsan=False)  # a crash fails a run under a sanitizer
+@pytest.mark.sanitized(asan=False)  # a crash fails a run under a sanitizer
 @pytest.mark.parametrize("kind", ["before", "after", "job"])
 def test_a_statement_that_crashes_a_member_stays_paused(tmp_path, kind):
     fault = "MATCH (n:Bomb) RETURN graft.test.fault(n.kind, '', 0)"

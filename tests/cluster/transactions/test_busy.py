@@ -13,7 +13,7 @@ import neo4j
 import pytest
 from harness import AUTH, Server, wait_for
 
-pytestmark = pytest.mark.sanitized
+pytestmark = [pytest.mark.sanitized, pytest.mark.concurrent]
 
 USERS = 2000
 HARVEST = (

@@ -12,7 +12,7 @@ import pytest
 from harness import Server, wait_for
 from test_busy import auto, blocked, http
 
-pytestmark = [pytest.mark.sanitized, pytest.mark.races]
+pytestmark = [pytest.mark.sanitized, pytest.mark.concurrent, pytest.mark.races]
 
 LOAD = "MATCH (a:Account {id: $id}) RETURN a.v"
 SAVE = "MATCH (a:Account {id: $id}) SET a.v = $seen + 1"

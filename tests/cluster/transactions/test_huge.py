@@ -410,7 +410,6 @@ def test_the_limit_of_temporary_files(tmp_path, limit, words):
 
 
 @pytest.mark.slow
-@pytest.mark.sanitized(tsan=False)  # the other tests run the same code, and this size takes over 15 minutes
 def test_memory_does_not_grow_with_the_size(tmp_path):
     with Server.standalone(tmp_path, query_memory_mb=16) as server, Graph(wait_format(server.wait_serving())) as db:
         db.plain(INDEX)

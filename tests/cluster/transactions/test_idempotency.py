@@ -16,7 +16,7 @@ from harness import AUTH, Cluster, wait_for
 from test_large import taken
 from test_query_api import ask, code, login
 
-pytestmark = pytest.mark.sanitized
+pytestmark = [pytest.mark.sanitized, pytest.mark.concurrent]
 
 KEY = "graft.idempotencyKey"
 NUMBERS = itertools.count()
