@@ -98,6 +98,11 @@ target_sources(next_lgraph_server PRIVATE replication/members/format.cc)
 target_compile_definitions(next_lgraph_server PRIVATE GRAFT_FORMATS_AHEAD=1)
 
 graft_program(faulty_lgraph_server ${CMAKE_SOURCE_DIR}/tests/cluster/faulty_server.cc DEPS server)
+if(NOT GRAFT_SANITIZER)  # a sanitizer's runtime has to be loaded first
+  add_library(cheap_hashes MODULE EXCLUDE_FROM_ALL ${CMAKE_SOURCE_DIR}/tests/cluster/cheap_hashes.cc)
+  set_target_properties(cheap_hashes PROPERTIES LIBRARY_OUTPUT_DIRECTORY ${CMAKE_BINARY_DIR})
+  target_link_libraries(cheap_hashes PRIVATE argon2)
+endif()
 
 graft_program(lgraph_backup tools/backup/lgraph_backup_main.cc DEPS tools LIBS CLI11::CLI11)
 graft_program(lgraph_server server/server_main.cc DEPS server)

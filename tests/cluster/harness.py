@@ -38,6 +38,7 @@ AUTH = ("admin", "73@TuGraph")
 TEST_KEYS = {"io_threads": 3} if "pytest" in sys.modules else {}
 # With the server's default election timeout of 200 ms, a pause of a busy machine would cause an election.
 STEADY_KEYS = {"bolt_raft_tick_interval": 20, "bolt_raft_election_tick": 100} if "pytest" in sys.modules else {}
+CHEAP_HASHES = BUILD / "libcheap_hashes.so"  # see cheap_hashes.cc; `make check` builds it
 os.environ.pop("GRAFT_PASSWORD", None)  # a developer's own would become that of the servers
 
 
@@ -165,6 +166,8 @@ class Server:
         return server
 
     temporary = False
+    # A test that is about the cost of a password's hash turns this off before the start.
+    cheap_hashes = "pytest" in sys.modules and CHEAP_HASHES.exists()
 
     @property
     def host(self):
@@ -195,9 +198,15 @@ class Server:
             stderr=output,
             stdin=subprocess.DEVNULL,
             start_new_session=True,
+            env=self.environment(),
         )
         output.close()
         return self
+
+    def environment(self):
+        if not self.cheap_hashes:
+            return None
+        return os.environ | {"LD_PRELOAD": f"{os.environ.get('LD_PRELOAD', '')} {CHEAP_HASHES}"}
 
     def command(self, *arguments):
         """Runs the program with this server's configuration until it ends."""
