@@ -1,5 +1,6 @@
 """Set-up for all pytest suites: their helper modules, the order of a parallel run, GRAFT_SLOWDOWN and GRAFT_NO_SKIPS."""
 
+import gc
 import os
 import pathlib
 import sys
@@ -9,6 +10,9 @@ import pytest
 TESTS = pathlib.Path(__file__).resolve().parent
 MODULES = [*TESTS.glob("*/test_*.py"), *TESTS.glob("cluster/*/test_*.py")]
 sys.path[:0] = sorted({str(module.parent) for module in MODULES})
+
+# At its default threshold, the garbage collector takes an eighth of the time that Python needs for these tests.
+gc.set_threshold(50_000)
 
 # The slowest modules start first, so that no worker begins a slow module near the end of the run.
 LONGEST = [
