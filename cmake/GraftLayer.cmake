@@ -36,7 +36,7 @@ function(graft_batch_tests target)
 endfunction()
 
 # Tests with models and generators, and without real timeouts. They can run at low priority.
-set(compute_only_layers storage graph algorithms cypher cypher_scripts generator sim)
+set(compute_only_layers storage graph algorithms cypher cypher_scripts generator reads_law sim)
 set(sharded_layers cypher sim)
 
 # Tells ctest of a layer's test program. scripts/suites.py reads the labels.

@@ -113,6 +113,7 @@ graft_program(graft_sim sim/graft_sim_main.cc DEPS sim LIBS CLI11::CLI11)
 # A program of its own, so that a long run under a sanitizer need not build all of cypher_test.
 graft_test_program(generator SOURCES ${CMAKE_SOURCE_DIR}/tests/generator/generator_test.cc DEPS libraries)
 target_compile_options(generator_test PRIVATE -O1)
+graft_test_program(reads_law SOURCES ${CMAKE_SOURCE_DIR}/tests/generator/reads_law_test.cc DEPS libraries)
 
 if(optimised_build)
   include(ShortSanitizers)

@@ -22,7 +22,10 @@ namespace graft::generator {
 
 class Grammar {
  public:
-  explicit Grammar(const std::string& path) {
+  explicit Grammar(const std::string& path) { read(path); }
+
+  // A rule of the file replaces an earlier rule of the same name.
+  void read(const std::string& path) {
     std::ifstream in(path);
     if (!in) throw std::runtime_error("cannot read " + path);
     for (std::string line, name; std::getline(in, line);) {
@@ -30,6 +33,7 @@ class Grammar {
       if (line[0] != ' ') {
         name = line.substr(0, line.find(" = "));
         line.erase(0, name.size() + 3);
+        rules_.erase(name);
         if (name[0] == '/') patterns_.emplace_back("(?i)" + name.substr(1, name.size() - 2), name);
       }
       for (const absl::string_view choice : absl::StrSplit(line, "¦"))
@@ -66,7 +70,11 @@ class Grammar {
   std::string expand(const std::string& name, Mutator& random) {
     if (const auto computed = computed_.find(name); computed != computed_.end()) return computed->second();
     const std::vector<std::string>& all = choices(name);
-    const std::string& choice = all[++depth_ > kMaxDepth ? 0 : random.next(all.size())];
+    return expand_choice(all[depth_ >= kMaxDepth ? 0 : random.next(all.size())], random);
+  }
+
+  std::string expand_choice(const std::string& choice, Mutator& random) {
+    ++depth_;
     std::string text;
     for (size_t at = 0; at < choice.size(); ++at) {
       const bool quoted = choice[at + 1] == '\'';

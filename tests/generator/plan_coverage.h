@@ -44,13 +44,19 @@ class PlanCoverage {
     for (const char* words : missing_spellings_) ADD_FAILURE() << "No statement has " << words;
     for (int kind = 0; kind <= static_cast<int>(cypher::ClauseKind::kFinish); ++kind)
       EXPECT_TRUE(clauses_.contains(static_cast<cypher::ClauseKind>(kind))) << "No statement has ClauseKind " << kind;
+    check_operators({}, "ran");
     for (int number = 0; number <= static_cast<int>(kMemoize); ++number) {
       const auto op = static_cast<cypher::PlanOp>(number);
-      expect_among(all_, op, "ran");
       if ((traits_of(op).flags & cypher::OperatorTraits::kParallel) != 0) expect_among(parallel_, op, "ran in parallel");
     }
     for (const auto op : {kSort, kEagerAggregation, kDistinct, kEager, kNodeHashJoin, kValueHashJoin})
       expect_among(spilled_, op, "spilled");
+  }
+
+  // Demands only that each operator has been noted, unless it is excused.
+  void check_operators(const std::set<cypher::PlanOp>& excused, const char* event) const {
+    for (int number = 0; number <= static_cast<int>(cypher::PlanOp::kMemoize); ++number)
+      if (const auto op = static_cast<cypher::PlanOp>(number); !excused.contains(op)) expect_among(all_, op, event);
   }
 
  private:

@@ -24,6 +24,7 @@ struct Routine {
   size_t min_arguments = 0, max_arguments = 0;
   std::vector<std::vector<std::string>> arguments{};  // a rule for each type of each argument; the last one repeats
   std::vector<Option> options{};                      // the keys of its configuration, if its errors name them
+  const cypher::FunctionInfo* function = nullptr;
 };
 
 class StatementGenerator {
@@ -51,8 +52,7 @@ class StatementGenerator {
     if (!calls_its_routine(seed)) return expand("WITHOUT_ROUTINE");
     const Routine& routine = routine_of(seed);
     call_ = invocation(routine);
-    static const RE2 variable(R"(\b(n1|n2|r1|p1|x1)\b)");
-    const bool correlated = RE2::PartialMatch(call_, variable);
+    const bool correlated = uses_variables(call_);
     const char* kind = routine.aggregating ? "AGGREGATION" : "FUNCTION";
     if (routine.procedure != nullptr) {
       if (!correlated && random_.next(routine.procedure->server_side ? 2 : 8) == 0) return "CALL " + call_;
@@ -62,6 +62,16 @@ class StatementGenerator {
     }
     call_ = expand(kind);
     return expand(correlated ? "CORRELATED_STATEMENT" : "STATEMENT");
+  }
+
+  // The routine's name with its arguments, without any clause.
+  std::string call_of(const Routine& routine, uint64_t seed) {
+    random_ = Mutator(checksum64(std::to_string(seed)));
+    return invocation(routine);
+  }
+  static bool uses_variables(const std::string& call) {
+    static const RE2 variable(R"(\b(n1|n2|r1|p1|x1)\b)");
+    return RE2::PartialMatch(call, variable);
   }
 
   // The other seeds go to the small languages and the indexes, which few routines lead to.
@@ -82,6 +92,7 @@ class StatementGenerator {
     static const RE2 argument(R"([(,] ?(\w+)(?: = .*?)? :: ([A-Z][A-Z<>| ]*))");
     Routine routine{function.name, nullptr, function.aggregating, static_cast<size_t>(function.min_args),
                     static_cast<size_t>(function.max_args < 0 ? function.min_args + 3 : function.max_args)};
+    routine.function = &function;
     re2::StringPiece rest(function.signature);
     for (std::string name, types; RE2::FindAndConsume(&rest, argument, &name, &types);)
       add_argument(name, types, &routine);
