@@ -63,7 +63,6 @@ class TokenModel {
 
   void describe_all() {
     const graph::Catalog& catalog = view_.catalog();
-    nodes_ ? view_.record_label_read(graph::kNoToken) : view_.record_type_read(graph::kNoToken);
     std::vector<std::pair<uint64_t, uint32_t>> by_size;
     for (const std::string& name : nodes_ ? labels_ : catalog.types()) {
       const uint32_t token = (nodes_ ? catalog.label(name) : catalog.type(name)).value_or(graph::kNoToken);

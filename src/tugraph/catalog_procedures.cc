@@ -143,16 +143,12 @@ std::unique_ptr<ProcedureRows> schema_as_map(const ProcedureCall& call) {
 }
 
 std::unique_ptr<ProcedureRows> meta_count(const ProcedureCall& call) {
-  view_of(call).record_label_read(graph::kNoToken);
-  view_of(call).record_type_read(graph::kNoToken);
   return make_rows({{text("vertex"), count_value(view_of(call).node_count())},
                     {text("edge"), count_value(view_of(call).relationship_count())}});
 }
 
 std::unique_ptr<ProcedureRows> meta_count_detail(const ProcedureCall& call) {
   std::vector<Row> rows;
-  view_of(call).record_label_read(graph::kNoToken);
-  view_of(call).record_type_read(graph::kNoToken);
   const graph::Catalog& catalog = view_of(call).catalog();
   for (const std::string& name : catalog.labels())
     rows.push_back({Value::boolean(true), text(name), count_value(view_of(call).node_count(*catalog.label(name)))});

@@ -99,7 +99,6 @@ std::unique_ptr<ProcedureRows> show_vertex_vector_indexes(const ProcedureCall& c
     const char* distance = options.similarity == VectorSimilarity::kEuclidean ? "l2"
                            : options.similarity == VectorSimilarity::kCosine  ? "cosine"
                                                                               : "ip";
-    view.record_index_read(index.id);
     const auto vectors = static_cast<int64_t>(view.index_entries(index.id));
     const auto unless_hidden = [&](int64_t n) { return view.restriction() == nullptr ? Value::integer(n) : Value(); };
     rows.push_back({Value::string(catalog.label_name(index.labels_or_types[0])),

@@ -9,7 +9,7 @@ QUOTED = re.findall(r"`([^`]+)`", (FOLDER / "README.md").read_text())
 
 
 def test_the_named_tests_exist() -> None:
-    units = "".join(path.read_text() for path in (ROOT / "src").rglob("*_test.cc"))
+    units = "".join(path.read_text() for top in ("src", "tests") for path in (ROOT / top).rglob("*_test.cc"))
     scripts = "".join(path.read_text() for path in (ROOT / "tests/cluster").rglob("test_*.py"))
     known = {".".join(parts) for parts in re.findall(r"^TEST\w*\((\w+),\s*(\w+)\)", units, re.MULTILINE)}
     known.update(re.findall(r"^def (test_\w+)", scripts, re.MULTILINE))

@@ -165,7 +165,6 @@ Value count_nodes(QueryContext& context, Arguments args) {
   Value types = option_of(value_at(args, 1), "includeRels");
   if (types.is_null()) types = option_of(value_at(args, 1), "rels");
   const graph::GraphView& view = context.view();
-  view.record_label_read(graph::kNoToken);
   uint64_t count = 0;
   absl::flat_hash_set<graph::NodeId> linked;
   for (const std::string& name : view.catalog().labels()) {

@@ -8,6 +8,7 @@
 #include "cypher/procedures/builtin.h"
 #include "cypher/procedures/entity_changes.h"
 #include "graph/read/equal_seek.h"
+#include "graph/read/unrecorded_counts.h"
 
 namespace graft::cypher {
 namespace {
@@ -74,7 +75,7 @@ std::unique_ptr<graph::NodeCursor> candidates(const GraphView& view, const std::
   if (!key.empty()) return graph::seek_equal(view, best, key);
   if (labels.empty()) return view.scan_nodes();
   return view.scan_nodes(*std::min_element(labels.begin(), labels.end(), [&](graph::LabelId a, graph::LabelId b) {
-    return view.everything().node_count(a) < view.everything().node_count(b);
+    return graph::UnrecordedCounts(view).nodes(a) < graph::UnrecordedCounts(view).nodes(b);
   }));
 }
 

@@ -260,8 +260,6 @@ std::unique_ptr<ProcedureRows> meta_graph(const ProcedureCall& call) {
 std::unique_ptr<ProcedureRows> meta_stats(const ProcedureCall& call) {
   const graph::GraphView& view = *call.caller.view;
   const graph::Catalog& catalog = view.catalog();
-  view.record_label_read(graph::kNoToken);
-  view.record_type_read(graph::kNoToken);
   Map labels, patterns, types;
   const std::vector<std::string> label_names = catalog.labels();
   for (const std::string& name : label_names)

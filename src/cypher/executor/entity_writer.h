@@ -92,14 +92,24 @@ class SetWriter {
   bool empty() const { return items_.empty(); }
 
  private:
+  struct Operand {  // of an increment
+    EvaluatorPtr evaluator;
+    bool is_subtracted = false;
+  };
+  struct NewValue {
+    graph::Value value;
+    std::vector<graph::Value> addends{};  // empty unless the value is the sum of an increment
+  };
   struct Item {
     const SetItem* item;
     EvaluatorPtr target, key, value;
     LabelNames labels;
     LateToken property;
-    bool is_increment = false;
+    std::optional<std::vector<Operand>> operands{};  // see operands_of()
   };
-  graph::Value evaluate(const Frame& frame, const graph::Value& entity, Item& item);
+  const std::vector<Operand>& operands_of(Item& item);
+  NewValue evaluate(const Frame& frame, const graph::Value& entity, Item& item);
+  void increment(const graph::Value& entity, graph::PropertyKeyId key, const NewValue& sum);
   size_t set_together(const Frame& frame, const graph::Value& entity, size_t first);
   void set_dynamic(const graph::Value& entity, const graph::Value& key, const graph::Value& value);
   void set_property(const graph::Value& entity, LateToken& key, const graph::Value& value);
@@ -109,6 +119,7 @@ class SetWriter {
 
   Executor& executor_;
   QueryContext& context_;
+  const std::vector<SetItem>& set_items_;
   bool remove_;
   std::vector<Item> items_;
   PropertyKeys keys_;

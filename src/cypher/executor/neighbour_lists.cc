@@ -5,6 +5,7 @@
 
 #include "graph/read/relabelling.h"
 #include "graph/read/restricted_reads.h"
+#include "graph/read/unrecorded_counts.h"
 
 namespace graft::cypher {
 
@@ -100,15 +101,15 @@ namespace {
 // Whether the counts show that every relationship of the edge leads to a node with the label.
 bool always_leads_to(QueryContext& context, const ListReader& reader, graph::LabelId label) {
   if (reader.ids().empty()) return false;
-  const graph::GraphView& view = context.view().everything();  // if true for all, true for the visible ones
+  const graph::UnrecordedCounts counts(context.view());  // if true for all, true for the visible ones
   for (graph::TypeId type : reader.ids()) {
     for (Direction far : {Direction::kOutgoing, Direction::kIncoming}) {
       if (reader.edge.direction == far)
         continue;  // an outgoing edge leads to the end node, which is counted under kIncoming
-      if (view.relationship_count(label, type, far) != view.relationship_count(type)) return false;
+      if (counts.relationships(label, type, far) != counts.relationships(type)) return false;
     }
   }
-  view.record_label_read(graph::relabelling_of(label));  // counts do not record what they read: see GraphView
+  context.view().record_label_read(graph::relabelling_of(label));
   return true;
 }
 

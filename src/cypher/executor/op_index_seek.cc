@@ -6,6 +6,7 @@
 #include "cypher/executor/operators.h"
 #include "cypher/executor/relationship_rows.h"
 #include "cypher/executor/seek/index_reader.h"
+#include "graph/read/unrecorded_counts.h"
 
 namespace graft::cypher {
 
@@ -40,8 +41,9 @@ class IndexSeek final : public Operator {
   bool indexes_all() const {
     const graph::GraphView& view = context().view();
     const uint32_t token = seek_.label_or_type.id;
+    const graph::UnrecordedCounts counts(view);
     if (view.access() != nullptr ||
-        view.index_entries(seek_.index) != (nodes_ ? view.node_count(token) : view.relationship_count(token)))
+        counts.index_entries(seek_.index) != (nodes_ ? counts.nodes(token) : counts.relationships(token)))
       return false;
     nodes_ ? view.record_label_read(token) : view.record_type_read(token);
     view.record_index_read(seek_.index);

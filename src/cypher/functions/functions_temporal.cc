@@ -35,6 +35,10 @@ Value at_statement(QueryContext& context, Arguments args) {
   return at_moment(type, context.statement_time(), args);
 }
 template <ValueType type>
+Value at_transaction(QueryContext& context, Arguments args) {
+  return at_moment(type, context.transaction_time(), args);
+}
+template <ValueType type>
 Value at_once(QueryContext& context, Arguments args) {
   return at_moment(type, context.now(), args);
 }
@@ -51,10 +55,10 @@ template <ValueType type>
 void add_type(FunctionTable& t, const std::string& name, const std::string& result) {
   t.scalar(name + "(input = now :: ANY, pattern = ISO :: STRING) :: " + result, "Temporal", construct<type>,
            "Makes a " + result + " from text, a map or another temporal value.", kUsesClock);
-  for (const char* clock : {".statement", ".transaction"}) {
-    t.scalar(name + clock + "(timezone = UTC :: STRING) :: " + result, "Temporal", at_statement<type>,
-             "The time of the statement.", kUsesClock);
-  }
+  t.scalar(name + ".statement(timezone = UTC :: STRING) :: " + result, "Temporal", at_statement<type>,
+           "The time of the statement.", kUsesClock);
+  t.scalar(name + ".transaction(timezone = UTC :: STRING) :: " + result, "Temporal", at_transaction<type>,
+           "The time at which the transaction first read the clock.", kUsesClock);
   t.scalar(name + ".realtime(timezone = UTC :: STRING) :: " + result, "Temporal", at_once<type>, "This very moment.",
            kVolatile);
   t.scalar(name + ".truncate(unit :: STRING, input = now :: TEMPORAL, fields = null :: MAP) :: " + result, "Temporal",

@@ -64,8 +64,6 @@ class Summarizer {
       : context_(call.query), view_(*call.caller.view), catalog_(view_.catalog()), config_(config) {}
 
   GraphSummary run() {
-    view_.record_label_read(graph::kNoToken);
-    view_.record_type_read(graph::kNoToken);
     GraphSummary summary;
     for (const std::string& name : catalog_.labels()) {
       const graph::LabelId id = *catalog_.label(name);

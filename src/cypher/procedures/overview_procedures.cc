@@ -143,8 +143,6 @@ Value schema_node(QueryContext& context, const graph::Catalog& catalog, graph::L
 std::unique_ptr<ProcedureRows> visualization(const ProcedureCall& call) {
   const graph::GraphView& view = *call.caller.view;
   const graph::Catalog& catalog = view.catalog();
-  view.record_label_read(graph::kNoToken);
-  view.record_type_read(graph::kNoToken);
   std::map<graph::LabelId, Value> by_label;
   const auto node_of = [&](graph::LabelId label) {
     Value& node = by_label[label];

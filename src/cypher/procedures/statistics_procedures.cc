@@ -112,8 +112,6 @@ std::unique_ptr<ProcedureRows> retrieve_statistics(const ProcedureCall& call) {
     throw_error(ErrorCode::kInvalidOptions, "Unknown section " + graph::to_text(call.arguments[0]) +
                                                 ", known sections are [GRAPH COUNTS, TOKENS, QUERIES]");
   }
-  view.record_label_read(graph::kNoToken);
-  view.record_type_read(graph::kNoToken);
   return make_rows({{Value::string(section), Value::map({{"nodes", node_statistics(view)},
                                                          {"relationships", relationship_statistics(call)},
                                                          {"indexes", index_statistics(view)},

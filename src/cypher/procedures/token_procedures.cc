@@ -14,7 +14,6 @@ std::vector<Row> names_in_use(const ProcedureCall& call, EntityKind entity) {
   std::vector<Row> rows;
   for (const std::string& name : nodes ? catalog.labels() : catalog.types()) {
     const uint32_t token = (nodes ? catalog.label(name) : catalog.type(name)).value_or(graph::kNoToken);
-    nodes ? view.record_label_read(token) : view.record_type_read(token);
     const uint64_t count = nodes ? view.node_count(token) : view.relationship_count(token);
     if (count > 0 || catalog.schema(entity, token) != nullptr) rows.push_back({Value::string(name)});
   }

@@ -194,6 +194,9 @@ struct StateBetweenRuns {
 struct ExecutionOptions : ExecutionLimits, ExecutionServices, StateBetweenRuns {
   std::vector<std::pair<std::string, graph::Value>> parameters;
   const graph::DeletedEntities* deleted_entities = nullptr;  // among the parameters of a trigger; null: none
+  // The first time that a statement of an explicit transaction has read from the clock, and 0 before that. Null: the
+  // statement is a transaction of its own.
+  std::shared_ptr<env::Duration> transaction_time;
   std::string database = "neo4j";
   std::string moment;  // of the database's past that the view shows (moment_text.h); empty: the present
   ProcedureContext procedure_context;

@@ -114,7 +114,11 @@ uint64_t QueryContext::random() {
 env::Duration QueryContext::now() const {
   if (options_.clock == nullptr) throw_error(ErrorCode::kSemantic, "The clock is not available here");
   // Date-times with whole microseconds fit into a word (graph/value/date_time_word.h).
-  return std::chrono::floor<std::chrono::microseconds>(options_.clock->wall());
+  const env::Duration time = std::chrono::floor<std::chrono::microseconds>(options_.clock->wall());
+  // Helpers only read the transaction's time, because their statement has asked the clock before they began.
+  if (options_.transaction_time != nullptr && *options_.transaction_time == env::Duration{0})
+    *options_.transaction_time = time;
+  return time;
 }
 
 env::Duration QueryContext::monotonic() const {
@@ -124,6 +128,11 @@ env::Duration QueryContext::monotonic() const {
 env::Duration QueryContext::statement_time() {
   if (statement_time_ == env::Duration{0}) statement_time_ = now();
   return statement_time_;
+}
+
+env::Duration QueryContext::transaction_time() {
+  const env::Duration own = statement_time();
+  return options_.transaction_time == nullptr ? own : *options_.transaction_time;
 }
 
 void QueryContext::tick() { WorkMeter::steps(kStepsPerTick); }

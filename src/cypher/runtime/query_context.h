@@ -74,8 +74,9 @@ class QueryContext {
     std::swap(options_.nesting, *nesting);
   }
   uint64_t random();
-  env::Duration statement_time();  // wall clock, the same throughout the statement
-  env::Duration now() const;       // wall clock
+  env::Duration statement_time();    // wall clock, the same throughout the statement
+  env::Duration transaction_time();  // the same throughout the transaction
+  env::Duration now() const;         // wall clock
   env::Duration monotonic() const;
   // When the statement's time ends, by monotonic(); 0: never. Helpers keep the deadline that they began with.
   env::Duration deadline() const { return deadline_; }

@@ -4,6 +4,7 @@
 #include <cstring>
 
 #include "graph/read/stored_format.h"
+#include "graph/read/unrecorded_counts.h"
 
 namespace graft::graph {
 namespace {
@@ -217,7 +218,7 @@ class HistoryWriter {
 bool was_empty_before(const EventDraft& events, const GraphView& after) {
   const EventCounts& counts = events.counts();
   return counts[static_cast<size_t>(EventType::kNodeDeleted)] == 0 &&
-         counts[static_cast<size_t>(EventType::kNodeCreated)] == after.node_count();
+         counts[static_cast<size_t>(EventType::kNodeCreated)] == UnrecordedCounts(after).nodes();
 }
 
 }  // namespace

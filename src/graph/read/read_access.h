@@ -14,6 +14,8 @@
 #include <memory>
 #include <optional>
 #include <span>
+#include <string>
+#include <string_view>
 #include <vector>
 
 #include "base/mutex.h"
@@ -37,7 +39,8 @@ class TokenPrivilege {
   // Whether every element with this label is covered, whatever its other labels are.
   bool covers_all_with(uint32_t label) const;
   bool denies(uint32_t label_or_type) const;
-  bool grants(uint32_t label_or_type) const;  // without regard to denials
+  bool grants(uint32_t label_or_type) const;                         // without regard to denials
+  const std::vector<uint32_t>& granted() const { return granted_; }  // by name
 
  private:
   std::vector<uint32_t> granted_, denied_;  // sorted
@@ -81,6 +84,9 @@ class ReadAccess {
 
   // Equal for equal rules, never 0: cached plans differ by it.
   uint64_t id() const { return id_; }
+  const AccessRules& rules() const { return rules_; }
+  // Whether an entity with these labels, or of this type, is visible, and its property too unless `key` is empty.
+  bool shows(EntityKind kind, std::span<const std::string> labels_or_type, std::string_view key) const;
   std::shared_ptr<const AccessFilter> filter(const CatalogData& catalog) const;
 
  private:

@@ -193,23 +193,45 @@ void ReadSet::read_property(uint64_t id, bool relationship, PropertyKeyId key) {
   const uint64_t kind = kind_of(kProperty, key, relationship);
   const uint64_t property =
       key == kNoToken ? entity_term(kAllProperties, id, relationship) : entity_term(kProperty, id, relationship, key);
-  if (property == expected_increment_) [[unlikely]] {
+  if (property == expected_increment_.property) [[unlikely]] {
+    if (!is_counter(property)) increments_.push_back(expected_increment_);
     end_increment();
-    if (std::ranges::find(increments_, property) == increments_.end()) increments_.push_back(property);
     read(entity_term(kPropertyRemoval, id, relationship, key), kind);
   } else if (read(property, kind)) {
     log_.back().wider_term = entity_term(kAllProperties, id, relationship);
   }
 }
 
-void ReadSet::begin_increment(uint64_t id, bool relationship, PropertyKeyId key) {
-  if (is_interactive_ && increments_.size() < kMaxIncrements)
-    expected_increment_ = entity_term(kProperty, id, relationship, key);
+bool ReadSet::is_counter(uint64_t property) const {
+  return std::ranges::find(increments_, property, &Increment::property) != increments_.end();
 }
 
-void ReadSet::merge_increments() {
-  for (const uint64_t property : std::exchange(increments_, {})) terms_.add(property);
+bool ReadSet::begin_increment(uint64_t id, bool relationship, PropertyKeyId key) {
+  if (!is_interactive_) return false;
+  const uint64_t property = entity_term(kProperty, id, relationship, key);
+  if (increments_.size() == kMaxIncrements && !is_counter(property)) return false;
+  expected_increment_ = {property, entity_term(kAllProperties, id, relationship), key};
+  return true;
 }
+
+bool ReadSet::increments_key(PropertyKeyId key) const {
+  return std::ranges::find(increments_, key, &Increment::key) != increments_.end();
+}
+
+TermSet ReadSet::counters() const {
+  TermSet written;
+  for (const Increment& increment : increments_) {
+    written.add(increment.property);
+    written.add(increment.all_properties);
+  }
+  return written;
+}
+
+void ReadSet::read_counters() {
+  for (const Increment& increment : increments_) terms_.add(increment.property);
+}
+
+bool ReadSet::has_read_index(IndexId index) const { return terms_.contains(term(kIndexExists, index)); }
 
 void ReadSet::add_lock_term(uint64_t id, bool relationship, bool exclusive) {
   has_locks_ = true;
@@ -232,7 +254,7 @@ bool ReadSet::note_store(uint64_t id, bool relationship, PropertyKeyId key, bool
   if (changes_value && !is_interactive_) return true;
   const uint64_t property = entity_term(kProperty, id, relationship, key);
   if (!is_interactive_) return !terms_.contains(property);
-  if (changes_value && std::ranges::find(increments_, property) != increments_.end()) return true;
+  if (changes_value && is_counter(property)) return true;
   terms_.add(entity_term(kPropertyLock, id, relationship, key));
   exclusive_locks_.add(entity_term(kPropertyLock, id, relationship, key));
   outline_.add(kind_of(kProperty, key, relationship));
@@ -445,7 +467,6 @@ bool conflicts(const ReadSet& read, const WriteSet& written) {
   const bool only_records = written.system_records_written_ && written.size() == 1 && !written.has_written_everything();
   if (read.whole_graph_ && only_records) return read.system_records_read_;
   return read.terms_.meets(written.terms_) ||
-         std::ranges::any_of(read.increments_, [&](uint64_t property) { return written.wrote(property); }) ||
          std::ranges::any_of(read.ranges_, [&](const IndexRangeRead& range) { return written.wrote_within(range); });
 }
 

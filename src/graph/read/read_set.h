@@ -45,6 +45,7 @@ class TermSet {
   using WordVisitor = absl::FunctionRef<void(uint64_t key, uint64_t bits)>;
   void for_each_word(WordVisitor visit) const;  // visits nothing if is_everything()
   void add(const TermSet& other);
+  TermSet without(const TermSet& other) const;
   TermSet take_news();         // at least the terms that were added since the last call
   bool is_consistent() const;  // for GRAFT_DCHECK: every word can be found, and the counts are right
   size_t heap_bytes() const;
@@ -149,14 +150,24 @@ class ReadSet {
   void make_interactive() { is_interactive_ = true; }
   std::vector<LoggedRead> take_log();
 
-  // An increment reads a number only to store a sum in its place, so a client cannot notice a concurrent increment.
-  // Such a read is not among terms(), although conflicts() takes it into account.
-  void begin_increment(uint64_t id, bool relationship, PropertyKeyId key);  // concerns the next read of the property
-  void end_increment() { expected_increment_ = 0; }
-  void merge_increments();  // turns the increments so far into plain reads
+  // An increment reads a number, its counter, only to store a sum in its place. A replay adds to the newer number
+  // (GraphMutations::increment_property), so that read is no term, and conflicts only with the counter's removal.
+  // begin_increment() concerns the next read of the property, and returns false if that will be a plain read.
+  bool begin_increment(uint64_t id, bool relationship, PropertyKeyId key);
+  void end_increment() { expected_increment_.property = 0; }
+  bool has_increments() const { return !increments_.empty(); }
+  bool increments_key(PropertyKeyId key) const;
+  TermSet counters() const;  // the terms that the increments so far have written
+  void read_counters();      // adds plain reads of them
+  bool has_read_index(IndexId index) const;
 
  private:
   friend bool conflicts(const ReadSet& read, const class WriteSet& written);
+  struct Increment {
+    uint64_t property = 0, all_properties = 0;  // terms
+    PropertyKeyId key = kNoToken;
+  };
+  bool is_counter(uint64_t property) const;
   bool read(uint64_t term, uint64_t kind);
   bool try_log(uint64_t term, uint64_t kind);
   void read_index(IndexId index);
@@ -171,8 +182,8 @@ class ReadSet {
   IndexId last_index_ = kNoToken;  // of the last read_index()
   std::vector<LoggedRead> log_;
   std::vector<uint64_t> full_kinds_;  // the log takes no more reads of these kinds
-  std::vector<uint64_t> increments_;
-  uint64_t expected_increment_ = 0;
+  std::vector<Increment> increments_;
+  Increment expected_increment_;
   bool is_interactive_ = false, has_locks_ = false;
   bool system_records_read_ = false;
   bool rules_read_ = false;
@@ -205,6 +216,8 @@ class WriteSet {
   bool overwrites(const LoggedRead& read) const;
   void add(const WriteSet& other);
   void add_locks(const ReadSet& read) { terms_.add(read.exclusive_locks()); }
+  void add_terms(const TermSet& terms) { terms_.add(terms); }
+  void remove_terms(const TermSet& terms) { terms_ = terms_.without(terms); }
   WriteSet take_news();  // at least the writes since the last call
   bool is_consistent() const { return terms_.is_consistent(); }
   bool has_written_system_records() const { return system_records_written_; }

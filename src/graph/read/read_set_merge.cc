@@ -21,6 +21,15 @@ void TermSet::add(const TermSet& other) {
     if (word.bits != 0) add_word(word.key, word.bits);
 }
 
+TermSet TermSet::without(const TermSet& other) const {
+  if (everything_ || other.used_ == 0) return *this;
+  TermSet rest;
+  while (rest.words_.size() < words_.size()) rest.grow();
+  for_each_word(
+      [&](uint64_t key, uint64_t bits) { rest.add_word(key, bits & ~other.words_[other.place_of(key)].bits); });
+  return rest;
+}
+
 TermSet TermSet::take_news() {
   TermSet news;
   if (!std::exchange(keeps_news_, true) || everything_) news.add(*this);

@@ -5,6 +5,7 @@
 
 #include "graph/read/hidden_values.h"
 #include "graph/read/pair_unique.h"
+#include "graph/read/relabelling.h"
 #include "graph/read/restricted_reads.h"
 
 namespace graft::graph {
@@ -22,6 +23,11 @@ bool RestrictedCatalog::shows_label(LabelId label) const {
   for (LabelSetId id = 1; id < sets.size(); ++id) {
     const std::vector<LabelId>& set = sets.set(id);
     if (std::binary_search(set.begin(), set.end(), label) && traverse.covers(set)) return true;
+  }
+  // The label becomes known when a node gets it beside a granted label, or gets a granted label beside it.
+  if (!strict_) {
+    reads_.everything().record_label_read(label);
+    for (const LabelId granted : traverse.granted()) reads_.everything().record_label_read(relabelling_of(granted));
   }
   return false;
 }

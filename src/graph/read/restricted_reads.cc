@@ -12,7 +12,15 @@ RestrictedReads::RestrictedReads(GraphView everything, std::shared_ptr<const Rea
       access_(std::move(access)),
       filter_(access_->filter(all_.catalog_data())),
       catalog_(*this, false),
-      planning_catalog_(*this, true) {}
+      planning_catalog_(*this, true) {
+  if (all_.is_version()) return;
+  // A rule has no effect until its name exists. The look-up records a missing name, whose first use then conflicts.
+  for (const AccessRule& rule : access_->rules()) {
+    if (rule.name.empty()) continue;
+    if (rule.kind == EntityKind::kNode) all_.catalog().label(rule.name);
+    else all_.catalog().type(rule.name);
+  }
+}
 
 bool RestrictedReads::covers(const TokenPrivilege& privilege, NodeId id, const std::vector<LabelId>& labels) const {
   if (!privilege.covers(labels)) return false;

@@ -214,41 +214,6 @@ void GraphView::prefetch_property(EntityKind kind, std::span<const uint64_t> ids
   if (key < kMaxPropertyKeys) ColumnReader(reader_, meta_->generation, kind, key).prefetch(ids);
 }
 
-uint64_t GraphView::counter(LocalTable table, storage::PageNo no, uint32_t index) const {
-  if (open_ != nullptr) open_->pending->write_counts();
-  storage::PageView view = page(table, no);
-  return view.data() == nullptr ? 0 : reinterpret_cast<const uint64_t*>(view.data())[index];
-}
-
-uint64_t GraphView::node_count() const {
-  return restriction_ != nullptr ? restriction_->node_count() : meta_->node_count;
-}
-
-uint64_t GraphView::relationship_count() const {
-  return restriction_ != nullptr ? restriction_->relationship_count() : meta_->relationship_count;
-}
-
-uint64_t GraphView::node_count(LabelId label) const {
-  if (restriction_ != nullptr) return restriction_->node_count(label);
-  if (label >= kMaxTokens) return 0;
-  return counter(LocalTable::kLabelCounts, label / kCountersPerPage, label % kCountersPerPage);
-}
-
-uint64_t GraphView::relationship_count(TypeId type) const {
-  if (restriction_ != nullptr) return restriction_->relationship_count(type);
-  if (type >= kMaxTokens) return 0;
-  return counter(LocalTable::kTypeCounts, type / kCountersPerPage, type % kCountersPerPage);
-}
-
-uint64_t GraphView::relationship_count(LabelId label, TypeId type, Direction direction) const {
-  if (restriction_ != nullptr) return restriction_->relationship_count(label, type, direction);
-  if (label >= kMaxTokens || type >= kMaxTokens) return 0;
-  if (direction == Direction::kBoth)
-    return relationship_count(label, type, Direction::kOutgoing) +
-           relationship_count(label, type, Direction::kIncoming);
-  return counter(LocalTable::kPairCounts, pair_count_page(label, direction, type), type % kCountersPerPage);
-}
-
 void GraphView::record_label_read(LabelId label_or_none) const {
   if (read_set_ != nullptr) read_set_->read_label_scan(label_or_none);
 }
@@ -257,8 +222,9 @@ void GraphView::record_type_read(TypeId type_or_none) const {
   if (read_set_ != nullptr) read_set_->read_type_scan(type_or_none);
 }
 
-void GraphView::record_index_read(IndexId index) const {
+RecordedRead GraphView::record_index_read(IndexId index) const {
   if (read_set_ != nullptr) read_set_->read_index_range(index, {}, {});
+  return RecordedRead();
 }
 
 void GraphView::record_lock(EntityKind kind, uint64_t id, bool exclusive) const {

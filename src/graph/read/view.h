@@ -26,6 +26,7 @@ struct OpenGraph;
 class LabelSets;
 class ReadAccess;
 class RestrictedReads;
+class UnrecordedCounts;
 class VisibleNeighbours;
 
 struct RelationshipRecord {
@@ -134,6 +135,13 @@ struct IndexBound {
   bool inclusive = true;
 };
 
+// Only a GraphView makes this proof that a read of an index is in the read set. A search that takes the index's pages
+// itself, instead of a cursor of the view, demands the proof.
+class RecordedRead {
+  friend class GraphView;
+  explicit RecordedRead() = default;
+};
+
 using PropertyList = std::vector<std::pair<PropertyKeyId, Value>>;
 
 class GraphView {  // many methods: every read passes here, so that read sets and restrictions miss none
@@ -233,8 +241,8 @@ class GraphView {  // many methods: every read passes here, so that read sets an
                                           bool descending) const;
   std::unique_ptr<NodeCursor> index_prefix(IndexId index, std::string_view prefix) const;
 
-  // Exact counts, O(1). Not recorded in the read set, since planners use them: a query answered from a count must call
-  // record_label_read or record_type_read for everything the count covers (kNoToken: all nodes or relationships).
+  // Exact counts, which take constant time unless the view is restricted. Like every read, a count is recorded in the
+  // read set. A planner takes its counts from UnrecordedCounts instead.
   uint64_t node_count() const;
   uint64_t node_count(LabelId label) const;
   uint64_t relationship_count() const;
@@ -242,14 +250,15 @@ class GraphView {  // many methods: every read passes here, so that read sets an
   // Relationships of `type` whose start (kOutgoing) or end (kIncoming) has `label`.
   uint64_t relationship_count(LabelId label, TypeId type, Direction direction) const;
   uint64_t index_entries(IndexId index) const;
+  uint64_t index_distinct(IndexId index) const;  // an estimate
   // While an index is being populated: the next entity to process, and the progress in percent.
   uint64_t index_progress(IndexId index) const;
   double index_populated_percent(const IndexDefinition& index) const;
-  uint64_t index_distinct(IndexId index) const;  // an estimate
 
   void record_label_read(LabelId label_or_none) const;
   void record_type_read(TypeId type_or_none) const;
-  void record_index_read(IndexId index) const;                           // the whole index
+  RecordedRead record_index_read(IndexId index) const;  // the whole index
+  RecordedRead record_index_range(IndexId index, const IndexBound& lower, const IndexBound& upper) const;
   void record_lock(EntityKind kind, uint64_t id, bool exclusive) const;  // see ReadSet::lock
   void record_property_reads(EntityKind kind, std::span<const uint64_t> ids, PropertyKeyId key) const;
 
@@ -305,13 +314,13 @@ class GraphView {  // many methods: every read passes here, so that read sets an
   void note_adjacency(NodeId id, Direction direction, std::span<const TypeId> types) const;
   void note_between(NodeId from, NodeId to, Direction direction, std::span<const TypeId> types) const;
   void expand_visible(NodeId id, Direction direction, std::span<const TypeId> types, NeighbourCursor* cursor) const;
-  uint64_t counter(LocalTable table, storage::PageNo page_no, uint32_t index) const;
   // Of at most kPrefetchNodes nodes of a version, in one direction. Also prefetches the start of each.
   void find_sections(std::span<const NodeId> ids, Direction direction, AdjacencySection* out) const;
   void open_section(NodeId id, Direction direction, std::span<const TypeId> types, AdjacencySection section,
                     NeighbourCursor* cursor) const;
   friend class NeighbourBatch;
   friend class NeighbourCursor;
+  friend class UnrecordedCounts;
 
   storage::VersionRef version_;  // empty in a transaction
   const OpenGraph* open_ = nullptr;

@@ -17,6 +17,7 @@
 #include "graph/read/open_graph.h"
 #include "graph/read/read_set.h"
 #include "graph/read/restricted_reads.h"
+#include "graph/read/unrecorded_counts.h"
 #include "graph/read/view.h"
 
 namespace graft::graph {
@@ -200,6 +201,27 @@ void comparable_range(const IndexBound& bound, std::string* low, std::string* hi
   }
 }
 
+// Null bounds are open. Returns nullopt if no key can lie between the bounds.
+std::optional<KeyRange> range_between(const IndexBound* lower, const IndexBound* upper) {
+  std::string low, high;  // high empty: no bound
+  auto narrow = [&](const std::string& from, const std::string& to) {
+    low = std::max(low, from);
+    if (high.empty() || (!to.empty() && to < high)) high = to;
+  };
+  for (const IndexBound* bound : {lower, upper}) {
+    if (bound == nullptr) continue;
+    if (incomparable(bound->values)) return std::nullopt;
+    std::string from, to;
+    comparable_range(*bound, &from, &to);
+    narrow(from, to);
+    std::string key = encode_values(bound->values);
+    if (bound == lower) narrow(bound->inclusive ? key : after_prefix(key), {});
+    else narrow({}, bound->inclusive ? after_prefix(key) : key);
+  }
+  if (!high.empty() && high <= low) return std::nullopt;
+  return KeyRange{std::move(low), std::move(high)};
+}
+
 }  // namespace
 
 std::unique_ptr<NodeCursor> GraphView::index_seek(IndexId index, std::span<const Value> values) const {
@@ -278,24 +300,17 @@ std::unique_ptr<NodeCursor> GraphView::index_range(IndexId index, const IndexBou
                                                    bool descending) const {
   if (restriction_ != nullptr)
     return restriction_->visible_entries(index, everything().index_range(index, lower, upper, descending));
-  std::string low, high;  // high empty: no bound
-  auto narrow = [&](const std::string& from, const std::string& to) {
-    low = std::max(low, from);
-    if (high.empty() || (!to.empty() && to < high)) high = to;
-  };
-  for (const IndexBound* bound : {lower, upper}) {
-    if (bound == nullptr) continue;
-    if (incomparable(bound->values)) return std::make_unique<NoEntries>();
-    std::string from, to;
-    comparable_range(*bound, &from, &to);
-    narrow(from, to);
-    std::string key = encode_values(bound->values);
-    if (bound == lower) narrow(bound->inclusive ? key : after_prefix(key), {});
-    else narrow({}, bound->inclusive ? after_prefix(key) : key);
+  std::optional<KeyRange> range = range_between(lower, upper);
+  if (!range) return std::make_unique<NoEntries>();
+  return std::make_unique<IndexScan>(*this, open_, read_set_.get(), index, *std::move(range), descending, false);
+}
+
+RecordedRead GraphView::record_index_range(IndexId index, const IndexBound& lower, const IndexBound& upper) const {
+  if (const auto range = read_set_ == nullptr ? std::nullopt : range_between(&lower, &upper)) {
+    const KeyRange entries = range->cut();
+    read_set_->read_index_range(index, entries.low, entries.high);
   }
-  if (!high.empty() && high <= low) return std::make_unique<NoEntries>();
-  return std::make_unique<IndexScan>(*this, open_, read_set_.get(), index, KeyRange{std::move(low), std::move(high)},
-                                     descending, false);
+  return RecordedRead();
 }
 
 std::unique_ptr<NodeCursor> GraphView::index_prefix(IndexId index, std::string_view prefix) const {
@@ -319,19 +334,9 @@ double GraphView::index_populated_percent(const IndexDefinition& index) const {
   const DenseIds ids(*this, index.entity);
   if (index.state == IndexState::kFailed || ids.size() == 0) return 0.0;
   const SortedBuild build(reader_, *meta_, index.id);
-  if (build.is_merging()) return 50.0 + 49.9 * build.merged_share(index_entries(index.id));
+  if (build.is_merging()) return 50.0 + 49.9 * build.merged_share(UnrecordedCounts(*this).index_entries(index.id));
   return (build.exists() ? 50.0 : 100.0) * static_cast<double>(ids.positions_below(index_progress(index.id))) /
          static_cast<double>(ids.size());
-}
-
-uint64_t GraphView::index_entries(IndexId index) const {
-  if (open_ != nullptr) open_->pending->write_index(index);
-  return read_tree_header(reader_, index_table(meta_->generation, index)).entries;
-}
-
-uint64_t GraphView::index_distinct(IndexId index) const {
-  if (open_ != nullptr) open_->pending->write_index(index);
-  return read_tree_header(reader_, index_table(meta_->generation, index)).distinct;
 }
 
 }  // namespace graft::graph

@@ -5,6 +5,7 @@
 
 #include "graph/read/block_sequence.h"
 #include "graph/read/dense_ids.h"
+#include "graph/read/unrecorded_counts.h"
 #include "graph/read/view.h"
 
 namespace graft::graph {
@@ -83,8 +84,7 @@ GraphView GraphView::unrecorded() const {
 std::vector<uint64_t> GraphView::sample(EntityKind entity, uint32_t token, size_t wanted) const {
   const bool nodes = entity == EntityKind::kNode, any = token == kNoToken;
   const GraphView& all = everything();
-  const uint64_t count = nodes ? (any ? all.node_count() : all.node_count(token))
-                               : (any ? all.relationship_count() : all.relationship_count(token));
+  const uint64_t count = UnrecordedCounts(*this).entities(entity, token);
   std::vector<uint64_t> out;
   if (count == 0 || wanted == 0) return out;
   const GraphView seen = unrecorded();

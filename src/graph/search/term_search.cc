@@ -19,7 +19,7 @@ namespace {
 // the entities of earlier rounds, because the transaction's own writes may have merged the segments in between.
 class TermSearch : public NodeCursor {
  public:
-  TermSearch(const GraphView& view, IndexId index) : view_(view), index_(index) {}
+  TermSearch(const GraphView& view, IndexId index, RecordedRead) : view_(view), index_(index) {}
 
   size_t next(std::span<NodeId> out) final {
     if (given_ == found_.size() && !finished_) run_round();
@@ -81,7 +81,8 @@ class TermSearch : public NodeCursor {
 // A match has every n-gram of the part, so the rarest n-gram is enough. A short part is a prefix of n-grams.
 class SubstringSearch final : public TermSearch {
  public:
-  SubstringSearch(const GraphView& view, IndexId index, std::string_view part) : TermSearch(view, index) {
+  SubstringSearch(const GraphView& view, IndexId index, std::string_view part)
+      : TermSearch(view, index, view.record_index_read(index)) {
     constexpr size_t kMaxGrams = 32;
     grams_.emplace_back(part.substr(0, kGramBytes));
     for (size_t at = 1; at + kGramBytes <= part.size(); ++at) {
@@ -130,8 +131,8 @@ class SubstringSearch final : public TermSearch {
 // Follows the curve through each box, and seeks across the stretches outside.
 class AreaSearch final : public TermSearch {
  public:
-  AreaSearch(const GraphView& view, IndexId index, std::span<const PointBox> boxes)
-      : TermSearch(view, index), srid_(boxes[0].low.srid) {
+  AreaSearch(const GraphView& view, IndexId index, std::span<const PointBox> boxes, RecordedRead around_boxes)
+      : TermSearch(view, index, around_boxes), srid_(boxes[0].low.srid) {
     for (const PointBox& corners : boxes) {
       const ZBox box(corners.low, corners.high);
       areas_.push_back({box, point_term(srid_, box.first()), point_term(srid_, box.last())});
@@ -184,7 +185,6 @@ std::unique_ptr<NodeCursor> only_visible(const GraphView& view, IndexId index, s
 std::unique_ptr<NodeCursor> substring_candidates(const GraphView& view, IndexId index, std::string_view part,
                                                  bool at_end) {
   if (part.empty() || !has_all_terms(view, index)) return view.index_prefix(index, "");
-  view.record_index_read(index);
   std::string sought(part);
   if (at_end) sought += kEndOfText;
   return only_visible(view, index, std::make_unique<SubstringSearch>(view, index, sought));
@@ -201,11 +201,11 @@ std::unique_ptr<NodeCursor> area_candidates(const GraphView& view, IndexId index
     west.x = std::min(west.x, box.low.x);
     east.x = std::max(east.x, box.high.x);
   }
-  // The tree is sorted by x. Opening its cursor also records the strip around the boxes in the read set.
+  // The tree is sorted by x, so its smallest range around the boxes is a strip.
   const IndexBound lower{{Value::point(west)}, true}, upper{{Value::point(east)}, true};
-  std::unique_ptr<NodeCursor> strip = view.index_range(index, &lower, &upper, false);
-  if (!has_all_terms(view, index)) return strip;
-  return only_visible(view, index, std::make_unique<AreaSearch>(view, index, boxes));
+  if (!has_all_terms(view, index)) return view.index_range(index, &lower, &upper, false);
+  const RecordedRead strip = view.record_index_range(index, lower, upper);
+  return only_visible(view, index, std::make_unique<AreaSearch>(view, index, boxes, strip));
 }
 
 }  // namespace graft::graph

@@ -174,7 +174,7 @@ bool GraphTransaction::redo(GraphTransaction& old, const Progress& until) {
   if (until.change_bytes != 0) {
     const ChangeSetBytes changes = old.change_set(until.change_bytes);
     ChangeReader reader(changes);
-    fits = s.replay_changes(&reader).ok() && reader.status().ok();
+    fits = s.replay_changes(&reader, before.additions).ok() && reader.status().ok();
   }
   for (const auto& range : before.undone_ranges)
     if (range.second <= until.change_position) s.undone_ranges.push_back(range);

@@ -19,6 +19,7 @@
 namespace graft::graph {
 
 class AccessRights;
+class ChangeScope;
 class ChangeTargets;
 class ReadSet;
 struct Event;
@@ -26,6 +27,12 @@ struct GivenIds;
 
 // The encoded, versioned bytes that Raft replicates; the log adds the checksum.
 using ChangeSetBytes = std::string;
+
+// One addend of an increment. Only the transaction that has made the increment knows its addends: no log has them.
+struct Addition {
+  size_t offset = 0;  // the change_bytes() before the change that stores the sum
+  Value addend;
+};
 
 // Not thread-safe; used by one thread at a time.
 class GraphTransaction final : public GraphMutations {
@@ -98,6 +105,15 @@ class GraphTransaction final : public GraphMutations {
   WriteSet take_write_set();
   WriteSet take_news_of_write_set();  // see WriteSet::take_news
 
+  // Of the changes from a change_position() on. Returns null if the transaction is huge.
+  std::shared_ptr<const ChangeScope> scope_of_changes(size_t since) const;
+
+  // Increments; only with a read set.
+  std::span<const Addition> additions() const;  // for a replay of change_set()
+  bool has_indexed_counter() const;             // then the write set depends on the counters' values
+  // The entries of an index reveal a counter's value without a read of the property. Call this before taking the reads.
+  void note_counters_read_by_index();
+
   // The ids of everything created so far; null without a read set. After repeat_ids, another transaction that creates
   // the same things in the same order, on a version without them, gets the same ids; null ends this.
   std::shared_ptr<const GivenIds> given_ids() const;
@@ -122,7 +138,7 @@ class GraphTransaction final : public GraphMutations {
   // a follower). check (lane): verifies uniqueness and existence again, records the changes as this transaction's own,
   // and undoes them on an error. Without check (apply): trusts and records nothing; discard the fork after an error.
   // Errors: kCorruption: malformed, or not meant for this version; with check also kConflict and kConstraintViolation.
-  Status replay(std::string_view change_set, bool check);
+  Status replay(std::string_view change_set, bool check, std::span<const Addition> additions = {});
 
   // Takes a new fork of `present` back to the state after a commit in its history's window. Only reads or release_fork
   // may follow, and the fork must never be committed. check: gets the fork's memory now and then; its error ends the

@@ -18,6 +18,7 @@ void GraphMutations::State::forget_changes() {
   pending.truncate(0);
   counters = {};
   changes.clear();
+  additions.clear();
 }
 
 void GraphMutations::State::trim_history(bool purge) {

@@ -59,7 +59,7 @@ void GraphMutations::State::charge_or_spill() {
   if (huge == nullptr) {
     const uint64_t held = writer.fork().bytes_made() + changes.capacity() + undo.heap_bytes() + pending.heap_bytes() +
                           terms.heap_bytes() + read_set->heap_bytes() + (given == nullptr ? 0 : given->heap_bytes()) +
-                          kCopiesOfAName * counters.catalog_bytes;
+                          kCopiesOfAName * counters.catalog_bytes + additions.capacity() * sizeof(Addition);
     next_charge = changes.size() + kBytesBetweenCharges;
     if (changes.size() < max_change_bytes) next_charge = std::min(next_charge, max_change_bytes);
     // A shadow has no system records.

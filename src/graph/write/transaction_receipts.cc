@@ -43,7 +43,7 @@ void GraphMutations::drop_receipt(const ReceiptId& id) { state_->drop_receipt(id
 
 Error receipt_conflict() {
   return {ErrorCode::kConflict,
-          "Another transaction with the same idempotency key has committed meanwhile. Try again to get its answer."};
+          "another transaction with the same idempotency key has committed meanwhile. The next run gets its answer."};
 }
 
 }  // namespace graft::graph

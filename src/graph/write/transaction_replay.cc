@@ -130,12 +130,20 @@ struct GraphMutations::State::Replayer {
   }
 };
 
-Status GraphMutations::State::replay_changes(ChangeReader* reader) {
-  for (Change change; reader->next(&change);) GRAFT_TRY(std::visit(Replayer{*this}, change));
+Status GraphMutations::State::replay_changes(ChangeReader* reader, std::span<const Addition> added) {
+  size_t offset = 0;
+  for (Change change; reader->next(&change); offset += reader->encoded().size()) {
+    size_t own = 0;
+    while (own < added.size() && added[own].offset == offset) ++own;
+    GRAFT_TRY(own == 0 ? std::visit(Replayer{*this}, change) : replay_increment(change, added.first(own)));
+    added = added.subspan(own);
+  }
+  GRAFT_CHECK(added.empty() || added.front().offset >= offset);  // none was passed over
   return {};
 }
 
-Status GraphTransaction::replay(std::string_view change_set, bool check) {
+Status GraphTransaction::replay(std::string_view change_set, bool check, std::span<const Addition> additions) {
+  GRAFT_CHECK(check || additions.empty());
   State& s = *state_;
   if (change_set.empty()) return {};
   GRAFT_CHECK(check || s.undo.end() == 0);
@@ -143,7 +151,7 @@ Status GraphTransaction::replay(std::string_view change_set, bool check) {
   if (!check) s.mode = has_history(s.writer.reader()) ? WriteMode::kReplayWithHistory : WriteMode::kReplay;
   s.writer.note_writes_in(check ? &s.terms : nullptr);
   ChangeReader reader(change_set);
-  Status status = s.replay_changes(&reader);
+  Status status = s.replay_changes(&reader, additions);
   if (status.ok()) status = reader.status();
   if (status.ok() && check) status = s.check_pending();
   if (!status.ok() && check) s.back_to(mark);

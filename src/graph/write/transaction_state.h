@@ -187,7 +187,13 @@ struct GraphMutations::State {  // many methods: each kind of change is checked,
 
   // Replay (transaction_replay.cc).
   struct Replayer;
-  Status replay_changes(ChangeReader* reader);  // as far as it can read
+  Status replay_changes(ChangeReader* reader, std::span<const Addition> added = {});  // as far as it can read
+
+  // transaction_increments.cc
+  std::optional<Value> add_to_present(EntityKind kind, uint64_t id, PropertyKeyId key,
+                                      std::span<const Value> addends) const;
+  Status store_sum(EntityKind kind, uint64_t id, PropertyKeyId key, const Value& sum, std::span<const Value> addends);
+  Status replay_increment(const Change& change, std::span<const Addition> own);
 
   // The history (transaction_capture.cc, transaction_rewind.cc).
   void forget_undo_log();
@@ -217,6 +223,7 @@ struct GraphMutations::State {  // many methods: each kind of change is checked,
   GraphView view;                       // everything
   std::optional<GraphView> restricted;  // the user's view, if restricted
   std::string changes;
+  std::vector<Addition> additions;  // of `changes`, in their order
   WriteCounters counters;
   UndoLog undo;
   std::vector<std::pair<size_t, size_t>> undone_ranges;  // of `undo`, ascending; see mark_as_undo()

@@ -11,6 +11,7 @@ void GraphMutations::State::back_to(const Mark& mark) {
   while (!undone_ranges.empty() && undone_ranges.back().second > mark.undo) undone_ranges.pop_back();
   writer.note_writes_in(&terms);  // terms of undone changes stay: at worst others retry needlessly
   truncate_changes(mark.changes);
+  while (!additions.empty() && additions.back().offset >= mark.changes) additions.pop_back();
   if (pending.end() > mark.pending) pending.truncate(mark.pending);
   counters = mark.counters;
 }

@@ -6,13 +6,13 @@
 
 namespace graft::replication {
 
+// The message of a conflict names only its cause. Reservation::explain completes it for the client.
 inline Error conflict_error() {
-  return {ErrorCode::kConflict,
-          "the transaction read what another one has changed since; it was rolled back and may be run again"};
+  return {ErrorCode::kConflict, "another transaction has changed data that this one had read"};
 }
 
 inline Error ended_while_waiting() {
-  return {ErrorCode::kTransactionTerminated, "the transaction ended while it waited"};
+  return {ErrorCode::kTransactionTerminated, "the transaction was ended and rolled back while it waited"};
 }
 
 inline Error leadership_lost_in_statement() {

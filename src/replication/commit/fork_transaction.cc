@@ -39,6 +39,7 @@ void ForkTransaction::open_fork() {
 }
 
 void ForkTransaction::use(graph::DatabaseNo database) {
+  GRAFT_CHECK(takes_statements());
   if (database == this->database()) return;
   base_.version = base_.version.in(database);
   reservation_ = nullptr;
@@ -75,24 +76,44 @@ bool ForkTransaction::is_exempt() const {
 }
 
 void ForkTransaction::begin_statement(const StatementTag& statement) {
-  GRAFT_CHECK(run_.own == nullptr);
+  GRAFT_CHECK(takes_statements());
+  GRAFT_CHECK(run_.own == nullptr);  // a claimed run is answered or replaced before another begins
+  phase_ = Phase::kStatements;
   new_reads_->make_interactive();
   reservation()->begin_statement(statement, has_written());
+}
+
+bool ForkTransaction::holds_intents() const {
+  return !withdrawn_ && reservation_ != nullptr && reservation_->holds_intents();
 }
 
 bool ForkTransaction::holds_reads() const {
   return !withdrawn_ && reservation_ != nullptr && (has_written() || reservation_->retry() != Attempt::Match::kNone);
 }
 
-void ForkTransaction::take_run() {
-  auto own = std::make_shared<Footprint>(Footprint{new_reads_->take(), transaction_->take_news_of_write_set()});
-  own->written.add_locks(own->read);
-  run_.own = std::move(own);
+std::shared_ptr<const Footprint> ForkTransaction::make_footprint(graph::ReadSet read, graph::WriteSet written) const {
+  auto footprint = std::make_shared<Footprint>(
+      Footprint{.read = std::move(read), .written = std::move(written), .is_commit = phase_ == Phase::kCommitting});
+  footprint->written.add_locks(footprint->read);
+  if (!new_reads_->has_increments()) return footprint;
+  if (footprint->is_commit) {
+    footprint->written.add_terms(new_reads_->counters());
+  } else {
+    footprint->incremented = new_reads_->counters();
+    footprint->written.remove_terms(footprint->incremented);
+  }
+  return footprint;
 }
 
-Claim ForkTransaction::claim(bool is_repeatable) {
+void ForkTransaction::take_run() {
+  GRAFT_CHECK(run_.own == nullptr && run_.state == Run::State::kNew);
+  transaction_->note_counters_read_by_index();
+  run_.own = make_footprint(new_reads_->take(), transaction_->take_news_of_write_set());
+}
+
+Claim ForkTransaction::claim() {
+  GRAFT_CHECK(takes_statements());
   if (run_.own == nullptr) {
-    if (!is_repeatable) new_reads_->merge_increments();
     const std::vector<graph::LoggedRead> log = new_reads_->take_log();
     take_run();
     run_.guessed = reservation()->guess(log, run_.own->read, transaction_->write_set());
@@ -112,18 +133,21 @@ Claim ForkTransaction::claim(bool is_repeatable) {
 
 // The validation follows the grant, from which on the data cannot change.
 Claim ForkTransaction::reserve_and_validate(bool needs_reads) {
+  GRAFT_CHECK(run_.own != nullptr);
   if (run_.state == Run::State::kStale) return Claim::kStale;
   if (reservation_->take_loss() && std::exchange(holds_earlier_, false)) run_.state = Run::State::kNew;
   if (std::exchange(run_.state, Run::State::kRequested) == Run::State::kNew) {
     if (needs_reads) run_.needed = run_.own;
     if (needs_reads && !holds_earlier_ && earlier_reads_.size() + earlier_changes_.change_bytes != 0) {
-      auto all = std::make_shared<Footprint>(Footprint{earlier_reads_, transaction_->write_set()});
-      all->read.add(run_.own->read);
-      all->written.add_locks(all->read);
-      run_.needed = std::move(all);
+      graph::ReadSet all_reads = earlier_reads_;
+      all_reads.add(run_.own->read);
+      run_.needed = make_footprint(std::move(all_reads), transaction_->write_set());
     }
     // The request may end a deadlock at the transaction's own cost, so a grant needs another look.
-    return reservation_->request(run_.needed, run_.guessed) ? reserve_and_validate(needs_reads) : Claim::kBlocked;
+    if (reservation_->request(run_.needed, run_.guessed)) return reserve_and_validate(needs_reads);
+    reservation_->describe_changes(
+        transaction_->scope_of_changes(holds_earlier_ ? earlier_changes_.change_position : 0));
+    return Claim::kBlocked;
   }
   if (is_current(needs_reads ? run_.needed : run_.guessed)) return Claim::kFirm;
   run_.state = Run::State::kStale;
@@ -148,6 +172,7 @@ bool ForkTransaction::is_current(const std::shared_ptr<const Footprint>& data) {
 bool ForkTransaction::has_read_stale_data() const { return holds_earlier_ && !is_unchanged(*new_reads_); }
 
 void ForkTransaction::take_earlier_reads() {
+  transaction_->note_counters_read_by_index();
   if (new_reads_->size() != 0) {
     holds_earlier_ = false;
     earlier_reads_.add(new_reads_->take());
@@ -156,16 +181,19 @@ void ForkTransaction::take_earlier_reads() {
 }
 
 void ForkTransaction::end_statement() {
+  GRAFT_CHECK(takes_statements());
   if (const Run run = std::exchange(run_, {}); run.own != nullptr) {
     holds_earlier_ = false;
     earlier_reads_.add(run.own->read);
   }
   take_earlier_reads();
+  GRAFT_CHECK(new_reads_->size() == 0);
   earlier_increments_ = *new_reads_;
   earlier_changes_ = transaction_->progress();
 }
 
 Status ForkTransaction::read_for_earlier_statements(absl::FunctionRef<Status()> work) {
+  GRAFT_CHECK(takes_statements());
   graph::ReadSet current = *new_reads_;
   new_reads_->take();
   Status status = work();
@@ -178,12 +206,28 @@ Status ForkTransaction::read_for_earlier_statements(absl::FunctionRef<Status()> 
 // ---- moving to a newer version
 
 bool ForkTransaction::can_be_refreshed() const {
-  return earlier_changes_.ids != nullptr && is_unchanged(earlier_reads_) && is_unchanged(earlier_increments_);
+  return earlier_changes_.ids != nullptr && is_unchanged(earlier_reads_);
+}
+
+// Only a run that nobody has been told of is given up, and its transaction moves forward in its own database.
+void ForkTransaction::check_may_replace(const ForkTransaction& old) const {
+  GRAFT_CHECK(phase_ == Phase::kNew && !transaction_->has_changes());
+  GRAFT_CHECK(old.phase_ != Phase::kClaimed && old.phase_ != Phase::kReplaced);
+  GRAFT_CHECK(old.run_.state == Run::State::kStale);
+  GRAFT_CHECK(base() >= old.base() && database() == old.database());
+  GRAFT_CHECK(reservation_ == old.reservation_ && leadership_ == old.leadership_);
+}
+
+void ForkTransaction::take_place_of(ForkTransaction& old) {
+  phase_ = Phase::kStatements;
+  old.phase_ = Phase::kReplaced;
+  requester = old.requester;
+  end_statement();
 }
 
 // The validation covers all commits up to this fork's base, so the commit has to validate only from there on.
 bool ForkTransaction::refresh(ForkTransaction& old) {
-  GRAFT_CHECK(base() >= old.base() && database() == old.database() && reservation_ == old.reservation_);
+  check_may_replace(old);
   if (!old.can_be_refreshed()) return false;
   *new_reads_ = old.earlier_increments_;
   if (!transaction_->redo(old.graph(), old.earlier_changes_)) {
@@ -193,20 +237,20 @@ bool ForkTransaction::refresh(ForkTransaction& old) {
   trace_rule(ContentionRule::kRefresh);
   old.graph().release_charge();
   earlier_reads_ = std::move(old.earlier_reads_);
-  end_statement();  // keeps the reads of the redo: a store may have found its value in place, and now depends on that
+  take_place_of(
+      old);  // keeps the reads of the redo: a store may have found its value in place, and now depends on that
   holds_earlier_ = old.holds_earlier_;
-  requester = old.requester;
   author = old.author;
   return true;
 }
 
 bool ForkTransaction::repeat(ForkTransaction& old, ClientWrite& statements) {
+  check_may_replace(old);
   new_reads_->make_interactive();
   transaction_->repeat_ids(old.earlier_changes_.ids);  // the client may have seen these ids
   if (!statements.run(*transaction_, ClientWrite::Budget::kWorker).ok()) return false;
   trace_rule(ContentionRule::kRepetition);
-  end_statement();
-  requester = old.requester;
+  take_place_of(old);
   return true;
 }
 
@@ -226,6 +270,8 @@ void ForkTransaction::set_idle(bool idle) {
 }
 
 Status ForkTransaction::run(ClientWrite& write) {
+  GRAFT_CHECK(phase_ == Phase::kNew);
+  phase_ = Phase::kStatements;
   GRAFT_TRY(write.run(*transaction_, ClientWrite::Budget::kWorker));
   author = write.author();
   return transaction_->check_before_triggers();
@@ -234,30 +280,36 @@ Status ForkTransaction::run(ClientWrite& write) {
 // In an explicit transaction, the reads since the last statement are those of the receipt and the deferred checks,
 // which a refresh makes again.
 void ForkTransaction::begin_commit() {
+  GRAFT_CHECK(takes_statements() && run_.own == nullptr);
   if (holds_earlier_) earlier_changes_ = transaction_->progress();
   else if (transaction_->awaits_triggers()) end_statement();
   else earlier_changes_.ids = nullptr;  // the whole transaction is one run, so there is nothing to refresh
+  phase_ = Phase::kCommitting;
 }
 
 Claim ForkTransaction::claim_for_commit() {
+  GRAFT_CHECK(phase_ == Phase::kCommitting);
   if (run_.own == nullptr) take_run();
   reservation()->begin_commit();
   if (is_exempt()) reservation_->release();
   const Claim claim = is_exempt() ? Claim::kFirm : reserve_and_validate(true);
   if (claim != Claim::kFirm) return claim;
+  phase_ = Phase::kClaimed;
   new_reads_->add(std::exchange(earlier_reads_, {}));
   new_reads_->add(std::exchange(run_, {}).own->read);
   return claim;
 }
 
 const graph::ReadSet& ForkTransaction::read_set() const {
+  GRAFT_CHECK(phase_ != Phase::kCommitting && phase_ != Phase::kReplaced);
   GRAFT_CHECK(earlier_reads_.size() == 0 && run_.own == nullptr);
   return *new_reads_;
 }
 
-Status ForkTransaction::replay_on(graph::GraphTransaction& head, std::string_view change_set) {
+Status ForkTransaction::replay_on(graph::GraphTransaction& head, std::string_view change_set,
+                                  std::span<const graph::Addition> additions) {
   head.restrict(transaction_->view().access());
-  return head.replay(change_set, true);
+  return head.replay(change_set, true, additions);
 }
 
 }  // namespace graft::replication

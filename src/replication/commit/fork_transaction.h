@@ -6,11 +6,23 @@
 // The transaction keeps the reads of its answered statements apart from those of the current run. If only the current
 // run has read stale data, a new fork can therefore take over the earlier work, which is called a refresh (ADR 0008).
 //
+// The calls follow these phases, and check that they do:
+//
+//         begin_statement(), run(),                begin_commit()              a firm claim_for_commit()
+//         refresh() or repeat()
+//   kNew ──────────────────────────► kStatements ────────────────► kCommitting ─────────────────────────► kClaimed
+//                                         │                             │
+//                                         └────────► kReplaced ◄────────┘
+//                                    after a stale claim, by another transaction's refresh() or repeat()
+//
+// A statement runs between begin_statement() and claim(), and is answered after end_statement().
+//
 // Any role, one at a time. Destroying the transaction rolls it back.
 
 #include <atomic>
 #include <memory>
 #include <optional>
+#include <span>
 
 #include <absl/functional/function_ref.h>
 
@@ -47,16 +59,18 @@ class ForkTransaction {
 
   // ---- the statements of an explicit transaction
   void begin_statement(const StatementTag& statement);  // call before each run
-  bool holds_reads() const;                             // whether claim() reserves all that the statement reads
+  bool holds_intents() const;
+  bool holds_reads() const;  // whether claim() reserves all that the statement reads
   // Reserves and validates a run, before its answer leaves. Unless the claim is firm, call Replica::renew and then this
-  // method again, or withdraw(). is_repeatable: the commit could run all statements again, to correct an increment.
-  Claim claim(bool is_repeatable);
+  // method again, or withdraw().
+  Claim claim();
   bool has_read_stale_data() const;  // in a run that has not been claimed
   void end_statement();              // the client gets the answer, so the run's reads can no longer be given up
   // Runs `work`, whose reads belong to statements that have been answered.
   Status read_for_earlier_statements(absl::FunctionRef<Status()> work);
   // These bring a new transaction to where `old` was before its current run, and return false if they cannot. A refresh
-  // needs the earlier reads to be unchanged. A repetition runs the statements again, and may follow a failed refresh.
+  // needs the earlier reads to be unchanged, and adds the increments to the newer numbers. A repetition runs the
+  // statements again, and may follow a failed refresh.
   bool can_be_refreshed() const;
   bool refresh(ForkTransaction& old);
   bool repeat(ForkTransaction& old, ClientWrite& statements);
@@ -72,7 +86,8 @@ class ForkTransaction {
   const graph::ReadSet& read_set() const;  // all reads; only after a firm claim_for_commit(), if there was any claim
   // Replays this transaction's changes on the lane's head. The replay has this transaction's read restriction, so that
   // an error quotes no hidden value. Returns kConflict if the changes no longer fit the head.
-  Status replay_on(graph::GraphTransaction& head, std::string_view change_set);
+  Status replay_on(graph::GraphTransaction& head, std::string_view change_set,
+                   std::span<const graph::Addition> additions = {});
 
   const std::shared_ptr<Leadership>& leadership() const { return leadership_; }
   storage::VersionNo base() const { return base_.version.number(); }
@@ -86,14 +101,19 @@ class ForkTransaction {
   FateCallback pipeline;     // if set, the commit may call back once it is proposed, and reports its fate here
 
  private:
+  enum class Phase : uint8_t { kNew, kStatements, kCommitting, kClaimed, kReplaced };
   struct Run {  // from its first claim until its answer
     enum class State : uint8_t { kNew, kRequested, kStale } state = State::kNew;
     std::shared_ptr<const Footprint> own;              // the run's reads, and its writes and locks
     std::shared_ptr<const Footprint> needed, guessed;  // see ReservationTable::Request
   };
 
+  bool takes_statements() const { return phase_ == Phase::kNew || phase_ == Phase::kStatements; }
+  void check_may_replace(const ForkTransaction& old) const;
+  void take_place_of(ForkTransaction& old);
   void open_fork();
   bool is_exempt() const;
+  std::shared_ptr<const Footprint> make_footprint(graph::ReadSet read, graph::WriteSet written) const;
   void take_run();
   void take_earlier_reads();
   Claim reserve_and_validate(bool needs_reads);
@@ -102,11 +122,13 @@ class ForkTransaction {
 
   const std::shared_ptr<Reservations> reservations_;
   std::shared_ptr<Reservation> reservation_;
+  Phase phase_ = Phase::kNew;
   std::atomic<bool> withdrawn_{false};
   uint64_t max_change_bytes_ = 0;  // 0: it cannot become huge
 
   // The answered statements.
-  graph::ReadSet earlier_reads_, earlier_increments_;
+  graph::ReadSet earlier_reads_;
+  graph::ReadSet earlier_increments_;  // has no terms
   graph::GraphTransaction::Progress earlier_changes_;
   bool holds_earlier_ = false;  // the reservation has kept all their reads and writes
   Run run_;

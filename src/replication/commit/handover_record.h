@@ -28,6 +28,7 @@ struct IdPeriod {
 
 struct HandoverRecord {
   static constexpr std::string_view kKey = "cluster/handover";
+  static constexpr std::string_view kLessonsKey = "cluster/lessons";  // a record of its own: see WritePredictor
   // A transaction that holds data moves at each change of the leader, so older entries are of no use.
   static constexpr raft::Term kTermsKept = 16;
 

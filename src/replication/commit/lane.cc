@@ -388,8 +388,7 @@ void Lane::run_job(const Chain::Batch& batch, ForkWriter& writer, std::shared_pt
     done = admit(batch, *job, candidate.emplace(Candidate{write, cost(), page_bytes, &transaction}));
   }
   const bool found_closed = candidate && !done.ok() && !is_open(transaction.view(), job->database);
-  if (done.ok() && transaction.has_changes() && !pass_reservations(batch, job, transaction.take_write_set()))
-    return undo();
+  if (done.ok() && transaction.has_changes() && !pass_reservations(batch, job, transaction)) return undo();
   if (job->reservation != nullptr) job->reservation->release();
   if (!done.ok()) {
     undo();
@@ -413,7 +412,9 @@ void Lane::run_job(const Chain::Batch& batch, ForkWriter& writer, std::shared_pt
 }
 
 // Adds the job's writes to the recent ones. False: they meet a reservation, and the job comes back when that has ended.
-bool Lane::pass_reservations(const Chain::Batch& batch, const std::shared_ptr<LaneJob>& job, graph::WriteSet written) {
+bool Lane::pass_reservations(const Chain::Batch& batch, const std::shared_ptr<LaneJob>& job,
+                             graph::GraphTransaction& transaction) {
+  graph::WriteSet written = transaction.take_write_set();
   if (!job->yields) {
     batch.leadership->recent_writes.add(std::move(written), job->database);
     return true;
@@ -422,6 +423,7 @@ bool Lane::pass_reservations(const Chain::Batch& batch, const std::shared_ptr<La
   if (job->reservation == nullptr)
     job->reservation = std::make_shared<Reservation>(reservations_, batch.leadership, job->database, job->requester());
   job->reservation->queue(std::move(written));
+  job->reservation->describe_changes(transaction.scope_of_changes(0));
   job->reservation->wait(
       [this, job](const Status& status) { status.ok() ? submit(job) : job->finish(status.error()); });
   return false;

@@ -151,7 +151,8 @@ class Lane {
   std::unique_ptr<storage::Fork> take_ready(const Chain::Batch& batch, const std::shared_ptr<LaneJob>& job, Made* made);
   void fill(const Chain::Batch& batch, ForkWriter& writer, std::shared_ptr<LaneJob> job, Made* made);
   void run_job(const Chain::Batch& batch, ForkWriter& writer, std::shared_ptr<LaneJob> job, Made* made);
-  bool pass_reservations(const Chain::Batch& batch, const std::shared_ptr<LaneJob>& job, graph::WriteSet written);
+  bool pass_reservations(const Chain::Batch& batch, const std::shared_ptr<LaneJob>& job,
+                         graph::GraphTransaction& transaction);
   void seal(const Chain::Batch& batch, std::unique_ptr<storage::Fork> fork, Made made);
   void withhold(const Chain::Batch& batch, std::vector<Ran> ran);
 

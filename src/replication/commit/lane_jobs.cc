@@ -41,7 +41,7 @@ Result<LaneJob::Next> CommitJob::run(graph::GraphTransaction& transaction, const
     return leadership_lost_in_transaction();
   }
   Status replayed = recent_writes.validate(transaction_->read_set(), transaction_->base(), database);
-  if (replayed.ok()) replayed = transaction_->replay_on(transaction, change_set_);
+  if (replayed.ok()) replayed = transaction_->replay_on(transaction, change_set_, transaction_->graph().additions());
   if (replayed.ok()) return Next::kFinish;
   if (replayed.error().code != ErrorCode::kConflict) return std::move(replayed).error();
   GRAFT_TRY(reroute_(std::move(replayed).error()));

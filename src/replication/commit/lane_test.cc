@@ -342,6 +342,7 @@ struct Beside {
         std::make_unique<ForkTransaction>(now.store, now.leadership, now.applied, Position{}, side.reservations);
     EXPECT_TRUE(body(transaction->graph()).ok());
     if (claims) {
+      transaction->begin_commit();
       EXPECT_EQ(transaction->claim_for_commit(), Claim::kFirm);
     }
     std::string change_set = transaction->graph().change_set();

@@ -39,9 +39,7 @@ Status RecentWrites::validate(const graph::ReadSet& read_set, storage::VersionNo
     return read_records && commit.write_set.has_written_system_records();
   };
   if (base < (floor == floors_.end() ? since_ : floor->second) || (read_records && base < records_floor_)) {
-    return Error{ErrorCode::kConflict,
-                 "the transaction is too old to be checked against the writes since it began; it was rolled back and "
-                 "may be run again"};
+    return Error{ErrorCode::kConflict, "the transaction is too old to be checked against the writes since it began"};
   }
   auto later =
       std::upper_bound(sealed_.begin(), sealed_.end(), base,

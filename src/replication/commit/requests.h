@@ -56,6 +56,7 @@ struct Requester {
   std::function<std::optional<Error>()> interruption;
   std::string user;
   StatementTag tag;
+  std::shared_ptr<const graph::ReadAccess> access{};  // the part of the graph that the user sees; null: everything
 };
 
 // A write that holds a reservation or waits for one.

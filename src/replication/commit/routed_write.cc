@@ -19,8 +19,7 @@ constexpr uint64_t kMostPrefetchedBytes = uint64_t{256} << 20;
 
 Error kept_conflicting(const std::string& last_reason) {
   return Error{ErrorCode::kConflict,
-               "the statement ran several times, and each time others changed data that it had read; try again (" +
-                   last_reason + ")"};
+               "the transaction ran several times, and met a conflict each time, the last time because " + last_reason};
 }
 
 Error terms_used_up() {
@@ -133,8 +132,10 @@ class ClientWork::RoutedWrite : public std::enable_shared_from_this<RoutedWrite>
     progress_.writes_records = fork->graph().write_set().has_written_system_records();
     progress_.huge = fork->graph().is_huge();
     enter(*next());
-    // Only a small transaction can be repeated on the lane, so the increments of any other one need a reservation.
-    if (progress_.route != WriteRoute::kFork || !progress_.repeatable) fork->graph().read_set()->merge_increments();
+    // Only a replay on the lane adds to the newest numbers, and its new index entries would pass the reservations. Any
+    // other commit holds its counters, and corrects them by a refresh.
+    if (progress_.route != WriteRoute::kFork || fork->graph().has_indexed_counter())
+      fork->graph().read_set()->read_counters();
     fork_ = std::move(fork);
     change_set_ = std::move(change_set).value();
     // A rerun finds the pages of the first run in memory.
@@ -177,7 +178,10 @@ class ClientWork::RoutedWrite : public std::enable_shared_from_this<RoutedWrite>
 
   void finish(Result<CommitOutcome> outcome) {
     if (reservation_ != nullptr) {
-      if (!outcome.ok() && outcome.error().code == ErrorCode::kConflict) reservation_->remember_failure();
+      if (!outcome.ok() && outcome.error().code == ErrorCode::kConflict) {
+        reservation_->remember_failure();
+        outcome = reservation_->explain(outcome.error());
+      }
       reservation_->release();
     }
     done_(std::move(outcome));
@@ -185,6 +189,7 @@ class ClientWork::RoutedWrite : public std::enable_shared_from_this<RoutedWrite>
 
   // A fork goes to the lane only with a firm reservation, so the lane need not check other reservations.
   void claim() {
+    GRAFT_CHECK(fork_ != nullptr && reservation_ == fork_->reservation());
     const Claim claim = fork_->claim_for_commit();
     if (claim == Claim::kBlocked) {
       return reservation_->wait([self = shared_from_this()](const Status& status) {
@@ -223,6 +228,7 @@ class ClientWork::RoutedWrite : public std::enable_shared_from_this<RoutedWrite>
   }
 
   void repeat() {
+    GRAFT_CHECK(fork_ != nullptr);
     fork_ = nullptr;
     std::string().swap(change_set_);
     if (const Status rerouted = reroute(conflict_error()); !rerouted.ok()) fail_when_visible(rerouted.error());
@@ -249,6 +255,7 @@ class ClientWork::RoutedWrite : public std::enable_shared_from_this<RoutedWrite>
   // Forks a version that contains all committed writes. Another member may already have served a newer version than
   // this member has applied, and a statement that ends up writing nothing must not return stale data.
   void run_on_worker() {
+    GRAFT_CHECK(write_ != nullptr && fork_ == nullptr);
     ++progress_.worker_runs;
     auto ready = [self = shared_from_this()](const Status& status) {
       if (!status.ok()) return self->finish(status.error());

@@ -6,13 +6,14 @@
 #include <fmt/format.h>
 
 #include "env/trace.h"
+#include "replication/commit/contention/reservations.h"
 #include "replication/commit/lane_jobs.h"
 #include "replication/commit/requests.h"
 
 namespace graft::replication {
 namespace {
 
-// The wait for work that cannot move, if the transfer is optional or urgent.
+// The wait for work that cannot move, if the transfer is optional or urgent, and the wait for the holders of intents.
 constexpr env::Duration kBriefWait = std::chrono::milliseconds(300);
 constexpr env::Duration kLeavePollInterval = std::chrono::milliseconds(10);
 constexpr env::Duration kPlacementInterval = std::chrono::milliseconds(100);
@@ -104,21 +105,39 @@ void LeadershipTransfer::give_way(env::Duration lag) {
   begin(best_successor(), "the followers lag", [](const Status&) {});
 }
 
-// A member that does not move its transactions within an election timeout counts as failed.
 void LeadershipTransfer::on_raft_state() {
   advance();
   if (!driver_.leads()) return work_->limit_arrivals(0);
   work_->await_arrivals();
-  arrivals_end_ = clock_.monotonic() + driver_.election_timeout() + board_.latency().failover();
+  last_arrival_ = clock_.monotonic();
+  arrivals_seen_ = 0;
+  arrivals_end_ = last_arrival_ + driver_.election_timeout() + board_.latency().failover();
+}
+
+// A member that does not begin to move its transactions within an election timeout counts as failed. A transaction that
+// has begun to arrive gets the time to run its statements again, unless the arrivals make no progress at all.
+void LeadershipTransfer::end_late_arrivals() {
+  const RunningWork::Arrivals arrivals = work_->arrivals();
+  if (arrivals.awaited == 0) return;
+  const env::Duration now = clock_.monotonic();
+  if (std::exchange(arrivals_seen_, arrivals.ended) != arrivals.ended) last_arrival_ = now;
+  if (now < arrivals_end_ || (arrivals.under_way != 0 && now < last_arrival_ + kLongestSilenceAtStop)) return;
+  work_->limit_arrivals(0);
+  if (arrivals.awaited == UINT64_MAX) return;
+  env::trace(env::TraceLevel::kInfo, "replica",
+             "{} of the transactions that held data at the handover have not arrived; other writes go on",
+             arrivals.awaited);
 }
 
 void LeadershipTransfer::on_leadership(const AppliedPoint& point) {
-  const HandoverRecord record = HandoverRecord::read(graph::GraphView(point.version));
+  const graph::GraphView view(point.version);
+  lane_.reservations()->predictor().adopt_lessons(view.system_record(HandoverRecord::kLessonsKey));
+  const HandoverRecord record = HandoverRecord::read(view);
   work_->limit_arrivals(record.term + 1 == point.term ? record.holders : 0);
 }
 
 void LeadershipTransfer::on_tick(const raft::RaftStatus& status) {
-  if (clock_.monotonic() >= arrivals_end_) work_->limit_arrivals(0);
+  end_late_arrivals();
   advance();
   report_blockage();
   if (status.role != raft::Role::kLeader) return log_stall_.clear();
@@ -268,6 +287,7 @@ void LeadershipTransfer::enter(Phase phase, env::Duration timeout) {
 
 void LeadershipTransfer::await_bound_work(Transfer& transfer) {
   work_->hold_new_bound_work();
+  transfer.intents_end = clock_.monotonic() + kBriefWait;
   const bool is_brief = transfer.urgency == Urgency::kOptional || transfer.urgency == Urgency::kFault;
   enter(Phase::kBoundWorkEnds, is_brief ? kBriefWait + board_.latency().request()
                                         : transfer.begun + kLongestRequestAtStop - clock_.monotonic());
@@ -276,16 +296,22 @@ void LeadershipTransfer::await_bound_work(Transfer& transfer) {
 void LeadershipTransfer::advance_wait(Transfer& transfer) {
   const env::Duration now = clock_.monotonic();
   if (transfer.urgency != Urgency::kOptional && now - transfer.begun >= kLongestSilenceAtStop) work_->set_overdue();
-  if (transfer.phase == Phase::kPresentWorkEnds && !work_->has_present_work()) await_bound_work(transfer);
+  // The next leader would not know of the transactions that are still on their way here.
+  if (transfer.phase == Phase::kPresentWorkEnds && !work_->has_present_work() && work_->arrivals().awaited == 0)
+    await_bound_work(transfer);
   if (transfer.phase <= Phase::kBoundWorkEnds) {
-    const bool is_late = now >= transfer.deadline;
-    if (is_late && transfer.urgency < Urgency::kStop) {
+    const bool is_late = now >= transfer.deadline, may_cut_off = is_late && transfer.urgency >= Urgency::kStop;
+    if (transfer.phase == Phase::kBoundWorkEnds && transfer.urgency < Urgency::kFault && !may_cut_off) {
+      if (work_->has_bound_work()) transfer.intents_end = now + kBriefWait;
+      else if (now < transfer.intents_end && work_->has_intents()) return;
+    }
+    if ((transfer.phase == Phase::kBoundWorkEnds || may_cut_off) && work_->close(may_cut_off)) {
+      enter(Phase::kCommitsEnd, kDrainToHandOver + board_.latency().request());
+    } else if (is_late) {
       return end(Error{kGaveUpWaiting,
                        "this member remains the leader, because running writes have not ended in time. SHOW "
                        "TRANSACTIONS lists them: wait for them or terminate them, and try again"});
     }
-    if ((transfer.phase == Phase::kPresentWorkEnds && !is_late) || !work_->close(is_late)) return;
-    enter(Phase::kCommitsEnd, kDrainToHandOver + board_.latency().request());
   }
   if (transfer.phase == Phase::kCommitsEnd && (!work_->has_commits() || now >= transfer.deadline))
     return record_open_transactions(transfer);
@@ -296,10 +322,13 @@ void LeadershipTransfer::advance_wait(Transfer& transfer) {
 void LeadershipTransfer::record_open_transactions(Transfer& transfer) {
   const uint64_t holders = work_->holders();
   const std::shared_ptr<Leadership> leadership = chain_.leadership();
-  if (holders == 0 || leadership == nullptr) return drain(transfer);
+  std::string lessons = lane_.reservations()->predictor().encode_lessons();
+  if ((holders == 0 && lessons.empty()) || leadership == nullptr) return drain(transfer);
   enter(Phase::kRecordCommits, kDrainTimeout + board_.latency().request());
-  auto write = [holders, leadership](graph::GraphTransaction& transaction) -> Status {
+  auto write = [holders, leadership, lessons = std::move(lessons)](graph::GraphTransaction& transaction) -> Status {
     if (!leadership->alive) return {};
+    transaction.set_system_record(HandoverRecord::kLessonsKey, lessons);
+    if (holders == 0) return {};
     HandoverRecord record = HandoverRecord::read(transaction.view());
     record.term = leadership->term;
     record.holders = holders;

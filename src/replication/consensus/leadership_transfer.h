@@ -75,6 +75,7 @@ class LeadershipTransfer {
     std::function<void(Status)> done;
     Phase phase = Phase::kPresentWorkEnds;
     env::Duration begun{0}, deadline{0};  // of the transfer, and of the phase
+    env::Duration intents_end{0};         // in kBoundWorkEnds
   };
   raft::MemberId best_successor() const;
   bool gives_way_to(Urgency urgency) const;
@@ -88,6 +89,7 @@ class LeadershipTransfer {
   Result<raft::MemberId> hand_over_now();
   void advance();
   void enter(Phase phase, env::Duration timeout);
+  void end_late_arrivals();
   void place_leader();
   void report_blockage();
   void end(Status status);
@@ -114,6 +116,8 @@ class LeadershipTransfer {
   bool has_left_ = false;         // a stop has had its wait
   std::optional<env::Duration> gave_way_at_;
   env::Duration arrivals_end_{0};  // see RunningWork::await_arrivals
+  env::Duration last_arrival_{0};
+  uint64_t arrivals_seen_ = 0;
 };
 
 }  // namespace graft::replication

@@ -28,6 +28,8 @@ bool RunningWork::admits(const Work& work) const {
   if (work.kind == WorkKind::kArrival) return true;
   if (stage_ == Stage::kClosed) return false;
   if (stage_ == Stage::kHoldsNewBoundWork && work.kind == WorkKind::kBound && work.is_new) return false;
+  const bool has_bound_work = open_[static_cast<size_t>(WorkKind::kBound)] != 0;
+  if (stage_ == Stage::kHoldsNewBoundWork && work.intents == Intents::kFirst && !has_bound_work) return false;
   return arrived_ >= expected_arrivals_ || work.is_arriving || work.kind == WorkKind::kCommit;
 }
 
@@ -37,6 +39,7 @@ std::optional<WorkTicket> RunningWork::issue(Work work) {
   if (!admits(work)) return std::nullopt;
   ++open_[static_cast<size_t>(work.kind)];
   holders_ += work.holds_data ? 1 : 0;
+  holders_of_intents_ += work.intents != Intents::kNone ? 1 : 0;
   ticket.work_ = work;
   ticket.epoch_ = epoch_;
   ticket.issuer_ = shared_from_this();
@@ -48,6 +51,7 @@ void RunningWork::take_back(const WorkTicket& ticket) {
   const MutexLock lock(mutex_);
   --open_[static_cast<size_t>(work.kind)];
   holders_ -= work.holds_data ? 1 : 0;
+  holders_of_intents_ -= work.intents != Intents::kNone ? 1 : 0;
   present_ -= is_awaited(work.kind) && ticket.epoch_ < epoch_ ? 1 : 0;
   arrived_ += work.kind == WorkKind::kArrival ? 1 : 0;
 }
@@ -67,6 +71,16 @@ bool RunningWork::has_present_work() const {
 void RunningWork::hold_new_bound_work() {
   const MutexLock lock(mutex_);
   stage_ = Stage::kHoldsNewBoundWork;
+}
+
+bool RunningWork::has_bound_work() const {
+  const MutexLock lock(mutex_);
+  return open_[static_cast<size_t>(WorkKind::kBound)] != 0;
+}
+
+bool RunningWork::has_intents() const {
+  const MutexLock lock(mutex_);
+  return holders_of_intents_ != 0;
 }
 
 bool RunningWork::close(bool force) {
@@ -102,6 +116,13 @@ void RunningWork::await_arrivals() {
   const MutexLock lock(mutex_);
   arrived_ = 0;
   expected_arrivals_ = UINT64_MAX;
+}
+
+RunningWork::Arrivals RunningWork::arrivals() const {
+  const MutexLock lock(mutex_);
+  const uint64_t awaited =
+      expected_arrivals_ == UINT64_MAX ? UINT64_MAX : expected_arrivals_ - std::min(arrived_, expected_arrivals_);
+  return {arrived_, open_[static_cast<size_t>(WorkKind::kArrival)], awaited};
 }
 
 void RunningWork::limit_arrivals(uint64_t most) {

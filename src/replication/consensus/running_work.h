@@ -20,11 +20,20 @@ enum class WorkKind : uint8_t {
   kArrival,     // a transaction that held data on the former leader is being repeated here
 };
 
+// Whether a transaction that holds no other data holds intents. A handover gives such a transaction a brief time to
+// write, because intents do not move.
+enum class Intents : uint8_t {
+  kNone,
+  kFirst,  // of its first statement, whose answer the client has not got yet
+  kHeld,
+};
+
 struct Work {
   WorkKind kind = WorkKind::kBound;
   bool is_new = true;        // nobody can be waiting for it yet, so holding it back causes no deadlock
   bool holds_data = false;   // in an open transaction, which its member moves as soon as it knows the next leader
   bool is_arriving = false;  // a statement of a transaction that has a ticket of kArrival
+  Intents intents = Intents::kNone;
 };
 
 class RunningWork;
@@ -53,7 +62,9 @@ class RunningWork : public std::enable_shared_from_this<RunningWork> {
   // ---- the steps of a handover, in their order
   void mark_present_work();  // and holds back nothing
   bool has_present_work() const;
-  void hold_new_bound_work();
+  void hold_new_bound_work();  // and first intents, once no bound work is left
+  bool has_bound_work() const;
+  bool has_intents() const;
   // Holds back all work, and returns true. Without force, it does nothing while bound work is running.
   bool close(bool force);
   bool has_commits() const;
@@ -66,6 +77,11 @@ class RunningWork : public std::enable_shared_from_this<RunningWork> {
   // change it. That ends when as many tickets of kArrival have been returned as limit_arrivals() says.
   void await_arrivals();
   void limit_arrivals(uint64_t most);
+  struct Arrivals {
+    uint64_t ended = 0, under_way = 0;
+    uint64_t awaited = 0;  // those under way too; UINT64_MAX: the number is not known yet
+  };
+  Arrivals arrivals() const;
 
  private:
   friend class WorkTicket;
@@ -79,6 +95,7 @@ class RunningWork : public std::enable_shared_from_this<RunningWork> {
   bool overdue_ ABSL_GUARDED_BY(mutex_) = false;
   std::array<uint64_t, static_cast<size_t>(WorkKind::kArrival) + 1> open_ ABSL_GUARDED_BY(mutex_) = {};  // by kind
   uint64_t holders_ ABSL_GUARDED_BY(mutex_) = 0;
+  uint64_t holders_of_intents_ ABSL_GUARDED_BY(mutex_) = 0;
   uint64_t epoch_ ABSL_GUARDED_BY(mutex_) = 0;    // counts the calls of mark_present_work()
   uint64_t present_ ABSL_GUARDED_BY(mutex_) = 0;  // awaited tickets of earlier epochs
   uint64_t arrived_ ABSL_GUARDED_BY(mutex_) = 0, expected_arrivals_ ABSL_GUARDED_BY(mutex_) = 0;

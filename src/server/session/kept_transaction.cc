@@ -11,8 +11,9 @@
 namespace graft::server {
 namespace {
 
-// A request meets one change of the leader, or two after a failed election. Beyond that, the client decides.
-constexpr int kMaxReplays = 3;
+// A request that waits for popular data may outlast a rolling restart, in which each member may take and give up the
+// leadership. Beyond that many changes of the leader, the client decides.
+constexpr int kMaxReplays = 16;
 constexpr size_t kUnchargedKeptBytes = size_t{16} << 10;
 constexpr size_t kChunkHeaderBytes = 2;
 

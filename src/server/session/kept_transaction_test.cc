@@ -104,14 +104,14 @@ TEST_F(KeptTransactionTest, OtherCountersAreADifference) {
 TEST_F(KeptTransactionTest, AReplayCanBeginAgainButNotForEver) {
   kept_.take_note({.can_move = true, .holds_data = true, .draws = {.numbers = {42}}});
   int replays = 0;
-  for (; kept_.can_replay() && replays < 10; ++replays) {
+  for (; kept_.can_replay() && replays < 100; ++replays) {
     kept_.start_replay();
     ASSERT_EQ(channel_.queued(), (std::deque{begin(), run("q"), pull(2), pull(3)}));
     EXPECT_EQ(kept_.continuation({}).draws.at(0).numbers, std::vector<uint64_t>{42});
     answer(channel_.next_message(), {});
     channel_.next_message();  // and the leader changes again
   }
-  EXPECT_EQ(replays, 3);
+  EXPECT_EQ(replays, 16);
 }
 
 TEST(Continuation, SurvivesItsEncodingAndIgnoresDamage) {

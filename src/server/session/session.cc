@@ -108,6 +108,12 @@ void Session::on_data(std::string_view bytes) {
   });
 }
 
+// A statement that is cancelled here ends with the loss of the leader, after which its transaction moves.
+void Session::follow_leader() {
+  if (waits_for() == Wait::kWorker && transaction_ != nullptr && transaction_->is_awaited_elsewhere()) cancel_running();
+  go_on([] {});
+}
+
 void Session::process() {
   if (processing_) return;
   processing_ = true;

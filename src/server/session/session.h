@@ -77,9 +77,7 @@ class Session final : public env::ConnectionHandler, public RequestFlow {
   void close() { end(false); }
   // For a stop. Tells a forwarding member that a request which is on its way here has had no effect.
   void close_as_member();
-  void follow_leader() {
-    go_on([] {});
-  }  // call when another member may have become the leader
+  void follow_leader();  // call when another member may have become the leader
   // Identifies the explicit transaction that runs on this member, or has not begun yet. 0: there is none.
   uint64_t local_transaction() const { return transaction_ != nullptr || routing_.has_deferred_begin() ? begins_ : 0; }
   // A request or a transaction is under way, or the client is choosing a version. Neo4j's Python driver does not retry

@@ -24,7 +24,10 @@ class LeaderWork {
     std::optional<replication::WorkTicket> ticket = services_.replica.issue_ticket(wanted_ = work);
     if (!ticket) return false;
     // An older ticket may be one that a handover waits for.
-    if (!ticket_ || held_.kind != work.kind || held_.holds_data != work.holds_data) ticket_ = std::move(ticket);
+    const bool keeps_intents =
+        (held_.intents == replication::Intents::kNone) == (work.intents == replication::Intents::kNone);
+    if (!ticket_ || held_.kind != work.kind || held_.holds_data != work.holds_data || !keeps_intents)
+      ticket_ = std::move(ticket);
     held_ = work;
     return true;
   }

@@ -124,6 +124,7 @@ cypher::ExecutionOptions execution_options(const StatementSetting& setting, cons
   options.import_hosts = services.import_hosts;
   options.spill = services.spill;
   options.transaction_number = statement.transaction_number;
+  options.transaction_time = statement.transaction_time;
   options.other_members = setting.other_members.get();
   if ((!view.is_version() || statement.server_calls != nullptr) && statement.effects == nullptr)
     statement.effects = std::make_shared<cypher::LibraryEffects>();

@@ -182,6 +182,7 @@ struct Statement {
   // If set, runs first in the transaction of each batch, on any thread. An error refuses the batch.
   using BatchCheck = std::function<Status(graph::GraphTransaction&)>;
   BatchCheck check_batch = nullptr;
+  std::shared_ptr<env::Duration> transaction_time = nullptr;  // see ExecutionOptions
 };
 
 env::Duration retention_start(const env::Clock& clock, const replication::Replica& replica);  // see ServerInformation

@@ -27,6 +27,7 @@ class StatementSources final : public env::Clock, public env::Random {
     return next_number_ < numbers_.size() ? numbers_[next_number_++] : random_.next();
   }
 
+  env::Duration first_time() const { return times_.empty() ? env::Duration(0) : times_.front(); }
   void rewind() { next_time_ = next_number_ = 0; }
   // Sets the values that the statement has drawn on another leader. Call before the first run.
   void supply(std::vector<env::Duration> times, std::vector<uint64_t> numbers) {

@@ -20,7 +20,9 @@ constexpr size_t kMaxOpenResults = 10'000;
 constexpr env::Duration kFollowerTime = std::chrono::seconds(2);
 
 Error leadership_lost() {
-  return {ErrorCode::kLeadershipLost, "The leader has changed since the transaction began.", ErrorDetail::kInterrupted};
+  return {ErrorCode::kLeadershipLost,
+          "The leader has changed since the transaction began. The transaction was rolled back and may be run again.",
+          ErrorDetail::kInterrupted};
 }
 
 TimeLimit remaining(TimeLimit limit, env::Duration age) {
@@ -105,6 +107,7 @@ void ClientTransaction::begin_without_leader(const Error& reason, const Begun& d
 
 void ClientTransaction::begun(std::shared_ptr<Graph> graph, replication::Position position, const Begun& done) {
   graph_ = std::move(graph);
+  leadership_ = graph_->writer != nullptr ? graph_->writer->leadership() : nullptr;
   position_ = std::move(position);
   deadline_ = services_.clock.monotonic() + limit_.time;
   StatementSetting setting = setting_;
@@ -177,6 +180,7 @@ void ClientTransaction::begin_again(StatementStart::Done done) {
 
 void ClientTransaction::run(std::shared_ptr<Statement> statement, StatementMeter& meter,
                             std::function<void(Result<int64_t>)> done) {
+  GRAFT_CHECK(!awaits_renewal_);  // one statement at a time
   entry_ = statement->entry;
   set_idle(false);
   if (results_.size() >= kMaxOpenResults) return done(too_many_results());
@@ -254,6 +258,8 @@ Status ClientTransaction::add_receipt() {
 void ClientTransaction::commit(std::function<void(Result<replication::Position>)> done) {
   if (graph_->writer == nullptr) return done(leaderless_ ? position_.not_before(extra_.bookmarks) : position_);
   if (Status allowed = renew_setting(&setting_); !allowed.ok()) return done(allowed.error());
+  GRAFT_CHECK(!awaits_renewal_);
+  GRAFT_CHECK(!graph_->writer->graph().has_changes() || !history_->has_unrecorded_reads());
   set_idle(false);
   if (!mobility_.try_commit(graph_->writer->is_small())) {
     return mobility_.work().begin_later([self = shared_from_this(), done = std::move(done)] {
@@ -314,7 +320,8 @@ void ClientTransaction::end(Error why) {
 
 std::optional<Error> ClientTransaction::over() const {
   if (over_) return over_;
-  const bool needs_leadership = writes_ || (!graph_->confirmed && graph_->confirmation == nullptr);
+  const bool needs_leadership = writes_ || mobility_.moves_at_once() || mobility_.withholds_first_intents() ||
+                                (!graph_->confirmed && graph_->confirmation == nullptr);
   if (needs_leadership && graph_->writer != nullptr && graph_->writer->outlived_term()) return leadership_lost();
   return std::nullopt;
 }

@@ -73,6 +73,10 @@ class ClientTransaction : public std::enable_shared_from_this<ClientTransaction>
   std::optional<TransactionNote> take_note(int64_t number, bool with_bookmark);
   bool give_way_to_handover() { return mobility_.give_way_to_handover(); }
   bool has_outlived_leader() const { return !over_ && may_write() && graph_->writer->outlived_term(); }
+  // Whether the next leader waits for this transaction, so that a statement which still runs here only delays the move.
+  bool is_awaited_elsewhere() const {
+    return mobility_.moves_at_once() && leadership_ != nullptr && !leadership_->alive;
+  }
 
  private:
   // Shared with the results: a worker may run one when the transaction is gone.
@@ -109,6 +113,9 @@ class ClientTransaction : public std::enable_shared_from_this<ClientTransaction>
   TransactionMobility mobility_;
   const TimeLimit limit_;
   env::Duration deadline_{0};
+  std::shared_ptr<env::Duration> first_time_;  // see ExecutionOptions::transaction_time
+  // The writer's. A worker may exchange the writer, but not its leadership.
+  std::shared_ptr<const replication::Leadership> leadership_;
   bool writes_ = false;  // a statement has begun that writes, or that gets a receipt
 
   std::shared_ptr<Graph> graph_ = std::make_shared<Graph>();

@@ -12,7 +12,9 @@ constexpr size_t kEntryBytes = 512;                      // about what an entry 
 constexpr size_t kMaxUnrecordedBytes = size_t{1} << 20;  // small, because this memory is not charged to any pool
 constexpr uint64_t kRowsDroppedAtOnce = 1024;
 
-Error told_otherwise() { return {ErrorCode::kConflict, "The statements of the transaction have other results now."}; }
+Error told_otherwise() {
+  return {ErrorCode::kConflict, "a statement whose answer the client had got has other results now"};
+}
 
 // Stops descending once nothing more could be kept.
 void count_bytes(const graph::Value& value, size_t* bytes) {
@@ -38,13 +40,9 @@ bool TransactionHistory::has_room_for_unrecorded(const Statement& statement,
   return unrecorded_bytes_ + kept_bytes(statement) + prepared.memory_bytes() <= kMaxUnrecordedBytes;
 }
 
-bool TransactionHistory::has_ample_room(const Statement& statement, env::Duration took) const {
-  return complete_ && statement.server_calls == nullptr && statement.sources->complete() &&
-         bytes_ + kept_bytes(statement) <= kMaxBytes / 2 && took_ + took <= kLongest / 2;
-}
-
 void TransactionHistory::add(std::shared_ptr<const Statement> statement, const StatementResult& result,
                              env::Duration took, const StatementSetting* unrecorded) {
+  GRAFT_CHECK(!receipt_ && statement->sources != nullptr);
   if (unrecorded != nullptr) {
     unrecorded_bytes_ += kept_bytes(*statement) + result.prepared()->memory_bytes();
     unrecorded_.push_back({{statement, result.told()}, *unrecorded, result.prepared()});
@@ -68,6 +66,8 @@ void TransactionHistory::add(std::shared_ptr<const Statement> statement, const S
 }
 
 Result<replication::ClientWrite::Outcome> TransactionHistory::run(graph::GraphTransaction& transaction, Budget budget) {
+  GRAFT_CHECK(complete_);
+  GRAFT_CHECK(!transaction.has_own_fork() || !transaction.has_changes());  // a repetition starts from nothing
   if (entries_.empty()) return Outcome::kDone;
   if (receipt_ && transaction.receipt(receipt_->id)) return graph::receipt_conflict();
   const bool with_budget = budget == Budget::kLane;  // else it has a limit of its own
@@ -78,18 +78,17 @@ Result<replication::ClientWrite::Outcome> TransactionHistory::run(graph::GraphTr
   GRAFT_TRY(renew_rights(transaction.view(), &setting));
   for (const Entry& entry : entries_) {
     const env::Duration left = limit - (setting_.services->clock.monotonic() - begun);
-    const Result<bool> same = left > env::Duration(0)
-                                  ? run_again(entry, setting, nullptr, {.timeout = left}, transaction)
-                                  : Error{ErrorCode::kTimeout, "no time is left"};
-    if (same.ok() && *same) continue;
-    if (!same.ok() && with_budget && same.error().code == ErrorCode::kTimeout) return Outcome::kOverBudget;
-    return !same.ok() && same.error().code == ErrorCode::kInternal ? same.error() : told_otherwise();
+    const Status same = left > env::Duration(0) ? run_again(entry, setting, nullptr, {.timeout = left}, transaction)
+                                                : Status(Error{ErrorCode::kTimeout, "no time is left"});
+    if (same.ok()) continue;
+    if (with_budget && same.error().code == ErrorCode::kTimeout) return Outcome::kOverBudget;
+    return same.error().code == ErrorCode::kInternal ? same.error() : told_otherwise();
   }
   if (receipt_) GRAFT_TRY(transaction.add_receipt(*receipt_));
   return Outcome::kDone;
 }
 
-// The graph is still unchanged, so this yields the read set that the reads would have had.
+// The graph is still unchanged, so a read with the same answer has the read set that its first run would have had.
 Status TransactionHistory::record_reads(graph::GraphTransaction& transaction, const Statement& current) {
   GRAFT_CHECK(unrecorded_.empty() || !transaction.has_changes());
   unrecorded_bytes_ = 0;
@@ -99,8 +98,8 @@ Status TransactionHistory::record_reads(graph::GraphTransaction& transaction, co
 }
 
 // Runs the statement as far as its first run has come.
-Result<bool> TransactionHistory::run_again(const Entry& entry, const StatementSetting& setting, Prepared prepared,
-                                           const Statement& limits, graph::GraphTransaction& transaction) {
+Status TransactionHistory::run_again(const Entry& entry, const StatementSetting& setting, Prepared prepared,
+                                     const Statement& limits, graph::GraphTransaction& transaction) {
   Statement statement = *entry.statement;
   statement.canceller = limits.canceller;
   statement.timeout = limits.timeout;
@@ -108,7 +107,7 @@ Result<bool> TransactionHistory::run_again(const Entry& entry, const StatementSe
   transaction.act_for(setting.limits());
   StatementRunner runner(setting, statement, std::move(prepared));
   if (runner.prepared() == nullptr) GRAFT_TRY(runner.plan(transaction.view()));
-  return runner.contained([&]() -> Result<bool> {
+  return runner.contained([&]() -> Status {
     const graph::WriteCounters before = transaction.counters();
     const bool writes = runner.prepared()->type() != cypher::QueryType::kRead;
     const std::shared_ptr<StatementResult> result =
@@ -120,7 +119,8 @@ Result<bool> TransactionHistory::run_again(const Entry& entry, const StatementSe
       result->rows().clear();
     }
     GRAFT_TRY(transaction.memory_status());
-    return rows == entry.told->produced && transaction.counters() - before == entry.counters;
+    if (rows != entry.told->produced || transaction.counters() - before != entry.counters) return told_otherwise();
+    return {};
   });
 }
 

@@ -28,13 +28,11 @@ class TransactionHistory final : public replication::ClientWrite {
   void end_with(graph::Receipt receipt) { receipt_ = std::move(receipt); }
   // False: the transaction was too long or too large to run again, and nothing is kept.
   bool complete() const { return complete_; }
-  // Whether the history stays so far below its limits, with this statement too, that a retry's history will fit as
-  // well.
-  bool has_ample_room(const Statement& statement, env::Duration took) const;
 
   bool has_unrecorded_reads() const { return !unrecorded_.empty(); }
   bool has_room_for_unrecorded(const Statement& statement, const cypher::PreparedQuery& prepared) const;
   // Runs under the time limit and canceller of `current`, before the first change. No result may still be running.
+  // kConflict: a read has another answer this time, so the data behind its first answer is unknown.
   Status record_reads(graph::GraphTransaction& transaction, const Statement& current);
 
   // kConflict: the replies differ from those of the first run.
@@ -52,9 +50,9 @@ class TransactionHistory final : public replication::ClientWrite {
     StatementSetting setting;
     Prepared prepared;
   };
-  // Returns whether the answer is the same. `limits` supplies the time limit and the canceller.
-  static Result<bool> run_again(const Entry& entry, const StatementSetting& setting, Prepared prepared,
-                                const Statement& limits, graph::GraphTransaction& transaction);
+  // Fails with kConflict unless the answer is the same. `limits` supplies the time limit and the canceller.
+  static Status run_again(const Entry& entry, const StatementSetting& setting, Prepared prepared,
+                          const Statement& limits, graph::GraphTransaction& transaction);
 
   const StatementSetting setting_;
   std::vector<Entry> entries_;

@@ -3,11 +3,13 @@
 #include <algorithm>
 #include <utility>
 
+#include "base/check.h"
 #include "graph/pages/layout.h"
 
 namespace graft::server {
 namespace {
 
+using replication::Intents;
 using replication::WorkKind;
 
 // Other effects would happen twice, or depend on the member.
@@ -66,7 +68,8 @@ bool TransactionMobility::try_declare(WorkKind kind_if_movable, bool writes) {
   return work_.try_begin({.kind = is_bound ? WorkKind::kBound : kind_if_movable,
                           .is_new = !holds_data_ || told_.can_move,
                           .holds_data = holds_data_ && can_move_,
-                          .is_arriving = is_arriving_});
+                          .is_arriving = is_arriving_,
+                          .intents = intents_});
 }
 
 void TransactionMobility::supply_sources(uint64_t statement, StatementSources& sources) const {
@@ -76,10 +79,13 @@ void TransactionMobility::supply_sources(uint64_t statement, StatementSources& s
 
 bool TransactionMobility::try_begin_statement(cypher::Effects effects, bool writes) {
   can_move_ &= can_run_anywhere(effects);
-  return try_declare(writes || (holds_data_ && !is_short_) ? WorkKind::kRepeatable : WorkKind::kMovable, writes);
+  // A transaction that has moved once gets the time to finish a statement, however often the leader changes.
+  const bool is_awaited = writes || (holds_data_ && (!is_short_ || earlier_.holds_data));
+  return try_declare(is_awaited ? WorkKind::kRepeatable : WorkKind::kMovable, writes);
 }
 
 void TransactionMobility::before_run(uint64_t statement, replication::ForkTransaction& writer) {
+  GRAFT_CHECK(!is_arriving_ || earlier_.holds_data);
   const graph::GraphTransaction::Progress before = writer.graph().progress();
   earlier_nodes_ = before.node_ids;
   earlier_relationships_ = before.relationship_ids;
@@ -89,7 +95,8 @@ void TransactionMobility::before_run(uint64_t statement, replication::ForkTransa
 }
 
 // The ids of an answer that passes here are covered by the record of a later handover.
-bool TransactionMobility::try_answer(const Statement& statement, replication::ForkTransaction& writer, bool is_short) {
+bool TransactionMobility::try_answer(uint64_t number, const Statement& statement, replication::ForkTransaction& writer,
+                                     bool is_short) {
   const bool has_left_graph = statement.effects != nullptr && !statement.effects->empty();
   can_move_ &=
       !has_left_graph && (statement.sources == nullptr || statement.sources->complete()) && !writer.graph().is_huge();
@@ -99,18 +106,26 @@ bool TransactionMobility::try_answer(const Statement& statement, replication::Fo
                         : !can_move_ ? WorkKind::kBound
                         : is_short   ? WorkKind::kMovable
                                      : WorkKind::kRepeatable;
-  return work_.try_begin(
-      {.kind = kind, .is_new = false, .holds_data = holds_data && can_move_, .is_arriving = is_arriving_});
+  const bool holds_intents = !holds_data && can_move_ && writer.holds_intents();
+  const bool is_first = number == 0 && earlier_.statements == 0;
+  intents_ = !holds_intents ? Intents::kNone : is_first ? Intents::kFirst : Intents::kHeld;
+  return work_.try_begin({.kind = kind,
+                          .is_new = false,
+                          .holds_data = holds_data && can_move_,
+                          .is_arriving = is_arriving_,
+                          .intents = intents_});
 }
 
 void TransactionMobility::answered(uint64_t statement, replication::ForkTransaction& writer) {
   holds_data_ = writer.has_written();
+  if (intents_ == Intents::kFirst) intents_ = Intents::kHeld;
   if (statement + 1 >= earlier_.statements) {
     is_arriving_ = false;
     arrival_.reset();
   }
   const std::shared_ptr<const graph::GivenIds> given = writer.graph().given_ids();
   if (!can_move_ || given == nullptr) return;
+  GRAFT_CHECK(given->nodes.size() >= earlier_nodes_ && given->relationships.size() >= earlier_relationships_);
   untold_ = {.ids = {given->nodes.after(earlier_nodes_), given->relationships.after(earlier_relationships_)}};
   earlier_nodes_ = given->nodes.size();
   earlier_relationships_ = given->relationships.size();
@@ -122,6 +137,7 @@ void TransactionMobility::answered(uint64_t statement, replication::ForkTransact
 }
 
 bool TransactionMobility::try_commit(bool is_small) {
+  GRAFT_CHECK(intents_ != Intents::kFirst);  // every statement has been answered
   if (!holds_data_) return true;
   return work_.try_begin({.kind = is_small && is_short_ ? WorkKind::kCommit : WorkKind::kBound, .is_new = false});
 }
@@ -141,6 +157,7 @@ std::optional<TransactionNote> TransactionMobility::take_note(uint64_t statement
   if (sources != nullptr) sources->take_untold(&draws.times, &draws.numbers);
   if (draws.empty() && told_.holds_data == holds_data_ && told_.bookmark == bookmark && told_database_ == database)
     return std::nullopt;
+  GRAFT_CHECK(!told_database_ || told_database_ == database);  // the first statement has chosen the database
   told_database_ = draws.database = database;
   told_.holds_data = holds_data_;
   told_.bookmark = bookmark;

@@ -24,6 +24,8 @@ class TransactionMobility {
   void begin_on_leader();
   void count_request(size_t bytes);
   void end();
+  // Whether the client's member moves the transaction as soon as it knows another leader.
+  bool moves_at_once() const { return told_.holds_data; }
 
   // ---- the start of a statement. Statements count from 0
   void supply_sources(uint64_t statement, StatementSources& sources) const;
@@ -32,7 +34,9 @@ class TransactionMobility {
   void before_run(uint64_t statement, replication::ForkTransaction& writer);
 
   // is_short: running all statements so far again would be quick.
-  bool try_answer(const Statement& statement, replication::ForkTransaction& writer, bool is_short);
+  bool try_answer(uint64_t number, const Statement& statement, replication::ForkTransaction& writer, bool is_short);
+  // Whether the answer that has been held back is better given by the next leader, on which the intents then hold.
+  bool withholds_first_intents() const { return intents_ == replication::Intents::kFirst; }
   void answered(uint64_t statement, replication::ForkTransaction& writer);
   bool try_commit(bool is_small);
   LeaderWork& work() { return work_; }
@@ -53,7 +57,8 @@ class TransactionMobility {
   bool can_move_;
   const Continuation earlier_;
   size_t request_bytes_ = 0;
-  bool holds_data_ = false, is_short_ = true;               // as of the last answer
+  bool holds_data_ = false, is_short_ = true;  // as of the last answer
+  replication::Intents intents_ = replication::Intents::kNone;
   uint64_t earlier_nodes_ = 0, earlier_relationships_ = 0;  // the number of ids before the current run
   StatementDraws untold_;
   TransactionNote told_;

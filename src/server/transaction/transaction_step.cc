@@ -37,11 +37,16 @@ ClientTransaction::Step::Step(std::shared_ptr<ClientTransaction> transaction, st
 }
 
 void ClientTransaction::Step::take_time_and_sources() {
-  const ClientTransaction& tx = *transaction_;
+  ClientTransaction& tx = *transaction_;
   if (tx.history_ != nullptr && statement_->server_calls == nullptr) {
     statement_->sources = std::make_shared<StatementSources>(services_.clock, services_.random);
     tx.mobility_.supply_sources(number(), *statement_->sources);
   }
+  if (is_first()) tx.first_time_ = std::make_shared<env::Duration>(0);
+  // A time from the former leader counts even if this run does not ask for it.
+  if (*tx.first_time_ == env::Duration(0) && statement_->sources != nullptr)
+    *tx.first_time_ = std::chrono::floor<std::chrono::microseconds>(statement_->sources->first_time());
+  statement_->transaction_time = tx.first_time_;
   if (tx.limit_.time == env::Duration(0)) return;
   statement_->timeout =
       std::max(env::Duration(std::chrono::milliseconds(1)), tx.deadline_ - services_.clock.monotonic());
@@ -230,10 +235,7 @@ void ClientTransaction::Step::started(Status status) {
   if (status.ok() && claim_ != Claim::kFirm) return renew();
   if (status.ok()) status = stale_failure_;
   if (status.ok() && !only_calls_server()) {
-    if (tx.is_outdated_ && tx.graph_->writer->graph().has_changes()) {
-      tx.graph_->writer->end_statements(replication::Ending::kConflict);
-      return answer(replication::conflict_error());
-    }
+    if (tx.is_outdated_ && tx.graph_->writer->graph().has_changes()) return answer(replication::conflict_error());
     if (prepared_->type() != cypher::QueryType::kRead && tx.may_write() && tx.graph_->writer->graph().has_changes())
       return opened();
   }
@@ -242,8 +244,12 @@ void ClientTransaction::Step::started(Status status) {
 
 void ClientTransaction::Step::answer(Status status) {
   if (status.ok()) return opened();
-  runner_.audit(status);
   ClientTransaction& tx = *transaction_;
+  if (status.error().code == ErrorCode::kConflict && !tx.over_ && tx.may_write()) {
+    tx.graph_->writer->end_statements(replication::Ending::kConflict);
+    status = tx.graph_->writer->reservation()->explain(status.error());
+  }
+  runner_.audit(status);
   // Destroy the result together with the graph that it reads.
   if (result_ != nullptr) tx.results_[tx.next_result_++] = std::move(result_);
   done_(status.error());
@@ -262,6 +268,7 @@ void ClientTransaction::Step::call_server() {
 
 void ClientTransaction::Step::opened() {
   ClientTransaction& tx = *transaction_;
+  GRAFT_CHECK(claim_ == Claim::kFirm && renewed_ == nullptr && stale_failure_.ok());  // no stale run is answered
   if (statement_->server_calls != nullptr) statement_->server_calls->forbid_interruptions();
   result_->keep_charge(std::move(statement_->memory));
   runner_.is_audited_change() ? runner_.audit_with_commit(tx.entries_) : runner_.audit({});
@@ -274,7 +281,8 @@ void ClientTransaction::Step::opened() {
   tx.results_[tx.next_result_++] = std::move(result_);
   if (!tx.may_write()) return done_(tx.last_result());
   tx.graph_->writer->end_statement();
-  if (tx.mobility_.try_answer(*statement_, *tx.graph_->writer, tx.history_->complete())) return send_answer();
+  if (tx.mobility_.try_answer(number() - 1, *statement_, *tx.graph_->writer, tx.history_->complete()))
+    return send_answer();
   tx.mobility_.work().begin_later([self = shared_from_this()] { self->send_answer(); });
 }
 
@@ -317,7 +325,7 @@ Status ClientTransaction::Step::claim() {
     GRAFT_TRY(is_retry ? result_->produce_all() : result_->produce(SIZE_MAX, kBytesReservedAhead));
   }
   took_ = services_.clock.monotonic() - attempted_at_;
-  claim_ = writer.claim(tx.history_->has_ample_room(*statement_, took_));
+  claim_ = writer.claim();
   return {};
 }
 
@@ -332,6 +340,8 @@ bool ClientTransaction::Step::has_failed_on_stale_data(const Status& status) con
 // Other transactions are changing data that the statement used, and none of its output has been sent yet.
 void ClientTransaction::Step::renew() {
   using Writer = std::unique_ptr<replication::ForkTransaction>;
+  GRAFT_CHECK(transaction_->may_write() && !transaction_->awaits_renewal_);
+  GRAFT_CHECK(!transaction_->results_.contains(transaction_->next_result_));  // the client cannot fetch this run's rows
   transaction_->awaits_renewal_ = true;
   auto renewed = [self = shared_from_this()](Result<Writer> fresh) {
     ClientTransaction& tx = *self->transaction_;
@@ -355,16 +365,18 @@ void ClientTransaction::Step::renew() {
 // more. Returns nullopt only on the io role, if the work needs a worker.
 std::optional<Result<StartAction>> ClientTransaction::Step::resume(RunOn role) {
   ClientTransaction& tx = *transaction_;
+  GRAFT_CHECK(renewed_ != nullptr && reruns_ <= replication::kMaxWorkerRuns);
   replication::ForkTransaction& old = *tx.graph_->writer;
   const bool is_brief = old.is_small() && old.graph().replay_cost() <= replication::kSmallWriteCost &&
                         !has_unfinished_reads() && prepared_->running_time().is_short();
   if (role == RunOn::kIo && !is_brief) return std::nullopt;
-  claim_ = old.claim(false);
+  claim_ = old.claim();
   if (claim_ != Claim::kStale) {
     renewed_ = nullptr;
     return StartAction::kRun;
   }
   if (const Status finished = finish_earlier_reads(); !finished.ok()) return finished.error();
+  GRAFT_CHECK(!tx.history_->has_unrecorded_reads());  // a refresh validates all earlier reads
   const bool may_move = reruns_ < replication::kMaxWorkerRuns;
   const bool is_refreshed = may_move && renewed_->refresh(old);
   if (!is_refreshed && role == RunOn::kIo) return std::nullopt;

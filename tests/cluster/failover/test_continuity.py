@@ -98,6 +98,37 @@ def test_an_id_stays_valid_if_its_block_is_committed_later(shared):
     assert len(stored(shared, node)) == 1
 
 
+def test_the_time_of_a_transaction_moves_with_it(shared):
+    with transaction(shared.followers()[1]) as tx:
+        tx.run("CREATE (:Timed {at: datetime.transaction()})").consume()
+        hand_over(shared)
+        assert tx.run("MATCH (n:Timed) RETURN n.at = datetime.transaction()").value() == [True]
+
+
+def test_the_next_leader_knows_which_reads_are_intents(shared):
+    load, save = "MATCH (n:Loaded) RETURN n.v", "MATCH (n:Loaded) SET n.v = $v + 1"
+
+    def update():
+        with transaction(shared) as tx:
+            tx.run(save, v=tx.run(load).single()[0]).consume()
+            tx.commit()
+
+    def somebody_waits():
+        return shared.leader().query("SHOW TRANSACTIONS YIELD status WHERE status STARTS WITH 'Blocked' RETURN status")
+
+    shared.leader().write("CREATE (:Loaded {v: 0})")
+    update()
+    hand_over(shared)
+    with transaction(shared) as tx, ThreadPoolExecutor(1) as pool:
+        seen = tx.run(load).single()[0]
+        second = pool.submit(update)
+        wait_for(somebody_waits, "the second transaction waits for the intent of the first")
+        tx.run(save, v=seen).consume()
+        tx.commit()
+        second.result(30)
+    assert shared.leader().write(load) == [{"n.v": 3}]
+
+
 def test_a_partly_fetched_result_goes_on(shared):
     with transaction(shared.followers()[1]) as tx:
         tx.run("CREATE (:Fetching)").consume()

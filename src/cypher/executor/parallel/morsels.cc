@@ -8,6 +8,7 @@
 #include "cypher/plan/key_lookup.h"
 #include "cypher/plan/operator_traits.h"
 #include "cypher/plan/plan_slots.h"
+#include "graph/read/unrecorded_counts.h"
 
 namespace graft::cypher {
 
@@ -61,10 +62,11 @@ PipelineScan scan_of(const graph::GraphView& view, const PlanNode& top) {
   const std::vector<Token>& names =
       nodes ? static_cast<const PlanNodeScan*>(leaf)->labels : static_cast<const PlanRelationshipScan*>(leaf)->types;
   const graph::EntityKind entity = nodes ? graph::EntityKind::kNode : graph::EntityKind::kRelationship;
-  if (names.empty()) return {leaf, entity, graph::kNoToken, nodes ? view.node_count() : view.relationship_count()};
+  const graph::UnrecordedCounts counts(view);
+  if (names.empty()) return {leaf, entity, graph::kNoToken, counts.entities(entity, graph::kNoToken)};
   const auto token = nodes ? view.catalog().label(names[0].name) : view.catalog().type(names[0].name);
   if (names.size() > 1 || !token) return {};
-  return {leaf, entity, *token, nodes ? view.node_count(*token) : view.relationship_count(*token)};
+  return {leaf, entity, *token, counts.entities(entity, *token)};
 }
 
 // Each thread would build its own tables for such a join, and the order of the rows would depend on the threads.

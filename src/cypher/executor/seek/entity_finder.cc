@@ -3,6 +3,7 @@
 #include <algorithm>
 #include "cypher/expression/data_error.h"
 #include "graph/read/equal_seek.h"
+#include "graph/read/unrecorded_counts.h"
 
 namespace graft::cypher {
 
@@ -96,9 +97,7 @@ EntityFinder::Key EntityFinder::evaluate_names(const Frame& frame) {
 
 // Includes entities hidden from the user, because only unrestricted counts are available without a scan.
 uint64_t EntityFinder::count_of(uint32_t name) const {
-  const graph::GraphView& view = context_.view().everything();
-  if (entity_ == graph::EntityKind::kNode) return name == graph::kNoToken ? view.node_count() : view.node_count(name);
-  return name == graph::kNoToken ? view.relationship_count() : view.relationship_count(name);
+  return graph::UnrecordedCounts(context_.view()).entities(entity_, name);
 }
 
 // Among the indexes whose key values are all known, prefers a unique index, then the index with the most keys.

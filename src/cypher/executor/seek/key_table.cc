@@ -5,6 +5,7 @@
 #include "cypher/expression/batch.h"
 #include "cypher/functions/operators.h"
 #include "graph/read/property_reader.h"
+#include "graph/read/unrecorded_counts.h"
 
 namespace graft::cypher {
 
@@ -37,7 +38,8 @@ void KeyTable::add_all() {
   const bool any = label_or_type_ == graph::kNoToken;
   std::vector<uint64_t> ids(kBatchRows);
   if (entity_ == graph::EntityKind::kNode) {
-    if (!any) entities_.reserve(std::min<uint64_t>(view.everything().node_count(label_or_type_), kMostReservedKeys));
+    if (!any)
+      entities_.reserve(std::min<uint64_t>(graph::UnrecordedCounts(view).nodes(label_or_type_), kMostReservedKeys));
     const auto cursor = any ? view.scan_nodes() : view.scan_nodes(label_or_type_);
     while (const size_t n = cursor->next(ids)) add_batch(std::span(ids).first(n));
     return;

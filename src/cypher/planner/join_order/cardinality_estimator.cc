@@ -17,16 +17,15 @@ const std::string& CardinalityEstimator::label_at_end(const std::string& type, g
   const auto [known, fresh] = labels_at_ends_.try_emplace({type, end == graph::Direction::kOutgoing});
   if (!fresh) return known->second;
   const auto id = catalog_.type(type);
-  const graph::GraphView& view = statistics_.view();
-  const uint64_t all = id ? view.relationship_count(*id) : 0;
+  const graph::UnrecordedCounts counts(statistics_.view());
+  const uint64_t all = id ? counts.relationships(*id) : 0;
   const std::vector<std::string> names = all > 0 ? catalog_.labels() : std::vector<std::string>();
   uint64_t fewest = ~uint64_t{0};
   for (const std::string& name : names) {
     const graph::LabelId label = *catalog_.label(name);
-    if (names.size() > kMaxLabels || view.node_count(label) >= fewest ||
-        view.relationship_count(label, *id, end) != all)
+    if (names.size() > kMaxLabels || counts.nodes(label) >= fewest || counts.relationships(label, *id, end) != all)
       continue;
-    fewest = view.node_count(label);
+    fewest = counts.nodes(label);
     known->second = name;
   }
   return known->second;

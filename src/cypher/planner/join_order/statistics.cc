@@ -5,14 +5,15 @@
 namespace graft::cypher {
 
 uint64_t CountUsed::now(const graph::GraphView& view) const {
+  const graph::UnrecordedCounts counts(view);
   switch (kind) {
-    case Kind::kNodes: return view.node_count();
-    case Kind::kLabel: return view.node_count(first);
-    case Kind::kRelationships: return view.relationship_count();
-    case Kind::kType: return view.relationship_count(first);
-    case Kind::kLabelAndType: return view.relationship_count(first, second, direction);
-    case Kind::kIndexEntries: return view.index_entries(first);
-    case Kind::kIndexDistinct: return view.index_distinct(first);
+    case Kind::kNodes: return counts.nodes();
+    case Kind::kLabel: return counts.nodes(first);
+    case Kind::kRelationships: return counts.relationships();
+    case Kind::kType: return counts.relationships(first);
+    case Kind::kLabelAndType: return counts.relationships(first, second, direction);
+    case Kind::kIndexEntries: return counts.index_entries(first);
+    case Kind::kIndexDistinct: return counts.index_distinct(first);
   }
   return 0;
 }

@@ -5,7 +5,7 @@
 
 #include <vector>
 
-#include "graph/read/view.h"
+#include "graph/read/unrecorded_counts.h"
 
 namespace graft::cypher {
 
@@ -33,7 +33,8 @@ struct LabelProof {
   bool replaces_type_scan = false;
 
   bool holds(const graph::GraphView& view) const {
-    return view.relationship_count(label, type, end) == view.relationship_count(type);
+    const graph::UnrecordedCounts counts(view);
+    return counts.relationships(label, type, end) == counts.relationships(type);
   }
   bool operator==(const LabelProof&) const = default;
 };

@@ -6,6 +6,7 @@
 #include "graph/read/block_sequence.h"
 #include "graph/read/pair_unique.h"
 #include "graph/read/stored_format.h"
+#include "graph/read/unrecorded_counts.h"
 #include "graph/search/search_terms.h"
 #include "graph/write/counter_limits.h"
 #include "graph/write/indexing/constraint_text.h"
@@ -25,10 +26,7 @@ struct SortedBuildStep {  // an object of the undo log
 }  // namespace
 
 uint64_t IndexBuilder::entities_to_visit(EntityKind entity, const std::vector<uint32_t>& tokens) const {
-  const bool nodes = entity == EntityKind::kNode;
-  const GraphView view = everything();
-  if (tokens.size() != 1) return nodes ? view.node_count() : view.relationship_count();
-  return nodes ? view.node_count(tokens[0]) : view.relationship_count(tokens[0]);
+  return UnrecordedCounts(everything()).entities(entity, tokens.size() == 1 ? tokens[0] : kNoToken);
 }
 
 bool IndexBuilder::is_large(EntityKind entity, const std::vector<uint32_t>& tokens) const {

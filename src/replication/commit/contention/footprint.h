@@ -14,14 +14,19 @@ struct Footprint {
   graph::ReadSet read;
   graph::WriteSet written;
   Width width = Width::kExact;
+  // An increment takes effect only at its commit, which requests the counter as written. Until then the counter stands
+  // here, and keeps out only those readers that would hold it: commits do not wait for each other's open increments.
+  graph::TermSet incremented{};
+  bool is_commit = false;
 
   bool is_changed_by(const graph::WriteSet& other) const {
     return width == Width::kDatabase || (width == Width::kOutline && read.outline().meets(other.outline())) ||
            conflicts(read, other);
   }
-  bool conflicts_with(const Footprint& other) const {
-    return is_changed_by(other.written) || other.is_changed_by(written);
+  bool depends_on(const Footprint& other) const {
+    return is_changed_by(other.written) || (!is_commit && read.terms().meets(other.incremented));
   }
+  bool conflicts_with(const Footprint& other) const { return depends_on(other) || other.depends_on(*this); }
 };
 
 }  // namespace graft::replication

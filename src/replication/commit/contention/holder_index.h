@@ -30,7 +30,9 @@ class HolderIndex {
       known |= bits;
     };
     footprint.read.for_each_word(add_word);
-    footprint.written.terms().for_each_word([&](uint64_t key, uint64_t bits) { add_word(key | kWritten, bits); });
+    const auto add_written = [&](uint64_t key, uint64_t bits) { add_word(key | kWritten, bits); };
+    footprint.written.terms().for_each_word(add_written);
+    footprint.incremented.for_each_word(add_written);
   }
 
   void remove(Holder holder) {
@@ -49,6 +51,7 @@ class HolderIndex {
   void find(const Footprint& footprint, absl::btree_set<Holder>* found) const {
     if (!is_small(footprint)) return find_all(found);
     find(footprint.written, found);
+    footprint.incremented.for_each_word([&](uint64_t key, uint64_t bits) { find_word(key, bits, found); });
     footprint.read.for_each_word([&](uint64_t key, uint64_t bits) { find_word(key | kWritten, bits, found); });
   }
 

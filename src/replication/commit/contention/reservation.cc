@@ -6,6 +6,7 @@
 #include <fmt/format.h>
 
 #include "base/check.h"
+#include "graph/write/change_scope.h"
 #include "replication/commit/commit_errors.h"
 #include "replication/commit/contention/rules.h"
 #include "replication/commit/write_limits.h"
@@ -43,6 +44,7 @@ bool Reservation::request(Data needed, Data guessed) {
   set_idle(false);
   const Reservations::WakingLock lock(*all_);
   has_entered_ = true;
+  shared_.scope = nullptr;
   shared_.requesting = statement_;
   shared_.waits_since = all_->clock_.monotonic();
   all_->table_.request(*this, {std::move(needed), std::move(guessed), {priority, attempt_.age()}, intents_.patience()});
@@ -69,6 +71,11 @@ bool Reservation::lose(bool may_widen) {
   wide->width = excess == 1 ? Footprint::Width::kOutline : Footprint::Width::kDatabase;
   request(std::move(wide));
   return true;
+}
+
+void Reservation::describe_changes(std::shared_ptr<const graph::ChangeScope> scope) {
+  const MutexLock lock(all_->mutex_);
+  shared_.scope = std::move(scope);
 }
 
 void Reservation::keep() {
@@ -108,7 +115,45 @@ void Reservation::wait(std::function<void(Status)> done) {
 }
 
 void Reservation::set_idle(bool idle) {
-  idle_since_.store(idle ? all_->clock_.monotonic() : kNotIdle, std::memory_order_relaxed);
+  const env::Duration since =
+      idle_since_.exchange(idle ? all_->clock_.monotonic() : kNotIdle, std::memory_order_relaxed);
+  if (since != kNotIdle && last_eviction_ == ReservationTable::Eviction::kLapse && lapsed_pause_.load() == kNotIdle)
+    lapsed_pause_ = all_->clock_.monotonic() - since;
+}
+
+void Reservation::on_eviction(ReservationTable::Eviction cause) {
+  lapsed_pause_ = kNotIdle;
+  last_eviction_ = cause;
+}
+
+Error Reservation::explain(const Error& conflict) const {
+  GRAFT_CHECK(conflict.code == ErrorCode::kConflict);
+  Error error = conflict;
+  error.message = "The transaction was rolled back and may be run again. Cause: " + conflict.message;
+  if (!error.message.ends_with('.')) error.message += '.';
+  if (last_eviction_ == ReservationTable::Eviction::kDeadlock) {
+    error.message +=
+        " The transaction had lost its data in a deadlock. Transactions that take their data in one order do not "
+        "deadlock.";
+  } else if (last_eviction_ == ReservationTable::Eviction::kLapse) {
+    using std::chrono::milliseconds;
+    const env::Duration pause = lapsed_pause_.load() == kNotIdle ? all_->timeout_ : lapsed_pause_.load();
+    error.message += fmt::format(
+        " The transaction had lost its data to a waiting writer, because it paused for {} ms, and "
+        "reservation_timeout_ms "
+        "is {}. Shorten such pauses, or raise that setting.",
+        std::chrono::ceil<milliseconds>(pause).count(), std::chrono::ceil<milliseconds>(all_->timeout_).count());
+  }
+  return error;
+}
+
+// A read set does not tell hidden data from other data. So a restricted user's reads may stop a write that cannot
+// change their answers. That user's transaction then runs again at its commit, and finds the same answers.
+bool Reservation::may_pass(const Entry& blocker) const {
+  const auto& access = static_cast<const Reservation&>(blocker).requester_.access;
+  if (access == nullptr || shared_.scope == nullptr) return false;
+  const env::Duration waited = shared_.waited + (all_->clock_.monotonic() - shared_.waits_since);
+  return waited + Reservations::kTick >= all_->timeout_ && shared_.scope->is_hidden_from(*access);
 }
 
 bool Reservation::has_lapsed() const {
@@ -169,6 +214,10 @@ Reservation::Data Reservation::guess(const std::vector<graph::LoggedRead>& log, 
   if (guessed == nullptr) guessed = std::make_shared<Footprint>();
   guessed->read.add(read);
   return guessed;
+}
+
+void Reservation::begin_commit() {
+  if (!std::exchange(is_committing_, true)) losses_ = 0;
 }
 
 void Reservation::learn(const graph::WriteSet& written, Ending ending) {

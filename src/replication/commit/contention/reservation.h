@@ -34,11 +34,15 @@ class Reservation final : public ReservationTable::Entry {
   // Calls `done` once the request is granted, possibly before returning. Passes an error if the wait is aborted or too
   // many writes are waiting. Waiting blocks no thread.
   void wait(std::function<void(Status)> done);
+  // Call when a request has to wait. The request passes the reads of users who cannot see these changes, once the write
+  // has waited for as long as a silent client may block it.
+  void describe_changes(std::shared_ptr<const graph::ChangeScope> scope);
   void keep();  // the granted request, until release()
   bool has_request() const { return has_request_; }
   bool take_loss() { return has_lost_.exchange(false); }  // whether kept data was dropped since the last call
   void set_idle(bool idle);
   void release();
+  Error explain(const Error& conflict) const;  // for the client, with the reason why the write has lost its data
 
   // ---- for explicit transactions
   // has_written: the transaction has written or locked before. Has no effect for another run of the same statement.
@@ -46,7 +50,8 @@ class Reservation final : public ReservationTable::Entry {
   Attempt::Match retry() const { return attempt_.match(); }
   // Call after each run of a statement. Returns the data that the transaction will probably need, or null.
   Data guess(const std::vector<graph::LoggedRead>& log, const graph::ReadSet& read, const graph::WriteSet& written);
-  void begin_commit() { is_committing_ = true; }
+  bool holds_intents() const { return intents_.has_any(); }
+  void begin_commit();
   void learn(const graph::WriteSet& written, Ending ending);
   void remember_failure() { attempt_.note_failure(); }  // the client receives a conflict error
 
@@ -59,6 +64,8 @@ class Reservation final : public ReservationTable::Entry {
 
   bool has_lapsed() const override;
   void on_loss() override { has_lost_ = true; }
+  void on_eviction(ReservationTable::Eviction cause) override;
+  bool may_pass(const Entry& blocker) const override;
   void on_blocked() override;
   void on_unblocked(env::Duration waited) override;
   void on_wait_ended() override ABSL_NO_THREAD_SAFETY_ANALYSIS;  // the table's caller has the lock
@@ -77,11 +84,15 @@ class Reservation final : public ReservationTable::Entry {
 
   std::atomic<env::Duration> idle_since_{kNotIdle}, longest_wait_{env::Duration(0)};
   std::atomic<bool> has_lost_{false}, was_contended_{false};
-  std::atomic<bool> has_entered_{false};  // false: release() needs no lock
+  std::atomic<ReservationTable::Eviction> last_eviction_{ReservationTable::Eviction::kNone};
+  std::atomic<env::Duration> lapsed_pause_{kNotIdle};  // the length of that lapse's pause; kNotIdle while it lasts
+  std::atomic<bool> has_entered_{false};               // false: release() needs no lock
 
-  // The state that the lock of Reservations guards, like the base class. All but `done` serves the statistics.
+  // The state that the lock of Reservations guards, like the base class. All but `done` and `scope` serves the
+  // statistics.
   struct Shared {
     std::function<void(Status)> done;
+    std::shared_ptr<const graph::ChangeScope> scope;  // of the waiting request; null: anybody may see its changes
     StatementTag requesting;
     std::vector<std::pair<Shape, ReservationTable::Request>> first_requests;
     std::string blocking_user;

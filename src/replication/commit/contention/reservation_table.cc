@@ -10,20 +10,23 @@ namespace graft::replication {
 
 // ---- conflicts
 
+// A lock is a term that its owner both reads and writes. Passing a holder's reads must not pass its locks.
 ReservationTable::Obstacle ReservationTable::obstacle_between(const Footprint* needed, const Footprint* guessed,
-                                                              const Request& other) {
-  const auto meet = [](const Footprint* a, const std::shared_ptr<const Footprint>& b) {
-    return a != nullptr && b != nullptr && a->conflicts_with(*b);
+                                                              const Request& other, bool is_passed) {
+  const auto meet = [is_passed](const Footprint* own, const std::shared_ptr<const Footprint>& requested) {
+    if (own == nullptr || requested == nullptr) return false;
+    if (!is_passed) return own->conflicts_with(*requested);
+    return requested->depends_on(*own) || own->read.terms().meets(requested->read.exclusive_locks());
   };
   if (meet(needed, other.needed)) return Obstacle::kData;
   const bool by_guess = meet(guessed, other.guessed) || meet(guessed, other.needed) || meet(needed, other.guessed);
   return by_guess ? Obstacle::kGuess : Obstacle::kNone;
 }
 
-ReservationTable::Obstacle ReservationTable::Entry::obstacle_to(const Request& other) const {
-  const Obstacle of_kept = obstacle_between(kept_needed_.get(), kept_guessed_.get(), other);
+ReservationTable::Obstacle ReservationTable::Entry::obstacle_to(const Request& other, bool is_passed) const {
+  const Obstacle of_kept = obstacle_between(kept_needed_.get(), kept_guessed_.get(), other, is_passed);
   if (state_ != State::kGranted) return of_kept;
-  return std::max(of_kept, obstacle_between(request_.needed.get(), request_.guessed.get(), other));
+  return std::max(of_kept, obstacle_between(request_.needed.get(), request_.guessed.get(), other, is_passed));
 }
 
 // `likely` spares the search in a queue for popular data, whose waiters all get the same blocker.
@@ -32,7 +35,7 @@ ReservationTable::Blocker ReservationTable::find_blocker(const Entry& entry, con
   const auto try_holder = [&](uint64_t id) -> Blocker {
     Entry& other = *entries_.at(id);
     if (&other == &entry || other.database_ != entry.database_) return {};
-    const Obstacle obstacle = other.obstacle_to(request);
+    const Obstacle obstacle = other.obstacle_to(request, entry.has_passed(other));
     return obstacle <= entry.wait_.ignores || remove_if_lapsed(other) ? Blocker() : Blocker(&other, obstacle);
   };
   if (likely != nullptr && likely->state_ == State::kGranted)
@@ -46,7 +49,7 @@ ReservationTable::Blocker ReservationTable::find_blocker(const Entry& entry, con
   for (const auto& [number, other] : barriers_) {
     if (number >= entry.wait_.number || entry.wait_.ignores >= Obstacle::kBarrier) break;
     // A barrier does not stop the writes that its waiter has to wait for anyway.
-    if (other->database_ == entry.database_ &&
+    if (other->database_ == entry.database_ && !entry.has_passed(*other) &&
         obstacle_between(request.needed.get(), request.guessed.get(), other->request_) != Obstacle::kNone &&
         entry.obstacle_to(other->request_) == Obstacle::kNone)
       return {other, Obstacle::kBarrier};
@@ -61,7 +64,7 @@ bool ReservationTable::is_reserved(graph::DatabaseNo database, const graph::Writ
   const auto is_changed = [&](const auto& part) { return part != nullptr && part->is_changed_by(written); };
   const bool found = std::ranges::any_of(holders, [&](uint64_t id) {
     Entry& other = *entries_.at(id);
-    if (&other == own || other.database_ != database) return false;
+    if (&other == own || other.database_ != database || (own != nullptr && own->has_passed(other))) return false;
     const bool is_granted =
         other.state_ == State::kGranted && (is_changed(other.request_.needed) || is_changed(other.request_.guessed));
     return (is_granted || is_changed(other.kept_needed_) || is_changed(other.kept_guessed_)) &&
@@ -78,6 +81,7 @@ bool ReservationTable::is_reserved(graph::DatabaseNo database, const graph::Writ
 void ReservationTable::request(Entry& entry, Request request) {
   GRAFT_CHECK(entry.state_ != State::kWaiting);
   if (entry.state_ == State::kAbsent) entries_.emplace(entry.id_ = ++last_number_, &entry);
+  entry.passed_.clear();
   const Blocker blocker = find_blocker(entry, request);
   entry.request_ = std::move(request);
   if (entry.state_ == State::kGranted) unsettle_behind(entry);
@@ -102,10 +106,11 @@ void ReservationTable::keep(Entry& entry) {
   GRAFT_CHECK(entry.state_ == State::kGranted);
   const auto merge = [](const std::shared_ptr<const Footprint>& granted, std::unique_ptr<Footprint>& kept) {
     if (granted == nullptr) return;
-    GRAFT_CHECK(granted->width == Footprint::Width::kExact);
+    GRAFT_CHECK(granted->width == Footprint::Width::kExact && !granted->is_commit);
     if (kept == nullptr) return static_cast<void>(kept = std::make_unique<Footprint>(*granted));
     kept->read.add(granted->read);
     kept->written.add(granted->written);
+    kept->incremented.add(granted->incremented);
   };
   merge(std::exchange(entry.request_.needed, nullptr), entry.kept_needed_);
   merge(std::exchange(entry.request_.guessed, nullptr), entry.kept_guessed_);
@@ -129,6 +134,7 @@ void ReservationTable::leave(Entry& entry) {
 bool ReservationTable::remove_if_lapsed(Entry& entry) {
   if (!entry.has_lapsed()) return false;
   trace_rule(ContentionRule::kLapse);
+  entry.on_eviction(Eviction::kLapse);
   remove(entry);
   return true;
 }
@@ -191,7 +197,10 @@ void ReservationTable::break_cycle(Entry& waiter) {
   }
   const bool is_deadlock = weakest->wait_.obstacle == Obstacle::kData;
   trace_rule(is_deadlock ? ContentionRule::kDeadlock : ContentionRule::kCyclePassed);
-  if (is_deadlock) return drop_kept(*victim);
+  if (is_deadlock) {
+    victim->on_eviction(Eviction::kDeadlock);
+    return drop_kept(*victim);
+  }
   weakest->wait_.ignores = weakest->wait_.obstacle;
   unsettle(*weakest);
 }
@@ -224,6 +233,11 @@ void ReservationTable::tick() {
   const env::Duration now = clock_.monotonic();
   for (const auto& [number, waiter] : absl::btree_map<uint64_t, Entry*>(waiters_)) {
     if (waiter->blocker_ == nullptr || remove_if_lapsed(*waiter->blocker_)) continue;
+    if (!waiter->has_passed(*waiter->blocker_) && waiter->may_pass(*waiter->blocker_)) {
+      waiter->passed_.push_back(waiter->blocker_->id_);
+      unsettle(*waiter);
+      continue;
+    }
     Entry::Wait& wait = waiter->wait_;
     if (now >= wait.barrier_until && barriers_.erase(number) != 0) {
       trace_rule(ContentionRule::kBarrierLifted);

@@ -11,7 +11,8 @@
 // A new request replaces the last one, whereas kept data stays until leave().
 //
 // Invariants, which hold between calls:
-//  1. A request is granted only if its needed data conflicts with no needed data that is granted or kept.
+//  1. A request is granted only if its needed data conflicts with no needed data that is granted or kept. The
+//     exception is the reads of a holder that the request has passed: see Entry::may_pass.
 //  2. Each waiter has one blocker, which is in the table and in the same database.
 //  3. The waits form no cycle.
 //
@@ -19,6 +20,7 @@
 // its way, the waiter raises a barrier against further conflicting requests. A barrier that is not enough is lifted,
 // and the next one stands twice as long. So no waiter starves, and no long transaction stops others through a waiter.
 
+#include <algorithm>
 #include <cstdint>
 #include <memory>
 #include <optional>
@@ -40,6 +42,8 @@ class ReservationTable {
   // A cycle of waits is broken at its weakest obstacle. Only a cycle of kData is a deadlock.
   enum class Obstacle : uint8_t { kNone, kBarrier, kGuess, kData };
 
+  enum class Eviction : uint8_t { kNone, kLapse, kDeadlock };
+
   struct Request {
     // Either may be null. A guess makes others wait as needed data does, but never causes a deadlock.
     std::shared_ptr<const Footprint> needed, guessed;
@@ -60,8 +64,11 @@ class ReservationTable {
     const Request& last_request() const { return request_; }
     Entry* blocker() const { return blocker_; }
 
-    virtual bool has_lapsed() const = 0;  // if so, the entry is removed as soon as it is in somebody's way
-    virtual void on_loss() = 0;           // the table has dropped the kept data
+    virtual bool has_lapsed() const = 0;             // if so, the entry is removed as soon as it is in somebody's way
+    virtual void on_loss() = 0;                      // the table has dropped the kept data
+    virtual void on_eviction(Eviction /*cause*/) {}  // precedes a loss that the write has not asked for
+    // Whether this waiter may from now on change the data that its blocker has only read.
+    virtual bool may_pass(const Entry& /*blocker*/) const { return false; }
     virtual void on_blocked() {}
     virtual void on_unblocked(env::Duration /*waited*/) {}
     virtual void on_wait_ended() {}  // the state is kGranted or kAbsent
@@ -75,7 +82,8 @@ class ReservationTable {
       Obstacle obstacle = Obstacle::kNone, ignores = Obstacle::kNone;
     };
     auto order() const { return std::tie(request_.rank, id_); }
-    Obstacle obstacle_to(const Request& other) const;  // by the granted and kept data
+    Obstacle obstacle_to(const Request& other, bool is_passed = false) const;  // by the granted and kept data
+    bool has_passed(const Entry& holder) const { return std::ranges::count(passed_, holder.id_) != 0; }
 
     const graph::DatabaseNo database_;
     State state_ = State::kAbsent;
@@ -85,6 +93,7 @@ class ReservationTable {
     Wait wait_;
     Entry* blocker_ = nullptr;
     std::vector<Entry*> blocked_;
+    std::vector<uint64_t> passed_;  // by the last request: the ids of the holders
   };
 
   explicit ReservationTable(const env::Clock& clock) : clock_(clock) {}
@@ -101,7 +110,8 @@ class ReservationTable {
   const absl::btree_map<uint64_t, Entry*>& waiters() const { return waiters_; }
   bool is_consistent() const;  // checks the invariants 2 and 3
 
-  static Obstacle obstacle_between(const Footprint* needed, const Footprint* guessed, const Request& other);
+  static Obstacle obstacle_between(const Footprint* needed, const Footprint* guessed, const Request& other,
+                                   bool is_passed = false);
 
  private:
   using Blocker = std::pair<Entry*, Obstacle>;

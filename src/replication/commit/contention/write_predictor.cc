@@ -5,6 +5,7 @@
 
 #include <absl/container/inlined_vector.h>
 
+#include "base/codec.h"
 #include "replication/commit/contention/rules.h"
 
 namespace graft::replication {
@@ -18,6 +19,11 @@ constexpr int8_t kMaxVainWaits = 5;
 constexpr uint64_t kReadsToldApart = 4;
 // A transaction learns from its first statements only, which bounds its memory.
 constexpr size_t kMaxKeptReads = 4096;
+constexpr size_t kMaxLessonBytes = 32 << 10;  // that a handover passes on, which are about 3,000 lessons
+
+// The lowest bit of a key tells the two kinds of lessons apart.
+uint64_t key_of_statement(uint64_t first, uint64_t second) { return hash_of_pair(first, second) & ~uint64_t{1}; }
+uint64_t key_of_data(uint64_t statement, uint64_t term) { return hash_of_pair(statement, term) | 1; }
 
 Footprint intents_among(const auto& reads) {
   Footprint intents;
@@ -53,10 +59,42 @@ WritePredictor::Lessons& WritePredictor::make_room(graph::DatabaseNo database) {
   return lessons;
 }
 
+// The order is that of the keys, so that the same lessons give the same record.
+std::string WritePredictor::encode_lessons() {
+  std::string encoded;
+  ByteWriter out(&encoded);
+  const MutexLock lock(mutex_);
+  for (const auto& [database, lessons] : databases_) {
+    std::map<uint64_t, int8_t> sorted;
+    for (const auto* generation : {&lessons.young, &lessons.old}) {
+      for (const auto& [key, value] : *generation)
+        if (key % 2 == 0) sorted.emplace(key, value);
+    }
+    for (const auto& [key, value] : sorted) {
+      if (encoded.size() >= kMaxLessonBytes) return encoded;
+      out.varint(database);
+      out.u64(key);
+      out.u8(static_cast<uint8_t>(value));
+    }
+  }
+  return encoded;
+}
+
+void WritePredictor::adopt_lessons(std::string_view encoded) {
+  const MutexLock lock(mutex_);
+  for (ByteReader in(encoded); !in.done();) {
+    const auto database = static_cast<graph::DatabaseNo>(in.varint());
+    const uint64_t key = in.u64();
+    const uint8_t value = in.u8();
+    if (!in.ok()) return;
+    make_room(database).find_or_add(key, 0) = static_cast<int8_t>(std::min<uint8_t>(value, kMaxVainWaits));
+  }
+}
+
 // The same statement may load an account in one place and a shared node in another, so its predecessor counts too.
 void TransactionIntents::begin_statement(uint64_t key) {
   earlier_reads_ = std::min(reads_.size(), kMaxKeptReads);
-  statement_ = hash_of_pair(std::exchange(last_key_, key), key);
+  statement_ = key_of_statement(std::exchange(last_key_, key), key);
 }
 
 std::shared_ptr<Footprint> TransactionIntents::predict(const std::vector<graph::LoggedRead>& log,
@@ -67,7 +105,8 @@ std::shared_ptr<Footprint> TransactionIntents::predict(const std::vector<graph::
     auto count = std::ranges::find(counts, read.kind, [](const auto& each) { return each.first; });
     if (count == counts.end()) count = counts.emplace(count, read.kind, 0);
     const uint64_t place = 2 * std::min(count->second++, kReadsToldApart) + (read.found ? 1 : 0);
-    if (!written.overwrites(read)) reads_.push_back({read, statement_, hash_of_pair(statement_ + place, read.kind)});
+    if (!written.overwrites(read))
+      reads_.push_back({read, statement_, key_of_statement(statement_ + place, read.kind)});
   }
   const MutexLock lock(predictor_.mutex_);
   const auto lessons = predictor_.databases_.find(database_);
@@ -77,13 +116,15 @@ std::shared_ptr<Footprint> TransactionIntents::predict(const std::vector<graph::
   const std::span<Read> own = std::span(reads_).subspan(earlier_reads_);
   for (Read& read : own) {
     if (lessons->second.find(read.lesson) == nullptr) continue;
-    const int8_t* const credit = lessons->second.find(hash_of_pair(read.statement, read.data.term));
+    const int8_t* const credit = lessons->second.find(key_of_data(read.statement, read.data.term));
     read.is_intent = credit == nullptr || *credit > 0;
     read.vain_waits = vain_waits_;
     trace_rule(read.is_intent ? ContentionRule::kIntent : ContentionRule::kExemption);
   }
   return std::ranges::any_of(own, &Read::is_intent) ? std::make_shared<Footprint>(intents_among(own)) : nullptr;
 }
+
+bool TransactionIntents::has_any() const { return std::ranges::any_of(reads_, &Read::is_intent); }
 
 Footprint TransactionIntents::all() const { return intents_among(reads_); }
 
@@ -98,7 +139,7 @@ void TransactionIntents::learn(const graph::WriteSet& written, Outcome outcome) 
   const MutexLock lock(predictor_.mutex_);
   WritePredictor::Lessons& lessons = predictor_.make_room(database_);
   for (const Read& read : reads) {
-    const uint64_t data = hash_of_pair(read.statement, read.data.term);
+    const uint64_t data = key_of_data(read.statement, read.data.term);
     int8_t& vain_waits = lessons.find_or_add(read.statement, 0);
     if (written.overwrites(read.data)) {
       if (!outcome.shows_harm && outcome.was_contended) vain_waits = 0;

@@ -11,6 +11,8 @@
 #include <cstdint>
 #include <map>
 #include <memory>
+#include <string>
+#include <string_view>
 #include <vector>
 
 #include <absl/container/flat_hash_map.h>
@@ -31,6 +33,11 @@ class WritePredictor {
  public:
   static constexpr size_t kGeneration = 1 << 15, kAllGenerations = 1 << 20, kMaxDatabases = 4096;
   explicit WritePredictor(env::Duration full_patience) : full_patience_(full_patience) {}
+
+  // For the next leader: the lessons about statements, as far as they fit into one small record. The exemptions of
+  // single pieces of data are left out, since nothing that derives from a user's values belongs into a system record.
+  std::string encode_lessons();
+  void adopt_lessons(std::string_view encoded);
 
  private:
   friend class TransactionIntents;
@@ -58,6 +65,7 @@ class TransactionIntents {
   void begin_statement(uint64_t key);
   // Call after each run of the current statement. Returns its intents, or null.
   std::shared_ptr<Footprint> predict(const std::vector<graph::LoggedRead>& log, const graph::WriteSet& written);
+  bool has_any() const;
   Footprint all() const;                                                  // the intents of all statements
   env::Duration patience() const { return patience_after(vain_waits_); }  // of the current statement
 

@@ -21,8 +21,7 @@ void drop_shadow(Lane& lane, graph::DatabaseNo shadow) {
 }
 
 Error shadow_is_gone() {
-  return {ErrorCode::kConflict,
-          "The database was erased or its leader changed meanwhile, so nothing was committed. Try again."};
+  return {ErrorCode::kConflict, "the database was erased or its leader changed meanwhile, so nothing was committed"};
 }
 
 std::string shadow_change_set() {
