@@ -29,15 +29,17 @@ build: configure
 	@scripts/setup --unit
 	cmake --build build -j $(JOBS)
 
-# Only the server and the shell.
+# Only the server with its manual, and the shell.
 server: configure
-	cmake --build build -j $(JOBS) --target lgraph_server lgraph_cli
+	cmake --build build -j $(JOBS) --target manual lgraph_server lgraph_cli
 
 # What is installed, without the tests.
 programs: configure
 	cmake --build build -j $(JOBS) --target programs
 	@[ ! -e build/page.cc.failed ] || [ -n "$(WITHOUT_PAGE)" ] || \
 	  { echo "The browser page could not be built: see above. WITHOUT_PAGE=1 accepts a server without it." >&2; exit 1; }
+	@[ -e build/share/graft/manual.tar ] || [ -n "$(WITHOUT_PAGE)" ] || \
+	  { echo "The manual could not be built: see above. WITHOUT_PAGE=1 accepts a server without it." >&2; exit 1; }
 	@python3 packaging/notices.py build/THIRD-PARTY-NOTICES
 
 # docs/start/install.md. Under sudo it builds nothing, since root seldom has Rust: run `make programs` first.
@@ -49,7 +51,7 @@ install: $(if $(SUDO_USER),,programs)
 # Leaves the configuration and the data.
 uninstall:
 	rm -f $(INSTALLED)
-	rm -rf $(DESTDIR)$(PREFIX)/share/doc/graft
+	rm -rf $(DESTDIR)$(PREFIX)/share/doc/graft $(DESTDIR)$(PREFIX)/share/graft
 
 deb: programs
 	packaging/debian/build build build
@@ -60,11 +62,11 @@ dist: programs
 	rm -rf build/dist
 	packaging/dist/build build/bin build/dist
 
-# The manual as a site with navigation and search, which works without a network or a web server.
+# The manual as a site with navigation and search, which works without a network or a web server. A server that
+# starts afterwards serves the same site.
 docs:
 	@command -v npm >/dev/null || scripts/setup
-	@rm -rf build/docs
-	@scripts/docs/build . build/docs
+	@scripts/docs/package build
 
 # Three members on 127.0.0.2-4, until Ctrl-C. Keeps its data. The first run shows a client and kills the leader.
 cluster:

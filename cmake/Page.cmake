@@ -9,7 +9,7 @@ file(GLOB page_settings ${CMAKE_SOURCE_DIR}/web/*.json ${CMAKE_SOURCE_DIR}/web/*
 add_custom_command(
   OUTPUT ${page_source}
   COMMAND Python3::Interpreter ${CMAKE_SOURCE_DIR}/cmake/page.py ${CMAKE_SOURCE_DIR}/web ${page_source}
-  DEPENDS ${CMAKE_SOURCE_DIR}/cmake/page.py ${page_inputs} ${page_settings}
+  DEPENDS ${CMAKE_SOURCE_DIR}/cmake/page.py ${page_inputs} ${page_settings} ${CMAKE_SOURCE_DIR}/examples/shop.cypher
   COMMENT "Building the browser page"
   USES_TERMINAL VERBATIM)
 add_library(graft_page STATIC ${page_source})

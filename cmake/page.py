@@ -18,12 +18,14 @@ import tempfile
 WEB, OUT = pathlib.Path(sys.argv[1]), pathlib.Path(sys.argv[2])
 CACHE = pathlib.Path(os.environ.get("XDG_CACHE_HOME") or pathlib.Path.home() / ".cache") / "graft" / "page"
 ROOT_FILES = ["index.html", "package.json", "package-lock.json", "tsconfig.json", "vite.config.ts"]
+SAMPLE_GRAPH = "../examples/shop.cypher"
 
 
 def key():
     """A hash of all files that the page is built from."""
     total = hashlib.sha256()
-    for path in [WEB / name for name in ROOT_FILES] + sorted(p for p in (WEB / "src").rglob("*") if p.is_file()):
+    sources = sorted(p for p in (WEB / "src").rglob("*") if p.is_file())
+    for path in [WEB / name for name in [*ROOT_FILES, SAMPLE_GRAPH]] + sources:
         total.update(f"{path.relative_to(WEB)}\0".encode() + hashlib.sha256(path.read_bytes()).digest())
     return total.hexdigest()[:32]
 

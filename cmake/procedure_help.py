@@ -1,4 +1,4 @@
-"""procedure_help.py OUT FILE...: writes the examples and keys in the help.ini files and the guide as C++ to OUT.
+"""procedure_help.py OUT FILE...: writes the examples and keys in the help.ini files and the manual as C++ to OUT.
 
 A section of a help.ini describes the procedure that its title names, with these entries:
 
@@ -11,8 +11,12 @@ A section of a help.ini describes the procedure that its title names, with these
 A procedure has the keys of all sections that describe it.
 
 In a page of the guide (docs/cypher), a section that begins with `<!-- help: NAME, NAME -->` describes those clauses by
-its first example, the paragraph after that example's output, and its line "Syntax: `...`". The example of a function
-is the guide's shortest reading statement that calls the function.
+its first example, the paragraph after that example and its output, and its line "Syntax: `...`". Lists of entries show
+the paragraph's first sentence that has the name. docs/reference/commands.md describes the administration commands in the
+same way. In the guide's table with the heading "SQL's word", each word in backticks in the first column is an entry. The
+example of a function is the guide's shortest reading statement that calls the function.
+
+OUT is written only if its content changes, so that other changes of these pages compile nothing.
 """
 
 import configparser
@@ -23,7 +27,7 @@ from collections.abc import Iterable, Iterator
 from pathlib import Path
 
 CLAUSE = re.compile(
-    r"<!-- help: (.*?) -->\n```cypher\n(.*?)\n```\n```text\n.*?```\n\n(.*?)\n\n.*?Syntax: `(.*?)`", re.DOTALL
+    r"<!-- help: (.*?) -->\n```cypher\n(.*?)\n```\n(?:```text\n.*?```\n)?\n(.*?)\n\n.*?Syntax: `(.*?)`", re.DOTALL
 )
 WRITES = re.compile(r"\b(CREATE|MERGE|SET|REMOVE|DELETE)\b")
 
@@ -62,18 +66,45 @@ def initializer(title: str, section: dict[str, str]) -> str:
     return f"    {{{literals(title, section.get('example', ''))}, {{{patterns}}}, {{{', '.join(keys)}}}}},\n"
 
 
+def without_links(markdown: str) -> str:
+    return re.sub(r"\[([^]]*)\]\(.*?\)", r"\1", " ".join(markdown.split()))
+
+
+def reference_to(page: Path, title: str) -> str:
+    """The shell and the browser page turn the path into a link."""
+    anchor = re.sub(r"[^\w\- ]", "", title.lower()).replace(" ", "-")
+    return f"See docs/{page.parent.name}/{page.name}#{anchor}"
+
+
+def summary_of(name: str, names: list[str], text: str) -> str:
+    sentences = re.split(r"(?<=\.) ", text)
+    naming = [sentence for sentence in sentences if re.search(rf"\b{name}\b", sentence)]
+    if not naming and len(names) > 1:
+        sys.exit(f"The help for {', '.join(names)} needs a sentence about {name}.")
+    return (naming or sentences)[0]
+
+
 def clause_rows(page: Path) -> Iterator[str]:
+    kind = "clause" if page.parent.name == "cypher" else "command"
     for section in page.read_text(encoding="utf-8").split("\n## "):
+        title = section.partition("\n")[0]
+        if "| SQL's word |" in section:
+            yield from sql_rows(section, reference_to(page, title))
         if "<!-- help:" not in section:
             continue
         if not (found := CLAUSE.search(section)):
-            sys.exit(
-                f"{page}: '{section.splitlines()[0]}' needs an example, its output, a paragraph and a syntax line."
-            )
-        names, example, paragraph, syntax = found.groups()
-        text = re.sub(r"\[([^]]*)\]\(.*?\)", r"\1", " ".join(paragraph.split()))  # without the links' targets
-        for name in names.split(", "):
-            yield f"    {{{literals(name, syntax, f'{text} See docs/cypher/{page.name} in the manual.', example)}}},\n"
+            sys.exit(f"{page}: '{title}' needs an example, a paragraph and a syntax line.")
+        names, example, text, syntax = found[1].split(", "), found[2], without_links(found[3]), found[4]
+        for name in names:
+            description = f"{text} {reference_to(page, title)}"
+            yield f"    {{{literals(kind, name, syntax, summary_of(name, names, text), description, example)}}},\n"
+
+
+def sql_rows(section: str, reference: str) -> Iterator[str]:
+    for words, cypher in re.findall(r"^\| (`.*?) \| (.*) \|$", section, re.MULTILINE):
+        text = without_links(cypher)
+        for word in re.findall(r"`(.*?)`", words):
+            yield f"    {{{literals('sql', word, f'{word} (SQL)', text, f'{text} {reference}', '')}}},\n"
 
 
 def function_rows(pages: list[Path]) -> Iterator[str]:
@@ -91,14 +122,22 @@ def definition(element: str, function: str, rows: Iterable[str]) -> str:
     )
 
 
-if __name__ == "__main__":
-    guide = [Path(file) for file in sys.argv[2:] if file.endswith(".md")]
+def source(files: list[Path]) -> str:
+    pages = [file for file in files if file.suffix == ".md"]
+    guide = [page for page in pages if page.parent.name == "cypher"]
     contents = (guide[0].parent / "README.md").read_text(encoding="utf-8")
     guide.sort(key=lambda page: contents.rfind(f"({page.name})"))  # the clauses are listed in the guide's order
-    sections = [each for file in sys.argv[2:] if file.endswith(".ini") for each in read_sections(Path(file)).items()]
-    Path(sys.argv[1]).write_text(
+    pages = guide + [page for page in pages if page not in guide]
+    sections = [each for file in files if file.suffix == ".ini" for each in read_sections(file).items()]
+    return (
         '// Made by cmake/procedure_help.py.\n#include "libraries/help_sections.h"\n\nusing namespace std::literals;\n'
         + definition("HelpSection", "help_sections", (initializer(*section) for section in sections))
-        + definition("ClauseHelp", "clause_helps", (row for page in guide for row in clause_rows(page)))
+        + definition("ClauseHelp", "clause_helps", (row for page in pages for row in clause_rows(page)))
         + definition("FunctionExample", "function_examples", function_rows(guide))
     )
+
+
+if __name__ == "__main__":
+    out, text = Path(sys.argv[1]), source([Path(file) for file in sys.argv[2:]])
+    if not out.exists() or out.read_text() != text:
+        out.write_text(text)

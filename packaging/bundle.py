@@ -1,6 +1,7 @@
 """bundle.py PROGRAMS OUT: fills the new folder OUT with the programs of the folder PROGRAMS, and with all that they
 need beyond the C library. OUT can be moved. It is the content of the archive and of the wheel."""
 
+import os
 import re
 import shutil
 import sys
@@ -11,6 +12,7 @@ from glibc import needed_glibc
 from notices import ROOT, Notice, compiled_in, conda_package, debian_owners, debian_packages, output, render
 
 PROGRAMS = ["lgraph_server", "lgraph_cli", "lgraph_backup", "lgraph_import", "lgraph_export"]
+MANUAL = "share/graft/manual.tar"  # the server looks for it beside its folder bin
 RELOCATE = "libgraft_relocate.so"
 BUNDLED = """lib/graft holds files of the following packages. Some of these libraries are under the GNU LGPL:
 they are linked dynamically, and you may replace them. The commands fetch their sources, on the system that built this
@@ -60,6 +62,9 @@ def bundle(programs: Path, out: Path) -> None:
         output("patchelf", "--add-needed", RELOCATE, binaries / name)
         # Unlike RUNPATH, RPATH also serves the libraries' own needs, and goes before LD_LIBRARY_PATH.
         output("patchelf", "--force-rpath", "--set-rpath", "$ORIGIN/../lib/graft", binaries / name)
+    if (programs.parent / MANUAL).exists() or not os.environ.get("WITHOUT_PAGE"):
+        (out / MANUAL).parent.mkdir(parents=True)
+        shutil.copy(programs.parent / MANUAL, out / MANUAL)
     shutil.copy(ROOT / "LICENSE", out)
     notices = compiled_in() + render(BUNDLED, [*library_notices, *debian_packages(["tzdata"])])
     (out / "THIRD-PARTY-NOTICES").write_text(notices, encoding="utf-8")

@@ -55,6 +55,14 @@ def page_packages() -> Iterator[Notice]:
             yield from folder_notices(name, package.get("license", "see below"), ROOT / "web" / folder)
 
 
+def manual_packages() -> Iterator[Notice]:
+    """The manual's site has their scripts and styles."""
+    yield from folder_notices("npm minisearch", "MIT", ROOT / "scripts/docs/node_modules/minisearch")
+    for name, license_id in ("furo", "MIT"), ("sphinx", "BSD-2-Clause"), ("pygments", "BSD-2-Clause"):
+        (folder,) = ROOT.glob(f"build/docs-venv/lib/*/site-packages/{name}-[0-9]*.dist-info/licenses")
+        yield from folder_notices(f"PyPI {folder.parent.stem}", license_id, folder)
+
+
 def debian_owners(files: Iterable[Path]) -> dict[Path, str]:
     """The package of each file. dpkg knows some files of /usr/lib as files of /lib."""
     real = {file: str(file.resolve()).removeprefix("/usr") for file in files}
@@ -103,7 +111,11 @@ def compiled_in() -> str:
     notices = [*crates(), *debian_packages([*headers.values(), "liblucene8-java"])]  # Lucene's stop words
     if not (os.environ.get("WITHOUT_PAGE") and (ROOT / "build/page.cc.failed").exists()):
         notices += page_packages()
-    return render("Graft's programs and its browser page are built with the following works of others.", notices)
+    if (ROOT / "build/share/graft/manual.tar").exists():
+        notices += manual_packages()
+    return render(
+        "Graft's programs, its browser page and its manual are built with the following works of others.", notices
+    )
 
 
 if __name__ == "__main__":

@@ -9,6 +9,7 @@ export default defineConfig({
     modulePreload: { polyfill: false },
     chunkSizeWarningLimit: 1100,
   },
+  server: { fs: { allow: ['.', '../examples/shop.cypher'] } },
   worker: { format: 'es' },
   test: { include: ['tests/**/*.test.ts'], testTimeout: 60_000, hookTimeout: 120_000, fileParallelism: false },
 });

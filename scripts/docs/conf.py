@@ -26,13 +26,26 @@ suppress_warnings = ["misc.highlighting_failure"]  # Pygments knows only a part 
 
 html_theme = "furo"
 html_title = f"The Graft {release} manual"
-html_extra_path = ["index.html"]
 html_css_files = ["tables.css"]
-html_static_path = [*html_css_files, "search.js"]
+html_static_path = [*html_css_files, "search.js", "theme.js"]
 templates_path = ["templates"]
 html_copy_source = False
 html_show_copyright = False
 html_use_index = False
+
+
+def address_of(page: str) -> str:
+    """The folder docs is the site's root, so that the path of a page in a message is also its path on a member."""
+    if page == "search":
+        return "search.html"
+    path = page.removeprefix("docs/") if page.startswith("docs/") else f"project/{page}"
+    return re.sub(r"\bREADME$", "index", path) + ".html"
+
+
+def use_addresses(app: Any) -> None:
+    app.builder.get_target_uri = lambda page, typ=None: address_of(page)
+    app.builder.get_output_path = lambda page: Path(app.outdir, address_of(page))
+    app.builder.index_page = lambda *arguments: None  # search.js does not use Sphinx's own index
 
 
 def toctree(option: str, entries: list[str]) -> str:
@@ -57,7 +70,7 @@ def sections(app: Any, page: str) -> Iterator[dict[str, str]]:
         title, *parts = (child for child in section.children if child.tagname not in ("section", "raw"))
         parts.sort(key=lambda part: part.tagname == "literal_block")  # Prose makes a better excerpt than code.
         yield {
-            "url": f"{page}.html#{section['ids'][0]}",
+            "url": f"{address_of(page)}#{section['ids'][0]}",
             "page": app.env.titles[page].astext(),
             "title": title.astext(),
             "text": " ".join(word for part in parts for word in part.astext().split()),
@@ -75,5 +88,6 @@ def write_search_files(app: Any, error: Exception | None) -> None:
 
 
 def setup(app: Any) -> None:
+    app.connect("builder-inited", use_addresses)
     app.connect("source-read", add_navigation)
     app.connect("build-finished", write_search_files)

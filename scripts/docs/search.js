@@ -10,7 +10,7 @@ const search = (query) => {
     prefix: true,
     boost: { title: 3 },
     // Pages for contributors and generated lists come after the pages that explain a subject to users.
-    boostDocument: (id) => (/^docs\/(?!internals|reference\/procedures)/.test(manualSections[id].url) ? 1 : 0.3),
+    boostDocument: (id) => (/^(project|internals|reference\/procedures)\//.test(manualSections[id].url) ? 0.3 : 1),
   };
   const withAllWords = index.search(query, { ...options, combineWith: 'AND' });
   return withAllWords.length ? withAllWords : index.search(query, { ...options, fuzzy: 0.2 });

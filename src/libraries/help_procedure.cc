@@ -67,7 +67,7 @@ Row help_row(const HelpEntry& entry, bool exact) {
 }
 
 HelpEntry help_entry(const ProcedureInfo* p) { return {"procedure", p->name, p->signature, p->description, {}, p}; }
-HelpEntry help_entry(const ClauseHelp& c) { return {"clause", c.name, c.syntax, c.description, c.example}; }
+HelpEntry help_entry(const ClauseHelp& c) { return {c.kind, c.name, c.syntax, c.description, c.example}; }
 
 HelpEntry help_entry(const FunctionInfo* f) {
   HelpEntry entry{"function", f->name, f->signature, f->description};
@@ -76,22 +76,27 @@ HelpEntry help_entry(const FunctionInfo* f) {
   return entry;
 }
 
-// Suggests the names that contain the text, or else the name with the nearest spelling. "clauses" lists all clauses.
+// The kind of entry that a topic such as "clauses" lists. Empty: the text is no topic.
+std::string_view kind_listed_by(std::string_view topic) {
+  return topic == "clauses" ? "clause" : topic == "commands" ? "command" : topic == "sql" ? "sql" : "";
+}
+
+// Lists a topic. Otherwise suggests the names that contain the text, or else the name with the nearest spelling.
 std::vector<Row> help_suggestions(const ProcedureRegistry& registry, const std::string& text) {
   std::vector<HelpEntry> entries;
   for (const ClauseHelp& clause : clause_helps()) {
     entries.push_back(help_entry(clause));
-    entries.back().description = clause.description.substr(0, clause.description.find(". ") + 1);
+    entries.back().description = clause.summary;
   }
   for (const ProcedureInfo* procedure : registry.all()) entries.push_back(help_entry(procedure));
   for (const FunctionInfo* function : registry.functions()) entries.push_back(help_entry(function));
   const std::string part = absl::AsciiStrToLower(text);
+  const std::string_view listed = kind_listed_by(part);
   std::vector<Row> rows;
   std::vector<std::string> names;
   for (const HelpEntry& entry : entries) {
     names.emplace_back(entry.name);
-    if (absl::AsciiStrToLower(names.back()).find(part) != std::string::npos ||
-        (part == "clauses" && entry.kind == "clause"))
+    if (listed.empty() ? absl::AsciiStrToLower(names.back()).find(part) != std::string::npos : entry.kind == listed)
       rows.push_back(help_row(entry, false));
   }
   if (!rows.empty()) return rows;
@@ -132,8 +137,10 @@ void add_help_procedure(ProcedureRegistry& registry) {
                             {"keys", "LIST<MAP>"}},
                 .mode = ProcedureMode::kDbms,
                 .effects = {Effect::kAsksMember},
-                .description = "Describes a clause, procedure or function, with its example and the keys of its maps. "
-                               "For any other text, the rows suggest names, and `exact` is false.",
+                .description = "Describes a clause, command, procedure, function or word of SQL, with its example and "
+                               "the keys of its maps. "
+                               "For any other text, the rows suggest names, and `exact` is false. The texts `clauses`, "
+                               "`commands` and `sql` list all entries of that kind.",
                 .call = find_help});
 }
 

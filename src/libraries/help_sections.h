@@ -1,7 +1,7 @@
 #pragma once
 
-// The content of the help.ini files and of the guide to Cypher. cmake/procedure_help.py describes their formats, and
-// defines the functions below.
+// The content of the help.ini files and of the manual's help entries. cmake/procedure_help.py describes their formats,
+// and defines the functions below.
 
 #include <initializer_list>
 #include <span>
@@ -21,7 +21,8 @@ struct HelpSection {
 };
 
 struct ClauseHelp {
-  std::string_view name, syntax, description, example;
+  std::string_view kind;  // "clause", "command" for an administration command, or "sql" for a word of SQL
+  std::string_view name, syntax, summary, description, example;
 };
 
 struct FunctionExample {

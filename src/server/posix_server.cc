@@ -85,7 +85,8 @@ ServerPlatform PosixServer::platform(uint64_t descriptors, AddProcedures add_pro
           env::anonymous_bytes,
           max_worker_threads(),
           /*workers_can_wait=*/true,
-          add_procedures};
+          add_procedures,
+          "/proc/self/exe"};
 }
 
 void PosixServer::stop_role(env::TaskRunner& role) {

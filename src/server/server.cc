@@ -219,7 +219,8 @@ Status Server::start(replication::ReplicaOptions options) {
                               spill_,
                               *quarantine_,
                               doors_.clock};
-  const Site& site = site_.emplace(Site::Sources{config_, *replica_, metrics}, Page(doors_.files, config_.web));
+  const Site& site = site_.emplace(Site::Sources{config_, *replica_, metrics}, Page(doors_.files, config_.web),
+                                   Manual(doors_.files, platform_.program));
   GRAFT_TRY_ASSIGN(bolt_, BoltServer::start(session_services(services, session_options(authenticator)), doors_.bolt,
                                             {config_.host, config_.bolt_port}, tls.get()));
   clients_ = bolt_.get();
@@ -332,7 +333,9 @@ void Server::drain_clients(env::Duration deadline, const std::function<void()>& 
   is_replaced ? bolt_->await_expired_routes(await_balancers) : await_balancers();
 }
 
-std::string Server::status() const { return status_report(*replica_) + backup_report(backup_schedule_->report()); }
+std::string Server::status() const {
+  return status_report(*replica_, config_) + backup_report(backup_schedule_->report());
+}
 
 Status Server::check_page_origin(std::string_view origin, std::string_view host) const {
   return config_.disable_auth ? check_origin(origin, host, page_hosts(config_, replica_->status())) : Status();
@@ -474,8 +477,8 @@ void Server::warn_of_default_password() {
     roles_.login.post_after(std::chrono::seconds(1), [this] { warn_of_default_password(); });
   } else if (graph::verify_password(user->password_hash, kDefaultPassword)) {
     env::trace(env::TraceLevel::kWarning, "auth",
-               "the user {} has the default password, which is publicly known: change it with CALL "
-               "dbms.security.changePassword",
+               "the user {} has the default password, which is publicly known: change it with "
+               "ALTER CURRENT USER SET PASSWORD FROM '...' TO '...'",
                kDefaultUser);
   }
 }

@@ -79,6 +79,7 @@ struct ServerPlatform {
   size_t max_workers = UINT32_MAX;            // the most threads that the worker role may have
   bool workers_can_wait = true;               // whether a worker may block on rows from another member
   void (*add_procedures)(cypher::ProcedureRegistry&) = nullptr;  // the test-only server's faults
+  std::string program;  // the path of the running program, beside which the manual lies; empty in the simulator
 };
 
 // Derives the replica's options from the configuration. The caller must set default_password_record.

@@ -284,10 +284,32 @@ def test_a_transaction_is_seen_in_the_prompt(shell):
     terminal = shell()
     terminal.type(":begin\r").expect("default*> ")
     terminal.type("RETURN nothing;\r").expect("The transaction was rolled back.")
-    terminal.expect("default> ")
+    terminal.expect("default!> ")
+    terminal.type(":rollback\r").expect("default> ")
     terminal.type(":begin\r").expect("default*> ")
     terminal.type(CTRL_D).expect("rolled back")
     assert terminal.end() == 0
+
+
+@pytest.mark.parametrize(("end", "answer"), [(":rollback", "\n"), (":commit", "nothing was committed")])
+def test_after_an_error_nothing_runs_until_the_transaction_is_ended(server, shell, end, answer):
+    server.write("MERGE (:Precious)")
+    terminal = shell()
+    terminal.type(":begin\r").expect("default*> ")
+    terminal.type("MATCH (n:Precious) RETRUN n;\r").expect("Type :rollback")
+    for refused in ("MATCH (n:Precious) DELETE n;", ":begin", ":use system"):
+        terminal.expect("default!> ")
+        terminal.type(f"{refused}\r").expect("not run")
+    terminal.expect("default!> ")
+    terminal.type(f"{end}\r").expect(answer)
+    terminal.expect("default> ")
+    terminal.type("MATCH (n:Precious) RETURN count(n) + 41 AS n;\r").expect(" 42\n")
+    assert leave(terminal) == 0
+
+
+def test_a_message_of_several_lines_is_printed_as_lines(server):
+    done = ask(server, "CREATE (:Twin {k: 1}), (:Twin {k: 1}); CREATE CONSTRAINT FOR (t:Twin) REQUIRE t.k IS UNIQUE")
+    assert "):\n  Both Node(" in done.stderr
 
 
 def test_the_password_is_asked_for_unseen(server):

@@ -1,7 +1,7 @@
 """Random batches that write one entity from several rows and clauses, and that use deleted entities.
 
 The rows come from UNWIND and each MATCH finds at most one entity, so both databases see the rows in the same order.
-No UNWIND stands between the updates, because there Neo4j reads one row ahead (docs/migrate/neo4j-differences.md).
+No UNWIND stands between the updates, because there Neo4j reads one row ahead (docs/reference/neo4j-differences.md).
 """
 
 import random

@@ -1,4 +1,4 @@
-"""Differences from Neo4j that are intended or Neo4j's own bugs, each with its reason; docs/migrate/neo4j-differences.md
+"""Differences from Neo4j that are intended or Neo4j's own bugs, each with its reason; docs/reference/neo4j-differences.md
 lists them too.
 
 EXPLAINED: (name, reason, test); the test is called with the query's text, the peer's answer and Graft's.

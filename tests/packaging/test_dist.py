@@ -93,6 +93,12 @@ def test_the_wheel(debian_13, dist, network, tmp_path):
         check_three_members(machine)
 
 
+def test_archive_and_wheel_have_the_manual(dist: pathlib.Path, unpacked: pathlib.Path) -> None:
+    assert "index.html.gz" in run("tar", "-tf", unpacked / "share/graft/manual.tar").stdout.split()
+    assert "graft/bundle/share/graft/manual.tar" in run("python3", "-m", "zipfile", "-l", *dist.glob("*.whl")).stdout
+    assert "\nPyPI furo-" in (unpacked / "THIRD-PARTY-NOTICES").read_text()
+
+
 @built_on_debian_12
 def test_no_symbol_needs_a_glibc_newer_than_2_34(dist: pathlib.Path, unpacked: pathlib.Path) -> None:
     for file in [*unpacked.glob("bin/*"), *unpacked.glob("lib/graft/*.so*")]:

@@ -36,6 +36,7 @@ def check_site(source: Path, site: Path) -> None:
     assert done.returncode == 0, done.stderr
     pages = {path.resolve(): path.read_text() for path in site.rglob("*.html")}
     for path, html in pages.items():
+        assert "<script>" not in html, f"{path} has an inline script, which a member's policy forbids"
         for tag, address in set(re.findall(r'<(\w+) [^>]*?\b(?:href|src)="([^"]*)"', html)):
             url = urlsplit(address)
             if url.netloc:
@@ -46,7 +47,8 @@ def check_site(source: Path, site: Path) -> None:
             assert not url.fragment or f'id="{url.fragment}"' in pages[target], f"{path}: {address}"
     navigation = (site / "search.html").read_text()
     for page in (source / "docs").rglob("*.md"):
-        assert f'href="{page.relative_to(source).with_suffix(".html")}"' in navigation
+        address = str(page.relative_to(source / "docs").with_suffix(".html")).replace("README", "index")
+        assert f'href="{address}"' in navigation
 
 
 def best_match(site: Path, query: str) -> tuple[str, str]:
@@ -63,7 +65,7 @@ def best_match(site: Path, query: str) -> tuple[str, str]:
 def test_a_small_manual(tmp_path: Path) -> None:
     check_site(write_manual(tmp_path / "source", SAMPLE), tmp_path / "site")
     address, excerpt = best_match(tmp_path / "site", "quorum")
-    assert address.endswith("/library/calls.html#calls") and excerpt == "A <mark>quorum</mark>."
+    assert address == "library/calls.html#calls" and excerpt == "A <mark>quorum</mark>."
 
 
 def test_dead_links_and_unlisted_pages_fail_the_build(tmp_path: Path) -> None:
@@ -82,5 +84,12 @@ def test_the_whole_manual(tmp_path: Path) -> None:
         "disk full": "operate/memory-and-disks.html#a-full-disk",
         "forgot password": "secure/users.html#reset-a-lost-password",
         "pagination": "cypher/reading.html#paging-pagination",
+        "read only user": "cypher/recipes.html#create-a-read-only-user",
+        "delete all data": "cypher/recipes.html#delete-all-data",
+        "rename property": "cypher/recipes.html#rename-a-property",
+        "kill query": "cypher/recipes.html#stop-or-kill-a-running-query",
+        "case insensitive": "cypher/recipes.html#case-insensitive-search",
+        "auto increment": "cypher/recipes.html#auto-increment-ids",
+        "kafka mirror": "develop/spark-kafka.html#mirror-a-database-through-kafka",
     }.items():
         assert best_match(tmp_path, query)[0].endswith(section)

@@ -3,6 +3,7 @@ import fs from 'node:fs';
 import type { Browser, Page } from 'playwright-core';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { tour } from '../src/query/apple-tree';
+import { shopTour } from '../src/query/shop';
 import { chromiumPath, faults, open, run, serve, signIn, summary, type, visit, type Site } from './pages';
 import { program, Servers } from './servers';
 
@@ -158,5 +159,16 @@ describe.skipIf(!ready)('the query page', () => {
     await expect.poll(drawn, patient).toContain('GRAFTED_ON');
     await fromSide('A whole family');
     await summary(page, '7 nodes, 6 relationships');
+  });
+
+  it('loads the shop, and answers its tour', async () => {
+    await run(page, 'MATCH (n) DETACH DELETE n');
+    await fromSide('Load the shop');
+    await page.locator('.side').getByRole('button', { name: shopTour[1].title }).waitFor();
+    const summaries = ['10 nodes, 10 relationships', '3 rows', '4 nodes, 3 relationships', '6 nodes', '1 row'];
+    for (const [i, { title }] of shopTour.entries()) {
+      await fromSide(title);
+      await summary(page, summaries[i]);
+    }
   });
 });

@@ -88,14 +88,12 @@ describe.skipIf(!ready)('the model of a shop', () => {
     await at.page.getByLabel('Cypher statement').getByText('before_import').waitFor();
   });
 
-  it('leads from the manual to the list of clauses, and on to an example', async () => {
-    await at.page.keyboard.press('Control+k');
-    await at.page.getByRole('option', { name: 'Manual' }).click();
-    await at.page.getByRole('dialog').getByText('/usr/share/doc/graft', { exact: true }).waitFor();
-    expect(await faults(at.page)).toEqual([]);
-    await at.page.getByRole('button', { name: 'List the clauses of Cypher' }).click();
+  it('leads from the list of clauses to an example, and on to the manual', async () => {
+    await run(at.page, ':help clauses');
     await at.page.locator('.help').getByRole('button', { name: 'CREATE INDEX' }).click();
     await at.page.locator('.help .call').getByText('customer_name').waitFor();
+    const link = at.page.locator('.help').getByRole('link');
+    expect(await link.getAttribute('href')).toBe('docs/cypher/indexes.md#create-an-index');
     expect(await faults(at.page)).toEqual([]);
   });
 });

@@ -94,6 +94,14 @@ impl Failure {
         matches!(self, Failure::Server(failure) if failure.code.ends_with(".DatabaseUnavailable") && !failure.is_closed_database())
     }
 
+    /// The transaction may have been committed in spite of the error.
+    pub fn is_outcome_unknown(&self) -> bool {
+        match self {
+            Failure::Server(failure) => failure.code.ends_with(".TransactionCommitFailed"),
+            other => matches!(other, Failure::Unknown(_) | Failure::Interrupted),
+        }
+    }
+
     pub fn is_fenced(&self) -> bool {
         matches!(self, Failure::Server(failure) if failure.detail == "Fenced")
     }

@@ -15,7 +15,13 @@ use super::text::printable;
 const USUAL_WIDTH: usize = 80;
 
 /// Escapes text and wraps it between words to the terminal's width. `used`: columns already taken in the first line.
-pub fn wrap(text: &str, mut used: usize, look: Look) -> String {
+/// Further lines are indented, so that no text can pass for a message of its own.
+pub fn wrap(text: &str, used: usize, look: Look) -> String {
+    let lines = text.split('\n').enumerate().map(|(i, line)| wrap_line(line, if i == 0 { used } else { 2 }, look));
+    lines.collect::<Vec<_>>().join("\n  ")
+}
+
+fn wrap_line(text: &str, mut used: usize, look: Look) -> String {
     let text = printable(text);
     let Some(width) = look.width else { return text };
     let mut out = String::new();
@@ -78,8 +84,12 @@ fn hint(failure: &Failure) -> Option<String> {
         "Neo.ClientError.Cluster.NotALeader" => "bolt:// uses a single member; neo4j:// finds the leader",
         "Neo.ClientError.Security.TokenExpired" => "get a new token; one in --token-file is taken up without a restart",
         "Neo.ClientError.Procedure.ProcedureNotFound" => "SHOW PROCEDURES lists them",
-        "Neo.ClientError.Database.DatabaseNotFound" => "SHOW DATABASES lists them, SHOW DROPPED DATABASES those that can come back",
-        "Neo.TransientError.General.DatabaseUnavailable" if !server.is_closed_database() => ":cluster shows which members answer",
+        "Neo.ClientError.Database.DatabaseNotFound" => {
+            "SHOW DATABASES lists them, SHOW DROPPED DATABASES those that can come back"
+        }
+        "Neo.TransientError.General.DatabaseUnavailable" if !server.is_closed_database() => {
+            ":cluster shows which members answer"
+        }
         "Neo.DatabaseError.Transaction.TransactionCommitFailed" => "check whether the change is in the graph",
         _ if server.detail == "NeedsUserDatabase" => ":use DATABASE chooses one",
         _ if server.detail == "UnknownFunction" => "SHOW FUNCTIONS lists them",
@@ -88,7 +98,8 @@ fn hint(failure: &Failure) -> Option<String> {
     Some(text.to_owned())
 }
 
-pub fn failure(failure: &Failure, statement: &str, look: Look) -> String {
+/// `own_hint` replaces the hint that the failure itself suggests.
+pub fn failure(failure: &Failure, statement: &str, own_hint: Option<String>, look: Look) -> String {
     let mut text = look.paint(RED, "error: ") + &wrap(&failure.to_string(), "error: ".len(), look);
     if let Failure::Server(server) = failure {
         if let Some(position) = server.position {
@@ -96,8 +107,8 @@ pub fn failure(failure: &Failure, statement: &str, look: Look) -> String {
         }
         text += &format!("\n  {}", look.paint(DIM, &server.code));
     }
-    if let Some(hint) = hint(failure) {
-        text += &format!("\n  {} {hint}", look.paint(BOLD, "hint:"));
+    if let Some(hint) = own_hint.or_else(|| hint(failure)) {
+        text += &format!("\n  {} {}", look.paint(BOLD, "hint:"), wrap(&hint, "  hint: ".len(), look));
     }
     text
 }
@@ -114,6 +125,11 @@ pub fn place_in_script(failure: &Failure, piece: &Piece, name: &str) -> String {
 pub fn formula(cell: &str, look: Look) -> String {
     let words = format!("a spreadsheet would run formulas such as {cell}; for one, use --spreadsheet");
     look.paint(YELLOW, "warning: ") + &wrap(&words, "warning: ".len(), look)
+}
+
+pub fn constant_sort_key(statement: &str, place: Position, look: Look) -> String {
+    let words = "this key of ORDER BY is a constant, and sorts nothing; write the column's name or its expression";
+    look.paint(YELLOW, "warning: ") + &wrap(words, "warning: ".len(), look) + &picture(statement, place, look)
 }
 
 /// Texts of the notifications. Newer servers send them as GQL statuses, among which are also plain successes.
@@ -188,15 +204,20 @@ mod tests {
 
     fn server(message: &str, line: usize, column: usize) -> Failure {
         let position = Some(Position { line, column });
-        Failure::Server(ServerFailure { code: "Neo.X".to_owned(), detail: String::new(), message: message.to_owned(), position })
+        Failure::Server(ServerFailure {
+            code: "Neo.X".to_owned(),
+            detail: String::new(),
+            message: message.to_owned(),
+            position,
+        })
     }
 
     #[test]
     fn the_place_is_marked_below_its_line() {
-        let text = failure(&server("No.", 2, 10), "MATCH (n)\nRETURN 'é' x", Look::default());
+        let text = failure(&server("No.", 2, 10), "MATCH (n)\nRETURN 'é' x", None, Look::default());
         assert_eq!(text, "error: No.\n  2 │ RETURN 'é' x\n    │          ^\n  Neo.X");
         let long = format!("RETURN {}, m", "1, ".repeat(100));
-        let text = failure(&server("No.", 1, long.len()), &long, Look::default());
+        let text = failure(&server("No.", 1, long.len()), &long, None, Look::default());
         let lines: Vec<&str> = text.lines().collect();
         assert_eq!(lines[1].chars().position(|c| c == 'm'), lines[2].chars().position(|c| c == '^'));
     }
@@ -211,6 +232,7 @@ mod tests {
     fn messages_are_broken_between_words() {
         let look = Look { colour: false, width: Some(12) };
         assert_eq!(wrap("one two three four", 7, look), "one\n  two three\n  four");
+        assert_eq!(wrap("one:\ntwo\rthree", 7, Look::default()), "one:\n  two\\rthree");
     }
 
     #[test]

@@ -8,15 +8,30 @@ use crate::bolt::failure::Failure;
 use crate::bolt::target::Address;
 use crate::bolt::value::Value;
 use crate::print::message::wrap;
-use crate::print::text::cell;
 use crate::print::output::{Format, Printer};
+use crate::print::text::{cell, printable};
 use crate::style::{Look, BOLD, DIM, RED, YELLOW};
 use crate::terminal::Keys;
 
+use super::manual;
 use super::session::Session;
 
-const COLUMNS: [&str; 14] =
-    ["member", "address", "role", "health", "since", "applied", "lag", "reason", "zone", "round_trip_ms", "fsync_ms", "problems", "headline", "version"];
+const COLUMNS: [&str; 14] = [
+    "member",
+    "address",
+    "role",
+    "health",
+    "since",
+    "applied",
+    "lag",
+    "reason",
+    "zone",
+    "round_trip_ms",
+    "fsync_ms",
+    "problems",
+    "headline",
+    "version",
+];
 /// Without YIELD, because an older server lacks the last columns. Columns keep their positions in all releases.
 const QUESTION: &str = "CALL db.bolt.listRaftHealth()";
 /// The positions of COLUMNS in the answer. The address takes two: host and port.
@@ -34,15 +49,21 @@ struct Watch {
     login: Login,
     known: Vec<Address>,
     connection: Option<Connection>,
+    /// On the member that has answered last.
+    manual_url: Option<String>,
 }
 
 impl Watch {
     fn ask(&mut self) -> Result<Vec<Vec<Value>>, Failure> {
         let mut failure = Failure::Connection("no member answers".to_owned());
+        let asked_before = self.connection.as_ref().map(|connection| connection.address.clone());
         let fresh = self.known.iter().map(|address| Connection::open(address, &self.login, false));
         for opened in self.connection.take().map(Ok).into_iter().chain(fresh) {
             match opened.and_then(|mut connection| Ok((connection.ask(QUESTION)?, connection))) {
-                Ok((rows, connection)) => {
+                Ok((rows, mut connection)) => {
+                    if asked_before.as_ref() != Some(&connection.address) {
+                        self.manual_url = manual::url_on(&mut connection);
+                    }
                     self.connection = Some(connection);
                     return Ok(rows);
                 }
@@ -79,7 +100,7 @@ fn select<T: Clone>(row: &[T], positions: &[usize]) -> Vec<T> {
 }
 
 /// Writes the headline and the cluster's problems. An older server sends neither.
-fn write_problems(rows: &[Vec<Value>], look: Look, out: &mut impl Write) -> io::Result<()> {
+fn write_problems(rows: &[Vec<Value>], manual_url: Option<&str>, look: Look, out: &mut impl Write) -> io::Result<()> {
     let Some(headline) = rows.first().and_then(|row| row[HEADLINE].as_text()) else { return Ok(()) };
     writeln!(out, "{}", look.paint(BOLD, &wrap(headline, 0, look)))?;
     let mut problems = Vec::new();
@@ -89,18 +110,28 @@ fn write_problems(rows: &[Vec<Value>], look: Look, out: &mut impl Write) -> io::
         }
     }
     problems.sort_by_key(|problem| problem.get("severity").and_then(Value::as_text) != Some("critical"));
-    for problem in problems {
+    for problem in &problems {
         let field = |key| problem.get(key).map(cell).unwrap_or_default();
         let member = problem.get("node_id").and_then(Value::as_integer);
         let place = member.map(|id| format!(" on member {id}")).unwrap_or_default();
         let (colour, label) = if field("severity") == "critical" { (RED, "critical: ") } else { (YELLOW, "warning: ") };
-        let text = format!("{}{place} since {}: {}. {}.", field("kind"), field("since"), field("cause"), field("remedy"));
+        let text =
+            format!("{}{place} since {}: {}. {}.", field("kind"), field("since"), field("cause"), field("remedy"));
         writeln!(out, "{}{}", look.paint(colour, label), wrap(&text, label.len(), look))?;
     }
-    Ok(())
+    match manual_url {
+        Some(url) if !problems.is_empty() => writeln!(out, "See {}operate/health.html#problems", printable(url)),
+        _ => Ok(()),
+    }
 }
 
-fn write_status(columns: &[String], rows: &[Vec<Value>], look: Look, out: &mut impl Write) -> io::Result<()> {
+fn write_status(
+    columns: &[String],
+    rows: &[Vec<Value>],
+    manual_url: Option<&str>,
+    look: Look,
+    out: &mut impl Write,
+) -> io::Result<()> {
     for table in TABLES {
         let cells = rows.iter().map(|row| select(row, table)).collect();
         Printer::new(Format::Table, look, &mut *out).take(&select(columns, table), cells)?;
@@ -110,20 +141,28 @@ fn write_status(columns: &[String], rows: &[Vec<Value>], look: Look, out: &mut i
         let label = format!("member {}: ", cell(&row[0]));
         writeln!(out, "{label}{}", wrap(&cell(&row[REASON]), label.len(), look))?;
     }
-    write_problems(rows, look, out)
+    write_problems(rows, manual_url, look, out)
 }
 
 /// Prints the status once or, in the interactive shell, every second until a key is pressed.
 pub fn show(session: &Session) -> Result<(), Failure> {
     let columns = COLUMNS.map(str::to_owned);
     let client = session.client.another();
-    let mut watch = Watch { login: client.login().clone(), known: client.addresses(), connection: None };
+    let mut watch =
+        Watch { login: client.login().clone(), known: client.addresses(), connection: None, manual_url: None };
     watch.login.connect_ms = u64::from(REFRESH_MS);
     if session.format != Format::Table {
         return Ok(session.printer().take(&columns, watch.look()?)?);
     }
     if !session.interactive || !io::stdout().is_terminal() {
-        return Ok(write_status(&columns, &watch.look()?, Look::of(&io::stdout()), &mut io::stdout())?);
+        let rows = watch.look()?;
+        return Ok(write_status(
+            &columns,
+            &rows,
+            watch.manual_url.as_deref(),
+            Look::of(&io::stdout()),
+            &mut io::stdout(),
+        )?);
     }
     let keys = Keys::new()?;
     let mut lines = 0;
@@ -131,7 +170,7 @@ pub fn show(session: &Session) -> Result<(), Failure> {
         let mut text = Vec::new();
         let look = Look::of(&io::stdout());
         match watch.look() {
-            Ok(rows) => write_status(&columns, &rows, look, &mut text)?,
+            Ok(rows) => write_status(&columns, &rows, watch.manual_url.as_deref(), look, &mut text)?,
             Err(failure) => writeln!(text, "{failure}")?,
         }
         writeln!(text, "{}", look.paint(DIM, "refreshed every second; press any key to stop"))?;

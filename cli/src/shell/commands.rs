@@ -10,7 +10,7 @@ use crate::print::output::Format;
 use crate::print::text;
 
 use super::session::Session;
-use super::{cluster, database, help, overview};
+use super::{cluster, database, help, manual, overview};
 
 pub const NAMES: [&str; 11] =
     ["begin", "cluster", "commit", "exit", "format", "help", "param", "rollback", "schema", "source", "use"];
@@ -20,7 +20,7 @@ Statements end with ; and may span several lines. Tab completes names.
 The arrow keys recall earlier statements, Ctrl-R searches them.
 Ctrl-C stops the running statement, Ctrl-D leaves the shell.
 
-  :begin  :commit  :rollback    a transaction; the prompt shows a * while it is open
+  :begin  :commit  :rollback    a transaction; the prompt shows * while it is open, ! after an error
   :param NAME => VALUE          sets the parameter $NAME
   :param  :param clear          lists or deletes all parameters
   :source FILE                  runs a script
@@ -29,7 +29,8 @@ Ctrl-C stops the running statement, Ctrl-D leaves the shell.
   :format FORMAT                table, csv, spreadsheet, json or plain
   :schema                       lists labels, types, patterns, indexes, triggers and jobs
   :cluster                      shows the members: roles, log positions, lag, problems
-  :help NAME                    describes a clause, procedure or function; try :help clauses
+  :help NAME                    describes a clause, command, procedure or function
+  :help clauses|commands|sql    lists the clauses, the administration commands, or the Cypher for SQL
   :exit
 ";
 
@@ -43,16 +44,16 @@ fn usage<T>(text: impl Into<String>) -> Result<T, Failure> {
 pub fn run(session: &mut Session, line: &str) -> Result<(), Failure> {
     let (name, rest) = line.split_once(char::is_whitespace).unwrap_or((line, ""));
     match (name, rest.trim()) {
-        ("begin", "") => session.client.begin(),
-        ("commit", "") => session.client.commit(),
-        ("rollback", "") => session.client.rollback(),
+        ("begin", "") => session.refuse_if_aborted().and_then(|()| session.client.begin()),
+        ("commit", "") => session.commit(),
+        ("rollback", "") => session.rollback(),
         ("schema", "") => overview::show(session),
         ("cluster", "") => cluster::show(session),
         ("param" | "params", rest) => parameters(session, rest),
         ("source", "") => usage(":source FILE"),
         ("source", path) => source(session, path),
         ("use", "") => usage(":use DATABASE; SHOW DATABASES lists them"),
-        ("use", name) => database::choose(&mut session.client, name),
+        ("use", name) => session.refuse_if_aborted().and_then(|()| database::choose(&mut session.client, name)),
         ("format", format) => match Format::parse(format) {
             Some(format) => {
                 session.format = format;
@@ -61,7 +62,11 @@ pub fn run(session: &mut Session, line: &str) -> Result<(), Failure> {
             None => usage(format!(":format {}", Format::NAMES.join("|"))),
         },
         ("help", topic) if !topic.is_empty() && !topic.starts_with(':') => help::show(session, topic),
-        ("help", _) => Ok(io::stdout().write_all(HELP.as_bytes())?),
+        ("help", _) => {
+            io::stdout().write_all(HELP.as_bytes())?;
+            let Some(url) = manual::url(&session.client) else { return Ok(()) };
+            Ok(writeln!(io::stdout(), "\nThe manual is at {}", text::printable(&url))?)
+        }
         ("exit" | "quit", _) => {
             session.over = true;
             Ok(())

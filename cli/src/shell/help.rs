@@ -1,4 +1,4 @@
-//! `:help NAME`: the server's entry for a clause, procedure or function.
+//! `:help NAME`: the server's entry for a clause, command, procedure, function or word of SQL.
 
 use std::io::{self, Write};
 
@@ -9,6 +9,7 @@ use crate::bolt::value::Value;
 use crate::print::text::printable;
 use crate::style::{Look, BOLD};
 
+use super::manual;
 use super::session::Session;
 
 const ENTRIES: &str = "CALL dbms.help($name) YIELD name, exact, signature, description, example, keys \
@@ -42,9 +43,9 @@ fn describe_key(key: &Value) -> (&str, String) {
     (key.text_at("key"), text)
 }
 
-fn print_entry(entry: &Value, look: &Look, out: &mut impl Write) -> io::Result<()> {
+fn print_entry(entry: &Value, manual_url: Option<&str>, look: &Look, out: &mut impl Write) -> io::Result<()> {
     print_wrapped("", entry.text_at("signature"), look, out)?;
-    print_wrapped("  ", entry.text_at("description"), look, out)?;
+    print_wrapped("  ", &manual::link(entry.text_at("description"), manual_url), look, out)?;
     for keys in entry.items_at("keys").chunk_by(|a, b| a.text_at("argument") == b.text_at("argument")) {
         writeln!(out, "\n{}", look.paint(BOLD, &format!("Keys of {}", printable(keys[0].text_at("argument")))))?;
         print_terms(&keys.iter().map(describe_key).collect::<Vec<_>>(), look, out)?;
@@ -56,16 +57,31 @@ fn print_entry(entry: &Value, look: &Look, out: &mut impl Write) -> io::Result<(
     writeln!(out)
 }
 
+fn list_heading(name: &str) -> String {
+    match name.to_lowercase().as_str() {
+        "clauses" => "The clauses of Cypher".to_owned(),
+        "commands" => "Administration commands".to_owned(),
+        "sql" => "The Cypher for SQL's words".to_owned(),
+        _ => format!("Names like {}", printable(name)),
+    }
+}
+
 pub fn show(session: &mut Session, name: &str) -> Result<(), Failure> {
     let parameters = Value::map([("name", Value::text(name))]);
     let entries = session.look_up(ENTRIES, &parameters, "SHOW PROCEDURES YIELD * or SHOW FUNCTIONS YIELD *")?;
     let (look, mut out) = (Look::of(&io::stdout()), io::stdout().lock());
     match entries.first().map(|entry| entry.get("exact")) {
-        None => Err(Failure::Usage(format!("no clause, procedure or function has a name like {name}; try a part of the name"))),
-        Some(Some(Value::Boolean(true))) => Ok(entries.iter().try_for_each(|entry| print_entry(entry, &look, &mut out))?),
+        None => Err(Failure::Usage(format!(
+            "no clause, command, procedure or function has a name like {name}; try a part of the name"
+        ))),
+        Some(Some(Value::Boolean(true))) => {
+            let url = manual::url(&session.client);
+            Ok(entries.iter().try_for_each(|entry| print_entry(entry, url.as_deref(), &look, &mut out))?)
+        }
         Some(_) => {
-            writeln!(out, "{}", look.paint(BOLD, &format!("Names like {}", printable(name))))?;
-            let terms: Vec<_> = entries.iter().map(|e| (e.text_at("name"), e.text_at("description").to_owned())).collect();
+            writeln!(out, "{}", look.paint(BOLD, &list_heading(name)))?;
+            let terms: Vec<_> =
+                entries.iter().map(|e| (e.text_at("name"), e.text_at("description").to_owned())).collect();
             Ok(print_terms(&terms, &look, &mut out)?)
         }
     }

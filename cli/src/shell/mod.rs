@@ -6,9 +6,11 @@ pub mod database;
 pub mod editor;
 pub mod help;
 pub mod history;
+pub mod manual;
 pub mod overview;
 pub mod schema;
 pub mod session;
+pub mod sql;
 pub mod words;
 
 use std::io;
@@ -34,7 +36,11 @@ fn welcome(session: &Session) {
 }
 
 fn prompt(session: &Session) -> String {
-    let mark = if session.client.in_transaction() { "*" } else { "" };
+    let mark = match (session.aborted, session.client.in_transaction()) {
+        (true, _) => "!",
+        (_, true) => "*",
+        _ => "",
+    };
     let database = &session.client.database;
     format!("{}{mark}> ", if database.is_empty() { "home".into() } else { printable(database) })
 }

@@ -2,6 +2,7 @@
 
 use std::collections::HashSet;
 use std::io::{self, BufRead, IsTerminal};
+use std::mem;
 use std::time::Instant;
 
 use crate::bolt::client::{Client, Rows};
@@ -13,7 +14,7 @@ use crate::script::Script;
 use crate::statement::{tokens, Piece};
 use crate::style::{say, Look, DIM};
 
-use super::{commands, database};
+use super::{commands, database, sql};
 
 pub struct Session {
     pub client: Client,
@@ -27,6 +28,9 @@ pub struct Session {
     /// A script goes on after a statement has failed, and `failed` is set.
     pub fail_at_end: bool,
     pub failed: bool,
+    /// An error has rolled the transaction back, and the user has not ended it yet. The transaction's remaining
+    /// statements must not run outside of it.
+    pub aborted: bool,
     /// The notifications that a script has shown already.
     notified: HashSet<String>,
 }
@@ -36,10 +40,14 @@ pub fn remark(words: &str) {
 }
 
 pub fn report(failure: &Failure, statement: &str) {
+    report_with_hint(failure, statement, None);
+}
+
+fn report_with_hint(failure: &Failure, statement: &str, hint: Option<String>) {
     match failure {
         Failure::Io(error) if error.kind() == io::ErrorKind::BrokenPipe => {}
         Failure::Interrupted => say("\ninterrupted"), // the terminal has printed ^C
-        _ => say(&message::failure(failure, statement, Look::of(&io::stderr()))),
+        _ => say(&message::failure(failure, statement, hint, Look::of(&io::stderr()))),
     }
 }
 
@@ -56,6 +64,7 @@ impl Session {
             over: false,
             fail_at_end: false,
             failed: false,
+            aborted: false,
             notified: HashSet::new(),
         }
     }
@@ -70,31 +79,29 @@ impl Session {
         let mut other = self.client.in_transaction().then(|| self.client.another());
         let mut rows: Vec<Vec<Value>> = Vec::new();
         match other.as_mut().unwrap_or(&mut self.client).run(statement, parameters, &mut rows) {
-            Err(Failure::Server(refusal)) if refusal.code.ends_with(".ProcedureNotFound") => Err(Failure::Usage(format!(
+            Err(Failure::Server(refusal)) if refusal.code.ends_with(".ProcedureNotFound") => {
+                Err(Failure::Usage(format!(
                 "the server is older than this shell, and cannot answer this command. Until its upgrade, use {instead}"
-            ))),
+            )))
+            }
             outcome => outcome.map(|_| rows.into_iter().flatten().collect()),
         }
     }
 
     /// Runs each statement as soon as it has been read, until one fails. `name`: of the script, for messages.
     pub fn run_script(&mut self, input: impl BufRead, name: &str) -> Result<(), Failure> {
-        // The rest of a transaction that has failed must not run outside of it.
-        let mut skipping = false;
         for piece in Script::new(input) {
             let piece = piece.map_err(|reason| Failure::Usage(format!("{name} cannot be read: {reason}")));
             let piece = piece.inspect_err(|failure| report(failure, ""))?;
             let ends_transaction = matches!(piece.text.as_str(), ":commit" | ":rollback");
-            if skipping {
-                skipping = !ends_transaction;
+            if self.aborted && self.fail_at_end {
+                self.aborted = !ends_transaction;
                 continue;
             }
-            let within = self.client.in_transaction();
             match self.run_piece(&piece, Some(name)) {
                 // After any other command, the statements would run with another database or parameter than was meant.
                 Err(Failure::Server(_)) if self.fail_at_end && (ends_transaction || !piece.text.starts_with(':')) => {
                     self.failed = true;
-                    skipping = within && !ends_transaction && !self.client.in_transaction();
                 }
                 other => other?,
             }
@@ -111,24 +118,56 @@ impl Session {
             return Ok(());
         }
         let within = self.client.in_transaction();
-        let result = match piece.text.strip_prefix(':') {
+        let command = piece.text.strip_prefix(':');
+        let result = match command {
             Some(command) => commands::run(self, command),
-            None => self.run(&piece.text),
+            None => self.refuse_if_aborted().and_then(|()| self.run(&piece.text)),
         };
         let Err(failure) = &result else { return result };
-        report(failure, &piece.text);
+        let has_ended = within && !self.client.in_transaction();
+        let hint = sql::hint(&mut self.client, failure, &piece.text);
+        report_with_hint(failure, &piece.text, hint);
         if let (Some(name), Failure::Server(_) | Failure::Usage(_) | Failure::Connection(_) | Failure::Unknown(_)) =
             (script, failure)
         {
             say(&message::place_in_script(failure, piece, name));
         }
-        if within && !self.client.in_transaction() {
+        if has_ended && command.is_none() {
+            self.aborted = true;
+            let advice = if self.interactive { " Type :rollback to go on." } else { "" };
+            say(&format!("  The transaction was rolled back.{advice}"));
+        } else if has_ended && command == Some("commit") && !failure.is_outcome_unknown() {
             say("  The transaction was rolled back.");
         }
         if self.interactive && failure.is_unknown_database() {
             database::leave_if_dropped(&mut self.client);
         }
         result
+    }
+
+    pub fn refuse_if_aborted(&self) -> Result<(), Failure> {
+        if self.aborted {
+            return Err(Failure::Usage(
+                "not run, because an error has rolled back the transaction; end it with :rollback".to_owned(),
+            ));
+        }
+        Ok(())
+    }
+
+    pub fn commit(&mut self) -> Result<(), Failure> {
+        if mem::take(&mut self.aborted) {
+            return Err(Failure::Usage(
+                "nothing was committed, because an error had rolled back the transaction".to_owned(),
+            ));
+        }
+        self.client.commit()
+    }
+
+    pub fn rollback(&mut self) -> Result<(), Failure> {
+        if mem::take(&mut self.aborted) {
+            return Ok(());
+        }
+        self.client.rollback()
     }
 
     fn run(&mut self, statement: &str) -> Result<(), Failure> {
@@ -150,6 +189,11 @@ impl Session {
         }
         for text in message::notifications(&summary, statement, look, &mut self.notified) {
             say(&text);
+        }
+        if let Some(place) = sql::constant_sort_keys(statement).first() {
+            if self.notified.insert("constant sort key".to_owned()) {
+                say(&message::constant_sort_key(statement, *place, look));
+            }
         }
         if let Some(cell) = &printer.formula {
             say(&message::formula(cell, look));

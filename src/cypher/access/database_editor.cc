@@ -26,8 +26,25 @@ namespace {
   throw_error(ErrorCode::kArgument, fmt::format("The name '{}' is not valid: {}.", abbreviated(name, kShown), rule));
 }
 
-[[noreturn]] void refuse_taken_name(std::string_view name) {
-  throw_error(ErrorCode::kDatabaseExists, fmt::format("A database or alias with the name '{}' already exists.", name));
+[[noreturn]] void refuse_taken_name(std::string_view name, std::string_view advice = "") {
+  throw_error(ErrorCode::kDatabaseExists,
+              fmt::format("A database or alias with the name '{}' already exists.{}", name, advice));
+}
+
+// An application from Neo4j creates its database, and then waits in vain for SHOW DATABASES to list the name.
+constexpr std::string_view kDefaultAliasAdvice =
+    " SHOW DATABASES does not list 'neo4j', because it is only an alias of the database 'default'. To get a real "
+    "database of that name, see docs/migrate/from-neo4j.md#a-real-database-called-neo4j on the server's HTTP port.";
+
+void warn_of_default_alias(const QueryContext& context) {
+  const ExecutionOptions& options = context.options();
+  if (options.server == nullptr) return;
+  options.server->warn(options.transaction_number,
+                       {.code = "Neo.ClientNotification.Database.DatabaseNameIsAlias",
+                        .title = "The name of the database is an alias.",
+                        .description = fmt::format("No database was created.{}", kDefaultAliasAdvice),
+                        .severity = "WARNING",
+                        .category = "GENERIC"});
 }
 
 void require_complete(const DatabaseRecord& database) {
@@ -121,8 +138,10 @@ bool DatabaseEditor::may_create(const std::optional<DatabaseRecord>& before, con
   require_privilege(context_, PrivilegeAction::kCreateDatabase, "CREATE DATABASE");
   if (if_there == IfThere::kReplace) require_privilege(context_, PrivilegeAction::kDropDatabase, "DROP DATABASE");
   if (!before || if_there == IfThere::kReplace) return true;
-  if (if_there == IfThere::kFail) refuse_taken_name(name);
+  const bool is_default_alias = name == graph::kDefaultAlias && before->name == graph::kDefaultDatabase;
+  if (if_there == IfThere::kFail) refuse_taken_name(name, is_default_alias ? kDefaultAliasAdvice : "");
   require_complete(*before);  // an unfinished copy may still fail
+  if (is_default_alias) warn_of_default_alias(context_);
   return false;
 }
 

@@ -32,10 +32,10 @@ struct AccessCommand : Command {
   AccessCommand() : Command(CommandKind::kAccess) {}
   AccessVerb verb = AccessVerb::kCreateUser;
   // Names are literals or parameters.
-  std::vector<Expr*> users, roles;
-  Expr* other = nullptr;  // RENAME ... TO, CREATE ROLE ... AS COPY OF
-  bool replace = false;   // CREATE OR REPLACE
-  bool tolerant = false;  // IF EXISTS, IF NOT EXISTS
+  std::vector<Expr*> users, roles;  // beside `privileges`, each has the parameter that names its user, or null
+  Expr* other = nullptr;            // RENAME ... TO, CREATE ROLE ... AS COPY OF
+  bool replace = false;             // CREATE OR REPLACE
+  bool tolerant = false;            // IF EXISTS, IF NOT EXISTS
   // SET clauses
   Expr *password = nullptr, *old_password = nullptr;
   std::optional<bool> change_required, suspended;

@@ -239,11 +239,6 @@ std::vector<std::string> Parser::privilege_details(PrivilegeDetail detail) {
       expect_symbol("}");
       break;
     case PrivilegeDetail::kLabels: out = name_or_star_list("a label"); break;
-    case PrivilegeDetail::kUsers:
-      if (!symbol("(")) break;
-      out = name_or_star_list("a user");
-      expect_symbol(")");
-      break;
     case PrivilegeDetail::kNames:
       out.clear();
       do {
@@ -295,7 +290,20 @@ AccessCommand* Parser::privilege_command(bool deny, bool revoke) {
   const PrivilegeInfo& info = *privilege_action();
   if (deny && info.action == PrivilegeAction::kMerge)
     fail("MERGE cannot be denied: deny CREATE or SET PROPERTY", position);
-  const std::vector<std::string> details = privilege_details(info.detail);
+  std::vector<std::string> details = privilege_details(info.detail);
+  std::vector<Expr*> user_parameters;  // one for each detail
+  if (info.detail == PrivilegeDetail::kUsers && symbol("(")) {
+    if (!symbol("*")) {
+      details.clear();
+      for (Expr* user : name_expressions("a user")) {
+        const bool is_literal = user->kind == ExprKind::kLiteral;
+        details.emplace_back(is_literal ? user->literal.as_string() : "");
+        user_parameters.push_back(is_literal ? nullptr : user);
+      }
+    }
+    expect_symbol(")");
+  }
+  user_parameters.resize(details.size());
   std::vector<Expr*> databases = {nullptr};
   std::vector<std::string> elements = {""};
   Privilege privilege{.deny = deny, .immutable = immutable};
@@ -322,11 +330,13 @@ AccessCommand* Parser::privilege_command(bool deny, bool revoke) {
   for (Expr* database : databases) {
     for (EntityKind kind : kinds) {
       for (const std::string& element : elements) {
-        for (const std::string& detail : details) {
+        for (size_t i = 0; i < details.size(); ++i) {
+          const std::string& detail = details[i];
           bytes += element.size() + detail.size();
           if (out->privileges.size() == kMaxPrivileges || bytes > kMaxPrivilegeBytes)
             fail(too_many_privileges(), position);
           out->databases.push_back(database);
+          out->users.push_back(user_parameters[i]);
           privilege.kind = kind;
           privilege.element = element;
           privilege.detail = detail;

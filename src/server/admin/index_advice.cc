@@ -28,6 +28,11 @@ class EntitySample {
 
   size_t size() const { return ids_.size(); }
 
+  bool has_value(const std::string& name) const {
+    const std::optional<graph::PropertyKeyId> key = view_.catalog().property_key(name);
+    return key && std::ranges::any_of(ids_, [&](uint64_t id) { return !property(id, *key).is_null(); });
+  }
+
   size_t distinct(const std::vector<std::string>& keys) const {
     std::set<uint64_t> hashes;
     std::string bytes;
@@ -35,9 +40,7 @@ class EntitySample {
       bytes.clear();
       for (const std::string& name : keys) {
         const std::optional<graph::PropertyKeyId> key = view_.catalog().property_key(name);
-        if (!key) continue;
-        const bool node = entity_ == graph::EntityKind::kNode;
-        graph::encode_value(node ? view_.node_property(id, *key) : view_.relationship_property(id, *key), &bytes);
+        if (key) graph::encode_value(property(id, *key), &bytes);
       }
       WorkMeter::steps(bytes.size());
       hashes.insert(checksum64(bytes));
@@ -46,6 +49,10 @@ class EntitySample {
   }
 
  private:
+  graph::Value property(uint64_t id, graph::PropertyKeyId key) const {
+    return entity_ == graph::EntityKind::kNode ? view_.node_property(id, key) : view_.relationship_property(id, key);
+  }
+
   const graph::GraphView& view_;
   const graph::EntityKind entity_;
   const std::vector<uint64_t> ids_;
@@ -86,13 +93,17 @@ std::string create_statement(const IndexCandidate& candidate, std::vector<std::s
 }
 
 // Empty: there is no advice.
-std::string advice_for(const graph::GraphView& view, const IndexCandidate& candidate) {
+std::string advice_for(const graph::GraphView& view, const IndexCandidate& candidate, uint64_t rows_kept) {
   const graph::Catalog& catalog = view.catalog();
   const bool nodes = candidate.entity == graph::EntityKind::kNode;
   const auto token = nodes ? catalog.label(candidate.label_or_type) : catalog.type(candidate.label_or_type);
   if (!token || is_indexed(catalog, candidate)) return {};
   if ((nodes ? view.node_count(*token) : view.relationship_count(*token)) < kFewestAdvisedEntities) return {};
-  std::vector<std::string> keys = advised_keys(candidate, EntitySample(view, candidate.entity, *token));
+  const EntitySample sample(view, candidate.entity, *token);
+  std::vector<std::string> keys = advised_keys(candidate, sample);
+  // Neither the scans nor the sample have met a value of a misspelt key. The scans do meet the values of a rare key.
+  if (rows_kept == 0 && !std::ranges::all_of(keys, [&](const std::string& key) { return sample.has_value(key); }))
+    return {};
   return keys.empty() ? std::string() : create_statement(candidate, std::move(keys));
 }
 
@@ -110,7 +121,7 @@ std::vector<AdvisedIndex> advise_indexes(const graph::GraphView& view,
   std::map<std::string, AdvisedIndex> by_statement;
   for (auto& [candidate, sum] : by_candidate) {
     if (sum.scanned / kScannedForEachKept <= sum.kept) continue;
-    const std::string statement = advice_for(view, candidate);
+    const std::string statement = advice_for(view, candidate, sum.kept);
     if (statement.empty()) continue;
     AdvisedIndex& index = by_statement[statement];
     index.create_statement = statement;

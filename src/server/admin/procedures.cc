@@ -110,9 +110,9 @@ std::vector<std::vector<Value>> system_rows(env::Duration up, cypher::Dialect di
           {Value::string("graft_version"), Value::string(kVersion)}};
 }
 
-// The settings that Neo4j Browser requests on connecting.
-std::vector<std::vector<Value>> client_rows(bool has_login) {
-  const auto row = [](const char* name, const char* help, const char* value) -> std::vector<Value> {
+// The settings that Neo4j Browser requests on connecting, and the one that Graft's shell needs.
+std::vector<std::vector<Value>> client_rows(const Config& config) {
+  const auto row = [](const char* name, const char* help, std::string_view value) -> std::vector<Value> {
     return {Value::string(name),  Value::string(help),  Value::string(value),  Value::boolean(false),
             Value::string(value), Value::string(value), Value::boolean(false), Value::string("a string")};
   };
@@ -122,7 +122,9 @@ std::vector<std::vector<Value>> client_rows(bool has_login) {
           row("browser.remote_content_hostname_whitelist", "From where the browser may fetch guides.", ""),
           row("browser.retain_connection_credentials", "Whether the browser keeps the login.", "true"),
           row("browser.retain_editor_history", "Whether the browser keeps the statements typed.", "true"),
-          row("dbms.security.auth_enabled", "Whether a login is asked for.", has_login ? "true" : "false")};
+          row("dbms.security.auth_enabled", "Whether a login is asked for.", config.disable_auth ? "false" : "true"),
+          row("graft.manual_url", "The manual's address. An empty host stands for the host of this connection.",
+              manual_url(config, ""))};
 }
 
 void add_information_procedures(cypher::ProcedureRegistry& registry, const Config& config, const env::Clock& clock) {
@@ -145,7 +147,7 @@ void add_information_procedures(cypher::ProcedureRegistry& registry, const Confi
   client.mode = ProcedureMode::kDbms;
   client.effects = {Effect::kAsksMember};
   client.description = "The settings that clients look at.";
-  client.call = [&config](const ProcedureCall&) { return cypher::make_rows(client_rows(!config.disable_auth)); };
+  client.call = [&config](const ProcedureCall&) { return cypher::make_rows(client_rows(config)); };
   registry.add(std::move(client));
 
   ProcedureInfo list;

@@ -41,7 +41,8 @@ std::string cluster_lines(const replication::ReplicaStatus& status) {
 }
 
 // A member that does not serve may have outdated news of the other members.
-std::string problem_lines(const std::vector<replication::Problem>& problems, const replication::ReplicaStatus& status) {
+std::string problem_lines(const std::vector<replication::Problem>& problems, const replication::ReplicaStatus& status,
+                          const Config& config) {
   std::string lines;
   for (const replication::Problem& problem : problems) {
     if (status.state != replication::ReplicaState::kServing && problem.member != 0 && problem.member != status.self)
@@ -51,7 +52,8 @@ std::string problem_lines(const std::vector<replication::Problem>& problems, con
                                                          env::utc_time_text(problem.since), problem.detailed_cause()));
     lines += report_line("remedy", problem.remedy());
   }
-  return lines;
+  if (lines.empty()) return lines;
+  return lines + report_line("manual", manual_url(config, own_member(config).ip) + "operate/health.html#problems");
 }
 
 // Describes what the next start would do with the directory.
@@ -120,7 +122,7 @@ Status check_current(const replication::Replica& replica) {
   return {};
 }
 
-std::string status_report(const replication::Replica& replica) {
+std::string status_report(const replication::Replica& replica, const Config& config) {
   const Status ready = check_ready(replica);
   const replication::ReplicaStatus status = replica.status();
   const bool serving = status.state == replication::ReplicaState::kServing;
@@ -131,7 +133,7 @@ std::string status_report(const replication::Replica& replica) {
   if (!status.reason.empty()) report += report_line("reason", status.reason);
   const replication::ClusterProblems problems = replica.problems();
   if (serving) report += report_line("health", problems.headline);
-  report += problem_lines(problems.list, status);
+  report += problem_lines(problems.list, status, config);
   report += report_line("node", std::to_string(replica.self()));
   if (serving) report += cluster_lines(status);
   return report +

@@ -19,7 +19,7 @@ Status check_ready(const replication::Replica& replica);
 Status check_current(const replication::Replica& replica);
 
 // Lines "name: value", for people and scripts. Any thread.
-std::string status_report(const replication::Replica& replica);
+std::string status_report(const replication::Replica& replica, const Config& config);
 std::string backup_report(std::string_view health);  // its line for backup::Schedule::report, if there is one
 bool reports_ready(std::string_view report);
 bool reports_refused_writes(std::string_view report);

@@ -41,6 +41,12 @@ env::Address advertised_http(const Config& config) {
   return with_default_port(config.advertised_http_address, config.port);
 }
 
+std::string manual_url(const Config& config, const std::string& host) {
+  env::Address address = advertised_http(config);
+  if (address.host.empty()) address.host = host;
+  return (config.ssl_auth == "required" ? "https://" : "http://") + address.to_string() + std::string(kManualPath);
+}
+
 std::string advertised_to_members(const Config& config) {
   if (config.advertised_bolt_address.empty()) return {};
   env::Address address = advertised_bolt(config);

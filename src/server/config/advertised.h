@@ -19,6 +19,10 @@ std::optional<env::Address> parse_advertised(std::string_view text);
 env::Address advertised_bolt(const Config& config);
 env::Address advertised_http(const Config& config);
 
+inline constexpr std::string_view kManualPath = "/docs/";
+// Where this member serves the manual. `host` applies unless one is advertised, and may be empty.
+std::string manual_url(const Config& config, const std::string& host);
+
 // The Bolt address that this member announces to the other members. Empty if advertised_bolt_address is not set.
 std::string advertised_to_members(const Config& config);
 

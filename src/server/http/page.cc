@@ -15,7 +15,8 @@ std::string type_of(std::string_view name) {
   constexpr std::pair<std::string_view, std::string_view> kTypes[] = {{".html", "text/html; charset=utf-8"},
                                                                       {".js", "text/javascript; charset=utf-8"},
                                                                       {".css", "text/css; charset=utf-8"},
-                                                                      {".svg", "image/svg+xml"}};
+                                                                      {".svg", "image/svg+xml"},
+                                                                      {".png", "image/png"}};
   for (const auto& [ending, type] : kTypes) {
     if (name.ends_with(ending)) return std::string(type);
   }
@@ -48,9 +49,13 @@ bool Page::read_folder(env::FileSystem& files, const std::string& folder) {
   return true;
 }
 
-void Page::add(const std::string& name, std::string content, bool compressed) {
+Page::File Page::File::of(std::string_view name, std::string content, bool compressed) {
   std::string tag = fmt::format("\"{:016x}\"", checksum64(content));
-  files_.emplace(name, File{std::move(content), type_of(name), std::move(tag), compressed});
+  return {std::move(content), type_of(name), std::move(tag), compressed};
+}
+
+void Page::add(const std::string& name, std::string content, bool compressed) {
+  files_.emplace(name, File::of(name, std::move(content), compressed));
 }
 
 const Page::File* Page::find(std::string_view name) const {

@@ -26,6 +26,8 @@ class Page {
     std::string type;  // Content-Type
     std::string tag;   // ETag, with its quotes
     bool compressed = false;
+
+    static File of(std::string_view name, std::string content, bool compressed);
   };
 
   // Reads all files now, so that no request has to. folder: empty, or the configuration's `web`. If Graft's page is not

@@ -38,6 +38,18 @@ std::string address_for(const env::HttpReader& request, const Config& config, en
   return advertised.to_string();
 }
 
+HttpAnswer file_answer(const env::HttpReader& request, const Page::File& file, std::string_view caching,
+                       std::string_view policy) {
+  std::string headers = fmt::format(
+      "ETag: {}\r\nCache-Control: {}\r\nContent-Security-Policy: {}\r\n"
+      "Referrer-Policy: no-referrer\r\nVary: Accept\r\n",
+      file.tag, caching, policy);
+  if (request.header("If-None-Match").find(file.tag) != std::string_view::npos)
+    return {304, file.type, "", std::move(headers)};
+  if (file.compressed) headers += "Content-Encoding: gzip\r\n";
+  return {200, file.type, file.content, std::move(headers)};
+}
+
 }  // namespace
 
 HttpAnswer Site::answer(const env::HttpReader& request, const BaseUrl& base) const {
@@ -58,6 +70,9 @@ HttpAnswer Site::answer(const env::HttpReader& request, const BaseUrl& base) con
     document.headers += kCorsHeaders;
     return document;
   }
+  // The location is relative, because a proxy may serve this member under a path of its own.
+  if (path == "/docs") return {.status = 301, .headers = "Location: docs/\r\n"};
+  if (path.starts_with(kManualPath)) return manual_file(request, path.substr(kManualPath.size()));
   if (path.starts_with("/db/")) return {.status = 404};  // py2neo probes /db/data/, and reads any body as JSON
   return page_file(request, path.substr(path.starts_with('/') ? 1 : 0), bolt);
 }
@@ -94,14 +109,20 @@ HttpAnswer Site::page_file(const env::HttpReader& request, std::string_view name
                          : "There is nothing here.\n"};
   }
   // File names under assets/ contain a content hash.
-  std::string headers = fmt::format(
-      "ETag: {}\r\nCache-Control: {}\r\nContent-Security-Policy: {}\r\n"
-      "Referrer-Policy: no-referrer\r\nVary: Accept\r\n",
-      file->tag, name.starts_with("assets/") ? "public, max-age=31536000, immutable" : "no-cache", policy(bolt));
-  if (request.header("If-None-Match").find(file->tag) != std::string_view::npos)
-    return {304, file->type, "", std::move(headers)};
-  if (file->compressed) headers += "Content-Encoding: gzip\r\n";
-  return {200, file->type, file->content, std::move(headers)};
+  return file_answer(request, *file, name.starts_with("assets/") ? "public, max-age=31536000, immutable" : "no-cache",
+                     policy(bolt));
+}
+
+HttpAnswer Site::manual_file(const env::HttpReader& request, std::string_view name) const {
+  // The theme has inline styles, and draws its icons from data: addresses.
+  constexpr std::string_view kPolicy =
+      "default-src 'self'; style-src 'self' 'unsafe-inline'; img-src 'self' data:; connect-src 'none'; "
+      "object-src 'none'; base-uri 'none'; form-action 'self'; frame-ancestors 'none'";
+  if (const Page::File* file = manual_.find(name)) return file_answer(request, *file, "no-cache", kPolicy);
+  return {404, "text/plain; charset=utf-8",
+          manual_.empty() ? "This server has no manual: install the folder share/graft together with the program, or "
+                            "run `make docs` in a source build. Then restart the server.\n"
+                          : "The manual has no such page. Its index and its search are at /docs/.\n"};
 }
 
 // The page may talk to all members, by Bolt over WebSocket; to the founders while there is no cluster yet. And to

@@ -137,6 +137,14 @@ def test_advice(session, statement, index):
         assert used["readCount"] == 1 and used["lastRead"] is not None
 
 
+def test_a_misspelt_key_gets_no_advice_but_a_rare_key_does(session):
+    session.run("MATCH (u:User {NAME: 'n1'}) RETURN u").consume()
+    assert advice(session) == []
+    session.run("MATCH (u:User {name: 'n1'}) WITH u LIMIT 1 SET u.rare = 1").consume()
+    session.run("MATCH (u:User {rare: 1}) RETURN u").consume()
+    assert "CREATE INDEX IF NOT EXISTS FOR (n:User) ON (n.rare)" in advice(session)
+
+
 def test_a_name_in_advice_stays_a_name(session):
     session.run("UNWIND range(1, 200) AS i CREATE (:`a) ``b` {`x y`: i})").consume()
     session.run("MATCH (n:`a) ``b` {`x y`: 4}) RETURN n").consume()

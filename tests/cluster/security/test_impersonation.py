@@ -7,7 +7,7 @@ import json
 
 import neo4j
 import pytest
-from harness import Cluster, wait_for
+from harness import Cluster, Server, wait_for
 
 pytestmark = pytest.mark.sanitized
 
@@ -155,3 +155,19 @@ def test_routed_sessions_keep_their_homes_whether_the_driver_is_busy_or_not(shar
         for user, home in [("ann", "sales"), (None, "default"), ("bob", "default")] * 20:
             with driver.session(impersonated_user=user) as session:
                 assert [session.run("CALL db.info() YIELD name").value() for _ in range(2)] == [[home], [home]]
+
+
+def test_a_parameter_names_one_user_of_a_privilege():
+    def granted():
+        return {row["command"] for row in server.write("SHOW ROLE deputies PRIVILEGES AS COMMANDS")}
+
+    with Server.standalone() as server:
+        server.wait_serving().write("CREATE ROLE deputies")
+        server.write("GRANT IMPERSONATE ($user, bob) ON DBMS TO deputies", {"user": "ann"})
+        assert granted() == {f"GRANT IMPERSONATE (`{name}`) ON DBMS TO `deputies`" for name in ("ann", "bob")}
+        server.write("REVOKE IMPERSONATE (bob, $user) ON DBMS FROM deputies", {"user": "ann"})
+        for everybody in ("", "*"):
+            with pytest.raises(neo4j.exceptions.ClientError, match="has to name one user"):
+                server.write("GRANT IMPERSONATE ($user) ON DBMS TO deputies", {"user": everybody})
+        server.write("GRANT SHOW TRANSACTION ($user) ON DATABASE * TO deputies", {"user": "ann"})
+        assert granted() == {"GRANT SHOW TRANSACTION (`ann`) ON DATABASE * TO `deputies`"}

@@ -1,35 +1,29 @@
-// Says where the manual is. The server does not serve the manual, and a web page cannot link to a local file.
-import { run } from '../query/run';
-import { Button } from '../ui/controls';
-import { closeDialog, openDialog } from '../ui/overlay';
-import { go } from './routes';
+// Links to the manual, which the member serves beside this page. The addresses are relative, because a proxy may serve
+// both under a path of its own.
+import type { ComponentChildren } from 'preact';
 
-const showClauses = () => {
-  closeDialog();
-  go('query');
-  void run(':help clauses');
-};
+const folder = 'docs/';
 
-const Manual = () => (
-  <div class="action">
-    <h2>The manual</h2>
-    <p>
-      This page explains each clause, procedure and function: type <code>:help NAME</code> in the editor.
-    </p>
-    <p>
-      The whole manual begins at <code>docs/README.md</code> in Graft’s source, where <code>make docs</code> builds a
-      site with search. The Debian package installs the manual in <code>/usr/share/doc/graft</code>. The Docker image
-      and <code>make install</code> put it in <code>/usr/local/share/doc/graft</code>.
-    </p>
-    <footer>
-      <Button data-autofocus onClick={closeDialog}>
-        Close
-      </Button>
-      <Button class="primary" onClick={showClauses}>
-        List the clauses of Cypher
-      </Button>
-    </footer>
-  </div>
+// `page` is a path in the manual. The link opens another tab, because leaving this page would sign the user out.
+export const ManualLink = ({ page = '', children }: { page?: string; children: ComponentChildren }) => (
+  <a href={folder + page} target="_blank" rel="noopener">
+    {children}
+  </a>
 );
 
-export const openManual = () => openDialog('The manual', <Manual />);
+export const openManual = () => void window.open(folder, '_blank', 'noopener');
+
+// A text of the server, in which the names of the manual's pages become links.
+export const WithManualLinks = ({ text }: { text: string }) => (
+  <>
+    {text.split(/\bdocs\/((?:[\w-]+\/)*[\w-]+\.md(?:#[\w-]+)?)/).map((part, i) =>
+      i % 2 ? (
+        <ManualLink key={i} page={part}>
+          {folder + part}
+        </ManualLink>
+      ) : (
+        part
+      ),
+    )}
+  </>
+);

@@ -27,7 +27,7 @@ export const addressIn = (uri: string | undefined): string | undefined => /:\/\/
 export const discover = async (): Promise<{ address: string; authDisabled: boolean; providers: Provider[] }> => {
   const fallback = `${location.hostname || 'localhost'}:${defaultPort}`; // an older server, or a file server in front
   try {
-    const answer = await fetch('/', { headers: { Accept: 'application/json' } });
+    const answer = await fetch('./', { headers: { Accept: 'application/json' } });
     const document = (await answer.json()) as Discovery;
     const address = addressIn(document.bolt_direct ?? document.bolt_routing) ?? fallback;
     return {

@@ -1,4 +1,5 @@
 // The cluster's problems, as the server lists them.
+import { ManualLink } from '../app/manual';
 import { clock, day, sentence } from '../ui/text';
 import type { ClusterState } from './source';
 
@@ -13,7 +14,9 @@ export const Problems = ({ state }: { state: ClusterState }) =>
           </div>
           <div>
             {sentence(cause)}
-            <small>{sentence(remedy)}</small>
+            <small>
+              {sentence(remedy)} <ManualLink page="operate/health.html#problems">Read more</ManualLink>
+            </small>
           </div>
         </li>
       ))}

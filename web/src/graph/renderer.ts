@@ -6,6 +6,7 @@ import { createEdgeArrowProgram } from 'sigma/rendering';
 import type { NodeDisplayData } from 'sigma/types';
 import { captionOf } from '../query/cell';
 import { lookOf } from '../schema/look';
+import { Captions, captionWidth, type Caption } from './captions';
 import { fade, readPalette, type Palette } from './colours';
 import { byCoordinates, coordinatesOf } from './coordinates';
 import type { GraphData } from './data';
@@ -17,13 +18,13 @@ import { curve, distanceTo, drawAlong, drawArrow, loop } from './shapes';
 import { relationshipStylesOf, stylesOf } from './styles';
 
 const captionSize = 12;
-const letter = { width: 6.6, height: 12 }; // of a caption, in pixels
-const most = 26; // letters of a caption
 const mostCaptioned = 100; // relationships; among more, only those of the selection show their type
 const mostSpared = 1000; // nodes; among more, a caption may cover some
 const reach = 6; // px between the pointer and a relationship that it hits
 const mostHovered = 2000; // relationships that are searched on every move of the pointer
 const arrow = { lengthToThicknessRatio: 5, widenessToThicknessRatio: 4 };
+
+const discOf = ({ x, y, size }: Point & { size: number }): Disc => ({ x, y, radius: size });
 
 interface Events {
   select: (id: string | null) => void;
@@ -42,8 +43,7 @@ export class GraphRenderer {
   private hovered: string | null = null; // a node
   private leastScale = 0; // where the data dictates the places, two close nodes must not shrink all others
   private readonly container: HTMLElement;
-  private captions: { x: number; y: number; half: number }[] = []; // drawn in this frame
-  private discs: Disc[] | null = null; // the nodes on the screen in this frame
+  private captions: Captions | null = null; // of this frame
 
   constructor(container: HTMLElement, events: Events) {
     this.container = container;
@@ -55,12 +55,13 @@ export class GraphRenderer {
         curve: createEdgeCurveProgram({ arrowHead: { extremity: 'target', ...arrow } }),
       },
       // The hover layer draws the captions of the selected node and of the node under the pointer.
-      defaultDrawNodeLabel: (context, data) =>
-        data.key !== this.selected &&
-        this.claimRoom(data) &&
-        data.key !== this.hovered &&
-        this.drawCaption(context, data, false),
-      defaultDrawNodeHover: (context, data) => this.drawCaption(context, data, true),
+      defaultDrawNodeLabel: (context, data) => {
+        const caption = this.captionsOfFrame().claim(data.key, discOf(data), data.label ?? '');
+        if (caption && data.key !== this.selected && data.key !== this.hovered)
+          this.drawCaption(context, data, caption, false);
+      },
+      defaultDrawNodeHover: (context, data) =>
+        this.drawCaption(context, data, this.captionsOfFrame().force(data.key, discOf(data), data.label ?? ''), true),
       nodeReducer: (id, data) => this.node(id, data),
       edgeReducer: (id, data) => this.edge(id, data),
       zIndex: true,
@@ -73,11 +74,8 @@ export class GraphRenderer {
       stagePadding: 0,
       zoomToSizeRatioFunction: (ratio) => Math.max(ratio, Math.sqrt(ratio)), // nodes never grow faster than their gaps
     });
-    this.sigma.on('afterRender', () => {
-      this.drawRelationships();
-      this.captions = [];
-      this.discs = null;
-    });
+    this.sigma.on('beforeRender', () => (this.captions = null));
+    this.sigma.on('afterRender', () => this.drawRelationships());
     this.sigma.on('clickNode', ({ node }) => events.select(node));
     this.sigma.on('clickStage', ({ event }) => events.select(this.relationshipAt(event)));
     const hover = (node: string | null) => {
@@ -127,13 +125,25 @@ export class GraphRenderer {
     if (selected) named = graph.hasNode(selected) ? graph.edges(selected) : [selected];
     const taken: Point[] = [];
     const isFree = (p: Point) =>
-      taken.every(({ x, y }) => Math.hypot(x - p.x, y - p.y) >= 10) &&
-      (this.discs ?? []).every(({ x, y, radius }) => Math.hypot(x - p.x, y - p.y) >= radius) &&
-      this.captions.every(({ x, y, half }) => Math.abs(y + letter.height - p.y) >= 9 || Math.abs(x - p.x) >= half);
+      taken.every(({ x, y }) => Math.hypot(x - p.x, y - p.y) >= 10) && this.captionsOfFrame().isFree(p);
+    const captionedStars = new Set<string>();
     for (const id of named.slice(0, mostCaptioned)) {
       if (!graph.hasEdge(id) || !sigma.getEdgeDisplayData(id)) continue;
-      taken.push(...drawAlong(context, this.courseOf(id), graph.getEdgeAttribute(id, 'name'), isFree));
+      const centre = this.centreOfStar(id);
+      if (centre && captionedStars.has(centre)) continue;
+      const covered = drawAlong(context, this.courseOf(id), graph.getEdgeAttribute(id, 'name'), isFree);
+      if (centre && covered.length) captionedStars.add(centre);
+      taken.push(...covered);
     }
+  }
+
+  // The busier end of a relationship, if all relationships there have the same caption. One caption serves them all.
+  private centreOfStar(id: string): string | null {
+    const { graph } = this;
+    const [from, to] = graph.extremities(id);
+    const centre = graph.degree(from) >= graph.degree(to) ? from : to;
+    const caption = graph.getEdgeAttribute(id, 'name');
+    return graph.everyEdge(centre, (_id, { name }) => name === caption) ? centre : null;
   }
 
   // The relationships in the view, once the user has zoomed in so far that all of them can have captions.
@@ -157,60 +167,32 @@ export class GraphRenderer {
     return !graph.hasNode(selected) || graph.areNeighbors(node, selected);
   }
 
-  private text(data: { label?: string | null }) {
-    const label = data.label ?? '';
-    return label.length > most ? `${label.slice(0, most - 1)}…` : label;
+  private captionsOfFrame(): Captions {
+    return (this.captions ??= this.placeCaptions());
   }
 
-  private discsOnScreen(): Disc[] {
-    const { graph, sigma } = this;
-    if (graph.order > mostSpared) return [];
-    return graph.mapNodes((id) => {
-      const node = sigma.getNodeDisplayData(id)!;
-      return { ...sigma.framedGraphToViewport(node), radius: sigma.scaleSize(node.size) };
-    });
-  }
-
-  // The middle of a caption, which moves aside if the edge of the view would cut it off while its node is visible.
-  private captionX({ x, size }: { x: number; size: number }, half: number): number {
-    const { width } = this.sigma.getDimensions();
-    return x < -size || x > width + size ? x : Math.max(half + 2, Math.min(width - half - 2, x));
-  }
-
-  private roomOf(data: { x: number; y: number; size: number; label?: string | null }) {
-    const half = (this.text(data).length * letter.width) / 2;
-    return { x: this.captionX(data, half), y: data.y + data.size, half };
-  }
-
-  // The selected node always has its caption, so the other captions have to avoid that one.
-  private roomOfSelection() {
-    const { sigma, selected } = this;
-    const node = selected && this.graph.hasNode(selected) && sigma.getNodeDisplayData(selected);
-    return node
-      ? [this.roomOf({ ...node, ...sigma.framedGraphToViewport(node), size: sigma.scaleSize(node.size) })]
-      : [];
-  }
-
-  // False: the caption would cover another one, or a node. It shows on hover, or after zooming in.
-  private claimRoom(data: { x: number; y: number; size: number; label?: string | null }): boolean {
-    if (!this.captions.length) this.captions = this.roomOfSelection();
-    const own = this.roomOf(data);
-    const middle = own.y + letter.height - 1;
-    const free =
-      this.captions.every(
-        ({ x, y, half }) => Math.abs(y - own.y) >= letter.height || Math.abs(x - own.x) >= half + own.half,
-      ) &&
-      (this.discs ??= this.discsOnScreen()).every(
-        ({ x, y, radius }) =>
-          Math.abs(y - middle) >= radius + letter.height / 4 || Math.abs(x - own.x) >= radius + own.half - 2,
-      );
-    if (free) this.captions.push(own);
-    return free;
+  // The selected node always has its caption. Larger nodes choose before smaller ones.
+  private placeCaptions(): Captions {
+    const { graph, sigma, selected } = this;
+    const onScreen = (id: string) => {
+      const node = sigma.getNodeDisplayData(id);
+      if (!node) return [];
+      return [
+        { id, label: node.label ?? '', ...sigma.framedGraphToViewport(node), radius: sigma.scaleSize(node.size) },
+      ];
+    };
+    const nodes = graph.order > mostSpared ? [] : graph.nodes().flatMap(onScreen);
+    const captions = new Captions(sigma.getDimensions(), nodes);
+    if (selected && graph.hasNode(selected))
+      for (const node of onScreen(selected)) captions.force(node.id, node, node.label);
+    for (const node of nodes.toSorted((a, b) => b.radius - a.radius)) captions.claim(node.id, node, node.label);
+    return captions;
   }
 
   private drawCaption(
     context: CanvasRenderingContext2D,
     data: Partial<NodeDisplayData> & { x: number; y: number; size: number },
+    caption: Caption,
     ring: boolean,
   ) {
     const { palette } = this;
@@ -226,11 +208,10 @@ export class GraphRenderer {
     context.lineJoin = 'round';
     context.lineWidth = 3.5;
     context.strokeStyle = palette.ground;
-    const x = this.captionX(data, context.measureText(this.text(data)).width / 2);
-    const y = data.y + data.size + captionSize + 3;
-    context.strokeText(this.text(data), x, y);
+    const baseline = caption.y + captionSize / 3;
+    context.strokeText(caption.text, caption.x, baseline);
     context.fillStyle = (data as { faded?: boolean }).faded ? fade(palette.ink, palette.ground, 0.45) : palette.ink;
-    context.fillText(this.text(data), x, y);
+    context.fillText(caption.text, caption.x, baseline);
     context.textAlign = 'start';
   }
 
@@ -268,10 +249,10 @@ export class GraphRenderer {
   async show(data: GraphData, keep: boolean): Promise<void> {
     this.palette = readPalette();
     const lines: Line[] = data.drawn().map((r) => ({ from: r.startNodeElementId, to: r.endNodeElementId }));
-    const boxes: Box[] = [...data.nodes.values()].map((n) => {
-      const letters = Math.min(most, captionOf(n.labels, n.properties).length);
-      return { id: n.elementId, width: Math.max(36, letters * letter.width + 8) };
-    });
+    const boxes: Box[] = [...data.nodes.values()].map((n) => ({
+      id: n.elementId,
+      width: Math.max(36, captionWidth(captionOf(n.labels, n.properties)) + 8),
+    }));
     cancelLayout();
     const room = roomIn(this.view());
     const aspect = room.width / room.height;

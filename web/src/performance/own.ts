@@ -4,11 +4,12 @@
 // Statements that the page composes from labels, types or keys return a column of this name.
 export const ownColumn = 'forGraftPage';
 
-// The page's fixed statements, as the statistics spell them.
+// The fixed statements of the page and of the shell, as the statistics spell them.
 const fixed = new Set([
   'CALL db.labels()',
   'CALL db.history.window()',
   'CALL db.propertyKeys()',
+  'CALL db.relationshipTypes()',
   'CALL db.schema.model()',
   'CALL dbms.meta.countDetail()',
   'MATCH (found) WHERE elementId(found) = ? RETURN found',
@@ -22,5 +23,10 @@ const fixed = new Set([
   'SHOW INDEXES WHERE type IN [?] AND entityType = ? AND state = ?',
 ]);
 
+const beginnings = [
+  'CALL db.history($before) YIELD txId, ',
+  'CALL db.schema.model() YIELD kind, name, count, details ',
+];
+
 export const isOwn = (query: string): boolean =>
-  query.includes(` AS ${ownColumn}`) || query.startsWith('CALL db.history($before) YIELD txId, ') || fixed.has(query);
+  query.includes(` AS ${ownColumn}`) || beginnings.some((text) => query.startsWith(text)) || fixed.has(query);

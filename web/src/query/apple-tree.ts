@@ -1,5 +1,6 @@
-// The sample graph for a first visit: apples, their parents and their rootstocks.
+// A second sample graph: apples, their parents and their rootstocks.
 import { quoted } from '../cypher/tokens';
+import type { Example } from './shop';
 
 type Apple = [name: string, year: number, country: string, parents?: string[], stock?: string, breeder?: string];
 const apples: Apple[] = [
@@ -57,14 +58,6 @@ export const appleTree = (): string => {
   ];
   return `CREATE\n  ${lines.join(',\n  ')}`;
 };
-
-export interface Example {
-  title: string;
-  note: string;
-  text: string;
-  view: 'graph' | 'table';
-  inputs?: Record<string, string>;
-}
 
 export const tour: Example[] = [
   {

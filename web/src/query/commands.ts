@@ -44,15 +44,19 @@ const help: Answer = {
     [':auto STATEMENT', 'runs the statement, as it would without :auto'],
     [':clear', 'forgets all results'],
     [':help', 'shows this table'],
-    [':help NAME', 'describes a clause, procedure or function, or lists similar names'],
+    [':help NAME', 'describes a clause, command, procedure or function, or lists similar names'],
     [':help clauses', 'lists the clauses of Cypher'],
+    [':help commands', 'lists the administration commands'],
+    [':help sql', 'lists the Cypher for the words of SQL'],
   ],
 };
 
 const helpOn = async (database: string, name: string): Promise<Answer> => {
   const found = await connections().ask(database, 'CALL dbms.help($name)', { name });
   if (!found.length)
-    throw new CommandError(`No clause, procedure or function has a name like \`${name}\`. Try a part of the name.`);
+    throw new CommandError(
+      `No clause, command, procedure or function has a name like \`${name}\`. Try a part of the name.`,
+    );
   return { columns: Object.keys(found[0]), rows: found.map(Object.values), help: found as unknown as HelpEntry[] };
 };
 

@@ -2,9 +2,10 @@
 import { system } from '../bolt/connections';
 import { database } from '../database/state';
 import { names, nodeCount } from '../schema/names';
-import { appleTree, tour, type Example } from './apple-tree';
+import { appleTree, tour } from './apple-tree';
 import { typeParameter } from './parameters';
 import { run, text } from './run';
+import { shop, shopTour, type Example } from './shop';
 
 const connected: Example[] = [
   {
@@ -47,7 +48,11 @@ export const examples = (): Example[] => {
   if (database.value === system) return administration;
   const { labels, types } = names.value;
   if (nodeCount.value === 0)
-    return [{ title: 'Load the apple tree', note: 'A small graph', view: 'table', text: appleTree() }];
+    return [
+      { title: 'Load the shop', note: 'The graph of the manual', view: 'table', text: shop },
+      { title: 'Load the apple tree', note: 'Another small graph', view: 'table', text: appleTree() },
+    ];
+  if (labels.get('Product') && types.get('INCLUDES') && types.get('PLACED') && types.get('REFERRED')) return shopTour;
   if (labels.get('Apple') && labels.get('Rootstock') && types.get('PARENT_OF')) return tour;
   return [...types.values()].some((count) => count > 0) ? [...connected, ...general] : general;
 };

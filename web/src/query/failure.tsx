@@ -1,4 +1,5 @@
 // Shows an error, its position, the suggested fix and the effect on the data. The code comes last.
+import { WithManualLinks } from '../app/manual';
 import { consequenceOf, titleOf, type Failure } from '../bolt/errors';
 import { Cypher } from '../cypher/highlight';
 import { Button } from '../ui/controls';
@@ -47,7 +48,9 @@ export const Sentence = ({ text: sentence }: { text: string }) => (
   <>
     {sentence
       .split(/(`[^`]+`)/)
-      .map((part, i) => (part.startsWith('`') ? <code key={i}>{part.slice(1, -1)}</code> : part))}
+      .map((part, i) =>
+        part.startsWith('`') ? <code key={i}>{part.slice(1, -1)}</code> : <WithManualLinks key={i} text={part} />,
+      )}
   </>
 );
 

@@ -1,5 +1,5 @@
 // Before the first result: a small graph to load, and queries to begin with.
-import { openManual } from '../app/manual';
+import { ManualLink } from '../app/manual';
 import { system } from '../bolt/connections';
 import { NoGraph } from '../database/banner';
 import { isPast } from '../database/name';
@@ -9,13 +9,14 @@ import { counted, nodeCount } from '../schema/names';
 import { Button } from '../ui/controls';
 import { plural } from '../ui/text';
 import { oneLine } from '../cypher/tokens';
-import { appleTree, tour, type Example } from './apple-tree';
+import { appleTree, tour } from './apple-tree';
 import { examples, runExample } from './examples';
 import { phase, run } from './run';
+import { shop, shopTour, type Example } from './shop';
 
-const loadTree = async () => {
-  await run(appleTree());
-  if (phase.value.name === 'idle') runExample(tour[0]); // else there is an error to be seen
+const load = async (statement: string, [first]: Example[]) => {
+  await run(statement);
+  if (phase.value.name === 'idle') runExample(first); // else there is an error to be seen
 };
 
 const Tour = ({ list, disabled }: { list: Example[]; disabled: boolean }) => (
@@ -56,16 +57,17 @@ export const First = () => {
         {empty ? (
           <>
             <p class="kicker">The database “{database.value}” is empty</p>
-            <h2 class="h1">Start with an apple tree</h2>
+            <h2 class="h1">Start with a small shop</h2>
             <p>
-              Twenty-one apples, who their parents are, and what they are grafted on. One statement loads it, and{' '}
-              <code>MATCH (n) DETACH DELETE n</code> removes it again.
+              Customers, their orders and products: the graph that the manual and the help use. One statement loads it,
+              and <code>MATCH (n) DETACH DELETE n</code> removes it again.
             </p>
             <div class="row">
-              <Button class="primary" onClick={loadTree}>
-                Load the apple tree
+              <Button class="primary" onClick={() => load(shop, shopTour)}>
+                Load the shop
               </Button>
               <Button onClick={chooseFile}>Import your own CSV file</Button>
+              <Button onClick={() => load(appleTree(), tour)}>Load the apple tree</Button>
             </div>
             <h3>Then try these five</h3>
           </>
@@ -78,17 +80,13 @@ export const First = () => {
             <p>Type a statement above, or begin with one of these.</p>
           </>
         )}
-        <Tour list={empty ? tour : examples()} disabled={empty} />
+        <Tour list={empty ? shopTour : examples()} disabled={empty} />
         <p>
           New to Cypher?{' '}
           <button type="button" class="link" onClick={() => run(':help clauses')}>
             See each clause with an example
           </button>
-          , or read the guide in{' '}
-          <button type="button" class="link" onClick={openManual}>
-            the manual
-          </button>
-          .
+          , or read <ManualLink page="cypher/">the guide in the manual</ManualLink>.
         </p>
       </div>
     </div>

@@ -1,4 +1,5 @@
 // The answer to `:help NAME`: the entry of a clause, procedure or function, or a list of similar names.
+import { WithManualLinks } from '../app/manual';
 import { Cypher } from '../cypher/highlight';
 import { Button } from '../ui/controls';
 import type { HelpEntry } from './commands';
@@ -7,7 +8,9 @@ import { run, text } from './run';
 
 // The server's texts mark code with backticks.
 const Prose = ({ words }: { words: string }) => (
-  <>{words.split('`').map((part, i) => (i % 2 ? <code key={i}>{part}</code> : part))}</>
+  <>
+    {words.split('`').map((part, i) => (i % 2 ? <code key={i}>{part}</code> : <WithManualLinks key={i} text={part} />))}
+  </>
 );
 
 const KeyTable = ({ argument, entry }: { argument: string; entry: HelpEntry }) => (

@@ -49,10 +49,26 @@ class AccessCommandOperator final : public Operator {
     return name;
   }
 
+  // Likewise, a parameter names one user. `bytes` adds up the names, of which each privilege holds a copy.
+  std::string privilege_user(const Expr* parameter, size_t* bytes) {
+    std::string name = text(parameter);
+    if (name.empty() || name == "*")
+      throw_error(ErrorCode::kArgument, "A parameter has to name one user. For all users, write (*) in the command.");
+    *bytes += name.size();
+    if (*bytes > kMaxPrivilegeBytes) {
+      throw_error(ErrorCode::kArgument, "The users' names in a command can have at most " +
+                                            std::to_string(kMaxPrivilegeBytes >> 20) + " MiB in all; use fewer names.");
+    }
+    return name;
+  }
+
   std::vector<graph::Privilege> named_privileges() {
     std::vector<graph::Privilege> privileges = command_.privileges;
-    for (size_t i = 0; i < privileges.size(); ++i)
+    size_t user_bytes = 0;
+    for (size_t i = 0; i < privileges.size(); ++i) {
       if (command_.databases[i] != nullptr) privileges[i].database = database(command_.databases[i]);
+      if (command_.users[i] != nullptr) privileges[i].detail = privilege_user(command_.users[i], &user_bytes);
+    }
     return privileges;
   }
 
@@ -96,13 +112,16 @@ class AccessCommandOperator final : public Operator {
     const std::vector<graph::Privilege> privileges = named_privileges();
     for (const Expr* name : command_.roles) {
       const std::string role = text(name);
-      for (const Expr* user : command_.users) {
-        command_.verb == AccessVerb::kGrantRoles ? editor.grant_role(role, text(user))
-                                                 : editor.revoke_role(role, text(user));
-      }
-      if (command_.verb == AccessVerb::kGrant) editor.grant(privileges, role);
-      if (command_.verb == AccessVerb::kRevoke)
+      if (command_.verb == AccessVerb::kGrant) {
+        editor.grant(privileges, role);
+      } else if (command_.verb == AccessVerb::kRevoke) {
         editor.revoke(privileges, role, command_.revoke_grants, command_.revoke_denials);
+      } else {
+        for (const Expr* user : command_.users) {
+          command_.verb == AccessVerb::kGrantRoles ? editor.grant_role(role, text(user))
+                                                   : editor.revoke_role(role, text(user));
+        }
+      }
     }
   }
 
