@@ -45,7 +45,8 @@ def address_of(page: str) -> str:
 def use_addresses(app: Any) -> None:
     app.builder.get_target_uri = lambda page, typ=None: address_of(page)
     app.builder.get_output_path = lambda page: Path(app.outdir, address_of(page))
-    app.builder.index_page = lambda *arguments: None  # search.js does not use Sphinx's own index
+    # search.js does not use Sphinx's own index.
+    app.builder.index_page = app.builder.dump_search_index = lambda *arguments: None
 
 
 def toctree(option: str, entries: list[str]) -> str:

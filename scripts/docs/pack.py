@@ -7,7 +7,7 @@ import tarfile
 from pathlib import Path
 
 # No page loads these: source maps, and the files of Sphinx's own search.
-UNUSED = ("*.map", ".buildinfo", "objects.inv", "searchindex.js", "searchtools.js", "*-stemmer.js", "language_data.js")
+UNUSED = ("*.map", ".buildinfo", "objects.inv", "searchtools.js", "*-stemmer.js", "language_data.js")
 
 
 def pack(site: Path, archive: Path) -> None:

@@ -60,7 +60,7 @@ def test_help_shows_an_entry_or_similar_names(server):
     assert "\n  apoc.path.expandConfig " in ask(server, ":help apoc.path").stdout
     assert ":rollback" in ask(server, ":help :param").stdout
     done = ask(server, ":help zzzzzzzzzz")
-    assert done.returncode != 0 and "no clause, procedure or function" in done.stderr
+    assert done.returncode != 0 and "no clause, command, procedure or function" in done.stderr
 
 
 def test_system_has_no_schema(server):
