@@ -142,6 +142,7 @@ def test_help_lists_each_entry_with_a_sentence_of_its_own(guided):
         ("DELETE FROM customer", "DETACH DELETE"),
         ("INSERT INTO customer VALUES (1)", "CREATE (:Customer"),
         ("CREATE TABLE customer (id int)", "need no declaration"),
+        ("RETURN CAST(size('a') AS int)", "toInteger(x)"),
         ("RETURN now()", "datetime()"),
         ("MATCH (like) RETRUN like", "did you mean RETURN?"),
     ],

@@ -20,7 +20,7 @@ Statements end with ; and may span several lines. Tab completes names.
 The arrow keys recall earlier statements, Ctrl-R searches them.
 Ctrl-C stops the running statement, Ctrl-D leaves the shell.
 
-  :begin  :commit  :rollback    a transaction; the prompt shows * while it is open, ! after an error
+  :begin  :commit  :rollback    a transaction; the prompt shows *, or ! after an error
   :param NAME => VALUE          sets the parameter $NAME
   :param  :param clear          lists or deletes all parameters
   :source FILE                  runs a script
@@ -30,7 +30,7 @@ Ctrl-C stops the running statement, Ctrl-D leaves the shell.
   :schema                       lists labels, types, patterns, indexes, triggers and jobs
   :cluster                      shows the members: roles, log positions, lag, problems
   :help NAME                    describes a clause, command, procedure or function
-  :help clauses|commands|sql    lists the clauses, the administration commands, or the Cypher for SQL
+  :help clauses|commands|sql    lists the entries of one kind
   :exit
 ";
 

@@ -36,13 +36,26 @@ fn is_one_of(token: &Token, words: &[&str]) -> bool {
     words.iter().any(|word| token.text.eq_ignore_ascii_case(word))
 }
 
+/// The index of the token before the innermost parenthesis that is still open.
+fn enclosing_call(spoken: &[(Position, Token)]) -> Option<usize> {
+    let mut open = Vec::new();
+    for (at, (_, token)) in spoken.iter().enumerate() {
+        match token.text {
+            "(" => open.push(at),
+            ")" => drop(open.pop()),
+            _ => {}
+        }
+    }
+    open.last()?.checked_sub(1)
+}
+
 /// Whether the phrase stands at the place of a syntax error. The parser takes the last word of a phrase such as
-/// DELETE FROM for a variable, and so fails only behind the phrase.
+/// DELETE FROM for a variable, and so fails only behind the phrase. A call such as CAST fails in its arguments.
 fn fails_at(phrase: &str, spoken: &[(Position, Token)], error: Position) -> bool {
     let words: Vec<&str> = phrase.split(' ').collect();
     let Some(failed) = spoken.iter().position(|(place, _)| *place == error) else { return false };
     let reach = if words.len() > 1 { words.len() } else { 0 };
-    (failed.saturating_sub(reach)..=failed).any(|begin| {
+    (failed.saturating_sub(reach)..=failed).chain(enclosing_call(&spoken[..failed])).any(|begin| {
         let found = spoken.get(begin..begin + words.len());
         found.is_some_and(|found| found.iter().zip(&words).all(|((_, token), word)| is_one_of(token, &[word])))
     })
