@@ -64,7 +64,7 @@ def bundle(programs: Path, out: Path) -> None:
         output("patchelf", "--force-rpath", "--set-rpath", "$ORIGIN/../lib/graft", binaries / name)
     if (programs.parent / MANUAL).exists() or not os.environ.get("WITHOUT_PAGE"):
         (out / MANUAL).parent.mkdir(parents=True)
-        shutil.copy(programs.parent / MANUAL, out / MANUAL)
+        shutil.copyfile(programs.parent / MANUAL, out / MANUAL)
     shutil.copy(ROOT / "LICENSE", out)
     notices = compiled_in() + render(BUNDLED, [*library_notices, *debian_packages(["tzdata"])])
     (out / "THIRD-PARTY-NOTICES").write_text(notices, encoding="utf-8")
