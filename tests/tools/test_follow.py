@@ -183,6 +183,71 @@ def test_a_renamed_schema_is_not_copied_if_it_was_skipped(follower):
     assert follower.values("MATCH (n:pins) RETURN n") == []
 
 
+LOG = """CREATE TABLE log (id int PRIMARY KEY, ip text) PARTITION BY RANGE (id);
+         CREATE TABLE log_1 PARTITION OF log FOR VALUES FROM (0) TO (10); INSERT INTO log VALUES (1, 'secret')"""
+SECRETS = "MATCH (n) WHERE any(key IN keys(n) WHERE n[key] = 'secret') RETURN labels(n)"
+
+
+@pytest.mark.parametrize("options", ["--skip-table log", "--skip-column log.ip"])
+def test_a_detached_partition_keeps_its_skipped_data_out(follower, options):
+    follower.postgres.run(LOG)
+    follower.start(options).catch_up()
+    follower.catch_up("ALTER TABLE log DETACH PARTITION log_1; ALTER TABLE log_1 ADD note text")
+    assert "the new table log_1 is not followed yet" in follower.output()
+    follower.stop()
+    follower.postgres.run("""CREATE TABLE log_2 PARTITION OF log DEFAULT; INSERT INTO log VALUES (11, 'secret');
+                             ALTER TABLE log DETACH PARTITION log_2""")
+    follower.start(options + " --resync").catch_up()
+    assert follower.values(SECRETS) == []
+    follower.stop()
+    follower.start(options + " --only-schema public --only-table log_1 --resync").catch_up()
+    assert follower.values(SECRETS) == [["log_1"]]
+
+
+def test_a_skipped_partition_is_not_copied_as_a_part_of_another_table(follower):
+    follower.postgres.run(f"{LOG}; CREATE TABLE past (LIKE log INCLUDING ALL) PARTITION BY RANGE (id)")
+    follower.start("--skip-table log").catch_up()
+    follower.postgres.run("ALTER TABLE log DETACH PARTITION log_1; ALTER TABLE past ATTACH PARTITION log_1 DEFAULT")
+    assert "were skipped, and would now be copied" in follower.ends_with(1)
+    assert follower.values(SECRETS) == []
+
+
+def test_a_taken_name_causes_a_warning(follower):
+    follower.start().catch_up()
+    follower.catch_up("ALTER TABLE orders RENAME TO past; ALTER TABLE past RENAME buyer TO who")
+    follower.catch_up("CREATE TABLE orders (id int PRIMARY KEY); ALTER TABLE past ADD buyer_id int REFERENCES people")
+    for text in "orders gets the label public.orders, because the label orders stays", "past gets the type BUYER_2":
+        assert text in follower.output()
+
+
+def test_keys_with_and_without_padding_refer_to_each_other(follower):
+    follower.postgres.run("""
+    CREATE TABLE codes (c char(4) PRIMARY KEY); CREATE TABLE words (w text PRIMARY KEY);
+    CREATE TABLE uses (c varchar(9) REFERENCES codes, w char(4) REFERENCES words, PRIMARY KEY (c, w));
+    INSERT INTO codes VALUES ('a'), ('b'); INSERT INTO words VALUES ('x'); INSERT INTO uses VALUES ('a ', 'x')""")
+    follower.start().catch_up()
+    follower.catch_up("INSERT INTO uses VALUES ('b  ', 'x')")
+    assert follower.values("MATCH (a)-[:USES]->(b) RETURN a.c + b.w AS pair ORDER BY pair") == ["ax", "bx"]
+
+
+def test_a_decimal_that_gets_a_fraction_becomes_a_float(follower):
+    follower.postgres.run("CREATE TABLE sums (id int PRIMARY KEY, n numeric(10, 0)); INSERT INTO sums VALUES (1, 7)")
+    follower.start().catch_up()
+    follower.catch_up("BEGIN; ALTER TABLE sums ALTER n TYPE numeric; INSERT INTO sums VALUES (2, 7.5); COMMIT")
+    assert repr(follower.values("MATCH (s:sums) RETURN s.n ORDER BY s.id")) == "[7.0, 7.5]"
+
+
+def test_a_join_table_with_a_new_id_needs_its_ends_in_the_stream(follower):
+    follower.start().catch_up()
+    follower.postgres.run(
+        "ALTER TABLE likes DROP CONSTRAINT likes_pkey, ADD id serial PRIMARY KEY, ADD UNIQUE (mail, item)"
+    )
+    assert "REPLICA IDENTITY FULL" in follower.ends_with(1)
+    follower.postgres.run("ALTER TABLE likes REPLICA IDENTITY FULL")
+    follower.start().catch_up("INSERT INTO likes VALUES ('b', 2)")
+    assert follower.values("MATCH ()-[r:LIKES]->() RETURN r.id ORDER BY r.id") == [1, 2]
+
+
 def test_a_namesake_in_another_schema_changes_no_label(follower):
     follower.postgres.run("ALTER TABLE orders SET SCHEMA other; ALTER TABLE likes SET SCHEMA other")
     follower.start().catch_up()

@@ -2,6 +2,8 @@
 
 #include <absl/strings/str_split.h>
 
+#include <set>
+
 #include "env/posix/terminal.h"
 #include "tools/relational/postgres_schema.h"
 #include "tools/relational/sql_tables.h"
@@ -28,7 +30,9 @@ constexpr const char* kUserTables = R"(
       WHERE nspname !~ '^pg_' AND nspname <> 'information_schema'))";
 
 // Enums and composite types can be nested anywhere, so all of them count for a user-defined type other than an enum.
-constexpr const char* kColumnType = R"(concat(atttypid, ':', CASE WHEN atttypid >= 16384 THEN coalesce(
+constexpr const char* kColumnType = R"(concat(atttypid,
+    CASE WHEN atttypid IN ('numeric'::regtype, 'numeric[]'::regtype) AND atttypmod % 65536 = 4 THEN '(0)' END,
+    ':', CASE WHEN atttypid >= 16384 THEN coalesce(
     (SELECT sum(hashtextextended(oid || ':' || enumlabel, 0))::text FROM pg_enum WHERE enumtypid = a.atttypid),
     concat((SELECT sum(hashtextextended(oid || ':' || enumlabel, 0)) FROM pg_enum),
            (SELECT sum(m.xmin::text::bigint) FROM pg_class c JOIN pg_attribute m ON m.attrelid = c.oid
@@ -119,6 +123,26 @@ Status read_replicated_tables(env::SqlConnection& connection, int64_t release, C
   return {};
 }
 
+// PostgreSQL ignores the trailing blanks of a text that refers to a char(n). Without those blanks, the graph can
+// compare the two. A column that is also compared as text has to keep them.
+void trim_references_to_padded_keys(RelationalSchema* schema) {
+  std::set<const RelationalColumn*> padded, exact;
+  for (const RelationalTable& table : schema->tables)
+    for (const ForeignKey& key : table.foreign_keys)
+      for (size_t i = 0; i < key.columns.size() && schema->table(key.parent) != nullptr; ++i) {
+        const RelationalColumn* own = table.column(key.columns[i]);
+        const RelationalColumn* other = schema->table(key.parent)->column(key.parent_columns[i]);
+        if (other != nullptr && other->equality_class == "bpchar") padded.insert(own);
+        else exact.insert({own, other});
+      }
+  for (RelationalTable& table : schema->tables)
+    for (RelationalColumn& column : table.columns) {
+      if (column.equality_class != "text" || !padded.contains(&column) || exact.contains(&column)) continue;
+      column.equality_class = "bpchar";
+      column.padded = true;
+    }
+}
+
 }  // namespace
 
 // A snapshot reads "xmin:xmax:running,running". The stream's ids have only 32 bits, and wrap around.
@@ -154,6 +178,7 @@ Result<Catalog> read_catalog(env::SqlConnection& connection, const std::string& 
   Catalog catalog{.publication = publication};
   GRAFT_TRY_ASSIGN(catalog.fingerprints, read_fingerprints(connection, publication));
   GRAFT_TRY_ASSIGN(catalog.schema, read_postgres_schema(connection));
+  trim_references_to_padded_keys(&catalog.schema);
   GRAFT_TRY_ASSIGN(const auto schemas, query_texts<2>(connection, "SELECT nspname, oid FROM pg_namespace"));
   for (const auto& [name, oid] : schemas) catalog.schema_oids[name] = oid;
   GRAFT_TRY_ASSIGN(const auto complete, query_texts<1>(connection, fmt::format(kPublicationIsComplete, publication)));

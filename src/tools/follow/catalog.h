@@ -20,9 +20,13 @@ struct Leaf {
 
 struct ColumnVersion {
   std::string name;  // empty if the column has been dropped
-  std::string type;  // the id and a colon, then a hash of the enums and composite types on which the values depend
+  // The id, then "(0)" for a decimal without a fraction, which becomes an integer. After a colon follows a hash of the
+  // enums and composite types on which the values depend.
+  std::string type;
   std::string generated;
   std::string xmin;  // also reveals a change that leaves the definition as it was, such as ALTER COLUMN ... USING
+
+  std::string_view hash_of_types() const { return std::string_view(type).substr(type.find(':') + 1); }
 };
 
 // Many changes of the schema alter rows without sending them. Two versions of a table tell whether that has happened.
@@ -35,8 +39,10 @@ struct TableVersion {
   bool may_have_rewritten(const TableVersion& old, size_t column) const {
     // The values of a new column's enum may have been renamed after the stream's rows were written.
     if (column >= old.columns.size()) return files != old.files || !columns[column].type.ends_with(':');
-    return columns[column].type != old.columns[column].type ||
-           (files != old.files && columns[column].xmin != old.columns[column].xmin);
+    const ColumnVersion &now = columns[column], &then = old.columns[column];
+    // Release 0.8.0 stored no "(0)", so another type counts only together with a change of the definition.
+    return now.hash_of_types() != then.hash_of_types() ||
+           (now.xmin != then.xmin && (now.type != then.type || files != old.files));
   }
 };
 

@@ -85,15 +85,25 @@ const std::string& kept_name(const OwnedPart& old, const std::string& table, con
   return old.name;
 }
 
+// Queries that use the wanted name would silently get the data of another table or key.
+void warn_about_taken_name(const char* kind, const std::string& table, const std::string& wanted,
+                           const std::string& given, Model* model) {
+  if (given == wanted) return;
+  model->warnings.push_back(fmt::format(
+      "the table {0} gets the {1} {2}, because the {1} {3} stays with the rows that have it already. To choose other "
+      "names, give --mapping and start once with --resync.",
+      table, kind, given, wanted));
+}
+
 // Numbers the guessed types that coincide with a kept type at the same table.
 void keep_types(const Position& position, const Predecessors& predecessors, Model* model) {
   std::set<std::pair<std::string, std::string>> taken;
-  std::vector<std::pair<std::string, std::string*>> guessed;
+  std::vector<std::tuple<std::string, std::string, std::string*>> guessed;  // the table, the start and the type
   for (MappedTable& mapped : model->mapping.tables) {
     if (mapped.is_join_table) {
       const std::string& start = mapped.foreign_keys[0].key.parent;
       if (predecessors.contains(mapped.table)) taken.emplace(start, mapped.name);
-      else guessed.emplace_back(start, &mapped.name);
+      else guessed.emplace_back(mapped.table, start, &mapped.name);
       continue;
     }
     std::erase_if(mapped.foreign_keys, [&](const MappedForeignKey& link) {
@@ -109,12 +119,13 @@ void keep_types(const Position& position, const Predecessors& predecessors, Mode
     for (MappedForeignKey& key : mapped.foreign_keys) {
       const auto old = std::ranges::find(stored, &key, &StoredKey::successor);
       if (old != stored.end() && taken.emplace(mapped.table, old->type).second) key.type = old->type;
-      else guessed.emplace_back(mapped.table, &key.type);
+      else guessed.emplace_back(mapped.table, mapped.table, &key.type);
     }
   }
-  for (const auto& [start, type] : guessed) {
+  for (const auto& [table, start, type] : guessed) {
     const std::string wanted = *type;
     for (int number = 2; !taken.emplace(start, *type).second; ++number) *type = fmt::format("{}_{}", wanted, number);
+    warn_about_taken_name("type", table, wanted, *type, model);
   }
 }
 
@@ -144,9 +155,13 @@ Problems extend_mapping(const Position& position, const Predecessors& predecesso
   for (MappedTable& mapped : tables)
     if (const auto old = predecessors.find(mapped.table); old != predecessors.end())
       labels.insert(mapped.name = kept_name(*old->second, mapped.table, position));
-  for (MappedTable& mapped : tables)
-    while (!mapped.is_join_table && !predecessors.contains(mapped.table) && !labels.insert(mapped.name).second)
+  for (MappedTable& mapped : tables) {
+    if (mapped.is_join_table || predecessors.contains(mapped.table)) continue;
+    const std::string wanted = mapped.name;
+    while (!labels.insert(mapped.name).second)
       mapped.name = model->catalog.schema.table(mapped.table)->schema_name + '.' + mapped.name;
+    warn_about_taken_name("label", mapped.table, wanted, mapped.name, model);
+  }
   Problems problems;
   for (MappedTable& mapped : tables)
     if (const auto old = predecessors.find(mapped.table); old != predecessors.end() && !old->second->is_nodes())

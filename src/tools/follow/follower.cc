@@ -12,6 +12,7 @@
 #include "tools/follow/lock_watch.h"
 #include "tools/follow/messages.h"
 #include "tools/follow/publication.h"
+#include "tools/follow/selection.h"
 #include "tools/follow/streaming.h"
 #include "tools/relational/postgres_schema.h"
 
@@ -67,6 +68,7 @@ std::vector<uint32_t> newly_published(const Footprint& before, const Footprint& 
 // In another system, such as the target of a dump, the same object ids belong to other tables. Only names count there.
 Position without_foreign_ids(Position position, const std::string& source) {
   if (position.source.starts_with(source.substr(0, source.find("timeline")))) return position;
+  position.skipped.clear();
   for (OwnedPart& part : position.footprint) {
     part.oid = "foreign " + part.oid;
     part.version.leaves.clear();
@@ -221,7 +223,7 @@ class Follower {
     Position next = before;
     next.source = identity_;
     next.options = options_checksum(options_.mapping);
-    next.skipped = skipped_ids(session.model, options_.mapping, options_.resync ? "" : before.skipped);
+    next.skipped = skipped_ids(session.model, options_.mapping, before.skipped, options_.resync);
     next.footprint = footprint_of(session.model, before.footprint);
     next.retired.insert(next.retired.begin(), before.footprint.begin(), before.footprint.end());
     std::erase_if(next.retired, [&](const OwnedPart& old) { return find_part(next.footprint, old) != nullptr; });

@@ -13,10 +13,6 @@ using graph::quoted_name;
 
 constexpr uint8_t kFootprintVersion = 3, kWithoutTableVersions = 2;
 
-bool lists_id(const std::string& ids, const std::string& id) {
-  return ids.starts_with(id + ' ') || ids.find(' ' + id + ' ') != std::string::npos;
-}
-
 Status check_new_properties_are_unused(const OwnedPart& old, const OwnedPart& part, Client& graph) {
   for (const auto& [property, column] : part.properties) {
     if (old.properties.contains(property)) continue;
@@ -221,50 +217,6 @@ Status check_new_parts_are_empty(const Footprint& before, const Footprint& after
           fmt::format("the graph already has {}, and following would delete those without a row in the source. To keep "
                       "them, give them another label or type and start again",
                       part.pattern()));
-  }
-  return {};
-}
-
-std::string skipped_ids(const Model& model, const MappingOptions& options, const std::string& skipped) {
-  std::string ids;
-  const auto note = [&](const std::string& id, bool is_named) {
-    if (is_named || lists_id(skipped, id)) ids += id + ' ';
-  };
-  for (const auto& [name, oid] : model.catalog.schema_oids)
-    note('s' + oid, !options.given && std::ranges::count(options.skipped_schemas, name) != 0);
-  for (const RelationalTable& table : model.catalog.schema.tables) {
-    note(table.oid, !options.given && is_table_among(table, options.skipped_tables));
-    for (const RelationalColumn& column : table.columns)
-      note(table.oid + '.' + column.number,
-           !column.generated && is_column_among(table.name, column, options.skipped_columns));
-  }
-  return ids;
-}
-
-Status check_selection_is_kept(const Footprint& before, const std::string& skipped, const Model& model) {
-  const Footprint after = footprint_of(model, before);
-  for (const OwnedPart& old : before)
-    if (model.catalog.tables.contains(old.oid) && find_part(after, old) == nullptr &&
-        std::ranges::count(after, old.oid, &OwnedPart::oid) == 0 &&
-        std::ranges::count(after, old.table, &OwnedPart::table) == 0)
-      return gap(
-          fmt::format("the table {} is now {}, which the options leave out. To keep its data in the graph, put the new "
-                      "name into the options",
-                      old.table, model.catalog.tables.at(old.oid).sql_name));
-  const auto check = [&](const std::string& id, const std::string& name) -> Status {
-    if (!lists_id(skipped, id)) return {};
-    return gap(
-        name +
-        " was skipped under another name, and would now be copied. To prevent that, put the new name into the options");
-  };
-  for (const FollowedTable& table : model.tables) {
-    const std::string& schema = model.catalog.schema.table(table.mapped.table)->schema_name;
-    GRAFT_TRY(check('s' + model.catalog.schema_oids.at(schema), "the schema " + schema));
-    GRAFT_TRY(check(table.oid, table.mapped.table));
-    for (const size_t place : stored_places(table)) {
-      const RelationalColumn& column = table.columns[place].source;
-      GRAFT_TRY(check(table.oid + '.' + column.number, qualified_columns(table.mapped.table, {column.name})));
-    }
   }
   return {};
 }

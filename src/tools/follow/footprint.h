@@ -45,9 +45,5 @@ std::vector<const OwnedPart*> origins_of(const OwnedPart& part, const Footprint&
 
 // Fails if users have data in a part or a property that only `after` has, because a comparison would delete that data.
 Status check_new_parts_are_empty(const Footprint& before, const Footprint& after, Client& graph);
-// Options choose tables and columns by name. Fails if a rename would therefore delete the nodes of a table that still
-// exists, or copy a schema, a table or a column that was skipped. `skipped` is an earlier result of skipped_ids().
-Status check_selection_is_kept(const Footprint& before, const std::string& skipped, const Model& model);
-std::string skipped_ids(const Model& model, const MappingOptions& options, const std::string& skipped);
 
 }  // namespace graft::tools::follow

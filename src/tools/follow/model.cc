@@ -4,6 +4,7 @@
 
 #include "tools/follow/extension.h"
 #include "tools/follow/messages.h"
+#include "tools/follow/selection.h"
 #include "tools/follow/table_checks.h"
 #include "tools/relational/sql_tables.h"
 
@@ -132,7 +133,16 @@ Error refusal(const Problems& problems, bool is_following) {
 Result<Model> make_model(const Catalog& catalog, MappingOptions options, const Position& position, bool resync) {
   Predecessors predecessors = find_predecessors(position, catalog.schema);
   std::set<std::string> former_joins;
-  for (std::vector<std::string> left_out;;) {
+  std::vector<std::string> left_out;
+  const auto leave_out = [&](const std::string& table, const Error& problem) {
+    options.skipped_tables.push_back(table);
+    left_out.push_back(fmt::format("the new table {} is not followed yet: {}", table, problem.message));
+  };
+  const bool extends = !options.given && !position.footprint.empty();
+  if (extends)
+    for (const auto& [table, problem] : tables_with_skipped_data(catalog, options, position.skipped))
+      if (!predecessors.contains(table)) leave_out(table, problem);
+  while (true) {
     RelationalSchema schema = catalog.schema;
     for (RelationalTable& table : schema.tables)
       table.stays_nodes = predecessors.contains(table.name) || former_joins.contains(table.name);
@@ -141,7 +151,6 @@ Result<Model> make_model(const Catalog& catalog, MappingOptions options, const P
     GRAFT_TRY(check_mapping(choice.mapping, catalog.schema));
     Model model{.catalog = catalog, .mapping = std::move(choice.mapping), .warnings = std::move(choice.warnings)};
     skip_generated_columns(&model);
-    const bool extends = !options.given && !position.footprint.empty();
     const Problems problems = add_tables(&model, extends ? extend_mapping(position, predecessors, &model) : Problems());
     if (problems.empty()) {
       link_tables(&model);
@@ -151,8 +160,7 @@ Result<Model> make_model(const Catalog& catalog, MappingOptions options, const P
     const size_t remedies = left_out.size() + former_joins.size();
     for (const auto& [table, problem] : problems) {
       if (extends && !predecessors.contains(table) && !former_joins.contains(table)) {
-        options.skipped_tables.push_back(table);
-        left_out.push_back(fmt::format("the new table {} is not followed yet: {}", table, problem.message));
+        leave_out(table, problem);
       } else if (extends && resync && predecessors.contains(table) && !predecessors.at(table)->is_nodes()) {
         predecessors.erase(*former_joins.insert(table).first);
       }

@@ -18,15 +18,17 @@ bool is_column_among(const std::string& table, const RelationalColumn& column, c
          0;
 }
 
+bool is_table_chosen(const RelationalTable& table, const MappingOptions& options) {
+  const bool chosen = (options.schemas.empty() && options.tables.empty()) || is_table_among(table, options.tables) ||
+                      std::ranges::count(options.schemas, table.schema_name) != 0;
+  return chosen && !is_table_among(table, options.skipped_tables) &&
+         std::ranges::count(options.skipped_schemas, table.schema_name) == 0;
+}
+
 namespace {
 
 void select_tables(const MappingOptions& options, RelationalSchema* schema) {
-  std::erase_if(schema->tables, [&](const RelationalTable& table) {
-    const bool chosen = (options.schemas.empty() && options.tables.empty()) || is_table_among(table, options.tables) ||
-                        std::ranges::count(options.schemas, table.schema_name) != 0;
-    return !chosen || is_table_among(table, options.skipped_tables) ||
-           std::ranges::count(options.skipped_schemas, table.schema_name) != 0;
-  });
+  std::erase_if(schema->tables, [&](const RelationalTable& table) { return !is_table_chosen(table, options); });
   for (RelationalTable& table : schema->tables)
     if (is_table_among(table, options.tables)) table.optional_kind.clear();
 }

@@ -27,6 +27,9 @@ Status check_mapping_options(const RelationalSchema& schema, const MappingOption
 using ReviewKeys = std::function<void(RelationalSchema* guessed)>;
 MappingChoice choose_mapping(RelationalSchema schema, const MappingOptions& options, const ReviewKeys& review = {});
 
+// Whether the options that choose and skip tables and schemas leave the table in.
+bool is_table_chosen(const RelationalTable& table, const MappingOptions& options);
+
 // These tell whether the values of an option name a table or a column.
 bool is_table_among(const RelationalTable& table, const std::vector<std::string>& names);
 bool is_column_among(const std::string& table, const RelationalColumn& column, const std::vector<std::string>& names);

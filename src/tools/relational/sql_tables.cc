@@ -156,7 +156,9 @@ bool is_comparable_in_graph(const ForeignKey& key, const RelationalTable& child,
   for (size_t i = 0; i < key.columns.size(); ++i) {
     const RelationalColumn& own = *child.column(key.columns[i]);
     const RelationalColumn& other = *parent.column(key.parent_columns[i]);
-    if (other.equality_class.empty() || own.equality_class != other.equality_class ||
+    // A char(n) loses its padding both in the graph and when PostgreSQL compares it with a text.
+    const bool becomes_text = own.equality_class == "bpchar" && other.equality_class == "text";
+    if (other.equality_class.empty() || (own.equality_class != other.equality_class && !becomes_text) ||
         mapped_column_type(mapped_child, own) != mapped_column_type(mapped_parent, other))
       return false;
   }
