@@ -1,6 +1,7 @@
 #include "tables/columns.h"
 
 #include <absl/strings/ascii.h>
+#include <absl/strings/str_join.h>
 #include <absl/strings/str_replace.h>
 #include <absl/strings/str_split.h>
 
@@ -257,16 +258,34 @@ Status check_named_columns(const std::vector<ImportSource>& sources) {
 }
 
 std::string describe_columns(const ImportSource& source) {
+  const std::vector<SourceReference>& references = source.mapping.references;
   std::string text;
-  for (size_t i = 0; i < source.columns.size(); ++i) {
-    if (i == kMostDescribedColumns) return fmt::format("{} and {} more", text, source.columns.size() - i);
+  for (size_t i = 0; i < std::min(source.columns.size(), kMostDescribedColumns); ++i) {
     const SourceColumn& column = source.columns[i];
-    text.append(i == 0 ? "" : ", ").append(column.is_end() ? source.header[i] : column.name);
+    const auto has_column = [&](const SourceReference& end) { return std::ranges::count(end.columns, i) != 0; };
+    if (!column.stored() && std::ranges::any_of(references, has_column)) continue;
+    if (!text.empty()) text += ", ";
+    if (column.is_end()) {
+      text +=
+          fmt::format("{}:{}({})", source.plain ? source.header[i] : split_header_field(source.header[i]).name,
+                      role_word(column.role), references.at(column.role == ColumnRole::kStart ? 0 : 1).parent_title);
+      continue;
+    }
+    text += column.name;
     if (column.role != ColumnRole::kProperty) text.append(":").append(role_word(column.role));
     if (!column.space.empty()) text += fmt::format("({})", column.space);
     if (!column.stored() || !column.type.declared()) continue;
     const std::string type = column_type_name(column.type);
     text += column.role == ColumnRole::kId ? fmt::format("{{id-type:{}}}", type) : fmt::format(":{}", type);
+  }
+  if (source.columns.size() > kMostDescribedColumns)
+    text += fmt::format(" and {} more", source.columns.size() - kMostDescribedColumns);
+  for (const SourceReference& reference : references) {
+    if (reference.columns.empty()) continue;
+    const bool is_start = source.nodes() ? reference.reverse : &reference == &references.front();
+    const auto append_name = [&](std::string* out, size_t place) { *out += source.header[place]; };
+    text += fmt::format("{}{}:{}({})", text.empty() ? "" : ", ", absl::StrJoin(reference.columns, "+", append_name),
+                        role_word(is_start ? ColumnRole::kStart : ColumnRole::kEnd), reference.parent_title);
   }
   if (source.text.blank_runs) text += ", divided by blanks";
   else if (source.format == TableFormat::kCsv && source.text.delimiter != ",")

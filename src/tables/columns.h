@@ -14,7 +14,7 @@ Status columns_from_schema(ImportSource* source, const graph::Catalog& catalog);
 // Fails if an option names a column that none of the files has.
 Status check_named_columns(const std::vector<ImportSource>& sources);
 
-// The columns as a header would declare them.
+// The columns as a header would declare them, with the label and the key to which each end or foreign key refers.
 std::string describe_columns(const ImportSource& source);
 
 }  // namespace graft::tools

@@ -6,6 +6,7 @@
 #include <array>
 
 #include "tables/bad_input.h"
+#include "tables/end_key.h"
 #include "tables/key_words.h"
 
 namespace graft::tools {
@@ -78,6 +79,31 @@ class ForeignKeyReview {
     return false;
   }
 
+  std::string other_label_of(const std::string& name, size_t side) const {
+    return other_label_named_by(name, roles_.all_labels, {nodes_[side].label});
+  }
+
+  // Keeps billing_customer_id for the label Customer, provided that all other columns are named after other labels.
+  void keep_only_column_of_label(size_t side, std::vector<std::string>* names) const {
+    std::vector<std::string> kept = *names;
+    std::erase_if(kept, [&](const std::string& name) { return !other_label_of(name, side).empty(); });
+    if (kept.size() == 1 && mentions_label(kept.front(), nodes_[side].label)) *names = kept;
+  }
+
+  // If the command names no labels, a column that is named after another label is the likely end, unless a candidate
+  // looks like a reference between the file's own nodes. The caller of the review then asks for the labels.
+  std::string column_of_unnamed_label(const std::vector<std::string>& candidates, size_t side) const {
+    if (!source_.start.empty()) return "";
+    if (!candidates.empty()) {
+      const std::string& name = candidates.front();
+      if (!other_label_of(name, side).empty()) return name;
+      if (!mentions_label(name, nodes_[side].label) || suggests_peer(name) || resembles_type(name)) return "";
+    }
+    for (const Column& column : columns_)
+      if (column.name != roles_.own_keys[1 - side] && !other_label_of(column.name, side).empty()) return column.name;
+    return "";
+  }
+
   // The row's own node is at the other side.
   Result<std::string> find_foreign_key(size_t side) const {
     const std::string& own = roles_.own_keys[1 - side];
@@ -94,6 +120,7 @@ class ForeignKeyReview {
     for (const std::string& name : fitting)
       if (both.size() == 1 && name != both.front() && resembles_type(name) && !names_other_nodes(name, side))
         both.push_back(name);
+    if (nodes_[0].label != nodes_[1].label) keep_only_column_of_label(side, &fitting);
     const std::vector<std::string>& best = !both.empty() ? both : !named.empty() ? named : fitting;
     const auto option = [&](const std::string& key) {
       return fmt::format("--ends {},{}", side == 0 ? key : own, side == 0 ? own : key);
@@ -101,11 +128,13 @@ class ForeignKeyReview {
     if (best.size() > 1)
       return bad_input("'{}' and '{}' may both refer to the {} nodes: after its --relationships, give {} or {}",
                        best[0], best[1], side == 0 ? "start" : "end", option(best[0]), option(best[1]));
+    if (std::string other = column_of_unnamed_label(best, side); !other.empty()) return other;
     // The first two columns are the ends by convention, as in an edge list.
     const std::string beside = chosen_[1 - side] == own ? chosen_[side] : columns_.size() == 2 ? chosen_[1 - side] : "";
     const std::string key = best.empty() ? beside : best.front();
     const bool conventional = key == beside && !key.empty() && (columns_.size() == 2 || !suggests_measure(key));
-    if ((!named.empty() || conventional || suggests_reference(key)) && !names_other_nodes(key, side)) return key;
+    const bool is_reference = suggests_reference(key) || mentions_label(key, nodes_[side].label);
+    if ((!named.empty() || conventional || is_reference) && !names_other_nodes(key, side)) return key;
     return bad_input("the names do not tell which column refers to the {} nodes: after its --relationships, give {}",
                      side == 0 ? "start" : "end", option("COLUMN"));
   }

@@ -48,4 +48,12 @@ void IdSpace::set(const Value& key, graph::NodeId node) {
   }
 }
 
+void IdSpace::forget_nodes_from(graph::NodeId first) {
+  for (graph::NodeId& node : dense_)
+    if (node >= first) node = graph::kNoId;
+  const auto is_forgotten = [&](const auto& entry) { return entry.second >= first; };
+  absl::erase_if(sparse_, is_forgotten);
+  absl::erase_if(named_, is_forgotten);
+}
+
 }  // namespace graft::tools

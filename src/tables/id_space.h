@@ -20,6 +20,8 @@ class IdSpace {
   graph::NodeId find_end(const graph::Value& key) const;
   bool has_end(std::string_view text) const { return find_end(id_key(graph::Value::string(text))) != graph::kNoId; }
   void set(const graph::Value& key, graph::NodeId node);
+  bool empty() const { return sets_ == 0 && named_.empty(); }  // no key has been set
+  void forget_nodes_from(graph::NodeId first);
 
  private:
   // Most inputs number their nodes from 0 or 1; an array serves those with fewer cache misses and bytes.

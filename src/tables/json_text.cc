@@ -148,6 +148,25 @@ size_t JsonSplitter::split(std::string_view text, std::vector<std::string_view>*
   return text.size() - rest.size();
 }
 
+std::vector<JsonMember> split_json_object(std::string_view text) {
+  std::vector<JsonMember> members;
+  for (char separator = '{'; text.starts_with(separator); separator = ',') {
+    text = after_json_blanks(text.substr(1));
+    const size_t quote = text.starts_with('"') ? json_string_end(text, 0) : text.size();
+    if (quote >= text.size()) return {};
+    const std::string_view name = text.substr(1, quote - 1);
+    text = after_json_blanks(text.substr(quote + 1));
+    if (!text.starts_with(':')) return {};
+    text = after_json_blanks(text.substr(1));
+    size_t bytes = json_element_bytes(text);
+    if (bytes == kNoPlace) return {};
+    if (bytes == text.size()) --bytes;  // the object's brace has ended a plain value
+    members.push_back({name, text.substr(0, bytes)});
+    text = after_json_blanks(text.substr(bytes));
+  }
+  return text == "}" ? members : std::vector<JsonMember>();
+}
+
 JsonLayout json_layout(std::string_view start) {
   start = after_json_blanks(start);
   if (start.empty()) return JsonLayout::kNone;

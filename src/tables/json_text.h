@@ -28,6 +28,12 @@ class JsonSplitter {
   bool in_array_ = false;
 };
 
+struct JsonMember {
+  std::string_view name, value;  // as written; the name is without its quotes
+};
+// Splits the text of an object without parsing its values. Returns nothing if the text is not an object.
+std::vector<JsonMember> split_json_object(std::string_view text);
+
 enum class JsonLayout : uint8_t { kNone, kLines, kFree };
 // Recognises the layout from the beginning of a file. Returns kNone if no object begins there.
 JsonLayout json_layout(std::string_view start);

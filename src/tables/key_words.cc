@@ -130,6 +130,11 @@ bool suggests_reference(const std::string& name) {
   return hint.id || hint.start || hint.end || has_word_of(name, kPeerWords);
 }
 
+bool suggests_peer(const std::string& name) {
+  constexpr std::string_view kPrepositions[] = {"by", "to"};
+  return has_word_of(name, kPeerWords) || has_word_of(name, kPrepositions);
+}
+
 bool suggests_measure(const std::string& name) {
   const NameHint hint = hint_of_name(name, 0);
   return hint.property || (!hint.id && has_word_of(name, kMeasureWords));

@@ -9,6 +9,7 @@
 
 #include "tables/bad_input.h"
 #include "tables/column_survey.h"
+#include "tables/end_key.h"
 #include "tables/key_words.h"
 
 namespace graft::tools {
@@ -195,7 +196,8 @@ SourceColumn* guess_id_column(ImportSource* source, RoleGuess* roles) {
   };
   if (is_own_id(hints[0]) || !holds_whole_numbers(source->sample.columns[hints[0].column])) return first;
   if (const auto id = std::ranges::find_if(hints, is_own_id); id != hints.end()) return &source->columns[id->column];
-  const bool says_id = hints[0].id || hints[0].own_id || is_named_after(first->name, own);
+  const bool says_id =
+      hints[0].id || hints[0].own_id || is_named_after(first->name, own) || !id_among({first->name}, own.label).empty();
   if (says_id && !suggests_row_number(first->name)) return first;
   for (const NameHint& hint : std::span(hints).subspan(1)) {
     const std::vector<std::string>& values = source->sample.columns[hint.column];

@@ -25,8 +25,8 @@ struct RoleGuess {
   bool needs_ids = false;  // relationships will refer to the nodes
   std::string wanted_id;   // the property by which those relationships refer to the nodes, if they name one
   std::array<EndNodes, 2> nodes;
-  std::array<std::string, 2> own_keys;  // the key of those nodes, if this file supplies them
-  std::set<std::string> all_labels;
+  std::array<std::string, 2> own_keys;                    // the key of those nodes, if this file is their table
+  std::set<std::string> all_labels;                       // also those of a running database
   bool supplies_nodes = false, has_several_keys = false;  // other options read nodes, or relationships, from this file
 
   std::vector<std::string> end_columns;  // none, or the start and the end that the user or a review has named

@@ -49,6 +49,10 @@ struct EndNodes {
   }
 };
 
+inline std::string key_title(const EndNodes& nodes) {
+  return nodes.label.empty() ? nodes.key : nodes.label + '.' + nodes.key;
+}
+
 // Identifies the index that finds nodes by one key.
 struct IndexName {
   enum class Kind : uint8_t { kId, kProperty, kColumns };
@@ -82,6 +86,7 @@ struct KeyMapping {
   std::vector<SourceReference> references;  // of relationships: the start and the end
   bool of_table = false;       // the keys and references list their columns; otherwise the columns' roles tell them
   bool optional_ends = false;  // the rows are nodes with a foreign key, so an empty end means no relationship
+  std::string advice;          // for a row whose end finds no node, or empty
 };
 
 // Files with the same columns, or a table of a database.

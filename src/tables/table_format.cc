@@ -17,6 +17,13 @@ bool is_networkx_edge_list(std::string_view start) {
   return RE2::PartialMatch({start.data(), start.size()}, kFirstEdge);
 }
 
+// An object with only nodes, or with only edges, is a table.
+bool has_nodes_and_edges(std::string_view start) {
+  static const RE2 kNodes(R"("nodes"\s*:)", RE2::Latin1), kEdges(R"re("(?:links|edges|elements)"\s*:)re", RE2::Latin1);
+  const re2::StringPiece text(start.data(), start.size());
+  return RE2::PartialMatch(text, kNodes) && RE2::PartialMatch(text, kEdges);
+}
+
 }  // namespace
 
 Result<TableFormat> detect_table_format(env::FileSystem& files, const std::string& path, bool is_table) {
@@ -30,6 +37,8 @@ Result<TableFormat> detect_table_format(env::FileSystem& files, const std::strin
   GRAFT_TRY_ASSIGN(TextBlocks text, TextBlocks::open(files, path, 0));
   GRAFT_TRY_ASSIGN(const std::string_view start, text.peek());
   const GraphFormat* graph = find_graph_format(start);
+  if (graph != nullptr && graph->kind == GraphFormat::Kind::kJsonDocument && !has_nodes_and_edges(start))
+    graph = nullptr;
   if (graph != nullptr && (!is_table || graph->kind == GraphFormat::Kind::kApocTable))
     return bad_input("{} is {}: {}", path, graph->name, graph->remedy);
   if (json_layout(start) != JsonLayout::kNone) return TableFormat::kJsonLines;

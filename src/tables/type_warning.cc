@@ -18,7 +18,7 @@ std::string remedy_for_strings(const ColumnSurvey::Example& obstacle) {
     case kStringList:
     case kBraced:
     case kOtherList: return "For lists, which hold one type and no nulls or lists, write NAME:list in the header";
-    case kText: return "If that is a mistake, correct or remove the row";
+    case kText: return "If the column holds codes, write NAME:string in the header. Otherwise correct that value";
     default: return "That keeps it as written; for another type, write NAME:TYPE in the header";
   }
 }

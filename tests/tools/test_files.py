@@ -64,7 +64,9 @@ def with_id(header):
 
 
 SAME = {  # each case has arguments and files, the same for a clean import, and the expected output
-    "own id first": ends("id,start,end\n1,2,3\n2,3,1\n", "from,to,id\n2,3,1\n3,1,2\n", "start:START_ID, end:END_ID"),
+    "own id first": ends(
+        "id,start,end\n1,2,3\n2,3,1\n", "from,to,id\n2,3,1\n3,1,2\n", "start:START_ID(P.id), end:END_ID(P.id)"
+    ),
     "gremlin": ends("~id,~from,~to\n1,2,3\n", "from,to,~id\n2,3,1\n"),
     "weight first": ends("weight,Source Id,Target Id\n1,2,3\n", "from,to,weight\n2,3,1\n"),
     "end first": ends("toUser,fromUser\n3,2\n", "from,to\n2,3\n"),
@@ -108,6 +110,12 @@ SAME = {  # each case has arguments and files, the same for a clean import, and 
     "JSON array": nodes(json.dumps(OBJECTS)),
     "indented array": nodes(json.dumps(OBJECTS, indent=2)),
     "indented objects": nodes("\n".join(json.dumps(one, indent=2) for one in OBJECTS)),
+    "a list inside an object": nodes(json.dumps({"count": 3, "people": OBJECTS, "next": None}), said="list 'people'"),
+    "an indented list inside an object": nodes(json.dumps({"nodes": OBJECTS}, indent=2)),
+    "a long list inside an object": nodes(
+        json.dumps({"rows": [{"id": i} for i in range(20_000)]}), "id\n" + "\n".join(map(str, range(20_000)))
+    ),
+    "a skipped list": nodes('{"id": 1, "tags": [{"a": 1}]}', "id\n1\n", arguments=N + " --skip-column tags"),
     "Parquet by content": nodes(parquet(id=[1]), "id\n1\n"),
     "ZIP": nodes(zipped({"a/": "", "a/p.csv": PEOPLE, "__MACOSX/._p.csv": "x"})),
     "stored ZIP": nodes(zipped({"p.csv": PEOPLE}, zipfile.ZIP_STORED)),
@@ -258,6 +266,9 @@ REFUSED = [
     (N, files_of("<?xml version='1.0'?>\n<gexf/>\n"), "GEXF"),
     (N, files_of("CREATE (:Town);\nCREATE (:Town);\n"), "a Cypher script"),
     (N, files_of('{"nodes": [{"id": 1}], "links": []}'), "a whole graph in JSON"),
+    (N, files_of('{"id": {"0": 1, "1": 2}}'), "orient='records'"),
+    (N, files_of('{"a": [{"id": 1}], "b": [{"id": 2}]}'), "several lists of objects"),
+    (N, files_of('{"n": 2,\n"a": [\n{"id": 1},\n{"id": 1}]}'), "p.csv:4: another node has the id 1"),
     (N, files_of(b"DZV1\x28\xb5\x2f\xfd\x04X"), "dump or backup of Neo4j"),
     (N, files_of(pa.compress(b"./neostore.nodestore.db".ljust(512, b"\0"), "zstd", asbytes=True)), "only Neo4j reads"),
     (N, files_of(parquet("brotli", id=[1])), "compressed with Brotli: write it again"),

@@ -278,8 +278,8 @@ def test_online_finds_the_rows_that_the_server_refuses(tmp_path):
         online = f"--online --uri {server.bolt_uri} "
         files = {"p.csv": "id,mail\n1,a\n2,b\n3,a\n4,c\n", "k.csv": "from,to\n1,4\n1,3\n"}
         assert "p.csv:4: " in load(tmp_path, online + BOTH, files, code=1)
-        assert rows(server, "MATCH (n) RETURN n.id ORDER BY n.id") == [(1,), (2,)]
-        assert "1 node and 1 relationship " in load(tmp_path, online + BOTH + " -i")
-        assert [row[:2] for row in bad_rows(tmp_path)] == [("p.csv", 2), ("p.csv", 3), ("p.csv", 4), ("k.csv", 3)]
+        assert rows(server, "MATCH (n) RETURN n.id") == []
+        assert "3 nodes and 1 relationship " in load(tmp_path, online + BOTH + " -i")
+        assert [row[:2] for row in bad_rows(tmp_path)] == [("p.csv", 4), ("k.csv", 3)]
         load(tmp_path, online + "--relationships KNOWS:person.mail:person=k.csv", {"k.csv": "from,to\nb,1\n"})
         assert rows(server, "MATCH (a)-->(b) RETURN a.id, b.id ORDER BY a.id") == [(1, 4), (2, 1)]

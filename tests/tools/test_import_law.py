@@ -102,7 +102,10 @@ def in_steps(draw, schema):
             if commands[-1].relationships or draw.random() < 0.5:
                 later.append(Command([], [option]))
                 continue
-            if draw.random() < 0.5:
+            # Without labels and --ends, a table's reference to itself is the only reading.
+            if draw.random() < 0.5 and (
+                option.has_ends or link.ends[1].table is table or "parent_id" not in table.rows[0]
+            ):
                 option.labels = []
             commands[-1].relationships.append(option)
     return commands + later
@@ -180,7 +183,8 @@ class Trial:
             command.options += " --mapping m.json"
             return
         for option in command.relationships:
-            offers = [text.split(":") for text in re.findall(rf"\b{option.link.type}:(\S+:\S+)=", message)]
+            name = option.link.type + "|TYPE" * (not option.labels and message.startswith(option.link.table.file))
+            offers = [text.split(":") for text in re.findall(rf"\b(?:{name}):(\S+:\S+)=", message)]
             for labels in filter(option.is_true, offers):
                 ends = zip(labels, option.link.ends, strict=True)
                 option.labels = [end.table.label if text.endswith("_LABEL") else text for text, end in ends]

@@ -28,6 +28,27 @@ const graph::Map& columns_of_json_row(const Value& row, graph::Map* flat) {
   return *flat;
 }
 
+constexpr const char* kJsonBlanks = " \t\r\n";
+
+// For the members of a file's only object. Returns null if that object is itself a row.
+Result<const JsonMember*> find_list_of_rows(const std::string& path, const std::vector<JsonMember>& members,
+                                            const std::vector<std::string>& skipped_columns) {
+  constexpr const char* kForms =
+      "A table in JSON has an object for each row: on its own line, in an array, or in the only list of an outer "
+      "object. In pandas, write to_json(orient='records'). Give a whole graph with --from";
+  std::vector<const JsonMember*> lists;
+  for (const JsonMember& member : members)
+    if (member.value.starts_with('[') && json_layout(member.value) == JsonLayout::kFree) lists.push_back(&member);
+  const auto is_skipped = [&](const JsonMember* list) { return std::ranges::count(skipped_columns, list->name) != 0; };
+  if (!lists.empty() && std::ranges::all_of(lists, is_skipped)) return static_cast<const JsonMember*>(nullptr);
+  if (lists.size() > 1)
+    return bad_input("{} has several lists of objects, such as '{}' and '{}': save each in a file of its own. {}", path,
+                     excerpt(lists[0]->name), excerpt(lists[1]->name), kForms);
+  if (std::ranges::all_of(members, [](const JsonMember& member) { return member.value.starts_with('{'); }))
+    return bad_input("{} is one object whose members are all objects, and would become a single row. {}", path, kForms);
+  return lists.empty() ? nullptr : lists.front();
+}
+
 class JsonBlock final : public TableBlock {
  public:
   // splitter: as it was before this text; none if each line is a row.
@@ -104,7 +125,39 @@ class JsonTableReader final : public TableReader {
     for (size_t i = 0; i < header_.size(); ++i) columns_.emplace(header_[i], i);
   }
 
+  // Call this first. It finds the list of rows in a file that is one object.
+  Status unwrap(env::FileSystem& files, const std::vector<std::string>& skipped_columns) {
+    GRAFT_TRY(rewind(files));
+    GRAFT_TRY_ASSIGN(const std::string_view start, blocks_.peek());
+    if (const size_t first = start.find_first_not_of(kJsonBlanks);
+        first == std::string_view::npos || start[first] != '{')
+      return {};
+    GRAFT_TRY_ASSIGN(TextBlocks::Block block, next_text());
+    const size_t begin = block.text.find('{');
+    if (begin == std::string::npos) return {};
+    const std::vector<JsonMember> members = split_json_object(
+        std::string_view(block.text).substr(begin, block.text.find_last_not_of(kJsonBlanks) + 1 - begin));
+    if (members.empty()) return {};
+    GRAFT_TRY_ASSIGN(const TextBlocks::Block rest, next_text());
+    if (rest.text.find_first_not_of(kJsonBlanks) != std::string::npos) return {};
+    GRAFT_TRY_ASSIGN(const JsonMember* list, find_list_of_rows(path_, members, skipped_columns));
+    if (list == nullptr) return {};
+    if (members.size() > 1)
+      warning_ = fmt::format("{}: the rows are those of the list '{}', and the object's other members are left out.",
+                             path_, excerpt(list->name));
+    const auto lines_before = std::count(std::as_const(block.text).data(), list->value.data(), blocks_.line_end());
+    list_ = {std::string(list->value), block.first_line + static_cast<uint64_t>(lines_before)};
+    return {};
+  }
+
   Status rewind(env::FileSystem& files) {
+    splitter_.reset();
+    if (!list_.text.empty()) {
+      splitter_.emplace();
+      unread_list_ = list_.text;
+      list_line_ = list_.first_line;
+      return {};
+    }
     GRAFT_TRY_ASSIGN(blocks_, TextBlocks::open(files, path_, skip_lines_));
     GRAFT_TRY_ASSIGN(const std::string_view start, blocks_.peek());
     if (json_layout(start) == JsonLayout::kFree) splitter_.emplace();
@@ -143,13 +196,33 @@ class JsonTableReader final : public TableReader {
                              row.line, excerpt(number));
   }
 
-  Result<std::unique_ptr<JsonBlock>> next_block() {
-    const std::optional<JsonSplitter> before = splitter_;
+  // The list is cut into blocks like a file, because each block becomes a batch.
+  TextBlocks::Block next_text_of_list() {
+    constexpr size_t kListBlockBytes = 64 << 10;
+    std::vector<std::string_view> elements;
+    size_t bytes = 0;
+    for (size_t wanted = kListBlockBytes; splitter_ && bytes == 0 && !unread_list_.empty(); wanted *= 2) {
+      bytes = splitter_->split(unread_list_.substr(0, wanted), &elements);
+      if (wanted >= unread_list_.size()) bytes = unread_list_.size();
+    }
+    TextBlocks::Block block{std::string(unread_list_.substr(0, bytes)), list_line_};
+    unread_list_.remove_prefix(bytes);
+    list_line_ += static_cast<uint64_t>(std::ranges::count(block.text, blocks_.line_end()));
+    return block;
+  }
+
+  Result<TextBlocks::Block> next_text() {
+    if (!list_.text.empty()) return next_text_of_list();
     const auto whole_rows = [&](std::string_view text) {
       std::vector<std::string_view> elements;
       return splitter_ ? splitter_->split(text, &elements) : blocks_.whole_lines(text);
     };
-    GRAFT_TRY_ASSIGN(TextBlocks::Block block, blocks_.next(whole_rows, "a JSON object is never closed"));
+    return blocks_.next(whole_rows, "a JSON object is never closed");
+  }
+
+  Result<std::unique_ptr<JsonBlock>> next_block() {
+    const std::optional<JsonSplitter> before = splitter_;
+    GRAFT_TRY_ASSIGN(TextBlocks::Block block, next_text());
     if (!block.text.empty()) return std::make_unique<JsonBlock>(std::move(block), before, blocks_.line_end(), columns_);
     if (splitter_ && splitter_->in_array()) return bad_input("{} is cut off: its JSON array is never closed", path_);
     return std::unique_ptr<JsonBlock>();
@@ -159,6 +232,9 @@ class JsonTableReader final : public TableReader {
   const uint64_t skip_lines_;
   TextBlocks blocks_;
   std::optional<JsonSplitter> splitter_;  // none: each line is a row
+  TextBlocks::Block list_;                // the rows, if they stand inside an object
+  std::string_view unread_list_;
+  uint64_t list_line_ = 0;  // where unread_list_ begins
   std::vector<std::string> header_;
   JsonColumns columns_;  // positions in header_
   std::string warning_;
@@ -191,8 +267,10 @@ class JsonTableWriter final : public TableWriter {
 }  // namespace
 
 Result<std::unique_ptr<TableReader>> read_json_lines(env::FileSystem& files, const std::string& path,
-                                                     uint64_t skip_lines, const std::vector<std::string>& keys) {
+                                                     uint64_t skip_lines, const std::vector<std::string>& keys,
+                                                     const std::vector<std::string>& skipped_columns) {
   auto reader = std::make_unique<JsonTableReader>(path, skip_lines, keys);
+  GRAFT_TRY(reader->unwrap(files, skipped_columns));
   if (keys.empty()) {
     GRAFT_TRY(reader->rewind(files));
     GRAFT_TRY(reader->find_columns());

@@ -8,7 +8,9 @@
 #include "graph/value/cypher_text.h"
 #include "tables/bad_input.h"
 #include "tables/columns.h"
+#include "tables/end_key.h"
 #include "tables/key_words.h"
+#include "tools/import/end_resolver.h"
 
 namespace graft::tools {
 
@@ -19,7 +21,9 @@ Status FileMapper::propose(ImportSource& source) {
     roles.needs_ids = !std::ranges::all_of(all_, &ImportSource::nodes);
     roles.wanted_id = only_key_of_ends(source);
   } else {
-    roles.nodes = {describe(source.start), describe(source.end)};
+    GRAFT_TRY_ASSIGN(roles.nodes[0], describe(source.start));
+    GRAFT_TRY_ASSIGN(roles.nodes[1], describe(source.end));
+    roles.all_labels = known_.stored_labels();
     note_related_sources(source, &roles);
     source.mapping.optional_ends = roles.supplies_nodes;
   }
@@ -30,17 +34,45 @@ Status FileMapper::propose(ImportSource& source) {
     GRAFT_TRY(reader_.find_columns(source, &roles));
     if (source.nodes()) GRAFT_TRY(prefer_referenced_id(&source, &roles));
   }
-  return source.nodes() ? plan_key(source, roles) : plan_references(source, false);
+  return source.nodes() ? plan_key(source, roles) : plan_references(source);
 }
 
-Status FileMapper::confirm(ImportSource& source) {
-  if (source.mapping.of_table || source.nodes()) return {};
-  GRAFT_TRY(plan_references(source, true));
-  if (!source.plain) return {};
-  const std::vector<SourceReference>& ends = source.mapping.references;
-  GRAFT_TRY(reader_.review_ends(source, &guesses_.at(&source), linker_.index(ends[0].key).ids,
-                                linker_.index(ends[1].key).ids));
-  return plan_references(source, true);  // other columns may have become the ends
+Result<std::vector<std::string>> FileMapper::confirm(ImportSource& source) {
+  if (source.mapping.of_table || source.nodes()) return std::vector<std::string>();
+  known_.note_files_are_loaded();
+  const std::string& path = source.paths.front();
+  RoleGuess& roles = guesses_.at(&source);
+  EndResolver resolver(reader_, linker_, known_, source, roles);
+  if (source.plain) {
+    GRAFT_TRY_ASSIGN(const auto indexes, resolver.add_evidence());
+    GRAFT_TRY(with_place(path, columns_from_header(&source, &roles)));
+    GRAFT_TRY(reader_.review_ends(source, &roles, linker_.index(indexes[0]).ids, linker_.index(indexes[1]).ids));
+    GRAFT_TRY(plan_references(source));  // other columns may have become the ends
+  }
+  auto warnings = resolver.decide();
+  if (!warnings.ok()) return with_place(path, warnings.error()).error();
+  GRAFT_TRY(check_rival_ids(source, roles));
+  return warnings;
+}
+
+// If the nodes' first column became their id for want of a better one, an end has to name that column or its rival.
+Status FileMapper::check_rival_ids(const ImportSource& source, const RoleGuess& roles) const {
+  std::array ends{source.start, source.end};
+  std::string rival;
+  for (const size_t side : {0U, 1U}) {
+    const IndexName& key = source.mapping.references[side].key;
+    const SourceColumn& end = *source.column(side == 0 ? SourceColumn::Role::kStart : SourceColumn::Role::kEnd);
+    if (key.kind != IndexName::Kind::kId || !end.name.empty()) continue;
+    const std::string& other = spaces_.at(key.owner).rival;
+    if (other.empty() || !keys_named_by(roles.ends.names[side], {linker_.index(key).nodes.key, other}).empty())
+      continue;
+    rival = other;
+    ends[side] = key_title({key.owner.empty() ? "LABEL" : key.owner, rival});
+  }
+  if (rival.empty()) return {};
+  return bad_input("{0} may refer to the nodes' first column or to '{1}': say which, as in TYPE:{2}:{3}={0}",
+                   source.paths.front(), rival, ends[0].empty() ? "LABEL" : ends[0],
+                   ends[1].empty() ? "LABEL" : ends[1]);
 }
 
 // The property by which all relationships refer to these nodes, as in R:P.title:P.title; or empty.
@@ -133,44 +165,31 @@ Status FileMapper::plan_key(ImportSource& source, const RoleGuess& roles) {
   if (is_new) index.nodes = {label, id->stored() ? id->name : "id"};
   if (!roles.rival_id.empty()) space.rival = roles.rival_id;
   if (!id->stored() || label.empty() || !space.stored_as.emplace(label, id->name).second) return {};
-  if (sink_.online()) GRAFT_TRY(sink_.find_nodes(label, id->name, &index.ids));
+  GRAFT_TRY(known_.add_stored_ids(label, id->name, &index.ids));
   return source.plain ? make_unique(label, id->name) : Status();
 }
 
-Status FileMapper::plan_references(ImportSource& source, bool nodes_are_stored) {
+Status FileMapper::plan_references(ImportSource& source) {
   source.mapping.references.clear();
   for (const SourceColumn::Role role : {SourceColumn::Role::kStart, SourceColumn::Role::kEnd}) {
     GRAFT_TRY_ASSIGN(const IndexName key, find(source, *source.column(role)));
     source.mapping.references.push_back({.key = key, .required = true, .lenient = true});
-    // A running database is asked for its old and new nodes at once. Offline, nodes are indexed as they are added.
-    if (linker_.has_index(key) || (sink_.online() && !nodes_are_stored)) continue;
-    GRAFT_CHECK(key.kind == IndexName::Kind::kProperty);
-    KeyLinker::Index& index = linker_.index(key);
-    index.nodes = {key.owner, key.parts.front()};
-    if (!key.owner.empty()) GRAFT_TRY(sink_.find_nodes(key.owner, key.parts.front(), &index.ids));
   }
   return {};
 }
 
-EndNodes FileMapper::describe(const std::string& where) const {
+Result<EndNodes> FileMapper::describe(const std::string& where) {
   if (where.find('.') != std::string::npos) return EndNodes::parse(where);
   const auto space = where.empty() && spaces_.size() == 1 ? spaces_.begin() : spaces_.find(where);
-  if (space == spaces_.end() || space->second.stored_as.empty()) return {where, ""};
-  return linker_.index({.owner = space->first}).nodes;
+  if (space != spaces_.end() && !space->second.stored_as.empty()) return linker_.index({.owner = space->first}).nodes;
+  if (space != spaces_.end() || where.empty()) return EndNodes{where, ""};
+  GRAFT_TRY_ASSIGN(std::string id, known_.id_of(where));
+  return EndNodes{where, std::move(id)};
 }
 
-bool FileMapper::files_have(const std::string& label, const std::string& key) const {
-  return std::ranges::any_of(all_, [&](const ImportSource& source) {
-    const auto is_key = [&](const SourceColumn& column) { return column.stored() && column.name == key; };
-    return source.nodes() &&
-           (std::ranges::count(source.names, label) != 0 || source.column(SourceColumn::Role::kLabel) != nullptr) &&
-           std::ranges::any_of(source.columns, is_key);
-  });
-}
-
-IndexName FileMapper::by_property(const std::string& label, const std::string& key) {
+Result<IndexName> FileMapper::by_property(const std::string& label, const std::string& key) {
   by_property_.emplace(label, key);
-  return {IndexName::Kind::kProperty, label, {key}};
+  return known_.index(label, key);
 }
 
 Result<IndexName> FileMapper::find(const ImportSource& source, const SourceColumn& end) {
@@ -179,13 +198,9 @@ Result<IndexName> FileMapper::find(const ImportSource& source, const SourceColum
     const bool alike =
         end.space.empty() ? spaces_.size() == 1 : source.start.empty() && absl::EqualsIgnoreCase(name, end.space);
     if (spaces_.contains(end.space) ? name != end.space : !alike) continue;
-    if (end.name.empty() && !space.rival.empty())
-      return bad_input(
-          "{0} may refer to the nodes' first column or to '{1}': say which, as in TYPE:{2}.{1}:{2}.{1}={0}", path,
-          space.rival, name.empty() ? "LABEL" : name);
     const auto by_name = [&](const auto& stored) { return stored.second == end.name; };
     if (end.name.empty() || std::ranges::any_of(space.stored_as, by_name)) return IndexName{.owner = name};
-    if (files_have(name, end.name)) return by_property(name, end.name);
+    if (!name.empty() && known_.files_have(name, end.name)) return by_property(name, end.name);
     if (space.stored_as.empty()) return IndexName{.owner = name};
     if (!sink_.online())
       return bad_input("{} refers to {}.{}, but the node files have no such column: their id is '{}'", path, name,
@@ -195,12 +210,18 @@ Result<IndexName> FileMapper::find(const ImportSource& source, const SourceColum
 }
 
 Result<IndexName> FileMapper::find_outside_spaces(const ImportSource& source, const SourceColumn& end) {
-  const std::string &path = source.paths.front(), key = end.name.empty() ? "id" : end.name;
+  const std::string& path = source.paths.front();
+  std::string key = end.name;
+  if (key.empty() && !end.space.empty()) {
+    GRAFT_TRY_ASSIGN(key, known_.id_of(end.space));
+    if (key.empty()) return by_property(end.space, "id");  // it finds no node, so EndResolver looks for the key
+  }
+  if (key.empty()) key = "id";
   const auto is_labelled = [](const auto& entry) { return !entry.first.empty(); };
   if (end.space.empty()) {
     if (source.create_nodes && spaces_.empty() && std::ranges::none_of(by_property_, is_labelled))
       return by_property("", key);
-  } else if (files_have(end.space, key) || (sink_.online() && !source.create_nodes)) {
+  } else if (known_.files_have(end.space, key) || (sink_.online() && !source.create_nodes)) {
     return by_property(end.space, key);
   } else if (source.create_nodes && !source.start.empty()) {  // in a header, a.id need not name a label
     if (!by_property_.contains({end.space, key})) GRAFT_TRY(make_unique(end.space, key));

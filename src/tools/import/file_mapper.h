@@ -1,7 +1,6 @@
 #pragma once
 
-#include "tables/source_reader.h"
-#include "tools/import/key_linker.h"
+#include "tools/import/known_nodes.h"
 
 namespace graft::tools {
 
@@ -10,13 +9,15 @@ namespace graft::tools {
 class FileMapper {
  public:
   FileMapper(env::FileSystem& files, SourceReader& reader, ImportSink& sink, KeyLinker& linker,
-             const std::vector<ImportSource>& all)
-      : files_(files), reader_(reader), sink_(sink), linker_(linker), all_(all) {}
+             std::vector<ImportSource>& all)
+      : files_(files), reader_(reader), sink_(sink), linker_(linker), all_(all), known_(reader, sink, linker, all) {}
 
+  // Call this first.
+  Status begin() { return known_.read_stored_names(); }
   // Call this for the node files and then for the relationship files, before any node is added.
   Status propose(ImportSource& source);
-  // Checks the proposed ends against the stored nodes. The source's mapping is then final.
-  Status confirm(ImportSource& source);
+  // Checks the proposed ends once all nodes have been added. The source's mapping is then final. Returns warnings.
+  Result<std::vector<std::string>> confirm(ImportSource& source);
 
  private:
   using LabelAndKey = std::pair<std::string, std::string>;
@@ -29,12 +30,12 @@ class FileMapper {
   void note_related_sources(const ImportSource& relationships, RoleGuess* roles) const;
   Status prefer_referenced_id(ImportSource* nodes, RoleGuess* roles);
   Status plan_key(ImportSource& source, const RoleGuess& roles);
-  Status plan_references(ImportSource& source, bool nodes_are_stored);
-  EndNodes describe(const std::string& where) const;  // LABEL, LABEL.PROPERTY or empty
+  Status plan_references(ImportSource& source);
+  Status check_rival_ids(const ImportSource& source, const RoleGuess& roles) const;
+  Result<EndNodes> describe(const std::string& where);  // LABEL, LABEL.PROPERTY or empty
   Result<IndexName> find(const ImportSource& source, const SourceColumn& end);
   Result<IndexName> find_outside_spaces(const ImportSource& source, const SourceColumn& end);
-  IndexName by_property(const std::string& label, const std::string& key);
-  bool files_have(const std::string& label, const std::string& key) const;
+  Result<IndexName> by_property(const std::string& label, const std::string& key);
   Status make_unique(const std::string& label, const std::string& key);
 
   env::FileSystem& files_;
@@ -42,6 +43,7 @@ class FileMapper {
   ImportSink& sink_;
   KeyLinker& linker_;
   const std::vector<ImportSource>& all_;
+  KnownNodes known_;
   std::map<const ImportSource*, RoleGuess> guesses_;
   std::map<std::string, Space> spaces_;
   std::set<LabelAndKey> by_property_;

@@ -5,24 +5,47 @@
 
 #include "tables/bad_input.h"
 #include "tables/in_memory.h"
+#include "tables/text_blocks.h"
 #include "tools/import/importer.h"
 
 namespace graft::tools {
 namespace {
 
-// Returns the empty string if the extension is not that of a table.
-std::string table_name_of_file(const std::string& file) {
-  static const RE2 kTableFile(R"((?is)(.+)\.(?:csv|tsv|parquet|jsonl|ndjson)(?:\.gz|\.zst|\.zip)?)", RE2::Latin1);
-  std::string name;
-  RE2::FullMatch(file, kTableFile, &name);
-  return name;
+// Returns the empty string if the entry is neither a file with such an extension, nor a folder of such files.
+std::string table_name_of_entry(env::FileSystem& files, const std::string& path, const RE2& table_file) {
+  const std::string entry = path.substr(path.rfind('/') + 1);
+  if (std::string name; RE2::FullMatch(entry, table_file, &name)) return name;
+  const auto parts = files.list(path);
+  const auto is_part = [&](const std::string& part) {
+    return RE2::FullMatch(part, table_file) || part.find('=') != std::string::npos;
+  };
+  return parts.ok() && std::ranges::any_of(*parts, is_part) ? entry : "";
 }
 
-bool is_folder_of_parts(env::FileSystem& files, const std::string& path) {
-  const auto names = files.list(path);
-  return names.ok() && std::ranges::any_of(*names, [](const std::string& name) {
-           return !table_name_of_file(name).empty() || name.find('=') != std::string::npos;
-         });
+// Settings, mappings and descriptions of the data are JSON too. Those are a single object, or have no row that a graph
+// can hold.
+Status check_is_json_table(env::FileSystem& files, const std::string& path, const ImportSource& defaults) {
+  ImportPlan plan;
+  GRAFT_TRY(add_table_files(files, {path}, defaults, &plan));
+  ImportSource& source = plan.sources.at(0);
+  AtOnceRunner runner;
+  SourceReader reader(files, runner, [](const std::string&) {}, false, open_typed_table);
+  RoleGuess roles;
+  GRAFT_TRY(reader.find_columns(source, &roles));
+  const std::string& first = source.paths.front();
+  GRAFT_TRY_ASSIGN(const auto table, reader.open_after_header(source, first));
+  GRAFT_TRY_ASSIGN(auto block, table->next());
+  if (block == nullptr || !source.plain) return bad_input("{} has no rows of a table", first);
+  const ImportBatch batch = RowParser(source, first).parse(std::move(block));
+  if (batch.rows.empty())
+    return bad_input("{}: {}", first, batch.bad.empty() ? "no rows" : batch.bad.begin()->second.reason);
+  GRAFT_TRY_ASSIGN(TextBlocks text, TextBlocks::open(files, first, source.text.skip_lines));
+  GRAFT_TRY_ASSIGN(const std::string_view start, text.peek());
+  const size_t begin = start.find_first_not_of(" \t\r\n"), end = start.find_last_not_of(" \t\r\n") + 1;
+  const std::string_view row = batch.rows.front().source;
+  if (begin < end && row.starts_with(start.substr(begin, end - begin)))
+    return bad_input("{} is a single object", first);
+  return {};
 }
 
 // The shell of SQLite writes not even a header for a table without rows.
@@ -37,17 +60,28 @@ class FolderTables final : public TableSet {
  public:
   Status open(env::FileSystem& files, const std::string& folder, const ImportSource& defaults) {
     GRAFT_TRY_ASSIGN(const auto entries, files.list(folder));
+    static const RE2 kTableFile(R"((?is)(.+)\.(?:csv|tsv|parquet|jsonl|ndjson)(?:\.gz|\.zst|\.zip)?)", RE2::Latin1);
+    static const RE2 kJsonFile(R"((?is)(.+)\.json(?:\.gz|\.zst|\.zip)?)", RE2::Latin1);
     std::vector<std::string> left_out;
+    std::vector<std::pair<std::string, std::string>> json_files;  // with the names of their tables
     for (const std::string& entry : entries) {
       if (entry.starts_with('.')) continue;
       const std::string path = fmt::format("{}{}{}", folder, folder.ends_with('/') ? "" : "/", entry);
-      std::string name = table_name_of_file(entry);
-      if (name.empty() && is_folder_of_parts(files, path)) name = entry;
-      if (name.empty() || is_empty_table_file(files, path)) left_out.push_back(entry);
+      const std::string name = table_name_of_entry(files, path, kTableFile);
+      const std::string json_name = table_name_of_entry(files, path, kJsonFile);
+      if ((name.empty() && json_name.empty()) || is_empty_table_file(files, path)) left_out.push_back(entry);
+      else if (name.empty()) json_files.emplace_back(path, json_name);
       else GRAFT_TRY(add_table(files, name, path, defaults));
     }
+    for (const auto& [path, name] : json_files) {
+      const Status is_table = sources_.contains(name) ? bad_input("another file has the table '{}'", name)
+                                                      : check_is_json_table(files, path, defaults);
+      if (is_table.ok()) GRAFT_TRY(add_table(files, name, path, defaults));
+      else schema_.warnings.push_back(fmt::format("{} is left out: {}.", path, is_table.error().message));
+    }
     if (sources_.empty())
-      return bad_input("{} has no export.json, and no tables in .csv, .tsv, .jsonl or .parquet files", folder);
+      return bad_input("{} has no export.json, and no tables in .csv, .tsv, .json, .jsonl or .parquet files{}{}",
+                       folder, schema_.warnings.empty() ? "" : ". ", absl::StrJoin(schema_.warnings, " "));
     if (!left_out.empty())
       schema_.warnings.push_back(
           fmt::format("these files are left out, because they are empty or not named like tables: {}.",

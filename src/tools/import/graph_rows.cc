@@ -201,11 +201,18 @@ Status GraphRows::read(EntityKind entity, const std::function<Status(ImportBatch
     progress.advance(batch.rows.size() + batch.bad.size());
     return use(std::move(batch));
   };
-  GRAFT_TRY(graph_.read([&](GraphRecord& record) {
+  // The nodes usually come first, so the rest of the file need not be parsed for them.
+  uint64_t unread = counts_[entity];
+  bool is_complete = false;
+  const Status read = graph_.read([&](GraphRecord& record) {
+    is_complete = unread == 0 && record.entity != entity;
+    if (is_complete) return Status(bad_input("no more records are wanted"));
     if (record.entity != entity) return Status();
+    unread -= std::min<uint64_t>(unread, 1);
     builder.add(record, convert(&record));
     return builder.full() ? hand_over() : Status();
-  }));
+  });
+  if (!is_complete) GRAFT_TRY(read);
   return hand_over();
 }
 

@@ -1,5 +1,7 @@
 #include "tools/import/importer.h"
 
+#include <absl/strings/str_join.h>
+
 #include <algorithm>
 #include <utility>
 
@@ -7,7 +9,6 @@
 #include "tables/bad_input.h"
 #include "tables/columns.h"
 #include "tables/progress.h"
-#include "tools/import/file_mapper.h"
 #include "tools/import/graph_rows.h"
 #include "tools/import/missing_nodes.h"
 
@@ -20,21 +21,36 @@ void print_line(std::FILE* stream, const std::string& text) {
   if (stream != nullptr) fmt::print(stream, "{}\n", escape_controls(text));
 }
 
+// Whether another command could import the source's remaining rows, and link them with those that are stored.
+bool is_resumable(const ImportSource& source) {
+  const SourceColumn* id = source.column(SourceColumn::Role::kId);
+  return !source.mapping.of_table && (id == nullptr || (id->stored() && !source.names.empty()));
+}
+
+// An id space of Neo4j's header, or TuGraph's configuration, leaves no choice about the ends.
+bool has_chosen_ends(const ImportSource& source) {
+  const auto is_by_property = [](const SourceReference& end) { return end.key.kind == IndexName::Kind::kProperty; };
+  return source.header_kind == ImportSource::Header::kInFile &&
+         std::ranges::any_of(source.mapping.references, is_by_property);
+}
+
 }  // namespace
 
 Result<std::unique_ptr<TableReader>> open_typed_table(env::FileSystem& files, const ImportSource& source,
                                                       const std::string& path) {
   if (source.format == TableFormat::kDatabase) return source.open_rows();
   if (source.format == TableFormat::kJsonLines)
-    return read_json_lines(files, path, source.text.skip_lines, source.header);
+    return read_json_lines(files, path, source.text.skip_lines, source.header, source.skipped_columns);
   if (source.format == TableFormat::kNetworkxEdges) return read_networkx_edges(files, path, source.text.skip_lines);
   return read_parquet(files, path);
 }
 
 Result<Importer::Counts> Importer::run(ImportPlan plan) {
-  linker_.emplace(sink_, std::bind_front(&Importer::add_links, this));
+  linker_.emplace(std::bind_front(&Importer::store, this, graph::EntityKind::kNode),
+                  std::bind_front(&Importer::add_links, this));
   const Status done = run_steps(plan);
   const Status closed = bad_rows_ ? bad_rows_->close() : Status();
+  if (!done.ok() && sink_.has_committed()) return Error{done.error().code, done.error().message + how_to_go_on()};
   GRAFT_TRY(done);
   GRAFT_TRY(closed);
   linker_.reset();  // frees the memory for the sink
@@ -45,22 +61,71 @@ Result<Importer::Counts> Importer::run(ImportPlan plan) {
 
 Status Importer::run_steps(ImportPlan& plan) {
   for (const std::string& warning : plan.warnings) warn(warning);
-  for (const std::string& statement : plan.schema) GRAFT_TRY(with_place(statement, sink_.change_schema(statement)));
-  if (plan.graph != nullptr) return load_graph(*plan.graph, plan.graph_options);
+  // TuGraph's configuration takes the meaning of its columns from the schema.
+  const bool needs_schema =
+      std::ranges::count(plan.sources, ImportSource::Header::kConfigured, &ImportSource::header_kind) != 0;
+  if (!sink_.online() || needs_schema) GRAFT_TRY(create_schema(std::exchange(plan.schema, {})));
+  return plan.graph != nullptr ? load_graph(plan) : load_sources(plan);
+}
+
+Status Importer::create_schema(const std::vector<std::string>& statements) {
+  for (const std::string& statement : statements) GRAFT_TRY(with_place(statement, sink_.change_schema(statement)));
+  return {};
+}
+
+// Calls `pass` to store all rows. For a running database, an earlier call only checks them.
+Status Importer::check_and_store(const ImportPlan& plan, const std::function<Status()>& pass) {
+  if (!sink_.online()) return pass();
+  check_ = std::make_unique<RowCheck>(*sink_.database(), *linker_);
+  if (!options_.continue_on_error) {  // otherwise the rows that the database refuses are skipped
+    // The user may import without the right to see the schema.
+    if (const auto catalog = sink_.catalog(); catalog.ok()) check_->enforce(*catalog);
+    for (const PlannedKey& key : plan.keys) check_->enforce(key);
+  }
+  GRAFT_TRY(pass());
+  check_ = nullptr;
+  counts_ = {};
+  linker_->start_over(RowCheck::kFirstProvisionalNode);
+  GRAFT_TRY(create_schema(plan.schema));
+  return pass();
+}
+
+Status Importer::load_sources(ImportPlan& plan) {
   std::vector<ImportSource*> sources;  // nodes first
   for (bool nodes : {true, false})
     for (ImportSource& source : plan.sources)
       if (source.nodes() == nodes) sources.push_back(&source);
   FileMapper mapper(files_, reader_, sink_, *linker_, plan.sources);
+  GRAFT_TRY(mapper.begin());
   for (ImportSource* source : sources) GRAFT_TRY(mapper.propose(*source));
   GRAFT_TRY(check_named_columns(plan.sources));
-  for (const ImportSource* source : sources) linker_->expect(*source);
-  for (ImportSource* source : sources) {
-    GRAFT_TRY(mapper.confirm(*source));
-    GRAFT_TRY(load(*source));
-    GRAFT_TRY(linker_->finish(*source));
-  }
+  bool is_settled = false;
+  GRAFT_TRY(check_and_store(plan, [&]() -> Status {
+    for (const ImportSource* source : sources) linker_->expect(*source);
+    if (std::ranges::all_of(plan.sources, is_resumable))
+      for (const ImportSource* source : sources)
+        for (const std::string& path : source->paths)
+          unfinished_files_.push_back(fmt::format("the {} of {}", source->nodes() ? "nodes" : "relationships", path));
+    for (ImportSource* source : sources) {
+      if (!is_settled) GRAFT_TRY(settle_columns(mapper, *source));
+      GRAFT_TRY(load(*source));
+      GRAFT_TRY(linker_->finish(*source));
+    }
+    is_settled = true;
+    return {};
+  }));
   linker_->report(std::bind_front(print_line, options_.reports), std::bind_front(&Importer::warn, this));
+  return {};
+}
+
+Status Importer::settle_columns(FileMapper& mapper, ImportSource& source) {
+  const std::string& path = source.paths.front();
+  GRAFT_TRY_ASSIGN(const auto warnings, mapper.confirm(source));
+  for (const std::string& warning : warnings) warn(fmt::format("{}: {}", path, warning));
+  GRAFT_TRY(reader_.infer_types(source));
+  if (source.plain || has_chosen_ends(source))
+    print_line(options_.reports, fmt::format("{}: read as {}", path, describe_columns(source)));
+  source.sample = {};
   return {};
 }
 
@@ -86,62 +151,74 @@ Status Importer::create_missing_nodes(ImportSource& source) {
   }
   const uint64_t before = counts_.nodes;
   const auto add = [&](ImportBatch* batch) -> Status {
-    GRAFT_TRY(linker_->add_nodes({}, batch, options_.continue_on_error));
+    GRAFT_TRY(linker_->add_nodes({}, batch));
     counts_.nodes += batch->rows.size() - batch->bad.size();
     if (batch->bad.empty() || options_.continue_on_error) return {};  // their relationships will be bad rows
     return bad_input("a node cannot be created: {}", abbreviated(batch->bad.begin()->second.reason, kLongestReason));
   };
   for (MissingNodes* missing : {&of_starts, &of_others})
     GRAFT_TRY(with_place(source.paths.front(), missing->create(add)));
-  print_line(options_.reports,
-             fmt::format("{}: {} for its ends", source.paths.front(), counted(counts_.nodes - before, "new node")));
+  report_stored(fmt::format("{}: {} for its ends", source.paths.front(), counted(counts_.nodes - before, "new node")));
   return {};
 }
 
 Status Importer::load(ImportSource& source) {
-  GRAFT_TRY(reader_.infer_types(source));
-  if (source.plain)
-    print_line(options_.reports, fmt::format("{}: read as {}", source.paths.front(), describe_columns(source)));
-  source.sample = {};
   if (source.create_nodes && !source.nodes() && !source.mapping.of_table) GRAFT_TRY(create_missing_nodes(source));
-  const uint64_t& count = source.nodes() ? counts_.nodes : counts_.relationships;
   for (const std::string& path : source.paths) {
-    const RowParser parser(source, path);
-    const auto parse = [&](auto block) { return linker_->find_ends(source, parser.parse(std::move(block))); };
-    const uint64_t before = count;
-    uint64_t without_end = 0;
-    GRAFT_TRY(reader_.read(source, path, path, parse, [&](ImportBatch batch) {
-      without_end += batch.without_end;
-      return add(source, path, std::move(batch));
-    }));
-    if (without_end != 0)
-      print_line(options_.reports,
-                 fmt::format("{}: no relationship for {} with an empty end", path, counted(without_end, "row")));
-    print_line(options_.reports,
-               fmt::format("{}: {}", path, counted(count - before, source.nodes() ? "node" : "relationship")));
+    GRAFT_TRY(load_file(source, path));
+    if (!unfinished_files_.empty()) unfinished_files_.pop_front();
   }
   return {};
 }
 
-Status Importer::load_graph(GraphSource& graph, ImportSource options) {
-  GraphRows rows(graph, options);
+Status Importer::load_file(ImportSource& source, const std::string& path) {
+  const uint64_t& count = source.nodes() ? counts_.nodes : counts_.relationships;
+  const uint64_t before = count;
+  const RowParser parser(source, path);
+  const auto parse = [&](auto block) { return linker_->find_ends(source, parser.parse(std::move(block))); };
+  uint64_t without_end = 0, last_line = 0;
+  Status added;
+  const Status read = reader_.read(source, path, check_ ? "checking " + path : path, parse, [&](ImportBatch batch) {
+    without_end += batch.without_end;
+    if (!batch.rows.empty()) last_line = batch.rows.back().line;
+    return added = add(source, path, std::move(batch));
+  });
+  if (!read.ok() && added.ok() && sink_.has_committed())
+    return Error{read.error().code,
+                 fmt::format("{}\nThe rows up to line {} are in the database.", read.error().message, last_line)};
+  GRAFT_TRY(read);
+  if (without_end != 0)
+    report_stored(fmt::format("{}: no relationship for {} with an empty end", path, counted(without_end, "row")));
+  report_stored(fmt::format("{}: {}", path, counted(count - before, source.nodes() ? "node" : "relationship")));
+  return {};
+}
+
+Status Importer::load_graph(const ImportPlan& plan) {
+  ImportSource options = plan.graph_options;
+  GraphRows rows(*plan.graph, options);
   GRAFT_TRY_ASSIGN(const auto warnings, rows.survey());
   for (const std::string& warning : warnings) warn(warning);
   const std::string& path = options.paths.front();
-  if (!options.default_label.empty() && !graph.id_property().empty() && !sink_.online())
+  if (!options.default_label.empty() && !plan.graph->id_property().empty() && !sink_.online())
     GRAFT_TRY(
         sink_.change_schema(fmt::format("CREATE INDEX FOR (n:{}) ON (n.{})", graph::quoted_name(options.default_label),
-                                        graph::quoted_name(graph.id_property()))));
+                                        graph::quoted_name(plan.graph->id_property()))));
   options.columns = {{.role = SourceColumn::Role::kId}};
   const auto use = [&](ImportBatch batch) { return add(options, path, linker_->find_ends(options, std::move(batch))); };
-  options.entity = graph::EntityKind::kNode;
-  options.mapping = {.keys = {SourceKey()}};  // all nodes share the id space without a name
-  linker_->expect(options);
-  GRAFT_TRY(rows.read(options.entity, use));
-  GRAFT_TRY(linker_->finish(options));
-  options.entity = graph::EntityKind::kRelationship;
-  options.mapping = {.references = {{.required = true}, {.required = true}}};
-  return rows.read(options.entity, use);
+  return check_and_store(plan, [&]() -> Status {
+    options.entity = graph::EntityKind::kNode;
+    options.mapping = {.keys = {SourceKey()}};  // all nodes share the id space without a name
+    linker_->expect(options);
+    GRAFT_TRY(rows.read(options.entity, use));
+    GRAFT_TRY(linker_->finish(options));
+    options.entity = graph::EntityKind::kRelationship;
+    options.mapping = {.references = {{.required = true}, {.required = true}}};
+    return rows.read(options.entity, use);
+  });
+}
+
+Status Importer::store(graph::EntityKind entity, ImportBatch* batch) {
+  return check_ ? check_->add(entity, batch) : sink_.add(entity, batch, options_.continue_on_error);
 }
 
 Status Importer::add(const ImportSource& source, const std::string& path, ImportBatch batch) {
@@ -151,9 +228,8 @@ Status Importer::add(const ImportSource& source, const std::string& path, Import
     std::erase_if(batch.rows, [&](const ImportBatch::Row& row) { return row.place > batch.bad.begin()->first; });
   const size_t all = batch.rows.size() + batch.bad.size();
   if (!batch.rows.empty())
-    GRAFT_TRY(with_place(path, source.nodes()
-                                   ? linker_->add_nodes(source.mapping.keys, &batch, options_.continue_on_error)
-                                   : sink_.add(source.entity, &batch, options_.continue_on_error)));
+    GRAFT_TRY(with_place(
+        path, source.nodes() ? linker_->add_nodes(source.mapping.keys, &batch) : store(source.entity, &batch)));
   (source.nodes() ? counts_.nodes : counts_.relationships) += all - batch.bad.size();
   if (source.nodes()) GRAFT_TRY(linker_->link_nodes(source, batch));
   return report_bad_rows(source, path, batch);
@@ -182,7 +258,7 @@ Status Importer::reject_repeated_keys(const ImportSource& source, const std::str
 
 Status Importer::add_links(const ImportSource& source, ImportBatch* batch) {
   const std::string& path = source.paths.front();
-  GRAFT_TRY(with_place(path, sink_.add(graph::EntityKind::kRelationship, batch, options_.continue_on_error)));
+  GRAFT_TRY(with_place(path, store(graph::EntityKind::kRelationship, batch)));
   counts_.relationships += batch->rows.size() - batch->bad.size();
   return report_bad_rows(source, path, *batch);
 }
@@ -191,15 +267,15 @@ Status Importer::report_bad_rows(const ImportSource& source, const std::string& 
   for (const auto& [place, row] : batch.bad) {
     if (!options_.continue_on_error) {
       Error error = bad_input("{}:{}: {}", path, row.line, abbreviated(row.reason, kLongestReason));
-      error.message += sink_.online() ? "\nThe rows before it are in the database." : "\nNothing was imported.";
-      error.message += " Correct the row, or skip such rows with --continue-on-error.";
+      if (sink_.has_committed()) return Error{error.code, error.message + "\nThe rows before it are in the database."};
+      error.message += "\nNothing was imported. Correct the row, or skip such rows with --continue-on-error.";
       if (source.mapping.of_table && source.column(SourceColumn::Role::kId) != nullptr)
         error.message += "\nIf the table's key or a type is wrong, edit the file of --write-mapping instead.";
-      if (row.lacks_node && source.header_kind <= ImportSource::Header::kNone && !source.create_nodes &&
-          source.column(SourceColumn::Role::kStart) != nullptr)
-        error.message += "\nTo make a node for each unknown end, give --create-nodes.";
+      if (row.lacks_node && !source.mapping.advice.empty())
+        error.message += '\n' + escape_controls(source.mapping.advice);
       return error;
     }
+    if (check_) return {};
     if (!bad_rows_) {
       if (files_.open(options_.bad_rows, env::OpenMode::kRead).ok()) GRAFT_TRY(files_.remove(options_.bad_rows));
       GRAFT_TRY_ASSIGN(bad_rows_, OutputFile::create(files_, options_.bad_rows));
@@ -217,6 +293,19 @@ Status Importer::report_bad_rows(const ImportSource& source, const std::string& 
   return {};
 }
 
-void Importer::warn(const std::string& text) const { print_line(options_.warnings, "Warning: " + text); }
+std::string Importer::how_to_go_on() const {
+  const std::string risk = "\nRepeating the command would store duplicates of the rows that were imported. ";
+  if (unfinished_files_.empty()) return risk + "To go on, delete those nodes first, or import into an empty database.";
+  return risk + "To go on, import only the rows that are missing: the rest of " +
+         escape_controls(abbreviated(absl::StrJoin(unfinished_files_, ", and all "), kLongestReason)) + '.';
+}
+
+void Importer::report_stored(const std::string& text) const {
+  if (!check_) print_line(options_.reports, text);
+}
+
+void Importer::warn(const std::string& text) {
+  if (warned_.insert(text).second) print_line(options_.warnings, "Warning: " + text);
+}
 
 }  // namespace graft::tools

@@ -5,7 +5,8 @@
 
 #include "tables/source_reader.h"
 #include "tools/formats/table_files.h"
-#include "tools/import/key_linker.h"
+#include "tools/import/file_mapper.h"
+#include "tools/import/row_check.h"
 
 namespace graft::tools {
 
@@ -14,7 +15,8 @@ Result<std::unique_ptr<TableReader>> open_typed_table(env::FileSystem& files, co
                                                       const std::string& path);
 
 // Carries out a plan: the schema, the headers of all files, nodes, relationships. Files are read here, parsed on the
-// pool and given to the sink in order, so the same input always gives the same graph.
+// pool and given to the sink in order, so the same input always gives the same graph. A running
+// database keeps each batch, so a first pass then checks all rows without storing any.
 class Importer {
  public:
   struct Options {
@@ -37,20 +39,31 @@ class Importer {
 
  private:
   Status run_steps(ImportPlan& plan);
+  Status create_schema(const std::vector<std::string>& statements);
+  Status check_and_store(const ImportPlan& plan, const std::function<Status()>& pass);
+  Status load_sources(ImportPlan& plan);
+  Status settle_columns(FileMapper& mapper, ImportSource& source);
   Status create_missing_nodes(ImportSource& source);
   Status load(ImportSource& source);
-  Status load_graph(GraphSource& graph, ImportSource options);
+  Status load_file(ImportSource& source, const std::string& path);
+  Status load_graph(const ImportPlan& plan);
+  Status store(graph::EntityKind entity, ImportBatch* batch);
   Status add(const ImportSource& source, const std::string& path, ImportBatch batch);
   Status reject_repeated_keys(const ImportSource& source, const std::string& path, ImportBatch* batch);
   Status add_links(const ImportSource& source, ImportBatch* batch);
   Status report_bad_rows(const ImportSource& source, const std::string& path, const ImportBatch& batch);
-  void warn(const std::string& text) const;
+  std::string how_to_go_on() const;
+  void report_stored(const std::string& text) const;
+  void warn(const std::string& text);
 
   env::FileSystem& files_;
   SourceReader reader_;
   ImportSink& sink_;
   const Options options_;
   std::optional<KeyLinker> linker_;
+  std::unique_ptr<RowCheck> check_;           // during the first pass of an online import
+  std::deque<std::string> unfinished_files_;  // empty if a later import could not add the remaining rows
+  std::set<std::string> warned_;              // a file may be read several times
   std::optional<OutputFile> bad_rows_;
   Counts counts_;
   const ImportSource* doubted_key_ = nullptr;  // the last source whose repeated key has been reported

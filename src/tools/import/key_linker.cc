@@ -25,17 +25,43 @@ bool is_column_key(const SourceKey& key) { return key.name.kind == IndexName::Ki
 
 }  // namespace
 
+Status add_unique_key(const EndNodes& nodes, const graph::Value& key, graph::NodeId node, IdSpace* ids) {
+  if (const graph::NodeId other = ids->find(key); other != graph::kNoId && other != node)
+    return bad_input(
+        "{} cannot serve as an id: several nodes have the value {}. Make that property unique, or refer to "
+        "the nodes by another one, as in TYPE:LABEL.PROPERTY:LABEL.PROPERTY=FILE",
+        key_title(nodes), excerpt(to_text(key)));
+  ids->set(key, node);
+  return {};
+}
+
+bool KeyLinker::has_index_of(const EndNodes& nodes) const {
+  return std::ranges::any_of(indexes_, [&](const auto& entry) { return entry.second.nodes == nodes; });
+}
+
+void KeyLinker::start_over(graph::NodeId first_forgotten) {
+  GRAFT_CHECK(first_forgotten < kSeveralNodes);
+  for (auto& [name, index] : indexes_) {
+    GRAFT_CHECK(index.unfinished_sources == 0);
+    index.ids.forget_nodes_from(first_forgotten);
+    index.texts = index.had_texts;
+  }
+  tallies_.clear();
+}
+
 void KeyLinker::expect(const ImportSource& source) {
   for (const SourceKey& key : source.mapping.keys) ++indexes_[key.name].unfinished_sources;
 }
 
-Status KeyLinker::add_nodes(const std::vector<SourceKey>& keys, ImportBatch* batch, bool continue_on_error) {
+Status KeyLinker::add_nodes(const std::vector<SourceKey>& keys, ImportBatch* batch) {
+  if (!keys.empty())
+    for (const std::vector<std::string>& names : batch->names) labels_of_files_.insert(names.begin(), names.end());
   std::vector<std::tuple<Index*, graph::Value, const ImportBatch::Row*>> properties;  // the sink takes the values
   for (auto& [name, index] : indexes_) {
     if (name.kind != IndexName::Kind::kProperty) continue;
     const auto key = static_cast<size_t>(std::ranges::find(*batch->keys, name.parts.front()) - batch->keys->begin());
     for (const ImportBatch::Row& row : batch->rows) {
-      if (std::ranges::count(batch->names[row.names], name.owner) == 0) continue;
+      if (name.owner.empty() ? keys.empty() : std::ranges::count(batch->names[row.names], name.owner) == 0) continue;
       for (size_t at = row.first_value; at < row.first_value + row.value_count; ++at) {
         if (batch->value_keys[at] != key) continue;
         properties.emplace_back(&index, id_key(batch->values[at]), &row);
@@ -43,14 +69,9 @@ Status KeyLinker::add_nodes(const std::vector<SourceKey>& keys, ImportBatch* bat
       }
     }
   }
-  GRAFT_TRY(sink_.add(graph::EntityKind::kNode, batch, continue_on_error));
-  for (const auto& [index, key, row] : properties) {
-    if (row->node == graph::kNoId) continue;
-    if (index->ids.find(key) != graph::kNoId)
-      return bad_input("{}.{} cannot serve as an id: several nodes have the value {}", index->nodes.label,
-                       index->nodes.key, excerpt(to_text(key)));
-    index->ids.set(key, row->node);
-  }
+  GRAFT_TRY(add_nodes_(batch));
+  for (const auto& [index, key, row] : properties)
+    if (row->node != graph::kNoId) GRAFT_TRY(add_unique_key(index->nodes, key, row->node, &index->ids));
   size_t offset = 0;
   for (const SourceKey& own : keys) {
     IdSpace& ids = indexes_.at(own.name).ids;
@@ -114,7 +135,7 @@ Status KeyLinker::link(const Waiting& waiting) {
                             .start = reference.reverse ? parent : referrer.node,
                             .end = reference.reverse ? referrer.node : parent});
   }
-  if (!batch.rows.empty()) GRAFT_TRY(add_(*waiting.source, &batch));
+  if (!batch.rows.empty()) GRAFT_TRY(add_relationships_(*waiting.source, &batch));
   tally.linked += batch.rows.size() - batch.bad.size();
   return {};
 }

@@ -7,29 +7,40 @@
 
 namespace graft::tools {
 
+// Fails if another node has the key.
+Status add_unique_key(const EndNodes& nodes, const graph::Value& key, graph::NodeId node, IdSpace* ids);
+
 // Indexes nodes by the keys of their sources, and follows the sources' references. A reference waits in memory if the
 // referenced table is not yet complete. For one thread, except for find_ends().
 class KeyLinker {
  public:
+  using AddNodes = std::function<Status(ImportBatch* batch)>;  // sets Row::node
   using AddRelationships = std::function<Status(const ImportSource& source, ImportBatch* batch)>;
   struct Index {
     IdSpace ids;
-    EndNodes nodes;      // describes the nodes that are created for unknown ids
-    bool texts = false;  // the ids are stored as strings
+    EndNodes nodes;          // describes the nodes that are created for unknown ids
+    bool texts = false;      // the ids are stored as strings
+    bool had_texts = false;  // the same, when the index was created
     size_t unfinished_sources = 0;
   };
 
-  KeyLinker(ImportSink& sink, AddRelationships add) : sink_(sink), add_(std::move(add)) {}
+  KeyLinker(AddNodes add_nodes, AddRelationships add_relationships)
+      : add_nodes_(std::move(add_nodes)), add_relationships_(std::move(add_relationships)) {}
 
   // Creates the index if necessary. From then on, the index of a property covers the nodes of every source.
+  // Without a label, it covers the files' nodes.
   Index& index(const IndexName& key) { return indexes_[key]; }
   bool has_index(const IndexName& key) const { return indexes_.contains(key); }
+  bool has_index_of(const EndNodes& nodes) const;
+  const std::set<std::string>& labels_of_files() const { return labels_of_files_; }  // of the nodes that have an id
   // Call expect() for all sources before the first batch, and finish() after each source's last batch.
   void expect(const ImportSource& source);
   Status finish(const ImportSource& source);
+  // After the last source: forgets the nodes from that id on and all counts, so that the sources can be added again.
+  void start_over(graph::NodeId first_forgotten);
 
-  // Passes nodes to the sink and indexes them.
-  Status add_nodes(const std::vector<SourceKey>& keys, ImportBatch* batch, bool continue_on_error);
+  // Passes nodes on and indexes them.
+  Status add_nodes(const std::vector<SourceKey>& keys, ImportBatch* batch);
   // Follows the foreign keys of added nodes. The source must outlive the linker.
   Status link_nodes(const ImportSource& source, const ImportBatch& batch);
   // Sets the ends of relationships. Any thread may call this once all nodes have been added.
@@ -63,8 +74,9 @@ class KeyLinker {
   }
   Status link(const Waiting& waiting);
 
-  ImportSink& sink_;
-  const AddRelationships add_;
+  const AddNodes add_nodes_;
+  const AddRelationships add_relationships_;
+  std::set<std::string> labels_of_files_;
   std::map<IndexName, Index> indexes_;
   std::map<IndexName, std::deque<Waiting>> waiting_;
   std::map<std::tuple<std::string, std::string, std::string>, Tally> tallies_;  // the parts of a table share a tally

@@ -2,10 +2,11 @@
 
 #include <fmt/core.h>
 
-#include "tables/id_space.h"
+#include "tables/end_key.h"
 #include "tables/in_memory.h"
 #include "tables/row_keys.h"
 #include "tools/import/importer.h"
+#include "tools/relational/key_names.h"
 
 namespace graft::tools {
 namespace {
@@ -16,6 +17,9 @@ class KeyReview {
       : files_(files), tables_(tables), schema_(*guessed) {}
 
   Status run() {
+    for (RelationalTable& table : schema_.tables)
+      for (const ForeignKey& key : std::vector(table.foreign_keys))
+        if (is_guess(table.name, key) && key.parent != table.name) GRAFT_TRY(choose_referenced_key(&table, key));
     std::vector<std::string> repeated_warnings;
     mapping_ = propose_mapping(schema_, true, &repeated_warnings);
     for (MappedTable& mapped : mapping_.tables) {
@@ -30,13 +34,8 @@ class KeyReview {
   }
 
  private:
-  struct Key {
-    IdSpace values;
-    graph::Value repeated;  // an example, or null
-    bool has_null = false;
-  };
   struct Matches {
-    const Key* key;
+    const KeyValues* key;
     graph::Value dangling;  // an example, or null
     bool has_match = false, has_null = false;
   };
@@ -92,8 +91,45 @@ class KeyReview {
         fmt::format("{}, because {}. If that is wrong, edit the file of --write-mapping.", guess, cause));
   }
 
+  // The guess refers to the parent's usual key, but the column may have the name of another of the parent's columns.
+  Status choose_referenced_key(RelationalTable* table, const ForeignKey& guess) {
+    RelationalTable& parent = *std::ranges::find(schema_.tables, guess.parent, &RelationalTable::name);
+    const std::string &column = guess.columns.front(), &id = guess.parent_columns.front();
+    const std::string named = column_named_by(column, parent);
+    if (named.empty() || named == id) return {};
+    KeyValues ids;
+    graph::List named_values;
+    GRAFT_TRY(scan({.table = parent.name}, {{id}, {named}}, [&](const graph::List& values) {
+      ids.add(values[0], named_values.size());
+      named_values.push_back(values[1]);
+    }));
+    KeyChoice choice(parent.label, id, ids.nodes, named);
+    for (size_t row = 0; row < named_values.size(); ++row) choice.see_node(named_values[row], row);
+    if (choice.is_open())
+      GRAFT_TRY(
+          scan({.table = table->name}, {{column}}, [&](const graph::List& values) { choice.see_end(values[0]); }));
+    const auto key = std::ranges::find(table->foreign_keys, guess);
+    const std::string title = qualified_columns(table->name, {column});
+    const std::string by_id = qualified_columns(parent.name, {id}), by_name = qualified_columns(parent.name, {named});
+    switch (choice.verdict()) {
+      case KeyChoice::Verdict::kId:
+        schema_.warnings.push_back(fmt::format(
+            "{} is taken to refer to {}, and not to {}. If that is wrong, edit the file of --write-mapping.", title,
+            by_id, by_name));
+        break;
+      case KeyChoice::Verdict::kNamed:
+        key->parent_columns = {named};
+        parent.unique_keys.push_back({{named}});
+        break;
+      case KeyChoice::Verdict::kEither:
+        schema_.ambiguities.push_back(fmt::format("{} may refer to {} or to {}", title, by_id, by_name));
+        table->foreign_keys.erase(key);
+    }
+    return {};
+  }
+
   Status review_own_keys(RelationalTable* table) {
-    std::map<ColumnNames, Key>& keys = keys_[table->name];
+    std::map<ColumnNames, KeyValues>& keys = keys_[table->name];
     const ColumnNames primary = table->primary_key;
     const bool is_guessed = primary != tables_.schema().table(table->name)->primary_key;
     const bool is_unreferenced = is_guessed && keys.try_emplace(primary).second;
@@ -101,15 +137,10 @@ class KeyReview {
     for (const auto& entry : keys) names.push_back(entry.first);
     GRAFT_TRY(scan({.table = table->name}, names, [&](const graph::List& values) {
       auto value = values.begin();
-      for (auto& [columns, key] : keys) {
-        if (value->is_null()) key.has_null = true;
-        else if (key.values.find(*value) != graph::kNoId) key.repeated = *value;
-        else key.values.set(*value, 0);
-        ++value;
-      }
+      for (auto& [columns, key] : keys) key.add(*value++, 0);
     }));
     if (!is_guessed) return {};
-    if (const Key& key = keys.at(primary); key.has_null || !key.repeated.is_null()) {
+    if (const KeyValues& key = keys.at(primary); key.has_null || !key.repeated.is_null()) {
       withdraw(qualified_columns(table->name, primary) + " is not taken as the table's key",
                key.has_null ? "a row has no value" : "several rows have the value " + describe_row_key(key.repeated));
       table->primary_key.clear();
@@ -127,7 +158,7 @@ class KeyReview {
     GRAFT_TRY(scan(mapped, {}, [&](const graph::List& values) {
       for (size_t i = 0; i < values.size(); ++i) {
         if (values[i].is_null()) matches[i].has_null = true;
-        else if (matches[i].key->values.find(values[i]) == graph::kNoId) matches[i].dangling = values[i];
+        else if (matches[i].key->nodes.find(values[i]) == graph::kNoId) matches[i].dangling = values[i];
         else matches[i].has_match = true;
       }
     }));
@@ -154,8 +185,8 @@ class KeyReview {
   env::FileSystem& files_;
   const TableSet& tables_;
   RelationalSchema& schema_;
-  Mapping mapping_;                                         // has only the foreign keys that need a review
-  std::map<std::string, std::map<ColumnNames, Key>> keys_;  // by table
+  Mapping mapping_;                                               // has only the foreign keys that need a review
+  std::map<std::string, std::map<ColumnNames, KeyValues>> keys_;  // by table
 };
 
 }  // namespace

@@ -20,6 +20,7 @@
 #include "tools/client/neo4j_usage.h"
 #include "tools/client/tugraph_usage.h"
 #include "tools/follow/follower.h"
+#include "tools/follow/messages.h"
 #include "tools/import/importer.h"
 #include "tools/import/plan.h"
 #include "tools/import/script_import.h"
@@ -312,8 +313,7 @@ Status run_follower(const Arguments& a, TableOrigin origin) {
     for (const int number : {SIGTERM, SIGINT}) std::signal(number, [](int) { std::_Exit(0); });
   Result<Client> graph = connect_for_import(a.target);
   for (bool first = true; a.follow && !graph.ok() && is_retryable(graph.error().code); first = false) {
-    if (first)
-      fmt::print(stderr, "Warning: trying again after this error: {}\n", escape_controls(graph.error().message));
+    if (first) follow::warn("trying again after this error: " + graph.error().message);
     env::pause_for(std::chrono::seconds(1));
     graph = connect_for_import(a.target);
   }

@@ -42,7 +42,7 @@ class MappingPlanner {
   }
 
   Result<ImportPlan> plan() {
-    // Tables with a key come first, so that a repeated online import stops at a constraint before it doubles any row.
+    // Tables with a key come first, so that the check of a repeated online import fails early.
     for (const MappedTable& mapped : mapping_.tables)
       if (!mapped.key.empty()) GRAFT_TRY(add_after_parents(mapped));
     for (const MappedTable& mapped : mapping_.tables) GRAFT_TRY(add_after_parents(mapped));
@@ -57,7 +57,11 @@ class MappingPlanner {
       if (const MappedTable& parent = *mapping_.nodes_of(reference.key.parent);
           mapped.key.empty() || !parent.key.empty())
         GRAFT_TRY(add_after_parents(parent));
-    if (!mapped.key.empty()) plan_.schema.push_back(key_constraint_statement(mapped));
+    if (!mapped.key.empty()) {
+      plan_.schema.push_back(key_constraint_statement(mapped));
+      PlannedKey& key = plan_.keys.emplace_back(PlannedKey{mapped.name});
+      for (const std::string& column : mapped.key) key.properties.push_back(mapped.property(column));
+    }
     if (const std::string& warning = tables_.schema().table(mapped.table)->warning; !warning.empty())
       plan_.warnings.push_back(fmt::format("{}: {}", mapped.table, warning));
     for (ImportSource& source : tables_.sources(mapped.table)) {

@@ -48,8 +48,6 @@ class OfflineSink final : public DirectorySink {
     return exported_catalog_ != nullptr ? exported_catalog_
                                         : std::make_shared<const graph::CatalogData>(view().catalog_data());
   }
-  bool online() const override { return false; }
-  Status find_nodes(const std::string&, const std::string&, IdSpace*) override { return {}; }
 
   Status add(graph::EntityKind entity, ImportBatch* batch, bool) override {
     const bool nodes = entity == graph::EntityKind::kNode;

@@ -26,21 +26,8 @@ class OnlineSink final : public ImportSink {
     GRAFT_TRY_ASSIGN(auto catalog, graph::CatalogData::decode(rows.at(0)[0].as_bytes()));
     return {std::move(catalog)};
   }
-  bool online() const override { return true; }
-
-  Status find_nodes(const std::string& label, const std::string& key, IdSpace* space) override {
-    const std::string statement = fmt::format("MATCH (n:{0}) WHERE n.{1} IS NOT NULL RETURN n.{1}, id(n)",
-                                              graph::quoted_name(label), graph::quoted_name(key));
-    return client_.run(statement, {}, [&](const graph::List& row) -> Status {
-      const Value id = id_key(row[0]);
-      const auto node = static_cast<graph::NodeId>(row[1].as_integer());
-      if (const graph::NodeId other = space->find(id); other != graph::kNoId && other != node)
-        return bad_input("{}.{} cannot serve as an id: several nodes of the database have the value {}", label, key,
-                         to_text(id));
-      space->set(id, node);
-      return {};
-    });
-  }
+  Client* database() override { return &client_; }
+  bool has_committed() const override { return has_committed_; }
 
   // The server rejects a transaction as a whole, so bisect to find the offending rows.
   Status add(graph::EntityKind entity, ImportBatch* batch, bool continue_on_error) override {
@@ -48,6 +35,7 @@ class OnlineSink final : public ImportSink {
       const Rows rows = pending.back();
       pending.pop_back();
       const Status sent = client_.transaction_with_retries([&] { return send(entity, batch, rows); });
+      has_committed_ = has_committed_ || sent.ok() || sent.error().code == ErrorCode::kUnknownOutcome;
       if (sent.ok()) continue;
       if (!is_about_rows(sent.error().code)) return interrupted(sent.error(), rows);
       if (rows.size() > 1) {
@@ -73,7 +61,8 @@ class OnlineSink final : public ImportSink {
            code == ErrorCode::kTransactionTooLarge;
   }
 
-  static Error interrupted(Error error, Rows rows) {
+  Error interrupted(Error error, Rows rows) const {
+    if (!has_committed_) return {error.code, error.message + "\nNothing was imported."};
     error.message += fmt::format("\nThe rows before line {} are in the database", rows.front().line);
     if (error.code == ErrorCode::kUnknownOutcome)
       error.message += fmt::format("; of those up to line {}, either all are or none", rows.back().line);
@@ -143,6 +132,7 @@ class OnlineSink final : public ImportSink {
   }
 
   Client client_;
+  bool has_committed_ = false;
 };
 
 }  // namespace

@@ -7,6 +7,12 @@
 
 namespace graft::tools {
 
+// A uniqueness constraint that the plan's schema creates.
+struct PlannedKey {
+  std::string label;
+  std::vector<std::string> properties;
+};
+
 struct ImportPlan {
   std::vector<std::string> schema;  // statements that come first
   std::vector<ImportSource> sources;
@@ -18,6 +24,7 @@ struct ImportPlan {
   ImportSource graph_options;
   std::string script;
   std::vector<std::string> warnings;
+  std::vector<PlannedKey> keys;
 };
 
 // Adds the files, and those in the folders, as sources with the settings of `source`.

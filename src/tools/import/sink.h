@@ -16,11 +16,11 @@ class ImportSink {
 
   virtual Status change_schema(const std::string& statement) = 0;
   virtual Result<std::shared_ptr<const graph::CatalogData>> catalog() = 0;
-  // Whether it is a running database: one that may have nodes already, and that keeps each batch even if a later one
-  // fails.
-  virtual bool online() const = 0;
-  // Adds the existing nodes with a label, keyed by a property.
-  virtual Status find_nodes(const std::string& label, const std::string& key, IdSpace* space) = 0;
+  // A running database may have nodes already, and keeps each batch even if a later one fails. Otherwise null.
+  virtual Client* database() { return nullptr; }
+  bool online() { return database() != nullptr; }
+  // Whether rows may stay although the import fails.
+  virtual bool has_committed() const { return false; }
   // Sets Row::node. It may reject rows; unless continue_on_error is set, it then adds none after the first.
   virtual Status add(graph::EntityKind entity, ImportBatch* batch, bool continue_on_error) = 0;
   virtual Status finish() = 0;

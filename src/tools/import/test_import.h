@@ -18,8 +18,6 @@ class TextSink final : public ImportSink {
  public:
   Status change_schema(const std::string&) override { return {}; }
   Result<std::shared_ptr<const graph::CatalogData>> catalog() override { return bad_input("no catalog"); }
-  bool online() const override { return false; }
-  Status find_nodes(const std::string&, const std::string&, IdSpace*) override { return {}; }
   Status add(graph::EntityKind entity, ImportBatch* batch, bool) override {
     for (ImportBatch::Row& row : batch->rows) {
       std::map<std::string, std::string> properties;

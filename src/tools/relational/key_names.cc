@@ -5,6 +5,7 @@
 
 #include <map>
 
+#include "tables/end_key.h"
 #include "tables/key_words.h"
 
 namespace graft::tools {
@@ -36,7 +37,8 @@ class KeyInference {
     for (RelationalTable& table : schema_.tables) {
       ColumnNames unexplained;
       for (const RelationalColumn& column : table.columns)
-        if (is_open(table, column.name) && !add_foreign_key(column.name, &table) && may_be_foreign_key(column.name))
+        if (is_open(table, column.name) && !add_foreign_key(column.name, &table) &&
+            may_be_foreign_key(table, column.name))
           unexplained.push_back(column.name);
       if (!unexplained.empty())
         schema_.warnings.push_back(
@@ -97,13 +99,26 @@ class KeyInference {
     return keys;
   }
 
+  // For files, one key is enough if the column names another: the review of the values chooses between the two.
+  ColumnNames referable_keys(const RelationalTable& child, const std::string& column, const RelationalTable& parent,
+                             const std::string& suffix) const {
+    ColumnNames keys = own_keys(parent, suffix);
+    const std::string named = &parent == &child ? "" : column_named_by(column, parent);
+    if (named.empty()) return keys;
+    const bool is_own_key = includes_columns(keys, {named});
+    if (schema_.declares_keys) return !is_own_key && parent.are_unique({named}) ? ColumnNames{named} : keys;
+    if (keys.empty()) return {named};
+    if (keys.size() == 2 && is_own_key) keys.pop_back();
+    return keys;
+  }
+
   std::vector<ForeignKey> readings(const RelationalTable& child, const std::string& column, const KeyName& name,
                                    bool may_be_self) const {
     std::vector<ForeignKey> keys;
     for (const RelationalTable& parent : schema_.tables)
       if (&parent == &child ? may_be_self && (name.subject.empty() || names_table(name.subject, parent))
                             : names_table(name.subject, parent))
-        for (const std::string& key : own_keys(parent, name.suffix))
+        for (const std::string& key : referable_keys(child, column, parent, name.suffix))
           if (may_refer(*child.column(column), parent, key)) keys.push_back({{column}, parent.name, {key}});
     return keys;
   }
@@ -182,12 +197,15 @@ class KeyInference {
     return !keys.empty();
   }
 
-  bool may_be_foreign_key(const std::string& column) const {
+  bool may_be_foreign_key(const RelationalTable& child, const std::string& column) const {
     const NameWords words = words_of_name(column);
     for (const char* word : {"id", "fk", "by", "to", "from", "via", "with", "parent", "boss", "manager", "owner"})
       if (!words.empty() && words.back() == word) return true;
     return std::ranges::any_of(schema_.tables, [&](const RelationalTable& table) {
-      return names_table(words, table) && table.column(column) == nullptr;
+      if (names_table(words, table)) return table.column(column) == nullptr;
+      // A table without a usual key often begins with another, such as isbn.
+      return !schema_.declares_keys && &table != &child && table.primary_key.empty() && table.foreign_keys.empty() &&
+             !table.columns.empty() && table.columns.front().name == column && split_key_name(column).suffix != "id";
     });
   }
 
@@ -198,6 +216,13 @@ class KeyInference {
 };
 
 }  // namespace
+
+std::string column_named_by(const std::string& column, const RelationalTable& parent) {
+  ColumnNames names;
+  for (const RelationalColumn& own : parent.columns) names.push_back(own.name);
+  const ColumnNames keys = keys_named_by(column, names);
+  return keys.empty() ? "" : keys.front();
+}
 
 void infer_keys_from_names(RelationalSchema* schema) { KeyInference(schema).run(); }
 

@@ -9,4 +9,7 @@ namespace graft::tools {
 // If the schema declares keys, only adds foreign keys, for the columns that are in none.
 void infer_keys_from_names(RelationalSchema* schema);
 
+// Returns the parent's column that has the name of a referring column, or the empty string.
+std::string column_named_by(const std::string& column, const RelationalTable& parent);
+
 }  // namespace graft::tools
