@@ -49,6 +49,13 @@ def test_an_end_with_the_name_of_a_column(step, online_server, books, header, ke
     assert links(online_server) == [f"{expected} long"]
 
 
+def test_skipped_rows_do_not_make_a_key_seem_repeated(step, online_server):
+    nodes = "--nodes Book=b.csv --nodes Tag=t.csv"
+    step(nodes, b=BOOKS, t=TAGS)
+    step(nodes + " --relationships TAGGED:Book:Tag=r.csv --continue-on-error", r="shop_book_id,tag_id\n1,1\n")
+    assert links(online_server) == ["Ulysses long"]
+
+
 def test_a_named_key_with_a_repeated_value_is_not_replaced_by_the_id(step):
     arguments = "--nodes Book=b.csv --nodes Tag=t.csv --relationships TAGGED:Book:Tag=r.csv"
     output = step(arguments, 1, b=BOOKS + "3,77,a\n4,77,b\n", t=TAGS, r="shop_book_id,tag_id\n1,1\n")

@@ -4,6 +4,7 @@
 #include "tables/answer_parts.h"
 #include "tables/bad_input.h"
 #include "tables/end_key.h"
+#include "tools/import/row_check.h"
 
 namespace graft::tools {
 
@@ -140,6 +141,7 @@ Status KnownNodes::scan_files(const std::string& label, const UseRow& use) {
       reject_duplicate_ids(*id, &seen[id->space], &batch);
       for (const ImportBatch::Row& row : batch.rows) {
         const graph::NodeId node = ids.find(row.key);
+        if (sink_.online() && node < RowCheck::kFirstProvisionalNode) continue;  // the row repeats a stored node's id
         if (node == graph::kNoId || (!label.empty() && std::ranges::count(batch.names[row.names], label) == 0))
           continue;
         wants_more = use(batch, row, node);
