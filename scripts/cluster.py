@@ -155,13 +155,13 @@ def say_how_to_go_on(cluster):
         )
     say("\nThe cluster runs until Ctrl-C and keeps its data. To query it from another terminal:")
     say(f"  GRAFT_PASSWORD={AUTH[1]} {os.path.relpath(SHELL, ROOT)} --uri neo4j://{first.host}")
-    say("docs/start/tutorial.md goes on from here.")
+    say(f"The tutorial goes on from here: http://{first.host}:{first.config['port']}/docs/start/tutorial.html")
 
 
 def main():
     logging.getLogger("neo4j").setLevel(logging.CRITICAL)  # the driver's retries are not of interest here
     kept = (HOME / "node1" / "data" / "identity").exists()
-    cluster = Cluster(HOME, 3, *PORTS)
+    cluster = Cluster(HOME, 3, *PORTS, import_directory=str(ROOT / "examples/import"))  # for the guide's LOAD CSV
     say(f"Starting three members; configuration, data and logs are in {HOME}/node1, node2, node3.")
     try:
         cluster.start().wait_serving()

@@ -21,8 +21,8 @@ Error write_in_read_mode() {
 
 Error password_expired_error() {
   return {ErrorCode::kCredentialsExpired,
-          "The credentials you provided were valid, but must be changed before you can use this instance: CALL "
-          "dbms.security.changePassword('...', '...')."};
+          "The credentials you provided were valid, but must be changed before you can use this instance: "
+          "ALTER CURRENT USER SET PASSWORD FROM '...' TO '...'."};
 }
 
 Error login_expired_error() {

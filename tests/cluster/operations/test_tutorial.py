@@ -143,6 +143,12 @@ def test_the_example(language, clone):
     assert "graft.idempotencyKey" in newest["metadata"]
 
 
+def test_the_guide_finds_its_file(clone):
+    with neo4j.GraphDatabase.driver("neo4j://127.0.0.2", auth=AUTH) as driver:
+        loaded = driver.execute_query("LOAD CSV WITH HEADERS FROM 'file:///orders.csv' AS row RETURN row.id")
+    assert [row["row.id"] for row in loaded.records] == ["105", "106"]
+
+
 def test_the_tutorial(clone):
     """Once all members are up, the commands run without pauses or repetitions, as if they were pasted together."""
     variables, members, *rest = steps(TUTORIAL)
