@@ -248,6 +248,17 @@ def test_a_join_table_with_a_new_id_needs_its_ends_in_the_stream(follower):
     assert follower.values("MATCH ()-[r:LIKES]->() RETURN r.id ORDER BY r.id") == [1, 2]
 
 
+def test_the_cause_of_a_wait_has_no_escaped_line_feed(follower):
+    def waits_for_a_restless_schema():
+        follower.postgres.run("ALTER TABLE mark ALTER n SET STATISTICS 100")
+        return "these tables cannot be followed" in follower.output()
+
+    follower.start().catch_up()
+    follower.postgres.run("ALTER TABLE orders REPLICA IDENTITY NOTHING")
+    follower.wait_until(waits_for_a_restless_schema)
+    assert "waiting until this has passed" in follower.output() and "\\n" not in follower.output()
+
+
 def test_a_namesake_in_another_schema_changes_no_label(follower):
     follower.postgres.run("ALTER TABLE orders SET SCHEMA other; ALTER TABLE likes SET SCHEMA other")
     follower.start().catch_up()

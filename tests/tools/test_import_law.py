@@ -17,7 +17,7 @@ from import_schemas import Link, Table, random_schema
 from transfer import AUTH, BUILD, serving
 
 FIRST_SEED = int(os.environ.get("GRAFT_IMPORT_FIRST_SEED", "0"))
-SEEDS = range(FIRST_SEED, FIRST_SEED + int(os.environ.get("GRAFT_IMPORT_SEEDS", "20")))
+SEEDS = range(FIRST_SEED, FIRST_SEED + int(os.environ.get("GRAFT_IMPORT_SEEDS", "32")))
 MOST_REFUSALS = 8  # each end of each link may need advice
 
 
@@ -99,11 +99,11 @@ def in_steps(draw, schema):
         for link in (link for link in schema.links if link.ends[0].table is table):
             option = labelled(draw, link)
             option.has_ends = draw.random() < 0.3
-            if commands[-1].relationships or draw.random() < 0.5:
+            if commands[-1].relationships or draw.random() < 0.35:
                 later.append(Command([], [option]))
                 continue
             # Without labels and --ends, a table's reference to itself is the only reading.
-            if draw.random() < 0.5 and (
+            if draw.random() < 0.7 and (
                 option.has_ends or link.ends[1].table is table or "parent_id" not in table.rows[0]
             ):
                 option.labels = []
@@ -211,8 +211,10 @@ def outcomes():
     print(f"\nCommands that succeeded: {dict(counts)}")
 
 
-@pytest.mark.parametrize("route", [as_folder, as_files, in_steps])
-@pytest.mark.parametrize("seed", SEEDS)
+# Steps have the most variants, so they get each seed, and the other routes get every second one.
+@pytest.mark.parametrize(
+    "seed, route", [(seed, route) for seed in SEEDS for route in (in_steps, (as_folder, as_files)[seed % 2])]
+)
 def test_the_true_graph_or_nothing(online_server, driver, outcomes, tmp_path, seed, route):
     schema = random_schema(random.Random(seed))
     draw = random.Random(f"{seed} {route.__name__}")
