@@ -36,9 +36,11 @@ Status GraphMutations::increment_property(EntityKind kind, uint64_t id, Property
   GRAFT_CHECK(s.reads() != nullptr);
   if (s.privileges.applies()) GRAFT_TRY(s.privileges.may_set(kind, id, key));
   const std::optional<Value> own_sum = s.add_to_present(kind, id, key, addends);
-  if (own_sum && identical(*own_sum, sum)) return s.store_sum(kind, id, key, sum, addends);
-  s.reads()->read_property(id, kind == EntityKind::kRelationship, key);
-  return s.set_property(kind, id, key, sum, true);
+  const bool is_sum = own_sum && identical(*own_sum, sum);
+  Status stored = is_sum ? s.store_sum(kind, id, key, sum, addends) : Status();
+  if (is_sum && stored.ok()) return {};
+  s.reads()->read_property(id, kind == EntityKind::kRelationship, key);  // a refusal of the sum depends on the counter
+  return is_sum ? stored : s.set_property(kind, id, key, sum, true);
 }
 
 std::optional<Value> GraphMutations::State::add_to_present(EntityKind kind, uint64_t id, PropertyKeyId key,
@@ -79,8 +81,13 @@ bool GraphTransaction::has_indexed_counter() const {
 void GraphTransaction::note_counters_read_by_index() {
   ReadSet& reads = *state_->reads();
   if (!reads.has_increments()) return;
-  for (const IndexDefinition& index : state_->writer.catalog().indexes())
-    if (has_incremented_key(index, reads) && reads.has_read_index(index.id)) reads.read_counters();
+  for (const IndexDefinition& index : state_->writer.catalog().indexes()) {
+    if (!has_incremented_key(index, reads) || !reads.has_read_index(index.id)) continue;
+    // An index to which this transaction has not written belongs to other entities than the counters.
+    ReadSet whole_index;
+    whole_index.read_index_range(index.id, {}, {});
+    if (conflicts(whole_index, write_set())) reads.read_counters();
+  }
 }
 
 }  // namespace graft::graph

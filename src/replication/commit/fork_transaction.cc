@@ -111,12 +111,13 @@ void ForkTransaction::take_run() {
   run_.own = make_footprint(new_reads_->take(), transaction_->take_news_of_write_set());
 }
 
-Claim ForkTransaction::claim() {
+Claim ForkTransaction::claim(bool may_guess) {
   GRAFT_CHECK(takes_statements());
   if (run_.own == nullptr) {
     const std::vector<graph::LoggedRead> log = new_reads_->take_log();
     take_run();
     run_.guessed = reservation()->guess(log, run_.own->read, transaction_->write_set());
+    if (!may_guess) run_.guessed = nullptr;
   }
   if (is_exempt()) reservation_->release();
   const bool reserves = !withdrawn_ && !is_exempt();
@@ -138,15 +139,15 @@ Claim ForkTransaction::reserve_and_validate(bool needs_reads) {
   if (reservation_->take_loss() && std::exchange(holds_earlier_, false)) run_.state = Run::State::kNew;
   if (std::exchange(run_.state, Run::State::kRequested) == Run::State::kNew) {
     if (needs_reads) run_.needed = run_.own;
-    if (needs_reads && !holds_earlier_ && earlier_reads_.size() + earlier_changes_.change_bytes != 0) {
+    const bool needs_all = !holds_earlier_ || reservation_->has_passed_anybody();
+    if (needs_reads && needs_all && earlier_reads_.size() + earlier_changes_.change_bytes != 0) {
       graph::ReadSet all_reads = earlier_reads_;
       all_reads.add(run_.own->read);
       run_.needed = make_footprint(std::move(all_reads), transaction_->write_set());
     }
     // The request may end a deadlock at the transaction's own cost, so a grant needs another look.
     if (reservation_->request(run_.needed, run_.guessed)) return reserve_and_validate(needs_reads);
-    reservation_->describe_changes(
-        transaction_->scope_of_changes(holds_earlier_ ? earlier_changes_.change_position : 0));
+    reservation_->describe_changes(transaction_->scope_of_changes(needs_all ? 0 : earlier_changes_.change_position));
     return Claim::kBlocked;
   }
   if (is_current(needs_reads ? run_.needed : run_.guessed)) return Claim::kFirm;
@@ -237,8 +238,8 @@ bool ForkTransaction::refresh(ForkTransaction& old) {
   trace_rule(ContentionRule::kRefresh);
   old.graph().release_charge();
   earlier_reads_ = std::move(old.earlier_reads_);
-  take_place_of(
-      old);  // keeps the reads of the redo: a store may have found its value in place, and now depends on that
+  // The reads of the redo are kept: a store may have found its value in place, and now depends on that.
+  take_place_of(old);
   holds_earlier_ = old.holds_earlier_;
   author = old.author;
   return true;

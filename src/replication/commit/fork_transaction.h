@@ -62,8 +62,8 @@ class ForkTransaction {
   bool holds_intents() const;
   bool holds_reads() const;  // whether claim() reserves all that the statement reads
   // Reserves and validates a run, before its answer leaves. Unless the claim is firm, call Replica::renew and then this
-  // method again, or withdraw().
-  Claim claim();
+  // method again, or withdraw(). Without may_guess, the run reserves no intents.
+  Claim claim(bool may_guess = true);
   bool has_read_stale_data() const;  // in a run that has not been claimed
   void end_statement();              // the client gets the answer, so the run's reads can no longer be given up
   // Runs `work`, whose reads belong to statements that have been answered.

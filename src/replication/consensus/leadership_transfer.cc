@@ -109,19 +109,19 @@ void LeadershipTransfer::on_raft_state() {
   advance();
   if (!driver_.leads()) return work_->limit_arrivals(0);
   work_->await_arrivals();
-  last_arrival_ = clock_.monotonic();
-  arrivals_seen_ = 0;
-  arrivals_end_ = last_arrival_ + driver_.election_timeout() + board_.latency().failover();
+  arrivals_end_ = clock_.monotonic() + driver_.election_timeout() + board_.latency().failover();
 }
 
 // A member that does not begin to move its transactions within an election timeout counts as failed. A transaction that
-// has begun to arrive gets the time to run its statements again, unless the arrivals make no progress at all.
+// has begun to arrive gets some more time to run its statements again, but not to wait for a holder that is held back.
 void LeadershipTransfer::end_late_arrivals() {
   const RunningWork::Arrivals arrivals = work_->arrivals();
   if (arrivals.awaited == 0) return;
   const env::Duration now = clock_.monotonic();
-  if (std::exchange(arrivals_seen_, arrivals.ended) != arrivals.ended) last_arrival_ = now;
-  if (now < arrivals_end_ || (arrivals.under_way != 0 && now < last_arrival_ + kLongestSilenceAtStop)) return;
+  if (now < arrivals_end_) return;
+  const auto waiting = std::ranges::count_if(lane_.reservations()->waits(),
+                                             [](const WriteWait& wait) { return wait.blocked_by.has_value(); });
+  if (std::cmp_greater(arrivals.under_way, waiting) && now < arrivals_end_ + kLongestSilenceAtStop) return;
   work_->limit_arrivals(0);
   if (arrivals.awaited == UINT64_MAX) return;
   env::trace(env::TraceLevel::kInfo, "replica",

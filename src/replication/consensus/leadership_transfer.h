@@ -116,8 +116,6 @@ class LeadershipTransfer {
   bool has_left_ = false;         // a stop has had its wait
   std::optional<env::Duration> gave_way_at_;
   env::Duration arrivals_end_{0};  // see RunningWork::await_arrivals
-  env::Duration last_arrival_{0};
-  uint64_t arrivals_seen_ = 0;
 };
 
 }  // namespace graft::replication

@@ -122,7 +122,7 @@ RunningWork::Arrivals RunningWork::arrivals() const {
   const MutexLock lock(mutex_);
   const uint64_t awaited =
       expected_arrivals_ == UINT64_MAX ? UINT64_MAX : expected_arrivals_ - std::min(arrived_, expected_arrivals_);
-  return {arrived_, open_[static_cast<size_t>(WorkKind::kArrival)], awaited};
+  return {open_[static_cast<size_t>(WorkKind::kArrival)], awaited};
 }
 
 void RunningWork::limit_arrivals(uint64_t most) {

@@ -78,7 +78,7 @@ class RunningWork : public std::enable_shared_from_this<RunningWork> {
   void await_arrivals();
   void limit_arrivals(uint64_t most);
   struct Arrivals {
-    uint64_t ended = 0, under_way = 0;
+    uint64_t under_way = 0;
     uint64_t awaited = 0;  // those under way too; UINT64_MAX: the number is not known yet
   };
   Arrivals arrivals() const;

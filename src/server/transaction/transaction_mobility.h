@@ -26,6 +26,7 @@ class TransactionMobility {
   void end();
   // Whether the client's member moves the transaction as soon as it knows another leader.
   bool moves_at_once() const { return told_.holds_data; }
+  bool is_arriving() const { return is_arriving_; }  // it repeats the statements that it had run on the former leader
 
   // ---- the start of a statement. Statements count from 0
   void supply_sources(uint64_t statement, StatementSources& sources) const;

@@ -325,7 +325,8 @@ Status ClientTransaction::Step::claim() {
     GRAFT_TRY(is_retry ? result_->produce_all() : result_->produce(SIZE_MAX, kBytesReservedAhead));
   }
   took_ = services_.clock.monotonic() - attempted_at_;
-  claim_ = writer.claim();
+  // Other transactions that held the same data are arriving too, and none of them goes on before all have arrived.
+  claim_ = writer.claim(!tx.mobility_.is_arriving());
   return {};
 }
 

@@ -129,6 +129,27 @@ def test_the_next_leader_knows_which_reads_are_intents(shared):
     assert shared.leader().write(load) == [{"n.v": 3}]
 
 
+def test_arriving_transactions_do_not_wait_for_each_others_intents(shared):
+    """The next leader knows that the statement loads in order to save, but not that the shared node is an exception."""
+    load = "MATCH (n:Setting {id: $id}) RETURN n.v"
+    shared.leader().write("CREATE INDEX FOR (n:Setting) ON (n.id)")
+    shared.leader().write("CREATE (:Setting {id: 0, v: 0}), (:Setting {id: 1, v: 0})")
+    with transaction(shared) as tx:
+        tx.run("MATCH (n:Setting {id: 1}) SET n.v = $v + 1", v=tx.run(load, id=1).single()[0]).consume()
+        tx.commit()
+    with contextlib.ExitStack() as stack:
+        readers = [stack.enter_context(transaction(shared)) for _ in range(3)]
+        for tx in readers:
+            tx.run(load, id=0).consume()
+            tx.run("CREATE (:Arriving)").consume()
+        hand_over(shared)
+        shared.leader().write("CREATE (:AfterArrivals)")
+        assert not shared.leader().query("SHOW TRANSACTIONS YIELD status WHERE status STARTS WITH 'Blocked' RETURN 1")
+        for tx in readers:
+            tx.commit()
+    assert shared.leader().write("MATCH (n:Arriving) RETURN count(n) AS n") == [{"n": 3}]
+
+
 def test_a_partly_fetched_result_goes_on(shared):
     with transaction(shared.followers()[1]) as tx:
         tx.run("CREATE (:Fetching)").consume()

@@ -89,6 +89,42 @@ def test_a_user_holds_up_only_the_writers_of_data_that_the_user_sees(server, dri
         visible.result(30)
 
 
+def test_a_visible_write_waits_although_its_transaction_has_passed_the_holder(server, driver):
+    with driver.session() as session, session.begin_transaction() as transaction:
+        with concurrent.futures.ThreadPoolExecutor(1) as pool:
+            with holding(server, "denied", "MATCH (n) RETURN count(n.k)"):
+                transaction.run("CREATE (:Order {k: 2})").consume()
+                visible = pool.submit(lambda: transaction.run("CREATE (:Note {k: 2})").consume())
+                wait_for(lambda: blocked(driver), "the writer of visible data waits")
+            visible.result(30)
+
+
+@pytest.mark.parametrize("kind", ["single statement", "managed transaction"])
+def test_a_long_write_of_a_restricted_user_commits_beside_writers_of_hidden_data(server, driver, kind):
+    done = threading.Event()
+
+    def write_hidden_data():
+        while not done.wait(0.05):
+            auto(driver, "CREATE (:Order {k: 2})")
+
+    def too_long_to_repeat(transaction):
+        transaction.run("CREATE (:Note {long: true}) WITH 1 AS one MATCH (n) RETURN count(n.k)").consume()
+        transaction.run("CALL apoc.util.sleep(1100)").consume()
+
+    with server.driver(("denied", WRITER[1])) as own, concurrent.futures.ThreadPoolExecutor(1) as pool:
+        writing = pool.submit(write_hidden_data)
+        try:
+            if kind == "single statement":
+                auto(own, "MATCH (n) WITH count(n.k) AS c CALL apoc.util.sleep(700) CREATE (:Note {long: true})")
+            else:
+                with own.session() as session:
+                    session.execute_write(too_long_to_repeat)
+        finally:
+            done.set()
+        writing.result(30)
+    assert auto(driver, "MATCH (n:Note {long: true}) RETURN count(n)") == [1]
+
+
 def test_a_conflict_after_a_pause_names_the_pause_and_the_setting(driver):
     with driver.session() as session:
         transaction = session.begin_transaction()

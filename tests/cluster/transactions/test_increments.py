@@ -108,6 +108,27 @@ def test_a_counter_is_held_if_the_transaction_depends_on_its_value(driver, begin
         session.run(neo4j.Query(COUNTER + "SET c.n = 6", timeout=0.2)).consume()
 
 
+def test_an_index_of_other_nodes_does_not_hold_a_counter(driver, begin):
+    auto(driver, "CREATE INDEX of_others IF NOT EXISTS FOR (o:Other) ON (o.n)")
+    transaction = begin()
+    transaction.run(COUNTER + "SET c.n = c.n + 1").consume()
+    transaction.run("MATCH (o:Other) USING INDEX o:Other(n) WHERE o.n = 1 RETURN count(o)").consume()
+    with driver.session() as session:
+        session.run(neo4j.Query(COUNTER + "SET c.n = c.n + 10", timeout=30)).consume()
+    transaction.commit()
+    assert auto(driver, COUNTER + "RETURN c.n") == [16]
+
+
+def test_a_refused_sum_is_a_read_of_the_counter(driver, begin):
+    auto(driver, "CALL db.createVertexLabel('Tiny', 'id', 'id', 'INT64', false, 'n', 'INT8', false)")
+    auto(driver, "CREATE (:Tiny {id: 1, n: 127})")
+    transaction = begin()
+    overflow = "CALL apoc.periodic.iterate('RETURN 1', 'MATCH (t:Tiny) SET t.n = t.n + 1', {}) YIELD failedBatches"
+    assert transaction.run(f"CREATE (:Attempt) WITH 1 AS one {overflow} RETURN failedBatches").value() == [1]
+    with driver.session() as session, pytest.raises(neo4j.exceptions.ClientError, match="TimedOut"):
+        session.run(neo4j.Query("MATCH (t:Tiny) SET t.n = 0", timeout=0.2)).consume()
+
+
 def test_a_long_single_statement_does_not_wait_for_open_increments(driver, begin):
     transaction = begin()
     transaction.run(COUNTER + "SET c.n = c.n + 1").consume()

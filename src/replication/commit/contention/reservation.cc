@@ -41,6 +41,7 @@ bool Reservation::request(Data needed, Data guessed) {
   const int priority = is_committing_ && statement_.number <= 1 ? 0 : retry() != Attempt::Match::kNone ? 1 : 2;
   const Data previous = std::exchange(needed_, needed);  // freed after the lock is released
   has_request_ = true;
+  is_retry_ = retry() != Attempt::Match::kNone;
   set_idle(false);
   const Reservations::WakingLock lock(*all_);
   has_entered_ = true;
@@ -62,7 +63,7 @@ void Reservation::queue(graph::WriteSet written) {
 
 // The next run may read other data than the last one did.
 bool Reservation::lose(bool may_widen) {
-  was_stale_ = true;
+  was_stale_ = runs_again_ = true;
   const int excess = ++losses_ - (is_costly(needed_) ? 1 : kExactRerunsOfSmallWrite);
   if (needed_ == nullptr || !may_widen) return false;
   if (excess <= 0) return !has_entered_ && !request(needed_);  // the lane releases the reservation of a failed commit
@@ -115,10 +116,13 @@ void Reservation::wait(std::function<void(Status)> done) {
 }
 
 void Reservation::set_idle(bool idle) {
+  if (idle) runs_again_ = false;
   const env::Duration since =
       idle_since_.exchange(idle ? all_->clock_.monotonic() : kNotIdle, std::memory_order_relaxed);
-  if (since != kNotIdle && last_eviction_ == ReservationTable::Eviction::kLapse && lapsed_pause_.load() == kNotIdle)
-    lapsed_pause_ = all_->clock_.monotonic() - since;
+  if (since == kNotIdle) return;
+  const env::Duration pause = all_->clock_.monotonic() - since;
+  ended_pauses_ += pause.count();
+  if (last_eviction_ == ReservationTable::Eviction::kLapse && lapsed_pause_.load() == kNotIdle) lapsed_pause_ = pause;
 }
 
 void Reservation::on_eviction(ReservationTable::Eviction cause) {
@@ -140,8 +144,7 @@ Error Reservation::explain(const Error& conflict) const {
     const env::Duration pause = lapsed_pause_.load() == kNotIdle ? all_->timeout_ : lapsed_pause_.load();
     error.message += fmt::format(
         " The transaction had lost its data to a waiting writer, because it paused for {} ms, and "
-        "reservation_timeout_ms "
-        "is {}. Shorten such pauses, or raise that setting.",
+        "reservation_timeout_ms is {}. Shorten such pauses, or raise that setting.",
         std::chrono::ceil<milliseconds>(pause).count(), std::chrono::ceil<milliseconds>(all_->timeout_).count());
   }
   return error;
@@ -150,10 +153,17 @@ Error Reservation::explain(const Error& conflict) const {
 // A read set does not tell hidden data from other data. So a restricted user's reads may stop a write that cannot
 // change their answers. That user's transaction then runs again at its commit, and finds the same answers.
 bool Reservation::may_pass(const Entry& blocker) const {
-  const auto& access = static_cast<const Reservation&>(blocker).requester_.access;
-  if (access == nullptr || shared_.scope == nullptr) return false;
+  const auto& holder = static_cast<const Reservation&>(blocker);
+  const auto& access = holder.requester_.access;
+  if (access == nullptr || shared_.scope == nullptr || holder.must_not_be_passed()) return false;
   const env::Duration waited = shared_.waited + (all_->clock_.monotonic() - shared_.waits_since);
   return waited + Reservations::kTick >= all_->timeout_ && shared_.scope->is_hidden_from(*access);
+}
+
+// A long write would otherwise be passed in each of its runs, and never commit. A client cannot stretch this protection
+// by taking its time.
+bool Reservation::must_not_be_passed() const {
+  return runs_again_ || (is_retry_ && env::Duration(ended_pauses_.load()) < all_->timeout_);
 }
 
 bool Reservation::has_lapsed() const {

@@ -235,6 +235,7 @@ void ReservationTable::tick() {
     if (waiter->blocker_ == nullptr || remove_if_lapsed(*waiter->blocker_)) continue;
     if (!waiter->has_passed(*waiter->blocker_) && waiter->may_pass(*waiter->blocker_)) {
       waiter->passed_.push_back(waiter->blocker_->id_);
+      waiter->on_passing();
       unsettle(*waiter);
       continue;
     }

@@ -69,6 +69,7 @@ class ReservationTable {
     virtual void on_eviction(Eviction /*cause*/) {}  // precedes a loss that the write has not asked for
     // Whether this waiter may from now on change the data that its blocker has only read.
     virtual bool may_pass(const Entry& /*blocker*/) const { return false; }
+    virtual void on_passing() {}
     virtual void on_blocked() {}
     virtual void on_unblocked(env::Duration /*waited*/) {}
     virtual void on_wait_ended() {}  // the state is kGranted or kAbsent
