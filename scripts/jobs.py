@@ -37,7 +37,9 @@ PASSED_TEST = re.compile(r"^\[ RUN +\] .*\n(?:(?!\[ RUN ).*\n)*?\[ +(?:OK|SKIPPE
 # The name of a failed test, for GoogleTest, pytest and vitest. A GoogleTest test that crashed has only its first line.
 FAILED_TEST = re.compile(r"^(?:\[ RUN +\]|FAILED|ERROR(?= tests/)| FAIL ) (.+)$", re.MULTILINE)
 # A test that failed by itself, as opposed to one that an interruption cut short.
-FINISHED_FAILURE = re.compile(r"^(?:\[  FAILED  \]|FAILED tests/|ERROR tests/)|\w+Sanitizer: ", re.MULTILINE)
+FINISHED_FAILURE = re.compile(
+    r"^(?:\[  FAILED  \]|FAILED tests/|ERROR tests/|\S+:\d+: Failure$)|\w+Sanitizer: ", re.MULTILINE
+)
 
 
 @dataclass(eq=False)

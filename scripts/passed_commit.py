@@ -5,6 +5,7 @@ Without such a commit, as in a tarball or a shallow clone, every file counts as 
 """
 
 import os
+import re
 import subprocess
 from functools import cache
 from pathlib import Path
@@ -27,6 +28,8 @@ def commit() -> str | None:
     name = os.environ.get("GRAFT_PASSED_COMMIT")
     if name is None and (record := ROOT / ".ci/passed-commit").exists():
         name = "".join(line for line in record.read_text().splitlines() if not line.startswith("#"))
+        if not re.fullmatch(r"[0-9a-f]{7,64}", name.strip()):  # a branch would vouch for all its later commits
+            return None
     if not name or not (ROOT / ".git").exists():
         return None
     return (git("rev-parse", "--verify", "--quiet", "--short", f"{name.strip()}^{{commit}}") or "").strip() or None

@@ -31,8 +31,10 @@ NOT_SHORT = [
 ]
 
 # The layers that share data between threads, and the files that define the short tier under TSan.
-CONCURRENT_LAYERS = ["base", "env", "storage", "raft", "replication", "server"]
+CONCURRENT_LAYERS = ["base", "env", "storage", "raft", "replication", "server", "cypher/executor/parallel"]
 TSAN_SETTINGS = ["cmake/ShortSanitizers.cmake", "scripts/sanitizers.py", "tests/tsan.supp"]
+# Several times the normal duration. A program that hangs has to fail before CI's deadline would have it skipped.
+SHORT_UNIT_LIMIT_S = 20 * 60
 
 
 @dataclass
@@ -72,7 +74,9 @@ class Half:
             yield (built := self.build_short(f"{layer}_test"))
             chosen = self.filters.get(layer, "*") + "-" + ":".join(NOT_SHORT)
             command = [f"{self.short_folder}/bin/{layer}_test", f"--gtest_filter={chosen}"]
-            yield Job(f"{self.preset}: unit {layer}", command, pool, built, self.env, quiet=True)
+            yield Job(
+                f"{self.preset}: unit {layer}", command, pool, built, self.env, quiet=True, limit_s=SHORT_UNIT_LIMIT_S
+            )
 
 
 ASAN = Half(

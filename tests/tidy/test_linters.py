@@ -100,7 +100,8 @@ def commit_as_passed(tree, files, exempt=()):
     git = ["git", "-c", "user.name=Test", "-c", "user.email=test@example.org", "-c", "commit.gpgsign=false"]
     for command in ["init", "--quiet"], ["add", "."], ["commit", "--quiet", "--message=Passed"]:
         subprocess.run([*git, *command], cwd=tree, check=True)
-    write(tree, {".ci/passed-commit": "# A comment\nHEAD\n"}, exempt)
+    head = subprocess.check_output(["git", "rev-parse", "HEAD"], cwd=tree, text=True)
+    write(tree, {".ci/passed-commit": "# A comment\n" + head}, exempt)
 
 
 # The commit's only fault is in `scripts/old`, so a finding there shows that a run has not relied on the commit.
@@ -130,11 +131,12 @@ def test_only_what_differs_from_a_passed_commit_is_checked(tree, change, reporte
     assert code == 1 and f"{reported}:" in output and "scripts/old" not in output, output
 
 
-@pytest.mark.parametrize("cause", ["--all", "unknown commit", "was exempt", "other rules"])
+@pytest.mark.parametrize("cause", ["--all", "unknown commit", "no hash", "was exempt", "other rules"])
 def test_a_file_is_checked_unless_the_commit_vouches_for_it(tree, cause):
     commit_as_passed(tree, {"scripts/old": BAD_SHELL}, ["scripts/old"] if cause == "was exempt" else [])
     changes = {
         "unknown commit": {".ci/passed-commit": "0123abcd"},
+        "no hash": {".ci/passed-commit": "HEAD"},
         "other rules": {"scripts/lint": (ROOT / "scripts/lint").read_text() + "\n"},
     }
     code, output = lint(tree, changes.get(cause, {}), arguments=["--all"] if cause == "--all" else [])
