@@ -1,7 +1,7 @@
 """The law of import: the importer builds the true graph, or stops and stores nothing.
 
 Refusing is no way to pass. An import with one reading has to succeed, and the advice of a refusal has to lead to the true
-graph. GRAFT_IMPORT_SEEDS=N runs N seeds, and GRAFT_IMPORT_FIRST_SEED says where they begin.
+graph. GRAFT_IMPORT_ROUNDS=N runs N seeds, and GRAFT_IMPORT_SEED says where they begin.
 """
 
 import collections
@@ -16,8 +16,8 @@ import pytest
 from import_schemas import Link, Table, random_schema
 from transfer import AUTH, BUILD, serving
 
-FIRST_SEED = int(os.environ.get("GRAFT_IMPORT_FIRST_SEED", "0"))
-SEEDS = range(FIRST_SEED, FIRST_SEED + int(os.environ.get("GRAFT_IMPORT_SEEDS", "32")))
+FIRST_SEED = int(os.environ.get("GRAFT_IMPORT_SEED", "0"))
+SEEDS = range(FIRST_SEED, FIRST_SEED + int(os.environ.get("GRAFT_IMPORT_ROUNDS", "32")))
 MOST_REFUSALS = 8  # each end of each link may need advice
 
 
