@@ -307,6 +307,18 @@ def test_after_an_error_nothing_runs_until_the_transaction_is_ended(server, shel
     assert leave(terminal) == 0
 
 
+def test_nothing_runs_after_a_transaction_has_failed_to_begin(server, shell):
+    server.write("MERGE (:Precious)")
+    terminal = shell()
+    terminal.type("BEGIN;\r").expect("No transaction has begun")
+    terminal.expect("default!> ")
+    terminal.type("MATCH (n:Precious) DELETE n;\r").expect("not run")
+    terminal.expect("default!> ")
+    terminal.type(":rollback\r").expect("default> ")
+    assert leave(terminal) == 0
+    assert server.write("MATCH (n:Precious) RETURN count(n) AS n") == [{"n": 1}]
+
+
 def test_a_message_of_several_lines_is_printed_as_lines(server):
     done = ask(server, "CREATE (:Twin {k: 1}), (:Twin {k: 1}); CREATE CONSTRAINT FOR (t:Twin) REQUIRE t.k IS UNIQUE")
     assert "):\n  Both Node(" in done.stderr

@@ -51,6 +51,13 @@ fn report_with_hint(failure: &Failure, statement: &str, hint: Option<String>) {
     }
 }
 
+/// Also in SQL's words.
+fn asks_for_transaction(text: &str) -> bool {
+    let upper = text.to_ascii_uppercase();
+    let mut words = upper.split(|c: char| c.is_whitespace() || c == ';').filter(|word| !word.is_empty());
+    matches!((words.next(), words.next()), (Some(":BEGIN" | "BEGIN"), _) | (Some("START"), Some("TRANSACTION")))
+}
+
 impl Session {
     pub fn new(client: Client, format: Option<Format>, interactive: bool) -> Session {
         let usual = if io::stdout().is_terminal() { Format::Table } else { Format::Plain };
@@ -138,6 +145,9 @@ impl Session {
             say(&format!("  The transaction was rolled back.{advice}"));
         } else if has_ended && command == Some("commit") && !failure.is_outcome_unknown() {
             say("  The transaction was rolled back.");
+        } else if self.interactive && !within && !self.aborted && asks_for_transaction(&piece.text) {
+            self.aborted = true;
+            say("  No transaction has begun, so a statement would commit at once. Type :rollback to go on.");
         }
         if self.interactive && failure.is_unknown_database() {
             database::leave_if_dropped(&mut self.client);

@@ -76,6 +76,9 @@ pub fn hint(client: &mut Client, failure: &Failure, statement: &str) -> Option<S
 
 /// The places of sort keys that are a single number or string. SQL would read them as a column's position or name.
 pub fn constant_sort_keys(statement: &str) -> Vec<Position> {
+    if !statement.as_bytes().windows(5).any(|word| word.eq_ignore_ascii_case(b"ORDER")) {
+        return Vec::new(); // a script's statements can have megabytes of data
+    }
     let spoken = placed_tokens(statement);
     let mut places = Vec::new();
     // For the statement and each open bracket, whether the keys of an ORDER BY are being read there.
