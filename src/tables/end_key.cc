@@ -22,6 +22,13 @@ bool is_usual_name_of_id(const std::string& name, const std::string& label, cons
   return split_key_name(id).subject.empty() && split_key_name(name).suffix == "id" && is_named_after(name, {label, ""});
 }
 
+// An edge list has such a name for its ends, whatever their key is.
+bool is_usual_name_of_end(const std::string& name) {
+  const NameWords words = words_of_name(name);
+  const NameHint hint = hint_of_name(name, 0);
+  return words.size() == 1 && (hint.start || hint.end || words.front() == "node" || words.front() == "vertex");
+}
+
 }  // namespace
 
 bool mentions_label(const std::string& column, const std::string& label) {
@@ -81,11 +88,16 @@ KeyChoice::KeyChoice(const std::string& label, const std::string& id, const IdSp
     : ids_(ids),
       names_peer_(suggests_peer(named)),
       names_label_(mentions_label(named, label)),
+      names_any_end_(is_usual_name_of_end(named)),
+      may_be_reference_(split_key_name(named).suffix == "id"),
       name_settles_tie_(!is_usual_name_of_id(named, label, id)) {}
 
 void KeyChoice::see_node(const graph::Value& named_value, graph::NodeId node) {
+  const bool is_beyond_ids = !named_value.is_null() && ids_.find_end(named_value) == graph::kNoId;
+  // A reference often has 0 or -1 where it refers to nothing.
+  if (is_beyond_ids && (named_value.type() != graph::ValueType::kInteger || named_value.as_integer() > 0))
+    has_value_beyond_ids_ = true;
   named_.add(named_value, node);
-  if (!named_value.is_null() && ids_.find_end(named_value) == graph::kNoId) has_value_beyond_ids_ = true;
 }
 
 void KeyChoice::see_end(const graph::Value& end, graph::NodeId other_end) {
@@ -103,9 +115,11 @@ KeyChoice::Verdict KeyChoice::verdict() const {
   const bool finds_own_rows = found_by_name_ != 0 && loops_by_name_ == found_by_name_;
   if (!is_open() || (repeats && !has_value_beyond_ids_) || (finds_own_rows && found_by_id_ != 0)) return Verdict::kId;
   if (found_by_id_ == 0) return found_by_name_ == 0 && (repeats || !name_settles_tie_) ? Verdict::kId : Verdict::kNamed;
-  if (found_by_name_ == 0 || differences_ == 0) return Verdict::kId;
+  if (found_by_name_ == 0 || differences_ == 0 || names_any_end_) return Verdict::kId;
   if (repeats) return found_by_name_ < found_by_id_ ? Verdict::kId : Verdict::kEither;
-  const bool wins_tie = found_by_name_ == found_by_id_ && name_settles_tie_ && !named_.has_null;
+  // A column that holds only ids of its own table may be a reference, although no value repeats.
+  const bool is_like_key = !named_.has_null && (has_value_beyond_ids_ || !may_be_reference_);
+  const bool wins_tie = found_by_name_ == found_by_id_ && name_settles_tie_ && is_like_key;
   return found_by_name_ > found_by_id_ || wins_tie ? Verdict::kNamed : Verdict::kEither;
 }
 

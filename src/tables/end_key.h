@@ -50,7 +50,7 @@ class KeyChoice {
 
  private:
   const IdSpace& ids_;
-  const bool names_peer_, names_label_;
+  const bool names_peer_, names_label_, names_any_end_, may_be_reference_;
   bool name_settles_tie_;
   KeyValues named_;
   bool has_value_beyond_ids_ = false;

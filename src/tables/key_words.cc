@@ -131,8 +131,11 @@ bool suggests_reference(const std::string& name) {
 }
 
 bool suggests_peer(const std::string& name) {
-  constexpr std::string_view kPrepositions[] = {"by", "to"};
-  return has_word_of(name, kPeerWords) || has_word_of(name, kPrepositions);
+  constexpr std::string_view kRoleWords[] = {"by",     "to",      "partner",    "spouse",   "rival",    "opponent",
+                                             "mentor", "coach",   "supervisor", "owner",    "referrer", "invited",
+                                             "create", "created", "creator",    "update",   "updated",  "modified",
+                                             "last",   "prev",    "previous",   "successor"};
+  return has_word_of(name, kPeerWords) || has_word_of(name, kRoleWords);
 }
 
 bool suggests_measure(const std::string& name) {

@@ -37,11 +37,13 @@ class End:
         return names[0] if names else None
 
     def has_two_readings(self):
-        """Whether the column's name fits the alternate key, and that key's name or gaps speak for the id as well."""
+        """Whether the column's name fits the alternate key, and that key's name or values speak for the id as well."""
         table = self.table
         if not table.alternate_key or not self.column.endswith(table.alternate_key):
             return False
-        return table.alternate_key == f"{table.noun}_id" or any(row[table.alternate_key] is None for row in table.rows)
+        values = {row[table.alternate_key] for row in table.rows}
+        may_be_reference = table.alternate_key.endswith("_id") and values <= {row[table.id] for row in table.rows}
+        return table.alternate_key == f"{table.noun}_id" or None in values or may_be_reference
 
 
 @dataclasses.dataclass

@@ -193,6 +193,7 @@ def test_a_detached_partition_keeps_its_skipped_data_out(follower, options):
     follower.postgres.run(LOG)
     follower.start(options).catch_up()
     follower.catch_up("ALTER TABLE log DETACH PARTITION log_1; ALTER TABLE log_1 ADD note text")
+    follower.catch_up("ALTER TABLE log_1 RENAME ip TO address")
     assert "the new table log_1 is not followed yet" in follower.output()
     follower.stop()
     follower.postgres.run("""CREATE TABLE log_2 PARTITION OF log DEFAULT; INSERT INTO log VALUES (11, 'secret');

@@ -3,7 +3,7 @@
 import pytest
 from transfer import graph_of, load, load_online, rows, run
 
-BOOKS = "book_id,shop_book_id,name\n1,2,Emma\n2,1,Ulysses\n"
+BOOKS = "book_id,shop_book_id,name\n1,2,Emma\n2,1,Ulysses\n5,9,Walden\n"
 TAGS = "tag_id,name\n1,long\n"
 STAFF = "id,name,mentor_id\n1,Ann,2\n2,Bo,3\n3,Cy,1\n"
 
@@ -47,6 +47,49 @@ def test_an_end_with_the_name_of_a_column(step, online_server, books, header, ke
     output = step(arguments, b=books, t=TAGS, r=header + "\n1,1\n")
     assert f"START_ID(Book.{key})" in output and ("and not to Book.made_by" in output) == ("made_by" in header)
     assert links(online_server) == [f"{expected} long"]
+
+
+@pytest.mark.parametrize(
+    "column, values, is_refused",
+    [
+        ("create_user_id", "0 1 2", False),
+        ("partner_id", "2 3 1", False),
+        ("seen_user_id", "0 1 1", False),
+        ("seen_user_id", "2 3 1", True),
+    ],
+)
+def test_a_reference_of_the_parent_is_no_key(step, online_server, column, values, is_refused):
+    users = f"id,name,{column}\n" + "".join(f"{i},u{i},{value}\n" for i, value in enumerate(values.split(), 1))
+    arguments = f"--nodes User=u.csv --nodes Post=p.csv --relationships BY:Post:User=p.csv --ends id,{column}"
+    output = step(arguments, int(is_refused), u=users, p=f"id,name,{column}\n1,a,1\n2,b,2\n")
+    assert (f"may refer to User.id or to User.{column}" in output) == is_refused
+    assert links(online_server) == ([] if is_refused else ["a u1", "b u2"])
+
+
+@pytest.mark.parametrize(
+    "column, header", [("node", "node1,node2"), ("start", "start,end"), ("target", "source,target")]
+)
+def test_the_usual_name_of_an_end_does_not_choose_a_property(step, online_server, column, header):
+    step("--nodes P=p.csv --relationships R=r.csv", p=STAFF.replace("mentor_id", column), r=header + "\n1,2\n")
+    assert links(online_server) == ["Ann Bo"]
+
+
+def test_a_measure_becomes_no_key_unasked(step, online_server):
+    online_server.write("CREATE (:P {login: 'x', rank: 2}), (:P {login: 'y', rank: 1})")
+    assert "R:P.rank:P.rank=r.csv" in step("--relationships R:P:P=r.csv", 1, r="from,to\n1,2\n")
+
+
+def test_nodes_with_a_given_key_are_created_beside_nodes_without_it(step, online_server):
+    online_server.write("CREATE (:P {name: 'x'})")
+    assert "R:P.id:P.id=r.csv" in step("--relationships R:P:P=r.csv --create-nodes", 1, r="from,to\n1,2\n")
+    assert "2 new nodes" in step("--relationships R:P.id:P.id=r.csv --create-nodes")
+
+
+def test_a_skipped_duplicate_does_not_spoil_a_unique_key(step, online_server):
+    online_server.write("CREATE CONSTRAINT FOR (n:P) REQUIRE n.mail IS UNIQUE")
+    arguments = "--nodes P=p.csv --relationships R:P.mail:P.mail=r.csv --continue-on-error"
+    step(arguments, p="id,name,mail\n1,a,x\n2,b,x\n3,c,y\n", r="from,to\nx,y\n")
+    assert links(online_server) == ["a c"]
 
 
 def test_skipped_rows_do_not_make_a_key_seem_repeated(step, online_server):
@@ -155,3 +198,20 @@ def test_a_folder_has_tables_in_json(online_server, tmp_path):
     assert "f/about.json is left out" in output and "f/datapackage.json is left out" in output
     assert "tag_id:END_ID(tags.id)" in output
     assert len(graph_of(online_server)) == 1 and links(online_server) == ["Emma long"]
+
+
+def test_stray_json_beside_other_tables_is_left_out(online_server, tmp_path):
+    strays = {
+        "f/dataset-metadata.json": '{"title": "t", "licenses": [{"name": "CC0"}]}',
+        "f/user.json": '[{"id": 1, "name": "x"}]',
+        "f/log.json": '{"a": 1}\n{"a": [{"x": 1}]}\n',
+    }
+    tables = {"f/users.csv": "id,name\n1,Ann\n", "f/posts.json": '{"data": [{"id": 1, "name": "a", "user_id": 1}]}'}
+    output = load_online(online_server, tmp_path, "--from f", strays | tables)
+    assert all(f"{name} is left out" in output for name in strays)
+    assert rows(online_server, "MATCH (n) RETURN count(n)") == [(2,)] and links(online_server) == ["a Ann"]
+
+
+def test_the_only_line_of_json_lines_is_a_row(online_server, tmp_path):
+    load_online(online_server, tmp_path, "--nodes P=p.jsonl", {"p.jsonl": '{"user": {"id": 3}}\n'})
+    assert rows(online_server, "MATCH (n) RETURN n.`user.id`") == [(3,)]

@@ -42,8 +42,11 @@ bool is_partitioned(const RelationalTable& table, const Catalog& catalog) {
   return catalog.tables.contains(table.oid) && (leaves.empty() || std::to_string(leaves.front().oid) != table.oid);
 }
 
-bool has_name_of_skipped_column(const RelationalColumn& column, const MappingOptions& options) {
-  return std::ranges::any_of(options.skipped_columns,
+// Whether the column has the name of a skipped column, or had that name before it was renamed.
+bool is_namesake(const RelationalTable& table, const RelationalColumn& column, const MappingOptions& options,
+                 const SkippedIds& skipped) {
+  return skipped.contains('n' + table.oid + '.' + column.number) ||
+         std::ranges::any_of(options.skipped_columns,
                              [&](const std::string& name) { return name.ends_with('.' + column.name); });
 }
 
@@ -66,8 +69,8 @@ std::string sign_of_skipped_data(const RelationalTable& table, const Catalog& ca
     if (!is_table_chosen(other, options) && is_partitioned(other, catalog) && have_same_columns(table, other))
       return fmt::format("it has the columns of the skipped table {}, and may have been its partition", other.name);
   for (const RelationalColumn& column : table.columns)
-    if (has_name_of_skipped_column(column, options) && !is_column_among(table.name, column, options.skipped_columns))
-      return fmt::format("its column {} has the name of a skipped column", column.name);
+    if (is_namesake(table, column, options, skipped) && !is_column_among(table.name, column, options.skipped_columns))
+      return fmt::format("its column {} has or had the name of a skipped column", column.name);
   return "";
 }
 
@@ -88,7 +91,7 @@ std::string skipped_ids(const Model& model, const MappingOptions& options, const
     for (const RelationalColumn& column : table.columns) {
       const std::string id = table.oid + '.' + column.number;
       note(id, !column.generated && is_column_among(table.name, column, options.skipped_columns));
-      if (is_left_out && is_chosen) note('n' + id, has_name_of_skipped_column(column, options));
+      if (is_left_out && is_chosen) note('n' + id, is_namesake(table, column, options, before));
     }
     if (!is_left_out) continue;
     for (const Leaf& leaf : leaves_of(table, model.catalog)) {
@@ -142,14 +145,9 @@ Status check_selection_is_kept(const Footprint& before, const std::string& skipp
             fmt::format("the rows of {} were skipped, and would now be copied as rows of {}. To prevent that, "
                         "detach that partition or skip the table",
                         leaf.sql_name, table.mapped.table));
-    // A copy that replaces a followed table has only the columns that the graph had before.
-    const bool is_new = std::ranges::count(before, table.mapped.name, &OwnedPart::name) == 0;
     for (const size_t place : stored_places(table)) {
       const RelationalColumn& column = table.columns[place].source;
-      const std::string id = table.oid + '.' + column.number,
-                        name = qualified_columns(table.mapped.table, {column.name});
-      GRAFT_TRY(check(id, name));
-      if (is_new) GRAFT_TRY(check('n' + id, name));
+      GRAFT_TRY(check(table.oid + '.' + column.number, qualified_columns(table.mapped.table, {column.name})));
     }
   }
   return {};

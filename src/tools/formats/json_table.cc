@@ -4,6 +4,9 @@
 #include <unordered_map>
 #include <utility>
 
+#include <absl/strings/ascii.h>
+#include <absl/strings/match.h>
+
 #include "graph/value/json_text.h"
 #include "tables/bad_input.h"
 #include "tables/json_text.h"
@@ -127,6 +130,8 @@ class JsonTableReader final : public TableReader {
 
   // Call this first. It finds the list of rows in a file that is one object.
   Status unwrap(env::FileSystem& files, const std::vector<std::string>& skipped_columns) {
+    const std::string name = absl::AsciiStrToLower(path_.substr(path_.rfind('/') + 1));
+    if (absl::StrContains(name, ".jsonl") || absl::StrContains(name, ".ndjson")) return {};  // its one line is a row
     GRAFT_TRY(rewind(files));
     GRAFT_TRY_ASSIGN(const std::string_view start, blocks_.peek());
     if (const size_t first = start.find_first_not_of(kJsonBlanks);

@@ -255,7 +255,13 @@ Status EndResolver::check_key(const End& end) {
                     end.side == 0 ? "start" : "end", title, option_with_key(end, "PROPERTY"));
     return {};
   }
-  if (lacks && end.is_open && holders.size() == 1) return use_key(end, holders.front());
+  if (lacks && end.is_open && holders.size() == 1 && !suggests_measure(holders.front()))
+    return use_key(end, holders.front());
+  if (holders.empty() && source_.create_nodes) {
+    if (!end.is_open) return {};
+    return bad_input("no {} has the property '{}'. If the ends are new nodes with that key, give {}", end.label, key,
+                     option_with_key(end, key));
+  }
   if (holders.empty()) holders.emplace_back("PROPERTY");
   std::vector<std::string> options;
   options.reserve(holders.size());
@@ -265,8 +271,7 @@ Status EndResolver::check_key(const End& end) {
                      absl::StrJoin(options, " or "));
   return bad_input(
       "the first values of '{}' are not those of {}, but those of {}: give {}. If they are new nodes, write {} and "
-      "give "
-      "--create-nodes",
+      "give --create-nodes",
       end.column, title, key_title({end.label, holders.front()}), absl::StrJoin(options, " or "),
       option_with_key(end, key));
 }

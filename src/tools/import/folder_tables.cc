@@ -5,11 +5,15 @@
 
 #include "tables/bad_input.h"
 #include "tables/in_memory.h"
+#include "tables/key_words.h"
 #include "tables/text_blocks.h"
 #include "tools/import/importer.h"
 
 namespace graft::tools {
 namespace {
+
+constexpr std::string_view kUsualListsOfRows[] = {"data", "rows", "records", "results", "items"};
+constexpr size_t kRowPrefixBytes = 256;
 
 // Returns the empty string if the entry is neither a file with such an extension, nor a folder of such files.
 std::string table_name_of_entry(env::FileSystem& files, const std::string& path, const RE2& table_file) {
@@ -23,8 +27,9 @@ std::string table_name_of_entry(env::FileSystem& files, const std::string& path,
 }
 
 // Settings, mappings and descriptions of the data are JSON too. Those are a single object, or have no row that a graph
-// can hold.
-Status check_is_json_table(env::FileSystem& files, const std::string& path, const ImportSource& defaults) {
+// can hold. Beside tables of other formats, a JSON file has to be a table beyond doubt.
+Status check_is_json_table(env::FileSystem& files, const std::string& path, const std::string& name,
+                           const ImportSource& defaults, bool is_beside_tables) {
   ImportPlan plan;
   GRAFT_TRY(add_table_files(files, {path}, defaults, &plan));
   ImportSource& source = plan.sources.at(0);
@@ -37,7 +42,7 @@ Status check_is_json_table(env::FileSystem& files, const std::string& path, cons
   GRAFT_TRY_ASSIGN(auto block, table->next());
   if (block == nullptr || !source.plain) return bad_input("{} has no rows of a table", first);
   const ImportBatch batch = RowParser(source, first).parse(std::move(block));
-  if (batch.rows.empty())
+  if (batch.rows.empty() || (is_beside_tables && !batch.bad.empty()))
     return bad_input("{}: {}", first, batch.bad.empty() ? "no rows" : batch.bad.begin()->second.reason);
   GRAFT_TRY_ASSIGN(TextBlocks text, TextBlocks::open(files, first, source.text.skip_lines));
   GRAFT_TRY_ASSIGN(const std::string_view start, text.peek());
@@ -45,7 +50,13 @@ Status check_is_json_table(env::FileSystem& files, const std::string& path, cons
   const std::string_view row = batch.rows.front().source;
   if (begin < end && row.starts_with(start.substr(begin, end - begin)))
     return bad_input("{} is a single object", first);
-  return {};
+  if (!is_beside_tables || begin >= end || start[begin] != '{') return {};
+  const size_t first_row = start.find(row.substr(0, kRowPrefixBytes));
+  const auto precedes_rows = [&](std::string_view member) {
+    return start.substr(0, first_row).find(fmt::format("\"{}\"", member)) != std::string_view::npos;
+  };
+  if (first_row == begin || precedes_rows(name) || std::ranges::any_of(kUsualListsOfRows, precedes_rows)) return {};
+  return bad_input("its list of objects is not called '{}', so the file may only describe the data", name);
 }
 
 // The shell of SQLite writes not even a header for a table without rows.
@@ -73,9 +84,14 @@ class FolderTables final : public TableSet {
       else if (name.empty()) json_files.emplace_back(path, json_name);
       else GRAFT_TRY(add_table(files, name, path, defaults));
     }
+    const bool has_tables = !sources_.empty();
     for (const auto& [path, name] : json_files) {
-      const Status is_table = sources_.contains(name) ? bad_input("another file has the table '{}'", name)
-                                                      : check_is_json_table(files, path, defaults);
+      const auto is_namesake = [&own = name](const auto& other) {
+        return is_noun_or_plural(own, other.first) || is_noun_or_plural(other.first, own);
+      };
+      const Status is_table = std::ranges::any_of(sources_, is_namesake)
+                                  ? bad_input("another file has the table '{}'", name)
+                                  : check_is_json_table(files, path, name, defaults, has_tables);
       if (is_table.ok()) GRAFT_TRY(add_table(files, name, path, defaults));
       else schema_.warnings.push_back(fmt::format("{} is left out: {}.", path, is_table.error().message));
     }

@@ -77,10 +77,16 @@ Status Importer::create_schema(const std::vector<std::string>& statements) {
 Status Importer::check_and_store(const ImportPlan& plan, const std::function<Status()>& pass) {
   if (!sink_.online()) return pass();
   check_ = std::make_unique<RowCheck>(*sink_.database(), *linker_);
-  if (!options_.continue_on_error) {  // otherwise the rows that the database refuses are skipped
-    // The user may import without the right to see the schema.
-    if (const auto catalog = sink_.catalog(); catalog.ok()) check_->enforce(*catalog);
+  const auto catalog = sink_.catalog();  // the user may import without the right to see the schema
+  if (!options_.continue_on_error) {
+    if (catalog.ok()) check_->enforce(*catalog);
     for (const PlannedKey& key : plan.keys) check_->enforce(key);
+  } else if (catalog.ok()) {  // the rows that the database refuses are skipped
+    for (const graph::IndexDefinition& index : (*catalog)->indexes()) {
+      if (!index.unique || index.entity != graph::EntityKind::kNode || index.keys.size() != 1) continue;
+      linker_->allow_repetitions(
+          {(*catalog)->label_name(index.labels_or_types.front()), (*catalog)->property_key_name(index.keys.front())});
+    }
   }
   GRAFT_TRY(pass());
   check_ = nullptr;

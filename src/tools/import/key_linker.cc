@@ -70,8 +70,11 @@ Status KeyLinker::add_nodes(const std::vector<SourceKey>& keys, ImportBatch* bat
     }
   }
   GRAFT_TRY(add_nodes_(batch));
-  for (const auto& [index, key, row] : properties)
-    if (row->node != graph::kNoId) GRAFT_TRY(add_unique_key(index->nodes, key, row->node, &index->ids));
+  for (const auto& [index, key, row] : properties) {
+    if (row->node == graph::kNoId) continue;
+    const Status added = add_unique_key(index->nodes, key, row->node, &index->ids);
+    if (!added.ok() && std::ranges::count(constrained_keys_, index->nodes) == 0) return added;
+  }
   size_t offset = 0;
   for (const SourceKey& own : keys) {
     IdSpace& ids = indexes_.at(own.name).ids;

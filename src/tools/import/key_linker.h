@@ -32,6 +32,8 @@ class KeyLinker {
   Index& index(const IndexName& key) { return indexes_[key]; }
   bool has_index(const IndexName& key) const { return indexes_.contains(key); }
   bool has_index_of(const EndNodes& nodes) const;
+  // A constraint will have the rows skipped that repeat this key, so only the first of them is indexed.
+  void allow_repetitions(EndNodes nodes) { constrained_keys_.push_back(std::move(nodes)); }
   const std::set<std::string>& labels_of_files() const { return labels_of_files_; }  // of the nodes that have an id
   // Call expect() for all sources before the first batch, and finish() after each source's last batch.
   void expect(const ImportSource& source);
@@ -77,6 +79,7 @@ class KeyLinker {
   const AddNodes add_nodes_;
   const AddRelationships add_relationships_;
   std::set<std::string> labels_of_files_;
+  std::vector<EndNodes> constrained_keys_;
   std::map<IndexName, Index> indexes_;
   std::map<IndexName, std::deque<Waiting>> waiting_;
   std::map<std::tuple<std::string, std::string, std::string>, Tally> tallies_;  // the parts of a table share a tally

@@ -108,21 +108,21 @@ def test_a_long_write_of_a_restricted_user_commits_beside_writers_of_hidden_data
             auto(driver, "CREATE (:Order {k: 2})")
 
     def too_long_to_repeat(transaction):
-        transaction.run("CREATE (:Note {long: true}) WITH 1 AS one MATCH (n) RETURN count(n.k)").consume()
+        transaction.run("CREATE (:Note {k: 77}) WITH 1 AS one MATCH (n) RETURN count(n.k)").consume()
         transaction.run("CALL apoc.util.sleep(1100)").consume()
 
     with server.driver(("denied", WRITER[1])) as own, concurrent.futures.ThreadPoolExecutor(1) as pool:
         writing = pool.submit(write_hidden_data)
         try:
             if kind == "single statement":
-                auto(own, "MATCH (n) WITH count(n.k) AS c CALL apoc.util.sleep(700) CREATE (:Note {long: true})")
+                auto(own, "MATCH (n) WITH count(n.k) AS c CALL apoc.util.sleep(700) CREATE (:Note {k: 77})")
             else:
                 with own.session() as session:
                     session.execute_write(too_long_to_repeat)
         finally:
             done.set()
         writing.result(30)
-    assert auto(driver, "MATCH (n:Note {long: true}) RETURN count(n)") == [1]
+    assert auto(driver, "MATCH (n:Note {k: 77}) RETURN count(n)") == [1]
 
 
 def test_a_conflict_after_a_pause_names_the_pause_and_the_setting(driver):
