@@ -90,13 +90,16 @@ def test_a_user_holds_up_only_the_writers_of_data_that_the_user_sees(server, dri
 
 
 def test_a_visible_write_waits_although_its_transaction_has_passed_the_holder(server, driver):
-    with driver.session() as session, session.begin_transaction() as transaction:
-        with concurrent.futures.ThreadPoolExecutor(1) as pool:
-            with holding(server, "denied", "MATCH (n) RETURN count(n.k)"):
-                transaction.run("CREATE (:Order {k: 2})").consume()
-                visible = pool.submit(lambda: transaction.run("CREATE (:Note {k: 2})").consume())
-                wait_for(lambda: blocked(driver), "the writer of visible data waits")
-            visible.result(30)
+    with (
+        driver.session() as session,
+        session.begin_transaction() as transaction,
+        concurrent.futures.ThreadPoolExecutor(1) as pool,
+    ):
+        with holding(server, "denied", "MATCH (n) RETURN count(n.k)"):
+            transaction.run("CREATE (:Order {k: 2})").consume()
+            visible = pool.submit(lambda: transaction.run("CREATE (:Note {k: 2})").consume())
+            wait_for(lambda: blocked(driver), "the writer of visible data waits")
+        visible.result(30)
 
 
 @pytest.mark.parametrize("kind", ["single statement", "managed transaction"])

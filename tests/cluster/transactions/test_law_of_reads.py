@@ -19,11 +19,15 @@ CLERK = ("clerk", "long enough")
 
 # The first shop is the smallest, and the shops' ids run against those of their customers.
 SET_UP = [
-    f"UNWIND range({SHOPS - 1}, 0, -1) AS id CREATE (s:Shop {{id: id}}) "
-    f"FOREACH (n IN range(1, {ITEMS}) | CREATE (s)-[:SELLS]->(:Item {{shop: id, n: n, sale: false}}))",
-    f"MATCH (s:Shop) WITH s ORDER BY s.id WITH collect(s) AS shops UNWIND range(0, {CUSTOMERS - 1}) AS id "
-    f"WITH id, shops[CASE WHEN id < 150 THEN 0 ELSE 1 + (id - 150) * {SHOPS - 1} / {CUSTOMERS - 150} END] AS s "
-    "CREATE (:Customer {id: id, credit: 100, active: false})-[:AT]->(s)",
+    (
+        f"UNWIND range({SHOPS - 1}, 0, -1) AS id CREATE (s:Shop {{id: id}}) "
+        f"FOREACH (n IN range(1, {ITEMS}) | CREATE (s)-[:SELLS]->(:Item {{shop: id, n: n, sale: false}}))"
+    ),
+    (
+        f"MATCH (s:Shop) WITH s ORDER BY s.id WITH collect(s) AS shops UNWIND range(0, {CUSTOMERS - 1}) AS id "
+        f"WITH id, shops[CASE WHEN id < 150 THEN 0 ELSE 1 + (id - 150) * {SHOPS - 1} / {CUSTOMERS - 150} END] AS s "
+        "CREATE (:Customer {id: id, credit: 100, active: false})-[:AT]->(s)"
+    ),
     "CREATE (:Report {n: 0}), (:Secret)",
     f"CREATE USER {CLERK[0]} SET PASSWORD '{CLERK[1]}' CHANGE NOT REQUIRED",
     "CREATE ROLE discreet",
