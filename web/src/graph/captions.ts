@@ -88,7 +88,7 @@ export class Captions {
   }
 
   // A caption moves aside if the edge of the view would cut it off while its node is visible.
-  private withinView(caption: Caption, { x, radius }: Disc): Caption {
+  withinView(caption: Caption, { x, radius }: Disc): Caption {
     const { width } = this.view;
     if (x < -radius || x > width + radius) return caption;
     return { ...caption, x: Math.max(caption.half + 2, Math.min(width - caption.half - 2, caption.x)) };

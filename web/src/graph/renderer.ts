@@ -209,9 +209,12 @@ export class GraphRenderer {
     context.lineWidth = 3.5;
     context.strokeStyle = palette.ground;
     const baseline = caption.y + captionSize / 3;
-    context.strokeText(caption.text, caption.x, baseline);
+    // The font may be wider than the estimate by which the caption was placed.
+    const half = context.measureText(caption.text).width / 2;
+    const { x } = this.captionsOfFrame().withinView({ ...caption, half }, discOf(data));
+    context.strokeText(caption.text, x, baseline);
     context.fillStyle = (data as { faded?: boolean }).faded ? fade(palette.ink, palette.ground, 0.45) : palette.ink;
-    context.fillText(caption.text, caption.x, baseline);
+    context.fillText(caption.text, x, baseline);
     context.textAlign = 'start';
   }
 
