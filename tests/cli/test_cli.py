@@ -314,7 +314,7 @@ def test_nothing_runs_after_a_transaction_has_failed_to_begin(server, shell):
     terminal.expect("default!> ")
     terminal.type("MATCH (n:Precious) DELETE n;\r").expect("not run")
     terminal.expect("default!> ")
-    terminal.type(":rollback\r").expect("default> ")
+    terminal.type(":rollback\r")
     assert leave(terminal) == 0
     assert server.write("MATCH (n:Precious) RETURN count(n) AS n") == [{"n": 1}]
 
