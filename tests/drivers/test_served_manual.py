@@ -11,7 +11,7 @@ ARCHIVE = "share/graft/manual.tar"
 
 
 def test_the_build_has_the_manual(standalone):
-    if not (BUILD / "docs").exists():
+    if not (BUILD / "docs").exists():  # a build for development or a sanitizer; `make check` builds the manual
         pytest.skip("this build has no manual: run `make docs`")
     for path, content in {
         "": b"The Graft manual",

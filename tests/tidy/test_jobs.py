@@ -125,9 +125,10 @@ def test_the_summary_names_each_skipped_job_with_its_reason_and_its_command(tmp_
 
 
 def test_only_jobs_with_a_deadline_give_way_to_it(tmp_path):
+    limit = 'jobs.Deadline(time.time() + 1, "the limit")'
     jobs = f"""
-        slow := job("slow", "{STUBBORN}", one, deadline=(limit := jobs.Deadline(time.time() + 1, "the limit"))),
-        job("late", "touch ran", needs=slow, deadline=limit), job("always", "true", one)"""
+        slow := job("slow", "{STUBBORN}", one, deadline={limit}),
+        job("late", "touch ran", needs=slow, deadline=slow.deadline), job("always", "true", one)"""
     code, output, results = finish(start(tmp_path, jobs))
     assert code == 0 and results == {"slow": "skipped", "late": "skipped", "always": "passed", "all": "passed"}
     assert output.count("it could not end within the limit") == 2 and not (tmp_path / "ran").exists()

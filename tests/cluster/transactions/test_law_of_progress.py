@@ -74,7 +74,7 @@ def run_client(target, database, rng):
                     with session.begin_transaction(timeout=120) as transaction:
                         for (text, key), pause in zip(steps, pauses, strict=True):
                             transaction.run(text, key=key).consume()
-                            time.sleep(pause)
+                            time.sleep(pause)  # the application's own work, during which the transaction holds its data
             except (neo4j.exceptions.Neo4jError, neo4j.exceptions.DriverError) as error:
                 failures.append(f"{steps}: {error.__context__ or error}")
                 continue
@@ -133,8 +133,9 @@ def test_transactions_in_one_order_never_fail(cluster, seed):
         stop.set()
     failures = [failure for client in clients for failure in client.result()[1]]
 
-    # The law has two conditions that a stalled machine can break.
-    if (failures or (operator and operator.exception())) and (
+    # The law assumes that only planned handovers change the leader, and that every member is quick enough to move its
+    # transactions. A stalled machine breaks those assumptions, so its failures say nothing about the law.
+    if failures and (
         missed_arrivals(cluster) > missed
         or (operator and operator.exception())
         or cluster.leader().raft_status()["term"] > term + (operator.result() if operator else 0)
