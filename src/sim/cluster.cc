@@ -83,7 +83,7 @@ void SimCluster::watch(int i, uint64_t life) {
     Machine& m = machine(i);
     if (!m.up() || m.lives != life) return;
     const replication::ReplicaStatus status = m.replica->status();
-    if (status.state == ReplicaState::kFailed) {
+    if (status.state == ReplicaState::kFailed && !has_several_histories_) {
       // A member that stops for its disk has not yielded to its copy: it starts again.
       if (m.faults.failed_syncs == 0 && machines_of(m.id) > 1) return retire(i);
       // The member may have been removed since this process yielded to the member's other process.

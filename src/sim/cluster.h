@@ -75,6 +75,9 @@ class SimCluster {
   // Before the first start: no write will wait for another.
   void ignore_reservations() { ignores_reservations_ = true; }
   bool ignores_reservations() const { return ignores_reservations_; }
+  // While the members may have different histories, their states may differ, and a member may stop serving.
+  void set_several_histories(bool several) { has_several_histories_ = several; }
+  bool has_several_histories() const { return has_several_histories_; }
   env::Transport& client_transport() { return client_transport_; }
   // Clients work in bursts, and most faults strike during one: few operations then meet many conflicts and faults.
   Duration until_next_burst() const { return burst_interval_ - scheduler_.now() % burst_interval_; }
@@ -146,6 +149,7 @@ class SimCluster {
   const Duration burst_interval_;
   const double stall_chance_;  // see SimProcess
   bool ignores_reservations_ = false;
+  bool has_several_histories_ = false;
   bool tiny_parts_ = false;
   const std::shared_ptr<SimProcess> clients_;
   SimTransport client_transport_;

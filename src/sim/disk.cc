@@ -264,6 +264,11 @@ void Disk::copy_from(const Disk& other) {
   }
 }
 
+void Disk::clone_from(const Disk& other) {
+  copy_from(other);
+  for (const auto& [path, file] : other.names_) names_[path]->number = file->number;
+}
+
 void Disk::crash(SimRandom& random) {
   std::map<std::string, size_t> kept;  // per directory: how many of its changes made it
   std::map<std::string, size_t> counts;

@@ -84,6 +84,7 @@ class Disk {
   void erase_all();                         // a new disk
   void lose(const std::string& directory);  // recursively and durably, like an operator's mistake
   void copy_from(const Disk& other);        // its files as they are at this moment, durable here
+  void clone_from(const Disk& other);       // likewise, but as a volume's snapshot: the files keep their identities
 
  private:
   struct NameChange {

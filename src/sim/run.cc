@@ -18,6 +18,8 @@
 #include "sim/geography.h"
 #include "sim/workload.h"
 #include "sim/workloads/copies.h"
+#include "sim/checkers/rest.h"
+#include "sim/workloads/rollbacks.h"
 
 namespace graft::sim {
 namespace {
@@ -35,9 +37,9 @@ constexpr Duration kSampleInterval = milliseconds(20);
 
 class Run {
  public:
-  explicit Run(const RunOptions& options)
+  Run(const RunOptions& options, int spares)
       : options_(options),
-        cluster_(options.seed, options.servers, options.servers > 1 ? kSpares : 0, result_.report),
+        cluster_(options.seed, options.servers, spares, result_.report),
         geography_(cluster_, options.seed),
         liveness_(cluster_, options.seed),
         replicas_(cluster_),
@@ -52,6 +54,7 @@ class Run {
     if (come_up()) {
       work();
       heal();
+      check_rest();
       check_liveness();
     }
     env::trace_sink(
@@ -100,7 +103,7 @@ class Run {
   }
 
   void keep_trying(const std::string& statement) {
-    driver_.execute({.queries = {{statement}}}, [this, statement](const Completion& completion) {
+    driver_.execute({.queries = {{statement}}, .sends_bookmark = false}, [this, statement](const Completion& completion) {
       committed_ = completion.outcome == Outcome::kCommitted;
       if (!committed_) cluster_.scheduler().after(milliseconds(50), [this, statement] { keep_trying(statement); });
     });
@@ -137,6 +140,8 @@ class Run {
   void work() {
     if (has_faults()) geography_.apply();
     workload_->start();
+    if (workload_->directs_run())
+      return workload_->direct_run([this](Duration limit, const auto& condition) { return run_until(limit, condition); });
     if (workload_->depends_on_clocks()) faults_.add_clock_jumps();
     if (has_faults()) faults_.start();
     run_until(milliseconds(random_.between(5000, 12000)) + 10 * (geography_.round_trip() + geography_.fsync()), [this] {
@@ -175,6 +180,16 @@ class Run {
     workload_->check_end(graph::GraphView(cluster_.machine(cluster_.leader()).replica->applied().version));
     if (!run_until(kHealTime, [&] { return check_routing(cluster_).ok(); }) && result_.report.ok())
       result_.report.violation("after the faults ended, " + check_routing(cluster_).error().message);
+  }
+
+  void check_rest() {
+    for (const int i : cluster_.up()) {
+      const Machine& m = cluster_.machine(i);
+      std::optional<std::string> surplus;
+      const auto rests = [&] { return !m.member || !m.up() || !(surplus = surplus_of(m)); };
+      if (result_.report.ok() && !run_until(kAuditTime, rests) && result_.report.ok())
+        result_.report.violation(fmt::format("at rest, {} keeps {}", m.host, surplus.value_or("")));
+    }
   }
 
   // Pauses among the faults raise the members' estimates of the round trip, and with them all timeouts. The limit of
@@ -261,9 +276,11 @@ class Run {
 
 }  // namespace
 
-RunResult run_simulation(const RunOptions& options) {
+RunResult run_simulation(RunOptions options) {
   graph::forget_decoded_catalogs();  // what earlier runs have left there would spare this one the reading of some pages
-  RunResult result = Run(options).go();
+  const bool rolls_back = options.workload == "rollbacks";
+  if (rolls_back) options.servers = RollbacksWorkload::voters(options.seed, options.servers);
+  RunResult result = Run(options, options.servers > 1 || rolls_back ? kSpares : 0).go();
   env::trace_sink(nullptr);
   return result;
 }

@@ -29,7 +29,7 @@ struct RunResult {
 
 // One run: the servers start and elect a leader; clients work while faults happen; then the faults end, and the cluster
 // has to heal, serve and agree within a bounded time.
-RunResult run_simulation(const RunOptions& options);
+RunResult run_simulation(RunOptions options);
 
 // The key under which a run counts the writes that took this route.
 std::string route_count_key(std::string_view route);

@@ -18,6 +18,7 @@
 #include "sim/workloads/stored.h"
 #include "sim/workloads/texts.h"
 #include "sim/workloads/unique.h"
+#include "sim/workloads/rollbacks.h"
 
 namespace graft::sim {
 
@@ -90,7 +91,7 @@ std::optional<graph::GraphView> Workload::leaders_view(raft::LogIndex at_least) 
 const std::vector<std::string>& workload_names() {
   static const std::vector<std::string> kNames = {"bank",     "append", "unique",    "schema",   "bulk",   "databases",
                                                   "history",  "busy",   "keys",      "expiry",   "copies", "crossing",
-                                                  "counters", "stored", "handovers", "sessions", "texts"};
+                                                  "counters", "stored", "handovers", "sessions", "texts", "rollbacks"};
   return kNames;
 }
 
@@ -112,6 +113,7 @@ std::unique_ptr<Workload> make_workload(const std::string& name, SimCluster& clu
   if (name == "handovers") return std::make_unique<HandoversWorkload>(cluster, seed);
   if (name == "sessions") return std::make_unique<SessionsWorkload>(cluster, seed);
   if (name == "texts") return std::make_unique<TextsWorkload>(cluster, seed);
+  if (name == "rollbacks") return std::make_unique<RollbacksWorkload>(cluster, seed);
   return nullptr;
 }
 

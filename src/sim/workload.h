@@ -28,6 +28,11 @@ class Workload {
   virtual bool depends_on_clocks() const { return false; }
   // False: the run has no faults, and no slow links or disks.
   virtual bool allows_faults() const { return true; }
+  // Advances the run until the condition holds. False: the time limit has passed, or a violation was found.
+  using RunUntil = std::function<bool(Duration limit, const std::function<bool()>& condition)>;
+  // True: the clients work for as long as direct_run() takes, which injects faults of its own.
+  virtual bool directs_run() const { return false; }
+  virtual void direct_run(RunUntil /*run_until*/) {}
   // Must hold in every version of every replica.
   virtual void inspect(const graph::GraphView& view, const std::string& where) = 0;
   // Statements that read the result, once the members agree. They count as open operations.

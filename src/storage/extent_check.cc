@@ -66,4 +66,6 @@ Status StoreImpl::check_extents(const VersionRef& version) {
 
 Status check_extents(const VersionRef& version) { return StoreImpl::check_extents(version); }
 
+uint64_t count_pinned_versions(const VersionRef& version) { return StoreImpl::count_pinned_versions(version); }
+
 }  // namespace graft::storage

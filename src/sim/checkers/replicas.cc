@@ -23,6 +23,7 @@ void read_label_bitmaps(const graph::GraphView& view) {
 
 void ReplicaChecker::compare(const std::string& host, const replication::Position& position,
                              const graph::StateSums& sums) {
+  if (cluster_.has_several_histories()) return seen_.clear();
   auto [it, first] = seen_.emplace(std::pair(position.epoch, position.index), Seen{sums, host});
   if (first || it->second.sums == sums) return;
   cluster_.report().violation(fmt::format("state sums differ at log index {}: {} has {}, {} has {}", position.index,
