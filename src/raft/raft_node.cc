@@ -347,7 +347,7 @@ Result<MessageInfo> inspect_message(std::string_view message) {
   if (parsed == nullptr) return Error{ErrorCode::kInvalidArgument, error.text};
   graft_message_info info;
   graft_message_inspect(parsed, &info);
-  MessageInfo out{.from = info.from, .to = info.to, .term = info.term};
+  MessageInfo out{.from = info.from, .to = info.to, .term = info.term, .is_from_leader = info.is_from_leader != 0};
   if (info.is_snapshot) out.snapshot = descriptor_of(info.snapshot);
   graft_message_destroy(parsed);
   return out;

@@ -27,8 +27,10 @@ struct LogEntry {
   LogIndex index = 0;
   Term term = 0;
   EntryKind kind = EntryKind::kNormal;
-  std::string data;     // kConfigurationChange: the crate's encoding
-  std::string context;  // kConfigurationChange: the proposer's bytes (our member record)
+  std::string data;  // kConfigurationChange: the crate's encoding
+  // kConfigurationChange: the proposer's bytes (our member record). In the first entry of a term: the leader's
+  // RaftOptions::random_seed, as 8 bytes in little-endian order.
+  std::string context;
 };
 
 struct HardState {
@@ -69,6 +71,7 @@ struct MessageInfo {
   MemberId from = 0;
   MemberId to = 0;
   Term term = 0;
+  bool is_from_leader = false;                 // of a kind that only leaders send
   std::optional<SnapshotDescriptor> snapshot;  // if the message offers one
 };
 // kInvalidArgument: not a Raft message.

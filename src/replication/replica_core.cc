@@ -111,17 +111,26 @@ Status ReplicaCore::start_peers() {
   for (auto& store : std::exchange(inheritance_.stores, {})) snapshots_->retire(std::move(store));
   starts_ = std::make_unique<PeerStarts>(options_.self.id, fs_, files_->directory() + "/peers", *reports_, clock_, raft,
                                          role(roles_.background), [this](Error error) { fail(std::move(error)); });
-  reinstatement_answers_ = std::make_unique<ReinstatementAnswers>(
-      board_, *directory_, *starts_, *peers_,
-      [this](ReinstateAnswer* answer) {
-        const std::optional<Promises> promises = running_ ? running_->promises() : files_->promises();
-        answer->promises = promises.value_or(Promises{});
-        // Such an answer also vouches for the list of voters, which a healing member has lost.
-        if (promises && !files_->healing()) answer->kind = ReinstateAnswer::Kind::kPromises;
-        else answer->waits_too = reinstater_ && !running_;
-      },
-      raft, role(roles_.log));
+  reinstatement_answers_ = std::make_unique<ReinstatementAnswers>(board_, *directory_, *starts_, *peers_,
+                                                                  std::bind_front(&ReplicaCore::tell_promises, this),
+                                                                  raft, role(roles_.log));
   return {};
+}
+
+void ReplicaCore::tell_promises(const LogHistory& asker, ReinstateAnswer* answer) {
+  const std::optional<LogHistory> history = running_ ? running_->history() : files_->history();
+  if (board_.problems().has(ProblemKind::kLostWrites) || (history && history->contradicts(asker))) {
+    // This member cannot lead the asker, so its log and its list of members must not keep others from leading.
+    answer->kind = ReinstateAnswer::Kind::kPromises;
+    answer->applied = 0;
+    answer->promises.term = files_->promises().value_or(Promises{}).term;
+    return;
+  }
+  const std::optional<Promises> promises = running_ ? running_->promises() : files_->promises();
+  answer->promises = promises.value_or(Promises{});
+  // Such an answer also vouches for the list of voters, which a healing member has lost.
+  if (promises && !files_->healing()) answer->kind = ReinstateAnswer::Kind::kPromises;
+  else answer->waits_too = reinstater_ && !running_;
 }
 
 Status ReplicaCore::reinstate_if_needed() {
@@ -145,9 +154,10 @@ Status ReplicaCore::reinstate_if_needed() {
 
 void ReplicaCore::ask_promises(Reinstatement reinstatement) {
   board_.set_waiting(ReplicaState::kHealing, "this node asks the others what it has promised: " + files_->doubt());
-  reinstater_ =
-      std::make_unique<Reinstater>(*directory_, files_->start_number(), files_->doubt(), std::move(reinstatement),
-                                   board_, *peers_, *this, clock_, role(roles_.raft));
+  ReinstateRequest request{
+      .self = directory_->self(), .start = files_->start_number(), .history = files_->history().value_or(LogHistory())};
+  reinstater_ = std::make_unique<Reinstater>(*directory_, std::move(request), files_->doubt(), std::move(reinstatement),
+                                             board_, *peers_, *this, clock_, role(roles_.raft));
   role(roles_.raft).post([this] { reinstater_->run(); });
   expire_while_starting();
 }
@@ -257,6 +267,7 @@ Status ReplicaCore::start_member() {
                               *snapshots_,
                               *monitor_};
   running_ = std::make_unique<RunningMember>(context, point, *this);
+  if (const std::string cause = files_->divergence(); !cause.empty()) halt_diverged(cause);
   if (!files_->healing()) published_ = running_.get();
   role(roles_.raft).post([this, history = files_->start_history()] { peers_->set_history(history); });
   running_->start();
@@ -368,7 +379,10 @@ std::string ReplicaCore::offered_fence() const {
   return version ? graph::GraphView(version).system_record(kFenceCertificateKey) : std::string();
 }
 
-void ReplicaCore::on_peer_connected(raft::MemberId id) { contested_since_.erase(id); }
+void ReplicaCore::on_peer_connected(raft::MemberId id) {
+  contested_since_.erase(id);
+  if (running_) running_->on_connected(id);
+}
 
 void ReplicaCore::on_peer_unreachable(raft::MemberId id, Direction direction, const Error& reason) {
   board_.on_connection_failed(id, direction, fence_->explain_absence(id, env::printable(reason.message)));
@@ -537,6 +551,23 @@ void ReplicaCore::fail_log(Error error) {
 void ReplicaCore::halt(ReplicaState state, const std::string& reason) {
   GRAFT_CHECK(role(roles_.raft).is_current());
   if (board_.halt(state, reason) && running_) running_->halt(reason);
+}
+
+// The file keeps a restarted member from serving its history until it meets the leader again, and from being elected.
+void ReplicaCore::on_diverged(const std::string& cause) {
+  if (board_.halted()) return;
+  halt_diverged(cause);
+  role(roles_.background).post([this, cause] {
+    if (const Status stored = files_->store_divergence(cause); !stored.ok())
+      env::trace(env::TraceLevel::kWarning, "replica", "the divergence is not stored: {}", stored.error().message);
+  });
+}
+
+// Any role, because a member that starts must not serve for a moment.
+void ReplicaCore::halt_diverged(const std::string& cause) {
+  board_.problems().raise(ProblemKind::kLostWrites, cause, {}, std::to_string(options_.self.id));
+  const std::string reason = board_.problems().check(ProblemKind::kLostWrites).error().message;
+  if (board_.halt(ReplicaState::kFailed, reason)) role(roles_.raft).post([this, reason] { running_->halt(reason); });
 }
 
 // Everything stops; once no role works on the files any more, another core takes over, which finds the note.

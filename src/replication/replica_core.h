@@ -91,6 +91,7 @@ class ReplicaCore final : public std::enable_shared_from_this<ReplicaCore>,
   void fail(Error error) override;
   void fail_log(Error error) override;
   Status on_pages_received() override;
+  void on_diverged(const std::string& cause) override;
   bool heal_state(const Error& error) override { return heal(error, Damage::kState); }
 
   env::RoleHandle role(env::TaskRunner& runner) { return env::RoleHandle(runner, weak_from_this()); }
@@ -105,6 +106,7 @@ class ReplicaCore final : public std::enable_shared_from_this<ReplicaCore>,
   Status obtain_state();
   void ask_peers();
   void ask_promises(Reinstatement reinstatement);
+  void tell_promises(const LogHistory& asker, ReinstateAnswer* answer);
   Status begin_healing();
   void answer_heal(const Member& from, std::string_view request, Respond respond);
   void store_members();
@@ -112,6 +114,7 @@ class ReplicaCore final : public std::enable_shared_from_this<ReplicaCore>,
   Status start_member();
   // Stops serving.
   void halt(ReplicaState state, const std::string& reason);
+  void halt_diverged(const std::string& cause);
   bool heal(const Error& error, Damage damage);
   // Other members know a newer state of this member than its files hold.
   void on_outdated(const std::string& reason) override;

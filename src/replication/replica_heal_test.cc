@@ -390,7 +390,7 @@ TEST_F(OutvotedLeaderTest, AnIdleClusterHealsWhenADoubtEndsAfterTheLastReport) {
 // The parameter is the number of later writes, which make the new leader's log shorter or longer than the former one's.
 class LostWritesTest : public HealTest, public ::testing::WithParamInterface<int> {};
 
-TEST_P(LostWritesTest, AMemberWithOtherCommittedEntriesSaysSoAndHeals) {
+TEST_P(LostWritesTest, AMemberWithOtherCommittedEntriesSaysSoAndKeepsThem) {
   start_three();
   TestNode &behind = stopped_follower(), &former = leader();
   TestNode& forgetful = node(6 - behind.id() - former.id() - 1);
@@ -408,8 +408,9 @@ TEST_P(LostWritesTest, AMemberWithOtherCommittedEntriesSaysSoAndHeals) {
   ASSERT_TRUE(behind.start().ok() && forgetful.start().ok());
   write(GetParam());
   ASSERT_TRUE(former.start().ok());
-  EXPECT_TRUE(eventually([&] { return exists(path(former, "damaged-1")); })) << describe_all();
-  EXPECT_TRUE(all_equal()) << describe_all();
+  EXPECT_TRUE(eventually([&] { return exists(path(former, "diverged")); })) << describe_all();
+  EXPECT_EQ(former.replica().status().state, ReplicaState::kFailed);
+  EXPECT_FALSE(exists(path(former, "damaged-1")));
   const auto names_them = [&](const Problem& p) {
     return p.cause.find(std::to_string(kept + 1) + " to ") != p.cause.npos;
   };

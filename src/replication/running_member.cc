@@ -120,8 +120,7 @@ void RunningMember::start() {
   const AppliedPoint point = chain_.applied();
   publish_applied(point);
   raft::Configuration configuration = configuration_of(members_of(graph::GraphView(point.version)));
-  context_.raft.post([this, index = point.index, term = point.term, configuration = std::move(configuration)] {
-    lost_writes_.on_applied({term, index});
+  context_.raft.post([this, index = point.index, configuration = std::move(configuration)] {
     Status started = context_.files.healing() ? driver_.start_without_pages() : driver_.start(index, configuration);
     if (!started.ok()) return host_.fail_log(std::move(started).error());
     context_.directory.update();
@@ -173,7 +172,7 @@ void RunningMember::publish_applied(const AppliedPoint& point) {
 void RunningMember::on_applied(const AppliedPoint& point, std::vector<AppliedChange> changes) {
   GRAFT_CHECK(context_.apply.is_current());
   std::shared_ptr<Leadership> leadership = chain_.leadership();
-  const bool begins_to_lead = leadership && leadership != last_leadership_;
+  const bool begins_to_lead = leadership && leadership != last_leadership_.lock();
   if (begins_to_lead) transfer_.on_leadership(point);
   publish_applied(point);
   if (begins_to_lead) {
@@ -205,7 +204,6 @@ void RunningMember::report_applied() {
   driver_.applied(news.index, std::move(news.changes));
   context_.monitor.on_applied(news.term, news.index);
   doubts_.report_applied(news.index);
-  lost_writes_.on_applied({news.term, news.index});
 }
 
 void RunningMember::outgrow_forgotten(raft::Term applied) {
@@ -263,7 +261,7 @@ void RunningMember::on_raft_state(const RaftState& state) {
     context_.options.metrics->elections.Increment();
   context_.monitor.on_raft_state(state.term, state.leader);
   transfer_.on_raft_state();
-  lost_writes_.on_leader(state.leader);
+  histories_.on_raft_state();
   if (state.leader != 0 && context_.options.on_new_leader) context_.options.on_new_leader();
   if (state.role == raft::Role::kLeader) {
     context_.apply.post([this] { applier_.poke(); });
@@ -316,6 +314,9 @@ void RunningMember::poll_background() {
     measure();
     eraser_.poll();
     size_counter_.poll(chain_.store());
+    // While commits are in flight, a transaction may begin on a version before them, and the lane does this itself.
+    if (const std::shared_ptr<Leadership> leadership = chain_.leadership(); leadership && chain_.drained())
+      leadership->recent_writes.forget_unneeded(context_.clock.monotonic());
   });
 }
 
@@ -373,13 +374,12 @@ void RunningMember::compact_log(raft::LogIndex durable) {
 // ---- other members
 
 void RunningMember::on_message(raft::MemberId from, const std::string& message) {
-  if (!driver_.running()) return;
+  if (!histories_.admits(from, message) || !driver_.running()) return;
   if (message.size() <= kMaxSmallMessage) {  // votes, acknowledgements, heartbeats, offers of a snapshot
     const Result<raft::MessageInfo> info = raft::inspect_message(message);
     if (!info.ok() || info->from != from || take_snapshot_offer(from, *info)) return;
     if (info->term >= driver_.state().term) detect_lost_entries(from, raft::heartbeat_commit(message));
   }
-  lost_writes_.on_message(message);
   driver_.step(message);
 }
 
@@ -428,7 +428,7 @@ void RunningMember::on_room_report(raft::MemberId from, const std::string& bytes
 bool RunningMember::suspend_for_snapshot(const storage::CheckpointMeta& snapshot) {
   const bool useful = context_.files.healing() ? snapshot.applied_index + 1 >= context_.files.log().first_index()
                                                : snapshot.applied_index > driver_.status().commit;
-  if (!useful) return false;
+  if (!useful || !histories_.admits_snapshot(snapshot)) return false;
   driver_.suspend();
   return true;
 }
@@ -451,6 +451,7 @@ void RunningMember::install_snapshot(std::shared_ptr<storage::Store> store, std:
       driver_.restart_from_snapshot(index, term, configuration, [this, index, term, done](Status restarted) {
         // Not before the log covers the snapshot: the log is all that remains if the pages are lost.
         if (restarted.ok() && driver_.running()) outgrow_forgotten(term);
+        histories_.on_snapshot_installed();
         report_applied();  // what is older than the snapshot must not be reported after it
         doubts_.report_applied(index);
         done(std::move(restarted));

@@ -23,7 +23,7 @@
 #include "replication/recovery/doubts.h"
 #include "replication/recovery/file_eraser.h"
 #include "replication/recovery/heal_offers.h"
-#include "replication/recovery/lost_writes.h"
+#include "replication/recovery/history_comparison.h"
 #include "replication/recovery/member_files.h"
 #include "replication/recovery/nearest_source.h"
 #include "replication/recovery/scrubber.h"
@@ -60,6 +60,8 @@ class MemberHost {  // called on the raft role
   virtual bool heal_state(const Error& error) = 0;
   // The member has forgotten a promise, and has to be reinstated.
   virtual void on_outdated(const std::string& reason) = 0;
+  // The leader lacks entries that are committed here. The member stops serving until an operator decides.
+  virtual void on_diverged(const std::string& cause) = 0;
 };
 
 class RunningMember final : public ApplierHost, public RaftDriverHost, public SnapshotHost {
@@ -78,12 +80,14 @@ class RunningMember final : public ApplierHost, public RaftDriverHost, public Sn
 
   // ---- from other members; raft role
   void on_message(raft::MemberId from, const std::string& message);
+  void on_connected(raft::MemberId id) { histories_.on_connected(id); }
   void on_unreachable(raft::MemberId id) { driver_.report_unreachable(id); }
   void on_process_gone(raft::MemberId id);  // the member's connections have ended, and a new one has failed
   void on_congested(raft::MemberId id, bool congested) { driver_.set_window(id, congested ? 0 : RaftDriver::kWindow); }
   void on_snapshot_finished(raft::MemberId to, bool ok) { driver_.report_snapshot(to, ok); }
   void on_room_report(raft::MemberId from, const std::string& bytes);
   std::optional<Promises> promises() const { return driver_.promises(); }
+  std::optional<LogHistory> history() const { return histories_.own(); }
   void answer_heal(const Member& from, std::string_view request, Respond respond) {
     heal_offers_.answer(from, request, std::move(respond));
   }
@@ -116,9 +120,10 @@ class RunningMember final : public ApplierHost, public RaftDriverHost, public Sn
 
   void on_raft_state(const RaftState& state) override;
   void on_tick(const raft::RaftStatus& status) override;
+  void before_send(std::vector<raft::OutgoingMessage>* messages) override { histories_.announce(messages); }
   void on_log_failed(Error error) override { host_.fail_log(std::move(error)); }
   std::optional<raft::SnapshotDescriptor> offer_snapshot(raft::LogIndex at_least, raft::MemberId to) override {
-    return context_.snapshots.offer(to, at_least, chain_.standing());
+    return context_.snapshots.offer(to, at_least, chain_);
   }
 
   bool suspend_for_snapshot(const storage::CheckpointMeta& snapshot) override;
@@ -173,9 +178,8 @@ class RunningMember final : public ApplierHost, public RaftDriverHost, public Sn
   ProgressWatch progress_{context_.board, admission_, context_.clock};
   OutcomeInquiry outcomes_;
   Doubts doubts_;
-  LostWrites lost_writes_{driver_, context_.board, context_.clock, context_.raft, [this](const Error& error) {
-                            if (!host_.heal_state(error)) host_.fail({ErrorCode::kUnavailable, error.message});
-                          }};
+  HistoryComparison histories_{self_,   chain_,         context_.files.log(),
+                               driver_, context_.clock, std::bind_front(&MemberHost::on_diverged, &host_)};
   HealOffers heal_offers_;
   NearestSource snapshot_source_;
   ClientWork clients_;
@@ -188,7 +192,7 @@ class RunningMember final : public ApplierHost, public RaftDriverHost, public Sn
   Mutex unreported_mutex_;
   AppliedNews unreported_ ABSL_GUARDED_BY(unreported_mutex_);
 
-  std::shared_ptr<Leadership> last_leadership_;  // apply role
+  std::weak_ptr<Leadership> last_leadership_;  // apply role
   // raft role
   uint64_t ticks_ = 0;
   raft::Term last_election_ = 0;  // last term that produced a leader

@@ -36,16 +36,15 @@ void Bytes::resize(uint64_t size) {
 }
 
 const char* Bytes::map(uint64_t reserve) {
-  if (region_ == nullptr) {
-    void* address =
-        ::mmap(nullptr, reserve, PROT_READ | PROT_WRITE, MAP_PRIVATE | MAP_ANONYMOUS | MAP_NORESERVE, -1, 0);
-    if (address == MAP_FAILED) return nullptr;
-    region_ = static_cast<char*>(address);
-    reserved_ = reserve;
-    std::memcpy(region_, heap_.data(), size_);
-    heap_ = std::string();
-  }
-  GRAFT_CHECK(reserve <= reserved_);
+  if (reserve <= reserved_) return region_;
+  void* address = ::mmap(nullptr, reserve, PROT_READ | PROT_WRITE, MAP_PRIVATE | MAP_ANONYMOUS | MAP_NORESERVE, -1, 0);
+  if (address == MAP_FAILED) return nullptr;
+  std::memcpy(address, data(), size_);
+  // Servers always ask for the same size. Only a tool asks for more, on a machine that is down.
+  if (region_ != nullptr) ::munmap(region_, reserved_);
+  region_ = static_cast<char*>(address);
+  reserved_ = reserve;
+  heap_ = std::string();
   return region_;
 }
 

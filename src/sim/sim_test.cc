@@ -16,6 +16,7 @@
 #include "sim/workloads/expiry.h"
 #include "sim/workloads/handovers.h"
 #include "sim/workloads/keys.h"
+#include "sim/workloads/rollbacks.h"
 #include "sim/workloads/texts.h"
 
 namespace graft::sim {
@@ -58,9 +59,10 @@ TEST(AllWorkloads, HoldUnderFaultsAndTakeEveryRouteOfAWrite) {
   }
   for (const std::string_view rule : replication::kContentionRuleNames)
     EXPECT_GT(total.counted("rule " + std::string(rule)), 0u) << rule;
-  for (const char* what : {KeysWorkload::kDropped, ExpiryWorkload::kExpired, ExpiryWorkload::kHubExpired,
-                           CrossingWorkload::kFailuresCompared, HandoversWorkload::kHandovers,
-                           TextsWorkload::kCompressed, TextsWorkload::kDivided, TextsWorkload::kRepacked})
+  for (const char* what :
+       {KeysWorkload::kDropped, ExpiryWorkload::kExpired, ExpiryWorkload::kHubExpired,
+        CrossingWorkload::kFailuresCompared, HandoversWorkload::kHandovers, TextsWorkload::kCompressed,
+        TextsWorkload::kDivided, TextsWorkload::kRepacked, RollbacksWorkload::kRecovered})
     EXPECT_GT(total.counted(what), 0u) << what;
 }
 

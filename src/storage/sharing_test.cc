@@ -269,6 +269,19 @@ TEST_F(SharedStore, CompactionKeepsTheSharing) {
   EXPECT_EQ(read_roots(store_->applied()), before);
 }
 
+// A store that a snapshot has replaced is closed as soon as nobody pins it.
+TEST_F(SharedStore, UnfinishedDeadlistsDoNotCountAsPins) {
+  for (RootNo root = 1; root <= 2; ++root) {
+    auto fork = store_->fork(store_->head());
+    erase_root(*fork, root);
+    apply_fork(*store_, std::move(fork));
+    EXPECT_EQ(store_->stats().pins, 0u);
+    const VersionRef reader = store_->applied();
+    EXPECT_EQ(store_->stats().pins, 1u);
+  }
+  EXPECT_TRUE(store_->collect_garbage(1)) << "the deadlists were to be unfinished";
+}
+
 // The deadlists are too long to process in one step, so later versions drop the same pages in the meantime.
 TEST_F(SharedStore, DeadlistsThatLagFreeEachPageOnce) {
   const auto commit = [&](const auto& change) {

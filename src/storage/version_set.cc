@@ -185,12 +185,12 @@ void VersionSet::advance() {
   // As much as the version itself has replaced, so that the work cannot pile up. Whole trees are left to collect().
   size_t budget = giver->given_up.size();
   auto deadlist = std::make_unique<Deadlist>(file_, *giver);
-  if (work_off(*deadlist, &budget)) return;
+  if (work_off(*deadlist, &budget)) return unpin(giver);
   std::lock_guard lock(mutex_);
   deadlists_.push_back(std::move(deadlist));
 }
 
-// True: it is done, and its version is unpinned.
+// True: it is done, and the caller unpins its version.
 bool VersionSet::work_off(Deadlist& deadlist, size_t* budget) {
   std::vector<Retired> unheld, free;
   const bool done = deadlist.step(budget, &unheld);
@@ -199,7 +199,6 @@ bool VersionSet::work_off(Deadlist& deadlist, size_t* budget) {
     for (const Retired& r : unheld) attach_or_free(deadlist.version().older, r, &free);
   }
   release_all(free);
-  if (done) unpin(&deadlist.version());
   return done;
 }
 
@@ -220,6 +219,7 @@ bool VersionSet::collect_deadlists(size_t* budget) {
     const std::unique_ptr<Deadlist> ended = std::move(deadlists_.front());
     deadlists_.pop_front();
     lock.unlock();
+    unpin(&ended->version());  // not earlier: pin_count() looks at the versions of all listed deadlists
   }
 }
 
@@ -360,8 +360,12 @@ uint64_t VersionSet::retained_bytes() const {
 
 uint64_t VersionSet::pin_count() const {
   std::lock_guard lock(mutex_);
-  uint64_t held = existing_ - 1 - chain_.size() + (applied_->pins.load(std::memory_order_relaxed) > 1);
+  const bool has_deadlist = !deadlists_.empty() && &deadlists_.back()->version() == applied_;
+  const uint64_t own_pins_of_applied = has_deadlist ? 2 : 1;
+  uint64_t held =
+      existing_ - 1 - chain_.size() + (applied_->pins.load(std::memory_order_relaxed) > own_pins_of_applied);
   for (const Version* v : chain_) held += v->pins.load(std::memory_order_relaxed) > 1;
+  for (const auto& deadlist : deadlists_) held -= deadlist->version().pins.load(std::memory_order_relaxed) == 1;
   return held;
 }
 

@@ -127,6 +127,7 @@ typedef struct graft_progress {
 
 typedef struct graft_message_info {
   uint64_t from, to, term;
+  int32_t is_from_leader;        // of a kind that only leaders send
   int32_t asks_for_vote;         // or for a pre-vote
   uint64_t log_term, log_index;  // if so: the end of the candidate's log
   int32_t is_snapshot;

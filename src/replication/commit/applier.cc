@@ -185,7 +185,8 @@ Status Applier::apply(const raft::LogEntry& entry) {
   bool is_change = entry.kind == raft::EntryKind::kConfigurationChange;
   const std::string& bytes = is_change ? entry.context : entry.data;
   bool took_effect = false;
-  if (!bytes.empty()) GRAFT_TRY(apply_envelope(entry, bytes, &took_effect));
+  if (bytes.empty()) chain_.begin_term(TermStart::of(entry));
+  else GRAFT_TRY(apply_envelope(entry, bytes, &took_effect));
   if (is_change) changes_.push_back(AppliedChange{entry, !took_effect});
   return {};
 }

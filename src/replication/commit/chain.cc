@@ -36,6 +36,7 @@ Chain::Chain(std::shared_ptr<storage::Store> store, AppliedPoint applied, const 
       write_sets_(std::move(write_sets)),
       store_(std::move(store)),
       applied_(std::move(applied)),
+      terms_(terms_of_checkpoint(store_->durable_meta())),
       replay_mark_(applied_.mark) {}
 
 Chain::~Chain() = default;
@@ -54,6 +55,15 @@ AppliedPoint Chain::applied() const {
 std::shared_ptr<storage::Store> Chain::store() const {
   MutexLock lock(mutex_);
   return store_;
+}
+
+TermHistory Chain::terms() const {
+  MutexLock lock(mutex_);
+  return terms_;
+}
+
+storage::CheckpointMeta Chain::checkpoint_meta(const AppliedPoint& point) const {
+  return {point.index, point.term, encode_checkpoint_extra(point.mark, terms().up_to(point.index))};
 }
 
 Chain::Standing Chain::standing() const {
@@ -331,6 +341,11 @@ bool Chain::is_current(uint64_t generation) const {
   return generation == generation_;
 }
 
+void Chain::begin_term(const TermStart& start) {
+  MutexLock lock(mutex_);
+  terms_.add(start);
+}
+
 Chain::Verdict Chain::judge(raft::LogIndex index, raft::Term term, const Envelope& envelope) {
   MutexLock lock(mutex_);
   GRAFT_CHECK(index > applied_.index);
@@ -413,6 +428,7 @@ bool Chain::try_open() {
 }
 
 void Chain::replace_store(std::shared_ptr<storage::Store> store, AppliedPoint applied) {
+  TermHistory terms = terms_of_checkpoint(store->durable_meta());
   Calls calls;
   {
     MutexLock lock(mutex_);
@@ -421,6 +437,7 @@ void Chain::replace_store(std::shared_ptr<storage::Store> store, AppliedPoint ap
     GRAFT_CHECK(applied.index >= applied_.index);
     store_ = std::move(store);
     applied_ = std::move(applied);
+    terms_ = std::move(terms);
     replay_mark_ = applied_.mark;
     replaying_ = false;
     // Items of the mark's own term up to its number are ancestors of what the snapshot holds: they took effect.

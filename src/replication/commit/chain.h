@@ -82,6 +82,9 @@ class Chain {
   // ---- any role
   AppliedPoint applied() const;
   std::shared_ptr<storage::Store> store() const;
+  TermHistory terms() const;  // of the applied entries, and perhaps of those that are being applied
+  // The metadata of a checkpoint or a snapshot of that point.
+  storage::CheckpointMeta checkpoint_meta(const AppliedPoint& point) const;
   // A consistent view of the store, applied point and leadership (null while closed). Each may be replaced at any time.
   struct Standing {
     std::shared_ptr<storage::Store> store;
@@ -159,6 +162,7 @@ class Chain {
   bool is_current(uint64_t generation) const;
 
   // ---- apply role
+  void begin_term(const TermStart& start);  // the first entry of a term is being applied
   enum class Verdict { kAdvanced, kReplay, kNoOp };
   // Classifies a committed entry. kAdvanced: its version is `applied` now. kReplay: the caller replays it on a fork of
   // `applied` and seals that.
@@ -210,6 +214,7 @@ class Chain {
   mutable Mutex mutex_;
   std::shared_ptr<storage::Store> store_ ABSL_GUARDED_BY(mutex_);
   AppliedPoint applied_ ABSL_GUARDED_BY(mutex_);
+  TermHistory terms_ ABSL_GUARDED_BY(mutex_);
   ChainMark replay_mark_ ABSL_GUARDED_BY(mutex_);       // applied_.mark, or further while a replay is not sealed
   raft::Term leader_term_ ABSL_GUARDED_BY(mutex_) = 0;  // 0: not leader
   std::shared_ptr<Leadership> leadership_ ABSL_GUARDED_BY(mutex_);

@@ -37,26 +37,36 @@ void read_changes(ByteReader* reader, Envelope* envelope, ChangeSets* change_set
   }
 }
 
+ChainMark read_checkpoint_mark(ByteReader* reader) {
+  if (reader->u8() != 1) reader->fail();
+  return {reader->varint(), reader->varint()};
+}
+
 }  // namespace
 
-std::string encode_checkpoint_extra(const ChainMark& mark) {
+std::string encode_checkpoint_extra(const ChainMark& mark, const TermHistory& terms) {
   std::string out;
   ByteWriter writer(&out);
   writer.u8(1);
   writer.varint(mark.term);
   writer.varint(mark.number);
+  terms.write(&writer);  // earlier releases ignore the rest, so the terms need no new format
   return out;
 }
 
 Result<ChainMark> decode_checkpoint_extra(std::string_view bytes) {
   ByteReader reader(bytes);
-  uint8_t format = reader.u8();
-  ChainMark mark;
-  mark.term = reader.varint();
-  mark.number = reader.varint();
-  if (!reader.ok() || format != 1)
-    return Error{ErrorCode::kCorruption, "a checkpoint's description of the chain is malformed"};
+  const ChainMark mark = read_checkpoint_mark(&reader);
+  if (!reader.ok()) return Error{ErrorCode::kCorruption, "a checkpoint's description of the chain is malformed"};
   return mark;
+}
+
+TermHistory terms_of_checkpoint(const storage::CheckpointMeta& meta) {
+  ByteReader reader(meta.extra);
+  read_checkpoint_mark(&reader);
+  TermHistory terms = TermHistory::read(&reader);
+  terms.add({meta.applied_term, meta.applied_index});
+  return terms;
 }
 
 FormatVersion format_of_envelope(std::string_view bytes) {

@@ -11,7 +11,9 @@
 #include "base/result.h"
 #include "graph/value/ids.h"
 #include "raft/raft_node.h"
+#include "replication/commit/term_history.h"
 #include "replication/members/format.h"
+#include "storage/store.h"
 
 namespace graft::replication {
 
@@ -23,8 +25,10 @@ struct ChainMark {
 };
 
 // Metadata stored with the pages in checkpoints and snapshots: storage::CheckpointMeta::extra.
-std::string encode_checkpoint_extra(const ChainMark& mark);
+std::string encode_checkpoint_extra(const ChainMark& mark, const TermHistory& terms = {});
 Result<ChainMark> decode_checkpoint_extra(std::string_view bytes);
+// A checkpoint of a release before 0.9.0 knows only the term of its last entry.
+TermHistory terms_of_checkpoint(const storage::CheckpointMeta& meta);
 
 enum class PayloadKind : uint8_t { kChanges = 1, kSums = 2 };
 

@@ -263,7 +263,7 @@ void Lane::run_batch(bool dispatched) {
     case Chain::Gate::kStarting:  // the lane is kicked when the chain opens or has room again
     case Chain::Gate::kFull: return;
   }
-  if (leadership_ != batch.leadership) {
+  if (leadership_.lock() != batch.leadership) {
     leadership_ = batch.leadership;
     admission_.forget_sizes();
     clock_compared_ = {};

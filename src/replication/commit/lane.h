@@ -176,7 +176,7 @@ class Lane {
   uint64_t last_time_us_ = 0;                         // of the newest batch or entry; never decreases
   env::Duration clock_error_{0}, clock_compared_{0};  // the second by the wall clock, so that a jump is noticed
   storage::VersionNo last_sums_ = 0;                  // version whose sums were proposed last
-  std::shared_ptr<Leadership> leadership_;            // that admission_ belongs to
+  std::weak_ptr<Leadership> leadership_;              // that admission_ belongs to
   CommitAdmission admission_;
   HistoryOptionsCache history_options_;
   graph::CommitHeader header_;  // of the current job

@@ -15,6 +15,16 @@ void RecentWrites::seal_batch(storage::VersionNo version, env::Duration now) {
     sealed_.push_back(Sealed{version, now, std::move(commit)});
   }
   batch_.clear();
+  forget_locked(now, bytes);
+}
+
+void RecentWrites::forget_unneeded(env::Duration now) {
+  MutexLock lock(mutex_);
+  forget_locked(now, memory_.bytes());
+}
+
+// `bytes` is the memory of all sealed write sets.
+void RecentWrites::forget_locked(env::Duration now, uint64_t bytes) {
   const storage::VersionNo oldest_base = forks_.oldest_base();
   const auto unneeded = [&](const Sealed& sealed) {
     return now - sealed.at > kAlwaysKept && sealed.version <= oldest_base;

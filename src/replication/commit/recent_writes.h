@@ -16,7 +16,7 @@
 namespace graft::replication {
 
 // Recent write sets, against which the read sets of committing transactions are validated. One per leadership.
-// Only the lane changes it; any thread may validate.
+// Only the lane adds to it; any thread may validate.
 class RecentWrites {
  public:
   static constexpr env::Duration kAlwaysKept = std::chrono::seconds(5);  // for forks that are about to begin
@@ -36,6 +36,7 @@ class RecentWrites {
     batch_.clear();
   }
   void seal_batch(storage::VersionNo version, env::Duration now);
+  void forget_unneeded(env::Duration now);  // frees the write sets that no transaction can conflict with any more
 
   // kConflict: something in the read set, read from version `base`, has been written since. Databases share
   // only the system records.
@@ -55,6 +56,8 @@ class RecentWrites {
     env::Duration at;
     Commit commit;
   };
+  void forget_locked(env::Duration now, uint64_t bytes) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
+
   const OpenForks& forks_;
   // All writes after these versions are here: to a database (absent: since_), and to the system records.
   const storage::VersionNo since_;

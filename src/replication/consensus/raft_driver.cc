@@ -173,7 +173,9 @@ bool RaftDriver::may_not_win(std::string_view message) const {
 void RaftDriver::send(std::vector<raft::OutgoingMessage> messages) {
   if (forgotten_) std::erase_if(messages, [this](const raft::OutgoingMessage& m) { return may_not_win(m.bytes); });
   for (const raft::OutgoingMessage& message : messages) sent_bytes_ += message.bytes.size();
-  if (!messages.empty()) transport_.send(messages);
+  if (messages.empty()) return;
+  host_.before_send(&messages);
+  transport_.send(messages);
 }
 
 bool RaftDriver::outgrow_forgotten(raft::Term applied) {
@@ -371,6 +373,10 @@ void RaftDriver::process_ready() {
 
 void RaftDriver::carry_out(raft::Ready ready) {
   update_state();
+  if (leads() && !led_term() && !ready.entries.empty()) {
+    GRAFT_CHECK(ready.entries.front().term == state_.term);
+    led_term_ = TermStart::of(ready.entries.front());
+  }
   send(std::move(ready.messages));
   for (const raft::ReadState& read : ready.read_states) {
     reads_.on_read_state(read, leader_term());

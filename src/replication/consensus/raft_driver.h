@@ -40,6 +40,7 @@ class RaftDriverHost {  // called on the raft role
   virtual ~RaftDriverHost() = default;
   virtual void on_raft_state(const RaftState& state) = 0;
   virtual void on_tick(const raft::RaftStatus& status) = 0;
+  virtual void before_send(std::vector<raft::OutgoingMessage>* messages) = 0;  // may add messages
   virtual void on_log_failed(Error error) = 0;
   // See raft::LogReader::snapshot.
   virtual std::optional<raft::SnapshotDescriptor> offer_snapshot(raft::LogIndex at_least, raft::MemberId to) = 0;
@@ -111,6 +112,11 @@ class RaftDriver final : public Consensus, public raft::LogReader {
   raft::Configuration configuration() const { return node_ ? node_->configuration() : raft::Configuration{}; }
   RaftState state() const { return state_; }
   bool leads() const { return running() && state_.role == raft::Role::kLeader; }
+
+  // The first entry of the term in which this member leads. Known before the first message of that term is sent.
+  std::optional<TermStart> led_term() const {
+    return leads() && led_term_.term == state_.term ? std::optional(led_term_) : std::nullopt;
+  }
 
   // LogReader, called from inside the node.
   raft::LogIndex first_index() const override { return log_.first_index(); }
@@ -184,6 +190,7 @@ class RaftDriver final : public Consensus, public raft::LogReader {
   std::atomic<bool> leads_alone_{false};
   bool ready_scheduled_ = false;
   RaftState state_;
+  TermStart led_term_;
   raft::HardState hard_state_;  // of the newest Ready
   bool hard_state_unwritten_ = false;
   uint64_t last_ready_written_ = 0, last_ready_persisted_ = 0;  // handed to the log; durable

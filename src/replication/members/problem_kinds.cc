@@ -33,9 +33,8 @@ constexpr ProblemTraits kProblemKinds[] = {
      .name = "lost_writes",
      .critical = true,
      .event = "has found that committed writes were lost",
-     .remedy = "Save the folder damaged-<n> in that member's data directory, which has the lost writes. Check that the "
-               "disks of the other members honour fdatasync",
-     .shown_for = std::chrono::hours(1)},
+     .remedy = "To keep these writes, stop all members, and run `lgraph_backup recover` on node {0}. To give them up, "
+               "replace that member: CALL db.bolt.removeRaftNode({0})"},
     {.kind = ProblemKind::kHang,
      .name = "hang",
      .critical = true,

@@ -73,8 +73,7 @@ storage::Placement Checkpointer::placement() const {
 void Checkpointer::begin(Chain::Standing now) {
   const AppliedPoint& point = now.applied;
   store_ = std::move(now.store);
-  storage::CheckpointMeta meta{point.index, point.term, encode_checkpoint_extra(point.mark)};
-  auto checkpoint = store_->begin_checkpoint(point.version, std::move(meta), placement());
+  auto checkpoint = store_->begin_checkpoint(point.version, chain_.checkpoint_meta(point), placement());
   last_at_ = clock_.monotonic();
   log_bytes_at_last_ = log_.bytes();
   moved_ = false;
@@ -201,8 +200,7 @@ void Checkpointer::stop(uint64_t finish_within_bytes, std::function<void()> done
                   !room_.would_exhaust_reserve(store->stats().dirty_bytes);
     failed_once_ = true;  // none after this one
     if (wanted) {
-      storage::CheckpointMeta meta{point.index, point.term, encode_checkpoint_extra(point.mark)};
-      auto checkpoint = store->begin_checkpoint(point.version, std::move(meta));
+      auto checkpoint = store->begin_checkpoint(point.version, chain_.checkpoint_meta(point));
       while (checkpoint.ok()) {
         Result<bool> finished = (*checkpoint)->step(kStepBytes);
         if (!finished.ok() || *finished) break;

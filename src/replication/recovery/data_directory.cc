@@ -6,6 +6,7 @@
 
 #include "base/checksum.h"
 #include "base/secret.h"
+#include "env/printable.h"
 #include "replication/members/known_starts.h"
 #include "replication/recovery/start_file.h"
 
@@ -168,6 +169,11 @@ Status DataDirectory::remove_file(const std::string& file) {
 }
 
 // ---- healing
+
+std::string DataDirectory::divergence() const {
+  const Result<std::string> cause = fs_.read_file(path_ + "/diverged");
+  return cause.ok() ? env::printable(*cause) : std::string();
+}
 
 std::vector<Member> DataDirectory::member_list() const {
   const Result<std::string> text = fs_.read_file(path_ + "/members");

@@ -11,6 +11,7 @@
 //   seed         until a cluster is founded on restored or imported data (see SeedNote)
 //   members      the members as last applied, for when the pages are lost
 //   healing      while the member is being rebuilt: why (see HealingNote)
+//   diverged     the leader lacks entries that are committed here, so the member does not serve: which entries
 //   damaged-<n>  the store, and perhaps the log, from before the last healing
 
 #include <memory>
@@ -79,6 +80,9 @@ class DataDirectory {
   // Moves the store, and the log unless it is kept, to the directory that the note names, or removes them if that has
   // been done; removes older such directories. Leaves an empty store.
   Status move_damaged(const HealingNote& note);
+
+  std::string divergence() const;  // empty: there is no such file
+  Status write_divergence(const std::string& cause) { return env::replace_file(fs_, path_ + "/diverged", cause); }
 
   Status remove_seed_note() { return remove_file(path_ + "/seed"); }
 

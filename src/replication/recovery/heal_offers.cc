@@ -86,10 +86,10 @@ void HealOffers::confirm_and_offer(raft::MemberId to, HealAnswer answer, Respond
 }
 
 void HealOffers::offer(raft::MemberId to, raft::LogIndex at_least, HealAnswer answer, const Respond& respond) {
-  std::optional<raft::SnapshotDescriptor> offered = snapshots_.offer(to, at_least, chain_.standing());
+  std::optional<raft::SnapshotDescriptor> offered = snapshots_.offer(to, at_least, chain_);
   if (offered && offered->index < at_least) {  // it was offered before the request
     snapshots_.withdraw(to);
-    offered = snapshots_.offer(to, at_least, chain_.standing());
+    offered = snapshots_.offer(to, at_least, chain_);
   }
   if (offered) {
     answer.kind = HealAnswer::Kind::kOffer;

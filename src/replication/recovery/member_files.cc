@@ -408,6 +408,12 @@ std::optional<Promises> MemberFiles::promises() const {
   return Promises{log_->hard_state().term, {*term, last}};
 }
 
+std::optional<LogHistory> MemberFiles::history() const {
+  if (!log_) return std::nullopt;
+  const storage::CheckpointMeta meta = store_ ? store_->durable_meta() : storage::CheckpointMeta();
+  return LogHistory::of(terms_of_checkpoint(meta), meta.applied_index, *log_);
+}
+
 Status MemberFiles::reinstate(Promises forgotten) {
   GRAFT_CHECK(raft_role_.is_current());
   if (vote().kept()) forgotten.term = std::max(forgotten.term, vote().kept()->term);

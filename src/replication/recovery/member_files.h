@@ -12,6 +12,7 @@
 #include "replication/consensus/promises.h"
 #include "replication/members/known_starts.h"
 #include "replication/recovery/data_directory.h"
+#include "replication/recovery/log_history.h"
 #include "replication/recovery/seed.h"
 #include "replication/recovery/start_file.h"
 
@@ -86,6 +87,7 @@ class MemberFiles {
   std::vector<Member> known_members() const;  // as applied, or as last noted; perhaps none
   // The promises on disk, or nullopt while there is no log.
   std::optional<Promises> promises() const;
+  std::optional<LogHistory> history() const;  // until the store is taken; nullopt without a log
   // Records the upper bound on this member's promises, as reported by the others.
   Status reinstate(Promises forgotten);
   const std::optional<Promises>& forgotten() const { return forgotten_; }
@@ -100,6 +102,9 @@ class MemberFiles {
 
   // Damage was found while the member ran: the next start heals it.
   Status write_healing_note(const std::string& reason, std::vector<Member> members, bool log_kept);
+  // Why the member waits for an operator to decide about its history; empty: it does not. Any role.
+  std::string divergence() const { return directory_->divergence(); }
+  Status store_divergence(const std::string& cause) { return directory_->write_divergence(cause); }
   Status write_clean_stop() { return directory_->write_clean_stop(); }  // any role, after the last write
   Status store_identity(const Identity& identity) { return directory_->write_identity(identity); }  // any role
   // True: the list differs from the last one, and has to be stored.

@@ -23,6 +23,7 @@ std::string encode_reinstate_request(const ReinstateRequest& request) {
   writer.bytes(encode_member(request.self));
   writer.u64(request.start);
   writer.u8(request.binding ? 1 : 0);
+  writer.bytes(request.history.encode());
   return out;
 }
 
@@ -32,6 +33,7 @@ Result<ReinstateRequest> decode_reinstate_request(std::string_view bytes) {
   const std::string_view self = reader.bytes();
   request.start = reader.u64();
   request.binding = reader.u8() == 1;
+  if (reader.ok() && !reader.done()) request.history = LogHistory::decode(reader.bytes()).value_or(LogHistory());
   if (!reader.ok()) return malformed_reinstate("question");
   GRAFT_TRY_ASSIGN(request.self, decode_member(self));
   return request;
@@ -128,7 +130,9 @@ Promises Reinstatement::promised() const {
   for (const auto& [id, answer] : round_) {
     if (!answer.ok() || (answer->kind != ReinstateAnswer::Kind::kPromises && !answer->waits_too)) continue;
     most.term = std::max(most.term, answer->promises.term);
-    most.log = std::max(most.log, answer->promises.log);
+    // No learner can be elected, so a log that only a learner has would leave the cluster without a leader.
+    const Member* member = find_member(members_, id);
+    if (member != nullptr && member->has_vote()) most.log = std::max(most.log, answer->promises.log);
   }
   return most;
 }

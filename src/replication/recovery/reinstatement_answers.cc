@@ -39,23 +39,23 @@ void ReinstatementAnswers::answer(const Member& from, const std::string& bytes, 
   if (!request.ok()) return;
   request->self = from;
   if (const std::optional<ReinstateAnswer> no = objection(*request)) return respond(encode_reinstate_answer(*no));
-  if (!request->binding) return tell_promises(respond);
+  if (!request->binding) return tell_promises(request->history, respond);
   // Messages from the member's other processes count up to this point. Their entries may still be on their way to the
   // log.
   env::trace(env::TraceLevel::kInfo, "replica", "{} takes part again, after its promises were asked for",
              describe(request->self));
   transport_.disconnect(request->self.id);
-  starts_.admit(request->self.id, request->start, [this, respond = std::move(respond)](const Status& stored) {
-    if (!stored.ok()) return;
-    log_role_.post([this, respond] { role_.post([this, respond] { tell_promises(respond); }); });
+  const auto tell = [this, asker = request->history, respond = std::move(respond)] { tell_promises(asker, respond); };
+  starts_.admit(request->self.id, request->start, [this, tell](const Status& stored) {
+    if (stored.ok()) log_role_.post([this, tell] { role_.post(tell); });
   });
 }
 
-void ReinstatementAnswers::tell_promises(const Respond& respond) const {
+void ReinstatementAnswers::tell_promises(const LogHistory& asker, const Respond& respond) const {
   ReinstateAnswer answer;
   answer.applied = board_.status().raft.applied;
   answer.members = directory_.members();
-  promises_(&answer);
+  promises_(asker, &answer);
   if (answer.kind != ReinstateAnswer::Kind::kPromises) answer.text = "is being rebuilt itself";
   respond(encode_reinstate_answer(answer));
 }

@@ -17,10 +17,12 @@ class ReinstatementAnswers {
   // A recently heard member may be restarting, so another process may not replace it yet.
   static constexpr env::Duration kSilence = std::chrono::seconds(5);
 
-  // promises: fills in this member's own, as far as it knows them.
+  // Fills in this member's own promises, as far as it knows them.
+  using TellPromises = std::function<void(const LogHistory& asker, ReinstateAnswer*)>;
+
   ReinstatementAnswers(const StatusBoard& board, const PeerDirectory& directory, PeerStarts& starts,
-                       PeerTransport& transport, std::function<void(ReinstateAnswer*)> promises,
-                       env::RoleHandle raft_role, env::RoleHandle log_role)
+                       PeerTransport& transport, TellPromises promises, env::RoleHandle raft_role,
+                       env::RoleHandle log_role)
       : board_(board),
         directory_(directory),
         starts_(starts),
@@ -34,13 +36,13 @@ class ReinstatementAnswers {
  private:
   // The reason for withholding the promises, or nullopt if there is none.
   std::optional<ReinstateAnswer> objection(const ReinstateRequest& request) const;
-  void tell_promises(const Respond& respond) const;
+  void tell_promises(const LogHistory& asker, const Respond& respond) const;
 
   const StatusBoard& board_;
   const PeerDirectory& directory_;
   PeerStarts& starts_;
   PeerTransport& transport_;
-  const std::function<void(ReinstateAnswer*)> promises_;
+  const TellPromises promises_;
   env::RoleHandle role_;
   env::RoleHandle log_role_;
 };

@@ -101,6 +101,8 @@ TEST(Reinstatement, LearnersHavePromisedNothing) {
   members[2].promoting = true;
   Reinstatement r(1, members, 5, {});
   EXPECT_TRUE(is<Reinstatement::Bind>(round(r, {{2, promises(7, {4, 90})}, {3, silent()}})));
+  const Reinstatement::Step step = round(r, {{2, promises(7, {4, 90})}, {3, promises(9, {8, 200})}});
+  EXPECT_EQ(std::get<Reinstatement::Done>(step).forgotten, (Promises{9, {4, 90}}));
 }
 
 TEST(Reinstatement, ARemovedMemberIsTold) {

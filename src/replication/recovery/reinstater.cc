@@ -6,11 +6,11 @@
 
 namespace graft::replication {
 
-Reinstater::Reinstater(PeerDirectory& directory, uint64_t start, std::string doubt, Reinstatement reinstatement,
-                       StatusBoard& board, PeerTransport& transport, ReinstaterHost& host, const env::Clock& clock,
-                       env::RoleHandle raft_role)
+Reinstater::Reinstater(PeerDirectory& directory, ReinstateRequest request, std::string doubt,
+                       Reinstatement reinstatement, StatusBoard& board, PeerTransport& transport, ReinstaterHost& host,
+                       const env::Clock& clock, env::RoleHandle raft_role)
     : directory_(directory),
-      start_(start),
+      request_(std::move(request)),
       doubt_(std::move(doubt)),
       reinstatement_(std::move(reinstatement)),
       board_(board),
@@ -24,7 +24,8 @@ void Reinstater::round() {
   if (finished_) return;
   reinstatement_.start_round();
   const uint64_t number = ++round_number_;
-  const std::string request = encode_reinstate_request({directory_.self(), start_, reinstatement_.binding()});
+  request_.binding = reinstatement_.binding();
+  const std::string request = encode_reinstate_request(request_);
   const std::map<raft::MemberId, Member> asked = reinstatement_.whom_to_ask();  // an answer may add members
   for (const auto& [id, member] : asked) {
     transport_.call(member, CallKind::kReinstate, request, [this, number, id = id](const Result<std::string>& bytes) {

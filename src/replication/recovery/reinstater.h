@@ -25,8 +25,8 @@ class Reinstater {
   // Another process acting as this member may have just exited. If it is heard for longer than this, it is running.
   static constexpr env::Duration kSecondProcessTime = std::chrono::seconds(3);
 
-  // start: of this process, as in its Hello. doubt: why it asks.
-  Reinstater(PeerDirectory& directory, uint64_t start, std::string doubt, Reinstatement reinstatement,
+  // request: sent in each round, in which it may become binding. doubt: why the member asks.
+  Reinstater(PeerDirectory& directory, ReinstateRequest request, std::string doubt, Reinstatement reinstatement,
              StatusBoard& board, PeerTransport& transport, ReinstaterHost& host, const env::Clock& clock,
              env::RoleHandle raft_role);
 
@@ -38,7 +38,7 @@ class Reinstater {
   bool meets_second_process(raft::MemberId from, const Result<ReinstateAnswer>& answer);
 
   PeerDirectory& directory_;
-  const uint64_t start_;
+  ReinstateRequest request_;
   const std::string doubt_;
   Reinstatement reinstatement_;
   StatusBoard& board_;

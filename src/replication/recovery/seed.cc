@@ -92,10 +92,10 @@ Status SeedWriter::commit(std::unique_ptr<storage::Fork> fork) {
 Status SeedWriter::finish(bool alone) {
   {
     ForkWriter writer(fork());
-    forget_cluster(writer.in(0));
     // Parts of unfinished transactions are numbered by term, and terms start over.
     for (const graph::DatabaseNo database : graph::databases_with_staged(store_->applied(), graph::kMaxStagedId))
       GRAFT_TRY(writer.in(database).replay(graph::drop_staged(0, graph::kMaxStagedId), false));
+    forget_cluster(writer.in(0));  // last, because an unchecked replay may not follow other changes
     GRAFT_TRY(commit(writer.release_fork()));
   }
   GRAFT_TRY(storage::write_checkpoint(*store_, {}));

@@ -39,15 +39,16 @@ void SnapshotExchange::receive_into(StoreGenerations& stores, storage::StoreOpti
 // ---- sending
 
 std::optional<raft::SnapshotDescriptor> SnapshotExchange::offer(raft::MemberId to, raft::LogIndex at_least,
-                                                                Chain::Standing now) {
+                                                                const Chain& chain) {
   GRAFT_CHECK(role_.is_current());
+  Chain::Standing now = chain.standing();
   AppliedPoint& point = now.applied;
   if (point.index < at_least || !patience_.may_offer(to, clock_.monotonic())) return std::nullopt;
   raft::Configuration configuration = configuration_of(members_of(graph::GraphView(point.version)));
   // Raft ignores a snapshot whose members lack the receiver: wait until the entry that added it is applied.
   const auto has = [to](const std::vector<raft::MemberId>& ids) { return std::ranges::find(ids, to) != ids.end(); };
   if (!has(configuration.voters) && !has(configuration.learners)) return std::nullopt;
-  storage::CheckpointMeta meta{point.index, point.term, encode_checkpoint_extra(point.mark)};
+  storage::CheckpointMeta meta = chain.checkpoint_meta(point);
   return sender_->offer(
       to, SnapshotSource{std::move(now.store), std::move(point.version), std::move(meta), std::move(configuration)});
 }

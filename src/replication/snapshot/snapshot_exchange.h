@@ -49,7 +49,7 @@ class SnapshotExchange {
 
   // ---- sending
   // Returns nullopt if no snapshot can be offered now; Raft asks again. See raft::LogReader::snapshot.
-  std::optional<raft::SnapshotDescriptor> offer(raft::MemberId to, raft::LogIndex at_least, Chain::Standing now);
+  std::optional<raft::SnapshotDescriptor> offer(raft::MemberId to, raft::LogIndex at_least, const Chain& chain);
   void withdraw(raft::MemberId to) { sender_->withdraw(to); }
   void serve(const Hello& hello, std::shared_ptr<FrameChannel> channel) { sender_->serve(hello, std::move(channel)); }
   raft::LogIndex lowest_index() const { return sender_->lowest_index(); }  // see SnapshotSender

@@ -50,7 +50,7 @@ int RollbacksWorkload::voters(uint64_t seed, int most) {
 }
 
 RollbacksWorkload::RollbacksWorkload(SimCluster& cluster, uint64_t seed)
-    : Workload(cluster, seed, kRollbackClients), checker_(cluster) {}
+    : Workload(cluster, seed, kRollbackClients), checker_(cluster), is_calm_(random().chance(0.3)) {}
 
 // A bookmark may name an entry that the cluster no longer has.
 void RollbacksWorkload::operate(int client) {
@@ -101,7 +101,7 @@ void RollbacksWorkload::add_standby(int i) {
 // Changes of leader make the two histories use the same terms, and restarts change what the members know of each other.
 void RollbacksWorkload::disturb() {
   pass_up_to(random().chance(0.3) ? seconds(4) : seconds(1));
-  while (random().chance(0.35) && report().ok() && !cluster().up().empty()) {
+  while (!is_calm_ && random().chance(0.35) && report().ok() && !cluster().up().empty()) {
     const std::vector<int> up = cluster().up();
     const int i = up[random().below(up.size())];
     if (random().chance(0.5) && cluster().leader() >= 0) {
@@ -115,7 +115,7 @@ void RollbacksWorkload::disturb() {
 }
 
 void RollbacksWorkload::roll_back(const std::vector<int>& voters) {
-  const bool are_volumes = random().chance(0.7), stop_for_images = random().chance(0.3);
+  const bool are_volumes = is_calm_ || random().chance(0.6), stop_for_images = !is_calm_ && random().chance(0.4);
   std::map<int, Disk> images;
   for (const int i : voters) {
     if (stop_for_images) take_down(i, true);
@@ -123,11 +123,12 @@ void RollbacksWorkload::roll_back(const std::vector<int>& voters) {
     start_machine(i);
     if (random().chance(0.3)) pass_up_to(milliseconds(500));
   }
-  disturb();
+  if (is_calm_) pass_up_to(milliseconds(200));
+  else disturb();
   for (const int i : cluster().up()) {
-    if (std::ranges::count(voters, i) != 0 || random().chance(0.3)) continue;
+    if (std::ranges::count(voters, i) != 0 || (!is_calm_ && random().chance(0.35))) continue;
     if (random().chance(0.2)) cluster().machine(i).process->pause(milliseconds(random().between(500, 6000)));
-    else take_down(i, random().chance(0.6));
+    else take_down(i, is_calm_ || random().chance(0.5));
   }
   for (const int i : voters) take_down(i, false);
   if (!report().ok()) return;
@@ -199,6 +200,7 @@ void RollbacksWorkload::direct_run(RunUntil run_until) {
     if (random().chance(0.8)) voters.erase(voter);
   }
   roll_back(voters);
+  pass_up_to(seconds(2));
   disturb();
   for (int i = 0; i < cluster().size() && report().ok(); i++) {
     if (cluster().machine(i).member) start_machine(i);

@@ -38,6 +38,9 @@ class RollbacksWorkload final : public Workload {
   void recover(int i);
 
   KeptCommitsChecker checker_;
+  // A calm run has no other faults, so both histories have about the same terms and indexes, and are hard to tell
+  // apart.
+  const bool is_calm_;
   RunUntil run_until_;
   int64_t next_write_ = 0;
 };

@@ -26,9 +26,9 @@ namespace {
 
 // Other files stay where they are: the audit log, for example.
 bool belongs_to_member(const std::string& name) {
-  constexpr std::string_view kNames[] = {"clean-stop",     "fenced",  "members", "identity",
-                                         "identity-to-be", "log",     "peers",   "start",
-                                         "store",          "vectors", "vote",    replication::kLateFenceFile};
+  constexpr std::string_view kNames[] = {
+      "clean-stop", "diverged", "fenced", "members", "identity", "identity-to-be",           "log",
+      "peers",      "start",    "store",  "vectors", "vote",     replication::kLateFenceFile};
   return (name.starts_with("key-") && name.ends_with(".pem")) || std::ranges::count(kNames, name) != 0;
 }
 

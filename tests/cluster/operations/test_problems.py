@@ -1,6 +1,6 @@
 """Each kind of problem is raised and cleared, and is looked for in every place on every member.
 
-The fence is in test_promotion.py, lost writes are in replica_heal_test.cc, and the page in web/tests/server.test.ts.
+The fence is in test_promotion.py, lost writes are in test_rollbacks.py, and the page in web/tests/server.test.ts.
 """
 
 import concurrent.futures

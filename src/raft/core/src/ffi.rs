@@ -235,6 +235,7 @@ pub struct MessageInfo {
     pub from: u64,
     pub to: u64,
     pub term: u64,
+    pub is_from_leader: i32,
     pub asks_for_vote: i32,
     pub log_term: u64,
     pub log_index: u64,

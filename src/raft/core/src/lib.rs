@@ -381,6 +381,14 @@ pub unsafe extern "C" fn graft_message_inspect(message: *const Message, out: *mu
         from: m.from,
         to: m.to,
         term: m.term,
+        is_from_leader: matches!(
+            m.get_msg_type(),
+            MessageType::MsgAppend
+                | MessageType::MsgHeartbeat
+                | MessageType::MsgSnapshot
+                | MessageType::MsgReadIndexResp
+                | MessageType::MsgTimeoutNow
+        ) as i32,
         asks_for_vote: matches!(m.get_msg_type(), MessageType::MsgRequestVote | MessageType::MsgRequestPreVote) as i32,
         log_term: m.log_term,
         log_index: m.index,

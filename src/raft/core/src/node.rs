@@ -30,6 +30,8 @@ pub struct Node {
     max_bytes_per_message: u64,
     max_uncommitted_bytes: u64,
     random: u64,
+    nonce: u64,
+    marked_term: u64,
     election_ticks: usize,
     timeout_ticks: usize,
     timeout_drawn_for: (u64, StateRole),
@@ -131,6 +133,8 @@ impl Node {
             max_bytes_per_message: o.max_bytes_per_message,
             max_uncommitted_bytes: o.max_uncommitted_bytes,
             random: o.election_seed,
+            nonce: o.election_seed,
+            marked_term: 0,
             election_ticks: o.election_ticks as usize,
             timeout_ticks: 0,
             timeout_drawn_for: (u64::MAX, StateRole::Follower),
@@ -385,7 +389,29 @@ impl Node {
         self.raw.report_snapshot(member, status);
     }
 
+    /// Puts this node's nonce into the empty entry with which the crate begins a leader's term. Until the next Ready,
+    /// that entry is only in the unstable log and in the messages that have not been handed out.
+    fn mark_own_term(&mut self) {
+        let raft = &mut self.raw.raft;
+        if raft.state != StateRole::Leader || self.marked_term == raft.term {
+            return;
+        }
+        self.marked_term = raft.term;
+        let nonce = self.nonce.to_le_bytes();
+        let unstable = &mut raft.raft_log.unstable;
+        let (index, term) = (unstable.entries[0].index, unstable.entries[0].term);
+        assert_eq!(term, self.marked_term, "a candidate's log is durable before it leads");
+        unstable.entries[0].context = nonce.to_vec().into();
+        unstable.entries_size += nonce.len();
+        for message in &mut raft.msgs {
+            for entry in message.mut_entries().iter_mut().filter(|e| e.index == index && e.term == term) {
+                entry.context = nonce.to_vec().into();
+            }
+        }
+    }
+
     pub fn ready(&mut self) -> Ready {
+        self.mark_own_term();
         let mut rd = self.raw.ready();
         let snapshot = Some(rd.snapshot().clone()).filter(|s| s.get_metadata().index != 0);
         let entries = rd.take_entries();

@@ -1,0 +1,77 @@
+#include "replication/recovery/history_comparison.h"
+
+#include <algorithm>
+
+#include <fmt/format.h>
+
+namespace graft::replication {
+
+std::optional<LogHistory> HistoryComparison::own() const {
+  const raft::LogIndex applied = chain_.applied().index;  // before the terms, which only grow
+  std::optional<LogHistory> history = LogHistory::of(chain_.terms(), applied, log_);
+  // A leader sends the first entry of its term while the log role is still writing that entry.
+  if (const std::optional<TermStart> led = driver_.led_term(); history && led) {
+    history->terms.add(*led);
+    history->leader_term = led->term;
+  }
+  return history;
+}
+
+void HistoryComparison::announce(std::vector<raft::OutgoingMessage>* messages) {
+  const auto is_informed = [this](const raft::OutgoingMessage& message) { return informed_.contains(message.to); };
+  if (std::ranges::all_of(*messages, is_informed)) return;
+  const std::optional<LogHistory> history = own();
+  if (!history) return;
+  const std::string bytes = history->encode();
+  std::vector<raft::OutgoingMessage> announcements;
+  for (const raft::OutgoingMessage& message : *messages) {
+    if (!informed_.insert(message.to).second) continue;
+    for (const bool urgent : {false, true})
+      announcements.push_back({.to = message.to, .bytes = bytes, .urgent = urgent});
+  }
+  messages->insert(messages->begin(), announcements.begin(), announcements.end());
+}
+
+void HistoryComparison::compare(Peer* peer) const {
+  const LogHistory here = own().value_or(LogHistory());
+  peer->contradicts = here.contradicts(peer->history);
+  peer->first_lacking = peer->history.leader_term == 0 ? std::nullopt : here.first_entry_lacking_in(peer->history);
+}
+
+bool HistoryComparison::admits(raft::MemberId from, std::string_view message) {
+  Peer& peer = peers_[from];
+  if (std::optional<LogHistory> history = LogHistory::decode(message)) {
+    peer.history = std::move(*history);
+    compare(&peer);
+    return false;
+  }
+  if (peer.contradicts || peer.first_lacking) return admits_from_differing(from, peer, message);
+  if (from == driver_.state().leader) leader_heard_at_ = clock_.monotonic();
+  return true;
+}
+
+bool HistoryComparison::admits_from_differing(raft::MemberId from, const Peer& peer, std::string_view message) {
+  const Result<raft::MessageInfo> info = raft::inspect_message(message);
+  if (!info.ok() || !driver_.running()) return false;
+  const bool sends_as_leader = peer.first_lacking && info->is_from_leader && info->term == peer.history.leader_term;
+  // Any deposed leader may lack the commits of its successors. Raft tells it of the later term.
+  if (!peer.contradicts && (!sends_as_leader || info->term < driver_.state().term)) return true;
+  // The sender may have been paused, and not know yet that its majority has gone over to this member's history.
+  const bool has_own_leader =
+      driver_.leads() || (leader_heard_at_ && clock_.monotonic() - *leader_heard_at_ < driver_.election_timeout());
+  if (sends_as_leader && !has_own_leader) {
+    diverged_(fmt::format("node {} has the log entries {} to {}, which the leader, node {}, lacks", self_,
+                          *peer.first_lacking, log_.last_index(), from));
+  }
+  return false;
+}
+
+bool HistoryComparison::admits_snapshot(const storage::CheckpointMeta& snapshot) const {
+  return !own().value_or(LogHistory()).contradicts({terms_of_checkpoint(snapshot), snapshot.applied_index});
+}
+
+void HistoryComparison::on_snapshot_installed() {
+  for (auto& [id, peer] : peers_) compare(&peer);
+}
+
+}  // namespace graft::replication
