@@ -142,6 +142,10 @@ Status ReplicaCore::reinstate_if_needed() {
   forget_formers(files_->identity(), &known);
   std::vector<Member> listed = options_.initial_peers;
   complete(&listed, files_->identity().founders);
+  // The member that has refused this one may have been added after the last checkpoint.
+  for (const Member& member : files_->noted_members()) {
+    if (find_member(listed, member.id) == nullptr) listed.push_back(member);
+  }
   directory_->join(known);  // they may need reinstatement by this member too
   Reinstatement reinstatement(options_.self.id, std::move(known), applied, listed);
   if (!reinstatement.alone()) {
@@ -598,7 +602,11 @@ bool ReplicaCore::heal(const Error& error, Damage damage) {
 void ReplicaCore::on_outdated(const std::string& reason) {
   if (!inheritance_.reopen || !running_ || board_.halted()) return;
   halt(ReplicaState::kHealing, reason);
-  running_->leave_files([this, reason] { replace_core([this, reason] { return files_->set_doubt(reason); }, false); });
+  const auto note = [this, reason]() -> Status {
+    if (!members_unwritable_) GRAFT_TRY(files_->store_members(directory_->members()));
+    return files_->set_doubt(reason);
+  };
+  running_->leave_files([this, note] { replace_core(note, false); });
 }
 
 void ReplicaCore::replace_core(std::function<Status()> note, bool diverged) {

@@ -1,5 +1,6 @@
 // Servers that start on seeds.
 
+#include "graph/write/staged_changes.h"
 #include "replication/recovery/seed.h"
 #include "replication/test_replica.h"
 
@@ -19,8 +20,10 @@ class SeedTest : public ReplicaTest {
     set_cluster_record(transaction, {"former", 1});
     set_member(transaction, member(9));
     remove_member(transaction, 1);
+    ASSERT_TRUE(transaction.replay(graph::stage_part(1, 0, "of an unfinished commit"), true).ok());
     ASSERT_TRUE(seed->commit(transaction.release_fork()).ok());
     ASSERT_TRUE(seed->finish(alone).ok());
+    EXPECT_TRUE(graph::databases_with_staged(seed->store().applied(), graph::kMaxStagedId).empty());
   }
   static bool serves(TestNode& node) {
     return eventually([&] { return node.replica().status().state == ReplicaState::kServing; });

@@ -228,6 +228,7 @@ void ClusterMonitor::note_majority() {
 void ClusterMonitor::on_raft_state(raft::Term term, raft::MemberId leader) {
   if (leaders_.leader() == options_.self && is_attentive()) note_majority();
   leaders_.on_raft_state(term, leader, clock_.monotonic());
+  if (leader != 0) commit_ = 0;  // without a leader, the index may have come from a member with another history
   look();
 }
 

@@ -85,6 +85,7 @@ class MemberFiles {
 
   // ---- a member that may have forgotten promises
   std::vector<Member> known_members() const;  // as applied, or as last noted; perhaps none
+  const std::vector<Member>& noted_members() const { return member_list_; }  // may be newer than the checkpoint
   // The promises on disk, or nullopt while there is no log.
   std::optional<Promises> promises() const;
   std::optional<LogHistory> history() const;  // until the store is taken; nullopt without a log
