@@ -209,6 +209,7 @@ void RunningMember::report_applied() {
 void RunningMember::outgrow_forgotten(raft::Term applied) {
   if (!driver_.outgrow_forgotten(applied)) return;
   context_.background.post([this] {
+    if (context_.board.halted()) return;  // the file may be about to record a new doubt
     const Status settled = context_.files.set_doubt("");
     if (!settled.ok() && !env::lacks_room(settled)) return failure_callback()(settled.error());
     env::trace(env::TraceLevel::kWarning, "replica", "node {} takes part as before{}", self_,

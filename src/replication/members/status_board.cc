@@ -221,7 +221,7 @@ bool StatusBoard::in_doubt() const {
 
 bool StatusBoard::doubtful() const {
   MutexLock lock(mutex_);
-  return differs_;
+  return differs_ || problems_->has(ProblemKind::kLostWrites);
 }
 
 Status StatusBoard::check_serving() const {

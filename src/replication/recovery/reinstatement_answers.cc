@@ -25,7 +25,9 @@ std::optional<ReinstateAnswer> ReinstatementAnswers::objection(const ReinstateRe
   const std::optional<std::string> other = transport_.other_process(id, request.start);
   if (starts_.another_answers(id, other))
     return because(ReinstateAnswer::Kind::kSecondProcess, starts_.describe_second_process(id, *other));
-  if (starts_.silence_before(id, request.start) < kSilence) {
+  // Nobody waits for a learner's answer, so a learner that delayed the admission would refuse the reinstated member.
+  const std::optional<Member> self = directory_.find(board_.self());
+  if (!(self && self->learner) && starts_.silence_before(id, request.start) < kSilence) {
     return because(ReinstateAnswer::Kind::kLater,
                    fmt::format("has heard an earlier process of node {} in the last {} s", id,
                                kSilence / std::chrono::seconds(1)));

@@ -55,7 +55,8 @@ void KeptCommitsChecker::on_start(int machine, raft::LogIndex commit) {
 
 std::vector<int> KeptCommitsChecker::stopped() {
   std::vector<int> machines = cluster_.up();
-  std::erase_if(machines, [this](int i) { return !is_in_state(cluster_.machine(i), replication::ReplicaState::kFailed); });
+  std::erase_if(machines,
+                [this](int i) { return !is_in_state(cluster_.machine(i), replication::ReplicaState::kFailed); });
   return machines;
 }
 
@@ -72,13 +73,16 @@ std::optional<std::string> KeptCommitsChecker::disagreement() {
 
 std::optional<std::string> KeptCommitsChecker::disagreement_of(const Machine& machine, const Machine* leader) {
   if (is_in_state(machine, replication::ReplicaState::kFailed)) {
+    if (!machine.replica->applied().doubtful)
+      return machine.host + " has stopped, but still shows its state to clients";
     for (const int i : cluster_.up()) {
       if (!lists_lost_writes_of(cluster_.machine(i), machine.id))
         return fmt::format("{} lists no lost writes of {}", cluster_.machine(i).host, machine.host);
     }
     return std::nullopt;
   }
-  if (!is_in_state(machine, replication::ReplicaState::kServing)) return machine.host + " neither serves nor has failed";
+  if (!is_in_state(machine, replication::ReplicaState::kServing))
+    return machine.host + " neither serves nor has failed";
   if (leader == nullptr) return std::nullopt;
   const std::set<int64_t> present = writes_in(machine.replica->applied().version);
   if (present != writes_in(leader->replica->applied().version))

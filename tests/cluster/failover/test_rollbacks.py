@@ -37,18 +37,16 @@ def add_standby(cluster):
 def save(server):
     server.stop()
     shutil.copytree(data_of(server), server.directory / "saved")
+    (server.directory / "start").hardlink_to(data_of(server) / "start")
 
 
 def restore(server, as_volume=False):
     """In a restored volume the file `start` keeps its inode, so the member cannot tell that its files are older."""
     server.kill()
-    start = server.directory / "start"
-    (data_of(server) / "start").rename(start)
     shutil.rmtree(data_of(server))
     shutil.copytree(server.directory / "saved", data_of(server))
     if as_volume:
-        start.write_bytes((data_of(server) / "start").read_bytes())
-        start.replace(data_of(server) / "start")
+        (server.directory / "start").replace(data_of(server) / "start")
 
 
 def assert_stopped(member, observers):
@@ -57,6 +55,12 @@ def assert_stopped(member, observers):
     wait_for(lambda: own_health(member)["health"] == "failed", "the member has failed")
     with pytest.raises(neo4j.exceptions.DatabaseUnavailable, match="lgraph_backup recover"):
         member.query("MATCH (n) RETURN count(n)")
+    with (
+        member.driver() as driver,
+        driver.session(default_access_mode=neo4j.READ_ACCESS) as session,
+        pytest.raises(neo4j.exceptions.DatabaseUnavailable),
+    ):
+        session.begin_transaction().run("MATCH (n) RETURN count(n)").consume()
     assert http_status(member, "/health/current") == http_status(member, "/health/ready") == 503
     assert not list(data_of(member).glob("damaged-*"))
 
