@@ -3,6 +3,7 @@
 import pathlib
 import re
 import shutil
+import signal
 
 import neo4j
 import pytest
@@ -35,9 +36,10 @@ def add_standby(cluster):
 
 
 def save(server):
-    server.stop()
+    server.signal(signal.SIGSTOP)
     shutil.copytree(data_of(server), server.directory / "saved")
     (server.directory / "start").hardlink_to(data_of(server) / "start")
+    server.signal(signal.SIGCONT)
 
 
 def restore(server, as_volume=False):
@@ -70,10 +72,9 @@ def test_a_standby_keeps_the_writes_of_restored_voters_and_recovers_them(tmp_pat
     with Cluster(tmp_path, voters) as cluster:
         restored = cluster.alive()
         standby = add_standby(cluster)
+        cluster.wait_applied()
         for server in restored:
             save(server)
-        for server in restored:
-            server.start()
         write(cluster.leader(), "Kept", 50)
         cluster.wait_applied()
         for server in restored:
@@ -95,17 +96,17 @@ def test_a_standby_keeps_the_writes_of_restored_voters_and_recovers_them(tmp_pat
 
 
 def test_a_former_leader_with_another_history_stops_until_it_is_replaced(cluster):
+    cluster.wait_applied()
     former, restored = cluster.leader(), cluster.followers()
     for server in restored:
         save(server)
-        server.start().wait_serving()
     write(former, "Lost", 50)
     former.stop()
     for server in restored:
         restore(server, as_volume=True)
     for server in restored:
         server.start()
-    write(cluster.leader(), "Later", 10)
+    write(cluster.leader(), "Later", 100)
     former.start()
     assert_stopped(former, restored[:1])
 
@@ -113,4 +114,4 @@ def test_a_former_leader_with_another_history_stops_until_it_is_replaced(cluster
     wait_for(lambda: restored[0].write(re.search(r"CALL .*", remedy)[0]) == [], "the removal", 60)
     former.stop()
     assert_cleared(restored[0], "lost_writes")
-    assert (count(restored[0], "Lost"), count(restored[0], "Later")) == (0, 10)
+    assert (count(restored[0], "Lost"), count(restored[0], "Later")) == (0, 100)
