@@ -81,6 +81,10 @@ std::optional<std::string> SnapshotExchange::receive(const Member& from, const r
   const auto done = [this, id = from.id, index = descriptor.index, begun = clock_.monotonic()] {
     installed_(id, index, clock_.monotonic() - begun);
   };
+  {
+    MutexLock lock(mutex_);
+    files_left_ = true;  // the transfer may fail, or its snapshot may have become needless by the end
+  }
   receiver_->start(transport_, from, descriptor, [this, &host, done](Result<ReceivedSnapshot> snapshot) {
     if (snapshot.ok()) return received(std::move(*snapshot), host, done);
     env::trace(env::TraceLevel::kWarning, "snapshot", "not received: {}", snapshot.error().message);

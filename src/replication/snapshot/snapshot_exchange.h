@@ -105,7 +105,7 @@ class SnapshotExchange {
 
   mutable Mutex mutex_;
   std::vector<std::shared_ptr<storage::Store>> retired_ ABSL_GUARDED_BY(mutex_);
-  bool files_left_ ABSL_GUARDED_BY(mutex_) = false;  // of stores that nobody reads any more
+  bool files_left_ ABSL_GUARDED_BY(mutex_) = false;  // of stores that nobody reads, and of transfers
 };
 
 }  // namespace graft::replication
