@@ -187,6 +187,16 @@ def test_an_issuing_authority_and_its_revocation_list(tmp_path):
         past = datetime.datetime.now(datetime.UTC) - datetime.timedelta(1)
         entry = x509.RevokedCertificateBuilder(revoked.certificate.serial_number, past).build()
         overdue = x509.CertificateRevocationListBuilder(ours.name, past, past).add_revoked_certificate(entry)
-        trusted.write_bytes(ours.file.read_bytes() + overdue.sign(ours.private, hashes.SHA256()).public_bytes(PEM))
+        signed, authority = overdue.sign(ours.private, hashes.SHA256()), ours.file.read_bytes()
+        for skipped, words in (
+            (signed.public_bytes(serialization.Encoding.DER), "binary data"),
+            (b"revoked: " + signed.public_bytes(PEM), "does not stand alone"),
+            (signed.public_bytes(PEM).replace(b"X509 CRL", b"PKCS7"), "a block 'PKCS7'"),
+        ):
+            trusted.write_bytes(authority + skipped)
+            checked = server.command("--check")
+            assert checked.returncode == 1 and words in checked.stderr + checked.stdout
+        trusted.write_bytes(authority + "Zurückgezogen:\r\n".encode() + signed.public_bytes(PEM))
         wait_for(lambda: not admits(revoked, ours), "the revoked client is refused", 60, 0.2)
         assert admits(good, ours)
+        wait_for(lambda: "trusted.pem: 1, revoked certificates: 1" in server.console(), "the counts in the log")

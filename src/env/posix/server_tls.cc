@@ -39,7 +39,11 @@ TlsValidity ServerTls::renew() {
   const bool changed = load_changed();
   if (!waiting_) return validity_;
   if (const std::string why = why_worse(waiting_->validity); why.empty()) {
-    trace(TraceLevel::kInfo, "tls", "new connections get the changed certificate {}", files_.certificate);
+    const auto [authorities, revoked] = waiting_->context->client_authorities();
+    trace(TraceLevel::kInfo, "tls", "new connections get the changed certificate {}{}", files_.certificate,
+          files_.client_ca.empty() ? ""
+                                   : fmt::format("; authorities in {}: {}, revoked certificates: {}", files_.client_ca,
+                                                 authorities, revoked));
     use(*std::move(waiting_));
     waiting_.reset();
   } else if (changed) {

@@ -6,8 +6,14 @@
 #include <openssl/ssl.h>
 #include <unistd.h>
 
+#include <algorithm>
+#include <cctype>
 #include <cerrno>
 #include <cstring>
+#include <fstream>
+#include <iterator>
+
+#include <fmt/format.h>
 
 #include "base/secret.h"
 
@@ -84,8 +90,42 @@ int refuse_revoked(int is_valid, X509_STORE_CTX* chain) {
   return is_revoked ? 0 : 1;
 }
 
+// OpenSSL skips whatever it does not recognise, and a revocation list that is skipped would admit its clients. Returns
+// the fault, or an empty text. Plain text between the blocks is allowed.
+std::string unusable_part_of(const std::string& path) {
+  std::ifstream file(path, std::ios::binary);
+  const std::string text{std::istreambuf_iterator<char>(file), {}};
+  if (std::ranges::any_of(text, [](unsigned char c) { return c < ' ' && std::isspace(c) == 0; }))
+    return "binary data: convert a revocation list with `openssl crl -inform DER`, and a certificate with `openssl "
+           "x509 "
+           "-inform DER`";
+  const std::unique_ptr<BIO, decltype(&BIO_free)> in(BIO_new_mem_buf(text.data(), static_cast<int>(text.size())),
+                                                     &BIO_free);
+  constexpr std::string_view kBegin = "-----BEGIN";
+  constexpr std::string_view kUsable[] = {PEM_STRING_X509, PEM_STRING_X509_OLD, PEM_STRING_X509_TRUSTED,
+                                          PEM_STRING_X509_CRL};
+  for (size_t at = text.find(kBegin); at != std::string::npos; at = text.find(kBegin, at + 1)) {
+    char *name = nullptr, *header = nullptr;
+    unsigned char* data = nullptr;
+    long size = 0;
+    if (PEM_read_bio(in.get(), &name, &header, &data, &size) != 1) {
+      ERR_clear_error();
+      return "an incomplete PEM block, or one whose first or last line does not stand alone";
+    }
+    const std::string kind = name;
+    OPENSSL_free(name);
+    OPENSSL_free(header);
+    OPENSSL_clear_free(data, static_cast<size_t>(size));
+    if (std::ranges::count(kUsable, kind) == 0)
+      return fmt::format("a block '{}', which is neither a certificate nor a revocation list: remove that block", kind);
+  }
+  return {};
+}
+
 Status ask_for_client_certificates(SSL_CTX* context, const TlsFiles& files) {
   GRAFT_TRY(check_readable("client authority", files.client_ca));
+  if (const std::string fault = unusable_part_of(files.client_ca); !fault.empty())
+    return Error{ErrorCode::kInvalidArgument, "client authority " + files.client_ca + " has " + fault};
   STACK_OF(X509_NAME)* names = SSL_load_client_CA_file(files.client_ca.c_str());
   if (names == nullptr || SSL_CTX_load_verify_file(context, files.client_ca.c_str()) != 1) {
     sk_X509_NAME_pop_free(names, X509_NAME_free);
@@ -137,6 +177,17 @@ Result<std::shared_ptr<TlsContext>> TlsContext::create(const TlsFiles& files) {
   GRAFT_TRY(use_certificate(result->context_, files.certificate, files.key));
   if (!files.client_ca.empty()) GRAFT_TRY(ask_for_client_certificates(result->context_, files));
   return result;
+}
+
+TlsContext::ClientAuthorities TlsContext::client_authorities() const {
+  ClientAuthorities counts;
+  const STACK_OF(X509_OBJECT)* objects = X509_STORE_get0_objects(SSL_CTX_get_cert_store(context_));
+  for (int i = 0; i < sk_X509_OBJECT_num(objects); ++i) {
+    X509_CRL* const list = X509_OBJECT_get0_X509_CRL(sk_X509_OBJECT_value(objects, i));
+    if (list == nullptr) ++counts.authorities;
+    else counts.revoked += std::max(sk_X509_REVOKED_num(X509_CRL_get_REVOKED(list)), 0);
+  }
+  return counts;
 }
 
 TlsContext::~TlsContext() { SSL_CTX_free(context_); }

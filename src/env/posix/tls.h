@@ -38,6 +38,10 @@ class TlsContext {
   ssl_ctx_st* get() const { return context_; }
   bool refuses_plain() const { return refuses_plain_; }  // connections
   bool for_members() const { return for_members_; }      // no plain connections
+  struct ClientAuthorities {
+    int authorities = 0, revoked = 0;
+  };
+  ClientAuthorities client_authorities() const;  // counts what client_ca has; only before the first connection
 
  private:
   TlsContext() = default;
