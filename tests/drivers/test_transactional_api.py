@@ -98,6 +98,9 @@ def test_headers_and_paths(standalone):
     assert code(send(standalone, "tx/commit", "CREATE ()", headers={"Access-Mode": "READ"})[2]).endswith("AccessMode")
     proxied = send(standalone, "tx", "wrong", headers={"X-Forwarded-Host": "db.example", "X-Forwarded-Proto": "https"})
     assert proxied[1]["Location"].startswith("https://db.example/db/neo4j/tx/")
+    for forwarded, host in ("db.example:8443, inner", "db.example"), ("[::1]", "[::1]"), ("a;b", standalone.host):
+        addresses = send(standalone, "/", method="GET", headers={"X-Forwarded-Host": forwarded})[2]
+        assert addresses["bolt_direct"] == f"bolt://{host}:{standalone.config['bolt_port']}"
 
 
 def test_a_follower_forwards_a_write_once(cluster):

@@ -30,10 +30,11 @@ bool wants_document(const env::HttpReader& request) {
   return negotiate(request.header("Accept"), kOffered) == "application/json";
 }
 
-// Without an advertised host: the one that the client asked for, or the configured one if it named none.
-std::string address_for(const env::HttpReader& request, const Config& config, env::Address advertised) {
-  const std::string asked = request.host();
-  if (advertised.host.empty() && !asked.empty()) return fmt::format("{}:{}", asked, advertised.port);
+// Without an advertised host, the client reaches Bolt at the same host as HTTP.
+std::string bolt_address_for(const BaseUrl& base, const Config& config) {
+  env::Address advertised = advertised_bolt(config);
+  const std::string used = env::host_of_header(base.authority);  // empty if a proxy's header is malformed
+  if (advertised.host.empty() && !used.empty()) return fmt::format("{}:{}", used, advertised.port);
   if (advertised.host.empty()) advertised.host = own_member(config).ip;
   return advertised.to_string();
 }
@@ -54,8 +55,7 @@ HttpAnswer file_answer(const env::HttpReader& request, const Page::File& file, s
 
 HttpAnswer Site::answer(const env::HttpReader& request, const BaseUrl& base) const {
   const std::string_view path = request.path();
-  const Config& config = sources_.config;
-  const std::string bolt = address_for(request, config, advertised_bolt(config));
+  const std::string bolt = bolt_address_for(base, sources_.config);
   if (path == "/health/live") return json_answer(200, {{"status", "live"}});
   if (path == "/health/ready") return health_answer("ready", check_ready(sources_.replica));
   if (path == "/health/current") return health_answer("current", check_current(sources_.replica));
