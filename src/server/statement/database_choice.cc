@@ -113,6 +113,8 @@ bool may_be_new(std::string_view name) {
          !graph::is_system_database(name);
 }
 
+bool names_moment(std::string_view name) { return !cypher::split_moment(name).moment.empty(); }
+
 Status renew_rights(const graph::GraphView& newest, StatementSetting* setting) {
   if (setting->rights == nullptr) return {};
   GRAFT_TRY(take_rights(newest, setting->database->record.name, setting));

@@ -45,6 +45,9 @@ Status choose_database(const graph::GraphView& newest, std::string_view name, St
 std::string home_database_name(const StatementSetting& setting);
 // Whether a failure to resolve `name` may be due to replica lag. False for the built-in names.
 bool may_be_new(std::string_view name);
+// Whether `name` has the form "name@moment". Such a name is resolved, or refused, only on a linearizable version, so
+// that all members agree on the moment.
+bool names_moment(std::string_view name);
 
 // Updates the rights in *setting to the version `newest`. Fails if the user was dropped or lost access to the database,
 // and with kAuthorizationExpired if the password has changed.

@@ -6,7 +6,8 @@ namespace {
 bool newer_version_may_admit(const StartFacts& facts) {
   if (facts.refusal == Refusal::kByOwnVersion) return true;
   // A client that accepts stale reads also accepts a stale refusal, which needs no quorum.
-  return facts.refusal == Refusal::kByRecords && facts.wants_latest && facts.freshness < Freshness::kLinearizable;
+  const bool wants_latest = facts.wants_latest || facts.needed == Freshness::kLinearizable;
+  return facts.refusal == Refusal::kByRecords && wants_latest && facts.freshness < Freshness::kLinearizable;
 }
 
 }  // namespace

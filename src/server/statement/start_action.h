@@ -38,7 +38,7 @@ struct StartFacts {
   bool may_restart = false;   // the transaction has not read yet, and can move to a newer version
   bool wants_latest = false;  // the access mode is WRITE, or the client sent bookmarks
 
-  // Facts about the statement. If it could not be planned on this role, only fits_control can be set.
+  // Facts about the statement. If it could not be planned on this role, only `needed` and fits_control can be set.
   Freshness needed = Freshness::kUnknown;
   bool needs_leadership = false;  // a write that was not planned on a leader's version
   bool awaits_indexes = false;    // the statement searches an index that is being built, and has not waited for it yet

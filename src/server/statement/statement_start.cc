@@ -73,6 +73,7 @@ Status StatementStart::plan_and_admit(const Footing& footing, StartFacts* facts,
     if (!status.ok() && uncertain) facts->refusal = how;
     return status;
   };
+  if (names_moment(request_.database)) facts->needed = Freshness::kLinearizable;
   GRAFT_TRY(refuse_if(may_be_new(request_.database) || !setting_.impersonator.empty(), Refusal::kByRecords,
                       enter_database()));
   const std::shared_ptr<const DatabaseChoice> entered = setting_.database;
@@ -87,6 +88,7 @@ Status StatementStart::plan_and_admit(const Footing& footing, StartFacts* facts,
   }
   const cypher::Effects effects = prepared_->effects();
   GRAFT_TRY_ASSIGN(const std::string used, prepared_->used_database(started_.parameters));
+  if (names_moment(used)) facts->needed = Freshness::kLinearizable;
   GRAFT_TRY(refuse_if(may_be_new(used), Refusal::kByRecords, follow_use(used, effects)));
   setting_.choose_tenant(!effects.needs_graph());
   const DatabaseChoice& database = *setting_.database;
@@ -119,11 +121,11 @@ void StatementStart::describe(const Footing& footing, const graph::GraphView& vi
   // A handler waits for the version that it needs.
   const bool plain =
       !explains && !query.is_server_call() && !effects.only({Effect::kAsksMember, Effect::kChangesMembers});
-  if (in_past || (plain && !writes)) {
-    // Reads of the past must be linearizable, so that all members resolve a moment alike. So must polls of a change
-    // stream: a lagging member would move the client's cursor back, or reject the cursor as being in the future.
-    const bool latest = request_.mode == AccessMode::kWrite || in_past || effects.has(Effect::kFollowsChanges);
-    facts->needed = latest ? Freshness::kLinearizable : Freshness::kBookmarks;
+  if (plain && !writes) {
+    // Polls of a change stream must be linearizable: a lagging member would move the client's cursor back, or reject
+    // the cursor as being in the future.
+    const bool latest = request_.mode == AccessMode::kWrite || effects.has(Effect::kFollowsChanges);
+    facts->needed = std::max(facts->needed, latest ? Freshness::kLinearizable : Freshness::kBookmarks);
   }
   facts->needs_leadership = writes && !footing.may_write;
   if (effects.has(Effect::kSearchesText) && !explains && !in_past && !waited_for_indexes_) {

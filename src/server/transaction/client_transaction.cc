@@ -45,7 +45,7 @@ ClientTransaction::ClientTransaction(RequestFlow& flow, StatementSetting setting
       extra_(std::move(extra)),
       mobility_(flow, services_, std::move(continuation)),
       limit_(remaining(server::time_limit(extra_.timeout, services_.limits.transaction_timeout), mobility_.age())),
-      linearizable_(extra_.mode == AccessMode::kWrite || extra_.database.find('@') != std::string::npos),
+      linearizable_(extra_.mode == AccessMode::kWrite || names_moment(extra_.database)),
       entries_(services_.audit) {}
 
 // ---- BEGIN ----
