@@ -235,6 +235,33 @@ def test_one_full_disk_of_three_and_then_all(tmp_path, small_disk):
         wait_for(lambda: all(written(server) == set(range(21)) for server in cluster.alive()), "all are up to date", 60)
 
 
+@pytest.mark.parametrize("kind", ["new values", "old values in the history"])
+def test_a_huge_commit_that_the_followers_cannot_store_is_refused_alone(tmp_path, small_disk, kind):
+    cluster = Cluster(tmp_path, disable_auth=True, query_memory_mb=8)
+    cluster.servers[1].config["leader_priority"] = 2
+    cluster.servers[1].write_config()
+    disks = [small_disk(cluster.servers[node].config["directory"]) for node in (2, 3)]
+    create = "UNWIND range(1, $n) AS i CREATE (:Big {value: $value})"
+    with cluster:
+        wait_for(lambda: cluster.leader().node_id == 1, "the member with the large disk leads")
+        leader = wait_format(cluster.leader())
+        huge = {"text": create, "parameters": {"n": 300, "value": os.urandom(100_000)}}
+        if kind == "old values in the history":
+            for _ in range(15):
+                leader.write(create, {"n": 20, "value": os.urandom(100_000)})
+            cluster.wait_applied()
+            huge = {"text": "MATCH (n:Big) SET n.value = 0"}
+        for disk in disks:
+            free_mb = 25 + (30 if kind == "old values in the history" else 0)
+            (disk / "filler").write_bytes(bytes(shutil.disk_usage(disk).free - (free_mb << 20)))
+        wait_for(lambda: str(leader.query("CALL db.bolt.listRaftHealth()")).count("disk_nearly_full") == 2, "reports")
+        entries = leader.raft_status()["commit"]
+        with pytest.raises(neo4j.exceptions.TransientError, match="this commit needs"):
+            leader.write(**huge)
+        assert leader.raft_status()["commit"] < entries + 5  # no piece was sent
+        leader.write("CREATE (:Small)")
+
+
 def test_a_member_without_space_for_the_snapshot_gets_it_later(tmp_path, small_disk):
     with Cluster(tmp_path, size=1) as cluster:
         leader = cluster.leader()

@@ -86,7 +86,7 @@ Result<std::string> CommitAdmission::admit_fork(graph::GraphTransaction& fork, c
     const Write write{.origin = Origin::kClient,
                       .database = head.root(),
                       .counters = fork.counters(),
-                      .log_bytes = fork.is_huge() ? 0 : fork.change_bytes(),
+                      .log_bytes = fork.change_bytes(),
                       .after = fork.is_huge() ? &fork.fork() : nullptr};
     GRAFT_TRY(CommitAdmission(limits_, board_, room_)
                   .admit(graph::GraphView(head.in(0)), write, storage::checkpoint_bytes(fork.fork().base_version())));

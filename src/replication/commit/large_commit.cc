@@ -1,5 +1,6 @@
 #include "replication/commit/large_commit.h"
 
+#include <algorithm>
 #include <utility>
 
 #include "env/trace.h"
@@ -45,6 +46,7 @@ void LargeCommit::send_part(uint64_t part) {
       catch_up();
     });
   }
+  unsent_bytes_ = staged_.bytes - std::min<uint64_t>(staged_.bytes, (part + 1) * deps_.step_bytes);
   const auto stage = [this, part](graph::GraphTransaction& transaction) -> Result<LaneJob::Next> {
     const std::string_view bytes = std::string_view(change_set_).substr(part * deps_.step_bytes, deps_.step_bytes);
     GRAFT_TRY(transaction.replay(graph::stage_part(staged_.id, part, bytes), true));

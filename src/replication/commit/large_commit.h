@@ -31,6 +31,7 @@ class LargeCommit final : public SteppedCommit {
 
   Status begin() override;
   void clean_up() override;
+  uint64_t unsent_bytes() const override { return unsent_bytes_; }
   void send_part(uint64_t part);
   Result<LaneJob::Next> run_last_step(graph::GraphTransaction& transaction);
   void catch_up();
@@ -42,7 +43,8 @@ class LargeCommit final : public SteppedCommit {
   std::optional<LaneJob::Ready> take_fork(const Chain::Batch& batch, LaneJob::Header header);
 
   graph::StagedChanges staged_;
-  std::string change_set_;  // until all parts are in the log
+  std::string change_set_;     // until all parts are in the log
+  uint64_t unsent_bytes_ = 0;  // after the current part
   graph::WriteSet write_set_;
   const graph::ChangeTargets targets_;  // see any_order()
   std::optional<LaterChanges> later_;   // since the base of fork()

@@ -98,6 +98,7 @@ Status HugeCommit::begin() {
   GRAFT_TRY(graph.memory_status());
   if (graph.view().pin_cancelled()) return graph::lost_pin(graph.view());
   GRAFT_CHECK(!commit_.change_sets.empty());
+  for (const std::string_view change_set : commit_.change_sets) bytes_ += change_set.size();
   sent_.reader.emplace(commit_.change_sets[sent_.next_change_set++]);
   prefetched_ = sent_;
   create_shadow(true, [this] {

@@ -46,6 +46,7 @@ class HugeCommit final : public ShadowCommit {
   };
 
   Status begin() override;
+  uint64_t unsent_bytes() const override { return bytes_ - sent_.bytes; }
   void send_next();
   Status make_piece(graph::GraphTransaction& shadow, std::string* piece);
   void prefetch_pieces();
@@ -53,6 +54,7 @@ class HugeCommit final : public ShadowCommit {
 
   graph::HistoryOptions history_;
   graph::GraphTransaction::HugeCommit commit_;
+  uint64_t bytes_ = 0;  // of commit_, which also has the record for the history
   Cursor sent_, prefetched_;
 };
 
