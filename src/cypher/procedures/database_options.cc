@@ -158,7 +158,8 @@ std::optional<uint64_t> duration_option_ms(Value value) {
   if (value.type() != ValueType::kDuration) return std::nullopt;
   const graph::Duration& d = value.as_duration();
   const __int128 seconds = (static_cast<__int128>(d.months) * 30 + d.days) * kOptionDay + d.seconds;
-  if (seconds < 0 || seconds > kLargestOption / 1000) return std::nullopt;
+  constexpr int64_t kMostMonths = 12'000;  // months of 30 days would let 1,016 years pass for 1,000
+  if (seconds < 0 || seconds > kLargestOption / 1000 || d.months > kMostMonths) return std::nullopt;
   return static_cast<uint64_t>(seconds) * 1000 + static_cast<uint64_t>(d.nanos + 999'999) / 1'000'000;
 }
 

@@ -347,10 +347,14 @@ Status GraphMutations::create_constraint(ConstraintDefinition constraint) {
     s.reads()->read_rules();
   }
   if (constraint.name.empty()) constraint.name = generated_name(constraint);
-  for (const ConstraintDefinition& c : s.writer.catalog().constraints())
-    if (c.name == constraint.name || same_target(c, constraint))
-      return Error{ErrorCode::kConstraintAlreadyExists,
-                   "A constraint of this name or for the same thing exists: `" + c.name + "`"};
+  for (const ConstraintDefinition& c : s.writer.catalog().constraints()) {
+    if (c.name != constraint.name && !same_target(c, constraint)) continue;
+    const Error exists{ErrorCode::kConstraintAlreadyExists,
+                       "A constraint of this name or for the same thing exists: `" + c.name + "`"};
+    // Applications take this refusal for a success, so it waits for the proof. That wait follows the commit, which must
+    // not store the earlier changes of a transaction that fails.
+    return !has_changes() && join_build(c, exists).ok() ? Status() : Status(exists);
+  }
   State::Mark mark = s.here();
   constraint.validating =
       constraint.validating || s.index_builder.is_large(constraint.entity, {constraint.label_or_type});

@@ -52,8 +52,9 @@ struct StatementTag {
 // Whom a write is for, as far as reservations (reservations.h) need to know.
 struct Requester {
   uint64_t transaction = 0;  // the number that SHOW TRANSACTIONS knows it by; 0: none
-  // Polled while it waits, on any thread and under a lock. An error ends the wait. May be null.
-  std::function<std::optional<Error>()> interruption;
+  // Polled during each of its waits, on any thread and under a lock. An error ends the wait. May be null.
+  using Interruption = std::function<std::optional<Error>()>;
+  Interruption interruption;
   std::string user;
   StatementTag tag;
   std::shared_ptr<const graph::ReadAccess> access{};  // the part of the graph that the user sees; null: everything
@@ -85,9 +86,6 @@ class ClientWrite {
   enum class Outcome { kDone, kOverBudget };
   // An error: the statement failed; the caller rolls back its effects.
   virtual Result<Outcome> run(graph::GraphTransaction& transaction, Budget budget) = 0;
-  // Polled while existing data is checked against a constraint that this write created. True: the client has given up,
-  // and the constraint is dropped. Any thread.
-  virtual bool cancelled() const { return false; }
   // Whether the thread that submits it may run it.
   virtual bool is_short() const { return true; }
   // Such a write starts on the lane even if pages are missing from memory, since all workers may be busy.

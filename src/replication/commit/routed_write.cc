@@ -46,7 +46,6 @@ class Repetition final : public ClientWrite {
     transaction.repeat_ids(nullptr);
     return outcome;
   }
-  bool cancelled() const override { return write_->cancelled(); }
   Author author() const override { return author_; }
   graph::DatabaseNo database() const override { return write_->database(); }
   Requester requester() const override { return requester_; }
@@ -97,6 +96,7 @@ class ClientWork::RoutedWrite : public std::enable_shared_from_this<RoutedWrite>
     reservation_ = fork->reservation();
     reservation_->set_idle(false);
     fork->begin_commit();
+    if (write_ == nullptr) interruption_ = fork->requester.interruption;
     if (fork->pipeline) pipeline_ = fork->pipeline;
     if (work_.hook_ == nullptr || !fork->graph().awaits_triggers()) return choose_commit_route(std::move(fork));
     work_.hook_->post(database_, work_.worker_.guarded([self = shared_from_this(), fork = std::move(fork)]() mutable {
@@ -315,12 +315,12 @@ class ClientWork::RoutedWrite : public std::enable_shared_from_this<RoutedWrite>
     }
     std::vector<graph::SchemaTask> tasks = counters.unfinished;
     for (graph::SchemaTask& task : tasks) task.database = database_;
-    work_.schema_builder_.await(
-        std::move(tasks), SchemaBuilder::kForever, [write = write_] { return write != nullptr && write->cancelled(); },
-        [&work = work_, done = done_, counters](const Status& status) {
-          if (!status.ok()) return done(status.error());
-          done(CommitOutcome{work.position_at(work.chain_.applied().index), counters});
-        });
+    work_.schema_builder_.await(std::move(tasks), SchemaBuilder::kForever,
+                                write_ != nullptr ? write_->requester().interruption : interruption_,
+                                [&work = work_, done = done_, counters](const Status& status) {
+                                  if (!status.ok()) return done(status.error());
+                                  done(CommitOutcome{work.position_at(work.chain_.applied().index), counters});
+                                });
   }
 
   ClientWork& work_;
@@ -333,7 +333,8 @@ class ClientWork::RoutedWrite : public std::enable_shared_from_this<RoutedWrite>
   int refreshes_ = 0;
   WriteProgress progress_;
   std::optional<Error> first_conflict_;
-  FateCallback pipeline_;  // see ForkTransaction
+  Requester::Interruption interruption_;  // only without write_
+  FateCallback pipeline_;                 // see ForkTransaction
   bool job_reports_fate_ = false;
   std::shared_ptr<Reservation> reservation_;  // null until the write runs on a fork
   std::unique_ptr<ForkTransaction> fork_;     // fork_ and change_set_ are held here until the claim is decided

@@ -258,7 +258,7 @@ bool SchemaBuilder::is_joined_locked(const SchemaTask& task) const {
          std::ranges::any_of(waiters_, [&](const Waiter& waiter) { return std::ranges::any_of(waiter.tasks, joins); });
 }
 
-void SchemaBuilder::await(std::vector<SchemaTask> tasks, env::Duration deadline, std::function<bool()> given_up,
+void SchemaBuilder::await(std::vector<SchemaTask> tasks, env::Duration deadline, Requester::Interruption interruption,
                           std::function<void(Status)> done) {
   std::optional<Status> outcome;
   {
@@ -267,7 +267,7 @@ void SchemaBuilder::await(std::vector<SchemaTask> tasks, env::Duration deadline,
     // Under the lock, so that every later version settles this waiter.
     else outcome = outcome_locked(chain_.applied().version, tasks);
     if (!outcome) {
-      waiters_.push_back(Waiter{std::move(tasks), deadline, std::move(given_up), std::move(done)});
+      waiters_.push_back(Waiter{std::move(tasks), deadline, std::move(interruption), std::move(done)});
       return;
     }
   }
@@ -290,30 +290,30 @@ void SchemaBuilder::settle(const storage::VersionRef& version) {
 void SchemaBuilder::on_tick() {
   start_builds();
   std::vector<std::function<void(Status)>> late;
-  std::vector<Waiter> given_up;
+  std::vector<std::pair<Waiter, ErrorCode>> given_up;
   {
     MutexLock lock(mutex_);
     if (waiters_.empty()) return;
     env::Duration now = clock_.monotonic();
     std::erase_if(waiters_, [&](Waiter& waiter) {
-      if (waiter.given_up && waiter.given_up()) {
-        given_up.push_back(std::move(waiter));
+      if (const std::optional<Error> why = waiter.interruption ? waiter.interruption() : std::nullopt) {
+        given_up.emplace_back(std::move(waiter), why->code);
         return true;
       }
       if (waiter.deadline > now) return false;
       late.push_back(std::move(waiter.done));
       return true;
     });
-    for (Waiter& waiter : given_up) {
+    for (auto& [waiter, code] : given_up) {
       std::erase_if(waiter.tasks, [this](const SchemaTask& task)
                                       ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_) { return is_joined_locked(task); });
     }
   }
-  for (Waiter& waiter : given_up) {
+  for (auto& [waiter, code] : given_up) {
     if (!waiter.tasks.empty()) drop(waiter.tasks);
     waiter.done(Error{
-        ErrorCode::kCancelled,
-        std::string("the statement was cancelled while existing data was being checked; ") +
+        code,
+        std::string("the statement was cancelled, or reached its timeout, while existing data was being checked; ") +
             (waiter.tasks.empty() ? "the check goes on for another statement" : "what it created is dropped again")});
   }
   for (auto& done : late)

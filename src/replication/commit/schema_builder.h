@@ -24,6 +24,7 @@
 #include "env/role_handle.h"
 #include "graph/write/transaction.h"
 #include "replication/commit/chain.h"
+#include "replication/commit/requests.h"
 #include "replication/commit/stepped/slice_driver.h"
 
 namespace graft::replication {
@@ -39,10 +40,10 @@ class SchemaBuilder {
   // Apply role; whenever `applied` has moved.
   void on_applied(const AppliedPoint& point);
   // Calls back when all tasks have succeeded in the state that this member has applied, when one has failed, or at the
-  // deadline (monotonic time; kForever). given_up (may be null) is polled: true ends the wait with kCancelled, and the
-  // leader drops the schema objects that the waiter has created, unless another statement has joined their builds. The
-  // tasks are of one database. Any role.
-  void await(std::vector<graph::SchemaTask> tasks, env::Duration deadline, std::function<bool()> given_up,
+  // deadline (monotonic time; kForever). `interruption` (may be null) is polled: an error ends the wait with its code,
+  // and the leader drops the schema objects that the waiter has created, unless another statement has joined their
+  // builds. The tasks are of one database. Any role.
+  void await(std::vector<graph::SchemaTask> tasks, env::Duration deadline, Requester::Interruption interruption,
              std::function<void(Status)> done);
   void on_tick();                    // any role
   void abandon(const Error& error);  // the node stops
@@ -52,7 +53,7 @@ class SchemaBuilder {
   struct Waiter {
     std::vector<graph::SchemaTask> tasks;
     env::Duration deadline;
-    std::function<bool()> given_up;
+    Requester::Interruption interruption;
     std::function<void(Status)> done;
   };
   void drop(const std::vector<graph::SchemaTask>& tasks);

@@ -168,7 +168,9 @@ class CancelledWork final : public ClientWrite {
   Result<Outcome> run(graph::GraphTransaction& transaction, Budget budget) override {
     return work_->run(transaction, budget);
   }
-  bool cancelled() const override { return true; }
+  Requester requester() const override {
+    return {.interruption = [] { return std::optional(Error{ErrorCode::kCancelled, "cancelled"}); }};
+  }
 
  private:
   std::shared_ptr<ClientWrite> work_;

@@ -18,7 +18,6 @@ class LaneStatement final : public replication::ClientWrite {
   LaneStatement(std::shared_ptr<StatementRunner> runner, std::string idempotency_key);
 
   Result<Outcome> run(graph::GraphTransaction& transaction, Budget budget) override;
-  bool cancelled() const override { return statement_->canceller->cancelled(); }
   bool is_short() const override { return statement_->memory == nullptr; }
   bool is_administrative() const override { return runner_->prepared()->effects().changes_records(); }
   replication::Author author() const override { return author_of(*setting_, *statement_); }

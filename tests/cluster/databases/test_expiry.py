@@ -114,6 +114,7 @@ def test_the_option_is_shown_and_can_be_run_again(session):
         ("CREATE INDEX FOR (s:S) ON (s.t) OPTIONS {expireAfter: 3600}", "expireAfter must be a duration"),
         ("CREATE INDEX FOR (s:S) ON (s.t) OPTIONS {expireAfter: 'soon'}", "expireAfter must be a duration"),
         ("CREATE INDEX FOR (s:S) ON (s.t) OPTIONS {expireAfter: 'P-1D'}", "expireAfter must be a duration"),
+        ("CREATE INDEX FOR (s:S) ON (s.t) OPTIONS {expireAfter: duration('P1001Y')}", "at most 1,000 years"),
         ("CREATE INDEX FOR (s:S) ON (s.t) OPTIONS {expireAfter: null}", "expireAfter must be a duration"),
         ("CREATE INDEX FOR (s:S) ON (s.t) OPTIONS {expireAfterSeconds: 5}", "expireAfterSeconds"),
         ("CREATE INDEX FOR (s:S) ON (s.t, s.u) OPTIONS {expireAfter: '1h'}", "one property"),

@@ -1,10 +1,11 @@
 """A constraint exists from the commit that proves it."""
 
+import itertools
 from concurrent.futures import ThreadPoolExecutor
 
 import pytest
 from bolt import Failure
-from harness import Server
+from harness import Server, wait_for
 from kept import Graph, new_database
 from test_idempotency import wait_format
 
@@ -50,6 +51,8 @@ def outcomes_of_instances(server, db, text):
         "CREATE CONSTRAINT IF NOT EXISTS FOR (n:U) REQUIRE n.mail IS NOT NULL",
         "CREATE CONSTRAINT FOR (n:U) REQUIRE n.mail IS NODE KEY",
         "CALL apoc.schema.assert({}, {U: ['mail']})",
+        "CALL db.addIndex('U', 'mail', true)",
+        "CALL db.createUniquePropertyConstraint('rule', ['U'], ['mail'], 'native-btree-1.0')",
     ],
 )
 def test_equal_statements_share_the_outcome_of_a_build(server, db, text):
@@ -59,7 +62,25 @@ def test_equal_statements_share_the_outcome_of_a_build(server, db, text):
     assert db.last_commit() == before
     db.plain("MATCH (n:Bad) DELETE n")
     repeated = "EquivalentSchemaRuleAlreadyExists" if "NODE KEY" in text else "ok"
+    if text.startswith("CALL db."):
+        repeated = "ConstraintAlreadyExists"
     assert outcomes_of_instances(server, db, text) == {("ok", 1), (repeated, 1)}
+
+
+@pytest.mark.parametrize("explicit", [False, True])
+def test_a_timeout_ends_the_wait_for_a_build(server, db, explicit):
+    rule = "CREATE CONSTRAINT FOR (n:U) REQUIRE n.mail IS UNIQUE"
+    db.each(NODES.replace("20000", "200000"), f"EXPLAIN {rule}")
+
+    def times_out_in_the_build():
+        with Graph(server, db.database, tx_timeout=next(timeouts)) as client, pytest.raises(Failure) as failure:
+            client.write(rule, explicit)
+        assert "TransactionTimedOut" in str(failure.value)
+        return "what it created is dropped" in failure.value.metadata["message"]
+
+    timeouts = itertools.count(10, 5)  # the shortest may end the statement before its commit
+    wait_for(times_out_in_the_build, "a timeout during the build")
+    wait_for(lambda: not db.plain("SHOW INDEXES WHERE type = 'RANGE'"), "the unfinished index is gone")
 
 
 @pytest.mark.parametrize("rule", ["UNIQUE", "NODE KEY", "NOT NULL"])

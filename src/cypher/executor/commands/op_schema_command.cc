@@ -253,7 +253,8 @@ class SchemaCommand final : public Operator {
       refuse_conflicts(definition, same, alike);
     } catch (const QueryError& refusal) {
       // Applications take "already exists" for a success, so that answer has to wait for the proof too.
-      if (same == nullptr || !context().writer().join_build(*same, refusal.error()).ok()) throw;
+      if (found == nullptr) found = alike;
+      if (found == nullptr || !context().writer().join_build(*found, refusal.error()).ok()) throw;
       return;
     }
     unwrap(context().writer().create_constraint(std::move(definition)));
