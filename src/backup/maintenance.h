@@ -15,6 +15,9 @@ Result<size_t> prune(Repository& repository, const std::string& cluster, size_t 
                      env::Random& random, const OnProgress& progress);
 
 // Reads every page of the cluster's backups and its whole archived log. Returns a line for each problem.
-Result<std::vector<std::string>> verify(Repository& repository, const ClusterFiles& files, const OnProgress& progress);
+//
+// Takes no lease, so that it neither writes nor holds up retention. Instead, a problem counts only if the repository
+// still has the affected backup or segment afterwards. Backups that were pruned meanwhile are taken out of *files.
+Result<std::vector<std::string>> verify(Repository& repository, ClusterFiles* files, const OnProgress& progress);
 
 }  // namespace graft::backup

@@ -9,14 +9,24 @@
 #include "graph/access/database_records.h"
 #include "graph/erasure/origins.h"
 #include "graph/read/stored_format.h"
+#include "graph/write/databases/kept_backlog.h"
 #include "replication/members/member_records.h"
+#include "storage/private_version.h"
 
 namespace graft::backup {
 namespace {
 
 constexpr uint8_t kProtocolVersion = 1;
 constexpr uint8_t kProtocolWithCheckedRequests = 2;  // the checksum of an answer covers the request too
-enum class RequestKind : uint8_t { kHeader = 1, kList = 2, kPack = 3, kLog = 4, kOneDatabase = 5, kListWithLinks = 6 };
+enum class RequestKind : uint8_t {
+  kHeader = 1,
+  kList = 2,
+  kPack = 3,
+  kLog = 4,
+  kOneDatabase = 5,
+  kListWithLinks = 6,
+  kWarnings = 7
+};
 
 constexpr uint64_t kSliceBytes = 4 << 20;
 constexpr uint64_t kSlicePages = 4096;
@@ -117,18 +127,43 @@ Result<std::string> PinnedVersion::dispatch(ByteReader* in, const Selection& sel
       case RequestKind::kListWithLinks: return list(in, selection, selection.only() == nullptr);
       case RequestKind::kPack: return pack(in, selection);
       case RequestKind::kLog: return selection.only() == nullptr ? log(in) : std::string();
+      case RequestKind::kWarnings: return warnings(selection);
       case RequestKind::kOneDatabase: {
         if (selection.only() != nullptr) break;
         const std::string_view name = in->bytes();
         const std::optional<graph::DatabaseRecord> only = graph::find_database(graph::GraphView(state_.version), name);
         if (!only) return graph::no_such_database(name);
         GRAFT_TRY(graph::check_complete(*only));
-        return dispatch(in, Selection(state_.version, *only));
+        const storage::VersionRef separated = without_history(only->number);
+        return dispatch(in, Selection(separated, *only));
       }
     }
   }
   in->fail();
   return std::string();
+}
+
+// A backup of one database leaves the history behind, as a copy does, so it takes the triggers' backlogs along.
+storage::VersionRef PinnedVersion::without_history(graph::DatabaseNo database) const {
+  const graph::GraphView present(state_.version.in(database));
+  if (!graph::may_write_format(present, graph::kFormatWithKeptBacklogs) ||
+      !graph::has_background_statements(present.catalog_data()))
+    return state_.version;
+  const MutexLock lock(separated_->mutex);
+  if (!separated_->version || separated_->version.root() != database) {
+    std::unique_ptr<storage::Fork> fork = storage::PrivateVersion::fork(state_.version.in(database));
+    graph::keep_trigger_backlogs(*fork, present.reader(), database, graph::current_cursor(present).tx);
+    separated_->version = storage::PrivateVersion::seal(std::move(fork));
+  }
+  return separated_->version.in(0);
+}
+
+std::string PinnedVersion::warnings(const Selection& selection) const {
+  std::string answer;
+  if (selection.only() == nullptr) return answer;
+  const graph::GraphView present(state_.version.in(selection.only()->number));
+  for (const std::string& warning : graph::backlog_warnings(present, "The backup")) ByteWriter(&answer).bytes(warning);
+  return answer;
 }
 
 std::string PinnedVersion::header(const Selection& selection) const {
@@ -287,6 +322,13 @@ Result<std::vector<raft::LogEntry>> Source::log(raft::LogIndex first) const {
   ByteWriter(&request).varint(first);
   GRAFT_TRY_ASSIGN(const std::string answer, ask(request));
   return decode_entries(answer, first);
+}
+
+Result<std::vector<std::string>> Source::warnings() const {
+  GRAFT_TRY_ASSIGN(const std::string answer, ask(begin_request(RequestKind::kWarnings)));
+  std::vector<std::string> warnings;
+  for (ByteReader in(answer); in.ok() && !in.done();) warnings.emplace_back(in.bytes());
+  return warnings;
 }
 
 }  // namespace graft::backup

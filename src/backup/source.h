@@ -4,12 +4,14 @@
 // megabytes at a time, so the member buffers nothing for a slow backup.
 
 #include <functional>
+#include <memory>
 #include <string>
 #include <utility>
 #include <vector>
 
 #include "backup/compressed_file.h"
 #include "backup/manifest.h"
+#include "base/mutex.h"
 #include "replication/replica.h"
 
 namespace graft::backup {
@@ -28,15 +30,23 @@ class PinnedVersion {
   PinnedVersion(const replication::Replica& replica, replication::AppliedState state, env::Duration time)
       : replica_(replica), state_(std::move(state)), time_(time) {}
   class Selection;
+  // The database that was last asked for alone. All requests of a backup have to see the same pages of it.
+  struct Separated {
+    Mutex mutex;
+    storage::VersionRef version ABSL_GUARDED_BY(mutex);
+  };
+  storage::VersionRef without_history(graph::DatabaseNo database) const;
   Result<std::string> dispatch(ByteReader* in, const Selection& selection) const;
   std::string header(const Selection& selection) const;
   static std::string list(ByteReader* in, const Selection& selection, bool with_links);
   static std::string pack(ByteReader* in, const Selection& selection);
   Result<std::string> log(ByteReader* in) const;
+  std::string warnings(const Selection& selection) const;
 
   const replication::Replica& replica_;
   replication::AppliedState state_;
   env::Duration time_;
+  std::shared_ptr<Separated> separated_ = std::make_shared<Separated>();
 };
 
 // The backup's end.
@@ -66,6 +76,8 @@ class Source {
   Result<Pack> pack(const std::vector<ListedPage>& pages) const;
   // Some entries from `first` on, which must not be after the pinned version. None: the member has removed them.
   Result<std::vector<raft::LogEntry>> log(raft::LogIndex first) const;
+  // What a backup of one database lacks, for the operator. A member of release 0.8.0 or earlier answers with an error.
+  Result<std::vector<std::string>> warnings() const;
 
  private:
   Source(Ask carry, std::string prefix) : carry_(std::move(carry)), prefix_(std::move(prefix)) {}

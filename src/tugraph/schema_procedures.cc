@@ -187,6 +187,7 @@ std::unique_ptr<ProcedureRows> drop_db(const ProcedureCall& call) {
   const auto definitions = call.query.view().catalog_data().stored_statements();
   unwrap(writer_of(call).drop_all(&dropping));
   warn_of_lost_definitions(call.query, definitions);
+  warn_of_cut_backlogs(call.query, call.query.view().database(), kReplacedGraph);
   return nothing();
 }
 
@@ -194,6 +195,7 @@ std::unique_ptr<ProcedureRows> drop_all_vertex(const ProcedureCall& call) {
   require_unrestricted(writer_of(call).view());
   const graph::Dropping dropping = dropping_now(call.query);
   unwrap(writer_of(call).drop_entities(&dropping));
+  warn_of_cut_backlogs(call.query, call.query.view().database(), kReplacedGraph);
   return nothing();
 }
 

@@ -13,6 +13,7 @@ import pytest
 
 from backups import commit, content, create, fill, graph_sums, index_of, killed_at, listed, metric, restored, sums, tool
 from harness import Cluster, Server, wait_for
+from test_disks import hanging_disk  # noqa: F401 (a fixture)
 
 INTERVAL = float(os.environ.get("GRAFT_BACKUP_INTERVAL", 0.2))  # seconds between the ten backups
 
@@ -113,6 +114,38 @@ def test_the_schedule_reports_failures_resumes_and_prunes(tmp_path):
         state = content(server)
         assert server.stop() == 0
     assert restored(repository) == state
+
+
+def test_verify_reports_no_damage_in_files_that_are_pruned_meanwhile(tmp_path):
+    repository = tmp_path / "repository"
+    with Server.standalone(tmp_path) as server, concurrent.futures.ThreadPoolExecutor() as pool:
+        fill(server.wait_serving(), 100)
+        for _ in range(3):
+            server.write("MATCH (p:person) SET p.name = randomUUID()")
+            create(server, repository, "--archive", "--full")
+        # The check waits at the oldest manifest, which is a pipe, until the retention has run.
+        oldest = min((repository / "backups").iterdir())
+        manifest = oldest.read_bytes()
+        oldest.unlink()
+        os.mkfifo(oldest)
+        verified = pool.submit(tool, "verify", repository)
+        with open(oldest, "wb") as pipe:
+            oldest.unlink()
+            create(server, repository, "--archive", "--keep", 2)
+            pipe.write(manifest)
+        assert "No problems in 1 backup" in verified.result().stdout
+
+
+def test_a_routed_backup_leaves_a_member_that_lags(tmp_path, hanging_disk, monkeypatch):  # noqa: F811
+    monkeypatch.setenv("LD_PRELOAD", str(hanging_disk))
+    with Cluster(tmp_path) as cluster:
+        leader, lagging = cluster.leader(), cluster.followers()[0].wait_serving()
+        (lagging.directory / "hang").touch()
+        leader.write("UNWIND range(1, 500) AS i CREATE ()")
+        made = tool("create", "--uri", lagging.bolt_uri.replace("bolt:", "neo4j:"), "--to", tmp_path / "repository")
+        (lagging.directory / "hang").unlink()
+    assert "warning" not in made.stderr
+    assert [(backup["nodes"], backup["confirmed"]) for backup in listed(tmp_path / "repository")] == [(500, True)]
 
 
 def test_the_survivor_of_three_is_recovered(three, tmp_path):

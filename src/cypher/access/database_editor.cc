@@ -8,11 +8,11 @@
 
 #include "base/error_detail.h"
 #include "base/utf8.h"
+#include "cypher/procedures/warnings.h"
 #include "graph/erasure/erasure_records.h"
 #include "graph/read/stored_format.h"
 #include "graph/read/stored_size.h"
 #include "graph/write/databases/database_changes.h"
-#include "graph/write/databases/kept_backlog.h"
 
 namespace graft::cypher {
 
@@ -209,7 +209,6 @@ void DatabaseEditor::copy_at_once(graph::DatabaseNo source, DatabaseRecord copy,
     throw_error(ErrorCode::kDatabaseNotFound, "The source of the copy has been dropped.");
   unwrap(graph::check_family_size(view(), source));
   const graph::GraphView committed(view().version().in(source));
-  unwrap(graph::check_backlogs_fit(committed));
   if (copy.options.max_bytes) context_.refuse_briefly();  // measuring reads the source's page maps
   const graph::DatabaseNo number =
       create_unfinished(replaces ? copy.name + std::string(graph::kCopyingSuffix) : copy.name, copy.options);
@@ -219,6 +218,7 @@ void DatabaseEditor::copy_at_once(graph::DatabaseNo source, DatabaseRecord copy,
   copy.created_ms = copy.started_ms = unfinished.created_ms;
   unwrap(replaces ? graph::swap_in(writer(), unfinished, copy, committed, dropping_now(context_))
                   : graph::open_with_content(writer(), unfinished, committed));
+  warn_of_cut_backlogs(context_, source, "The copy");
 }
 
 void DatabaseEditor::erase(const DatabaseRecord& database, bool destroy) {

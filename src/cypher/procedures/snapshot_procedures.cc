@@ -14,7 +14,6 @@
 #include "graph/history/event_values.h"
 #include "graph/history/history_table.h"
 #include "graph/read/stored_format.h"
-#include "graph/write/databases/kept_backlog.h"
 #include "graph/write/databases/kept_changes.h"
 
 namespace graft::cypher {
@@ -117,7 +116,6 @@ std::unique_ptr<ProcedureRows> create_snapshot(const ProcedureCall& call) {
                     database.name, most));
   }
   unwrap(graph::check_family_size(view, database.number));
-  unwrap(graph::check_backlogs_fit(view));
   writer_of(call).read_whole_graph();  // the snapshot must hold the state that this transaction has seen
 
   graph::KeptChanges changes(writer_of(call));
@@ -133,6 +131,7 @@ std::unique_ptr<ProcedureRows> create_snapshot(const ProcedureCall& call) {
   changes.put(snapshot);
   changes.inherit_origin(database.number, snapshot.number);
   unwrap(writer_of(call).copy_graph(database.number, snapshot.number));
+  warn_of_cut_backlogs(call.query, database.number, "The snapshot");
   return make_rows({snapshot_row(snapshot)});
 }
 
@@ -169,6 +168,7 @@ std::unique_ptr<ProcedureRows> restore_in_place(const ProcedureCall& call) {
   const auto definitions = call.query.view().catalog_data().stored_statements();
   unwrap(graph::restore_snapshot(writer_of(call), snapshot, dropping_now(call.query)));
   warn_of_lost_definitions(call.query, definitions);
+  warn_of_cut_backlogs(call.query, snapshot.owner, kReplacedGraph);
   return make_rows({snapshot_row(snapshot)});
 }
 

@@ -2,17 +2,22 @@
 
 #include "base/user_text.h"
 #include "base/utf8.h"
+#include "graph/write/databases/kept_backlog.h"
 
 namespace graft::cypher {
 
+Notification procedure_warning(std::string description) {
+  return {.code = "Neo.ClientNotification.Procedure.ProcedureWarning",
+          .title = "The query used a procedure that generated a warning.",
+          .description = std::move(description),
+          .severity = "WARNING",
+          .category = "GENERIC"};
+}
+
 void warn_client(const QueryContext& context, std::string description) {
   const ExecutionOptions& options = context.options();
-  if (options.server == nullptr) return;
-  options.server->warn(options.transaction_number, {.code = "Neo.ClientNotification.Procedure.ProcedureWarning",
-                                                    .title = "The query used a procedure that generated a warning.",
-                                                    .description = std::move(description),
-                                                    .severity = "WARNING",
-                                                    .category = "GENERIC"});
+  if (options.server != nullptr)
+    options.server->warn(options.transaction_number, procedure_warning(std::move(description)));
 }
 
 void warn_of_lost_definitions(const QueryContext& context, const graph::CatalogData::StoredStatements& before) {
@@ -26,6 +31,11 @@ void warn_of_lost_definitions(const QueryContext& context, const graph::CatalogD
   if (lost.empty()) return;
   warn_client(context, "These definitions were removed or replaced together with the graph: " +
                            abbreviated(lost, kMaxListBytes) + ". Install them again if they are still needed.");
+}
+
+void warn_of_cut_backlogs(const QueryContext& context, graph::DatabaseNo source, std::string_view separated) {
+  const graph::GraphView committed(context.view().version().in(source));
+  for (std::string& warning : graph::backlog_warnings(committed, separated)) warn_client(context, std::move(warning));
 }
 
 }  // namespace graft::cypher

@@ -5,10 +5,12 @@
 
 #include <fmt/format.h>
 
+#include "cypher/procedures/warnings.h"
 #include "graph/history/history_table.h"
 #include "graph/read/stored_format.h"
 #include "graph/write/databases/database_changes.h"
 #include "graph/write/databases/graph_copy.h"
+#include "graph/write/databases/kept_backlog.h"
 #include "server/statement/keyed_transaction.h"
 #include "server/transaction/stepped_write.h"
 
@@ -98,7 +100,12 @@ static Result<std::shared_ptr<RunningCopy>> begin_copy(StatementSetting setting,
   if (source.is_past()) {
     GRAFT_TRY_ASSIGN(copy->source, past_for_copy(setting, statement, setting.bound(version)));
     const graph::TxId moment = graph::read_history_state(copy->source->reader()).last_tx;
-    GRAFT_TRY_ASSIGN(copy->receipts, receipts_up_to(graph::GraphView(setting.bound(version)), moment));
+    const graph::GraphView present(setting.bound(version));
+    GRAFT_TRY_ASSIGN(copy->receipts, receipts_up_to(present, moment));
+    if (const std::shared_ptr<RunningTransaction> entry = statement.entry.lock()) {
+      for (std::string& warning : graph::backlog_warnings(present, "The copy", moment))
+        entry->warn(cypher::procedure_warning(std::move(warning)));
+    }
   } else if (graph::may_write_format(graph::GraphView(version), graph::kFormatWithKeptGraphs)) {
     copy->root = source.number();
     return copy;

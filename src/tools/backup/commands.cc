@@ -42,11 +42,15 @@ struct BackupSession {
   bool confirmed = false;  // see Source::open
 };
 
-// A member without a quorum is still worth backing up.
+// Leaves the client connected to the member that has the session. A member without a quorum is still worth backing up.
 Result<BackupSession> begin_backup_session(Client& client) {
-  const Result<graph::Value> confirmed = call_backup(client, "CALL dbms.backup.begin()", {}, graph::ValueType::kString);
-  if (confirmed.ok()) return BackupSession{*confirmed, true};
-  if (!is_retryable(confirmed.error().code)) return confirmed.error();
+  BackupSession confirmed{.confirmed = true};
+  const Status begun = client.on_any_member([&]() -> Status {
+    GRAFT_TRY_ASSIGN(confirmed.id, call_backup(client, "CALL dbms.backup.begin()", {}, graph::ValueType::kString));
+    return {};
+  });
+  if (begun.ok()) return confirmed;
+  if (!is_retryable(begun.error().code)) return begun.error();
   GRAFT_TRY_ASSIGN(const graph::Value id,
                    call_backup(client, "CALL dbms.backup.begin(false)", {}, graph::ValueType::kString));
   backup_warning("no leader confirms that this member is up to date: the backup may lack the latest writes");
@@ -262,6 +266,9 @@ Status BackupCommands::create(const CreateOptions& options) {
   };
   const Result<backup::Source> source = backup::Source::open(ask, session.confirmed, options.only);
   const Result<backup::Manifest> made = source.ok() ? copy_from(*source, clusters, options) : source.error();
+  if (made.ok() && made->one_database != 0) {
+    if (const auto warnings = source->warnings(); warnings.ok()) std::ranges::for_each(*warnings, backup_warning);
+  }
   static_cast<void>(client.run("CALL dbms.backup.end($session)", {{"session", session.id}}));  // otherwise it expires
   if (!made.ok()) return made.error();
   fmt::print(is_pipe() ? stderr : stdout, "Backed up {}{}\n{}, {}{}, {}; wrote {} in {}\n",
@@ -347,16 +354,16 @@ Status BackupCommands::verify() {
     fmt::print("No problems in the backup of {}\n", describe(manifest.moment));
     return {};
   }
-  GRAFT_TRY_ASSIGN(const std::vector<backup::ClusterFiles> clusters, open_clusters());
+  GRAFT_TRY_ASSIGN(std::vector<backup::ClusterFiles> clusters, open_clusters());
   std::string report;
-  for (const backup::ClusterFiles& files : clusters) {
+  for (backup::ClusterFiles& files : clusters) {
     Progress progress("verify", Progress::Unit::kBytes, 0);
     const auto advance = [&](uint64_t bytes, uint64_t total) {
       progress.set_total(total);
       progress.advance(bytes);
       return Status();
     };
-    GRAFT_TRY_ASSIGN(const std::vector<std::string> problems, backup::verify(*repository_, files, advance));
+    GRAFT_TRY_ASSIGN(const std::vector<std::string> problems, backup::verify(*repository_, &files, advance));
     for (const std::string& problem : problems)
       report += fmt::format("  {}{}\n", clusters.size() == 1 ? "" : "cluster " + files.cluster + ": ", problem);
   }

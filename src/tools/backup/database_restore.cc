@@ -40,6 +40,8 @@ Status separate_from_history(replication::SeedWriter& scratch, graph::DatabaseNo
     if (!graph::may_write_format(view, graph::kFormatWithKeptBacklogs) ||
         !graph::has_background_statements(view.catalog_data()))
       return {};
+    for (const std::string& warning : graph::backlog_warnings(view, "The restored database"))
+      fmt::print(stderr, "lgraph_backup: warning: {}\n", warning);
     fork = scratch.store().fork(view.version());
     graph::keep_trigger_backlogs(*fork, view.reader(), source, graph::current_cursor(view).tx);
   }

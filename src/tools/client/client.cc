@@ -91,6 +91,7 @@ Status Client::log_in(const env::Address& address) {
   is_tugraph_ = connection->is_tugraph();
   if (is_tugraph_ && target_.database.empty()) target_.database = "default";  // TuGraph has no home database
   sends_instants_ = connection->sends_instants();
+  address_ = address;
   connection_ = std::move(connection);
   return {};
 }
@@ -245,6 +246,21 @@ Status Client::transaction(const std::function<Status()>& work) {
   else connection_ = nullptr;  // which rolls back
   in_transaction_ = false;
   return done;
+}
+
+Status Client::on_any_member(const std::function<Status()>& attempt) {
+  Status first = attempt();
+  if (first.ok() || !is_retryable(first.error().code)) return first;
+  std::vector<env::Address> others = uri_.addresses;
+  std::erase(others, address_);
+  for (const env::Address& address : others) {
+    if (!log_in(address).ok() || !attempt().ok()) continue;
+    std::erase(uri_.addresses, address);
+    uri_.addresses.insert(uri_.addresses.begin(), address);  // for reconnect()
+    return {};
+  }
+  connection_ = nullptr;
+  return first;
 }
 
 Status Client::transaction_with_retries(const std::function<Status()>& work) {

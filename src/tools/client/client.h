@@ -49,6 +49,10 @@ class Client {
   // The same, retried for about half a minute after errors that had no effect: a failover, a conflict.
   Status transaction_with_retries(const std::function<Status()>& work);
 
+  // Calls `attempt`, and after a retryable error repeats it once on each other member that the URI leads to. The client
+  // stays with the member on which the attempt has succeeded. If there is none, the first error is returned.
+  Status on_any_member(const std::function<Status()>& attempt);
+
   const std::string& bookmark() const { return bookmark_; }  // of the last transaction
   void forget_bookmark() { bookmark_.clear(); }
   bool is_graft() const { return is_graft_; }
@@ -70,6 +74,7 @@ class Client {
   Uri uri_;  // includes members discovered later
   std::string password_;
   Mode mode_;
+  env::Address address_;                        // of the last connection
   std::unique_ptr<BoltConnection> connection_;  // null after an error
   bool in_transaction_ = false, is_graft_ = true, is_tugraph_ = false, sends_instants_ = true;
   graph::Value columns_;  // of the last statement

@@ -36,7 +36,7 @@ def copy_of(db, rest=""):
     return new_database(db, f"AS COPY OF {db.database} {rest}")
 
 
-@pytest.mark.parametrize("way", ["snapshot", "copy", "past", "replaced", "backup"])
+@pytest.mark.parametrize("way", ["snapshot", "copy", "past", "replaced", "backup", "backup of one"])
 def test_a_backlog_goes_with_its_graph(shared, db, tmp_path, way):
     db.plain("CALL db.snapshot.create('empty')")
     install(db, STUCK, "after")
@@ -56,7 +56,7 @@ def test_a_backlog_goes_with_its_graph(shared, db, tmp_path, way):
         db.plain("CALL db.snapshot.restore('empty')")
         db.admin("UNDROP DATABASE DB AS DBother")
     else:
-        create(shared.leader(), tmp_path)
+        create(shared.leader(), tmp_path, *(["--only", db.database] if way == "backup of one" else []))
         restore(shared.leader(), tmp_path, "--database", db.database, "--as", other.database)
     assert other.value(BACKLOG) == 3
     other.each("CREATE ({v: 3})", "MATCH (n {v: 2}) DELETE n")
@@ -100,12 +100,23 @@ def test_a_kept_commit_can_be_skipped_or_erased(db):
     assert db.value(BACKLOG) == 0
 
 
-def test_a_backlog_that_does_not_fit_is_refused_or_counted(db):
+def test_each_command_that_cuts_a_backlog_succeeds_and_warns(shared, db, tmp_path):
     install(db, STUCK, "after")
     db.plain("UNWIND range(1, 5000) AS i CREATE (:Item {i: i})")
     db.plain(BULK, n=4200)
-    with db.refused("", "too far behind"):
-        db.plain(SNAPSHOT)
-    db.each(PAUSE, SNAPSHOT, RESTORE)
+    moment = db.last_commit()
+    system, name, leader = db.at("system"), db.database, shared.leader()
+    told = {
+        "snapshot": warnings(db, SNAPSHOT),
+        "copy": warnings(system, f"CREATE DATABASE {name}a AS COPY OF {name}"),
+        "copy of the snapshot": warnings(system, f"CREATE DATABASE {name}b AS COPY OF `{name}@s`"),
+        "copy of the past": warnings(system, f"CREATE DATABASE {name}c AS COPY OF {name} AT {moment}"),
+        "backup of one": create(leader, tmp_path, "--only", name).stderr,
+        "its restore": restore(leader, tmp_path, "--database", name, "--as", f"{name}d").stderr,
+        "replaced graph": warnings(db, RESTORE),
+    }
+    assert {
+        way for way, text in told.items() if "lacks 1 commit of the backlog of the trigger 't'" not in text
+    } == set()
     assert "1 commit that" in mend(db, COUNT)
     wait_count(db, 5000)

@@ -65,7 +65,6 @@ class BacklogCollector {
 
   StoredProgress progress;
   std::string bytes;
-  bool is_cut = false;
 
  private:
   // The graph may have been separated before.
@@ -108,9 +107,7 @@ class BacklogCollector {
       std::string record;
       for (; more && history_.fragment().tx == tx; more = history_.next()) {
         if (bytes.size() + record.size() + history_.fragment().encoded.size() > room) {
-          const uint64_t left = progress.commits_between(fires ? tx - 1 : tx, last);
-          progress.lost_commits += left;
-          is_cut = left != 0;
+          progress.lost_commits += progress.commits_between(fires ? tx - 1 : tx, last);
           return;
         }
         record += history_.fragment().encoded;
@@ -165,19 +162,23 @@ void keep_trigger_backlogs(storage::Fork& fork, const storage::PageReader& prese
   }
 }
 
-Status check_backlogs_fit(const GraphView& view) {
-  if (!may_write_format(view, kFormatWithKeptBacklogs)) return {};
-  const storage::PageReader present = view.reader();
-  for (const auto& [trigger, backlog] : collect_backlogs(present, view.database(), current_cursor(view).tx)) {
-    if (!backlog.is_cut || !is_scheduled(view, *trigger, backlog.progress)) continue;
-    return Error{
-        ErrorCode::kConflict,
-        fmt::format(
-            "The {} is too far behind: a snapshot or a copy can keep only {} MiB of unprocessed commits. Try again. "
-            "If apoc.trigger.list() shows that the trigger fails, mend or stop the trigger first.",
-            trigger->title(), kMaxKeptBacklogBytes >> 20)};
+std::vector<std::string> backlog_warnings(const GraphView& present, std::string_view separated,
+                                          std::optional<TxId> tx) {
+  std::vector<std::string> warnings;
+  if (!may_write_format(present, kFormatWithKeptBacklogs)) return warnings;
+  const storage::PageReader pages = present.reader();
+  for (const auto& [trigger, backlog] :
+       collect_backlogs(pages, present.database(), tx.value_or(read_history_state(pages).last_tx))) {
+    const uint64_t lost = backlog.progress.lost_commits;
+    if (lost == 0) continue;
+    warnings.push_back(fmt::format(
+        "{} lacks {} commit{} of the backlog of the {}, so the trigger will never fire for {} there. The data is "
+        "complete. A graph keeps at most {} MiB of unprocessed commits, and only those that are still in the history. "
+        "apoc.trigger.list() shows how far a trigger is behind, and why.",
+        separated, lost, lost == 1 ? "" : "s", trigger->title(), lost == 1 ? "it" : "them",
+        kMaxKeptBacklogBytes >> 20));
   }
-  return {};
+  return warnings;
 }
 
 CommitAuthor trigger_author(const StoredStatement& trigger, const StoredProgress& before) {

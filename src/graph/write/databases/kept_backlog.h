@@ -9,6 +9,7 @@
 #include <map>
 #include <optional>
 #include <string>
+#include <vector>
 
 #include "graph/history/change_stream.h"
 #include "graph/history/deleted_entities.h"
@@ -22,8 +23,10 @@ inline constexpr size_t kMaxKeptBacklogBytes = 4 << 20;
 // The fork's selected root has the graph of the database `source` as of commit `tx`, and the receipts of `present`,
 // which is that database with its history. Commits that cannot be kept are counted as lost.
 void keep_trigger_backlogs(storage::Fork& fork, const storage::PageReader& present, DatabaseNo source, TxId tx);
-// Fails with kConflict if a copy of this graph would lose commits of a running trigger for their size.
-Status check_backlogs_fit(const GraphView& view);
+// A warning for each trigger whose backlog would lack commits if the graph of `present` were separated from its
+// history, as of commit `tx` or as it is now. `separated` names the result in the texts, such as "The snapshot".
+std::vector<std::string> backlog_warnings(const GraphView& present, std::string_view separated,
+                                          std::optional<TxId> tx = std::nullopt);
 
 // The author of a run's commit. It notes the progress before the run, which the history has nowhere else.
 CommitAuthor trigger_author(const StoredStatement& trigger, const StoredProgress& before);
