@@ -10,6 +10,14 @@ groups:
           summary: The cluster commits no writes. Reads go on.
           description: lgraph_server -d status on any member gives the cause and the remedy.
 
+      - alert: GraftWritesBlocked
+        expr: max by (job) (graft_problems{kind="writes_blocked"}) > 0
+        for: 1m
+        labels: {severity: warning}
+        annotations:
+          summary: Writes wait for a long time, usually for a transaction that holds their data or their database.
+          description: SHOW TRANSACTIONS on the leader lists the waiting writes, and the transactions in their way.
+
       - alert: GraftMemberDown
         expr: up{job="graft"} == 0
         for: 1m

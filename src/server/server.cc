@@ -434,7 +434,7 @@ void Server::watch_for_stalls() {
     };
     return role;
   };
-  // The leader's own judgement of progress runs on the raft role, and sees only writes that have passed the lane.
+  // The leader's own judgement of progress runs on the raft role, and sees only writes that have reached the lane.
   stalls_.add(raising(ProblemKind::kWritesStalled, standstill,
                       {"raft", roles_.raft, "this node neither votes nor replicates"}));
   stalls_.add(raising(ProblemKind::kWritesStalled, standstill, needed_to_lead("lane", roles_.lane, "writes wait")));
@@ -451,7 +451,11 @@ void Server::watch_for_stalls() {
                    audit_log_->note_hang(hangs);
                  }});
   stalls_.add(needed_to_lead("apply", roles_.apply, "commits do not become visible here"));
-  stalls_.add({"worker", roles_.worker, "all workers are busy, and statements wait; see SHOW TRANSACTIONS"});
+  stalls_.add(raising(ProblemKind::kWritesBlocked, standstill,
+                      {.name = "worker",
+                       .runner = roles_.worker,
+                       .effect = "all workers are busy, and statements wait; see SHOW TRANSACTIONS",
+                       .post_probe = [this](env::Task probe) { tenants_->post_behind_backlog(std::move(probe)); }}));
   stalls_.start();
 }
 

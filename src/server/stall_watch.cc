@@ -32,7 +32,8 @@ void StallWatch::look(env::Duration due) {
     if (probe.role.on_blocked) check_blocked(probe);
     if (!probe.sent) {
       probe.sent = now;
-      probe.role.runner.post([this, &probe] { watch_.post([this, &probe] { came_back(probe); }); });
+      const auto task = [this, &probe] { watch_.post([this, &probe] { came_back(probe); }); };
+      probe.role.post_probe ? probe.role.post_probe(task) : probe.role.runner.post(task);
       continue;
     }
     *probe.sent += late;  // not the role's fault

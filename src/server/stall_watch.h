@@ -29,6 +29,7 @@ class StallWatch {
     // on_hang(false) once when the role runs again.
     std::function<env::Duration()> patience;
     std::function<void(bool hangs)> on_hang;
+    std::function<void(env::Task)> post_probe;  // for a runner with further queues in front of it; may be null
   };
 
   StallWatch(env::TaskRunner& watch, const env::Clock& clock) : watch_(watch), clock_(clock) {}

@@ -86,6 +86,7 @@ void Lane::prefetch_and_submit(std::shared_ptr<LaneJob> job, bool first) {
 }
 
 void Lane::submit(std::shared_ptr<LaneJob> job, bool first) {
+  if (job->origin == LaneJob::Origin::kClient && !job->submitted_at) job->submitted_at = clock_.monotonic();
   if (job->prefetch && chain_.store()->is_cold())
     return prefetch_role_.post(
         [this, job = std::move(job), first]() mutable { prefetch_and_submit(std::move(job), first); });
@@ -111,6 +112,25 @@ void Lane::submit(std::shared_ptr<LaneJob> job, bool first) {
 size_t Lane::queued() const {
   MutexLock lock(mutex_);
   return queue_.size();
+}
+
+Lane::OldestWait Lane::oldest_wait() const {
+  using enum OldestWait::Place;
+  OldestWait oldest;
+  const auto note = [&oldest](env::Duration time, OldestWait::Place place) {
+    if (time > oldest.time) oldest = {time, place};
+  };
+  for (const WriteWait& wait : reservations_->waits()) {
+    if (wait.transaction != 0) note(wait.current, kReservation);
+  }
+  const env::Duration now = clock_.monotonic();
+  MutexLock lock(mutex_);
+  for (const std::shared_ptr<LaneJob>& job : delayed_) note(now - job->submitted_at.value_or(now), kBackPressure);
+  queue_.visit_oldest([&](const std::shared_ptr<LaneJob>& job) {
+    note(now - job->submitted_at.value_or(now), kQueue);
+    return job->submitted_at.has_value();
+  });
+  return oldest;
 }
 
 void Lane::kick() {

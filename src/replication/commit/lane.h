@@ -83,8 +83,9 @@ class LaneJob {
   // Reads the pages that the job will need, on a fork of the head that is discarded. The prefetch role calls this once,
   // before the job joins the queue, and only while the store is cold. May be null.
   std::function<void(graph::GraphTransaction&)> prefetch;
-  FateCallback on_fate;                      // of a pipelined job's entry; may be null
-  std::shared_ptr<Reservation> reservation;  // may be null; the lane releases it when the job has run
+  FateCallback on_fate;                       // of a pipelined job's entry; may be null
+  std::shared_ptr<Reservation> reservation;   // may be null; the lane releases it when the job has run
+  std::optional<env::Duration> submitted_at;  // set by the lane, for a client's job
 };
 
 class Lane {
@@ -108,6 +109,13 @@ class Lane {
   void request_sums();
   void abandon(const Error& error);
   size_t queued() const;
+  // Of the clients' writes that wait now, the one that has waited longest. Any role.
+  struct OldestWait {
+    enum class Place : uint8_t { kQueue, kBackPressure, kReservation };
+    env::Duration time{0};  // zero: no write waits
+    Place place = Place::kQueue;
+  };
+  OldestWait oldest_wait() const;
   // The time of commits: this member's wall clock, or the cluster's if the two are far apart. So one wrong clock
   // expires no history. Any role.
   env::Duration wall() const { return clock_.wall() + clock_error(); }

@@ -1,5 +1,6 @@
 #pragma once
 
+#include <algorithm>
 #include <deque>
 #include <memory>
 #include <unordered_map>
@@ -37,6 +38,12 @@ class LaneQueue {
   size_t size_of(graph::DatabaseNo database) const {
     const auto found = by_database_.find(database);
     return found == by_database_.end() ? 0 : found->second.size();
+  }
+
+  // Calls `visit` for the jobs of each database in their order, and goes on to the next database when it returns true.
+  template <class Visit>
+  void visit_oldest(Visit visit) const {
+    for (const auto& [database, jobs] : by_database_) static_cast<void>(std::ranges::any_of(jobs, visit));
   }
 
   // front() and pop() require a non-empty queue.

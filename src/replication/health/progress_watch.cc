@@ -11,6 +11,19 @@ namespace {
 
 // A pause of this process counts as one tick of this length, because the answers of the others are still queued.
 constexpr env::Duration kLongestCountedTick = std::chrono::seconds(1);
+constexpr env::Duration kWaitsInterval = std::chrono::milliseconds(250);  // thousands of writes may be waiting
+
+const char* cause_of_wait(Lane::OldestWait::Place place) {
+  using enum Lane::OldestWait::Place;
+  switch (place) {
+    case kQueue: return "writes have waited for seconds, because more arrive than the leader can commit";
+    case kBackPressure:
+      return "writes have waited for seconds, until the members have applied and stored earlier writes";
+    case kReservation:
+      return "writes have waited for seconds, because another transaction holds their data or database";
+  }
+  return "";
+}
 
 }  // namespace
 
@@ -24,7 +37,8 @@ bool ProgressWatch::Standstill::observe(raft::LogIndex position, bool is_behind,
 
 void ProgressWatch::on_tick(const raft::RaftStatus& status, bool throttled) {
   const env::Duration now = clock_.monotonic(), limit = board_.latency().standstill();
-  const env::Duration passed = std::min(now - std::exchange(last_tick_, now), kLongestCountedTick);
+  const env::Duration previous_tick = std::exchange(last_tick_, now);
+  const env::Duration passed = std::min(now - previous_tick, kLongestCountedTick);
   const raft::Term term = status.role == raft::Role::kLeader ? status.term : 0;
   if (std::exchange(led_term_, term) != term) {
     applied_ = throttle_ = {};
@@ -42,6 +56,18 @@ void ProgressWatch::on_tick(const raft::RaftStatus& status, bool throttled) {
   const bool is_suspect = term != 0 && (commits_wait || !stuck.empty());
   board_.set_stuck_members(std::move(stuck));
   board_.problems().set(ProblemKind::kWritesStalled, is_suspect ? cause(commits_wait) : "");
+  // Writes that have waited for a stalled log, or during a long pause of this process, get their time to drain.
+  if (term == 0 || commits_wait || now - previous_tick > limit) {
+    next_look_at_waits_ = now + limit;
+    board_.problems().clear(ProblemKind::kWritesBlocked);
+  }
+  if (now >= next_look_at_waits_) judge_waits(now, limit);
+}
+
+void ProgressWatch::judge_waits(env::Duration now, env::Duration limit) {
+  next_look_at_waits_ = now + kWaitsInterval;
+  const Lane::OldestWait oldest = lane_.oldest_wait();
+  board_.problems().set(ProblemKind::kWritesBlocked, oldest.time < limit ? "" : cause_of_wait(oldest.place));
 }
 
 // Returns an empty text if writes commit, or if another problem says why they do not.

@@ -4,17 +4,19 @@
 
 #include "env/clock.h"
 #include "raft/raft_node.h"
+#include "replication/commit/lane.h"
 #include "replication/disk/write_admission.h"
 #include "replication/members/status_board.h"
 
 namespace graft::replication {
 
-// The leader's judgement of whether writes commit, and of which members take its entries. It looks at progress alone,
-// so it needs to know no cause. Pongs carry both judgements to the other members. Raft role.
+// The leader's judgement of whether the log advances, of which members take its entries, and of whether a write waits
+// too long on its way to the log. It looks at progress alone, so it needs to know no cause. Pongs carry the judgements
+// to the other members. Raft role.
 class ProgressWatch {
  public:
-  ProgressWatch(StatusBoard& board, const WriteAdmission& admission, const env::Clock& clock)
-      : board_(board), admission_(admission), clock_(clock) {}
+  ProgressWatch(StatusBoard& board, const WriteAdmission& admission, const Lane& lane, const env::Clock& clock)
+      : board_(board), admission_(admission), lane_(lane), clock_(clock) {}
 
   // throttled: flow control holds back all writes.
   void on_tick(const raft::RaftStatus& status, bool throttled);
@@ -31,11 +33,13 @@ class ProgressWatch {
     bool is_stuck_ = false;  // until the position moves, also if the limit grows
   };
   std::string cause(bool commits_wait) const;
+  void judge_waits(env::Duration now, env::Duration limit);
 
   StatusBoard& board_;
   const WriteAdmission& admission_;
+  const Lane& lane_;
   const env::Clock& clock_;
-  env::Duration last_tick_{0};
+  env::Duration last_tick_{0}, next_look_at_waits_{0};
   raft::Term led_term_ = 0;  // 0: this member does not lead
   Standstill applied_, throttle_;
   std::map<raft::MemberId, Standstill> logs_;

@@ -96,6 +96,11 @@ constexpr ProblemTraits kProblemKinds[] = {
      .name = "handover_blocked",
      .event = "cannot hand over its leadership",
      .remedy = "SHOW TRANSACTIONS on the leader lists the running writes. Wait for them, or terminate them"},
+    {.kind = ProblemKind::kWritesBlocked,
+     .name = "writes_blocked",
+     .event = "has writes that have waited for seconds",
+     .remedy = "SHOW TRANSACTIONS on the leader lists the waiting writes, and the transactions in their way. Wait for "
+               "those transactions, or terminate them"},
     {.kind = ProblemKind::kNoLeader,
      .name = "no_leader",
      .critical = true,

@@ -27,6 +27,7 @@ enum class ProblemKind : uint8_t {
   kQuarantine,
   kStoredStatement,
   kHandoverBlocked,
+  kWritesBlocked,
   // No component raises the following kinds: cluster_problems() derives them from the members' health.
   kNoLeader,
   kAway,

@@ -350,7 +350,7 @@ bool StatusBoard::halt(ReplicaState state, const std::string& reason) {
   }
   // Only a leader has these problems, and the ticks that would clear them end here.
   for (const ProblemKind kind : {ProblemKind::kNoSpace, ProblemKind::kWritesStalled, ProblemKind::kHandoverBlocked,
-                                 ProblemKind::kStoredStatement})
+                                 ProblemKind::kStoredStatement, ProblemKind::kWritesBlocked})
     problems_->clear(kind);
   env::trace(env::TraceLevel::kError, "replica", "node {} stops serving: {}", self_, reason);
   for (const Waiter& waiter : waiters) waiter.done(stopped_serving(reason));

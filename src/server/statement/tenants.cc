@@ -102,6 +102,14 @@ void Tenants::post(Tenant& tenant, env::Task task) {
   start(tenant, std::move(task));
 }
 
+void Tenants::post_behind_backlog(env::Task task) {
+  Tenant* const waiter = [this] {
+    const MutexLock lock(mutex_);
+    return turns_.empty() ? nullptr : turns_.front();
+  }();
+  waiter != nullptr ? post(*waiter, std::move(task)) : workers_.post(std::move(task));
+}
+
 void Tenants::start(Tenant& tenant, env::Task task) {
   workers_.post([this, &tenant, task = std::move(task)]() mutable {
     std::exchange(task, {})();  // destroy the task's captures before releasing the worker

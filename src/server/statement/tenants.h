@@ -77,6 +77,9 @@ class Tenants {
   // Whether causes_of_refusals() has found a shared limit hit since the last call of this method. Any thread.
   bool has_hit_shared_limit() { return hit_shared_limit_.exchange(false); }
 
+  // Runs a task on a worker, behind the queued tasks of the tenant that has waited longest for its turn.
+  void post_behind_backlog(env::Task task);
+
   // Drops all queued and future tasks. Call after the workers have stopped.
   void close();
 

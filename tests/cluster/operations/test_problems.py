@@ -17,6 +17,7 @@ from collections.abc import Callable, Iterator
 
 import neo4j
 import pytest
+from bolt import RUN, Bolt
 from harness import AUTH, BUILD, SHELL, Cluster, Server, wait_for
 from test_certificates import Issued
 from test_disks import hanging_disk, small_disk  # noqa: F401 (fixtures)
@@ -229,6 +230,25 @@ def writer_before_a_better_leader(cluster: Cluster, _: Mount) -> Case:
         yield leader
 
 
+def long_migration(cluster: Cluster, _: Mount) -> Case:
+    yield
+    leader = cluster.leader()
+    migration = (
+        "UNWIND [1] AS i CALL (i) { CREATE (:B) } IN TRANSACTIONS WITH i CALL apoc.util.sleep(600000) CREATE (:C)"
+    )
+
+    def is_a_write_blocked() -> bool:
+        write = pool.submit(leader.write, "CREATE ()")
+        wait_for(lambda: write.done() or "Blocked by" in str(leader.query("SHOW TRANSACTIONS")), "the write arrives")
+        return not write.done()
+
+    with concurrent.futures.ThreadPoolExecutor() as pool, Bolt(leader.address, (5, 8), AUTH) as migrator:
+        migrator.send(RUN, migration, {}, {})  # ends with its connection
+        wait_for(is_a_write_blocked, "a write waits for the migration")
+        yield leader
+        assert cluster.leader() is leader
+
+
 def stopped(count: int) -> Callable[[Cluster, Mount], Case]:
     def case(cluster: Cluster, _: Mount) -> Case:
         yield
@@ -286,6 +306,7 @@ KINDS = {
     "quarantine": (crashing_statement, "critical", True, "crashed in a statement"),
     "stored_statement": (failing_job, "warning", True, "has a failing trigger or job"),
     "handover_blocked": (writer_before_a_better_leader, "warning", True, "cannot hand over"),
+    "writes_blocked": (long_migration, "warning", True, "has writes that have waited"),
     "away": (stopped(1), "warning", True, "stopped answering"),
     "no_leader": (stopped(2), "critical", False, "has no leader"),
     "writes_stalled-all disks hang": (hanging_logs(True, 2), "critical", False, "commits no writes"),
@@ -337,6 +358,20 @@ def test_a_single_server_says_that_its_disk_hangs(tmp_path: pathlib.Path) -> Non
             pool.submit(server.write, "CREATE ()")
             assert_shown(server, "writes_stalled", None, "critical", False)
         assert_cleared(server, "writes_stalled")
+
+
+def test_writes_that_wait_for_a_worker_are_a_problem(tmp_path: pathlib.Path) -> None:
+    share_of_a_database = 8 * max(16, 4 * len(os.sched_getaffinity(0)))
+    if share_of_a_database > 256:
+        pytest.skip("a server on this machine has too many workers")
+    with Server.standalone(tmp_path, disable_auth=True) as server:
+        server.wait_serving()
+        with contextlib.ExitStack() as clients:
+            for _ in range(share_of_a_database + 1):
+                client = clients.enter_context(Bolt(server.address, (5, 8), AUTH))
+                client.send(RUN, "CALL apoc.util.sleep(600000) CREATE ()", {}, {})
+            assert "workers" in wait_for(lambda: listed(server, "writes_blocked"), "the problem", 60, 0.2)[0]["cause"]
+        assert_cleared(server, "writes_blocked")
 
 
 @pytest.mark.usefixtures("disks_can_hang")
