@@ -66,7 +66,7 @@ struct ReplicaOptions {
   std::string default_password_record;                           // value of kDefaultUserKey, written at genesis
   std::string cluster_secret;                                    // shared by all members; empty: none
   env::Transport::Accept accept_client;  // accepts forwarded client connections; null: refuse them
-  // These two are called on the raft role, and may be null. The second lets the clients of a leader that is being
+  // These two are called on the raft role, and may be null. The second lets the clients of a member that is being
   // removed turn to other members. Its callback may come on any role.
   std::function<void()> on_new_leader;
   std::function<void(std::function<void()> done)> drain_clients;

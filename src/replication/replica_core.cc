@@ -438,6 +438,7 @@ void ReplicaCore::on_call(CallKind kind, const Hello& hello, std::string request
   if (kind == CallKind::kRegister) return running_->membership().answer_register(hello, std::move(respond));
   if (!directory_->is_member(hello.from)) return;
   if (kind == CallKind::kRemove) return running_->membership().answer_remove(request, std::move(respond));
+  if (kind == CallKind::kLeave) return respond(running_->membership().departures().answer());
   if (kind == CallKind::kHistory) return respond(monitor_->encoded_history());
   if (kind == CallKind::kOutcome) return respond(running_->answer_outcome(request));
   if (kind == CallKind::kPrefetch) return running_->answer_prefetch(std::move(request), std::move(respond));

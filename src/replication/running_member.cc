@@ -479,6 +479,7 @@ void RunningMember::halt(const std::string& reason) {
       Error{ErrorCode::kUnknownOutcome,
             "the member stopped while existing data was being checked; that goes on under the next leader: " + reason});
   transfer_.abandon(stopped);
+  membership_.departures().abandon(stopped);
 }
 
 void RunningMember::leave_files(std::function<void()> done) {

@@ -166,15 +166,13 @@ void BoltServer::await_expired_routes(std::function<void()> done) {
     group.role().post([&group, expired] { group.role().post_after(group.longest_route_lifetime(), expired); });
 }
 
-void BoltServer::await_departure_of_clients(std::function<void()> done) {
-  const env::Duration deadline = services().clock.monotonic() + replication::kLongestRequestAtStop;
-  await_expired_routes([this, deadline, ended = when_all_groups_done(std::move(done))] {
-    for (IoSessions& group : groups_) {
-      group.role().post([&group, deadline, ended] {
-        poll_until(group, group.watch_local_transactions(replication::kLongestSilenceAtStop), deadline, ended);
-      });
-    }
-  });
+void BoltServer::dismiss_clients(env::Duration deadline, std::function<void()> done) {
+  const std::function<void()> dismissed = when_all_groups_done(std::move(done));
+  for (IoSessions& group : groups_) {
+    group.role().post([&group, deadline, dismissed] {
+      poll_until(group, group.dismiss_present(replication::kLongestSilenceAtStop), deadline, dismissed);
+    });
+  }
 }
 
 void BoltServer::follow_leader() {

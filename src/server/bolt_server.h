@@ -38,8 +38,9 @@ class BoltServer {
   void drain(env::Duration idle_timeout, env::Duration timeout, std::function<void()> done);
   // Goes on serving until the routing tables that connected drivers may hold have expired.
   void await_expired_routes(std::function<void()> done);
-  // The same, and then until the transactions that run on this member have ended, for at most the time of a stop.
-  void await_departure_of_clients(std::function<void()> done);
+  // For a removal, which may still be refused. Closes each present connection when its transaction ends, but goes on
+  // accepting new ones. Calls `done` when the present connections are closed, or at the monotonic `deadline`.
+  void dismiss_clients(env::Duration deadline, std::function<void()> done);
   void follow_leader();  // call when another member has become the leader
   // Stops accepting connections, closes the open ones and cancels their work.
   void stop(std::function<void()> done);

@@ -91,15 +91,17 @@ void IoSessions::follow_leader() {
   for (const auto& session : open()) session->follow_leader();
 }
 
-std::function<bool()> IoSessions::watch_local_transactions(env::Duration silence) const {
-  std::vector<std::pair<std::weak_ptr<Session>, uint64_t>> present;
-  for (const auto& session : open())
-    if (const uint64_t number = session->local_transaction(); number != 0) present.emplace_back(session, number);
-  return [present = std::move(present), silence] {
-    return std::ranges::all_of(present, [&](const auto& each) {
-      const std::shared_ptr<Session> session = each.first.lock();
-      return session == nullptr || session->local_transaction() != each.second || session->is_silent_for(silence);
+std::function<bool()> IoSessions::dismiss_present(env::Duration silence) const {
+  const std::vector<std::shared_ptr<Session>> sessions = open();
+  return [present = std::vector<std::weak_ptr<Session>>(sessions.begin(), sessions.end()), silence]() mutable {
+    std::erase_if(present, [silence](const std::weak_ptr<Session>& weak) {
+      const std::shared_ptr<Session> session = weak.lock();
+      if (session == nullptr || session->awaits_member_change()) return true;
+      if (session->is_busy()) return session->is_silent_for(silence);
+      session->close_as_member();
+      return true;
     });
+    return present.empty();
   };
 }
 

@@ -33,8 +33,9 @@ class IoSessions {
   Holder largest_holder(const Tenant* tenant) const;
 
   void follow_leader();  // see Session
-  // Returns a test of whether the transactions that run on this member now have ended, moved, or been silent so long.
-  std::function<bool()> watch_local_transactions(env::Duration silence) const;
+  // Returns a step to repeat, which closes the present sessions as they cease to be busy. The step returns true once
+  // each remaining session has been silent for `silence`, or waits for a change of members such as this removal.
+  std::function<bool()> dismiss_present(env::Duration silence) const;
 
   // Closes the sessions that have no request or transaction in progress. Returns false if busy sessions remain.
   bool close_unless_busy();

@@ -152,8 +152,10 @@ Status Server::start(replication::ReplicaOptions options) {
     if (BoltServer* const clients = clients_) clients->follow_leader();
   };
   options.drain_clients = [this](std::function<void()> done) {
-    BoltServer* const clients = clients_;
-    clients == nullptr ? done() : clients->await_departure_of_clients(std::move(done));
+    if (clients_ == nullptr) return done();
+    const env::Duration deadline = doors_.clock.monotonic() + replication::kLongestRequestAtStop;
+    roles_.io.post(
+        [=, this] { await_other_routes(true, deadline, [=, this] { bolt_->dismiss_clients(deadline, done); }); });
   };
   const auto before_triggers = std::make_shared<BeforeTriggers>(owner_sessions_);
   options.commit_hook = before_triggers;
@@ -308,29 +310,31 @@ void Server::stop(std::function<void()> done) {
                          [this, deadline, stop_replica] { drain_clients(deadline, stop_replica); }));
 }
 
-// Goes on serving until drivers and load balancers have turned to other members, and then lets the last requests end.
+// Goes on serving until drivers and load balancers have turned to other members. First io role.
+void Server::await_other_routes(bool is_replaced, env::Duration deadline, std::function<void()> done) {
+  const env::Duration now = doors_.clock.monotonic();
+  const env::Duration noticed =
+      std::min(now + health_polls_.time_to_notice(now), deadline + HealthPolls::kLongestNotice);
+  if (noticed > now)
+    env::trace(env::TraceLevel::kInfo, "server",
+               "serving for {} more, until health checks have noticed that this member leaves",
+               env::duration_text(noticed - now));
+  const auto await_balancers = [this, noticed, done = std::move(done)] {
+    roles_.io.post_after(std::max(noticed - doors_.clock.monotonic(), env::Duration(0)), done);
+  };
+  is_replaced ? bolt_->await_expired_routes(await_balancers) : await_balancers();
+}
+
+// Lets the last requests end, once new ones go to other members.
 void Server::drain_clients(env::Duration deadline, const std::function<void()>& done) {
   const replication::ReplicaStatus status = replica_->status();
   // Where no other member takes over, waiting for a long request would prolong an outage.
   const bool is_replaced = status.leader != 0 && status.leader != status.self;
-  const auto time_until = [this](env::Duration end) {
-    return std::max(end - doors_.clock.monotonic(), env::Duration(0));
-  };
-  const auto drain = [this, is_replaced, time_until, deadline, done] {
-    const env::Duration timeout = is_replaced ? std::max(kDrainTime, time_until(deadline)) : kDrainTime;
-    const env::Duration end = doors_.clock.monotonic() + timeout;
-    bolt_->drain(kDrainTime, timeout, [this, end, done] { http_forwarder_->drain(end, done); });
-  };
-  const env::Duration now = doors_.clock.monotonic();
-  const env::Duration notice =
-      std::min(health_polls_.time_to_notice(now), time_until(deadline + HealthPolls::kLongestNotice));
-  if (notice > env::Duration(0))
-    env::trace(env::TraceLevel::kInfo, "server", "serving for {} more, until health checks have noticed the stop",
-               env::duration_text(notice));
-  const auto await_balancers = [this, time_until, noticed = now + notice, drain] {
-    roles_.io.post_after(time_until(noticed), drain);
-  };
-  is_replaced ? bolt_->await_expired_routes(await_balancers) : await_balancers();
+  await_other_routes(is_replaced, deadline, [this, is_replaced, deadline, done] {
+    const env::Duration now = doors_.clock.monotonic();
+    const env::Duration end = is_replaced ? std::max(now + kDrainTime, deadline) : now + kDrainTime;
+    bolt_->drain(kDrainTime, end - now, [this, end, done] { http_forwarder_->drain(end, done); });
+  });
 }
 
 std::string Server::status() const {

@@ -122,6 +122,7 @@ class Server {
   SessionOptions session_options(Authenticator& authenticator);
   std::vector<SessionServices> session_services(const SharedServices& shared, const SessionOptions& options);
   HttpServices http_services(const Site& site);
+  void await_other_routes(bool is_replaced, env::Duration deadline, std::function<void()> done);
   void drain_clients(env::Duration deadline, const std::function<void()>& done);
   void watch_for_stalls();
   void watch_memory(std::shared_ptr<PastVersions> past);

@@ -162,6 +162,11 @@ void LeadershipTransfer::place_leader() {
   next_placement_ = now + kPlacementInterval;
   const raft::MemberId successor = best_successor();
   successors_fsync_ = board_.speed(successor).profile.recent_fsync();
+  // A member that leaves has got the leadership from a leader that had not heard of that yet, or by an election.
+  if (board_.is_leaving() && !transfer_ && successor != 0 && board_.speed(successor).fit) {
+    next_placement_ = now + kTransferTimeout;
+    return start_or_fail({0, Urgency::kRequested, "this member is leaving", [](const Status&) {}});
+  }
   const auto advice = placement_.observe(now, board_.status(), successor, driver_.sent_bytes());
   if (!advice) return;
   if (advice->kind == Kind::kStepDown || advice->kind == Kind::kImpaired)
@@ -296,8 +301,11 @@ void LeadershipTransfer::await_bound_work(Transfer& transfer) {
 void LeadershipTransfer::advance_wait(Transfer& transfer) {
   const env::Duration now = clock_.monotonic();
   if (transfer.urgency != Urgency::kOptional && now - transfer.begun >= kLongestSilenceAtStop) work_->set_overdue();
+  // Members are often stopped together, and a follower tells of its stop only in its next pong.
+  const bool awaits_pongs = transfer.urgency == Urgency::kStop && now - transfer.begun < kBriefWait;
   // The next leader would not know of the transactions that are still on their way here.
-  if (transfer.phase == Phase::kPresentWorkEnds && !work_->has_present_work() && work_->arrivals().awaited == 0)
+  if (transfer.phase == Phase::kPresentWorkEnds && !awaits_pongs && !work_->has_present_work() &&
+      work_->arrivals().awaited == 0)
     await_bound_work(transfer);
   if (transfer.phase <= Phase::kBoundWorkEnds) {
     const bool is_late = now >= transfer.deadline, may_cut_off = is_late && transfer.urgency >= Urgency::kStop;

@@ -170,33 +170,44 @@ void MembershipChanges::add(Member member, Done done) {
   submit_change(std::move(add), ConfigurationChange{raft::ChangeKind::kAddLearner, member.id}, std::move(done));
 }
 
+// A member can forward its clients' work only while it is a member, so the removal comes after their departure.
 void MembershipChanges::remove(raft::MemberId id, bool force, Done done) {
+  check_removable(id, force, [this, id, force, done = std::move(done)](const Status& removable) {
+    if (!removable.ok()) return done(removable);
+    if (id == options_.self) return remove_self(force, done);
+    departures_.begin(id, std::bind_front(&MembershipChanges::remove_departed, this, id, force), done);
+  });
+}
+
+// Reports a success on the raft role.
+void MembershipChanges::check_removable(raft::MemberId id, bool force, Done done) {
   Status possible = board_.check_serving();
   if (!possible.ok()) return done(std::move(possible));
   if (!board_.leads()) return done(board_.not_leader_error());
   possible = check_removal(graph::GraphView(chain_.applied().version), id);
   if (!possible.ok()) return done(std::move(possible));
-  auto remove = [this, id, force, done] { id == options_.self ? remove_self(force, done) : remove_other(id, done); };
-  if (force) return remove();
-  role_.post([this, id, done, remove] {
+  role_.post([this, id, force, done = std::move(done)] {
+    if (force) return done(Status());
     std::vector<raft::MemberId> others = driver_.configuration().voters;
     std::erase(others, id);
     reports_.listen_for(std::move(others), transfer_.keeps_up(), board_.latency().request(),
-                        [this, id, done, remove](const PeerReports::Unavailable& unavailable) {
-                          Status enough = check_majority_without(id, unavailable);
-                          if (!enough.ok()) return done(std::move(enough));
-                          remove();
+                        [this, id, done](const PeerReports::Unavailable& unavailable) {
+                          done(check_majority_without(id, unavailable));
                         });
   });
 }
 
-void MembershipChanges::remove_other(raft::MemberId id, Done done) {
-  auto remove = [id](graph::GraphTransaction& transaction) -> Status {
-    GRAFT_TRY(check_removal(transaction.view(), id));
-    replication::remove_member(transaction, id);
-    return {};
-  };
-  submit_change(std::move(remove), ConfigurationChange{raft::ChangeKind::kRemove, id}, std::move(done));
+// Checks again, because other voters may have failed during the departure.
+void MembershipChanges::remove_departed(raft::MemberId id, bool force, Done done) {
+  check_removable(id, force, [this, id, done = std::move(done)](const Status& removable) {
+    if (!removable.ok()) return done(removable);
+    auto remove = [id](graph::GraphTransaction& transaction) -> Status {
+      GRAFT_TRY(check_removal(transaction.view(), id));
+      replication::remove_member(transaction, id);
+      return {};
+    };
+    submit_change(std::move(remove), ConfigurationChange{raft::ChangeKind::kRemove, id}, done);
+  });
 }
 
 Status MembershipChanges::check_majority_without(raft::MemberId id, const PeerReports::Unavailable& unavailable) const {
@@ -219,20 +230,10 @@ Status MembershipChanges::check_majority_without(raft::MemberId id, const PeerRe
           id, left.size(), missed.size(), fmt::join(missed, ", "), missed.empty() ? 0 : missed.front())};
 }
 
-// The leader hands over, and leaves the routing tables as at a stop. It can forward its clients' work only while it is
-// a member, so the removal comes last.
 void MembershipChanges::remove_self(bool force, Done done) {
   transfer_.request(0, "this member is being removed", [this, force, done = std::move(done)](Status transferred) {
     if (!transferred.ok()) return done(std::move(transferred));
-    board_.set_leaving();
-    const auto ended = [&board = board_, done](const Status& removed) {
-      if (!removed.ok()) board.take_back_leaving();
-      done(removed);
-    };
-    const auto ask = [this, role = role_, force, ended] {
-      role.post([=, this] { ask_for_own_removal(force, ended); });
-    };
-    options_.drain_clients ? options_.drain_clients(ask) : ask();
+    departures_.begin(options_.self, std::bind_front(&MembershipChanges::ask_for_own_removal, this, force), done);
   });
 }
 
@@ -326,9 +327,9 @@ void MembershipChanges::bind(const Member& record, const Hello& hello, std::func
 void MembershipChanges::answer_remove(const std::string& bytes, Respond respond) {
   ByteReader reader(bytes);
   raft::MemberId id = reader.varint();
-  if (!reader.ok()) return;
+  if (!reader.ok() || id == options_.self) return;  // a former leader asks for its own removal
   const bool force = reader.remaining() > 0 && reader.u8() == 1;
-  remove(id, force, [respond](Status status) { respond(status.ok() ? "" : status.error().message); });
+  remove_departed(id, force, [respond](Status status) { respond(status.ok() ? "" : status.error().message); });
 }
 
 // ---- learner promotion
@@ -341,6 +342,7 @@ void MembershipChanges::on_applied(raft::LogIndex index, std::vector<raft::Membe
 
 void MembershipChanges::on_tick(const raft::RaftStatus& status) {
   GRAFT_CHECK(role_.is_current());
+  departures_.on_tick();
   if (status.role != raft::Role::kLeader) return close_ticks_.clear();
   record_keys();
   for (const Member& member : board_.cluster().members) {

@@ -6,6 +6,7 @@
 #include <vector>
 
 #include "replication/commit/lane_jobs.h"
+#include "replication/consensus/departures.h"
 #include "replication/consensus/leadership_transfer.h"
 
 namespace graft::replication {
@@ -19,7 +20,7 @@ class MembershipChanges {
     raft::MemberId self = 0;
     env::Duration tick_interval{0};
     uint32_t heartbeat_ticks = 0;
-    std::function<void(std::function<void()>)> drain_clients;  // see ReplicaOptions
+    Departures::Drain drain_clients;
   };
   MembershipChanges(Options options, RaftDriver& driver, const Chain& chain, Lane& lane, StatusBoard& board,
                     LeadershipTransfer& transfer, PeerDirectory& directory, PeerReports& reports,
@@ -36,6 +37,7 @@ class MembershipChanges {
   void answer_remove(const std::string& request, Respond respond);
 
   // Raft role.
+  Departures& departures() { return departures_; }
   void on_tick(const raft::RaftStatus& status);
   // A configuration entry has been applied here; voters: of the configuration before it.
   void on_applied(raft::LogIndex index, std::vector<raft::MemberId> voters);
@@ -45,9 +47,10 @@ class MembershipChanges {
   void submit_change(SystemJob::Work work, std::optional<ConfigurationChange> change, Done done);
   void try_change(SystemJob::Work work, std::optional<ConfigurationChange> change, env::Duration deadline, Done done);
   Status check_majority_without(raft::MemberId id, const PeerReports::Unavailable& unavailable) const;
+  void check_removable(raft::MemberId id, bool force, Done done);
   void remove_self(bool force, Done done);
   void ask_for_own_removal(bool force, const Done& done);
-  void remove_other(raft::MemberId id, Done done);
+  void remove_departed(raft::MemberId id, bool force, Done done);
   void promote(raft::MemberId id);
   void record_keys();
   void bind(const Member& record, const Hello& hello, std::function<void(Status)> done);
@@ -65,6 +68,7 @@ class MembershipChanges {
   env::RoleHandle apply_role_;
 
   // raft role
+  Departures departures_{options_.drain_clients, board_, directory_, clock_};
   bool in_flight_ = false;
   raft::LogIndex last_change_ = 0;                  // newest configuration entry applied here
   std::vector<raft::MemberId> voters_before_;       // the voters before last_change_

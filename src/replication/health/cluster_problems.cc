@@ -46,6 +46,8 @@ void sort_and_merge_problems(std::vector<Problem>* list) {
 
 ClusterProblems cluster_problems(const ReplicaStatus& status, const std::vector<MemberHealth>& members,
                                  std::vector<Problem> own, env::Duration wall) {
+  // The other members refuse a removed member's connections, so it knows nothing of their health.
+  if (status.state == ReplicaState::kRemoved) return {std::move(own), false, "this member has been removed"};
   std::vector<Problem> list = std::move(own);
   for (const MemberHealth& member : members) {
     list.insert(list.end(), member.problems.begin(), member.problems.end());

@@ -36,6 +36,7 @@ enum class CallKind : uint8_t {
   kQuarantine = 13,
   kFence = 14,  // comes instead of a Hello: see ask_for_fence
   kPrefetch = 15,
+  kLeave = 20,  // see consensus/departures.h
 };
 using Respond =
     std::function<void(std::string answer)>;  // any role, at most once; without an answer the connection closes

@@ -106,7 +106,7 @@ Status check_ready(const replication::Replica& replica) {
   if (status.state != replication::ReplicaState::kServing || !applied.version || applied.doubtful || status.fenced)
     return Error{ErrorCode::kUnavailable, status.reason.empty() ? "there is nothing to read yet" : status.reason};
   if (status.ready) return {};
-  if (replica.is_leaving()) return Error{ErrorCode::kUnavailable, "this node is stopping"};
+  if (replica.is_leaving()) return Error{ErrorCode::kUnavailable, "this node is stopping, or is being removed"};
   return Error{ErrorCode::kUnavailable, "this node has not caught up with a leader since its start"};
 }
 

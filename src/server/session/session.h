@@ -78,8 +78,11 @@ class Session final : public env::ConnectionHandler, public RequestFlow {
   // For a stop. Tells a forwarding member that a request which is on its way here has had no effect.
   void close_as_member();
   void follow_leader();  // call when another member may have become the leader
-  // Identifies the explicit transaction that runs on this member, or has not begun yet. 0: there is none.
-  uint64_t local_transaction() const { return transaction_ != nullptr || routing_.has_deferred_begin() ? begins_ : 0; }
+  // Whether the request under way changes the cluster's members, here or on the leader to which it was forwarded.
+  bool awaits_member_change() const {
+    return statement_ != nullptr ? statement_->changes_members()
+                                 : state_ == State::kOnLeader && forwards_member_change_;
+  }
   // A request or a transaction is under way, or the client is choosing a version. Neo4j's Python driver does not retry
   // if that choice meets a closed socket.
   bool is_busy() const {
@@ -199,7 +202,7 @@ class Session final : public env::ConnectionHandler, public RequestFlow {
   std::shared_ptr<RunningTransaction> entry_;       // its entry in the transaction registry
   std::shared_ptr<AutocommitStatement> statement_;  // from RUN to the end of kStreaming
   std::shared_ptr<ClientTransaction> transaction_;  // in kTransaction
-  uint64_t begins_ = 0;                             // counts the BEGINs
+  bool forwards_member_change_ = false;             // in kOnLeader
   bool begins_transaction_ = false;                 // a BEGIN waits for its version
   env::TimerId timer_ = 0;                          // ends transaction_
 

@@ -72,6 +72,7 @@ void Session::run_autocommit(RunRequest& request) {
                                                      std::move(request.extra));
   statement_->run(meter_, [this](const Status& status) {
     login_.note_rights(statement_->rights());
+    forwards_member_change_ = statement_->changes_members();
     if (!status.ok() && !statement_->has_had_effect() && routing_.should_forward_after(status.error()))
       return routing_.begin_on_leader();
     routing_.forget_kept_request();
@@ -123,7 +124,7 @@ void Session::add_home_database(graph::Map* metadata) const {
 void Session::handle_begin(BeginRequest& request) {
   if (Status status = take_extra(request.extra); !status.ok()) return fail(status.error());
   const bool writes = request.extra.mode == AccessMode::kWrite;
-  ++begins_;
+  forwards_member_change_ = false;
   if (writes) routing_.keep_begin();
   if (writes && routing_.should_begin_elsewhere()) {
     if (!routing_.defer_begin(request.extra)) routing_.begin_on_leader();

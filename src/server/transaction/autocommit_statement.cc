@@ -118,6 +118,7 @@ void AutocommitStatement::begin_audit() {
 void AutocommitStatement::call_server() {
   const cypher::ServerCall& call = *pending_call();
   const CallEffect effect = call.bulk_change != nullptr ? CallEffect::kCommits : handler_of(call).effect;
+  changes_members_ = prepared_->effects().has(cypher::Effect::kChangesMembers);
   if (effect == CallEffect::kHandsOver) leader_work_.end();
   if (effect == CallEffect::kCommits && !begin_leader_work(false)) return;
   begin_audit();
@@ -145,6 +146,9 @@ Error AutocommitStatement::reported_error(Error error) const {
     error = {ErrorCode::kUnknownOutcome, "The leader has changed while the statement ran."};
   if (error.code == ErrorCode::kConflict)
     error = {ErrorCode::kUnknownOutcome, "The statement has lost a conflict with another writer."};
+  if (error.message.starts_with(Canceller::kTerminatedMessage))
+    error.message.replace(0, std::string_view(Canceller::kTerminatedMessage).size(),
+                          "A user has terminated the statement.");
   if (is_retryable(error.code)) error.code = ErrorCode::kUnknownOutcome;
   if (std::exchange(error.effect, ErrorEffect::kPartial) != ErrorEffect::kPartial)
     error.message += (error.message.ends_with('.') ? " " : ". ") + remains;

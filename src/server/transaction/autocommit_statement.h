@@ -45,6 +45,8 @@ class AutocommitStatement final : public StatementStart, public std::enable_shar
   std::string bookmark() const;
   // Whether a part of the statement may have taken effect. The statement must then be neither run again nor forwarded.
   bool has_had_effect() const { return has_had_effect_; }
+  // Whether the statement has called a procedure that changes the members. Io role.
+  bool changes_members() const { return changes_members_; }
   uint64_t memory_bytes() const { return result_ == nullptr ? 0 : result_->memory_bytes(); }
 
   // Aborts the statement between fetches and frees its resources. over() then returns the reason.
@@ -99,7 +101,7 @@ class AutocommitStatement final : public StatementStart, public std::enable_shar
 
   std::optional<TransactionEntries> audited_;  // of a change that has been admitted
   LeaderWork leader_work_{flow_, services_};
-  bool has_had_effect_ = false;
+  bool has_had_effect_ = false, changes_members_ = false;
   replication::Position position_;  // of the version that was read, or of the commit
   bool is_committed_ = false;
   bool awaits_version_ = false;
