@@ -175,7 +175,7 @@ class RunningMember final : public ApplierHost, public RaftDriverHost, public Sn
       {self_, chain_, lane_, context_.board, context_.transport, context_.clock, context_.raft, context_.background}};
   ClusterWatch cluster_watch_;
   RoomWatch room_watch_;
-  ProgressWatch progress_{context_.board, admission_, lane_, context_.clock};
+  ProgressWatch progress_{context_.board, admission_, [this] { return lane_.oldest_wait(); }, context_.clock};
   OutcomeInquiry outcomes_;
   Doubts doubts_;
   HistoryComparison histories_{self_,   chain_,         context_.files.log(),

@@ -8,11 +8,11 @@
 
 #include "base/error_detail.h"
 #include "base/utf8.h"
-#include "cypher/procedures/warnings.h"
 #include "graph/erasure/erasure_records.h"
 #include "graph/read/stored_format.h"
 #include "graph/read/stored_size.h"
 #include "graph/write/databases/database_changes.h"
+#include "graph/write/databases/kept_backlog.h"
 
 namespace graft::cypher {
 
@@ -45,6 +45,18 @@ void warn_of_default_alias(const QueryContext& context) {
                         .description = fmt::format("No database was created.{}", kDefaultAliasAdvice),
                         .severity = "WARNING",
                         .category = "GENERIC"});
+}
+
+void warn_of_cut_copy(const QueryContext& context, const graph::GraphView& source) {
+  const ExecutionOptions& options = context.options();
+  if (options.server == nullptr) return;
+  for (std::string& warning : graph::backlog_warnings(source, "The copy")) {
+    options.server->warn(options.transaction_number, {.code = "Neo.ClientNotification.Procedure.ProcedureWarning",
+                                                      .title = "The copy lacks a part of a trigger's backlog.",
+                                                      .description = std::move(warning),
+                                                      .severity = "WARNING",
+                                                      .category = "GENERIC"});
+  }
 }
 
 void require_complete(const DatabaseRecord& database) {
@@ -218,7 +230,7 @@ void DatabaseEditor::copy_at_once(graph::DatabaseNo source, DatabaseRecord copy,
   copy.created_ms = copy.started_ms = unfinished.created_ms;
   unwrap(replaces ? graph::swap_in(writer(), unfinished, copy, committed, dropping_now(context_))
                   : graph::open_with_content(writer(), unfinished, committed));
-  warn_of_cut_backlogs(context_, source, "The copy");
+  warn_of_cut_copy(context_, committed);
 }
 
 void DatabaseEditor::erase(const DatabaseRecord& database, bool destroy) {

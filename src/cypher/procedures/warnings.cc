@@ -6,18 +6,14 @@
 
 namespace graft::cypher {
 
-Notification procedure_warning(std::string description) {
-  return {.code = "Neo.ClientNotification.Procedure.ProcedureWarning",
-          .title = "The query used a procedure that generated a warning.",
-          .description = std::move(description),
-          .severity = "WARNING",
-          .category = "GENERIC"};
-}
-
 void warn_client(const QueryContext& context, std::string description) {
   const ExecutionOptions& options = context.options();
-  if (options.server != nullptr)
-    options.server->warn(options.transaction_number, procedure_warning(std::move(description)));
+  if (options.server == nullptr) return;
+  options.server->warn(options.transaction_number, {.code = "Neo.ClientNotification.Procedure.ProcedureWarning",
+                                                    .title = "The query used a procedure that generated a warning.",
+                                                    .description = std::move(description),
+                                                    .severity = "WARNING",
+                                                    .category = "GENERIC"});
 }
 
 void warn_of_lost_definitions(const QueryContext& context, const graph::CatalogData::StoredStatements& before) {

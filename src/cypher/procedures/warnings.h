@@ -9,7 +9,6 @@ namespace graft::cypher {
 
 // Adds a procedure's warning to the summary that the client gets.
 void warn_client(const QueryContext& context, std::string description);
-Notification procedure_warning(std::string description);
 
 // Call after replacing a graph. Names the definitions of `before` that the database has no longer.
 void warn_of_lost_definitions(const QueryContext& context, const graph::CatalogData::StoredStatements& before);

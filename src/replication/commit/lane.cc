@@ -114,7 +114,7 @@ size_t Lane::queued() const {
   return queue_.size();
 }
 
-Lane::OldestWait Lane::oldest_wait() const {
+OldestWait Lane::oldest_wait() const {
   using enum OldestWait::Place;
   OldestWait oldest;
   const auto note = [&oldest](env::Duration time, OldestWait::Place place) {

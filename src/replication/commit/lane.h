@@ -29,6 +29,7 @@
 #include "replication/commit/pressure/warm_writes.h"
 #include "replication/commit/recent_writes.h"
 #include "replication/commit/requests.h"
+#include "replication/health/oldest_wait.h"
 #include "replication/members/status_board.h"
 
 namespace graft::replication {
@@ -109,13 +110,7 @@ class Lane {
   void request_sums();
   void abandon(const Error& error);
   size_t queued() const;
-  // Of the clients' writes that wait now, the one that has waited longest. Any role.
-  struct OldestWait {
-    enum class Place : uint8_t { kQueue, kBackPressure, kReservation };
-    env::Duration time{0};  // zero: no write waits
-    Place place = Place::kQueue;
-  };
-  OldestWait oldest_wait() const;
+  OldestWait oldest_wait() const;  // any role
   // The time of commits: this member's wall clock, or the cluster's if the two are far apart. So one wrong clock
   // expires no history. Any role.
   env::Duration wall() const { return clock_.wall() + clock_error(); }

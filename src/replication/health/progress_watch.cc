@@ -13,8 +13,8 @@ namespace {
 constexpr env::Duration kLongestCountedTick = std::chrono::seconds(1);
 constexpr env::Duration kWaitsInterval = std::chrono::milliseconds(250);  // thousands of writes may be waiting
 
-const char* cause_of_wait(Lane::OldestWait::Place place) {
-  using enum Lane::OldestWait::Place;
+const char* cause_of_wait(OldestWait::Place place) {
+  using enum OldestWait::Place;
   switch (place) {
     case kQueue: return "writes have waited for seconds, because more arrive than the leader can commit";
     case kBackPressure:
@@ -66,7 +66,7 @@ void ProgressWatch::on_tick(const raft::RaftStatus& status, bool throttled) {
 
 void ProgressWatch::judge_waits(env::Duration now, env::Duration limit) {
   next_look_at_waits_ = now + kWaitsInterval;
-  const Lane::OldestWait oldest = lane_.oldest_wait();
+  const OldestWait oldest = oldest_wait_();
   board_.problems().set(ProblemKind::kWritesBlocked, oldest.time < limit ? "" : cause_of_wait(oldest.place));
 }
 

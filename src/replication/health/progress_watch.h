@@ -1,11 +1,12 @@
 #pragma once
 
+#include <functional>
 #include <map>
 
 #include "env/clock.h"
 #include "raft/raft_node.h"
-#include "replication/commit/lane.h"
 #include "replication/disk/write_admission.h"
+#include "replication/health/oldest_wait.h"
 #include "replication/members/status_board.h"
 
 namespace graft::replication {
@@ -15,8 +16,9 @@ namespace graft::replication {
 // to the other members. Raft role.
 class ProgressWatch {
  public:
-  ProgressWatch(StatusBoard& board, const WriteAdmission& admission, const Lane& lane, const env::Clock& clock)
-      : board_(board), admission_(admission), lane_(lane), clock_(clock) {}
+  ProgressWatch(StatusBoard& board, const WriteAdmission& admission, std::function<OldestWait()> oldest_wait,
+                const env::Clock& clock)
+      : board_(board), admission_(admission), oldest_wait_(std::move(oldest_wait)), clock_(clock) {}
 
   // throttled: flow control holds back all writes.
   void on_tick(const raft::RaftStatus& status, bool throttled);
@@ -37,7 +39,7 @@ class ProgressWatch {
 
   StatusBoard& board_;
   const WriteAdmission& admission_;
-  const Lane& lane_;
+  const std::function<OldestWait()> oldest_wait_;
   const env::Clock& clock_;
   env::Duration last_tick_{0}, next_look_at_waits_{0};
   raft::Term led_term_ = 0;  // 0: this member does not lead

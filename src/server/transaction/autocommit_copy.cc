@@ -5,7 +5,6 @@
 
 #include <fmt/format.h>
 
-#include "cypher/procedures/warnings.h"
 #include "graph/history/history_table.h"
 #include "graph/read/stored_format.h"
 #include "graph/write/databases/database_changes.h"
@@ -103,8 +102,13 @@ static Result<std::shared_ptr<RunningCopy>> begin_copy(StatementSetting setting,
     const graph::GraphView present(setting.bound(version));
     GRAFT_TRY_ASSIGN(copy->receipts, receipts_up_to(present, moment));
     if (const std::shared_ptr<RunningTransaction> entry = statement.entry.lock()) {
-      for (std::string& warning : graph::backlog_warnings(present, "The copy", moment))
-        entry->warn(cypher::procedure_warning(std::move(warning)));
+      for (std::string& warning : graph::backlog_warnings(present, "The copy", moment)) {
+        entry->warn({.code = "Neo.ClientNotification.Procedure.ProcedureWarning",
+                     .title = "The copy lacks a part of a trigger's backlog.",
+                     .description = std::move(warning),
+                     .severity = "WARNING",
+                     .category = "GENERIC"});
+      }
     }
   } else if (graph::may_write_format(graph::GraphView(version), graph::kFormatWithKeptGraphs)) {
     copy->root = source.number();

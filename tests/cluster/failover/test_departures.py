@@ -2,6 +2,7 @@
 
 import collections
 import contextlib
+import select
 import signal
 import threading
 import urllib.error
@@ -98,8 +99,7 @@ def test_a_removal_waits_for_requests_and_closes_idle_connections(cluster):
         with busy.begun() as run:
             run("CREATE (:Item)")
             removal = pool.submit(leader.write, REMOVE, {"id": removed.node_id})
-            wait_for(lambda: not is_ready(removed), "the member leaves")
-            idle.socket.settimeout(30)
+            wait_for(lambda: run("RETURN 1") and select.select([idle.socket], [], [], 0.2)[0], "a connection ends")
             assert idle.socket.recv(1) == b""
             run("CREATE (:Item)")
         removal.result()
@@ -112,7 +112,7 @@ def test_a_member_serves_again_if_its_removal_is_refused(cluster):
         with busy.begun() as run:
             run("CREATE (:Item)")
             removal = pool.submit(leader.write, REMOVE, {"id": spared.node_id})
-            wait_for(lambda: not is_ready(spared), "the member leaves")
+            wait_for(lambda: run("RETURN 1") and not is_ready(spared), "the member leaves")
             lost.kill()
         with pytest.raises(neo4j.exceptions.Neo4jError, match="no majority"):
             removal.result()
@@ -134,7 +134,7 @@ def test_leadership_does_not_stay_with_a_member_that_leaves(cluster):
         with busy.begun() as run:
             run("RETURN 1")
             removal = pool.submit(leader.write, REMOVE, {"id": removed.node_id})
-            wait_for(lambda: not is_ready(removed), "the member leaves")
+            wait_for(lambda: run("RETURN 1") and not is_ready(removed), "the member leaves")
             leader.write("CALL db.bolt.transferRaftLeader($id)", {"id": removed.node_id})
             wait_for(lambda: run("RETURN 1") and "is leaving; leadership is given" in removed.console(), "a handover")
         removal.result()
