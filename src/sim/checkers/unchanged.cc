@@ -19,7 +19,8 @@ namespace {
 // copy uses up a database number. A repacking ends without a client.
 constexpr std::string_view kOtherRecords[] = {"database-dropped/", "database-snapshot/", "database-shadow/",
                                               "database-kept/",    "database-origin/",   "database-counts",
-                                              "cluster/member/",   "cluster/removed/",   "cluster/repack/"};
+                                              "cluster/handover",  "cluster/lessons",    "cluster/member/",
+                                              "cluster/removed/",  "cluster/repack/"};
 
 std::string graph_summary(const graph::GraphView& view) {
   const graph::CatalogData& catalog = view.catalog_data();

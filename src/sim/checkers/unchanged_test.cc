@@ -29,6 +29,7 @@ TEST(StateSummary, NoticesDataSchemaAndRecords) {
   EXPECT_EQ(change_by([](auto& t) { t.set_system_record("user/ann", "x"); }), "the record user/ann is new");
   EXPECT_EQ(change_by([](auto& t) { t.set_system_record("user/ann", ""); }), "the record user/ann is gone");
   EXPECT_EQ(change_by([](auto& t) { t.set_system_record("cluster/member/1", "x"); }), "none");
+  EXPECT_EQ(change_by([](auto& t) { t.set_system_record("cluster/lessons", "x"); }), "none");
 }
 
 }  // namespace
