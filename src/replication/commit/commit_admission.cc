@@ -7,6 +7,7 @@
 #include "base/readable_bytes.h"
 #include "graph/access/database_records.h"
 #include "graph/catalog/stored_statement.h"
+#include "graph/read/read_set.h"
 #include "graph/read/stored_size.h"
 #include "replication/disk/disk_room.h"
 #include "storage/sizes.h"

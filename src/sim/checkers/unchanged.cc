@@ -16,7 +16,7 @@ namespace graft::sim {
 namespace {
 
 // System records that are not compared. The records of kept graphs are summarised with their roots, and even a failed
-// copy uses up a database number. A repacking ends without a client.
+// copy uses up a database number. A repacking and a handover need no client.
 constexpr std::string_view kOtherRecords[] = {"database-dropped/", "database-snapshot/", "database-shadow/",
                                               "database-kept/",    "database-origin/",   "database-counts",
                                               "cluster/handover",  "cluster/lessons",    "cluster/member/",
