@@ -1,6 +1,6 @@
 # The commands for daily use. `make cluster` and `make test` need no other step.
 .PHONY: all setup configure build server cluster clean-cluster test unit differential bench clean
-.PHONY: programs install uninstall deb dist test-packaging test-upgrade bench-loops test-distance
+.PHONY: programs install uninstall packaged deb dist test-packaging test-upgrade bench-loops test-distance
 .PHONY: test-machine test-arm64 bench-standard bench-venv check check-programs docs lint
 
 # scripts/toolchain links Python, Rust or Node.js into this folder if the machine has no suitable version.
@@ -53,14 +53,18 @@ uninstall:
 	rm -f $(INSTALLED)
 	rm -rf $(DESTDIR)$(PREFIX)/share/doc/graft $(DESTDIR)$(PREFIX)/share/graft
 
-deb: programs
-	packaging/debian/build build build
+# The programs for the packages, in build/packaged/bin. Their server is laid out by a profile.
+packaged: programs
+	@scripts/setup --cluster
+	@.venv/bin/python packaging/layout/lay_out.py build
+
+deb: packaged
+	packaging/debian/build build build/packaged/bin/lgraph_server build
 
 # An archive and a Python wheel that need only the C library.
-dist: programs
-	@scripts/setup --cluster
+dist: packaged
 	rm -rf build/dist
-	packaging/dist/build build/bin build/dist
+	packaging/dist/build build/packaged/bin build/dist
 
 # The manual as a site with navigation and search, which works without a network or a web server. A server that
 # starts afterwards serves the same site.

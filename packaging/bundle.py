@@ -58,7 +58,8 @@ def bundle(programs: Path, out: Path) -> None:
     shutil.copytree("/usr/share/zoneinfo", libraries / "zoneinfo", ignore=unused)
     output("cc", "-O2", "-Wall", "-shared", "-fPIC", "-o", libraries / RELOCATE, ROOT / "packaging/dist/relocate.c")
     for name in PROGRAMS:
-        output("strip", "--strip-debug", "-o", binaries / name, programs / name)  # crash reports need the symbols
+        shutil.copy(programs / name, binaries)
+        output(ROOT / "packaging/strip-debug", binaries / name)
         output("patchelf", "--add-needed", RELOCATE, binaries / name)
         # Unlike RUNPATH, RPATH also serves the libraries' own needs, and goes before LD_LIBRARY_PATH.
         output("patchelf", "--force-rpath", "--set-rpath", "$ORIGIN/../lib/graft", binaries / name)

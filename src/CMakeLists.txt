@@ -106,6 +106,13 @@ endif()
 
 graft_program(lgraph_backup tools/backup/lgraph_backup_main.cc DEPS tools LIBS CLI11::CLI11)
 graft_program(lgraph_server server/server_main.cc DEPS server)
+if(optimised_build)
+  # For packaging/layout: the same objects, linked with the relocations that BOLT needs to move the code.
+  add_executable(relocatable_lgraph_server EXCLUDE_FROM_ALL ${CMAKE_BINARY_DIR}/empty.cc)
+  graft_link_fastest_first(relocatable_lgraph_server lgraph_server_main graft_server)
+  target_link_libraries(relocatable_lgraph_server PRIVATE jemalloc)
+  target_link_options(relocatable_lgraph_server PRIVATE -fuse-ld=bfd LINKER:--emit-relocs,--strip-debug)
+endif()
 graft_program(lgraph_import tools/import/lgraph_import_main.cc DEPS tools)
 graft_program(lgraph_export tools/export/lgraph_export_main.cc DEPS tools)
 graft_program(graft_sim sim/graft_sim_main.cc DEPS sim LIBS CLI11::CLI11)

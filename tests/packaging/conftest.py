@@ -1,4 +1,5 @@
 import shutil
+import sys
 
 import pytest
 from containers import Network, require_containers, run
@@ -33,6 +34,13 @@ def debian_13():
 @pytest.fixture(scope="session")
 def image(debian, tmp_path_factory):
     return Image(debian, tmp_path_factory.mktemp("image"))
+
+
+@pytest.fixture(scope="session")
+def packaged():
+    """The folder of the programs that `make dist` and `make deb` pack."""
+    run(sys.executable, ROOT / "packaging/layout/lay_out.py", BUILD)
+    return BUILD / "packaged/bin"
 
 
 @pytest.fixture

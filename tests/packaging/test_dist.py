@@ -1,29 +1,41 @@
 """The archive and the wheel in a bare Debian 13. GRAFT_DIST names a folder that has them; else they are packed here."""
 
+import contextlib
 import json
 import os
 import pathlib
 import platform
 import re
+import resource
 import shlex
+import signal
 import sys
 import zipfile
 
+import neo4j
 import pytest
 from containers import Container, run
-from harness import BUILD, ROOT, tls_keys, wait_for
+from harness import ROOT, Server, tls_keys, wait_for
 from image import ONLINE, PROGRAMS
 
 GLIBC = {"libc", "libm", "libresolv", "libdl", "libpthread", "librt"}
+# Exceptions, also inside fibers, and signals depend on the tables that BOLT rewrites.
+TESTS_OF_REAL_SERVERS = [
+    "tests/cluster/operations/test_process.py",
+    "tests/cluster/test_story.py",
+    "tests/drivers/test_batches.py",
+    "tests/drivers/test_certificates.py",
+    "tests/drivers/test_nesting.py",
+]
 built_on_debian_12 = pytest.mark.skipif(platform.libc_ver()[1] != "2.36", reason="releases are built on Debian 12")
 
 
 @pytest.fixture(scope="module")
-def dist(tmp_path_factory):
+def dist(request, tmp_path_factory):
     if given := os.environ.get("GRAFT_DIST"):
         return pathlib.Path(given).resolve()
     folder = tmp_path_factory.mktemp("dist")
-    run(ROOT / "packaging/dist/build", BUILD / "bin", folder)
+    run(ROOT / "packaging/dist/build", request.getfixturevalue("packaged"), folder)
     return folder
 
 
@@ -91,6 +103,38 @@ def test_the_wheel(debian_13, dist, network, tmp_path):
         assert "3 passed" in machine.ask("cd /home && /venv/bin/pytest")
         machine.exec("ln -s /venv/bin/lgraph_* /usr/local/bin")
         check_three_members(machine)
+
+
+def test_the_archives_programs_pass_tests_of_real_servers(unpacked):
+    tests = [sys.executable, "-m", "pytest", "-q", "-m", "not slow", *TESTS_OF_REAL_SERVERS]
+    run("env", f"GRAFT_BUILD={unpacked}", *tests, cwd=ROOT)
+
+
+@pytest.mark.xfail(platform.machine() != "x86_64", reason="only a server for x86-64 is laid out", run=False)
+def test_a_crash_report_names_the_cold_part_of_a_function(unpacked, tmp_path):
+    """In a copy of the server, the code of the parser that the training has not reached is invalid."""
+    original, program = unpacked / "bin/lgraph_server", tmp_path / "bin/lgraph_server"
+    symbols = run("nm", "--print-size", original).stdout
+    cold_parts = re.findall(r"^(\w+) (\w+) t _ZN5graft6cypher\S*Parser\S*\.cold\.\d+$", symbols, re.MULTILINE)
+    assert cold_parts, "the server is not laid out"
+    code = bytearray(original.read_bytes())
+    for start, size in ((int(start, 16), int(size, 16)) for start, size in cold_parts):
+        code[start : start + size] = b"\x06" * size  # BOLT's code has the same offsets in the file as in memory
+    program.parent.mkdir()
+    program.write_bytes(code)
+    program.chmod(0o755)
+    (tmp_path / "lib").symlink_to(unpacked / "lib")
+
+    server = Server.standalone(tmp_path / "server")
+    server.program = program
+    with server:
+        resource.prlimit(server.wait_listening().process.pid, resource.RLIMIT_CORE, (0, 0))
+        with contextlib.suppress(neo4j.exceptions.DriverError):
+            server.query("SHOW USERS YIELD user WHERE user IS :: STRING RETURN 0x1F, [1][..-1]")
+        assert server.process.wait(60) == -signal.SIGILL
+    frames = re.findall(r"\[crash\] #\d+ 0x\w+ (.*)", server.console())
+    assert re.match(r"graft::cypher::.*Parser::", frames[0]), frames
+    assert any(frame.startswith("graft::server::") for frame in frames), frames
 
 
 def test_archive_and_wheel_have_the_manual(dist: pathlib.Path, unpacked: pathlib.Path) -> None:

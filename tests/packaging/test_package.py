@@ -26,12 +26,12 @@ def cgroup():
 
 
 @pytest.fixture
-def machine(debian, network, cgroup, tmp_path):
+def machine(debian, network, cgroup, packaged, tmp_path):
     """Two revisions of the package are in /srv. What they depend on is downloaded, but not installed."""
     packages, layer = tmp_path / "packages", tmp_path / "layer"
     packages.mkdir()
     for revision in (1, 2):
-        run(ROOT / "packaging/debian/build", BUILD, packages, revision)
+        run(ROOT / "packaging/debian/build", BUILD, packaged / "lgraph_server", packages, revision)
     with Container([debian], changes=layer, mounts=ONLINE | {"/srv": packages}) as online:
         online.exec(f"{APT} update && {APT} install systemd && {APT} install --download-only /srv/graft_*-1_*.deb")
     with Container(
