@@ -14,3 +14,8 @@ endforeach()
 add_executable(bench_load peers/load.cc)
 graft_link_fastest_first(bench_load graft_server jemalloc)
 add_dependencies(benchmarks bench_load)
+
+# The library that counts/counts.py preloads.
+add_library(call_counter MODULE counts/counter.cc)
+set_target_properties(call_counter PROPERTIES LIBRARY_OUTPUT_DIRECTORY ${CMAKE_BINARY_DIR})
+add_dependencies(benchmarks call_counter)
