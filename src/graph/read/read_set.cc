@@ -353,6 +353,10 @@ void WriteSet::write_entity(uint64_t id, bool relationship) {
   if (id != created_[relationship]) outline_.add(kind_of(kEntity, 0, relationship));
 }
 
+bool WriteSet::wrote_entity(uint64_t id, bool relationship) const {
+  return wrote(entity_term(kEntity, id, relationship));
+}
+
 void WriteSet::write_property(uint64_t id, bool relationship, PropertyKeyId key) {
   terms_.add(entity_term(kProperty, id, relationship, key));
   terms_.add(entity_term(kAllProperties, id, relationship));

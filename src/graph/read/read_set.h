@@ -226,6 +226,7 @@ class WriteSet {
   bool empty() const { return terms_.empty(); }
   const TermSet& terms() const { return terms_; }
   bool wrote(uint64_t term) const { return terms_.contains(term); }
+  bool wrote_entity(uint64_t id, bool relationship) const;           // see write_entity()
   bool may_have_written(IndexId index, std::string_view key) const;  // an entry with these first values
   size_t size() const { return terms_.size(); }
   size_t heap_bytes() const;

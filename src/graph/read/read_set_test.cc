@@ -69,6 +69,17 @@ TEST_F(ReadSetTest, WriteSkew) {
                        [&](GraphTransaction& t) { (void)t.set_node_property(nodes_[0], x_, Value::integer(5)); }));
 }
 
+TEST_F(ReadSetTest, OnlyAStoreIntoAnEntityThatOthersCanSeeTakesALock) {
+  const auto reads = std::make_shared<ReadSet>();
+  reads->make_interactive();
+  auto t = graph_.begin(reads);
+  const NodeId created = t->create_node({}, {}).value(), last = t->create_node({}, {}).value();
+  for (const NodeId node : {created, last}) ASSERT_TRUE(t->set_node_property(node, y_, Value::integer(1)).ok());
+  EXPECT_TRUE(reads->exclusive_locks().empty());
+  ASSERT_TRUE(t->set_node_property(nodes_[0], y_, Value::integer(1)).ok());
+  EXPECT_EQ(reads->exclusive_locks().size(), 1u);
+}
+
 TEST_F(ReadSetTest, PhantomsOfLabelScans) {
   auto scan = [&](GraphTransaction& t) { drain(*t.view().scan_nodes(person_)); };
   auto create = [&](LabelId label) {

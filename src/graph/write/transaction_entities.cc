@@ -193,8 +193,9 @@ Status GraphMutations::State::write_property(EntityKind kind, uint64_t id, Prope
   }
   if (is_checked()) {
     const bool relationship = kind == EntityKind::kRelationship;
-    const bool is_write =
-        reads() == nullptr || is_new ? changes_value : reads()->note_store(id, relationship, key, changes_value);
+    // Each store reads its entity's existence, so the entity's creation keeps others' stores out without a lock.
+    const bool needs_lock = reads() != nullptr && !is_new && !(changes_value && terms.wrote_entity(id, relationship));
+    const bool is_write = needs_lock ? reads()->note_store(id, relationship, key, changes_value) : changes_value;
     is_write ? terms.write_property(id, relationship, key) : terms.write_history();
   }
   // For a concurrent increment, a counter that stops being a number is as good as removed.
