@@ -40,7 +40,7 @@ constexpr size_t kMaxRanges = 64;
 constexpr size_t kMaxIncrements = 64;
 constexpr size_t kMaxLoggedReads = 1024, kLoggedReadsPerCheck = 128;
 constexpr size_t kMaxIndexKeys = 4096;
-constexpr size_t kFirstWords = 16, kFirstKinds = 12;  // enough for most transactions
+constexpr size_t kFirstWords = 16, kFirstLoggedReads = 12;  // enough for most transactions
 constexpr size_t kFastGrowthWords = 1 << 14;
 // A write set of this size names a relationship's start node in place of its pair of nodes: pairs would take more
 // memory than all else that a large transaction holds.
@@ -109,6 +109,7 @@ void TermSet::add_word(uint64_t key, uint64_t bits) {
     filter_[mixed >> 6] |= uint64_t{1} << (mixed & 63);
   }
   if (keeps_news_ && (bits & ~word.bits) != 0) [[unlikely]] {
+    news_.reserve(kFirstWords);
     news_.push_back({key, bits});
     keeps_news_ = news_.size() < words_.size();  // otherwise a copy of all words is cheaper
   }
@@ -144,7 +145,6 @@ size_t TermSet::heap_bytes() const { return words_.capacity() * sizeof(Word); }
 
 void Outline::add(uint64_t kind) {
   if (everything_ || std::ranges::find(kinds_, kind) != kinds_.end()) return;
-  kinds_.reserve(kFirstKinds);
   kinds_.push_back(kind);
   everything_ = kinds_.size() > kMaxKinds;
 }
@@ -170,7 +170,7 @@ inline bool ReadSet::read(uint64_t term, uint64_t kind) {
 // A scan reads one key of many nodes, and must leave room in the log for the reads of the node that it finds.
 bool ReadSet::try_log(uint64_t term, uint64_t kind) {
   if (log_.size() == kMaxLoggedReads || std::ranges::find(full_kinds_, kind) != full_kinds_.end()) return false;
-  log_.reserve(kFirstKinds);
+  log_.reserve(kFirstLoggedReads);
   log_.push_back({.term = term, .kind = kind});
   if (log_.size() % kLoggedReadsPerCheck == 0 &&
       std::cmp_greater_equal(std::ranges::count(log_, kind, &LoggedRead::kind), kLoggedReadsPerCheck))

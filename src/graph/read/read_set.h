@@ -12,6 +12,7 @@
 #include <utility>
 #include <vector>
 
+#include <absl/container/inlined_vector.h>
 #include <absl/functional/function_ref.h>
 
 #include "graph/catalog/catalog.h"
@@ -81,7 +82,7 @@ class Outline {
  private:
   bool empty() const { return !everything_ && kinds_.empty(); }
 
-  std::vector<uint64_t> kinds_;
+  absl::InlinedVector<uint64_t, 8> kinds_;
   bool everything_ = false;
 };
 

@@ -15,6 +15,13 @@ void TermSet::for_each_word(WordVisitor visit) const {
 void TermSet::add(const TermSet& other) {
   if (everything_ || other.empty()) return;
   if (other.everything_) return add_everything();
+  if (used_ == 0 && !keeps_news_) {
+    words_ = other.words_;
+    used_ = other.used_;
+    filter_ = other.filter_;
+    size_ = other.size_;
+    return;
+  }
   // The words come in the order of their places, and would pile up in a smaller table.
   while (words_.size() < other.words_.size()) grow();
   for (const Word& word : other.words_)
