@@ -21,6 +21,11 @@ class HolderIndex {
   // All writers wait while the index changes. A holder of more words is therefore named for every footprint instead.
   static constexpr size_t kMaxWords = 512;
 
+  static bool is_small(const Footprint& footprint) {
+    return footprint.width == Footprint::Width::kExact && is_small(footprint.read.terms()) &&
+           is_small(footprint.written.terms());
+  }
+
   void add(Holder holder, const Footprint& footprint) {
     std::vector<uint64_t>& keys = keys_of_[holder];
     if (keys.size() > kMaxWords || !is_small(footprint)) return static_cast<void>(unindexed_.insert(holder));
@@ -61,10 +66,6 @@ class HolderIndex {
   static constexpr uint64_t kWritten = uint64_t{1} << 63;  // a word's key leaves its highest bits unused
 
   static bool is_small(const graph::TermSet& terms) { return terms.words() <= kMaxWords && !terms.is_everything(); }
-  static bool is_small(const Footprint& footprint) {
-    return footprint.width == Footprint::Width::kExact && is_small(footprint.read.terms()) &&
-           is_small(footprint.written.terms());
-  }
   void find_all(absl::btree_set<Holder>* found) const {
     for (const auto& [holder, keys] : keys_of_) found->insert(holder);
   }

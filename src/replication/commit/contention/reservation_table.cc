@@ -24,9 +24,17 @@ ReservationTable::Obstacle ReservationTable::obstacle_between(const Footprint* n
 }
 
 ReservationTable::Obstacle ReservationTable::Entry::obstacle_to(const Request& other, bool is_passed) const {
-  const Obstacle of_kept = obstacle_between(kept_needed_.get(), kept_guessed_.get(), other, is_passed);
-  if (state_ != State::kGranted) return of_kept;
-  return std::max(of_kept, obstacle_between(request_.needed.get(), request_.guessed.get(), other, is_passed));
+  Obstacle worst = Obstacle::kNone;
+  const auto is_data = [&](const Footprint* needed, const Footprint* guessed) {
+    worst = std::max(worst, obstacle_between(needed, guessed, other, is_passed));
+    return worst == Obstacle::kData;
+  };
+  if (state_ == State::kGranted && is_data(request_.needed.get(), request_.guessed.get())) return worst;
+  if (kept_needed_.any_part([&](const Footprint& part) { return is_data(&part, nullptr); })) return worst;
+  const auto is_in_the_way = [&](const Footprint& part) {
+    return obstacle_between(nullptr, &part, other, is_passed) != Obstacle::kNone;
+  };
+  return worst == Obstacle::kNone && kept_guessed_.any_part(is_in_the_way) ? Obstacle::kGuess : worst;
 }
 
 // `likely` spares the search in a queue for popular data, whose waiters all get the same blocker.
@@ -61,13 +69,15 @@ bool ReservationTable::is_reserved(graph::DatabaseNo database, const graph::Writ
   if (index_.empty()) return false;
   absl::btree_set<uint64_t> holders;
   index_.find(written, &holders);
-  const auto is_changed = [&](const auto& part) { return part != nullptr && part->is_changed_by(written); };
+  const auto is_changed = [&](const Footprint& part) { return part.is_changed_by(written); };
   const bool found = std::ranges::any_of(holders, [&](uint64_t id) {
     Entry& other = *entries_.at(id);
     if (&other == own || other.database_ != database || (own != nullptr && own->has_passed(other))) return false;
-    const bool is_granted =
-        other.state_ == State::kGranted && (is_changed(other.request_.needed) || is_changed(other.request_.guessed));
-    return (is_granted || is_changed(other.kept_needed_) || is_changed(other.kept_guessed_)) &&
+    const auto is_granted = [&](const std::shared_ptr<const Footprint>& part) {
+      return other.state_ == State::kGranted && part != nullptr && is_changed(*part);
+    };
+    return (is_granted(other.request_.needed) || is_granted(other.request_.guessed) ||
+            other.kept_needed_.any_part(is_changed) || other.kept_guessed_.any_part(is_changed)) &&
            !remove_if_lapsed(other);
   });
   if (unsettled_.empty()) return found;
@@ -104,23 +114,15 @@ void ReservationTable::grant(Entry& entry) {
 
 void ReservationTable::keep(Entry& entry) {
   GRAFT_CHECK(entry.state_ == State::kGranted);
-  const auto merge = [](const std::shared_ptr<const Footprint>& granted, std::unique_ptr<Footprint>& kept) {
-    if (granted == nullptr) return;
-    GRAFT_CHECK(granted->width == Footprint::Width::kExact && !granted->is_commit);
-    if (kept == nullptr) return static_cast<void>(kept = std::make_unique<Footprint>(*granted));
-    kept->read.add(granted->read);
-    kept->written.add(granted->written);
-    kept->incremented.add(granted->incremented);
-  };
-  merge(std::exchange(entry.request_.needed, nullptr), entry.kept_needed_);
-  merge(std::exchange(entry.request_.guessed, nullptr), entry.kept_guessed_);
+  entry.kept_needed_.add(std::exchange(entry.request_.needed, nullptr));
+  entry.kept_guessed_.add(std::exchange(entry.request_.guessed, nullptr));
   entry.state_ = State::kHolding;
 }
 
 void ReservationTable::keep_only(Entry& entry, const Footprint& guessed) {
   if (entry.state_ != State::kHolding) return;
-  entry.kept_needed_ = nullptr;
-  if (entry.kept_guessed_ != nullptr) *entry.kept_guessed_ = guessed;
+  entry.kept_needed_ = {};
+  if (!std::exchange(entry.kept_guessed_, {}).empty()) entry.kept_guessed_.add(std::make_shared<Footprint>(guessed));
   entry.on_loss();
   unsettle_behind(entry);
   settle();
@@ -147,8 +149,8 @@ void ReservationTable::remove(Entry& entry) {
 
 void ReservationTable::drop_kept(Entry& entry) {
   index_.remove(entry.id_);
-  entry.kept_needed_ = nullptr;
-  entry.kept_guessed_ = nullptr;
+  entry.kept_needed_ = {};
+  entry.kept_guessed_ = {};
   entry.on_loss();
   unsettle_behind(entry);
 }

@@ -31,6 +31,7 @@
 
 #include "env/clock.h"
 #include "replication/commit/contention/holder_index.h"
+#include "replication/commit/contention/kept_data.h"
 
 namespace graft::replication {
 
@@ -90,7 +91,7 @@ class ReservationTable {
     State state_ = State::kAbsent;
     uint64_t id_ = 0;
     Request request_;
-    std::unique_ptr<Footprint> kept_needed_, kept_guessed_;
+    KeptData kept_needed_, kept_guessed_;
     Wait wait_;
     Entry* blocker_ = nullptr;
     std::vector<Entry*> blocked_;

@@ -120,5 +120,26 @@ TEST_F(ReservationTableTest, AgreesWithAPlainModel) {
   EXPECT_TRUE(table_.entries().empty()) << "each waiter gets its turn once the others end";
 }
 
+TEST_F(ReservationTableTest, KeepsTheDataOfEveryStatementOfALongTransaction) {
+  const auto footprint_of = [](uint64_t node) {
+    auto made = std::make_shared<Footprint>();
+    made->read.read_property(node, false, 1);
+    made->written.write_property(node, false, 1);
+    return made;
+  };
+  constexpr uint64_t kStatements = 3 * KeptData::kMaxShared;
+  PlainWrite holder(0), other(0);
+  for (uint64_t node = 0; node < kStatements; ++node) {
+    table_.request(holder, {.needed = footprint_of(node)});
+    table_.keep(holder);
+  }
+  for (uint64_t node = 0; node <= kStatements; ++node) {
+    EXPECT_EQ(table_.is_reserved(0, footprint_of(node)->written, nullptr), node < kStatements) << node;
+    table_.request(other, {.needed = footprint_of(node)});
+    EXPECT_EQ(other.state(), node < kStatements ? State::kWaiting : State::kGranted) << node;
+    table_.leave(other);
+  }
+}
+
 }  // namespace
 }  // namespace graft::replication
