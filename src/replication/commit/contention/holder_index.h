@@ -8,8 +8,9 @@
 #include <utility>
 #include <vector>
 
-#include <absl/container/btree_map.h>
 #include <absl/container/btree_set.h>
+#include <absl/container/flat_hash_map.h>
+#include <absl/container/inlined_vector.h>
 
 #include "replication/commit/contention/footprint.h"
 
@@ -29,10 +30,15 @@ class HolderIndex {
   void add(Holder holder, const Footprint& footprint) {
     std::vector<uint64_t>& keys = keys_of_[holder];
     if (keys.size() > kMaxWords || !is_small(footprint)) return static_cast<void>(unindexed_.insert(holder));
+    keys.reserve(kUsualWords);
     const auto add_word = [&](uint64_t key, uint64_t bits) {
-      uint64_t& known = bits_[{key, holder}];
-      if (known == 0) keys.push_back(key);
-      known |= bits;
+      Shares& shares = shares_[key];
+      auto own = std::ranges::lower_bound(shares, holder, {}, &Share::holder);
+      if (own == shares.end() || own->holder != holder) {
+        own = shares.insert(own, {.holder = holder});
+        keys.push_back(key);
+      }
+      own->bits |= bits;
     };
     footprint.read.for_each_word(add_word);
     const auto add_written = [&](uint64_t key, uint64_t bits) { add_word(key | kWritten, bits); };
@@ -43,7 +49,12 @@ class HolderIndex {
   void remove(Holder holder) {
     const auto removed = keys_of_.extract(holder);
     if (!removed) return;
-    for (const uint64_t key : removed.mapped()) bits_.erase({key, holder});
+    for (const uint64_t key : removed.mapped()) {
+      const auto word = shares_.find(key);
+      Shares& shares = word->second;
+      if (shares.size() == 1) shares_.erase(word);
+      else shares.erase(std::ranges::lower_bound(shares, holder, {}, &Share::holder));
+    }
     unindexed_.erase(holder);
   }
 
@@ -64,18 +75,27 @@ class HolderIndex {
 
  private:
   static constexpr uint64_t kWritten = uint64_t{1} << 63;  // a word's key leaves its highest bits unused
+  static constexpr size_t kUsualWords = 32;
+
+  struct Share {
+    Holder holder = 0;
+    uint64_t bits = 0;
+  };
+  using Shares = absl::InlinedVector<Share, 1>;  // of one word, sorted by holder
 
   static bool is_small(const graph::TermSet& terms) { return terms.words() <= kMaxWords && !terms.is_everything(); }
   void find_all(absl::btree_set<Holder>* found) const {
     for (const auto& [holder, keys] : keys_of_) found->insert(holder);
   }
   void find_word(uint64_t key, uint64_t bits, absl::btree_set<Holder>* found) const {
-    for (auto it = bits_.lower_bound({key, 0}); it != bits_.end() && it->first.first == key; ++it)
-      if ((it->second & bits) != 0) found->insert(it->first.second);
+    const auto word = shares_.find(key);
+    if (word == shares_.end()) return;
+    for (const Share& share : word->second)
+      if ((share.bits & bits) != 0) found->insert(share.holder);
   }
 
-  absl::btree_map<std::pair<uint64_t, Holder>, uint64_t> bits_;
-  absl::btree_map<Holder, std::vector<uint64_t>> keys_of_;
+  absl::flat_hash_map<uint64_t, Shares> shares_;  // by the word's key
+  absl::flat_hash_map<Holder, std::vector<uint64_t>> keys_of_;
   absl::btree_set<Holder> unindexed_;
 };
 
