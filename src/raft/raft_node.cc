@@ -136,6 +136,7 @@ class RaftNodeImpl final : public RaftNode {
   void set_window(MemberId m, uint32_t messages) override { drop(graft_raft_set_window(raft_, m, messages, &error_)); }
 
   RaftStatus status() const override;
+  RaftStatus own_status() const override;
 
  private:
   Status status_of(int32_t code) {
@@ -293,20 +294,24 @@ std::vector<MemberId> RaftNodeImpl::members(bool learners) const {
   return out;
 }
 
-RaftStatus RaftNodeImpl::status() const {
+RaftStatus RaftNodeImpl::own_status() const {
   graft_status s;
   graft_raft_status(raft_, &s);
-  RaftStatus out{.id = s.id,
-                 .term = s.term,
-                 .vote = s.vote,
-                 .commit = s.commit,
-                 .applied = s.applied,
-                 .leader = s.leader,
-                 .role = role_of(s.role),
-                 .transferee = s.transferee,
-                 .pending_change = s.pending_change != 0,
-                 .first_index = s.first_index,
-                 .last_index = s.last_index};
+  return {.id = s.id,
+          .term = s.term,
+          .vote = s.vote,
+          .commit = s.commit,
+          .applied = s.applied,
+          .leader = s.leader,
+          .role = role_of(s.role),
+          .transferee = s.transferee,
+          .pending_change = s.pending_change != 0,
+          .first_index = s.first_index,
+          .last_index = s.last_index};
+}
+
+RaftStatus RaftNodeImpl::status() const {
+  RaftStatus out = own_status();
   std::vector<graft_progress> progress(graft_raft_progress(raft_, nullptr, 0));
   graft_raft_progress(raft_, progress.data(), progress.size());
   constexpr const char* kStates[] = {"Probe", "Replicate", "Snapshot"};

@@ -206,6 +206,7 @@ class RaftNode {
   virtual void set_window(MemberId member, uint32_t messages) = 0;
 
   virtual RaftStatus status() const = 0;
+  virtual RaftStatus own_status() const = 0;  // without `progress`, which is dear to collect
 };
 
 }  // namespace graft::raft

@@ -297,7 +297,7 @@ void RaftDriver::applied(raft::LogIndex index, std::vector<AppliedChange> change
   if (!node_) return;
   for (AppliedChange& change : changes) node_->apply_change(change.entry, change.reject);
   if (!changes.empty()) publish_leads_alone();
-  if (index > node_->status().applied) node_->on_applied(index);
+  if (index > node_->own_status().applied) node_->on_applied(index);
   schedule_ready();
 }
 
@@ -438,7 +438,7 @@ void RaftDriver::on_written(LogWriter::Written written) {
 }
 
 void RaftDriver::update_state() {
-  raft::RaftStatus status = node_->status();
+  const raft::RaftStatus status = node_->own_status();
   commit_index_ = status.commit;  // before any message that tells of it is sent
   RaftState now{status.role, status.term, status.leader};
   if (now == state_) return;

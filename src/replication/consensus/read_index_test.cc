@@ -37,6 +37,7 @@ class SilentNode final : public raft::RaftNode {
   void report_snapshot(raft::MemberId, bool) override {}
   void set_window(raft::MemberId, uint32_t) override {}
   raft::RaftStatus status() const override { return {}; }
+  raft::RaftStatus own_status() const override { return status(); }
 
   std::vector<std::string> contexts;
   bool refuses = false;
