@@ -171,6 +171,21 @@ TEST(Framing, MessagesComeBackWhateverTheCuts) {
   }
 }
 
+TEST(Framing, AMessageThatIsWrittenInPlaceGetsTheSameChunksOrLeavesNothing) {
+  for (const size_t size : {1, 255, 256, 0xFFFF, 0x10000, 200'000}) {
+    const std::string message(size, 'm');
+    std::string copied = "earlier", written = copied;
+    append_message(message, &copied);
+    append_written_message([&] { written += message; }, &written);
+    const auto fail = [&] {
+      written += message;
+      throw std::bad_alloc();
+    };
+    EXPECT_THROW(append_written_message(fail, &written), std::bad_alloc);
+    EXPECT_TRUE(written == copied) << size;
+  }
+}
+
 TEST(Framing, ALongMessageIsRefusedBeforeItIsKept) {
   MessageReader reader;
   reader.set_limit(100000);

@@ -3,12 +3,17 @@
 #include <algorithm>
 #include <cstdint>
 
+#include <absl/cleanup/cleanup.h>
 #include <fmt/format.h>
 
 namespace graft::server {
+namespace {
+
+constexpr size_t kLargestChunk = 0xFFFF;
+
+}  // namespace
 
 void append_message(std::string_view message, std::string* out) {
-  constexpr size_t kLargestChunk = 0xFFFF;
   // Growing chunk by chunk would copy a long message again. The margin takes the chunks' sizes and a short reply.
   if (message.size() > kLargestChunk) {
     const size_t needed = out->size() + message.size() + message.size() / 128;
@@ -22,6 +27,23 @@ void append_message(std::string_view message, std::string* out) {
     message.remove_prefix(chunk.size());
   }
   out->append(kNoop);
+}
+
+void append_written_message(absl::FunctionRef<void()> write, std::string* out) {
+  const size_t header = out->size(), begin = header + kNoop.size();
+  absl::Cleanup undo = [&] { out->resize(header); };
+  out->append(kNoop);
+  write();
+  if (const size_t size = out->size() - begin; size <= kLargestChunk) {
+    (*out)[header] = static_cast<char>(size >> 8);
+    (*out)[header + 1] = static_cast<char>(size & 0xFF);
+    out->append(kNoop);
+  } else {
+    const std::string message = out->substr(begin);
+    out->resize(header);
+    append_message(message, out);
+  }
+  std::move(undo).Cancel();
 }
 
 void MessageReader::reuse(std::string buffer) {

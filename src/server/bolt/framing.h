@@ -8,12 +8,16 @@
 #include <string_view>
 #include <vector>
 
+#include <absl/functional/function_ref.h>
+
 #include "base/result.h"
 
 namespace graft::server {
 
 // Appends a message to *out in chunks.
 void append_message(std::string_view message, std::string* out);
+// The same without a copy, for the message that `write` appends to *out. If `write` throws, *out is as before.
+void append_written_message(absl::FunctionRef<void()> write, std::string* out);
 
 inline constexpr std::string_view kNoop{"\0\0", 2};
 

@@ -81,15 +81,18 @@ void write_diagnostics(PackWriter* writer, const Error& error, const Place& plac
 }  // namespace
 
 void append_success(const graph::Map& metadata, std::string* out) {
-  std::string message;
-  PackWriter writer(&message);
-  writer.structure_header(1, static_cast<uint8_t>(ReplyTag::kSuccess));
-  writer.map_header(metadata.size());
-  for (const auto& [key, value] : metadata) {
-    writer.string(key);
-    encode_value(value, ValueFormat{}, nullptr, &writer);
-  }
-  append(message, out);
+  constexpr size_t kUsualAnswerBytes = 256;  // the replies to a RUN and its PULL
+  if (!metadata.empty() && out->empty()) out->reserve(kUsualAnswerBytes);
+  const auto write = [&] {
+    PackWriter writer(out);
+    writer.structure_header(1, static_cast<uint8_t>(ReplyTag::kSuccess));
+    writer.map_header(metadata.size());
+    for (const auto& [key, value] : metadata) {
+      writer.string(key);
+      encode_value(value, ValueFormat{}, nullptr, &writer);
+    }
+  };
+  append_written_message(write, out);
 }
 
 std::string failure_text(std::string_view message) {
