@@ -53,14 +53,8 @@ Value notification_status(const cypher::Notification& n) {
   return Value::map(std::move(map));
 }
 
-Value outcome_status(bool has_columns, bool had_rows) {
-  Map map;
-  put(&map, "gql_status", text(!has_columns ? "00001" : had_rows ? "00000" : "02000"));
-  put(&map, "status_description",
-      text(!has_columns ? "note: successful completion - omitted result"
-           : had_rows   ? "note: successful completion"
-                        : "note: no data"));
-  return Value::map(std::move(map));
+Value outcome_status(std::string_view code, std::string_view description) {
+  return Value::map({{"gql_status", text(code)}, {"status_description", text(description)}});
 }
 
 // "no data" first, then warnings, success, information: the order that drivers document.
@@ -140,7 +134,12 @@ void add_notifications(const std::vector<cypher::Notification>& notifications, B
     if (!items.empty()) put(metadata, "notifications", Value::list(std::move(items)));
     return;
   }
-  items.push_back(outcome_status(has_columns, had_rows));
+  static const Value kOmitted = Value::list({outcome_status("00001", "note: successful completion - omitted result")}),
+                     kRows = Value::list({outcome_status("00000", "note: successful completion")}),
+                     kNoData = Value::list({outcome_status("02000", "note: no data")});
+  const Value& only_outcome = !has_columns ? kOmitted : had_rows ? kRows : kNoData;
+  if (notifications.empty()) return put(metadata, "statuses", only_outcome);
+  items.push_back(only_outcome.list_item(0));
   for (const cypher::Notification& n : notifications) items.push_back(notification_status(n));
   std::stable_sort(items.begin(), items.end(),
                    [](const Value& a, const Value& b) { return precedence(a) < precedence(b); });
