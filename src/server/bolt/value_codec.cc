@@ -4,8 +4,8 @@
 #include <memory>
 #include <optional>
 #include <unordered_map>
-#include <unordered_set>
 
+#include <absl/container/flat_hash_set.h>
 #include <fmt/format.h>
 
 #include "base/work_meter.h"
@@ -328,7 +328,8 @@ class Decoder {
     graph::Map entries;
     entries.reserve(std::min<size_t>(size, in_.remaining()));
     constexpr uint32_t kFewKeys = 8;  // searched without a hash table
-    std::unordered_set<std::string_view> seen;
+    constexpr uint32_t kUsualKeys = 64;
+    absl::flat_hash_set<std::string_view> seen(size > kFewKeys ? 2 * std::min(size, kUsualKeys) : 0);
     const auto is_new = [&](std::string_view key) {
       if (size > kFewKeys) return seen.insert(key).second;
       return std::ranges::none_of(entries, [&](const auto& entry) { return entry.first == key; });
