@@ -93,10 +93,11 @@ void IoThread::serve(const StreamConnection* connection, Task read) {
 }
 
 void IoThread::run_tasks() {
-  for (size_t left = backlog() + kFollowUpTasks; left > 0 && !stopped_; --left) {
+  for (size_t done = 0, most = 1; done < most && !stopped_; ++done) {
     Task task;
     {
       std::lock_guard lock(tasks_mutex_);
+      if (done == 0) most = tasks_.size() + kFollowUpTasks;
       scheduled_ = !tasks_.empty();
       if (!scheduled_) return;
       task = std::move(tasks_.front());
