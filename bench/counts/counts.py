@@ -61,10 +61,10 @@ def batch(session: neo4j.Session, _number: int) -> None:
 Request = Callable[[neo4j.Session, int], None]
 # `make check` fails if a count exceeds its record by a fifth. Lower a record whenever its count has fallen.
 RECORDS: dict[Request, Counts] = {
-    read: Counts(207, 111),
-    write: Counts(365, 252),
-    transaction: Counts(795, 480),
-    batch: Counts(5709, 474),
+    read: Counts(153, 107),
+    write: Counts(290, 240),
+    transaction: Counts(604, 460),
+    batch: Counts(3490, 455),
 }
 
 
