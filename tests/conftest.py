@@ -24,6 +24,7 @@ LONGEST = [
     "tools/test_backup_cluster.py",
     "cluster/test_upgrade.py",
     "cluster/test_story.py",
+    "generator/test_law_of_cost.py",
     "cluster/test_large.py",
     "cluster/test_manual.py",
     "cluster/test_disks.py",

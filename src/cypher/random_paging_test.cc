@@ -1,13 +1,15 @@
-// A loop that takes pages without ORDER BY, and continues after the greatest indexed key of each, sees every row.
+// The law of paging: a loop that takes pages without ORDER BY, and continues after the greatest unique indexed key of
+// each, sees each row once. Where no order can be promised, the statement gets a notification instead.
 //
-// GRAFT_PAGED_STATEMENTS sets the number of statements.
+// GRAFT_PAGING_SEED and GRAFT_PAGING_ROUNDS choose the first round and the number of rounds.
 
+#include <absl/strings/match.h>
 #include <gtest/gtest.h>
 
 #include <algorithm>
 #include <random>
-#include <set>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "cypher/test_database.h"
@@ -16,83 +18,181 @@
 namespace graft::cypher {
 namespace {
 
-// Statements that return `seq`, and are complete with a LIMIT.
+// No key has the order in which the entities were created.
+std::vector<std::string> graph_for_pages() {
+  return {"CREATE INDEX FOR (n:Note) ON (n.seq)",
+          "CREATE INDEX FOR ()-[w:WROTE]-() ON (w.seq)",
+          "CREATE INDEX FOR (n:Note) ON (n.state)",
+          "CREATE INDEX FOR (n:Note) ON (n.day, n.serial)",
+          "CREATE CONSTRAINT FOR (n:Member) REQUIRE n.id IS UNIQUE",
+          "CREATE INDEX FOR (n:Member) ON (n.age)",
+          "CREATE CONSTRAINT FOR (n:Town) REQUIRE n.id IS UNIQUE",
+          "CREATE (:Start {at: 0})",
+          ("UNWIND range(0, 3) AS t CREATE (town:Town {id: t}) WITH * UNWIND range(t, 599, 4) AS i "
+           "CREATE (town)<-[:IN]-(u:Member {id: i, name: 'n' + i, age: i % 59, town: t, at: 0}) "
+           "FOREACH (j IN [2 * i, 2 * i + 1] | CREATE (u)-[:WROTE {seq: j * 7 % 1200}]->(:Note {seq: j * 7919 % 1200, "
+           "by: u.name, state: j % 3, day: j * 11 % 1200 / 100, serial: j * 11 % 100, late: j * 7919 % 1200 > 1000}))"),
+          "MATCH (a:Member) UNWIND [1, 17] AS d MATCH (b:Member {id: (a.id + d) % 600}) CREATE (a)-[:KNOWS]->(b)",
+          "MATCH (u:Member) WHERE u.age % 7 = 0 SET u:Admin",
+          "CALL db.awaitIndexes()"};
+}
+
+// A statement that is complete with a LIMIT. Its first column is a number that tells its rows apart, and for which the
+// next call passes `$last`.
+struct PagingLoop {
+  std::string text;
+  bool may_notify = false;  // the statement has a feature for which the manual promises no order
+  bool starts_with_null = false;
+};
+
 class RandomPages {
  public:
   explicit RandomPages(uint32_t seed) : random_(seed) {}
 
-  // Neither key has the order in which the entities were created.
-  static std::vector<std::string> graph() {
-    return {"CREATE INDEX FOR (n:Note) ON (n.seq)",
-            "CREATE INDEX FOR ()-[w:WROTE]-() ON (w.seq)",
-            "CREATE INDEX FOR (n:Note) ON (n.state)",
-            "CREATE CONSTRAINT FOR (n:Member) REQUIRE n.id IS UNIQUE",
-            "CREATE INDEX FOR (n:Member) ON (n.age)",
-            "CREATE CONSTRAINT FOR (n:Town) REQUIRE n.id IS UNIQUE",
-            "CREATE (:Start {at: 0})",
-            ("UNWIND range(0, 3) AS t CREATE (town:Town {id: t}) WITH * UNWIND range(t, 599, 4) AS i "
-             "CREATE (town)<-[:IN]-(u:Member {id: i, name: 'n' + i, age: i % 59}) FOREACH (j IN [2 * i, 2 * i + 1] | "
-             "CREATE (u)-[:WROTE {seq: j * 7 % 1200}]->(:Note {seq: j * 7919 % 1200, by: u.name, state: j % 3}))"),
-            "MATCH (u:Member) WHERE u.age % 7 = 0 SET u:Admin"};
-  }
-
-  std::string next() {
-    const std::string key = pick({"p.seq", "p.seq", "w.seq"});
-    std::string text = pick({"", "", "WITH 0 AS zero ", "MATCH (s:Start) "});
-    const std::string last = text.starts_with("MATCH") ? "s.at + $last" : "$last";
+  PagingLoop next() {
+    PagingLoop loop;
+    const std::string key = pick({"p.seq", "p.seq", "p.seq", "w.seq", "w.seq", "id(p)", "100 * p.day + p.serial"});
+    const auto [head, last] = incoming_rows(&loop);
     std::vector<std::string> parts = {pick({"(p:Note)<-[w:WROTE]-(u)", "(u:Member)-[w:WROTE]->(p:Note)"})};
-    for (const std::string& part : {pick({"", "", "(p:Note)", "(p:Note {state: 1})", "(p:Note WHERE p.state > 0)"}),
+    for (const std::string& part : {pick({"", "", "(p:Note)", "(p:Note {state: 1})", "(p:Note WHERE p.state >= $one)",
+                                          "(p:Note WHERE p.late)"}),
                                     pick({"", "", "(u:Admin)", "(u:Member WHERE u.age > 20)", "(u:Member {age: 7})",
-                                          "(u:Member WHERE u.id >= 1 + 1)"}),
+                                          "(u:Member WHERE u.id >= 1 + 1)", "(u:Member WHERE u.age >= 50 * $one)"}),
                                     pick({"", "", "(u)-[:IN]->(:Town)", "(u)-[:IN]->(:Town {id: 1})",
-                                          "(u)-[:IN]->(t WHERE t.id < 2)", "(u)-[:IN*]->(:Town {id: 1})"})}) {
+                                          "(u)-[:IN]->(t WHERE t.id < 2)", "(u)-[:IN*]->(:Town {id: 1})",
+                                          "(u WHERE EXISTS { (u)-[:KNOWS]->(:Admin) })"})}) {
       if (!part.empty()) parts.push_back(part);
     }
     std::ranges::shuffle(parts, random_);
-    for (size_t i = 0; i < parts.size(); ++i)
-      text += (i == 0 ? "MATCH " : pick({", ", " MATCH ", " WITH * MATCH "})) + parts[i];
-    text += " WHERE " + (random_() % 2 == 0 ? key + " > " + last : last + " < " + key) +
-            pick({"", "", " AND " + key + " < 1000", " AND u.name <> 'n5'"});
-    if (random_() % 3 == 0) text = "CALL () { " + text + " RETURN p, w, u }";
-    return text +
-           pick({"", "", " WITH p, w, u", " OPTIONAL MATCH (u)-[:IN]->(home)", " UNWIND [1] AS one",
-                 " MATCH (author:Member) WHERE author.name = p.by"}) +
-           pick({" RETURN ", " RETURN DISTINCT "}) + key + " AS seq" + pick({"", ", u.name", ", count(*)"});
+    if (one_in(12)) {
+      parts.insert(parts.begin(), "(:Member {age: 7})-[:KNOWS*1..3]->(u:Member)");
+      loop.may_notify = true;
+    }
+    // The bound stands in the first clause that has its key, or in a later one.
+    const auto has_key = [&](const std::string& part) { return absl::StrContains(part, key == "w.seq" ? "[w:" : "(p:"); };
+    const auto first = static_cast<size_t>(std::ranges::find_if(parts, has_key) - parts.begin());
+    const size_t bounded = first + random_() % (parts.size() - first);
+    std::string text = head;
+    for (size_t i = 0; i < parts.size(); ++i) {
+      text += (i == 0 ? "MATCH " : i == bounded + 1 || one_in(2) ? pick({" MATCH ", " WITH * MATCH "}) : ", ") + parts[i];
+      if (i != bounded) continue;
+      if (key == "p.seq" && parts.size() == 1 && one_in(3)) text += hint(&loop);
+      text += " WHERE " + lower_bound(key, last, &loop);
+    }
+    text += later_pattern(head, &loop);
+    if (one_in(4)) text = "CALL () { " + text + " RETURN p, w, u }";
+    loop.text = text +
+                pick({"", "", " WITH p, w, u", " OPTIONAL MATCH (u)-[:IN]->(home)", " UNWIND [1] AS one",
+                      " MATCH (author:Member) WHERE author.name = p.by"}) +
+                pick({" RETURN ", " RETURN DISTINCT "}) + key + " AS seq" + pick({"", ", u.name", ", count(*)"});
+    if (absl::StrContains(loop.text, "KNOWS*")) loop.text = text + " RETURN DISTINCT " + key + " AS seq";
+    return loop;
   }
 
  private:
+  bool one_in(uint32_t n) { return random_() % n == 0; }
   std::string pick(std::initializer_list<std::string> texts) { return texts.begin()[random_() % texts.size()]; }
+
+  // The clauses before the pattern, and the value after which the page begins.
+  std::pair<std::string, std::string> incoming_rows(PagingLoop* loop) {
+    switch (random_() % 12) {
+      case 0: return {"WITH $last AS last ", "last"};
+      case 1: return {"MATCH (s:Start) ", "s.at + $last"};
+      case 2: return {"MATCH (s:Member {id: 5}) ", "s.at + $last"};
+      case 3:
+      case 4: return {"UNWIND [{last: $last, town: 1}] AS c ", "c.last"};
+      case 5: return {"MATCH (s:Town {id: 1}) WITH s LIMIT 1 ", "$last"};
+      case 6: loop->may_notify = true; return {"UNWIND [1, 2] AS town WITH {town: town} AS c ", "$last"};
+      case 7: return {"MATCH (s:Town) WITH DISTINCT s.id AS town WITH {town: town} AS c ", "$last"};
+      default: return {"", "$last"};
+    }
+  }
+
+  std::string hint(PagingLoop* loop) {
+    loop->may_notify = true;
+    return pick({" USING SCAN p:Note", " USING INDEX p:Note(seq)"});
+  }
+
+  std::string lower_bound(const std::string& key, const std::string& last, PagingLoop* loop) {
+    if (absl::StrContains(key, "serial")) {
+      const std::string day = "(" + last + " + 100) / 100 - 1", serial = "(" + last + " + 100) % 100";
+      return pick({"(p.day > " + day + " OR (p.day = " + day + " AND p.serial > " + serial + "))",
+                   "[p.day, p.serial] > [" + day + ", " + serial + "]"});
+    }
+    loop->starts_with_null = last == "$last" && one_in(8);
+    if (loop->starts_with_null) return "($last IS NULL OR " + key + " > $last)";
+    return pick({key + " > " + last, last + " < " + key, key + " >= " + last + " + 1",
+                 key + " >= 0 AND " + key + " > " + last}) +
+           pick({"", "", " AND " + key + " < 1000"});
+  }
+
+  std::string later_pattern(const std::string& head, PagingLoop* loop) {
+    if (absl::StrContains(head, " AS c ")) return " MATCH (u:Member) WHERE u.town = c.town";
+    switch (random_() % 10) {
+      case 0: loop->may_notify = true; return " MATCH (u:Member) WHERE u.id > $one";
+      case 1: return " MATCH (u)-[:KNOWS*1..3]->(:Member {age: 7})";
+      case 2: return " MATCH (u)-[:KNOWS*]->(:Member {id: 7})";
+      default: return "";
+    }
+  }
 
   std::mt19937 random_;
 };
 
-std::set<int64_t> keys_after(InProcessDatabase& database, const std::string& text, int64_t last) {
-  const Result<QueryAnswer> answer = database.run(text, {{"last", graph::Value::integer(last)}});
-  EXPECT_TRUE(answer.ok()) << answer.error().message;
-  std::set<int64_t> keys;
-  for (size_t i = 0; answer.ok() && i < answer->rows.size(); ++i) keys.insert(answer->rows[i][0].as_integer());
-  return keys;
-}
-
-TEST(RandomPaging, SeesEveryRow) {
-  InProcessDatabase database;
-  for (const std::string& text : RandomPages::graph()) ASSERT_TRUE(database.run(text).ok()) << text;
-  const uint32_t count = test_setting("GRAFT_PAGED_STATEMENTS", 150U);
-  uint32_t with_rows = 0;
-  for (uint32_t seed = 1; seed <= count; ++seed) {
-    const std::string text = RandomPages(seed).next();
-    SCOPED_TRACE("seed " + std::to_string(seed) + ": " + text);
-    database.set_planner({});
-    const std::set<int64_t> all = keys_after(database, text, -1);
-    with_rows += all.empty() ? 0 : 1;
-    const std::string paged = text + " LIMIT " + std::to_string(all.size() / 5 + 1);
-    std::set<int64_t> seen;
-    for (std::set<int64_t> page = keys_after(database, paged, -1); !page.empty();
-         page = keys_after(database, paged, *seen.rbegin()))
-      seen.merge(page);
-    EXPECT_EQ(seen.size(), all.size());
+class RandomPaging : public testing::Test {
+ protected:
+  void SetUp() override {
+    for (const std::string& text : graph_for_pages()) ASSERT_TRUE(database_.run(text).ok()) << text;
   }
-  EXPECT_GT(with_rows, count * 3 / 4);
+
+  // Sorted.
+  std::vector<int64_t> keys_after(const std::string& text, const graph::Value& last) {
+    const Result<QueryAnswer> answer = database_.run(text, {{"last", last}, {"one", graph::Value::integer(1)}});
+    EXPECT_TRUE(answer.ok()) << answer.error().message;
+    std::vector<int64_t> keys;
+    for (size_t i = 0; answer.ok() && i < answer->rows.size(); ++i) keys.push_back(answer->rows[i][0].as_integer());
+    std::ranges::sort(keys);
+    return keys;
+  }
+
+  bool advises_order(const std::string& text) {
+    const graph::GraphView view = database_.view();
+    const auto query = std::get<std::shared_ptr<const PreparedQuery>>(database_.engine().prepare(text, view));
+    return std::ranges::any_of(query->notifications(),
+                               [](const Notification& n) { return n.code.ends_with("UnorderedPageWarning"); });
+  }
+
+  InProcessDatabase database_;
+};
+
+TEST_F(RandomPaging, SeesEachRowOnce) {
+  constexpr uint32_t kLoopsOfRound = 50;
+  const uint32_t first = test_setting("GRAFT_PAGING_SEED", 0U), rounds = test_setting("GRAFT_PAGING_ROUNDS", 8U);
+  uint32_t with_rows = 0, notified = 0;
+  for (uint32_t i = 0; i < rounds * kLoopsOfRound; ++i) {
+    const uint32_t round = first + i / kLoopsOfRound, seed = round * kLoopsOfRound + i % kLoopsOfRound;
+    const PagingLoop loop = RandomPages(seed).next();
+    SCOPED_TRACE("round " + std::to_string(round) + ": " + loop.text);
+    const graph::Value start = loop.starts_with_null ? graph::Value() : graph::Value::integer(-1);
+    database_.set_planner({});
+    const std::vector<int64_t> all = keys_after(loop.text, start);
+    const std::string paged = loop.text + " LIMIT " + std::to_string(all.size() / 5 + 1);
+    // Random costs lead to the other plans, and to early fallbacks. They might also list all of countless paths.
+    if (seed % 3 == 0 && !absl::StrContains(loop.text, "KNOWS*")) database_.set_planner({.shake = seed + 1});
+    if (advises_order(paged)) {
+      EXPECT_TRUE(loop.may_notify);
+      ++notified;
+      continue;
+    }
+    with_rows += all.empty() ? 0 : 1;
+    std::vector<int64_t> seen;
+    for (std::vector<int64_t> page = keys_after(paged, start); !page.empty() && seen.size() <= all.size();
+         page = keys_after(paged, graph::Value::integer(seen.back())))
+      seen.insert(seen.end(), page.begin(), page.end());
+    EXPECT_TRUE(seen == all) << "The loop saw " << seen.size() << " of " << all.size() << " rows.";
+  }
+  EXPECT_GT(with_rows, rounds * kLoopsOfRound / 2);
+  EXPECT_GT(notified, 0U);
 }
 
 }  // namespace
