@@ -481,7 +481,6 @@ class Engine final : public QueryEngine, public NestedStatements {
         notifications_of(statement, analysis.slots, view.planning_catalog(), text);
     PlannedStatement planned =
         plan_statement(statement, analysis, arena, registry, view, options_, {.hub_probe = sampler});
-    notifications.insert(notifications.end(), planned.notifications.begin(), planned.notifications.end());
     std::shared_ptr<const Plan> unproved;
     if (corrects || is_worth_sampling(planned, options_)) {
       const DataKnowledge knowledge{.sampler = sampler, .fixed_graph = !analysis.effects.writes()};
@@ -490,6 +489,7 @@ class Engine final : public QueryEngine, public NestedStatements {
       planned.corrected = corrects;
       if (planned.proofs_used.empty()) unproved = nullptr;
     }
+    notifications.insert(notifications.end(), planned.notifications.begin(), planned.notifications.end());
     const auto bytes = static_cast<uint64_t>(std::max<int64_t>(env::thread_heap_bytes() - heap_before, 0));
     auto prepared =
         std::make_shared<Prepared>(text, std::move(planned), std::move(unproved), std::move(notifications), statement,

@@ -54,13 +54,12 @@ class RandomPages {
     const std::string key = pick({"p.seq", "p.seq", "p.seq", "w.seq", "w.seq", "id(p)", "100 * p.day + p.serial"});
     const auto [head, last] = incoming_rows(&loop);
     std::vector<std::string> parts = {pick({"(p:Note)<-[w:WROTE]-(u)", "(u:Member)-[w:WROTE]->(p:Note)"})};
-    for (const std::string& part : {pick({"", "", "(p:Note)", "(p:Note {state: 1})", "(p:Note WHERE p.state >= $one)",
-                                          "(p:Note WHERE p.late)"}),
-                                    pick({"", "", "(u:Admin)", "(u:Member WHERE u.age > 20)", "(u:Member {age: 7})",
-                                          "(u:Member WHERE u.id >= 1 + 1)", "(u:Member WHERE u.age >= 50 * $one)"}),
-                                    pick({"", "", "(u)-[:IN]->(:Town)", "(u)-[:IN]->(:Town {id: 1})",
-                                          "(u)-[:IN]->(t WHERE t.id < 2)", "(u)-[:IN*]->(:Town {id: 1})",
-                                          "(u WHERE EXISTS { (u)-[:KNOWS]->(:Admin) })"})}) {
+    for (const std::string& part :
+         {pick({"", "", "(p:Note)", "(p:Note {state: 1})", "(p:Note WHERE p.state >= $one)", "(p:Note WHERE p.late)"}),
+          pick({"", "", "(u:Admin)", "(u:Member WHERE u.age > 20)", "(u:Member {age: 7})",
+                "(u:Member WHERE u.id >= 1 + 1)", "(u:Member WHERE u.age >= 50 * $one)"}),
+          pick({"", "", "(u)-[:IN]->(:Town)", "(u)-[:IN]->(:Town {id: 1})", "(u)-[:IN]->(t WHERE t.id < 2)",
+                "(u)-[:IN*]->(:Town {id: 1})", "(u WHERE EXISTS { (u)-[:KNOWS]->(:Admin) })"})}) {
       if (!part.empty()) parts.push_back(part);
     }
     std::ranges::shuffle(parts, random_);
@@ -69,12 +68,17 @@ class RandomPages {
       loop.may_notify = true;
     }
     // The bound stands in the first clause that has its key, or in a later one.
-    const auto has_key = [&](const std::string& part) { return absl::StrContains(part, key == "w.seq" ? "[w:" : "(p:"); };
+    const auto has_key = [&](const std::string& part) {
+      return absl::StrContains(part, key == "w.seq" ? "[w:" : "(p:");
+    };
     const auto first = static_cast<size_t>(std::ranges::find_if(parts, has_key) - parts.begin());
     const size_t bounded = first + random_() % (parts.size() - first);
     std::string text = head;
     for (size_t i = 0; i < parts.size(); ++i) {
-      text += (i == 0 ? "MATCH " : i == bounded + 1 || one_in(2) ? pick({" MATCH ", " WITH * MATCH "}) : ", ") + parts[i];
+      text += (i == 0                          ? "MATCH "
+               : i == bounded + 1 || one_in(2) ? pick({" MATCH ", " WITH * MATCH "})
+                                               : ", ") +
+              parts[i];
       if (i != bounded) continue;
       if (key == "p.seq" && parts.size() == 1 && one_in(3)) text += hint(&loop);
       text += " WHERE " + lower_bound(key, last, &loop);

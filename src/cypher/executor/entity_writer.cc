@@ -205,7 +205,7 @@ graph::NodeId PatternCreator::end_of(const Batch& batch, uint32_t row, Slot slot
   graph::NodeId id = batch.column(slot).node(row);
   if (id == graph::kNoId) {
     const std::string& name = executor_.plan().slots[static_cast<size_t>(slot)].name;
-    throw_error(ErrorCode::kEntityNotFound, "Failed to create relationship: node `" + name + "` is missing (null)");
+    throw_error(ErrorCode::kArgument, "Failed to create relationship: node `" + name + "` is missing (null)");
   }
   require_node(context_, id);
   return id;

@@ -28,13 +28,14 @@ class IndexSeek final : public Operator {
     growth_.reset();
     // A transaction reserves the entries that it reads, also those beyond a LIMIT.
     if (seek_.ordered && !context().view().is_version()) growth_.start_with_one_row();
-    reader_.open(argument_frame());
+    const bool has_keys = reader_.open(argument_frame());
     budget_ = UINT64_MAX;
     const SeekFallback& fallback = seek_.fallback;
     if (fallback.gave_up == kNoSlot) return;
     executor_.locals()[fallback.gave_up] = graph::Value::boolean(false);
     lacks_some_ = fallback.unindexed != Unindexed::kNone && !indexes_all();
-    budget_ = lacks_some_ && (seek_.descending || fallback.unindexed == Unindexed::kAnywhere) ? 0 : fallback.budget;
+    const bool lacks_first = lacks_some_ && (seek_.descending || fallback.unindexed == Unindexed::kAnywhere);
+    budget_ = has_keys && !lacks_first ? fallback.budget : 0;
   }
 
   // Whether all entities of the label or type have an entry. The counts know nothing of hidden properties.

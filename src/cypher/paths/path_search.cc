@@ -46,6 +46,8 @@ void PathSearch::start(graph::NodeId from, graph::NodeId to, const PathSelection
   end_ = to;
   open_end_ = to == graph::kNoId;
   found_ = 0;
+  least_listed_ = 0;
+  most_listed_ = max_length_;
   source_ = &onward_;
   tree_ = nullptr;
   table_ends_.reset();
@@ -116,7 +118,11 @@ void PathSearch::start_between(graph::NodeId to) {
   if (!meeting) {
     phase_ = Phase::kDone;
   } else if (selection_.kind == PathSelection::kAll) {
-    back_.start({to, from_, &distances_, kUnbounded, max_length_});
+    // Short paths need far less search than the longest ones, so two rounds that list only short paths may suffice.
+    const uint64_t shortest = std::max(meeting->length, min_length_), longest = std::max(shortest, least_listed_);
+    const bool is_last_round = !selection_.short_first || longest > shortest + 1;
+    most_listed_ = is_last_round ? max_length_ : std::min(longest, max_length_);
+    back_.start({to, from_, &distances_, kUnbounded, most_listed_});
     source_ = &back_;
     phase_ = Phase::kListing;
   } else if (one_path_is_enough() && distances_.trace(*meeting, &route_)) {
@@ -148,15 +154,24 @@ SearchProgress PathSearch::next() {
         break;
       case Phase::kReadingTable: progress = next_of_table(); break;
       case Phase::kSelecting: progress = next_selected(); break;
-      case Phase::kListing:
-        progress = source_->next();
-        if (*progress != SearchProgress::kFound) break;
-        if (open_end_) end_ = source_->route().nodes.back();
-        if (selection_.one_end) phase_ = Phase::kDone;
-        break;
+      case Phase::kListing: progress = next_listed(); break;
     }
   }
   return *progress;
+}
+
+SearchProgress PathSearch::next_listed() {
+  const SearchProgress progress = source_->next();
+  if (progress == SearchProgress::kDone && most_listed_ < max_length_) {
+    least_listed_ = most_listed_ + 1;
+    start_between(end_);
+    return SearchProgress::kPaused;
+  }
+  if (progress != SearchProgress::kFound) return progress;
+  if (source_->route().relationships.size() < least_listed_) return SearchProgress::kPaused;
+  if (open_end_) end_ = source_->route().nodes.back();
+  if (selection_.one_end) phase_ = Phase::kDone;
+  return progress;
 }
 
 // None: the phase has changed.

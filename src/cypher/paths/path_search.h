@@ -45,6 +45,7 @@ class PathSearch {
   std::optional<SearchProgress> next_reached();
   std::optional<SearchProgress> next_selected();
   bool count_selected(uint64_t length);
+  SearchProgress next_listed();
   void note_given(const Route& backward);
   bool was_given(const Route& route) const;
   void read_table();
@@ -61,6 +62,7 @@ class PathSearch {
   const bool nested_, local_;
   bool lengths_only_ = true;  // all wanted results follow from a path's end and its length
   Distances distances_;
+  uint64_t least_listed_ = 0, most_listed_ = 0;  // the lengths of the paths that this round of a listing returns
   DepthFirst onward_, back_;
   KeptTree from_tree_, to_tree_;
   PathTable table_;

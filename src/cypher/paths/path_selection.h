@@ -15,6 +15,8 @@ struct PathSelection {
   uint32_t work_per_listing = 8;
 
   bool operator==(const PathSelection&) const = default;
+  // kAll between known ends: only the first paths may be wanted, and short ones need the least search.
+  bool short_first = false;
 };
 
 }  // namespace graft::cypher

@@ -231,6 +231,13 @@ std::string Describer::index_details(const PlanIndexSeek& n) const {
         if (key.upper != nullptr) text += (key.upper_inclusive ? " <= " : " < ") + text_of(*key.upper);
         break;
     }
+    if (key.cursor.empty()) continue;
+    std::string keys, values;
+    for (size_t k = 0; k < key.cursor.size(); ++k) {
+      keys += (k == 0 ? "" : ", ") + n.properties[i + k].name;
+      values += (k == 0 ? "" : ", ") + text_of(*key.cursor[k]);
+    }
+    text.append(" AND [").append(keys).append(key.cursor_is_upper ? "] <= [" : "] >= [").append(values).append("]");
   }
   return text;
 }

@@ -27,6 +27,12 @@ inline bool is_arithmetic(const Expr* e) {
   return is_one_of(e, {kAdd, kSubtract, kMultiply, kDivide, kModulo, kPower, kConcat, kNegate, kPlus});
 }
 
+// Whether the expression is a variable, or a property such as `row.user.id`.
+inline bool is_property_chain(const Expr* e) {
+  while (e->kind == ExprKind::kProperty) e = e->children[0];
+  return e->kind == ExprKind::kVariable;
+}
+
 // Whether all names of labels or types stand in the text.
 inline bool has_static_names(const LabelExpr* labels) {
   return labels == nullptr || (labels->dynamic == nullptr && std::ranges::all_of(labels->children, has_static_names));

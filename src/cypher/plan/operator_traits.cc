@@ -1,6 +1,16 @@
 #include "cypher/plan/operator_traits.h"
 
 namespace graft::cypher {
+namespace {
+
+bool is_ordered_leaf(const PlanNode& n) {
+  if (n.op == PlanOp::kAllNodesScan || n.op == PlanOp::kNodeByLabelScan)
+    return static_cast<const PlanNodeScan&>(n).ordered;
+  return (n.op == PlanOp::kNodeIndexSeek || n.op == PlanOp::kNodeIndexScan || n.op == PlanOp::kRelationshipIndexSeek) &&
+         static_cast<const PlanIndexSeek&>(n).ordered;
+}
+
+}  // namespace
 
 OperatorTraits traits_of(PlanOp op) {
   using enum OperatorTraits::Flag;
@@ -69,8 +79,8 @@ OperatorTraits traits_of(PlanOp op) {
 
 bool has_given_order(const PlanNode* n) {
   for (; n != nullptr; n = n->left) {
-    if (n->op == PlanOp::kSort || n->op == PlanOp::kTop || n->op == PlanOp::kUnwind || n->op == PlanOp::kUnion ||
-        has_trait(*n, OperatorTraits::kExternal) || has_given_order(n->right))
+    if (is_ordered_leaf(*n) || n->op == PlanOp::kSort || n->op == PlanOp::kTop || n->op == PlanOp::kUnwind ||
+        n->op == PlanOp::kUnion || has_trait(*n, OperatorTraits::kExternal) || has_given_order(n->right))
       return true;
   }
   return false;

@@ -158,6 +158,10 @@ struct SeekKey {
   Expr* upper = nullptr;
   bool lower_inclusive = true, upper_inclusive = true;
   std::vector<SeekBound> further = {};  // of a range or prefix: each narrows it if it can, and is a filter as well
+  // Of a range in a composite index: values for this key and the next ones, before which no match lies in the order of
+  // the index. With `cursor_is_upper`, no match lies behind them. A filter has the exact condition.
+  std::vector<Expr*> cursor = {};
+  bool cursor_is_upper = false;
 };
 // Calls visit(Expr*&) for each expression of the key.
 template <class Key, class Visit>
@@ -165,12 +169,15 @@ void each_seek_expression(Key& key, Visit&& visit) {
   if (key.lower != nullptr) visit(key.lower);
   if (key.upper != nullptr) visit(key.upper);
   for (auto& bound : key.further) visit(bound.value);
+  for (auto& value : key.cursor) visit(value);
 }
 // Where, in the ascending order of a seek, the matches belong that its index lacks because they lack a property.
 enum class Unindexed : uint8_t { kNone, kLast, kAnywhere };
-// Of a seek that was chosen for its order. It gives up when it has read its budget, or comes to where unindexed matches
-// may belong. A PlanUnion above then finds the remaining rows by another plan, in any order.
+// Of a seek that was chosen for its order, or whose key defers its errors. It gives up when it has read its budget,
+// when it comes to where unindexed matches may belong, or if such a key fails. A PlanUnion above then finds the
+// remaining rows by another plan.
 struct SeekFallback {
+  static constexpr uint64_t kNoBudget = UINT64_MAX;
   Slot gave_up = kNoSlot;  // a boolean among the executor's local variables. kNoSlot: the seek never gives up
   uint64_t budget = 0;     // entries
   Unindexed unindexed = Unindexed::kNone;
@@ -442,6 +449,11 @@ struct PlanUnion
   // and adds the rows of the entities that it has not come to.
   const PlanIndexSeek* fallback_of = nullptr;
 };
+// The seek that stands for this operator for as long as its keys do not fail, or else the operator itself.
+inline const PlanNode& without_fallback(const PlanNode& n) {
+  const PlanIndexSeek* seek = n.op == PlanOp::kUnion ? static_cast<const PlanUnion&>(n).fallback_of : nullptr;
+  return seek != nullptr && seek->fallback.budget == SeekFallback::kNoBudget ? *seek : n;
+}
 
 // Returns the rows of `left`, which is a subquery or pattern, and caches them by the values of the argument's `keys`.
 //

@@ -157,6 +157,17 @@ TEST_F(IndexWork, APageEndsAfterItsTies) {
     expect("MATCH (m:Msg) WHERE " + after + " RETURN m.id ORDER BY m.day, m.id LIMIT 2", "[2004, 2005]");
 }
 
+TEST_F(IndexWork, ALatePageSeeksBothKeysOfItsCursor) {
+  add_messages("INDEX FOR (m:Msg) ON (m.room, m.at)");
+  set("room", "0");
+  set("at", "2000");
+  for (const std::string after : {"m.room > $room OR (m.room = $room AND m.at > $at)", "[m.room, m.at] > [$room, $at]",
+                                  "m.room >= $room AND (m.room > $room OR m.at > $at)"})
+    expect("MATCH (m:Msg) WHERE " + after + " RETURN m.id ORDER BY m.room, m.at LIMIT 2", "[2002, 2004]");
+  expect("MATCH (m:Msg) WHERE [m.room, m.at] < [$room, $at] RETURN m.id ORDER BY m.room DESC, m.at DESC LIMIT 2",
+         "[1998, 1996]");
+}
+
 TEST_F(IndexWork, APageOfGroupsStillCountsAndPrunes) {
   run("CREATE INDEX FOR (n:N) ON (n.k)");
   run("UNWIND range(1, 12) AS k CREATE (:N {k: k})");

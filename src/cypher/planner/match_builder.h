@@ -3,12 +3,14 @@
 // MATCH and other patterns as operators: the steps that JoinOrder has chosen, one after another.
 
 #include <span>
+#include <string>
 #include <vector>
 
 #include "cypher/plan/plan_draft.h"
 #include "cypher/plan/planner_options.h"
 #include "cypher/planner/join_order/cardinality_estimator.h"
 #include "cypher/planner/join_order/join_order.h"
+#include "cypher/planner/join_order/page_key.h"
 #include "cypher/runtime/execution.h"
 
 namespace graft::cypher {
@@ -38,18 +40,27 @@ class MatchBuilder {
  private:
   void match_clause(const MatchClause& c, QueryGraph* graph, PlanStream* s);
   void match_graph(QueryGraph* graph, const std::vector<Hint>* hints, PlanStream* s, const WantedOrder& wanted = {});
+  MatchState state_of(const PlanStream& s) const;
+  // Chooses and emits the steps for the nodes and edges that are not done yet.
+  void match_steps(QueryGraph* g, const std::vector<Hint>* hints, const WantedOrder& wanted, MatchDone* done,
+                   PlanStream* s);
   double cost_at_stake(const QueryGraph& g, const MatchState& chosen, bool sorts) const;
-  std::optional<WantedPage> wanted_page(const QueryGraph& g, const PlanStream& s) const;
-  bool keeps_order_of(const PlanNode* input) const;
   void apply(const PlanStream& inner, const SlotSet& introduced, PlanStream* s);
 
   void emit_steps(QueryGraph* g, const std::vector<MatchStep>& steps, MatchDone* done, PlanStream* s);
   void emit_ordered(QueryGraph* g, const OrderedStart& ordered, const std::vector<MatchStep>& unordered,
-                    MatchDone* done, PlanStream* s);
-  void sort_page(const PagedStart& paged, PlanStream* s);
+                    const WantedOrder& wanted, MatchDone* done, PlanStream* s);
+  // Gives `s` the rows of `first`, and the remaining rows of `second` if the seek at the start of `first` gives up.
+  void emit_fallback(PlanStream first, const PlanStream& second, SeekFallback fallback, PlanStream* s);
   void emit_step(QueryGraph* g, const MatchStep& step, MatchDone* done, PlanStream* s);
   void filters(QueryGraph* g, std::vector<bool>* done, PlanStream* s, bool all);
   void differ(int edge, const std::vector<Slot>& others, const QueryGraph& g, PlanStream* s);
+
+  // ---- Pages without ORDER BY (plan_page.cc)
+  void match_page(QueryGraph* g, const std::vector<Hint>* hints, const std::vector<PageKey>& keys, MatchDone* done,
+                  PlanStream* s);
+  void put_in_order(const std::vector<OrderKey>& keys, PlanStream* s);
+  void advise_order(const PageKey& key, const std::string& reason);
 
   // ---- Decorrelation (subquery_join.cc)
   struct SubqueryJoin {
@@ -71,6 +82,8 @@ class MatchBuilder {
 
   // ---- Leaves
   void emit_leaf(const QueryGraph& g, const MatchStep& step, PlanStream* s);
+  void emit_shared_scan(QueryGraph* g, const MatchStep& step, std::vector<bool>* predicate_done, PlanStream* s);
+  void emit_seek_that_may_fail(const QueryGraph& g, const LeafChoice& leaf, PlanStream* s);
   void emit_union(const QueryGraph& g, const LeafChoice& leaf, PlanStream* s);
   PlanIdSeek* id_seek_of(const LeafChoice& leaf, const PlanStream& s);
   PlanIndexSeek* index_seek_of(const LeafChoice& leaf, const PlanStream& s);
@@ -93,7 +106,6 @@ class MatchBuilder {
   CardinalityEstimator& estimates_;
   const PlannerOptions options_;
   std::vector<Notification> notifications_;
-  bool has_paged_start_ = false;  // a pattern so far has the order of a page, which later joins have to keep
 };
 
 // The relationships that this one must differ from, of those that are done.

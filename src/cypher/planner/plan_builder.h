@@ -33,6 +33,8 @@ class PlanBuilder {
   bool statement_writes() const { return statement_writes_; }
   bool few_rows_wanted() const { return few_rows_wanted_; }
   double page_rows() const { return page_rows_; }
+  // The rows for which the clause runs, if its page is taken outside of an OPTIONAL MATCH or a subquery. Else null.
+  const PlanNode* rows_of_page_outside() const { return rows_of_page_outside_; }
   bool between_updates() const { return between_updates_; }
   // Those behind the clause that is being planned. Valid until one of its subqueries is planned.
   std::span<Clause* const> following_clauses() const { return following_clauses_; }
@@ -105,6 +107,7 @@ class PlanBuilder {
   bool large_write_ = false, skips_unsorted_rows_ = false;
   bool few_rows_wanted_ = false;  // a LIMIT follows the clause: nothing is to be read ahead
   double page_rows_ = 0;          // of the clause: see unsorted_page_rows()
+  const PlanNode* rows_of_page_outside_ = nullptr;
   bool between_updates_ = false;  // updates before and after the clause may have to run row by row
   SlotSet passing_;               // passed through by a non-aggregating WITH: linenumber(), file()
   SlotSet locals_;                // of comprehensions around the expression that is being lowered

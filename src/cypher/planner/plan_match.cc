@@ -11,6 +11,7 @@
 #include "cypher/plan/operator_traits.h"
 #include "cypher/plan/plan_slots.h"
 #include "cypher/plan/plan_writes.h"
+#include "cypher/plan/repeatable.h"
 #include "cypher/planner/join_order/hints.h"
 #include "cypher/planner/join_order/join_order.h"
 #include "cypher/planner/path_predicates.h"
@@ -32,6 +33,29 @@ const Expr* relevant_to(const Clause& clause, Arena* arena) {
   };
   if (c.items.empty() || !c.order.empty() || !std::ranges::all_of(c.items, aggregates_first_value)) return nullptr;
   return make_expr(ExprKind::kIsNotNull, c.items[0].expression->children, arena);
+}
+
+bool is_node_scan(const LeafChoice& leaf) {
+  return leaf.op == PlanOp::kAllNodesScan || leaf.op == PlanOp::kNodeByLabelScan;
+}
+
+// A pattern that has at least the remaining matches of `g`. It lacks the predicates that would have to defer their
+// errors, and the paths and subqueries, whose plans can stand in only one place.
+QueryGraph without_early_predicates(const QueryGraph& g, const SlotSet& bound) {
+  QueryGraph wider;
+  SlotSet known = bound;
+  std::ranges::copy_if(g.nodes, std::back_inserter(wider.nodes),
+                       [&](Slot node) { return bound.contains(node) || g.introduced.contains(node); });
+  known.insert(wider.nodes.begin(), wider.nodes.end());
+  for (const GraphEdge& e : g.edges) {
+    if (e.kind == EdgeKind::kSimple && !e.bound && all_bound({e.from, e.to}, known) && known.insert(e.slot).second)
+      wider.edges.push_back(e);
+  }
+  std::ranges::copy_if(g.predicates, std::back_inserter(wider.predicates), [&](const GraphPredicate& p) {
+    return !p.is_early(bound) && is_repeatable(p.expression) && all_bound(p.needs, known) && !all_bound(p.needs, bound);
+  });
+  wider.introduced = g.introduced;
+  return wider;
 }
 
 }  // namespace
@@ -116,8 +140,9 @@ double MatchBuilder::cost_at_stake(const QueryGraph& g, const MatchState& chosen
                     std::ranges::count(first.solved, static_cast<int>(p)) == 0;
   }
   const bool seeks_often = first.index != nullptr && chosen.rows > first.rows;  // a hash join may replace that
-  // The rows for a part of a composite key are only guessed. If they are many, a start in order is better
-  const bool sorts_a_guess = sorts && first.index != nullptr && first.index->keys.size() > 1 &&
+  // The rows for a range, or for a part of a composite key, are only guessed. If they are many, a start in order is
+  // better
+  const bool sorts_a_guess = sorts && first.index != nullptr && (first.index->keys.size() > 1 || other_filter) &&
                              (first.keys.size() < first.index->keys.size() ||
                               (first.keys.back().kind != SeekKind::kEqual && first.keys.back().kind != SeekKind::kIn));
   if (!other_filter && !sorts_a_guess && !seeks_often && chosen.steps.size() == 1 && g.edges.empty()) return 0;
@@ -135,86 +160,84 @@ void MatchBuilder::match_graph(QueryGraph* graph, const std::vector<Hint>* hints
   }
   if (options_.uses(Optimisation::kPathPruning)) distribute_path_predicates(graph, &draft_);
   if (!planned_as_written(*graph)) estimates_.note_variables(*graph);
-  MatchState start;
-  start.bound = s->bound;
-  start.rows = std::max(s->rows, 1.0);
-  start.has_input = s->top != nullptr;
-  start.runs = std::max(s->runs, 1.0);
-  start.scans_by_key = builder_.statement_writes() && start.runs > 1 && options_.uses(Optimisation::kKeyLookups);
-  lift_step_predicates(graph, start.bound, &draft_);
-  choose_known_ends(graph, start);
-  PlannerOptions options = options_;
-  // A join would finish the earlier updates for all rows before the later updates begin.
-  if (builder_.between_updates()) options.disabled |= PlannerOptions::bit(Optimisation::kHashJoins);
-  JoinOrder order(estimates_, draft_.catalog(), draft_.arena(), options, {hints, builder_.few_rows_wanted()});
-  const MatchState chosen = order.choose(*graph, start);
-  const auto ordered = wanted.keys.empty() ? std::nullopt : order.choose_ordered(*graph, start, wanted, chosen);
-  const bool sorts = !wanted.keys.empty() && !ordered && !chosen.steps.empty() &&
-                     order.share_read(*graph, chosen.steps[0].leaf, wanted, chosen.rows) <= 0;
-  estimates_.add_cost_at_stake(*graph, cost_at_stake(*graph, chosen, sorts));
-  estimates_.add_expected_work(chosen.cost * chosen.runs);
-  note_missed_joins(hints, chosen.hints, &notifications_);
-  std::optional<PagedStart> paged;
-  if (!ordered && (hints == nullptr || hints->empty())) {
-    if (const auto page = wanted_page(*graph, *s)) paged = order.choose_paged(*graph, start, *page, chosen);
-    has_paged_start_ |= paged.has_value();
-    if (auto join = paged ? std::nullopt : choose_subquery_join(*graph, chosen, *s, &order))
-      return emit_subquery_join(graph, chosen, &*join, &order, s);
-  }
+  lift_step_predicates(graph, s->bound, &draft_);
+  choose_known_ends(graph, state_of(*s));
   MatchDone done{std::vector<bool>(graph->predicates.size()), std::vector<bool>(graph->edges.size())};
-  filters(graph, &done.predicates, s, false);
-  if (ordered) emit_ordered(graph, *ordered, chosen.steps, &done, s);
-  else emit_steps(graph, paged ? paged->steps : chosen.steps, &done, s);
+  std::vector<PageKey> page_keys;
+  // Only a MATCH clause whose joins are ordered has a list of hints. The pattern of an EXISTS within it takes no page.
+  if (hints != nullptr && builder_.page_rows() > 0 && !planned_as_written(*graph))
+    page_keys = page_keys_of(*graph, s->bound, estimates_, &draft_);
+  if (page_keys.empty()) match_steps(graph, hints, wanted, &done, s);
+  else match_page(graph, hints, page_keys, &done, s);
   emit_paths(*graph, s);
   for (const GraphEdge& edge : graph->last_edges) {
     filters(graph, &done.predicates, s, false);
     emit_selected(graph, edge, false, &done, s);
   }
   filters(graph, &done.predicates, s, true);
-  if (paged && paged->sorted != kNoSlot) sort_page(*paged, s);
   builder_.filter(graph->last_predicates, s);
 }
 
-std::optional<WantedPage> MatchBuilder::wanted_page(const QueryGraph& g, const PlanStream& s) const {
-  if (builder_.page_rows() <= 0 || !options_.uses(Optimisation::kJoinOrder) || planned_as_written(g) || s.runs > 1)
-    return std::nullopt;
-  WantedPage page{builder_.page_rows(), builder_.following_clauses(),
-                  has_at_most_one_row(s.top) || (s.rows <= 1 && !has_given_order(s.top)), g.introduced};
-  const auto later = std::erase_if(page.of_first_clause, [&](Slot slot) { return draft_.clause_of(slot) > 0; });
-  if (later == 0) page.of_first_clause.clear();
-  return page;
+MatchState MatchBuilder::state_of(const PlanStream& s) const {
+  MatchState state;
+  state.bound = s.bound;
+  state.rows = std::max(s.rows, 1.0);
+  state.has_input = s.top != nullptr;
+  state.runs = std::max(s.runs, 1.0);
+  state.scans_by_key = builder_.statement_writes() && state.runs > 1 && options_.uses(Optimisation::kKeyLookups);
+  return state;
 }
 
-bool MatchBuilder::keeps_order_of(const PlanNode* input) const {
-  return (has_paged_start_ && builder_.page_rows() > 0) || has_given_order(input);
-}
-
-void MatchBuilder::sort_page(const PagedStart& paged, PlanStream* s) {
-  Expr* key = make_expr(ExprKind::kProperty, {variable_of(paged.sorted, draft_.arena())}, draft_.arena());
-  key->name = paged.key;
-  const Slot slot = draft_.new_slot(SlotKind::kValue);
-  auto* projection = draft_.node<PlanProjection>();
-  projection->items.push_back({slot, key});
-  s->bound.insert(slot);
-  draft_.push(s, projection, s->rows);
-  auto* sort = draft_.node<PlanSort>(PlanOp::kSort);
-  sort->keys.push_back({slot});
-  draft_.push(s, sort, s->rows);
-  s->bound.erase(slot);
+void MatchBuilder::match_steps(QueryGraph* g, const std::vector<Hint>* hints, const WantedOrder& wanted,
+                               MatchDone* done, PlanStream* s) {
+  MatchState start = state_of(*s);
+  start.edge_done = done->edges;
+  PlannerOptions options = options_;
+  // A join would finish the earlier updates for all rows before the later updates begin.
+  if (builder_.between_updates()) options.disabled |= PlannerOptions::bit(Optimisation::kHashJoins);
+  JoinOrder order(estimates_, draft_.catalog(), draft_.arena(), options,
+                  {hints, builder_.few_rows_wanted() && !wanted.of_page});
+  const MatchState chosen = order.choose(*g, start);
+  const bool may_start_in_order = !wanted.keys.empty() && has_at_most_one_row(s->top);
+  const auto ordered = may_start_in_order ? order.choose_ordered(*g, start, wanted, chosen) : std::nullopt;
+  const bool sorts = !wanted.keys.empty() && !ordered && !chosen.steps.empty() &&
+                     order.share_read(*g, chosen.steps[0].leaf, wanted, chosen.rows) <= 0;
+  estimates_.add_cost_at_stake(*g, cost_at_stake(*g, chosen, sorts));
+  estimates_.add_expected_work(chosen.cost * chosen.runs);
+  note_missed_joins(hints, chosen.hints, &notifications_);
+  const bool may_join =
+      !ordered && !wanted.of_page && (hints == nullptr || hints->empty()) && std::ranges::count(done->edges, true) == 0;
+  if (auto join = may_join ? choose_subquery_join(*g, chosen, *s, &order) : std::nullopt) {
+    done->predicates.assign(done->predicates.size(), true);
+    return emit_subquery_join(g, chosen, &*join, &order, s);
+  }
+  filters(g, &done->predicates, s, false);
+  if (ordered && ordered->budget) return emit_ordered(g, *ordered, chosen.steps, wanted, done, s);
+  emit_steps(g, ordered ? ordered->steps : chosen.steps, done, s);
+  if (wanted.of_page) put_in_order(wanted.keys, s);
 }
 
 void MatchBuilder::emit_ordered(QueryGraph* g, const OrderedStart& ordered, const std::vector<MatchStep>& unordered,
-                                MatchDone* done, PlanStream* s) {
-  if (!ordered.budget) return emit_steps(g, ordered.steps, done, s);
+                                const WantedOrder& wanted, MatchDone* done, PlanStream* s) {
   PlanStream first{.bound = s->bound, .runs = s->runs}, second = first;
   MatchDone second_done = *done;
   emit_steps(g, ordered.steps, done, &first);
   emit_steps(g, unordered, &second_done, &second);
-  GRAFT_CHECK(first.bound == second.bound && done->predicates == second_done.predicates);
+  GRAFT_CHECK(done->predicates == second_done.predicates);
+  if (wanted.of_page) {  // the rows that the seek has not come to all belong behind the others
+    put_in_order(wanted.keys, &first);
+    put_in_order(wanted.keys, &second);
+  }
+  emit_fallback(first, second, {.budget = ordered.budget.value_or(0), .unindexed = ordered.steps[0].leaf.unindexed}, s);
+}
+
+void MatchBuilder::emit_fallback(PlanStream first, const PlanStream& second, SeekFallback fallback, PlanStream* s) {
+  GRAFT_CHECK(first.bound == second.bound);
   PlanNode* leaf = first.top;
   while (leaf->left != nullptr) leaf = leaf->left;
   auto* seek = static_cast<PlanIndexSeek*>(leaf);
-  seek->fallback = {draft_.new_slot(SlotKind::kValue), *ordered.budget, ordered.steps[0].leaf.unindexed};
+  seek->fallback = fallback;
+  seek->fallback.gave_up = draft_.new_slot(SlotKind::kValue);
   PlanUnion* either = draft_.node<PlanUnion>();
   either->fallback_of = seek;
   either->left = first.top;
@@ -266,8 +289,10 @@ void MatchBuilder::emit_step(QueryGraph* g, const MatchStep& step, MatchDone* do
   double hub = 1;  // a filter on the key of a hub keeps more of an expansion's rows than of a scan's
   if (step.kind == MatchStep::kLeaf && join_leaf(g, step, &done->predicates, s)) {
   } else if (step.kind == MatchStep::kLeaf) {
-    emit_leaf(*g, step, s);
     for (int p : step.leaf.solved) done->predicates[static_cast<size_t>(p)] = true;
+    if (is_node_scan(step.leaf) && s->top && s->rows >= 2 && !builder_.few_rows_wanted())
+      emit_shared_scan(g, step, &done->predicates, s);
+    else emit_leaf(*g, step, s);
     if (step.leaf.edge >= 0) {
       differ(step.leaf.edge, unique_with(*g, step.leaf.edge, done->edges), *g, s);
       done->edges[static_cast<size_t>(step.leaf.edge)] = true;
@@ -309,7 +334,7 @@ PlanNode* MatchBuilder::emit_join(QueryGraph* g, const MatchStep& step, MatchDon
     std::swap(by_hash->left_key, by_hash->right_key);
     by_hash->keeps_table = is_deterministic(*by_hash->left);
   } else if (join->op != PlanOp::kCartesianProduct) {
-    static_cast<PlanHashJoin*>(join)->keeps_left_order = keeps_order_of(join->left);
+    static_cast<PlanHashJoin*>(join)->keeps_left_order = has_given_order(join->left);
   }
   s->bound.insert(right.bound.begin(), right.bound.end());
   draft_.place(s, join, step.rows);
@@ -347,12 +372,15 @@ PlanNode* MatchBuilder::join_apart(QueryGraph* g, std::vector<bool>* predicate_d
 // If an equality ties a scan to the rows so far, runs both sides once and joins them by hash.
 bool MatchBuilder::join_leaf(QueryGraph* g, const MatchStep& step, std::vector<bool>* predicate_done, PlanStream* s) {
   const LeafChoice& leaf = step.leaf;
-  const bool scan = leaf.op == PlanOp::kAllNodesScan || leaf.op == PlanOp::kNodeByLabelScan;
-  if (!options_.uses(Optimisation::kHashJoins) || !scan || leaf.edge >= 0 || !s->top || builder_.few_rows_wanted() ||
+  if (!options_.uses(Optimisation::kHashJoins) || !is_node_scan(leaf) || !s->top || builder_.few_rows_wanted() ||
       builder_.between_updates() || s->rows * leaf.rows < 1000)
     return false;
   std::vector<bool> done = *predicate_done;
   if (take_equalities(*g, s->bound, {leaf.node}, &done).empty()) return false;
+  std::vector<Expr*> equalities;
+  for (size_t i = 0; i < done.size(); ++i) {
+    if (done[i] != (*predicate_done)[i]) equalities.push_back(g->predicates[i].expression);
+  }
   PlanStream right;
   emit_leaf(*g, step, &right);
   for (int p : leaf.solved) (*predicate_done)[static_cast<size_t>(p)] = true;
@@ -361,9 +389,9 @@ bool MatchBuilder::join_leaf(QueryGraph* g, const MatchStep& step, std::vector<b
   GRAFT_CHECK(join->op == PlanOp::kValueHashJoin);
   join->left = s->top;
   join->right = right.top;
-  static_cast<PlanHashJoin*>(join)->keeps_left_order = keeps_order_of(join->left);
+  static_cast<PlanHashJoin*>(join)->keeps_left_order = has_given_order(join->left);
   s->bound.insert(leaf.node);
-  draft_.place(s, join, s->rows * right.rows * 0.1);
+  draft_.place(s, join, s->rows * right.rows * estimates_.selectivity(equalities));
   return true;
 }
 
@@ -373,6 +401,7 @@ void MatchBuilder::emit_leaf(const QueryGraph& g, const MatchStep& step, PlanStr
   const LeafChoice& leaf = step.leaf;
   const double rows = std::max(s->rows, 1.0) * leaf.rows;
   if (leaf.op == PlanOp::kUnion) return emit_union(g, leaf, s);
+  if (leaf.may_fail) return emit_seek_that_may_fail(g, leaf, s);
   if (leaf.edge >= 0 && leaf.op != PlanOp::kRelationshipScan)
     return emit_relationship_seek(g.edges[static_cast<size_t>(leaf.edge)], leaf, rows, s);
   if (leaf.edge >= 0) {
@@ -406,6 +435,42 @@ void MatchBuilder::emit_leaf(const QueryGraph& g, const MatchStep& step, PlanStr
   for (const std::string& label : leaf.labels) scan->labels.push_back(draft_.label_token(label));
   scan->hinted = leaf.hints != 0;
   draft_.push_leaf(s, scan, rows);
+}
+
+// A scan for several rows may come to run only once (PlanRewriter::run_once), and so should the filters on its node.
+void MatchBuilder::emit_shared_scan(QueryGraph* g, const MatchStep& step, std::vector<bool>* predicate_done,
+                                    PlanStream* s) {
+  PlanStream scan{.bound = s->bound};
+  emit_leaf(*g, step, &scan);
+  std::vector<bool> elsewhere = *predicate_done;
+  for (size_t i = 0; i < g->predicates.size(); ++i) {
+    if (g->predicates[i].needs == SlotSet{step.leaf.node}) (*predicate_done)[i] = true;
+    else elsewhere[i] = true;
+  }
+  filters(g, &elsewhere, &scan, false);
+  apply(scan, scan.bound, s);
+}
+
+// If the key fails for a row, the earlier clauses decide whether that row is an error. The entities for such a row then
+// come from a plan that cannot use the key, and so starts where the earlier clauses would.
+void MatchBuilder::emit_seek_that_may_fail(const QueryGraph& g, const LeafChoice& leaf, PlanStream* s) {
+  PlanStream sought{.bound = s->bound}, others = sought;
+  MatchStep step{.leaf = leaf};
+  step.leaf.may_fail = false;
+  emit_leaf(g, step, &sought);
+  QueryGraph wider = without_early_predicates(g, s->bound);
+  PlannerOptions options = options_;
+  options.disabled |= PlannerOptions::bit(Optimisation::kHashJoins);
+  JoinOrder order(estimates_, draft_.catalog(), draft_.arena(), options, {});
+  MatchDone done{std::vector<bool>(wider.predicates.size()), std::vector<bool>(wider.edges.size())};
+  emit_steps(&wider, order.choose(wider, {.bound = s->bound}).steps, &done, &others);
+  auto* distinct = draft_.node<PlanDistinct>();
+  for (const Slot slot : sought.bound) {
+    if (!s->bound.contains(slot)) distinct->grouping.push_back({slot, variable_of(slot, draft_.arena())});
+  }
+  others.bound = sought.bound;
+  draft_.push(&others, distinct, sought.rows);
+  emit_fallback(sought, others, {.budget = SeekFallback::kNoBudget}, s);
 }
 
 // All branches set the same slots.

@@ -4,7 +4,6 @@
 #include <cmath>
 #include <utility>
 
-#include "base/work_meter.h"
 #include "cypher/plan/plan_slots.h"
 #include "cypher/planner/join_order/join_order.h"
 #include "cypher/planner/path_predicates.h"
@@ -32,13 +31,46 @@ bool is_read_on_the_way(const GraphEdge& e, Slot end) {
                      [&](const GraphEdge& part) { return read_by_steps(part).contains(end); });
 }
 
-// Whether an allReduce() could prune the search for this edge.
-bool is_reduced(const QueryGraph& g, const GraphEdge& e) {
-  WorkMeter::steps(g.predicates.size());
-  return std::ranges::any_of(g.predicates, [&](const GraphPredicate& p) {
-    const std::optional<ReducedList> list = reduced_list_of(p.expression, g);
-    return list && &list->edges.front() <= &e && &e <= &list->edges.back();
-  });
+constexpr double kKeyRows = 4;
+
+// The work to find the nodes at one end of a path by themselves, and their number, for one incoming row.
+struct PathEnd {
+  double cost = 0, rows = 1;
+  bool is_bound = true;
+  bool has_key = true;   // no scan is needed to find its few nodes
+  double shared_by = 1;  // the incoming rows that one search from this end can serve, through a join
+};
+
+PathEnd path_end_at(Slot node, const QueryGraph& g, MatchState state, const CardinalityEstimator& estimates,
+                    AccessPaths* paths) {
+  if (state.bound.contains(node)) return {};
+  state.predicate_done.resize(g.predicates.size());
+  std::vector<LeafChoice> leaves;
+  paths->node_leaves(g, node, state, &leaves);
+  // All incoming rows share a scan, through a product or a table of keys.
+  PathEnd end{leaves[0].cost / (state.rows * state.runs),
+              std::min(leaves[0].rows, estimates.nodes_passing(g, node, state.bound)), false, false};
+  for (const LeafChoice& seek : std::span(leaves).subspan(1)) {
+    end.cost = std::min(end.cost, seek.cost);
+    end.rows = std::min(end.rows, seek.rows);
+    end.has_key |= seek.rows <= kKeyRows;
+  }
+  end.rows = std::max(end.rows, 1.0);
+  const auto reads_row = [&](const GraphPredicate& p) { return p.needs.contains(node) && p.needs.size() > 1; };
+  if (std::ranges::none_of(g.predicates, reads_row)) end.shared_by = state.rows * state.runs;
+  return end;
+}
+
+// A search from both ends visits about the square root of the paths that a search from one end visits, but has to run
+// once for each pair of ends, and both ends have to be found first.
+bool is_cheaper_from_both(const PathEnd& from, const PathEnd& to, double forward, double backward) {
+  constexpr double kPasses = 3;  // the two searches meet, mark the nodes on paths, and list the paths
+  const double pair = kPasses * (std::sqrt(forward) + std::sqrt(backward));
+  const double both = from.cost + to.cost + from.rows * to.rows * pair;
+  const double one = std::min(to.is_bound ? HUGE_VAL : from.cost + from.rows * forward / from.shared_by,
+                              from.is_bound ? HUGE_VAL : to.cost + to.rows * backward / to.shared_by);
+  // A hub may have far more paths than estimated, whereas a second scan at most doubles the cost of the first.
+  return both < one + std::min(from.cost, to.cost);
 }
 
 // Between known ends the depth-first search runs backwards, and a reduction prunes only in the order of its list.
@@ -80,34 +112,29 @@ bool continues(const QueryGraph& g, const MatchStep& step, const SearchBuilder& 
 
 }  // namespace
 
-// A search from both ends visits about the square root of the nodes that a search from one end visits, but has to run
-// once for each pair of ends.
 void MatchBuilder::choose_known_ends(QueryGraph* g, const MatchState& start) {
-  constexpr double kKeyRows = 4;
   for (GraphEdge& e : g->edges) {
     const bool selected = e.kind == EdgeKind::kSelected;
     e.needs_both_ends = selected && has_nested_length(e);
+    // Two steps gain little from a second end, unless the statement's earlier clauses have found that end anyway.
+    const bool follows_its_ends = std::max(draft_.clause_of(e.from), draft_.clause_of(e.to)) < e.clause;
     if (e.needs_both_ends || !draft_.uses(Optimisation::kPathPruning) || !is_searched(e) || planned_as_written(*g) ||
-        e.length.max.value_or(kUnbounded) <= 2)
+        e.length.max.value_or(kUnbounded) <= (follows_its_ends ? 1 : 2))
       continue;
     AccessPaths paths(estimates_, draft_.catalog(), draft_.arena(), draft_.uses(Optimisation::kIndexSeeks));
-    const auto nodes = static_cast<double>(estimates_.statistics().node_count());
-    const double few = selected ? std::max(kKeyRows, std::sqrt(nodes)) : kKeyRows;
-    const auto known = [&](Slot node) {
-      if (start.bound.contains(node)) return true;
-      MatchState state = start;
-      state.predicate_done.resize(g->predicates.size());
-      std::vector<LeafChoice> leaves;
-      paths.node_leaves(*g, node, state, &leaves);
-      // Without an index there are no statistics, but a property that is tested for equality is usually a key.
-      if (leaves.size() == 1)
-        return (selected || is_reduced(*g, e)) && (leaves[0].rows <= few || has_property_equality(*g, node));
-      return std::any_of(leaves.begin(), leaves.end(), [&](const LeafChoice& leaf) { return leaf.rows <= few; });
-    };
-    const bool from = known(e.from), to = known(e.to);
-    e.needs_both_ends =
-        (from && to) ||
-        (selected && ((!from && is_read_on_the_way(e, e.from)) || (!to && is_read_on_the_way(e, e.to))));
+    const PathEnd from = path_end_at(e.from, *g, start, estimates_, &paths),
+                  to = path_end_at(e.to, *g, start, estimates_, &paths);
+    const double few = std::max(kKeyRows, std::sqrt(estimates_.nodes_with({})));
+    const bool has_few_pairs = from.rows <= few && to.rows <= few;
+    if (selected) {  // a search from one end visits all nodes, and no more
+      e.needs_both_ends = has_few_pairs || (from.rows > few && is_read_on_the_way(e, e.from)) ||
+                          (to.rows > few && is_read_on_the_way(e, e.to));
+    } else if (from.has_key && to.has_key) {
+      e.needs_both_ends = true;
+    } else if (has_few_pairs) {
+      e.needs_both_ends =
+          is_cheaper_from_both(from, to, estimates_.paths_from(*g, e, false), estimates_.paths_from(*g, e, true));
+    }
   }
 }
 
@@ -129,6 +156,7 @@ void MatchBuilder::emit_search(QueryGraph* g, std::span<const MatchStep> steps, 
     for (Slot slot : unique_with(*g, step.edge, done->edges)) others.insert(slot);
   } while (prunes && taken < steps.size() && continues(*g, steps[taken], builder, run, s->bound));
   builder.close();
+  builder.search()->selection.short_first = prunes && builder_.few_rows_wanted();
   builder.search()->unique_with.assign(others.begin(), others.end());
   for (const MatchStep& step : steps.first(taken)) done->edges[static_cast<size_t>(step.edge)] = true;
   for (size_t i = 0; i < g->predicates.size() && prunes; ++i) {

@@ -23,6 +23,11 @@ bool limits(const Clause& c) {
                       [](const ProjectionItem& item) { return contains_aggregation(item.expression); });
 }
 
+bool runs_for_each_row(const Clause& c) {
+  return c.kind == ClauseKind::kCallSubquery ||
+         (c.kind == ClauseKind::kMatch && static_cast<const MatchClause&>(c).optional);
+}
+
 // Whether the clause may change the properties or labels of existing entities.
 bool may_overwrite(const Clause* c) {
   if (c->kind == ClauseKind::kMerge) return !static_cast<const MergeClause*>(c)->on_match.empty();
@@ -114,6 +119,7 @@ PlanStream PlanBuilder::single_query(SingleQuery& part, PlanStream s, const Slot
   s.rows = 1;
   const bool before = few_rows_wanted_;
   const double outer_page_rows = page_rows_;
+  const PlanNode* const outer_rows_of_page = rows_of_page_outside_;
   const bool outer_between_updates = between_updates_;
   auto updates_left = std::ranges::count_if(part.clauses, may_overwrite);
   const auto all_updates = updates_left;
@@ -133,16 +139,21 @@ PlanStream PlanBuilder::single_query(SingleQuery& part, PlanStream s, const Slot
     few_rows_wanted_ = before || (i + 1 < part.clauses.size() && limits(*part.clauses[i + 1]));
     const bool matches =
         part.clauses[i]->kind == ClauseKind::kMatch || part.clauses[i]->kind == ClauseKind::kCallSubquery;
-    page_rows_ = matches ? unsorted_page_rows(std::span(part.clauses).subspan(i + 1), outer_page_rows) : 0;
+    const std::span<Clause* const> following = std::span(part.clauses).subspan(i + 1);
+    page_rows_ = matches ? unsorted_page_rows(following, outer_page_rows) : 0;
+    rows_of_page_outside_ = page_rows_ > 0 && unsorted_page_rows(following, 0) <= 0 ? outer_rows_of_page : nullptr;
+    if (page_rows_ > 0 && (procedure_inputs[i] || runs_for_each_row(*part.clauses[i])) && !has_at_most_one_row(s.top))
+      rows_of_page_outside_ = s.top;
     if (procedure_inputs[i]) {
       i += procedure_input(std::span(part.clauses).subspan(i), &s, fixed) - 1;
       continue;
     }
-    following_clauses_ = std::span(part.clauses).subspan(i + 1);
+    following_clauses_ = following;
     clause(*part.clauses[i], &s, fixed);
   }
   few_rows_wanted_ = before;
   page_rows_ = outer_page_rows;
+  rows_of_page_outside_ = outer_rows_of_page;
   between_updates_ = outer_between_updates;
   return s;
 }

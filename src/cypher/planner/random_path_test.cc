@@ -219,6 +219,7 @@ class RandomPathSearch : public testing::Test {
         before + match + " RETURN length(p) AS l, b.id ORDER BY l, b.id LIMIT " + random.pick({"1", "3", "7"}),
         before + match + " WITH p LIMIT 1 RETURN count(*)",
         before + match + " RETURN a.id, b.id, count(*)",
+        "MATCH (a), (b) WITH DISTINCT a, b " + match + " WITH a, b, p LIMIT 1000000 RETURN a.id, b.id, count(*)",
         "MATCH (a), (b) RETURN a.id, b.id, EXISTS { " + match + " } AS e",
         "MATCH (a) WHERE NOT EXISTS { " + match + " } RETURN a.id",
         "MATCH (a) OPTIONAL " + match + " RETURN a.id, b.id, min(length(p))",

@@ -11,12 +11,13 @@
 
 namespace graft::cypher {
 
-std::unique_ptr<BatchedSeek> BatchedSeek::make(Executor& executor, const PlanNode& right) {
+std::unique_ptr<BatchedSeek> BatchedSeek::make(Executor& executor, const PlanNode& plan) {
+  const PlanNode& right = without_fallback(plan);
   if (right.op != PlanOp::kNodeIndexSeek || executor.context().options().row_by_row) return nullptr;
   const auto& seek = static_cast<const PlanIndexSeek&>(right);
   const auto is_equality = [](const SeekKey& key) { return key.kind == SeekKind::kEqual && is_repeatable(key.lower); };
-  if (seek.index_kind != graph::IndexKind::kRange || seek.descending || seek.fallback.gave_up != kNoSlot ||
-      seek.keys.empty() || !std::ranges::all_of(seek.keys, is_equality))
+  if (seek.index_kind != graph::IndexKind::kRange || seek.descending || seek.keys.empty() ||
+      !std::ranges::all_of(seek.keys, is_equality))
     return nullptr;
   return std::make_unique<BatchedSeek>(executor, seek);
 }

@@ -19,8 +19,8 @@ class BatchedSeek {
  public:
   static constexpr size_t kMaxMatches = 16;  // per row; further matches are read lazily, as a LIMIT may not need them
 
-  // Returns null unless `right` is an equality seek that can be batched.
-  static std::unique_ptr<BatchedSeek> make(Executor& executor, const PlanNode& right);
+  // Returns null unless `plan` is an equality seek that can be batched.
+  static std::unique_ptr<BatchedSeek> make(Executor& executor, const PlanNode& plan);
   BatchedSeek(Executor& executor, const PlanIndexSeek& seek);
 
   Slot slot() const { return seek_.entity; }

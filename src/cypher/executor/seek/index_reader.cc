@@ -59,6 +59,21 @@ class RelationshipIdCursor final : public graph::NodeCursor {
   std::unique_ptr<graph::RelationshipCursor> scan_;
 };
 
+class ConcatenatedCursor final : public graph::NodeCursor {
+ public:
+  explicit ConcatenatedCursor(std::vector<std::unique_ptr<graph::NodeCursor>> parts) : parts_(std::move(parts)) {}
+  size_t next(std::span<uint64_t> out) override {
+    for (; at_ < parts_.size(); ++at_) {
+      if (const size_t entries = parts_[at_]->next(out)) return entries;
+    }
+    return 0;
+  }
+
+ private:
+  std::vector<std::unique_ptr<graph::NodeCursor>> parts_;
+  size_t at_ = 0;
+};
+
 }  // namespace
 
 Value storable_equal(const Value& value) {
@@ -83,13 +98,14 @@ IndexReader::IndexReader(QueryContext& context, SubqueryFactory* subqueries, con
   for (const SeekKey& key : seek.keys) {
     if (key.kind == SeekKind::kExists) break;  // true of all entries
     each_seek_expression(key, [&](const Expr* e) { defers_errors_ |= e->defers_errors; });
-    keys_.push_back({compiled(key.lower), compiled(key.upper), {}});
+    keys_.push_back({compiled(key.lower), compiled(key.upper), {}, {}});
+    for (const Expr* value : key.cursor) keys_.back().cursor.push_back(compiled(value));
     for (const SeekBound& bound : key.further) keys_.back().further.push_back(compiled(bound.value));
     if (key.kind == SeekKind::kEqual || key.kind == SeekKind::kIn) choices_.emplace_back();
   }
 }
 
-void IndexReader::open(const Frame& frame) {
+bool IndexReader::open(const Frame& frame) {
   context_.note_index_read(seek_.index);
   cursor_ = nullptr;
   more_ = false;
@@ -101,7 +117,12 @@ void IndexReader::open(const Frame& frame) {
   HeldError error;
   const bool failed = !error.attempt([&] { may_match = evaluate_keys(frame); });
   if (!defers_errors_) error.throw_if_any();
-  if (!may_match) return;
+  if (failed && seek_.fallback.gave_up != kNoSlot) return false;
+  if (may_match) open_entities(failed);
+  return true;
+}
+
+void IndexReader::open_entities(bool failed) {
   chosen_.assign(choices_.size(), 0);
   more_ = !failed && index_holds_matches();
   if (more_ && merges_) return open_runs();
@@ -162,7 +183,23 @@ bool IndexReader::evaluate_bounds(const Frame& frame) {
     if (place == (further.upper ? graph::Comparison::kLess : graph::Comparison::kGreater))
       bound = {value, further.inclusive};
   }
+  evaluate_cursor(frame);
   return true;
+}
+
+// The cursor only saves work, so it ends before a value that fails, or whose place in the index is not exact.
+void IndexReader::evaluate_cursor(const Frame& frame) {
+  keyset_.clear();
+  for (const EvaluatorPtr& evaluator : keys_.back().cursor) {
+    Value value;
+    if (!HeldError().attempt([&] { value = evaluator->eval(frame); }) || value.is_null() || !is_storable(value) ||
+        value.type() == ValueType::kList || value.type() == ValueType::kBytes)
+      break;
+    keyset_.push_back(std::move(value));
+  }
+  const Bound& bound = seek_.keys.back().cursor_is_upper ? upper_ : lower_;
+  if (keyset_.size() < 2 || !bound.inclusive || compare(keyset_[0], bound.value) != graph::Comparison::kEqual)
+    keyset_.clear();
 }
 
 // A text or point index holds values of one type, and the type of a parameter is known only now.
@@ -323,9 +360,25 @@ std::unique_ptr<graph::NodeCursor> IndexReader::all_with_prefix() const {
   return view.index_range(seek_.index, &lower, &upper, true);
 }
 
+// Behind a cursor (a, b, c) lie the entries (a, b, c...), then (a, > b), and then (> a).
 std::unique_ptr<graph::NodeCursor> IndexReader::within_bounds() const {
-  IndexBound lower{prefix_, true}, upper{prefix_, true};
-  for (const auto& [bound, out] : {std::pair(&lower_, &lower), std::pair(&upper_, &upper)}) {
+  if (keyset_.empty()) return between(prefix_, lower_, upper_);
+  const bool is_upper = seek_.keys.back().cursor_is_upper;
+  std::vector<std::unique_ptr<graph::NodeCursor>> ranges;  // the farthest from the cursor first
+  List prefix = prefix_;
+  for (size_t i = 0; i < keyset_.size(); ++i) {
+    const Bound near{keyset_[i], i + 1 == keyset_.size()}, far = i > 0 ? Bound() : is_upper ? lower_ : upper_;
+    ranges.push_back(is_upper ? between(prefix, far, near) : between(prefix, near, far));
+    prefix.push_back(keyset_[i]);
+  }
+  if (is_upper == seek_.descending) std::ranges::reverse(ranges);
+  return std::make_unique<ConcatenatedCursor>(std::move(ranges));
+}
+
+std::unique_ptr<graph::NodeCursor> IndexReader::between(const List& prefix, const Bound& least,
+                                                        const Bound& greatest) const {
+  IndexBound lower{prefix, true}, upper{prefix, true};
+  for (const auto& [bound, out] : {std::pair(&least, &lower), std::pair(&greatest, &upper)}) {
     // A list that cannot be stored is still comparable with stored ones. It has no key, so that end stays open.
     Value value = bound->value.type() == ValueType::kList ? storable_equal(bound->value) : bound->value;
     if (value.is_null()) continue;

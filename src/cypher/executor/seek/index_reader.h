@@ -20,8 +20,8 @@ class IndexReader {
  public:
   IndexReader(QueryContext& context, SubqueryFactory* subqueries, const PlanIndexSeek& seek);
 
-  // Starts over, with the keys' values in this row.
-  void open(const Frame& frame);
+  // Starts over, with the keys' values in this row. False: a key has failed, and the seek has to give up.
+  bool open(const Frame& frame);
   // Reads at most `most` entries, and sets *ids to the matching entities. Returns the number read, or 0 at the end.
   size_t read(size_t most, std::vector<uint64_t>* ids);
   // After open(): how many values of the first key are sought.
@@ -30,7 +30,7 @@ class IndexReader {
  private:
   struct Key {
     EvaluatorPtr lower, upper;
-    std::vector<EvaluatorPtr> further;
+    std::vector<EvaluatorPtr> further, cursor;
   };
   struct Bound {
     graph::Value value;  // null: open
@@ -53,9 +53,11 @@ class IndexReader {
   bool evaluate_keys(const Frame& frame);
   bool evaluate_values(size_t key, const Frame& frame);
   bool evaluate_bounds(const Frame& frame);
+  void evaluate_cursor(const Frame& frame);
   bool has_bounds() const { return choices_.size() < keys_.size(); }
   bool index_holds_matches() const;
 
+  void open_entities(bool failed);
   void open_runs();
   void advance_run(Run run);
   size_t read_merged(std::span<uint64_t> out);
@@ -66,6 +68,8 @@ class IndexReader {
   bool has_fewer_entries_than_seeks() const;
   std::unique_ptr<graph::NodeCursor> all_with_prefix() const;
   std::unique_ptr<graph::NodeCursor> within_bounds() const;
+  std::unique_ptr<graph::NodeCursor> between(const graph::List& prefix, const Bound& least,
+                                             const Bound& greatest) const;
   std::unique_ptr<graph::NodeCursor> points_nearby() const;
   graph::Value stored_value_of(size_t key, uint64_t id) const;
   bool matches(size_t key, uint64_t id) const;
@@ -78,6 +82,7 @@ class IndexReader {
   std::vector<graph::List> choices_;  // for each leading key with = or IN: its values, distinct and ascending
   std::vector<size_t> chosen_;        // the next combination, as indexes into choices_
   Bound lower_, upper_;               // the bounds of the first key that is not in choices_
+  graph::List keyset_;                // the values of SeekKey::cursor, as far as they can be sought
   bool more_ = false;                 // further combinations remain to be sought
   graph::List prefix_;
   std::unique_ptr<graph::NodeCursor> cursor_;

@@ -5,7 +5,9 @@
 
 #include "base/work_meter.h"
 #include "cypher/functions/registry.h"
+#include "cypher/plan/expression_traits.h"
 #include "cypher/plan/repeatable.h"
+#include "cypher/planner/join_order/join_search.h"
 
 namespace graft::cypher {
 
@@ -49,15 +51,25 @@ void narrow_by_key_table(const QueryGraph& g, Slot entity, const MatchState& sta
     return is_known_property(property, value, entity, g, state) && is_repeatable(value) &&
            !slots_of(value, state.bound).empty();
   };
-  const bool keyed = std::ranges::any_of(g.predicates, [&](const GraphPredicate& p) {
+  bool keyed = false, needs_table = state.scans_by_key;
+  for (const GraphPredicate& p : g.predicates) {
     const Expr* e = p.expression;
-    const bool cannot_join = p.is_early(state.bound) && !all_bound(p.guard, g.introduced);  // see take_equalities()
-    return (state.scans_by_key || cannot_join) && e->kind == ExprKind::kEqual &&
-           (is_key(e->children[0], e->children[1]) || is_key(e->children[1], e->children[0]));
-  });
+    if (e->kind != ExprKind::kEqual ||
+        !(is_key(e->children[0], e->children[1]) || is_key(e->children[1], e->children[0])))
+      continue;
+    keyed = true;
+    needs_table |= p.is_early(state.bound) && !all_bound(p.guard, g.introduced);  // see take_equalities()
+  }
   if (!keyed) return;
-  leaves[0].cost = leaves[0].rows / (state.scans_by_key ? state.runs : state.runs * std::max(1.0, state.rows)) + 2;
-  leaves[0].rows = std::min(leaves[0].rows, 1.0);
+  if (needs_table) {
+    leaves[0].cost = leaves[0].rows / (state.scans_by_key ? state.runs : state.runs * std::max(1.0, state.rows)) + 2;
+    leaves[0].rows = std::min(leaves[0].rows, 1.0);
+    return;
+  }
+  // The rows can be joined with this node before its relationships are followed (MatchBuilder::join_leaf).
+  if (std::ranges::any_of(g.edges, [&](const GraphEdge& e) { return e.from == entity || e.to == entity; }))
+    leaves[0].cost =
+        std::min(leaves[0].cost, (1 + kProbeCost) * leaves[0].rows / std::max(1.0, state.rows) + kBuildCost);
 }
 
 }  // namespace
@@ -176,7 +188,7 @@ bool AccessPaths::id_seek(const QueryGraph& g, Slot entity, const MatchState& st
   return false;
 }
 
-// If such a key fails, the seek returns all entities. Its predicates therefore remain filters (deferred_errors.h).
+// If such a key fails, entities come without regard to it. Its predicates therefore remain filters (deferred_errors.h).
 bool AccessPaths::defer_key_errors(const QueryGraph& g, const MatchState& state, LeafChoice* seek) const {
   std::vector<int> used = seek->narrowed_by;
   used.insert(used.end(), seek->solved.begin(), seek->solved.end());
@@ -185,6 +197,9 @@ bool AccessPaths::defer_key_errors(const QueryGraph& g, const MatchState& state,
   const auto defer = [&](Expr*& key) {
     key = arena_->make<Expr>(*key);
     key->defers_errors = true;
+    // `row.k` fails only if the row is no map, on which the earlier clauses fail too.
+    seek->may_fail |= seek->index != nullptr && !is_property_chain(key) &&
+                      !is_one_of(key, {ExprKind::kLiteral, ExprKind::kParameter});
   };
   if (seek->ids != nullptr) defer(seek->ids);
   for (SeekKey& key : seek->keys) each_seek_expression(key, defer);

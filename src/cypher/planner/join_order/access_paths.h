@@ -48,6 +48,7 @@ class AccessPaths {
                   LeafChoice* leaf) const;
   std::vector<SeekCondition> conditions_of(const QueryGraph& g, const MatchState& state) const;
   bool seek_key(const graph::IndexDefinition& index, KeyConditions* conditions, SeekKey* out) const;
+  void add_cursor(const QueryGraph& g, Slot entity, const MatchState& state, LeafChoice* leaf) const;
   void estimate_seek(const QueryGraph& g, LeafChoice* leaf) const;
   double sampled_rows(const QueryGraph& g, const LeafChoice& leaf) const;
 

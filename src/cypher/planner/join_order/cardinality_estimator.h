@@ -59,12 +59,16 @@ class CardinalityEstimator {
   const std::vector<std::string>& labels_of(Slot node) const;
   // How many nodes have these labels, at most.
   double nodes_with(const std::vector<std::string>& labels) const;
+  // How many nodes pass the predicates that read only this node of the pattern, besides the `bound` slots.
+  double nodes_passing(const QueryGraph& g, Slot node, const SlotSet& bound) const;
   // The share of rows that pass all of the predicates.
   double selectivity(const std::vector<Expr*>& predicates) const;
   // The same from a sample, if the predicates are about one variable and there is one.
   std::optional<double> sampled_selectivity(const std::vector<Expr*>& predicates) const;
   // Whether hardly any two entities have the same values in the index.
   bool is_key(const graph::IndexDefinition& index) const;
+  // Whether an index or a sample shows that most entities share their value of the property with others.
+  bool has_many_ties(const Expr* property) const;
   // Whether the counts prove that a node with a relationship of these types, in this direction as seen from it, has the
   // label. If so, the plan depends on that proof.
   bool proves_label(const std::string& label, const std::vector<Token>& types, graph::Direction direction,
@@ -92,6 +96,8 @@ class CardinalityEstimator {
   // The factor by which the degree, or the number of paths, exceeds the average at a node that is looked up by its key.
   double hub_factor(const QueryGraph& g, const GraphEdge& e, Slot node) const;
   double hub_factor(Slot edge, Slot node) const;  // for the edge of a pattern that was planned before
+  // Like degree_from() for an edge of variable length, but a large number if the samples find countless paths.
+  double paths_from(const QueryGraph& g, const GraphEdge& e, bool reversed) const;
   // Whether the paths from a node may far outnumber the relationships, as they cannot in a tree.
   bool may_have_countless_paths(const QueryGraph& g, const GraphEdge& e) const;
   // The factor by which two edges have more matches at their common node than their average degrees suggest.

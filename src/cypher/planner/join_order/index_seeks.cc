@@ -104,6 +104,23 @@ void AccessPaths::estimate_seek(const QueryGraph& g, LeafChoice* leaf) const {
   leaf->cost = (scans ? entries : leaf->rows) + (index.kind == graph::IndexKind::kRange ? 0.5 : 0.75);
 }
 
+void AccessPaths::add_cursor(const QueryGraph& g, Slot entity, const MatchState& state, LeafChoice* leaf) const {
+  SeekKey& range = leaf->keys.back();
+  if (range.kind != SeekKind::kRange || leaf->keys.size() == leaf->index->keys.size()) return;
+  std::vector<Expr*> predicates;
+  for (size_t i = 0; i < g.predicates.size(); ++i) {
+    if (!state.predicate_done[i]) predicates.push_back(g.predicates[i].expression);
+  }
+  const std::vector<std::string> names = key_names_of(*leaf->index, catalog_);
+  const auto known = [&](const Expr* value) { return value_known(value, entity, g, state); };
+  for (const bool upper : {false, true}) {
+    range.cursor =
+        keyset_cursor(predicates, entity, std::span(names).subspan(leaf->keys.size() - 1), upper, known, arena_);
+    range.cursor_is_upper = upper;
+    if (!range.cursor.empty()) return;
+  }
+}
+
 bool AccessPaths::index_leaf(const QueryGraph& g, Slot entity, const graph::IndexDefinition& index,
                              const MatchState& state, LeafChoice* leaf) const {
   const std::vector<SeekCondition> all = conditions_of(g, state);
@@ -129,6 +146,7 @@ bool AccessPaths::index_leaf(const QueryGraph& g, Slot entity, const graph::Inde
       return false;
     leaf->keys.push_back({SeekKind::kExists});
   }
+  add_cursor(g, entity, state, leaf);
   estimate_seek(g, leaf);
   if (whole && !state.for_order) leaf->cost *= kIndexOrderCost;
   return defer_key_errors(g, state, leaf);

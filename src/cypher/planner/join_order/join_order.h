@@ -4,7 +4,6 @@
 // costs least (JoinSearch). A pattern with a part that is too large for that is planned greedily.
 
 #include <optional>
-#include <string>
 #include <vector>
 
 #include "cypher/planner/join_order/join_search.h"
@@ -16,21 +15,6 @@ namespace graft::cypher {
 struct OrderedStart {
   std::vector<MatchStep> steps;
   std::optional<uint64_t> budget;  // see SeekFallback; none: it needs no fallback
-};
-
-// A LIMIT without ORDER BY after a MATCH.
-struct WantedPage {
-  double rows = 0;  // see unsorted_page_rows()
-  std::span<Clause* const> following;
-  bool one_input_row = true;
-  SlotSet of_first_clause;  // if several clauses are planned as one: the variables that the first of them binds
-};
-
-// Steps whose matches come in the order of an indexed range.
-struct PagedStart {
-  std::vector<MatchStep> steps;
-  Slot sorted = kNoSlot;  // the matches have yet to be sorted by `key` of this entity; kNoSlot: they are in order
-  std::string key = {};
 };
 
 // Made for one MATCH.
@@ -50,12 +34,8 @@ class JoinOrder {
                                              const MatchState& unordered);
   // The share of the leaf's rows that lead to the wanted ones, if matches are spread evenly. 0: it has another order.
   double share_read(const QueryGraph& g, const LeafChoice& leaf, const WantedOrder& wanted, double matches) const;
-  // None: the pattern has no range that a loop could page through (paged_start.cc).
-  std::optional<PagedStart> choose_paged(const QueryGraph& g, MatchState state, const WantedPage& page,
-                                         const MatchState& unordered);
 
  private:
-  std::optional<LeafChoice> paged_range(const QueryGraph& g, const WantedPage& page, MatchState* state);
   static bool is_better_next(const MatchState& a, const MatchState& b, const MatchState& before);
   bool choose_exactly(const QueryGraph& g, MatchState* state);
   bool search_from_both_ends(const QueryGraph& g, const JoinPart& part, MatchState* state);

@@ -31,6 +31,7 @@ struct LeafChoice {
   bool many = false, element_id = false, entities = false;
   std::vector<int> solved;       // predicates that need no filter then
   std::vector<int> narrowed_by;  // predicates that `rows` accounts for, but that still need their filter
+  bool may_fail = false;         // a computed key defers its errors, so the seek needs a fallback
   Unindexed unindexed = Unindexed::kNone;
   uint32_t hints = 0;              // those of the MATCH that it follows, by bit
   std::vector<LeafChoice> either;  // kUnion: all that one of these finds, each once

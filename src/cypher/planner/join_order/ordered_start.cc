@@ -90,7 +90,9 @@ std::optional<OrderedStart> JoinOrder::choose_ordered(const QueryGraph& g, Match
     best = OrderedStart{std::move(state.steps), std::nullopt};
     // The ordered plan gives up once it has cost as much as the plan that sorts.
     const double entries = std::min(1e18, kFirstEntries + leaf.rows * sorted_cost / whole);
-    if (falls_back) best->budget = options_.shake != 0 ? options_.shake % 50 : static_cast<uint64_t>(entries);
+    if (!falls_back) continue;
+    best->budget = options_.shake != 0 ? options_.shake % 50 : static_cast<uint64_t>(entries);
+    best->steps[0].leaf.may_fail = false;  // this fallback serves a key that fails too
   }
   return best;
 }

@@ -64,6 +64,29 @@ bool is_path_function(const PathPattern& path) {
 
 namespace {
 
+// Whether the predicate only tests if one variable has one of some written types: `r:A OR type(r) IN ['B', 'C']`.
+bool add_tested_types(const Expr* e, Slot* variable, std::vector<std::string>* types) {
+  const auto is_variable = [&](const Expr* tested) {
+    if (tested->kind != ExprKind::kVariable) return false;
+    if (*variable == kNoSlot) *variable = tested->slot;
+    return *variable == tested->slot;
+  };
+  const auto add_name = [&](const Expr* name) {
+    if (name->kind != ExprKind::kLiteral || name->literal.type() != graph::ValueType::kString) return false;
+    const LabelExpr type{.kind = LabelExprKind::kName, .name = std::string(name->literal.as_string())};
+    return plain_alternatives(&type, types);
+  };
+  if (e->kind == ExprKind::kOr)
+    return std::ranges::all_of(e->children, [&](const Expr* part) { return add_tested_types(part, variable, types); });
+  if (e->kind == ExprKind::kHasLabels) return is_variable(e->children[0]) && plain_alternatives(e->labels, types);
+  if (!is_one_of(e, {ExprKind::kEqual, ExprKind::kIn})) return false;
+  const Expr *call = e->children[0], *names = e->children[1];
+  if (call->function == nullptr || call->function != builtin_function("type") || !is_variable(call->children[0]))
+    return false;
+  if (e->kind == ExprKind::kEqual) return add_name(names);
+  return names->kind == ExprKind::kList && std::ranges::all_of(names->children, add_name);
+}
+
 class GraphBuilder {
  public:
   GraphBuilder(bool unique, const SlotSet& bound, PlanDraft* draft)
@@ -79,6 +102,7 @@ class GraphBuilder {
     for (Expr* e : conjuncts) {
       if (!give_to_path_function(e)) pending_.push_back(e);
     }
+    if (draft_.uses(Optimisation::kJoinOrder)) std::erase_if(pending_, [&](Expr* e) { return give_types_to_edge(e); });
     SlotSet scope = bound_;
     scope.insert(graph_.introduced.begin(), graph_.introduced.end());
     for (GraphEdge& edge : graph_.edges) note_needs(&edge);
@@ -116,6 +140,19 @@ class GraphBuilder {
     Expr* test = make_expr(ExprKind::kHasLabels, {node}, arena_);
     test->labels = arena_->make<LabelExpr>(std::move(either));
     return test;
+  }
+
+  // Plans `-[r]- WHERE r:A OR r:B` as `-[r:A|B]-`, which reads only the relationships of these types.
+  bool give_types_to_edge(const Expr* e) {
+    Slot relationship = kNoSlot;
+    std::vector<std::string> types;
+    if (!add_tested_types(e, &relationship, &types) || types.empty()) return false;
+    WorkMeter::steps(graph_.edges.size());
+    const auto edge = std::ranges::find(graph_.edges, relationship, &GraphEdge::slot);
+    if (edge == graph_.edges.end() || edge->kind != EdgeKind::kSimple || edge->bound || !edge->types.empty())
+      return false;
+    edge->types = std::move(types);
+    return true;
   }
 
   // The graph of a path inside a selector or a quantifier. Which slots its predicates need is left open.

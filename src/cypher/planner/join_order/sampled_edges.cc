@@ -42,6 +42,12 @@ std::optional<GraphSampler::Paths> CardinalityEstimator::sampled_paths(const Que
              : std::optional(paths);
 }
 
+double CardinalityEstimator::paths_from(const QueryGraph& g, const GraphEdge& e, bool reversed) const {
+  const double countless = kPathsPerRelationship * static_cast<double>(statistics_.relationship_count());
+  if (step_from(e, reversed ? e.to : e.from) && !sampled_paths(g, e, reversed)) return countless;
+  return std::min(countless, degree_from(g, e, reversed));
+}
+
 // A tree has at most one relationship for each node. So may a dense core among many unconnected nodes, which only the
 // samples tell from a tree.
 bool CardinalityEstimator::may_have_countless_paths(const QueryGraph& g, const GraphEdge& e) const {

@@ -46,6 +46,24 @@ std::string_view literal_prefix(std::string_view pattern) {
   return pattern.substr(0, end);
 }
 
+Expr* literal_of(graph::Value value, Arena* arena) {
+  Expr* e = make_expr(ExprKind::kLiteral, {}, arena);
+  e->literal = std::move(value);
+  return e;
+}
+
+// The items of a list that is written out, also if it has been folded into a literal. Otherwise none.
+std::vector<Expr*> items_of(const Expr* list, size_t most, Arena* arena) {
+  std::vector<Expr*> items;
+  if (is_literal_of(list, graph::ValueType::kList)) {
+    for (size_t i = 0; i < std::min(most, list->literal.items().size()); ++i)
+      items.push_back(literal_of(list->literal.items()[i], arena));
+  }
+  if (list->kind == ExprKind::kList) items = list->children;
+  if (items.size() > most) items.resize(most);
+  return items;
+}
+
 class Implications {
  public:
   explicit Implications(Arena* arena) : arena_(arena) {}
@@ -74,12 +92,6 @@ class Implications {
  private:
   void add(ExprKind kind, std::vector<Expr*> children) { add(make_expr(kind, std::move(children), arena_)); }
 
-  Expr* literal(graph::Value value) const {
-    Expr* e = make_expr(ExprKind::kLiteral, {}, arena_);
-    e->literal = std::move(value);
-    return e;
-  }
-
   Expr* with_static_key(Expr* e) const {
     if (e->kind != ExprKind::kIndex || !is_literal_of(e->children[1], graph::ValueType::kString)) return e;
     Expr* property = make_expr(ExprKind::kProperty, {e->children[0]}, arena_);
@@ -101,7 +113,7 @@ class Implications {
       add(ExprKind::kEqual, {a, b->children[0]});
     if (kind == ExprKind::kRegexMatch && is_literal_of(b, graph::ValueType::kString)) {
       const std::string_view prefix = literal_prefix(b->literal.as_string());
-      if (!prefix.empty()) add(ExprKind::kStartsWith, {a, literal(graph::Value::string(prefix))});
+      if (!prefix.empty()) add(ExprKind::kStartsWith, {a, literal_of(graph::Value::string(prefix), arena_)});
     }
     if (mirrored(kind) && a->kind == ExprKind::kList) add_items(kind, a->children, b);
     if (kind != ExprKind::kEqual || b->kind != ExprKind::kLiteral) return;
@@ -113,11 +125,9 @@ class Implications {
 
   // Equal lists agree in all items. Otherwise the first item decides first.
   void add_items(ExprKind kind, const std::vector<Expr*>& items, const Expr* other) {
-    const bool folded = is_literal_of(other, graph::ValueType::kList);
-    if (!folded && other->kind != ExprKind::kList) return;
-    const size_t shared = std::min(items.size(), folded ? other->literal.items().size() : other->children.size());
-    for (size_t i = 0; i < shared && (i == 0 || kind == ExprKind::kEqual); ++i)
-      add(or_equal(kind), {items[i], folded ? literal(other->literal.items()[i]) : other->children[i]});
+    const std::vector<Expr*> others = items_of(other, items.size(), arena_);
+    for (size_t i = 0; i < others.size() && (i == 0 || kind == ExprKind::kEqual); ++i)
+      add(or_equal(kind), {items[i], others[i]});
   }
 
   static ExprKind or_equal(ExprKind kind) {
@@ -293,6 +303,79 @@ bool KeyConditions::demands_property(const Expr* e) const {
 
 bool KeyConditions::demand_property() const {
   return std::ranges::any_of(conditions_, [&](const SeekCondition& c) { return demands_property(c.expression); });
+}
+
+std::vector<Expr*> KeyConditions::bounds(bool upper) const {
+  std::vector<Expr*> values;
+  for (const SeekCondition& condition : conditions_) {
+    Expr* value = operand(condition, upper ? ExprKind::kLess : ExprKind::kGreater);
+    if (value == nullptr) value = operand(condition, upper ? ExprKind::kLessEqual : ExprKind::kGreaterEqual);
+    if (value != nullptr && is_repeatable(value)) values.push_back(value);
+  }
+  return values;
+}
+
+Expr* KeyConditions::at_value(Expr* predicate, const Expr* value, Arena* arena) const {
+  WorkMeter::steps(1);
+  if (is_one_of(predicate, {ExprKind::kAnd, ExprKind::kOr})) {
+    std::vector<Expr*> parts = predicate->children;
+    for (Expr*& part : parts) part = at_value(part, value, arena);
+    if (parts == predicate->children) return predicate;
+    if ((std::erase(parts, nullptr) > 0 && predicate->kind == ExprKind::kAnd) || parts.empty()) return nullptr;
+    return parts.size() == 1 ? parts[0] : make_expr(predicate->kind, parts, arena);
+  }
+  if (!mirrored(predicate->kind)) return predicate;
+  const auto are_tied = [&](const Expr* a, const Expr* b) {
+    return (is_property(a) && same_expression(b, value)) || (is_property(b) && same_expression(a, value));
+  };
+  const Expr *left = predicate->children[0], *right = predicate->children[1];
+  if (are_tied(left, right)) return is_one_of(predicate, {ExprKind::kLess, ExprKind::kGreater}) ? nullptr : predicate;
+  if (left->kind != ExprKind::kList && right->kind != ExprKind::kList) return predicate;
+  // Lists whose first items are equal compare as their further items do.
+  std::vector<Expr*> a = items_of(left, SIZE_MAX, arena), b = items_of(right, SIZE_MAX, arena);
+  if (a.size() < 2 || b.size() < 2 || !are_tied(a[0], b[0])) return predicate;
+  const auto tail = [&](const std::vector<Expr*>& items) {
+    return make_expr(ExprKind::kList, {items.begin() + 1, items.end()}, arena);
+  };
+  return make_expr(predicate->kind, {tail(a), tail(b)}, arena);
+}
+
+std::vector<Expr*> keyset_cursor(const std::vector<Expr*>& predicates, Slot entity, std::span<const std::string> keys,
+                                 bool upper, const std::function<bool(const Expr*)>& known, Arena* arena) {
+  const auto conditions_in = [&](const std::vector<Expr*>& list) {
+    std::vector<SeekCondition> conditions;
+    for (Expr* predicate : list) {
+      conditions.push_back({predicate});
+      for (const Expr* implied : implied_conditions(predicate, arena)) conditions.push_back({implied});
+    }
+    return conditions;
+  };
+  if (keys.size() < 2) return {};
+  const std::vector<SeekCondition> conditions = conditions_in(predicates);
+  const KeyConditions first(conditions, entity, keys[0], known);
+  for (Expr* value : first.bounds(upper)) {
+    std::vector<Expr*> among_ties;  // only the predicates that say more about the entities with this value
+    for (Expr* predicate : predicates) {
+      Expr* simpler = first.at_value(predicate, value, arena);
+      if (simpler != nullptr && simpler != predicate) among_ties.push_back(simpler);
+    }
+    std::vector<Expr*> cursor = keyset_cursor(among_ties, entity, keys.subspan(1), upper, known, arena);
+    if (cursor.empty()) {
+      cursor = KeyConditions(conditions_in(among_ties), entity, keys[1], known).bounds(upper);
+      if (cursor.empty()) continue;
+      cursor.resize(1);
+    }
+    cursor.insert(cursor.begin(), value);
+    return cursor;
+  }
+  return {};
+}
+
+std::vector<std::string> key_names_of(const graph::IndexDefinition& index, const graph::Catalog& catalog) {
+  std::vector<std::string> names;
+  names.reserve(index.keys.size());
+  for (const graph::PropertyKeyId key : index.keys) names.emplace_back(catalog.property_key_name(key));
+  return names;
 }
 
 void set_index(const graph::IndexDefinition& index, const graph::Catalog& catalog, PlanIndexSeek* seek) {

@@ -3,6 +3,7 @@
 // The conditions that predicates put on one property, in the forms that an index can seek.
 
 #include <functional>
+#include <span>
 #include <string>
 #include <vector>
 
@@ -36,6 +37,11 @@ class KeyConditions {
   const std::vector<SeekCondition>& used() const { return used_; }
   // Whether only an entity with the property can pass.
   bool demand_property() const;
+  // The values that the property may not exceed, or not fall below.
+  std::vector<Expr*> bounds(bool upper) const;
+  // The simpler predicate that is true if this one is, for entities whose property equals the value. Null: it is not
+  // true for any of them.
+  Expr* at_value(Expr* predicate, const Expr* value, Arena* arena) const;
 
  private:
   bool is_property(const Expr* e) const;
@@ -52,6 +58,13 @@ class KeyConditions {
   std::vector<SeekCondition> used_;
 };
 
+// The values of a keyset cursor on these keys of the entity: `$a` and `$b` for `n.a > $a OR (n.a = $a AND n.b > $b)`.
+// Whatever passes the predicates lies at or behind these values in the order of the keys; with `upper`, at or before
+// them. Empty: the predicates have no cursor of at least two keys.
+std::vector<Expr*> keyset_cursor(const std::vector<Expr*>& predicates, Slot entity, std::span<const std::string> keys,
+                                 bool upper, const std::function<bool(const Expr*)>& known, Arena* arena);
+
+std::vector<std::string> key_names_of(const graph::IndexDefinition& index, const graph::Catalog& catalog);
 // Copies the details of the index into the seek.
 void set_index(const graph::IndexDefinition& index, const graph::Catalog& catalog, PlanIndexSeek* seek);
 

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "base/work_meter.h"
 #include "cypher/plan/describe.h"
 #include "cypher/plan/expression_traits.h"
 #include "cypher/planner/join_order/cardinality_estimator.h"
@@ -77,6 +78,25 @@ double CardinalityEstimator::selectivity(const std::vector<Expr*>& predicates) c
     out *= variable == kNoSlot ? guessed : sample(variable, group).value_or(guessed);
   }
   return out;
+}
+
+double CardinalityEstimator::nodes_passing(const QueryGraph& g, Slot node, const SlotSet& bound) const {
+  WorkMeter::steps(g.predicates.size());
+  std::vector<Expr*> own;
+  for (const GraphPredicate& p : g.predicates) {
+    const auto is_known = [&](Slot slot) { return slot == node || bound.contains(slot); };
+    if (p.needs.contains(node) && std::ranges::all_of(p.needs, is_known)) own.push_back(p.expression);
+  }
+  const double nodes = nodes_with(labels_of(g, node));
+  double share = selectivity(own);
+  for (const Expr* e : own) {
+    if (e->kind != ExprKind::kEqual) continue;
+    // Until samples tell more, a property that is tested for equality is taken for a key. A sample that has hardly met
+    // the value gives only an upper bound.
+    if (!has_samples()) return std::min(nodes, 1.0);
+    if (share * kSampledEntities < 2) share = std::min(share, guess_equality(e));
+  }
+  return nodes * share;
 }
 
 std::optional<double> CardinalityEstimator::sampled_selectivity(const std::vector<Expr*>& predicates) const {

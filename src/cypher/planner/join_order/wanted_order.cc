@@ -5,6 +5,7 @@
 #include "cypher/functions/registry.h"
 #include "cypher/plan/graph_access.h"
 #include "cypher/plan/operator_traits.h"
+#include "cypher/planner/join_order/query_graph.h"
 #include "cypher/semantic/analyzer.h"
 
 namespace graft::cypher {
@@ -39,33 +40,16 @@ double rows_asked_for(std::span<Clause* const> clauses) {
   return 0;
 }
 
-KeyUse use_in(const Expr* e, Slot entity, std::string_view key, const SlotSet& holders) {
-  if (e == nullptr) return KeyUse::kNone;
-  WorkMeter::steps(1);
-  if (e->kind == ExprKind::kProperty && e->children[0]->kind == ExprKind::kVariable)
-    return e->children[0]->slot == entity && e->name == key ? KeyUse::kNamed : KeyUse::kNone;
-  const bool whole =
-      e->pattern != nullptr || e->query != nullptr || (e->kind == ExprKind::kVariable && holders.contains(e->slot));
-  KeyUse use = whole ? KeyUse::kPossible : KeyUse::kNone;
-  for (const Expr* child : e->children) use = std::max(use, use_in(child, entity, key, holders));
-  return use;
+bool is_limited_to_one_row(const PlanNode& n) {
+  const auto is_one = [](const Expr* count, const Expr* skip) {
+    return skip == nullptr && count->kind == ExprKind::kLiteral && expected_count(count) == 1;
+  };
+  if (n.op == PlanOp::kTop) return is_one(static_cast<const PlanSort&>(n).limit, static_cast<const PlanSort&>(n).skip);
+  return n.op == PlanOp::kLimit &&
+         is_one(static_cast<const PlanLimit&>(n).count, static_cast<const PlanLimit&>(n).skip);
 }
 
 }  // namespace
-
-KeyUse use_of_key(std::span<Clause* const> following, Slot entity, std::string_view key, const SlotSet& holders) {
-  KeyUse use = following.empty() ? KeyUse::kPossible : KeyUse::kNone;
-  for (const Clause* clause : following) {
-    const ProjectionClause* c = as_projection(clause);
-    if (c == nullptr && clause->kind != ClauseKind::kMatch) use = std::max(use, KeyUse::kPossible);
-    if (c == nullptr) continue;
-    for (const ProjectionItem& item : c->items) {
-      const bool only_keeps = c->kind == ClauseKind::kWith && holders.contains(item.slot);
-      if (!only_keeps) use = std::max(use, use_in(item.expression, entity, key, holders));
-    }
-  }
-  return use;
-}
 
 bool OrderKey::follow(const Expr& e) {
   const bool id = e.kind == ExprKind::kFunction && e.function != nullptr && e.function->name == "id";
@@ -74,6 +58,13 @@ bool OrderKey::follow(const Expr& e) {
   const Expr& variable = accesses ? *e.children[0] : e;
   slot = variable.slot;
   return variable.kind == ExprKind::kVariable;
+}
+
+Expr* expression_of(const OrderKey& key, Arena* arena) {
+  if (key.access == nullptr) return variable_of(key.slot, arena);
+  Expr* e = arena->make<Expr>(*key.access);
+  e->children = {variable_of(key.slot, arena)};
+  return e;
 }
 
 ServedOrder order_of_seek(const PlanIndexSeek& seek, std::span<const OrderKey> keys) {
@@ -168,6 +159,7 @@ double unsorted_page_rows(std::span<Clause* const> following, double outer) {
 bool has_at_most_one_row(const PlanNode* plan) {
   for (const PlanNode* n = plan; n != nullptr; n = n->left) {
     WorkMeter::steps(1);
+    if (is_limited_to_one_row(*n)) return true;
     switch (n->op) {
       case PlanOp::kArgument:
       case PlanOp::kNodeCountFromCountStore:

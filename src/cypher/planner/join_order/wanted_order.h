@@ -4,7 +4,6 @@
 
 #include <algorithm>
 #include <span>
-#include <string_view>
 #include <vector>
 
 #include "base/work_meter.h"
@@ -22,6 +21,7 @@ struct OrderKey {
   // Restates the key in terms of the expression that gives the slot its value. False: that is not possible.
   bool follow(const Expr& e);
 };
+Expr* expression_of(const OrderKey& key, Arena* arena);
 
 // Follows the keys through the items of a projection, and drops them from the first one that cannot be followed.
 template <class Item>
@@ -49,6 +49,7 @@ struct WantedOrder {
   double rows = 0;             // SKIP plus LIMIT; a guess if either is a parameter
   bool more_keys = false;
   bool grouped = false;  // an aggregation or DISTINCT precedes the sort
+  bool of_page = false;  // the order is not written (page_key.h), so the plan of the pattern has to sort if need be
 };
 WantedOrder order_wanted_by(std::span<Clause* const> following);
 
@@ -56,10 +57,9 @@ WantedOrder order_wanted_by(std::span<Clause* const> following);
 // that page. 0: no such page is taken. `outer` is the same number for the rows that the last clause returns.
 double unsorted_page_rows(std::span<Clause* const> following, double outer);
 
-// Whether later clauses can pass a property of an entity on to the next call of a loop. Without clauses, as before
-// a procedure, the use is not known. holders: the entity, and the paths and relationships that may lead to it.
-enum class KeyUse : uint8_t { kNone, kPossible, kNamed };
-KeyUse use_of_key(std::span<Clause* const> following, Slot entity, std::string_view key, const SlotSet& holders);
+// Makes the plan's leaf return its rows in the order of all the keys, if that order reaches the top of the plan
+// (rewrite/plan_order.cc). False: the rows have to be sorted.
+bool provide_order(PlanNode* top, const std::vector<OrderKey>& keys);
 
 // A seek keeps its index order only over an input of at most one row. A null plan stands for the argument row.
 bool has_at_most_one_row(const PlanNode* plan);

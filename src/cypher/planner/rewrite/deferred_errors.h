@@ -5,8 +5,8 @@
 // lets the row pass (Expr::defers_errors). If any predicate of the statement has failed in this way, a recheck at the
 // end of the clause evaluates the predicate again on the surviving rows.
 //
-// The key of a seek may have Expr::defers_errors too. If it fails, the seek returns all entities that it could have
-// found, and leaves the error to a filter above.
+// The key of a seek may have Expr::defers_errors too. If it fails, the seek gives up in favour of its fallback, or
+// else returns all entities that it could have found. A filter above then meets the error.
 //
 // A join that only counts matches has no rows to recheck. Instead of children, its recheck has a plan that lists the
 // matches.

@@ -64,14 +64,18 @@ class LookupPlanner {
 
   // `repeated` says that the plan may run many times. `predicates` are the filters that its rows pass next.
   void visit(PlanNode* top, bool repeated, std::vector<Expr*> predicates = {}) {
-    for (PlanNode* n = top; n != nullptr; n = n->left) {
+    const PlanNode* above = nullptr;
+    for (PlanNode* n = top; n != nullptr; above = n, n = n->left) {
       each_expression(*n, [&](const Expr* e) { visit_subqueries(e); });
       if (n->op == PlanOp::kFilter) {
         const std::vector<Expr*>& own = static_cast<const PlanFilter*>(n)->predicates;
         predicates.insert(predicates.end(), own.begin(), own.end());
         continue;
       }
-      if (!predicates.empty()) add_lookup(n, predicates, repeated);
+      // A lookup saves little if the filter keeps most rows, and would rule out a multiway join that only counts them.
+      const bool keeps_most =
+          n->op == PlanOp::kExpandAll && above != nullptr && few_ > 0 && 2 * above->estimated_rows > n->estimated_rows;
+      if (!predicates.empty() && !keeps_most) add_lookup(n, predicates, repeated);
       // The filter has to see the writes of the right side's later runs.
       if (n->op != PlanOp::kApply || has_side_effects(*n->right)) predicates.clear();
       if (n->right != nullptr) visit(n->right, repeated || !has_trait(*n, OperatorTraits::kIndependent), predicates);

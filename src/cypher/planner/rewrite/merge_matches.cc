@@ -52,12 +52,6 @@ const ProjectionClause* plain_with(const Clause* clause) {
   return plain && std::ranges::all_of(with->items, maps_row) && !has_volatile_call(clause) ? with : nullptr;
 }
 
-// Whether the expression is a variable, or a property such as `row.user.id`.
-bool is_property_chain(const Expr* e) {
-  while (e->kind == ExprKind::kProperty) e = e->children[0];
-  return e->kind == ExprKind::kVariable;
-}
-
 // The clauses that have been merged so far. The run must not be used after add() has refused a clause.
 class MatchRun {
  public:

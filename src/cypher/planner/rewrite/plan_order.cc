@@ -98,13 +98,6 @@ PlanNode* aggregation_below(const PlanSort& sort, std::vector<OrderKey>* keys) {
   return n;
 }
 
-Expr* expression_of(const OrderKey& key, Arena* arena) {
-  if (key.access == nullptr) return variable_of(key.slot, arena);
-  Expr* e = arena->make<Expr>(*key.access);
-  e->children = {variable_of(key.slot, arena)};
-  return e;
-}
-
 // Makes a Top of the Sort below a LIMIT that is computed, or stands in a later clause.
 void limit_sort_below(const PlanLimit& limit) {
   const auto is_constant = [](const Expr* e) {
@@ -126,6 +119,11 @@ void limit_sort_below(const PlanLimit& limit) {
 }
 
 }  // namespace
+
+bool provide_order(PlanNode* top, const std::vector<OrderKey>& keys) {
+  const OrderSource source = source_of_order(top, keys);
+  return source.served.keys == keys.size() && impose_order(source);
+}
 
 // Turns an OPTIONAL MATCH of one relationship into an optional expansion, so that no plan runs per row.
 void PlanRewriter::optional_expand(PlanLink* link) {

@@ -66,7 +66,7 @@ void PlanRewriter::group_join_input(PlanNode* aggregation) {
 
 void PlanRewriter::share_runs(PlanNode* apply) {
   const auto& plan = static_cast<const PlanApply&>(*apply);
-  const PlanNode& right = *plan.right;
+  const PlanNode& right = without_fallback(*plan.right);
   // Seeks and single expansions have their own ways to serve a batch.
   const bool one_step = right.left == nullptr || (right.left->op == PlanOp::kArgument &&
                                                   (right.op == PlanOp::kExpandAll || right.op == PlanOp::kExpandInto));

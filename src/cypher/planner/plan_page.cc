@@ -1,0 +1,109 @@
+// A MATCH before a LIMIT without ORDER BY. If its pattern has a page key (join_order/page_key.h), it is planned as if
+// the matches of each incoming row had an ORDER BY on that key. Where that order cannot be promised, or is not enough
+// for a loop, the statement gets a notification.
+
+#include <algorithm>
+#include <climits>
+
+#include "cypher/plan/describe.h"
+#include "cypher/planner/plan_builder.h"
+
+namespace graft::cypher {
+namespace {
+
+// The beginning of a pattern: these nodes and the first edges. Its edges and predicates keep their numbers.
+template <class Test>
+QueryGraph first_part_of(QueryGraph g, size_t edges, const Test& has_node) {
+  g.edges.resize(edges);
+  std::erase_if(g.nodes, [&](Slot node) { return !has_node(node); });
+  return g;
+}
+
+// Whether the operator may return several rows that all have the same values in these slots.
+bool may_repeat(const PlanNode* input, const SlotSet& slots) {
+  if (has_at_most_one_row(input)) return false;
+  const auto has_slots = [&](const PlanNode* n) { return std::ranges::includes(n->available, slots); };
+  for (const PlanNode* n = input; n != nullptr && has_slots(n); n = n->left) {
+    if (has_at_most_one_row(n)) return true;
+  }
+  return slots.empty();
+}
+
+}  // namespace
+
+void MatchBuilder::match_page(QueryGraph* g, const std::vector<Hint>* hints, const std::vector<PageKey>& keys,
+                              MatchDone* done, PlanStream* s) {
+  const PageKey& key = keys[0];
+  if (!hints->empty()) {
+    match_steps(g, hints, {}, done, s);
+    if (!provide_order(s->top, key.order)) advise_order(key, "A hint has chosen another plan");
+    return;
+  }
+  // A sort lists all paths. Paths that can multiply therefore have an order only if an earlier clause has the key.
+  int first_countless = INT_MAX, first_endless = INT_MAX;  // clauses
+  for (const GraphEdge& e : g->edges) {
+    if (!estimates_.may_have_countless_paths(*g, e)) continue;
+    first_countless = std::min(first_countless, e.clause);
+    if (!e.length.max) first_endless = std::min(first_endless, e.clause);
+  }
+  if (first_countless <= draft_.clause_of(key.order[0].slot)) {
+    advise_order(key, "The pattern may have too many paths to sort");
+    return match_steps(g, hints, {}, done, s);
+  }
+  filters(g, &done->predicates, s, false);
+  if (key.holder != kNoSlot) {
+    QueryGraph holder = first_part_of(*g, 0, [&](Slot node) { return node == key.holder; });
+    match_steps(&holder, nullptr, {}, done, s);
+  }
+  const WantedOrder wanted{.keys = key.order, .rows = builder_.page_rows(), .of_page = true};
+  const SlotSet arguments = slots_of(key.bound, s->bound);
+  // Rows with one bound share a page, so their matches are sorted together, unless the rows have an order of their own.
+  const bool shares_page = may_repeat(s->top, arguments);
+  const bool sorts_together = shares_page && !has_given_order(s->top) && first_endless == INT_MAX;
+  if (keys.size() > 1) advise_order(keys[1], "Another key with a lower bound is written first");
+  else if ((shares_page && !sorts_together) || may_repeat(builder_.rows_of_page_outside(), arguments))
+    advise_order(key, "The pattern may be matched for several rows, one after another");
+  if (sorts_together) return match_steps(g, nullptr, wanted, done, s);
+
+  const auto is_before_endless = [&](const GraphEdge& e) { return e.clause < first_endless; };
+  QueryGraph ordered =
+      first_part_of(*g, static_cast<size_t>(std::ranges::count_if(g->edges, is_before_endless)),
+                    [&](Slot node) { return s->bound.contains(node) || draft_.clause_of(node) < first_endless; });
+  PlanStream matches{.bound = s->bound, .runs = s->runs * std::max(1.0, s->rows), .outer = s->top ? s->top : s->outer};
+  match_steps(&ordered, nullptr, wanted, done, &matches);
+  apply(matches, matches.bound, s);
+  if (first_endless != INT_MAX) match_steps(g, nullptr, {}, done, s);
+}
+
+void MatchBuilder::put_in_order(const std::vector<OrderKey>& keys, PlanStream* s) {
+  if (provide_order(s->top, keys)) return;
+  const SlotSet bound = s->bound;
+  auto* projection = draft_.node<PlanProjection>();
+  auto* sort = draft_.node<PlanSort>(PlanOp::kSort);
+  for (const OrderKey& key : keys) {
+    const Slot slot = draft_.new_slot(SlotKind::kValue);
+    projection->items.push_back({slot, expression_of(key, draft_.arena())});
+    sort->keys.push_back({slot});
+    s->bound.insert(slot);
+  }
+  sort->on_demand = draft_.uses(Optimisation::kTopRows);
+  draft_.push(s, projection, s->rows);
+  draft_.push(s, sort, s->rows);
+  s->bound = bound;
+}
+
+void MatchBuilder::advise_order(const PageKey& key, const std::string& reason) {
+  std::string order;
+  for (const OrderKey& part : key.order) order += (order.empty() ? "" : ", ") + to_text(*part.access);
+  notifications_.push_back({.code = "Neo.ClientNotification.Statement.UnorderedPageWarning",
+                            .title = "The rows before a LIMIT may come in any order.",
+                            .description = reason + ", so the rows may not be in the order of `" + order +
+                                           "`. A loop that continues after the greatest value of each page can then "
+                                           "miss rows. For such a loop, add ORDER BY " +
+                                           order + " before the LIMIT.",
+                            .severity = "WARNING",
+                            .category = "GENERIC",
+                            .position = key.position});
+}
+
+}  // namespace graft::cypher
