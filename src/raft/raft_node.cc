@@ -239,6 +239,7 @@ void RaftNodeImpl::take_output(const graft_ready* handle, const graft_ready_summ
   out->role = role_of(summary.role);
   out->leader = summary.leader;
   if (summary.has_hard_state) out->hard_state = HardState{summary.term, summary.vote, summary.commit};
+  out->messages.reserve(summary.message_count);
   for (size_t i = 0; i < summary.message_count; ++i) {
     graft_out_message m;
     graft_ready_message(handle, i, &m);

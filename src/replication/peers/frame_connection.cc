@@ -47,7 +47,7 @@ size_t FrameConnection::unsent_bytes() const {
 
 void FrameConnection::set_handler(std::function<void(Frame)> on_frame, std::function<void(const Error&)> on_closed) {
   GRAFT_CHECK(raft_role_.is_current());
-  on_frame_ = std::move(on_frame);
+  on_frame_ = on_frame ? std::make_shared<const std::function<void(Frame)>>(std::move(on_frame)) : nullptr;
   on_closed_ = std::move(on_closed);
 }
 
@@ -84,7 +84,7 @@ void FrameConnection::on_data(std::string_view bytes) {
   const bool trusted = trusted_;
   received_bytes_ = true;
   reader_.feed(bytes);
-  std::vector<Frame> frames;
+  Frames frames;
   size_t frame_bytes = 0;
   std::optional<Error> problem;
   while (!problem) {
@@ -113,12 +113,12 @@ void FrameConnection::on_data(std::string_view bytes) {
   }
 }
 
-void FrameConnection::deliver(std::vector<Frame> frames, size_t bytes) {
+void FrameConnection::deliver(Frames frames, size_t bytes) {
   GRAFT_CHECK(raft_role_.is_current());
   for (Frame& frame : frames) {
     if (finished_ || !on_frame_) break;
-    auto on_frame = on_frame_;  // it may replace itself
-    on_frame(std::move(frame));
+    const auto on_frame = on_frame_;
+    (*on_frame)(std::move(frame));
   }
   if ((undelivered_bytes_ -= bytes) <= max_undelivered_bytes_ / 2 && reading_paused_.exchange(false)) {
     if (auto c = connection()) c->resume_reading();
@@ -126,7 +126,25 @@ void FrameConnection::deliver(std::vector<Frame> frames, size_t bytes) {
 }
 
 void FrameConnection::on_sent() {
-  if (const auto to = stream()) return to->on_sent();
+  std::shared_ptr<ClientStream> stream;
+  {
+    const MutexLock lock(mutex_);
+    if (stream_ == nullptr && !watches_queue_) return;
+    stream = stream_;
+  }
+  if (stream != nullptr) return stream->on_sent();
+  report_drained();
+}
+
+void FrameConnection::watch_queue(bool on) {
+  {
+    const MutexLock lock(mutex_);
+    watches_queue_ = on;
+  }
+  if (on && unsent_bytes() == 0) report_drained();  // on_sent() may have come just before
+}
+
+void FrameConnection::report_drained() {
   raft_role_.post([self = shared_from_this()] {
     if (!self->finished_ && self->drained_) std::function<void()>(self->drained_)();
   });

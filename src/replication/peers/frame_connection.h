@@ -5,7 +5,8 @@
 #include <memory>
 #include <span>
 #include <string>
-#include <vector>
+
+#include <absl/container/inlined_vector.h>
 
 #include "base/mutex.h"
 #include "env/member_transport.h"
@@ -34,9 +35,9 @@ class FrameConnection final : public FrameChannel,
   void send_compressed(FrameType type, std::string_view body, std::span<const std::string_view> parts);
   // Whether any bytes have arrived since the last call, even if they complete no frame.
   bool has_received_bytes() { return received_bytes_.exchange(false); }
-  void set_drained(std::function<void()> drained) {
-    drained_ = std::move(drained);
-  }  // raft role: the send queue is empty
+  // Raft role. `drained` is called whenever the send queue has become empty, but only while that queue is watched.
+  void set_drained(std::function<void()> drained) { drained_ = std::move(drained); }
+  void watch_queue(bool on);  // any role
   // Closes at once, from our side: no callback follows.
   void abort();
   // As if the other side had closed, with this reason.
@@ -52,10 +53,13 @@ class FrameConnection final : public FrameChannel,
   void close() override;
 
  private:
+  using Frames = absl::InlinedVector<Frame, 1>;
+
   void on_data(std::string_view bytes) override;
   void on_sent() override;
   void on_closed(const Error& reason) override;
-  void deliver(std::vector<Frame> frames, size_t bytes);
+  void deliver(Frames frames, size_t bytes);
+  void report_drained();
   void finish(const Error& reason);
   std::shared_ptr<env::MemberConnection> connection() const;
   std::shared_ptr<ClientStream> stream() const;
@@ -69,12 +73,13 @@ class FrameConnection final : public FrameChannel,
   mutable Mutex mutex_;
   std::shared_ptr<env::MemberConnection> connection_ ABSL_GUARDED_BY(mutex_);
   std::shared_ptr<ClientStream> stream_ ABSL_GUARDED_BY(mutex_);  // after hand_over
+  bool watches_queue_ ABSL_GUARDED_BY(mutex_) = false;
 
   FrameReader reader_;   // io role
   bool broken_ = false;  // io role
 
-  bool finished_ = false;  // raft role from here on
-  std::function<void(Frame)> on_frame_;
+  bool finished_ = false;                                       // raft role from here on
+  std::shared_ptr<const std::function<void(Frame)>> on_frame_;  // shared with a running call, which may replace it
   std::function<void(const Error&)> on_closed_;
   std::function<void()> drained_;
 };

@@ -141,8 +141,10 @@ void OutgoingPeer::welcome(const Frame& frame) {
       auto open = peer->shared_->open.find({peer->member_.id, peer->purpose_});
       // The queue may have filled again while this notice waited.
       if (open != peer->shared_->open.end() &&
-          open->second.connection->unsent_bytes() <= peer->shared_->options.congested_bytes)
+          open->second.connection->unsent_bytes() <= peer->shared_->options.congested_bytes) {
         was = std::exchange(open->second.congested, false);
+        open->second.connection->watch_queue(false);
+      }
     }
     if (was && peer->handler() != nullptr) peer->handler()->on_peer_congested(peer->member_.id, false);
   });

@@ -2,6 +2,8 @@
 
 #include <map>
 
+#include <absl/container/inlined_vector.h>
+
 #include "env/role_handle.h"
 #include "replication/peers/frame_compression.h"
 #include "replication/peers/frame_connection.h"
@@ -62,7 +64,7 @@ class PeerTransportImpl final : public PeerTransport {
   bool stopped() const { return shared_->handler == nullptr; }
   void schedule_pings();
   void ping_all();
-  void send_frame(FrameConnection& connection, const std::vector<std::string_view>& messages) const;
+  void send_frame(FrameConnection& connection, absl::Span<const std::string_view> messages) const;
 
   std::shared_ptr<void> life_;
   std::shared_ptr<PeerShared> shared_;
@@ -135,20 +137,21 @@ void PeerTransportImpl::set_peers(const std::vector<Member>& members) {
 }
 
 void PeerTransportImpl::send(const std::vector<raft::OutgoingMessage>& messages) {
-  std::map<std::pair<raft::MemberId, Purpose>, std::vector<std::string_view>> by_connection;
   MutexLock lock(shared_->mutex);
-  for (const raft::OutgoingMessage& m : messages) {
-    bool urgent = m.urgent && shared_->open.count({m.to, Purpose::kUrgent}) != 0;
-    by_connection[{m.to, urgent ? Purpose::kUrgent : Purpose::kRaft}].push_back(m.bytes);
-  }
-  for (const auto& [key, bytes] : by_connection) {
-    auto open = shared_->open.find(key);
-    if (open == shared_->open.end()) continue;
-    FrameConnection& connection = *open->second.connection;
+  absl::InlinedVector<std::string_view, 4> bytes;
+  for (auto& [key, open] : shared_->open) {
+    const bool has_urgent = shared_->open.contains({key.first, Purpose::kUrgent});
+    bytes.clear();
+    for (const raft::OutgoingMessage& m : messages) {
+      if (key == std::pair(m.to, m.urgent && has_urgent ? Purpose::kUrgent : Purpose::kRaft)) bytes.push_back(m.bytes);
+    }
+    if (bytes.empty()) continue;
+    FrameConnection& connection = *open.connection;
     size_t unsent = connection.unsent_bytes();
     if (unsent <= shared_->options.max_queued_bytes) send_frame(connection, bytes);
-    if (key.second == Purpose::kRaft && unsent > shared_->options.congested_bytes && !open->second.congested) {
-      open->second.congested = true;
+    if (key.second == Purpose::kRaft && unsent > shared_->options.congested_bytes && !open.congested) {
+      open.congested = true;
+      connection.watch_queue(true);
       // The queue may have become empty by then, and the handler knows.
       role_.post([shared = shared_, to = key.first] {
         if (shared->handler != nullptr && shared->is_congested(to)) shared->handler->on_peer_congested(to, true);
@@ -157,7 +160,7 @@ void PeerTransportImpl::send(const std::vector<raft::OutgoingMessage>& messages)
   }
 }
 
-void PeerTransportImpl::send_frame(FrameConnection& connection, const std::vector<std::string_view>& messages) const {
+void PeerTransportImpl::send_frame(FrameConnection& connection, absl::Span<const std::string_view> messages) const {
   const std::string body = encode_raft_frame(shared_->applied, messages);
   const auto& find_parts = shared_->options.compressible_parts;
   if (body.size() < kMinCompressedBytes || !connection.compresses() || !find_parts)

@@ -178,8 +178,12 @@ std::string prove_secret(std::string_view secret, std::string_view from, std::st
   return env::keyed_hash(secret, text);
 }
 
-std::string encode_raft_frame(raft::LogIndex applied, const std::vector<std::string_view>& messages) {
+std::string encode_raft_frame(raft::LogIndex applied, absl::Span<const std::string_view> messages) {
+  constexpr size_t kMostBytesOfNumber = 10;
+  size_t bytes = 2 * kMostBytesOfNumber;
+  for (const std::string_view message : messages) bytes += kMostBytesOfNumber + message.size();
   std::string out;
+  out.reserve(bytes);
   ByteWriter writer(&out);
   writer.u64(applied);
   writer.varint(messages.size());

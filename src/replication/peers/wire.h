@@ -10,6 +10,8 @@
 #include <string_view>
 #include <vector>
 
+#include <absl/types/span.h>
+
 #include "base/result.h"
 #include "raft/raft_node.h"
 #include "replication/members/format.h"
@@ -117,7 +119,7 @@ struct RaftFrame {
   raft::LogIndex applied = 0;  // the sender's: flow control
   std::vector<std::string> messages;
 };
-std::string encode_raft_frame(raft::LogIndex applied, const std::vector<std::string_view>& messages);
+std::string encode_raft_frame(raft::LogIndex applied, absl::Span<const std::string_view> messages);
 // Views of the messages inside a body that encode_raft_frame has made.
 std::vector<std::string_view> messages_in_raft_frame(std::string_view body);
 Result<RaftFrame> decode_raft_frame(std::string_view body);

@@ -47,6 +47,7 @@ BoltChannel::Input BoltChannel::feed(std::string_view bytes) {
 
 BoltChannel::Input BoltChannel::feed_messages(std::string_view bytes) {
   std::vector<std::string> messages;
+  messages.reserve(4);  // drivers send up to BEGIN, RUN and PULL at once
   const Status status = reader_.feed(bytes, &messages);
   for (std::string& message : messages) {
     if (is_reset(message)) ++resets_waiting_;
@@ -92,7 +93,9 @@ void BoltChannel::filter_records() {
 
 template <class Append>
 void BoltChannel::reply(Append append) {
+  constexpr size_t kUsualReplyBytes = 256;  // of the replies to a statement and its first PULL
   filter_records();
+  if (out_.empty()) out_.reserve(kUsualReplyBytes);
   append();
   if (filter_ != nullptr) filter_->filter_reply(&out_, filtered_bytes_);
   filtered_bytes_ = out_.size();

@@ -1,7 +1,9 @@
 #include "server/bolt/messages.h"
 
 #include <algorithm>
+#include <span>
 
+#include <absl/container/inlined_vector.h>
 #include <fmt/format.h>
 
 #include "base/check.h"
@@ -179,7 +181,7 @@ TransactionExtra transaction_extra(Fields& fields, BoltVersion version) {
   return extra;
 }
 
-Result<Request> run(const graph::List& f, BoltVersion version) {
+Result<Request> run(std::span<const Value> f, BoltVersion version) {
   if (f[0].type() != ValueType::kString) return invalid("In RUN, the query must be text.");
   if (f[1].type() != ValueType::kMap) return invalid("In RUN, the parameters must be a map.");
   Fields fields("RUN", f[2]);
@@ -209,7 +211,7 @@ Result<Request> fetch(bool discard, const Value& extra) {
 }
 
 // ROUTE {routing} [bookmarks] {db, imp_user}; in 4.3 the last is db alone.
-Result<Request> route(const graph::List& f, BoltVersion version) {
+Result<Request> route(std::span<const Value> f, BoltVersion version) {
   const Value last = version == BoltVersion{4, 3} ? Value::map({{"db", f[2]}}) : f[2];
   if (f[0].type() != ValueType::kMap || f[1].type() != ValueType::kList || last.type() != ValueType::kMap) {
     return invalid("ROUTE takes a map, a list and a map.");
@@ -250,7 +252,7 @@ const MessageShape* shape_of(uint8_t tag, BoltVersion version) {
   return nullptr;
 }
 
-Result<Request> build(uint8_t tag, const graph::List& f, BoltVersion version) {
+Result<Request> build(uint8_t tag, std::span<const Value> f, BoltVersion version) {
   switch (tag) {
     case kHello: return hello(f[0], version);
     case kLogon: {
@@ -303,8 +305,7 @@ Result<Request> decode_request(std::string_view message, BoltVersion version) {
     return invalid(fmt::format("{} takes {} fields, not {}.", shape->name, shape->fields, head.size));
   }
   DecodeLimits limits;
-  graph::List fields;
-  fields.reserve(head.size);
+  absl::InlinedVector<Value, 3> fields;
   for (uint32_t i = 0; i < head.size; ++i) {
     // Options are kept for a whole transaction, outside its memory limit.
     constexpr size_t kMaxOptionBytes = 1 << 20;

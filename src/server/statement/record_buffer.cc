@@ -70,7 +70,7 @@ Status RecordBuffer::charge_or_spill(const StatementSetting& setting, uint64_t t
       spilled_ = std::make_unique<Spilled>(*setting.services->spill, setting.spill_owner(transaction));
     std::string block;
     for (ByteWriter out(&block); rows() != 0 && block.size() < kSpilledBlockBytes; take(1, SIZE_MAX, nullptr))
-      out.bytes(messages().substr(0, ends_.front() - begin_));
+      out.bytes(messages().substr(0, ends_[first_row_] - begin_));
     GRAFT_TRY(spilled_->file.append(block));
     spilled_->blocks.push_back(block.size());
   }
@@ -94,18 +94,17 @@ Status RecordBuffer::load_spilled_rows() {
 size_t RecordBuffer::take(size_t max_rows, size_t max_bytes, std::string* out) {
   size_t taken = 0;
   size_t end = begin_;
-  while (taken < max_rows && !ends_.empty() && end - begin_ < max_bytes) {
-    end = ends_.front();
-    ends_.pop_front();
+  while (taken < max_rows && rows() > 0 && end - begin_ < max_bytes) {
+    end = ends_[first_row_++];
     ++taken;
   }
   if (out != nullptr) {
-    const bool is_one_long_row = taken == 1 && begin_ == 0 && ends_.empty() && end > max_bytes;
+    const bool is_one_long_row = taken == 1 && begin_ == 0 && rows() == 0 && end > max_bytes;
     if (is_one_long_row && out->empty()) out->swap(bytes_);
     else out->append(bytes_, begin_, end - begin_);
   }
   begin_ = end;
-  if (ends_.empty()) clear_memory();
+  if (rows() == 0) clear_memory();
   return taken;
 }
 
@@ -118,7 +117,7 @@ void RecordBuffer::clear_memory() {
   std::string().swap(bytes_);  // an assignment would keep the memory
   share_.force(0);
   ends_.clear();
-  begin_ = 0;
+  begin_ = first_row_ = 0;
 }
 
 }  // namespace graft::server

@@ -6,6 +6,8 @@
 #include <string>
 #include <string_view>
 
+#include <absl/container/inlined_vector.h>
+
 #include "base/checksum.h"
 #include "cypher/query.h"
 #include "cypher/runtime/spill_space.h"
@@ -44,7 +46,7 @@ class RecordBuffer {
   Status load_spilled_rows();  // the next few
 
   // These concern only the rows in memory.
-  size_t rows() const { return ends_.size(); }
+  size_t rows() const { return ends_.size() - first_row_; }
   size_t bytes() const { return bytes_.size() - begin_; }
   std::string_view messages() const { return std::string_view(bytes_).substr(begin_); }
   // Moves up to max_rows rows, and not much more than max_bytes, to *out (null: drops them); returns how many.
@@ -62,8 +64,9 @@ class RecordBuffer {
 
   std::unique_ptr<Spilled> spilled_;
   std::string bytes_;
-  size_t begin_ = 0;         // earlier bytes have been consumed
-  std::deque<size_t> ends_;  // of each row left, in bytes_
+  size_t begin_ = 0;                     // earlier bytes have been consumed
+  absl::InlinedVector<size_t, 2> ends_;  // of each row in bytes_
+  size_t first_row_ = 0;                 // in ends_: earlier rows have been consumed
   cypher::MemoryShare share_;
 };
 
