@@ -5,6 +5,7 @@
 #include "replication/commit/client_work.h"
 #include "replication/commit/commit_errors.h"
 #include "replication/commit/large_commit.h"
+#include "replication/commit/rerun_policy.h"
 #include "replication/commit/stepped/graph_rewrite.h"
 #include "replication/commit/stepped/shadow_commit.h"
 #include "replication/commit/write_limits.h"
@@ -67,23 +68,19 @@ class ClientWork::RoutedWrite : public std::enable_shared_from_this<RoutedWrite>
   // write: null for a transaction that cannot be repeated.
   RoutedWrite(ClientWork& work, graph::DatabaseNo database, std::optional<uint64_t> undrops,
               std::shared_ptr<ClientWrite> write, CommitCallback done)
-      : work_(work), database_(database), undrops_(undrops), write_(std::move(write)), done_(std::move(done)) {
-    progress_.repeatable = write_ != nullptr;
-  }
+      : work_(work), database_(database), undrops_(undrops), write_(std::move(write)), done_(std::move(done)) {}
   // A member that stops or heals drops its calls to other members.
   ~RoutedWrite() {
     if (is_prefetching_) done_(leadership_lost_in_transaction());
   }
 
-  void start() {
-    progress_.skipped_lane = expects_faults_ && !write_->is_administrative();
-    run(progress_.skipped_lane ? WriteRoute::kWorker : WriteRoute::kLane);
-  }
+  void start() { run(expects_faults_ && !write_->is_administrative() ? WriteRoute::kWorker : WriteRoute::kLane); }
 
   // `route` is kLane or kWorker.
   void run(WriteRoute route) {
     enter(route);
     if (route == WriteRoute::kWorker) return run_on_worker();
+    progress_.has_one_run = false;
     auto job = std::make_shared<RunJob>(
         write_, work_.limits_.large_bytes, [self = shared_from_this()] { self->run(WriteRoute::kWorker); }, on_end());
     job->reservation = reservation_;
@@ -105,6 +102,8 @@ class ClientWork::RoutedWrite : public std::enable_shared_from_this<RoutedWrite>
   }
 
  private:
+  using Remedy = RerunPolicy::Remedy;
+
   void run_triggers(std::unique_ptr<ForkTransaction> fork) {
     const auto ran =
         work_.hook_->before_commit(fork->graph(), ClientWrite::Budget::kWorker, fork->author, fork->requester);
@@ -131,7 +130,7 @@ class ClientWork::RoutedWrite : public std::enable_shared_from_this<RoutedWrite>
     progress_.replay_cost = fork->graph().replay_cost();
     progress_.writes_records = fork->graph().write_set().has_written_system_records();
     progress_.huge = fork->graph().is_huge();
-    enter(*next());
+    enter(next());
     // Only a replay on the lane adds to the newest numbers, and its new index entries would pass the reservations. Any
     // other commit holds its counters, and corrects them by a refresh.
     if (progress_.route != WriteRoute::kFork || fork->graph().has_indexed_counter())
@@ -166,7 +165,7 @@ class ClientWork::RoutedWrite : public std::enable_shared_from_this<RoutedWrite>
         database_, change_set_, [interruption] { return interruption().has_value(); }, fetched);
   }
 
-  std::optional<WriteRoute> next() const {
+  WriteRoute next() const {
     return next_route(progress_, work_.limits_.large_bytes, work_.board_.format() >= kFormatWithParts);
   }
 
@@ -197,8 +196,7 @@ class ClientWork::RoutedWrite : public std::enable_shared_from_this<RoutedWrite>
         self->work_.worker_.post([self] { self->claim(); });
       });
     }
-    if (claim == Claim::kStale)
-      return refreshes_++ < kMaxWorkerRuns && fork_->can_be_refreshed() ? refresh() : repeat();
+    if (claim == Claim::kStale) return remedy(fork_->can_be_refreshed()) == Remedy::kRefresh ? refresh() : drop_fork();
     std::unique_ptr<ForkTransaction> fork = std::move(fork_);
     std::string change_set = std::move(change_set_);
     if (progress_.route == WriteRoute::kShadow)
@@ -206,8 +204,8 @@ class ClientWork::RoutedWrite : public std::enable_shared_from_this<RoutedWrite>
     if (progress_.route == WriteRoute::kParts) return commit_in_parts(std::move(fork), std::move(change_set));
     // The head already contains the conflicting write, so a rerun on the lane need not wait for that write's commit.
     auto on_conflict = [self = shared_from_this()](Error why) {
-      if (self->next() != WriteRoute::kLane) return Status(std::move(why));
-      return self->reroute(why);
+      if (self->next() != WriteRoute::kLane || self->remedy() != Remedy::kRepeat) return Status(std::move(why));
+      return self->repeat(why);
     };
     auto job = std::make_shared<CommitJob>(std::move(fork), std::move(change_set), work_.routes_,
                                            std::move(on_conflict), on_end());
@@ -215,23 +213,29 @@ class ClientWork::RoutedWrite : public std::enable_shared_from_this<RoutedWrite>
     work_.lane_.submit(std::move(job));
   }
 
+  Remedy remedy(bool can_refresh = false) const {
+    return reruns_.choose({.can_refresh = can_refresh, .can_repeat = write_ != nullptr});
+  }
+
   // Only the triggers or the deferred checks have read stale data, so only those run again.
   void refresh() {
     work_.renew(*fork_, [self = shared_from_this()](Result<std::unique_ptr<ForkTransaction>> renewed) {
       if (!renewed.ok()) return self->finish(renewed.error());
       self->work_.worker_.post([self, fork = std::move(renewed).value()]() mutable {
-        if (!fork->refresh(*self->fork_)) return self->repeat();
+        if (!fork->refresh(*self->fork_)) return self->drop_fork();
+        self->reruns_.count_rerun();
         self->fork_ = nullptr;
         self->commit(std::move(fork));
       });
     });
   }
 
-  void repeat() {
+  // The fork has read stale data, and is not refreshed.
+  void drop_fork() {
     GRAFT_CHECK(fork_ != nullptr);
     fork_ = nullptr;
     std::string().swap(change_set_);
-    if (const Status rerouted = reroute(conflict_error()); !rerouted.ok()) fail_when_visible(rerouted.error());
+    if (const Status repeated = repeat(conflict_error()); !repeated.ok()) fail_when_visible(repeated.error());
   }
 
   // Delays the error until the conflicting write is applied, so that the client's retry sees that write.
@@ -243,12 +247,14 @@ class ClientWork::RoutedWrite : public std::enable_shared_from_this<RoutedWrite>
         [self = shared_from_this(), error](const Result<raft::LogIndex>&) { self->finish(error); }));
   }
 
-  // Takes the next route after a conflict, or returns the client's error.
-  Status reroute(const Error& why) {
-    const std::optional<WriteRoute> route = next();
-    if (!route) return progress_.repeatable ? kept_conflicting(why.message) : why;
+  // Runs the write again on the next route after a conflict, or returns the client's error.
+  Status repeat(const Error& why) {
+    if (remedy() == Remedy::kGiveUp) return reruns_.is_exhausted() ? kept_conflicting(why.message) : why;
+    reruns_.count_rerun();
+    const WriteRoute route = next();
     if (route == WriteRoute::kLane) first_conflict_ = why;
-    run(*route);
+    progress_.has_one_run = false;
+    run(route);
     return {};
   }
 
@@ -256,7 +262,6 @@ class ClientWork::RoutedWrite : public std::enable_shared_from_this<RoutedWrite>
   // this member has applied, and a statement that ends up writing nothing must not return stale data.
   void run_on_worker() {
     GRAFT_CHECK(write_ != nullptr && fork_ == nullptr);
-    ++progress_.worker_runs;
     auto ready = [self = shared_from_this()](const Status& status) {
       if (!status.ok()) return self->finish(status.error());
       const env::RoleHandle& worker = self->work_.worker_;
@@ -300,7 +305,7 @@ class ClientWork::RoutedWrite : public std::enable_shared_from_this<RoutedWrite>
     // Report the original conflict, because the error of a rerun with different results does not name the cause.
     if (progress_.route == WriteRoute::kLane) return finish(first_conflict_.value_or(error));
     reservation_->lose();
-    if (const Status rerouted = reroute(error); !rerouted.ok()) finish(rerouted.error());
+    if (const Status repeated = repeat(error); !repeated.ok()) finish(repeated.error());
   }
 
   void committed(raft::LogIndex index, const graph::WriteCounters& counters) {
@@ -330,8 +335,8 @@ class ClientWork::RoutedWrite : public std::enable_shared_from_this<RoutedWrite>
   const CommitCallback done_;
   const bool expects_faults_ = work_.prefetch_.expects_faults(database_);
   bool is_prefetching_ = false, has_prefetched_ = false;
-  int refreshes_ = 0;
-  WriteProgress progress_;
+  RerunPolicy reruns_;
+  WriteProgress progress_{.has_one_run = true};
   std::optional<Error> first_conflict_;
   Requester::Interruption interruption_;  // only without write_
   FateCallback pipeline_;                 // see ForkTransaction

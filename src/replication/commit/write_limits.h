@@ -59,12 +59,12 @@ struct ColdWriteLimits {
 
 // ---- on a worker
 
-// The most attempts of one write. The sixth attempt at the latest reserves the whole database, and can conflict only
-// with commits that ignore reservations, or after an idle timeout.
-inline constexpr int kMaxWorkerRuns = 8;
+// The most reruns of one statement or commit after conflicts. The fifth rerun at the latest reserves the whole
+// database, and can conflict only with commits that ignore reservations, or after an idle timeout.
+inline constexpr int kMaxReruns = 8;
 // A small write is cheap to repeat, so it loses this often before its reservation is widened to unrelated data.
 inline constexpr int kExactRerunsOfSmallWrite = 3;
-static_assert(kExactRerunsOfSmallWrite + 3 < kMaxWorkerRuns);
+static_assert(kExactRerunsOfSmallWrite + 2 < kMaxReruns);
 inline constexpr size_t kTermsOfCostlyRun = 1000;  // a write that reads and writes fewer terms counts as small
 
 // A transaction validates so many statements against each recent commit, and later ones against their union.

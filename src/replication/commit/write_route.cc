@@ -2,29 +2,20 @@
 
 #include <string>
 
+#include "base/check.h"
 #include "env/trace.h"
 #include "replication/commit/write_limits.h"
 
 namespace graft::replication {
 
-std::optional<WriteRoute> next_route(const WriteProgress& write, uint64_t large_bytes, bool has_parts) {
+WriteRoute next_route(const WriteProgress& write, uint64_t large_bytes, bool has_parts) {
+  using enum WriteRoute;
+  GRAFT_CHECK(write.route <= kShadow);  // the other values are not states
+  if (write.route == kFork && (write.has_one_run || write.writes_records)) return kLane;
+  if (write.route != kWorker) return kWorker;
+  if (write.huge) return kShadow;
   const bool fits_an_entry = write.change_bytes <= large_bytes;
-  const bool is_first_run = write.worker_runs == (write.skipped_lane ? 1 : 0);
-  switch (write.route) {
-    case WriteRoute::kLane: return WriteRoute::kWorker;
-    case WriteRoute::kWorker:
-      if (write.huge) return WriteRoute::kShadow;
-      return !has_parts || (fits_an_entry && write.replay_cost <= kMaxReplayCost) ? WriteRoute::kFork
-                                                                                  : WriteRoute::kParts;
-    case WriteRoute::kFork:
-    case WriteRoute::kParts:
-    case WriteRoute::kShadow:
-      if (!write.repeatable) return std::nullopt;
-      if (write.worker_runs >= kMaxWorkerRuns) return std::nullopt;
-      return write.route == WriteRoute::kFork && (is_first_run || write.writes_records) ? WriteRoute::kLane
-                                                                                        : WriteRoute::kWorker;
-    default: return std::nullopt;
-  }
+  return !has_parts || (fits_an_entry && write.replay_cost <= kMaxReplayCost) ? kFork : kParts;
 }
 
 RouteCounters::RouteCounters(prometheus::Registry& registry) {

@@ -19,7 +19,6 @@
 
 #include <array>
 #include <cstdint>
-#include <optional>
 #include <string_view>
 
 #include <prometheus/counter.h>
@@ -51,9 +50,7 @@ static_assert(kWriteRouteNames.size() == static_cast<size_t>(WriteRoute::kPartsR
 
 struct WriteProgress {
   WriteRoute route = WriteRoute::kLane;
-  bool repeatable = true;     // false: a transaction whose statements were not kept
-  int worker_runs = 0;        // excludes the first run of an explicit transaction, which the client drove
-  bool skipped_lane = false;  // the first run was on a worker only because it might wait for the disk
+  bool has_one_run = false;  // the write has run only once, and not on the lane
   // The remaining fields describe the last run on a worker.
   uint64_t change_bytes = 0;
   graph::ReplayCost replay_cost{0};
@@ -61,9 +58,9 @@ struct WriteProgress {
   bool huge = false;
 };
 
-// Returns the next state after a run on a worker, or after the current route has failed. nullopt means that the client
-// gets the conflict error. `has_parts` says whether the cluster's format supports commits in parts.
-std::optional<WriteRoute> next_route(const WriteProgress& write, uint64_t large_bytes, bool has_parts);
+// Returns the next state after a run on a worker, or after the current route has failed. RerunPolicy decides whether a
+// write runs again at all after a conflict. `has_parts` says whether the cluster's format supports commits in parts.
+WriteRoute next_route(const WriteProgress& write, uint64_t large_bytes, bool has_parts);
 
 // Routes other than kLane are logged at debug level under this component, so the simulator can count across crashes.
 inline constexpr std::string_view kRouteComponent = "route";

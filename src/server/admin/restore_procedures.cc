@@ -54,7 +54,7 @@ void continue_restore(const StatementSetting& setting, const cypher::ServerCall&
     return done(Error{ErrorCode::kForbidden, cypher::kRestoreForbidden});
   if (call.arguments[1].type() != graph::ValueType::kBytes)
     return done(Error{ErrorCode::kArgument, "changes must be a byte array."});
-  setting.services->replica.autocommit(std::make_shared<RestoreStep>(call.arguments, author_of(setting, Statement())),
+  setting.services->replica.autocommit(std::make_shared<RestoreStep>(call.arguments, author_of(setting, {})),
                                        [done](const Result<replication::CommitOutcome>& outcome) {
                                          outcome.ok() ? done(ServerCallHandler::Rows()) : done(outcome.error());
                                        });

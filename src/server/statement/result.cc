@@ -3,7 +3,7 @@
 #include <algorithm>
 
 #include "graph/read/lost_pin.h"
-#include "server/statement/statement_runner.h"
+#include "server/statement/row_sink.h"
 
 namespace graft::server {
 namespace {
@@ -11,6 +11,18 @@ namespace {
 constexpr size_t kRowsPerBatch = 1024;
 
 }  // namespace
+
+StatementResult::StatementResult(StatementSetting setting, Prepared prepared, const Statement& statement, Run run,
+                                 RecordBuffer rows)
+    : setting_(std::move(setting)),
+      prepared_(std::move(prepared)),
+      view_(std::move(run.view)),
+      batches_(std::move(run.batches)),
+      execution_(std::move(run.execution)),
+      canceller_(statement.canceller),
+      sources_(statement.sources),
+      rows_(std::move(rows)),
+      transaction_number_(statement.transaction_number) {}
 
 uint64_t StatementResult::memory_bytes() const {
   return rows_.bytes() + prepared_->memory_bytes() + (execution_ == nullptr ? 0 : execution_->memory_bytes()) +
@@ -85,7 +97,7 @@ Status StatementResult::produce_batch(size_t max_rows) {
       return Status();
     });
   };
-  const Result<bool> ended = StatementRunner::step(*execution_, *prepared_, max_rows, buffer, &plan_);
+  const Result<bool> ended = pass_rows(*execution_, *prepared_, max_rows, buffer, &plan_);
   if (view_->pin_cancelled())
     return graph::lost_pin(*view_);  // damaged pages read as absent, which may cause any error
   if (!ended.ok()) return ended.error();

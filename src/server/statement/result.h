@@ -34,6 +34,15 @@ Error answer_not_kept();
 // Used by one thread at a time: a worker while it runs, otherwise the io role.
 class StatementResult {
  public:
+  // A statement that has been started. The execution points into the other two.
+  struct Run {
+    std::shared_ptr<const graph::GraphView> view;
+    std::unique_ptr<cypher::BatchTransactions> batches;  // null without CALL { } IN TRANSACTIONS
+    std::shared_ptr<cypher::Execution> execution = nullptr;
+  };
+  // A result that produces the rows of that run, into the empty buffer `rows`.
+  StatementResult(StatementSetting setting, Prepared prepared, const Statement& statement, Run run, RecordBuffer rows);
+  // A result without a run of its own: call explain(), adopt() or repeat() next.
   StatementResult(StatementSetting setting, Prepared prepared, std::shared_ptr<Canceller> canceller)
       : setting_(std::move(setting)),
         prepared_(std::move(prepared)),
@@ -98,7 +107,6 @@ class StatementResult {
   const std::shared_ptr<Canceller>& canceller() const { return canceller_; }
 
  private:
-  friend class StatementRunner;
   Status produce_batch(size_t max_rows);
   Status abandon_on_error(Status status);
 

@@ -56,8 +56,8 @@ env::Duration retention_start(const env::Clock& clock, const replication::Replic
   return std::max(clock.wall(), replica.cluster_time().value_or(env::Duration(0)));
 }
 
-replication::Author author_of(const StatementSetting& setting, const Statement& statement) {
-  const std::shared_ptr<RunningTransaction> entry = statement.entry.lock();
+replication::Author author_of(const StatementSetting& setting, const std::weak_ptr<RunningTransaction>& registered) {
+  const std::shared_ptr<RunningTransaction> entry = registered.lock();
   return std::make_shared<const graph::CommitAuthor>(
       entry != nullptr ? entry->author()
                        : graph::CommitAuthor{.user = setting.user, .impersonator = setting.impersonator});

@@ -187,7 +187,7 @@ struct Statement {
 
 env::Duration retention_start(const env::Clock& clock, const replication::Replica& replica);  // see ServerInformation
 
-replication::Author author_of(const StatementSetting& setting, const Statement& statement);
+replication::Author author_of(const StatementSetting& setting, const std::weak_ptr<RunningTransaction>& registered);
 
 // A client's time limit or the server's, whichever is shorter, and the error that tells them apart.
 struct TimeLimit {

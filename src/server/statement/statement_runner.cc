@@ -125,20 +125,6 @@ std::shared_ptr<cypher::Execution> StatementRunner::start(const graph::GraphView
   return execution;
 }
 
-Result<bool> StatementRunner::step(cypher::Execution& execution, const cypher::PreparedQuery& query, size_t max_rows,
-                                   RowSink sink, std::optional<cypher::PlanDescription>* profile) {
-  bool ended = false;
-  GRAFT_TRY_ASSIGN(cypher::RowBatch batch, execution.next(max_rows, &ended));
-  GRAFT_TRY(sink(execution, batch, ended));
-  if (ended && query.mode() != cypher::QueryMode::kProfile) return true;
-  GRAFT_TRY(execution.run_within([&] {
-    if (ended) *profile = execution.profile();
-    batch = {};  // the rows count as the statement's memory until they are freed within the statement
-    return Status();
-  }));
-  return ended;
-}
-
 // A backup reads whole pages and log entries, and has to work however little memory queries may use.
 bool StatementRunner::serves_backup() const {
   return prepared_->is_server_call() && prepared_->effects().has(cypher::Effect::kTransfersPages);
@@ -146,24 +132,21 @@ bool StatementRunner::serves_backup() const {
 
 std::shared_ptr<StatementResult> StatementRunner::open(PastVersions::View view, graph::GraphTransaction* transaction,
                                                        RunOn role, std::unique_ptr<cypher::BatchTransactions> batches) {
-  auto result = std::make_shared<StatementResult>(setting_, prepared_, statement_.canceller);
   const env::Duration time = role == RunOn::kIo        ? kTimeOnIo
                              : role == RunOn::kControl ? kTimeOnControl
                                                        : env::Duration(0);
   cypher::ExecutionOptions options = execution_options(setting_, statement_, *view, transaction, time);
   options.brief = role == RunOn::kIo;
   options.batches = batches.get();
-  if (transaction == nullptr && serves_backup()) {
+  const bool is_charged = transaction != nullptr || !serves_backup();
+  if (!is_charged) {
     options.memory_budget_bytes = std::max(options.memory_budget_bytes, kBytesForBackup);
     options.memory_pool = nullptr;
-    result->rows_ = RecordBuffer();
   }
-  result->sources_ = statement_.sources;
-  result->transaction_number_ = statement_.transaction_number;
-  result->batches_ = std::move(batches);
-  result->view_ = std::move(view);
-  result->execution_ = start(*result->view_, transaction, std::move(options));
-  return result;
+  StatementResult::Run run{.view = std::move(view), .batches = std::move(batches)};
+  run.execution = start(*run.view, transaction, std::move(options));
+  return std::make_shared<StatementResult>(setting_, prepared_, statement_, std::move(run),
+                                           is_charged ? RecordBuffer(setting_.new_share()) : RecordBuffer());
 }
 
 bool StatementRunner::may_run_on_io(bool writes, env::Duration now) const {
@@ -253,7 +236,7 @@ Result<StatementRunner::Outcome> StatementRunner::execute(graph::GraphTransactio
     statement_.canceller->detach();
   };
   Result<bool> ended = false;
-  while (ended.ok() && !*ended) ended = step(*execution, *prepared_, kRowsPerStep, sink, &profile_);
+  while (ended.ok() && !*ended) ended = pass_rows(*execution, *prepared_, kRowsPerStep, sink, &profile_);
   Status status = ended.ok() ? transaction.check_before_triggers() : Status(ended.error());
   if (status.ok()) return Outcome::kDone;
   failure_cause_ = execution->failure_cause();

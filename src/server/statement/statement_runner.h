@@ -4,11 +4,10 @@
 // a client, a trigger or a job has one runner. StatementStart takes a client's statement through the steps, and waits
 // or changes roles between them. run_whole() takes the same steps at once.
 
-#include <absl/functional/function_ref.h>
-
 #include "server/audit/transaction_entries.h"
 #include "server/statement/containment.h"
 #include "server/statement/result.h"
+#include "server/statement/row_sink.h"
 #include "server/statement/statement_meter.h"
 
 namespace graft::server {
@@ -22,8 +21,6 @@ class StatementRunner {
     bool insists = false;   // tries even a statement that is expected to take longer
     bool applies() const { return time != env::Duration(0); }
   };
-  // Takes the next rows. On the lane, kQueryMemory sends the statement to a worker.
-  using RowSink = absl::FunctionRef<Status(cypher::Execution&, const cypher::RowBatch&, bool is_last)>;
 
   // `setting` and `statement` must outlive the runner.
   StatementRunner(const StatementSetting& setting, Statement& statement, Prepared prepared = nullptr)
@@ -50,12 +47,10 @@ class StatementRunner {
   std::shared_ptr<StatementResult> open(PastVersions::View view, graph::GraphTransaction* transaction,
                                         RunOn role = RunOn::kWorker,
                                         std::unique_ptr<cypher::BatchTransactions> batches = nullptr);
-  // Passes the next rows of any execution to the sink. Returns true at the end, where PROFILE sets *profile.
-  static Result<bool> step(cypher::Execution& execution, const cypher::PreparedQuery& query, size_t max_rows,
-                           RowSink sink, std::optional<cypher::PlanDescription>* profile);
 
   // Runs an admitted statement to its end, with a new plan if the catalog has changed. Call within contained(). Roll
-  // the transaction back unless the outcome is kDone.
+  // the transaction back unless the outcome is kDone. On the lane, a sink's kQueryMemory sends the statement to a
+  // worker.
   Result<Outcome> write(graph::GraphTransaction& transaction, LaneBudget budget, RowSink sink);
   // Turns a bug or a lack of memory in `work` into the statement's error.
   template <class Work>

@@ -23,13 +23,13 @@ void StatementStart::begin(StatementMeter& meter) {
 // Handing a short statement to a worker and back costs more than running it, so the first attempt is on the io role.
 void StatementStart::start() {
   // The client's callback may drop the last reference to this object.
-  const std::shared_ptr<StatementStart> self = keep_alive();
+  const std::shared_ptr<StatementStart> self = shared_from_this();
   proceed(attempt(RunOn::kIo));
 }
 
 Result<StartAction> StatementStart::attempt(RunOn role) {
   result_ = nullptr;
-  GRAFT_TRY_ASSIGN(const Footing now, footing());
+  GRAFT_TRY_ASSIGN(const StartVersion now, start_version());
   in_transaction_ = now.writes_in_place;
   StartFacts facts{.role = role,
                    .freshness = now.freshness,
@@ -53,7 +53,7 @@ Result<StartAction> StatementStart::attempt(RunOn role) {
     return action == StartAction::kRefuse ? Result<StartAction>(admitted.error()) : action;
 
   if (!before_run(role)) return StartAction::kAwaitLeadership;
-  const Result<bool> begun = runner_.contained([&] { return run(std::move(view), facts); });
+  const Result<bool> begun = runner_.contained([&] { return run(now, std::move(view), facts); });
   if (pending_call() != nullptr) return StartAction::kCallServer;
   if (wants_commit(started_)) return StartAction::kAwaitCommit;
   if (!begun.ok()) return begun.error();
@@ -68,7 +68,7 @@ Result<StartAction> StatementStart::attempt(RunOn role) {
   return *ran ? StartAction::kRun : StartAction::kMoveToWorker;
 }
 
-Status StatementStart::plan_and_admit(const Footing& footing, StartFacts* facts, PastVersions::View* view) {
+Status StatementStart::plan_and_admit(const StartVersion& version, StartFacts* facts, PastVersions::View* view) {
   const auto refuse_if = [&](bool uncertain, Refusal how, Status status) {
     if (!status.ok() && uncertain) facts->refusal = how;
     return status;
@@ -100,19 +100,19 @@ Status StatementStart::plan_and_admit(const Footing& footing, StartFacts* facts,
   GRAFT_TRY_ASSIGN(const bool planned, runner_.plan(*seen, facts->role));
   if (!planned) return {};
   // Questions about this member are answered, so that an administrator can diagnose an outage.
-  if (footing.cut_off && !prepared_->asks_member_only()) return Error(*footing.cut_off);
+  if (version.cut_off && !prepared_->asks_member_only()) return Error(*version.cut_off);
   // The mode WRITE promises the latest data, which a fenced cluster lacks. A change of members can lift the fence.
   if (request_.mode == AccessMode::kWrite && !effects.only({Effect::kAsksMember, Effect::kChangesMembers}))
     GRAFT_TRY(services_.check_not_fenced());
-  if (effects.needs_graph()) GRAFT_TRY(refuse_if(footing.behind, Refusal::kByOwnVersion, check_own_version(used)));
+  if (effects.needs_graph()) GRAFT_TRY(refuse_if(version.behind, Refusal::kByOwnVersion, check_own_version(used)));
   const bool closed = database.record.stopped || database.record.read_only || database.record.copying;
   GRAFT_TRY(refuse_if(closed || database.homeless, Refusal::kByRecords, runner_.admit(request_.mode)));
-  if (!request_.idempotency_key.empty()) GRAFT_TRY(admit_with_key(*prepared_, !footing.writes_in_place));
+  if (!request_.idempotency_key.empty()) GRAFT_TRY(admit_with_key(*prepared_, !version.writes_in_place));
   *view = std::move(seen);
   return {};
 }
 
-void StatementStart::describe(const Footing& footing, const graph::GraphView& view, StartFacts* facts) {
+void StatementStart::describe(const StartVersion& version, const graph::GraphView& view, StartFacts* facts) {
   const cypher::PreparedQuery& query = *prepared_;
   const cypher::Effects effects = query.effects();
   const bool explains = query.mode() == cypher::QueryMode::kExplain;
@@ -127,29 +127,33 @@ void StatementStart::describe(const Footing& footing, const graph::GraphView& vi
     const bool latest = request_.mode == AccessMode::kWrite || effects.has(Effect::kFollowsChanges);
     facts->needed = std::max(facts->needed, latest ? Freshness::kLinearizable : Freshness::kBookmarks);
   }
-  facts->needs_leadership = writes && !footing.may_write;
+  facts->needs_leadership = writes && !version.may_write;
   if (effects.has(Effect::kSearchesText) && !explains && !in_past && !waited_for_indexes_) {
     awaited_indexes_ = unfinished_searched_indexes(query, started_, view);
     facts->awaits_indexes = !awaited_indexes_.empty();
   }
-  const bool hashes_parameters = !request_.idempotency_key.empty() && (!writes || footing.writes_in_place);
-  facts->fits_io = plain && !query.calls_server() && !in_past && !footing.is_large &&
+  const bool hashes_parameters = !request_.idempotency_key.empty() && (!writes || version.writes_in_place);
+  facts->fits_io = plain && !query.calls_server() && !in_past && !version.is_large &&
                    (!hashes_parameters || started_.memory == nullptr);  // slow to hash if large
   facts->fits_control =
       !explains && !writes && !in_past &&
       effects.only({Effect::kAsksMember, Effect::kReadsRecords, Effect::kListsSchema, Effect::kChangesMembers});
 }
 
-Result<PastVersions::View> StatementStart::past() {
-  return services_.past->at(setting_, started_, setting_.bound(present()->version()));
+Result<PastVersions::View> StatementStart::past(const StartVersion& version) {
+  if (version.kept_past != nullptr && *version.kept_past != nullptr) return *version.kept_past;
+  GRAFT_TRY_ASSIGN(PastVersions::View view,
+                   services_.past->at(setting_, started_, setting_.bound(present()->version())));
+  if (version.kept_past != nullptr) *version.kept_past = view;
+  return view;
 }
 
 // Returns false if the statement takes too long for this role. It has then had no effect, and can run again.
-Result<bool> StatementStart::run(PastVersions::View view, const StartFacts& facts) {
+Result<bool> StatementStart::run(const StartVersion& version, PastVersions::View view, const StartFacts& facts) {
   if (started_.change_wait != nullptr) started_.change_wait->seen.reset();
   if (setting_.database->is_past() && prepared_->effects().needs_graph()) {
     GRAFT_CHECK(facts.role == RunOn::kWorker);
-    GRAFT_TRY_ASSIGN(view, past());
+    GRAFT_TRY_ASSIGN(view, past(version));
     view = visible_part(std::move(view), setting_);
     GRAFT_TRY_ASSIGN(const bool planned, runner_.plan(*view, facts.role));
     GRAFT_CHECK(planned);
@@ -233,7 +237,7 @@ void StatementStart::proceed(const Result<StartAction>& action) {
   started_.canceller->detach();  // a run that has failed or not ended still holds its version
   result_ = nullptr;
   release_version(*action);
-  const std::shared_ptr<StatementStart> self = keep_alive();
+  const std::shared_ptr<StatementStart> self = shared_from_this();
   const Done again = [self](const Status& status) { status.ok() ? self->start() : self->started(status); };
   const Done renew = [self](const Status& status) { self->restart(status); };
   switch (*action) {
@@ -254,12 +258,13 @@ void StatementStart::proceed(const Result<StartAction>& action) {
 
 void StatementStart::restart(const Status& waited) {
   if (!waited.ok()) return started(waited);
-  renew_version(Freshness::kUnknown,
-                [self = keep_alive()](const Status& status) { status.ok() ? self->start() : self->started(status); });
+  renew_version(Freshness::kUnknown, [self = shared_from_this()](const Status& status) {
+    status.ok() ? self->start() : self->started(status);
+  });
 }
 
 void StatementStart::move_to(RunOn role) {
-  const std::shared_ptr<StatementStart> self = keep_alive();
+  const std::shared_ptr<StatementStart> self = shared_from_this();
   const auto work = [self, role] { return self->attempt(role); };
   const auto then = [self](const Result<StartAction>& action) { self->proceed(action); };
   if (role == RunOn::kControl) return flow_.on_runner(*services_.control, started_.canceller, work, then);
@@ -275,7 +280,7 @@ void StatementStart::move_to(RunOn role) {
 // Until this member leads and has caught up. Fails if another member leads, or after a second without a leader.
 void StatementStart::await_leadership(Done done) {
   if (services_.replica.leader_hint() == 0) {
-    auto known = [self = keep_alive(), done = std::move(done)](const Status& status) {
+    auto known = [self = shared_from_this(), done = std::move(done)](const Status& status) {
       status.ok() ? self->await_leadership(done) : done(status);
     };
     return services_.replica.wait_for_leader(kLeaderWait,

@@ -19,7 +19,7 @@
 
 namespace graft::server {
 
-class StatementStart {
+class StatementStart : public std::enable_shared_from_this<StatementStart> {
  public:
   using Done = std::function<void(Status)>;
   virtual ~StatementStart() = default;
@@ -56,7 +56,7 @@ class StatementStart {
   // ---- hooks that attempt() calls
 
   // Describes the version on which the statement would run.
-  struct Footing {
+  struct StartVersion {
     Freshness freshness = Freshness::kUnknown;
     bool may_restart = false;
     bool behind = false;     // this member has applied a newer version
@@ -64,17 +64,17 @@ class StatementStart {
     bool writes_in_place = false;  // a write runs within attempt(), not on the lane
     bool is_large = false;  // the transaction has read or written so much that validating a statement may take long
     std::optional<Error> cut_off;  // if set, statements fail with this error unless they only ask about this member
+    PastVersions::View* kept_past = nullptr;  // lets all statements of a transaction read the same past; may be null
   };
-  virtual Result<Footing> footing() = 0;
+  virtual Result<StartVersion> start_version() = 0;
   // Both set the database and rights in setting_: first those of the session or transaction, then those that the
   // statement's USE clause selects. `used` is empty without USE.
   virtual Status enter_database() = 0;
   virtual Status follow_use(const std::string& used, cypher::Effects effects) = 0;
   // Fails if the chosen database is not usable in the transaction's own version.
   virtual Status check_own_version(std::string_view /*used*/) const { return {}; }
-  // Unrestricted views of the chosen database, now and at the chosen moment.
+  // An unrestricted view of the chosen database in that version.
   virtual PastVersions::View present() const = 0;
-  virtual Result<PastVersions::View> past();
   // The view on which a read runs: the view used for planning, or another view of the same graph.
   virtual PastVersions::View view_for_read(PastVersions::View planned) { return planned; }
   // Sets result_ if the statement has run before under its idempotency key.
@@ -86,7 +86,6 @@ class StatementStart {
 
   // ---- hooks that proceed() calls
 
-  virtual std::shared_ptr<StatementStart> keep_alive() = 0;
   virtual void release_version(StartAction /*wait*/) {}  // before a wait
   // Acquires a new version that is at least as fresh as both `needed` and the previous version.
   virtual void renew_version(Freshness needed, Done done) = 0;
@@ -105,9 +104,10 @@ class StatementStart {
 
  private:
   // Sets *view to the user's view of the current graph, or leaves it null if planning is not possible on this role.
-  Status plan_and_admit(const Footing& footing, StartFacts* facts, PastVersions::View* view);
-  void describe(const Footing& footing, const graph::GraphView& view, StartFacts* facts);
-  Result<bool> run(PastVersions::View view, const StartFacts& facts);
+  Status plan_and_admit(const StartVersion& version, StartFacts* facts, PastVersions::View* view);
+  void describe(const StartVersion& version, const graph::GraphView& view, StartFacts* facts);
+  Result<PastVersions::View> past(const StartVersion& version);
+  Result<bool> run(const StartVersion& version, PastVersions::View view, const StartFacts& facts);
   Result<bool> read(PastVersions::View view, const StartFacts& facts);
   void prepare_server_calls();
   Status check_may_call(const cypher::ServerCall& call) const;
@@ -118,7 +118,7 @@ class StatementStart {
   std::vector<graph::SchemaTask> awaited_indexes_;
   env::Duration run_began_{0};  // only for a statement that calls the server
   bool waited_for_indexes_ = false;
-  bool in_transaction_ = false;  // Footing::writes_in_place
+  bool in_transaction_ = false;  // StartVersion::writes_in_place
   bool admitted_ = false;        // in the last attempt
 };
 

@@ -114,7 +114,7 @@ void AutocommitStatement::Batches::start(replication::ReadVersion version) {
 void AutocommitStatement::Batches::commit(std::unique_ptr<cypher::BatchTransaction> batch, std::function<void()> then) {
   auto& own = static_cast<ReplicaBatch&>(*batch);
   std::unique_ptr<replication::ForkTransaction> transaction = own.take();
-  transaction->author = author_of(owner_.setting_, owner_.statement_);
+  transaction->author = author_of(owner_.setting_, owner_.statement_.entry);
   transaction->requester = requester_of(owner_.setting_, owner_.statement_);
   if (batch->asks_for_reservation) {
     auto reserved = [this, owner = owner_.shared_from_this(), then = std::move(then)](const Status& status) {

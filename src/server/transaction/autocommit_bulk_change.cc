@@ -67,7 +67,7 @@ class AutocommitStatement::BulkChange final : public SteppedWrite {
                    "Executing procedure is not allowed for " + setting.rights->description() + "."};
     step_ = std::make_shared<BulkChangeStep>(call_.bulk_change,
                                              step_ == nullptr ? cypher::BulkPosition() : step_->reached(), setting,
-                                             author_of(setting, owner_->statement_), owner_->prepared_);
+                                             author_of(setting, owner_->statement_.entry), owner_->prepared_);
     return Step{step_};
   }
 
@@ -91,6 +91,6 @@ class AutocommitStatement::BulkChange final : public SteppedWrite {
   std::shared_ptr<BulkChangeStep> step_;
 };
 
-void AutocommitStatement::run_bulk_change() { std::make_shared<BulkChange>(shared_from_this())->run_step(); }
+void AutocommitStatement::run_bulk_change() { std::make_shared<BulkChange>(self())->run_step(); }
 
 }  // namespace graft::server

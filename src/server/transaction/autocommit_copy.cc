@@ -184,7 +184,7 @@ class AutocommitStatement::Copy final : public SteppedWrite {
 
   Result<Step> next_step() override {
     step_ = std::make_shared<CopyStep>(copy_, step_ == nullptr ? graph::CopyPosition() : step_->reached(),
-                                       owner_->setting_, author_of(owner_->setting_, owner_->statement_));
+                                       owner_->setting_, author_of(owner_->setting_, owner_->statement_.entry));
     return Step{.write = step_, .is_visible = step_->is_last()};
   }
 
@@ -219,7 +219,7 @@ class AutocommitStatement::Copy final : public SteppedWrite {
 };
 
 void AutocommitStatement::run_copy(std::string source) {
-  std::make_shared<Copy>(shared_from_this())->read_source(std::move(source));
+  std::make_shared<Copy>(self())->read_source(std::move(source));
 }
 
 }  // namespace graft::server

@@ -25,17 +25,17 @@ void AutocommitStatement::run(StatementMeter& meter, Done done) {
 
 // ---- starting ----
 
-Result<StatementStart::Footing> AutocommitStatement::footing() {
+Result<StatementStart::StartVersion> AutocommitStatement::start_version() {
   if (!version_.version) return unavailable_error(services_.replica);
-  Footing footing{.freshness = awaited_, .may_restart = true, .may_write = version_.leading};
+  StartVersion start{.freshness = awaited_, .may_restart = true, .may_write = version_.leading};
   if (awaited_ == Freshness::kUnknown) {
     GRAFT_TRY_ASSIGN(const raft::LogIndex newest, replication::newest_bookmark(extra_.bookmarks, version_.position));
     if (newest <= version_.position.index)
-      footing.freshness = version_.linearizable ? Freshness::kLinearizable : Freshness::kBookmarks;
+      start.freshness = version_.linearizable ? Freshness::kLinearizable : Freshness::kBookmarks;
   }
-  if (version_.doubtful) footing.cut_off = unavailable_error(services_.replica);
+  if (version_.doubtful) start.cut_off = unavailable_error(services_.replica);
   if (newest_ == nullptr) newest_ = std::make_shared<const graph::GraphView>(version_.version);
-  return footing;
+  return start;
 }
 
 Status AutocommitStatement::enter_database() {
@@ -64,7 +64,7 @@ void AutocommitStatement::renew_version(Freshness needed, Done done) {
     version_ = services_.replica.applied();
     return done({});
   }
-  auto then = [self = shared_from_this(), needed, done = std::move(done)](Result<replication::ReadVersion> version) {
+  auto then = [self = self(), needed, done = std::move(done)](Result<replication::ReadVersion> version) {
     self->awaits_version_ = false;
     if (!version.ok()) return done(version.error());
     self->version_ = std::move(version).value();
@@ -105,7 +105,7 @@ bool AutocommitStatement::begin_leader_work(bool can_move) {
   using enum replication::WorkKind;
   if (setting_.is_stored) return true;  // a job's scheduler holds the ticket
   if (leader_work_.try_begin({can_move ? kRepeatable : kBound, !has_had_effect_})) return true;
-  leader_work_.begin_later([self = shared_from_this()] { self->restart({}); });
+  leader_work_.begin_later([self = self()] { self->restart({}); });
   return false;
 }
 
@@ -123,7 +123,7 @@ void AutocommitStatement::call_server() {
   if (effect == CallEffect::kCommits && !begin_leader_work(false)) return;
   begin_audit();
   if (call.bulk_change != nullptr) return run_bulk_change();
-  run_handler([self = shared_from_this(), effect](const Status& status) {
+  run_handler([self = self(), effect](const Status& status) {
     self->has_had_effect_ |= effect != CallEffect::kNone && self->pending_call() == nullptr;
     // Such a plan has nothing left to do, and a member that has just removed itself could not run it.
     if (status.ok() && self->prepared_->is_server_call() && self->prepared_->columns().empty())
@@ -178,7 +178,7 @@ replication::CommitCallback AutocommitStatement::on_commit(replication::CommitCa
   replication::CommitCallback resume =
       flow_.callback<replication::CommitOutcome>(RequestFlow::Wait::kCommit, std::move(then), statement_.canceller);
   if (!audited_) return resume;
-  return [self = shared_from_this(), resume = std::move(resume)](Result<replication::CommitOutcome> outcome) {
+  return [self = self(), resume = std::move(resume)](Result<replication::CommitOutcome> outcome) {
     self->audited_->note(outcome.ok() ? Status() : Status(outcome.error()));
     resume(std::move(outcome));
   };
@@ -186,7 +186,7 @@ replication::CommitCallback AutocommitStatement::on_commit(replication::CommitCa
 
 void AutocommitStatement::write(std::function<bool(const Result<replication::CommitOutcome>&)> instead) {
   // The runner belongs to the write until the commit calls back.
-  const std::shared_ptr<AutocommitStatement> self = shared_from_this();
+  const std::shared_ptr<AutocommitStatement> self = this->self();
   auto work = std::make_shared<LaneStatement>(std::shared_ptr<StatementRunner>(self, &runner_), extra_.idempotency_key);
   auto then = [self, work, instead = std::move(instead)](const Result<replication::CommitOutcome>& outcome) {
     if (const std::optional<FirstAnswer>& first = work->first_answer(); outcome.ok() && first)
@@ -214,7 +214,7 @@ void AutocommitStatement::written(const replication::CommitOutcome& outcome) {
 }
 
 void AutocommitStatement::await_members(const replication::CommitOutcome& outcome, env::Duration time) {
-  auto then = [self = shared_from_this(), outcome](const Result<cypher::RowBatch>& rows) {
+  auto then = [self = self(), outcome](const Result<cypher::RowBatch>& rows) {
     const replication::ReadVersion applied = self->services_.replica.applied();
     if (!applied.version) return self->finish(unavailable_error(self->services_.replica));
     RecordBuffer records;
@@ -239,13 +239,13 @@ void AutocommitStatement::committed(const Result<replication::CommitOutcome>& ou
 
 void AutocommitStatement::produce(size_t rows, size_t bytes, Done done) {
   if (batches_ != nullptr) {
-    return batches_->produce(rows, bytes, [self = shared_from_this(), done = std::move(done)](const Status& status) {
+    return batches_->produce(rows, bytes, [self = self(), done = std::move(done)](const Status& status) {
       done(status.ok() ? status : Status(self->reported_error(status.error())));
     });
   }
   flow_.on_runner(
       setting_.tenant(), statement_.canceller, [result = result_, rows, bytes] { return result->produce(rows, bytes); },
-      [self = shared_from_this(), done = std::move(done)](Status status) { done(std::move(status)); });
+      [self = self(), done = std::move(done)](Status status) { done(std::move(status)); });
 }
 
 // A read that had to wait for the bookmarks names its true version, so that a broken wait would show.

@@ -26,7 +26,7 @@ namespace graft::server {
 
 class LaneStatement;
 
-class AutocommitStatement final : public StatementStart, public std::enable_shared_from_this<AutocommitStatement> {
+class AutocommitStatement final : public StatementStart {
  public:
   // flow: the waiting client's; must outlive every wait.
   AutocommitStatement(RequestFlow& flow, StatementSetting setting, Statement statement, TransactionExtra extra);
@@ -63,11 +63,14 @@ class AutocommitStatement final : public StatementStart, public std::enable_shar
   class Copy;
   class BulkChange;
 
-  Result<Footing> footing() override;
+  std::shared_ptr<AutocommitStatement> self() {
+    return std::static_pointer_cast<AutocommitStatement>(shared_from_this());
+  }
+
+  Result<StartVersion> start_version() override;
   Status enter_database() override;
   Status follow_use(const std::string& used, cypher::Effects effects) override;
   PastVersions::View present() const override;
-  std::shared_ptr<StatementStart> keep_alive() override { return shared_from_this(); }
   void release_version(StartAction wait) override;
   void call_server() override;
   void renew_version(Freshness needed, Done done) override;

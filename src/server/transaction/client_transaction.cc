@@ -45,13 +45,14 @@ ClientTransaction::ClientTransaction(RequestFlow& flow, StatementSetting setting
       extra_(std::move(extra)),
       mobility_(flow, services_, std::move(continuation)),
       limit_(remaining(server::time_limit(extra_.timeout, services_.limits.transaction_timeout), mobility_.age())),
-      linearizable_(extra_.mode == AccessMode::kWrite || names_moment(extra_.database)),
+      freshness_(extra_.mode == AccessMode::kWrite || names_moment(extra_.database) ? Freshness::kLinearizable
+                                                                                    : Freshness::kBookmarks),
       entries_(services_.audit) {}
 
 // ---- BEGIN ----
 
 void ClientTransaction::begin(Begun done) {
-  if (extra_.mode == AccessMode::kRead) return begin_read(linearizable_, std::move(done));
+  if (extra_.mode == AccessMode::kRead) return begin_read(freshness_, std::move(done));
   if (services_.replica.leader_hint() != 0) return begin_write(std::move(done));
   auto known = [self = shared_from_this(), done = std::move(done)](const Status& status) {
     status.ok() ? self->begin_write(done) : self->begin_without_leader(status.error(), done);
@@ -63,7 +64,8 @@ void ClientTransaction::begin_write(Begun done) {
   using Writer = std::unique_ptr<replication::ForkTransaction>;
   auto then = [self = shared_from_this(), done = std::move(done)](Result<Writer> writer) {
     writer.ok() ? self->mobility_.begin_on_leader() : self->mobility_.end();
-    if (!writer.ok() && writer.error().code == ErrorCode::kNotLeader) return self->begin_read(true, done);
+    if (!writer.ok() && writer.error().code == ErrorCode::kNotLeader)
+      return self->begin_read(Freshness::kLinearizable, done);
     if (!writer.ok()) return done(writer.error());
     auto graph = std::make_shared<Graph>();
     graph->writer = std::move(writer).value();
@@ -73,8 +75,8 @@ void ClientTransaction::begin_write(Begun done) {
   services_.replica.begin(extra_.bookmarks, flow_.callback<Writer>(RequestFlow::Wait::kVersion, std::move(then)));
 }
 
-void ClientTransaction::begin_read(bool linearizable, Begun done) {
-  replication::ReadRequest request = read_request(extra_, linearizable);
+void ClientTransaction::begin_read(Freshness freshness, Begun done) {
+  replication::ReadRequest request = read_request(extra_, freshness == Freshness::kLinearizable);
   if (extra_.mode == AccessMode::kWrite)
     request.timeout = std::min(request.timeout, kFollowerTime + services_.replica.latency().failover());
   auto then = [self = shared_from_this(), done = std::move(done)](Result<replication::ReadVersion> version) {
@@ -180,10 +182,11 @@ void ClientTransaction::begin_again(StatementStart::Done done) {
 
 void ClientTransaction::run(std::shared_ptr<Statement> statement, StatementMeter& meter,
                             std::function<void(Result<int64_t>)> done) {
-  GRAFT_CHECK(!awaits_renewal_);  // one statement at a time
+  GRAFT_CHECK(state_ == State::kIdle);
   entry_ = statement->entry;
   set_idle(false);
   if (results_.size() >= kMaxOpenResults) return done(too_many_results());
+  state_ = State::kStatement;
   std::make_shared<Step>(shared_from_this(), std::move(statement), std::move(done))->begin(meter);
 }
 
@@ -199,7 +202,7 @@ void ClientTransaction::drop() {
     graph_->writer->end_statements(Ending::kRollback);
     graph_->writer->withdraw();  // the waiters need not wait until a worker has freed the transaction
   }
-  if (std::exchange(awaits_renewal_, false) && graph_ != nullptr) graph_->writer->withdraw();
+  if (state_ == State::kAwaitingRenewal && graph_ != nullptr) graph_->writer->withdraw();
 }
 
 // ---- results ----
@@ -256,9 +259,9 @@ Status ClientTransaction::add_receipt() {
 }
 
 void ClientTransaction::commit(std::function<void(Result<replication::Position>)> done) {
+  GRAFT_CHECK(state_ == State::kIdle);
   if (graph_->writer == nullptr) return done(leaderless_ ? position_.not_before(extra_.bookmarks) : position_);
   if (Status allowed = renew_setting(&setting_); !allowed.ok()) return done(allowed.error());
-  GRAFT_CHECK(!awaits_renewal_);
   GRAFT_CHECK(!graph_->writer->graph().has_changes() || !history_->has_unrecorded_reads());
   set_idle(false);
   if (!mobility_.try_commit(graph_->writer->is_small())) {
@@ -267,36 +270,15 @@ void ClientTransaction::commit(std::function<void(Result<replication::Position>)
       why ? done(*why) : self->commit(done);
     });
   }
-  done = recorded(std::move(done));
-  graph_->writer->author = author_of(setting_, {.entry = entry_});
-  // The checks read the graph; ending the results frees what they hold.
-  auto check = [self = shared_from_this()]() -> Status {
-    self->results_.clear();
-    self->graph_->writer->end_statements(Ending::kCommit);
-    if (self->keyed_) GRAFT_TRY(self->add_receipt());
-    return self->graph_->writer->graph().check_before_triggers();
-  };
-  auto checked = [self = shared_from_this(), done = std::move(done)](const Status& status) {
-    if (!status.ok() || !self->graph_->writer->graph().has_changes()) {
-      self->graph_->writer->withdraw();
-      return self->confirm(status, [self, done](const Status& outcome) {
-        outcome.ok() ? done(self->confirmed_position_) : done(outcome.error());
-      });
-    }
-    auto committed = [self, done](const Result<replication::CommitOutcome>& outcome) {
-      outcome.ok() ? done(outcome->position) : done(outcome.error());
-    };
-    replication::CommitCallback resume = self->flow_.callback<replication::CommitOutcome>(
-        RequestFlow::Wait::kCommit, std::move(committed), self->commit_canceller_);
-    if (!self->entries_.empty()) {
-      self->entries_.committing();
-      resume = [self, resume = std::move(resume)](Result<replication::CommitOutcome> outcome) {
-        self->entries_.note(outcome.ok() ? Status() : Status(outcome.error()));
-        resume(std::move(outcome));
-      };
-    }
-    self->services_.replica.commit(std::move(self->graph_->writer),
-                                   self->history_->complete() ? self->history_ : nullptr, std::move(resume));
+  state_ = State::kCommit;
+  graph_->writer->author = author_of(setting_, entry_);
+  auto check = [self = shared_from_this()] { return self->check_for_commit(); };
+  auto checked = [self = shared_from_this(), done = recorded(std::move(done))](const Status& status) mutable {
+    if (status.ok() && self->graph_->writer->graph().has_changes()) return self->send_commit(std::move(done));
+    self->graph_->writer->withdraw();
+    self->confirm(status, [self, done = std::move(done)](const Status& outcome) {
+      done(outcome.ok() ? Result<replication::Position>(self->confirmed_position_) : outcome.error());
+    });
   };
   const env::Duration begun = services_.clock.monotonic();
   if (!results_.empty() || !graph_->writer->is_small() || !services_.io_backoff->may_run(begun))
@@ -304,6 +286,32 @@ void ClientTransaction::commit(std::function<void(Result<replication::Position>)
   const Status status = with_memory_errors(check);
   services_.io_backoff->ran(begun, services_.clock.monotonic());
   checked(status);
+}
+
+// The checks read the graph. Ending the results frees the memory that they hold.
+Status ClientTransaction::check_for_commit() {
+  results_.clear();
+  graph_->writer->end_statements(Ending::kCommit);
+  if (keyed_) GRAFT_TRY(add_receipt());
+  return graph_->writer->graph().check_before_triggers();
+}
+
+void ClientTransaction::send_commit(std::function<void(Result<replication::Position>)> done) {
+  GRAFT_CHECK(state_ == State::kCommit);
+  auto committed = [done = std::move(done)](Result<replication::CommitOutcome> outcome) {
+    if (!outcome.ok()) return done(outcome.error());
+    done(std::move(outcome->position));
+  };
+  replication::CommitCallback resume =
+      flow_.callback<replication::CommitOutcome>(RequestFlow::Wait::kCommit, std::move(committed), commit_canceller_);
+  if (!entries_.empty()) {
+    entries_.committing();
+    resume = [self = shared_from_this(), resume = std::move(resume)](Result<replication::CommitOutcome> outcome) {
+      self->entries_.note(outcome.ok() ? Status() : Status(outcome.error()));
+      resume(std::move(outcome));
+    };
+  }
+  services_.replica.commit(std::move(graph_->writer), history_->complete() ? history_ : nullptr, std::move(resume));
 }
 
 void ClientTransaction::end(Error why) {

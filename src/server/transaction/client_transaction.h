@@ -3,6 +3,13 @@
 // An explicit transaction, from BEGIN to COMMIT or ROLLBACK: the graph that it works on, its open results, and its
 // history, so that it can be replayed on a newer version after a conflict (ADR 0008).
 //
+//                run()                 a stale or blocked claim
+//   kIdle ◄──────────────────► kStatement ◄────────────────────► kAwaitingRenewal
+//     │      the first reply                  the reservation
+//     └── commit() ──► kCommit
+//
+// end() can abort the transaction in each of these states.
+//
 // Io role, unless a method says otherwise. A running worker task keeps the transaction alive and has exclusive access
 // to everything but over(). Destroy it on a worker: there may be a lot of memory to free.
 
@@ -79,6 +86,8 @@ class ClientTransaction : public std::enable_shared_from_this<ClientTransaction>
   }
 
  private:
+  enum class State : uint8_t { kIdle, kStatement, kAwaitingRenewal, kCommit };
+
   // Shared with the results: a worker may run one when the transaction is gone.
   struct Graph {
     std::unique_ptr<replication::ForkTransaction> writer;  // on the leader, access mode WRITE
@@ -86,6 +95,7 @@ class ClientTransaction : public std::enable_shared_from_this<ClientTransaction>
     PastVersions::View past;                               // read in place of either, once a statement has needed it
     bool confirmed = false;                                // the version that the writer reads
     std::shared_ptr<ReadConfirmation> confirmation;        // null: not requested ahead
+    bool is_outdated = false;  // an answer no longer holds on the newest version, so the writer can only read
     const graph::GraphView& present() const { return writer != nullptr ? writer->graph().view() : *reader; }
   };
 
@@ -96,13 +106,15 @@ class ClientTransaction : public std::enable_shared_from_this<ClientTransaction>
   Status choose_known_database(const graph::GraphView& newest, std::string_view name, StatementSetting* setting) const;
   // `done` is never stored in the transaction: in begin_again() it owns a statement, which owns the transaction.
   void begin_write(Begun done);
-  void begin_read(bool linearizable, Begun done);
+  void begin_read(Freshness freshness, Begun done);
   void begin_without_leader(const Error& reason, const Begun& done);
   void begun(std::shared_ptr<Graph> graph, replication::Position position, const Begun& done);
   void set_idle(bool idle);
   // Calls back with `outcome` once the writer's reads are confirmed (Replica::confirm), or with the reason why not.
   void confirm(Status outcome, std::function<void(Status)> done);
   Status add_receipt();
+  Status check_for_commit();  // any role
+  void send_commit(std::function<void(Result<replication::Position>)> done);
   void begin_again(StatementStart::Done done);
   std::function<void(Result<replication::Position>)> recorded(std::function<void(Result<replication::Position>)> done);
 
@@ -123,14 +135,13 @@ class ClientTransaction : public std::enable_shared_from_this<ClientTransaction>
   replication::Position confirmed_position_;  // the bookmark of a writer that ends without changes
   std::map<int64_t, std::shared_ptr<StatementResult>> results_;
   int64_t next_result_ = 0;
-  bool linearizable_;                            // the transaction must read a linearizable version
+  Freshness freshness_;                          // that the transaction's version must have
   std::weak_ptr<RunningTransaction> entry_;      // in the registry
-  bool used_ = false;                            // USE has chosen the database
+  bool is_bound_by_use_ = false;                 // USE has chosen the database
   std::shared_ptr<TransactionHistory> history_;  // with a writer
   std::optional<KeyedTransaction> keyed_;        // with a writer and an idempotency key
   std::shared_ptr<Canceller> commit_canceller_;  // set once the writer has its requester
-  bool awaits_renewal_ = false;
-  bool is_outdated_ = false;  // an answer no longer holds on the newest version, so the transaction can only read
+  State state_ = State::kIdle;
   std::optional<Error> over_;
   TransactionEntries entries_;
   int elections_awaited_ = 0;

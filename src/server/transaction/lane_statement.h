@@ -20,7 +20,7 @@ class LaneStatement final : public replication::ClientWrite {
   Result<Outcome> run(graph::GraphTransaction& transaction, Budget budget) override;
   bool is_short() const override { return statement_->memory == nullptr; }
   bool is_administrative() const override { return runner_->prepared()->effects().changes_records(); }
-  replication::Author author() const override { return author_of(*setting_, *statement_); }
+  replication::Author author() const override { return author_of(*setting_, statement_->entry); }
   graph::DatabaseNo database() const override { return setting_->database->number(); }
   replication::Requester requester() const override { return requester_of(*setting_, *statement_); }
   void post_run(env::TaskRunner&, env::Task run) override { setting_->tenant().post(std::move(run)); }

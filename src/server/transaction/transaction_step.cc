@@ -15,6 +15,7 @@ namespace graft::server {
 namespace {
 
 using replication::Claim;
+using Remedy = replication::RerunPolicy::Remedy;
 
 constexpr size_t kBytesReservedAhead = size_t{1} << 20;
 
@@ -55,17 +56,18 @@ void ClientTransaction::Step::take_time_and_sources() {
 
 // ---- starting ----
 
-Result<StatementStart::Footing> ClientTransaction::Step::footing() {
+Result<StatementStart::StartVersion> ClientTransaction::Step::start_version() {
   const ClientTransaction& tx = *transaction_;
   attempted_at_ = services_.clock.monotonic();
   // BEGIN has already waited for leadership where possible. On a follower, run_write() fails and names the leader.
-  return Footing{.freshness = tx.linearizable_ ? Freshness::kLinearizable : Freshness::kBookmarks,
-                 .may_restart = is_first(),
-                 .behind = is_first() && tx.position_.index < services_.replica.applied().position.index,
-                 .may_write = true,
-                 .writes_in_place = true,
-                 .is_large = tx.graph_->writer != nullptr && !tx.graph_->writer->is_small(),
-                 .cut_off = tx.leaderless_};
+  return StartVersion{.freshness = tx.freshness_,
+                      .may_restart = is_first(),
+                      .behind = is_first() && tx.position_.index < services_.replica.applied().position.index,
+                      .may_write = true,
+                      .writes_in_place = true,
+                      .is_large = tx.graph_->writer != nullptr && !tx.graph_->writer->is_small(),
+                      .cut_off = tx.leaderless_,
+                      .kept_past = &tx.graph_->past};
 }
 
 // The transaction keeps its version of the graph, but later changes of privileges and of its database take effect.
@@ -78,7 +80,7 @@ Status ClientTransaction::Step::enter_database() {
 // The first statement may choose the transaction's database. A statement that needs no graph may name any database.
 Status ClientTransaction::Step::follow_use(const std::string& used, cypher::Effects effects) {
   ClientTransaction& tx = *transaction_;
-  if (used.empty() && (!tx.used_ || !effects.needs_graph())) return {};
+  if (used.empty() && (!tx.is_bound_by_use_ || !effects.needs_graph())) return {};
   StatementSetting wanted = setting_;
   const replication::ReadVersion newest = services_.replica.applied();
   if (!newest.version) return unavailable_error(services_.replica);
@@ -88,7 +90,7 @@ Status ClientTransaction::Step::follow_use(const std::string& used, cypher::Effe
   if (is_first() && (effects.needs_graph() || !wanted.database->system)) {
     tx.bind(wanted);
     wanted.account = tx.setting_.account;
-    tx.used_ = true;
+    tx.is_bound_by_use_ = true;
   } else if (effects.needs_graph()) {
     GRAFT_TRY(renew_setting(&tx.setting_));  // the name may have gone to a database that replaced this one
     return Error{ErrorCode::kSemantic,
@@ -116,15 +118,6 @@ PastVersions::View ClientTransaction::Step::present() const {
   return {transaction_->graph_, &transaction_->graph_->present().everything()};
 }
 
-// All statements of the transaction read the same past.
-Result<PastVersions::View> ClientTransaction::Step::past() {
-  PastVersions::View& kept = transaction_->graph_->past;
-  if (kept == nullptr) {
-    GRAFT_TRY_ASSIGN(kept, StatementStart::past());
-  }
-  return kept;
-}
-
 // A consumer of changes has nothing to lose in a handover: its transaction begins again after the wait.
 void ClientTransaction::Step::release_version(StartAction wait) {
   if (wait == StartAction::kAwaitCommit) transaction_->mobility_.work().end();
@@ -135,30 +128,34 @@ void ClientTransaction::Step::renew_version(Freshness needed, Done done) {
     const std::optional<Error> why = transaction_->over();
     return done(why ? Status(*why) : Status());
   }
-  transaction_->linearizable_ |= needed == Freshness::kLinearizable;
-  transaction_->begin_again([self = shared_from_this(), done = std::move(done)](const Status& status) {
+  transaction_->freshness_ = std::max(transaction_->freshness_, needed);
+  transaction_->begin_again([self = self(), done = std::move(done)](const Status& status) {
     if (status.ok()) self->take_time_and_sources();
     done(status);
   });
 }
 
 bool ClientTransaction::Step::try_begin_leader_work() {
+  GRAFT_CHECK(state_ == State::kStarting || state_ == State::kRunning);
   ClientTransaction& tx = *transaction_;
   if (!tx.may_write()) return true;
   const bool runs = prepared_->mode() != cypher::QueryMode::kExplain;
   const bool writes = is_keyed() || (runs && prepared_->type() != cypher::QueryType::kRead);
-  has_begun_ = has_begun_ || tx.mobility_.try_begin_statement(runs ? prepared_->effects() : cypher::Effects(), writes);
-  tx.writes_ |= writes && has_begun_;
-  if (has_begun_) tx.mobility_.before_run(number(), *tx.graph_->writer);
-  return has_begun_;
+  if (state_ == State::kStarting &&
+      !tx.mobility_.try_begin_statement(runs ? prepared_->effects() : cypher::Effects(), writes))
+    return false;
+  state_ = State::kRunning;
+  tx.writes_ |= writes;
+  tx.mobility_.before_run(number(), *tx.graph_->writer);
+  return true;
 }
 
 // The work that the handover awaits may need this transaction's data, so that data lapses like a silent client's.
 void ClientTransaction::Step::await_leadership(Done done) {
   transaction_->set_idle(true);
-  transaction_->mobility_.work().begin_later([self = shared_from_this(), done = std::move(done)] {
+  transaction_->mobility_.work().begin_later([self = self(), done = std::move(done)] {
     const replication::Replica& replica = self->services_.replica;
-    self->has_begun_ = true;
+    self->state_ = State::kRunning;
     self->transaction_->set_idle(false);
     done(!self->is_first() || replica.leader_hint() == replica.self() ? Status() : Status(not_leader_error(replica)));
   });
@@ -168,10 +165,12 @@ void ClientTransaction::Step::await_leadership(Done done) {
 
 PastVersions::View ClientTransaction::Step::view_for_read(PastVersions::View planned) {
   const Graph& graph = *transaction_->graph_;
-  unrecorded_ = graph.writer != nullptr && !setting_.database->is_past() && !graph.writer->graph().has_changes() &&
-                prepared_->is_large_pure_read(*planned) && !graph.writer->holds_reads() &&
-                transaction_->history_->has_room_for_unrecorded(*statement_, *prepared_);
-  if (!unrecorded_) return planned;
+  const bool is_unrecorded = graph.writer != nullptr && !setting_.database->is_past() &&
+                             !graph.writer->graph().has_changes() && prepared_->is_large_pure_read(*planned) &&
+                             !graph.writer->holds_reads() &&
+                             transaction_->history_->has_room_for_unrecorded(*statement_, *prepared_);
+  source_ = is_unrecorded ? Source::kUnrecordedRead : Source::kRun;
+  if (!is_unrecorded) return planned;
   return visible_part(std::make_shared<graph::GraphView>(planned->version().in(planned->database())), setting_);
 }
 
@@ -179,16 +178,16 @@ Status ClientTransaction::Step::repeat_answer() {
   ClientTransaction& tx = *transaction_;
   if (!is_keyed()) return {};
   GRAFT_TRY_ASSIGN(const auto answer, tx.keyed_->first_answer(tx.graph_->writer->graph(), *statement_));
-  repeated_ = answer.has_value();
+  source_ = answer ? Source::kReceipt : Source::kRun;
   if (!answer) return {};
-  unrecorded_ = false;
   tx.graph_->writer->withdraw();
   result_ = std::make_shared<StatementResult>(setting_, prepared_, statement_->canceller);
   return result_->repeat(*answer);
 }
 
 Result<bool> ClientTransaction::Step::run_in_transaction(RunOn role) {
-  if (repeated_ || prepared_->mode() == cypher::QueryMode::kExplain || only_calls_server()) return true;
+  if (source_ == Source::kReceipt || prepared_->mode() == cypher::QueryMode::kExplain || only_calls_server())
+    return true;
   if (result_ == nullptr) {
     GRAFT_TRY_ASSIGN(const bool has_run, run_write(role));
     if (!has_run) return false;
@@ -229,17 +228,18 @@ void ClientTransaction::Step::started(Status status) {
   ClientTransaction& tx = *transaction_;
   if (auto why = tx.over()) return answer(*std::move(why));
   if (has_failed_on_stale_data(status)) {
-    stale_failure_ = std::move(status);
-    return renew();
+    stale_failure_ = std::exchange(status, {});
+    state_ = State::kContested;
   }
-  if (status.ok() && claim_ != Claim::kFirm) return renew();
+  if (status.ok() && state_ == State::kContested) return renew();
   if (status.ok()) status = stale_failure_;
   if (status.ok() && !only_calls_server()) {
-    if (tx.is_outdated_ && tx.graph_->writer->graph().has_changes()) return answer(replication::conflict_error());
+    if (tx.graph_->is_outdated && tx.graph_->writer->graph().has_changes())
+      return answer(replication::conflict_error());
     if (prepared_->type() != cypher::QueryType::kRead && tx.may_write() && tx.graph_->writer->graph().has_changes())
       return opened();
   }
-  tx.confirm(std::move(status), [self = shared_from_this()](Status outcome) { self->answer(std::move(outcome)); });
+  tx.confirm(std::move(status), [self = self()](Status outcome) { self->answer(std::move(outcome)); });
 }
 
 void ClientTransaction::Step::answer(Status status) {
@@ -252,13 +252,13 @@ void ClientTransaction::Step::answer(Status status) {
   runner_.audit(status);
   // Destroy the result together with the graph that it reads.
   if (result_ != nullptr) tx.results_[tx.next_result_++] = std::move(result_);
-  done_(status.error());
+  reply(status.error());
 }
 
 void ClientTransaction::Step::call_server() {
   if (auto why = transaction_->over()) return answer(*std::move(why));
   transaction_->set_idle(true);  // the handler may wait for an index whose build waits for this transaction
-  run_handler([self = shared_from_this()](const Status& status) {
+  run_handler([self = self()](const Status& status) {
     if (!status.ok() || self->transaction_->over()) return self->started(status);
     self->transaction_->set_idle(false);
     // A transaction that has not read anything moves on to the version that the procedure has waited for.
@@ -268,30 +268,38 @@ void ClientTransaction::Step::call_server() {
 
 void ClientTransaction::Step::opened() {
   ClientTransaction& tx = *transaction_;
-  GRAFT_CHECK(claim_ == Claim::kFirm && renewed_ == nullptr && stale_failure_.ok());  // no stale run is answered
+  GRAFT_CHECK(state_ <= State::kRunning && stale_failure_.ok());  // no stale run is answered
   if (statement_->server_calls != nullptr) statement_->server_calls->forbid_interruptions();
   result_->keep_charge(std::move(statement_->memory));
   runner_.is_audited_change() ? runner_.audit_with_commit(tx.entries_) : runner_.audit({});
-  if (tx.history_ != nullptr && prepared_->mode() != cypher::QueryMode::kExplain && !only_calls_server() && !repeated_)
-    tx.history_->add(statement_, *result_, took_, unrecorded_ ? &setting_ : nullptr);
+  if (tx.history_ != nullptr && prepared_->mode() != cypher::QueryMode::kExplain && !only_calls_server() &&
+      source_ != Source::kReceipt)
+    tx.history_->add(statement_, *result_, took_, source_ == Source::kUnrecordedRead ? &setting_ : nullptr);
   if (is_keyed()) {
     if (tx.keyed_->wants_rows()) result_->keep_told_rows(KeyedTransaction::kKeptBytes);
     tx.keyed_->answered(result_->told(), result_->counters());
   }
   tx.results_[tx.next_result_++] = std::move(result_);
-  if (!tx.may_write()) return done_(tx.last_result());
+  if (!tx.may_write()) return reply(tx.last_result());
   tx.graph_->writer->end_statement();
   if (tx.mobility_.try_answer(number() - 1, *statement_, *tx.graph_->writer, tx.history_->complete()))
     return send_answer();
-  tx.mobility_.work().begin_later([self = shared_from_this()] { self->send_answer(); });
+  tx.mobility_.work().begin_later([self = self()] { self->send_answer(); });
 }
 
 void ClientTransaction::Step::send_answer() {
   ClientTransaction& tx = *transaction_;
-  if (const std::optional<Error> why = tx.over()) return done_(*why);
+  if (const std::optional<Error> why = tx.over()) return reply(*why);
   tx.mobility_.answered(number() - 1, *tx.graph_->writer);
   tx.set_idle(true);
-  done_(tx.last_result());
+  reply(tx.last_result());
+}
+
+void ClientTransaction::Step::reply(Result<int64_t> result) {
+  GRAFT_CHECK(state_ != State::kAnswered && transaction_->state_ == ClientTransaction::State::kStatement);
+  state_ = State::kAnswered;
+  transaction_->state_ = ClientTransaction::State::kIdle;
+  done_(std::move(result));
 }
 
 // ---- reservations ----
@@ -326,8 +334,12 @@ Status ClientTransaction::Step::claim() {
   }
   took_ = services_.clock.monotonic() - attempted_at_;
   // Other transactions that held the same data are arriving too, and none of them goes on before all have arrived.
-  claim_ = writer.claim(!tx.mobility_.is_arriving());
+  note_claim(writer.claim(!tx.mobility_.is_arriving()));
   return {};
+}
+
+void ClientTransaction::Step::note_claim(Claim claim) {
+  state_ = claim == Claim::kFirm ? State::kRunning : State::kContested;
 }
 
 // A transaction that has waited for a lock expects its checks to see the work of the former holder.
@@ -335,23 +347,24 @@ bool ClientTransaction::Step::has_failed_on_stale_data(const Status& status) con
   using enum ErrorCode;
   constexpr std::array kCausedByData{kConstraintViolation, kProcedureCallFailed, kArithmetic, kType, kArgument};
   return !status.ok() && std::ranges::count(kCausedByData, status.error().code) != 0 && stale_failure_.ok() &&
-         claim_ == Claim::kFirm && transaction_->may_write() && transaction_->graph_->writer->has_read_stale_data();
+         state_ == State::kRunning && transaction_->may_write() && transaction_->graph_->writer->has_read_stale_data();
 }
 
 // Other transactions are changing data that the statement used, and none of its output has been sent yet.
 void ClientTransaction::Step::renew() {
   using Writer = std::unique_ptr<replication::ForkTransaction>;
-  GRAFT_CHECK(transaction_->may_write() && !transaction_->awaits_renewal_);
+  GRAFT_CHECK(state_ == State::kContested && transaction_->may_write());
   GRAFT_CHECK(!transaction_->results_.contains(transaction_->next_result_));  // the client cannot fetch this run's rows
-  transaction_->awaits_renewal_ = true;
-  auto renewed = [self = shared_from_this()](Result<Writer> fresh) {
+  transaction_->state_ = ClientTransaction::State::kAwaitingRenewal;
+  auto renewed = [self = self()](Result<Writer> fresh) {
     ClientTransaction& tx = *self->transaction_;
-    tx.awaits_renewal_ = false;
+    tx.state_ = ClientTransaction::State::kStatement;
     Status status = fresh.ok() ? renew_setting(&tx.setting_) : Status(fresh.error());
     // A dropped database would read as empty in the new version.
     if (status.ok()) status = graph::check_online(tx.database().record);
     if (!status.ok() || tx.over()) return self->started(status);
     self->renewed_ = std::move(fresh).value();
+    self->state_ = State::kRenewed;
     if (const auto action = self->resume(RunOn::kIo)) return self->proceed(*action);
     self->flow_.on_runner(
         self->setting_.tenant(), self->statement_->canceller,
@@ -366,31 +379,34 @@ void ClientTransaction::Step::renew() {
 // more. Returns nullopt only on the io role, if the work needs a worker.
 std::optional<Result<StartAction>> ClientTransaction::Step::resume(RunOn role) {
   ClientTransaction& tx = *transaction_;
-  GRAFT_CHECK(renewed_ != nullptr && reruns_ <= replication::kMaxWorkerRuns);
+  GRAFT_CHECK(state_ == State::kRenewed);
   replication::ForkTransaction& old = *tx.graph_->writer;
   const bool is_brief = old.is_small() && old.graph().replay_cost() <= replication::kSmallWriteCost &&
                         !has_unfinished_reads() && prepared_->running_time().is_short();
   if (role == RunOn::kIo && !is_brief) return std::nullopt;
-  claim_ = old.claim();
-  if (claim_ != Claim::kStale) {
+  if (const Claim claim = old.claim(); claim != Claim::kStale) {
     renewed_ = nullptr;
+    note_claim(claim);
     return StartAction::kRun;
   }
   if (const Status finished = finish_earlier_reads(); !finished.ok()) return finished.error();
   GRAFT_CHECK(!tx.history_->has_unrecorded_reads());  // a refresh validates all earlier reads
-  const bool may_move = reruns_ < replication::kMaxWorkerRuns;
-  const bool is_refreshed = may_move && renewed_->refresh(old);
-  if (!is_refreshed && role == RunOn::kIo) return std::nullopt;
-  claim_ = Claim::kFirm;
+  Remedy remedy = reruns_.choose({.can_refresh = true});
+  if (remedy != Remedy::kRefresh || !renewed_->refresh(old)) {
+    if (role == RunOn::kIo) return std::nullopt;
+    remedy = reruns_.choose({.can_repeat = tx.history_->complete()});
+    if (remedy == Remedy::kRepeat && !renewed_->repeat(old, *tx.history_)) remedy = Remedy::kGiveUp;
+  }
+  state_ = State::kRunning;
   auto graph = std::make_shared<Graph>();
   graph->writer = std::move(renewed_);
-  if (!is_refreshed && !(may_move && tx.history_->complete() && graph->writer->repeat(old, *tx.history_))) {
+  if (remedy == Remedy::kGiveUp) {
     old.withdraw();
     old.end_statement();
-    tx.is_outdated_ = may_move;  // otherwise the commit decides
+    tx.graph_->is_outdated = !reruns_.is_exhausted();  // otherwise the commit decides
     return StartAction::kRun;
   }
-  ++reruns_;
+  reruns_.count_rerun();
   stale_failure_ = {};
   result_ = nullptr;
   tx.position_ = graph->writer->read_position();
