@@ -410,6 +410,29 @@ TEST_F(ClusterTest, LearnersAreListedAndPromotedOnRequest) {
   EXPECT_TRUE(eventually([&] { return votes(4); }));
 }
 
+TEST_F(ClusterTest, ALoneVoterThatCrashesBeforeItsTermIsDurableKeepsItsLearner) {
+  TestNode& voter = add(1, members(1));
+  ASSERT_TRUE(voter.start().ok());
+  Member learner = member(2);
+  learner.learner = true;
+  ASSERT_TRUE(add_member(learner).ok());
+  ASSERT_TRUE(add(2, members(2)).start().ok());
+  write_somewhere(1);
+  ASSERT_TRUE(all_equal(1));
+  const raft::Term durable = node(1).replica().status().raft.term;
+
+  ASSERT_TRUE(voter.start().ok());
+  const ReleaseFlag released = std::make_shared<std::atomic<bool>>(false);
+  voter.hang_log(released);
+  ASSERT_TRUE(eventually([&] { return voter.replica().status().raft.term > durable; }));
+  EXPECT_FALSE(eventually([&] { return node(1).replica().status().raft.term > durable; }, std::chrono::seconds(1)));
+  voter.kill();
+  *released = true;
+  ASSERT_TRUE(voter.start().ok());
+  write_somewhere(2);
+  EXPECT_TRUE(all_equal(2));
+}
+
 TEST_F(ClusterTest, WrongAdditionsAreRefused) {
   start_three();
   EXPECT_FALSE(add_member(member(2)).ok());

@@ -7,6 +7,7 @@ import subprocess
 
 from application import Application
 from harness import AUTH, BUILD, TEST_KEYS, Cluster, Server, wait_for
+from test_rollbacks import add_standby, data_of, restore, save, write
 
 NEW = BUILD / "bin"
 
@@ -167,3 +168,21 @@ def test_members_of_both_versions_heal_one_another(tmp_path, old):
             server.start()
         healed(first)
         healed(second)
+
+
+def test_a_standby_keeps_its_writes_when_the_voter_returns_to_before_its_upgrade(tmp_path, old):
+    cluster = Cluster(tmp_path, 1)
+    voter = cluster.servers[1]
+    voter.config = {key: value for key, value in voter.config.items() if key not in TEST_KEYS}
+    upgraded, voter.program = voter.program, old / "lgraph_server"
+    with cluster:
+        standby = add_standby(cluster)
+        save(voter)
+        voter.stop()
+        voter.program = upgraded
+        write(voter.start().wait_serving(), "Kept", 50)
+        cluster.wait_applied()
+        restore(voter)
+        voter.program = old / "lgraph_server"
+        voter.start()
+        wait_for((data_of(standby) / "diverged").exists, "the standby stops, and keeps its files")

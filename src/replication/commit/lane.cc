@@ -121,7 +121,7 @@ OldestWait Lane::oldest_wait() const {
     if (time > oldest.time) oldest = {time, place};
   };
   for (const WriteWait& wait : reservations_->waits()) {
-    if (wait.transaction != 0) note(wait.current, kReservation);
+    if (wait.transaction != 0) note(wait.blocked_for, kReservation);
   }
   const env::Duration now = clock_.monotonic();
   MutexLock lock(mutex_);

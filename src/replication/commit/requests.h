@@ -65,6 +65,8 @@ struct WriteWait {
   uint64_t transaction = 0;
   std::optional<uint64_t> blocked_by;  // the transaction at the head of its queue; null: it does not wait now
   env::Duration current{0}, total{0};  // of this wait, and of all its waits
+  // How long its blocker has held up writes. That exceeds `current` if earlier writes have given up waiting for it.
+  env::Duration blocked_for{0};
 };
 
 // What is found when a run's reads and writes are claimed.

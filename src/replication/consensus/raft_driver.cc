@@ -65,7 +65,7 @@ Status RaftDriver::create_node(raft::LogIndex applied, const raft::Configuration
   hard_state_ = options.hard_state;
   GRAFT_TRY_ASSIGN(node_, raft::RaftNode::create(options, *this));
   ++node_number_;
-  last_ready_written_ = last_ready_persisted_ = 0;
+  last_ready_written_ = last_ready_persisted_ = first_ready_of_term_ = 0;
   held_.clear();
   if (!ticking_) {
     ticking_ = true;
@@ -377,7 +377,13 @@ void RaftDriver::carry_out(raft::Ready ready) {
     GRAFT_CHECK(ready.entries.front().term == state_.term);
     led_term_ = TermStart::of(ready.entries.front());
   }
-  send(std::move(ready.messages));
+  // A lone voter leads before its term is durable. After a crash it would use that term again, with other entries.
+  if (ready.hard_state && ready.hard_state->term != hard_state_.term) first_ready_of_term_ = ready.number;
+  if (last_ready_persisted_ < first_ready_of_term_) {
+    std::ranges::move(ready.messages, std::back_inserter(ready.persisted_messages));
+  } else {
+    send(std::move(ready.messages));
+  }
   for (const raft::ReadState& read : ready.read_states) {
     reads_.on_read_state(read, leader_term());
   }

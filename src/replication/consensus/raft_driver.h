@@ -194,6 +194,7 @@ class RaftDriver final : public Consensus, public raft::LogReader {
   raft::HardState hard_state_;  // of the newest Ready
   bool hard_state_unwritten_ = false;
   uint64_t last_ready_written_ = 0, last_ready_persisted_ = 0;  // handed to the log; durable
+  uint64_t first_ready_of_term_ = 0;
   std::optional<Promises> forgotten_;
   std::deque<Held> held_;
 

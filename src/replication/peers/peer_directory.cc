@@ -76,7 +76,8 @@ std::string unknown_key(raft::MemberId id) {
   return fmt::format(
       "node {0} is not known here with this key; if its data directory was emptied or exchanged, remove "
       "the node with CALL db.bolt.removeRaftNode({0}), empty its directory and add it under a new id "
-      "with db.bolt.addRaftNode",
+      "with db.bolt.addRaftNode; but if the other members were restored from older files, keep that directory, because "
+      "it may have writes that they lack",
       id);
 }
 

@@ -25,6 +25,9 @@ from test_monitoring import samples
 
 HEALTH = "CALL db.bolt.listRaftHealth()"
 SECRET = "acme"  # in names that only administrators may see
+LONG_MIGRATION = (
+    "UNWIND [1] AS i CALL (i) { CREATE (:B) } IN TRANSACTIONS WITH i CALL apoc.util.sleep(600000) CREATE (:C)"
+)
 Mount = Callable[[pathlib.Path | str], pathlib.Path]
 # A case configures the cluster and yields, causes its problem and yields the member concerned, and applies the remedy.
 Case = Iterator[Server | None]
@@ -233,9 +236,6 @@ def writer_before_a_better_leader(cluster: Cluster, _: Mount) -> Case:
 def long_migration(cluster: Cluster, _: Mount) -> Case:
     yield
     leader = cluster.leader()
-    migration = (
-        "UNWIND [1] AS i CALL (i) { CREATE (:B) } IN TRANSACTIONS WITH i CALL apoc.util.sleep(600000) CREATE (:C)"
-    )
 
     def is_a_write_blocked() -> bool:
         write = pool.submit(leader.write, "CREATE ()")
@@ -243,7 +243,7 @@ def long_migration(cluster: Cluster, _: Mount) -> Case:
         return not write.done()
 
     with concurrent.futures.ThreadPoolExecutor() as pool, Bolt(leader.address, (5, 8), AUTH) as migrator:
-        migrator.send(RUN, migration, {}, {})  # ends with its connection
+        migrator.send(RUN, LONG_MIGRATION, {}, {})  # ends with its connection
         wait_for(is_a_write_blocked, "a write waits for the migration")
         yield leader
         assert cluster.leader() is leader
@@ -446,3 +446,25 @@ def test_any_member_lists_the_activity_of_all(cluster: Cluster) -> None:
         wait_for(lambda column=column: most(column) > 0, column, 60, 0.5)
     assert lost.node_id in [row["node_id"] for row in asked.query("CALL db.bolt.listActivity()") if row["error"]]
     assert leader.query("CALL db.bolt.listActivity(-1, true)") == []
+
+
+def test_writes_with_short_timeouts_do_not_hide_their_blocker(tmp_path: pathlib.Path) -> None:
+    with Server.standalone(tmp_path, disable_auth=True) as server:
+        server.wait_serving()
+        with (
+            Bolt(server.address, (5, 8), AUTH) as migrator,
+            server.driver() as driver,
+            concurrent.futures.ThreadPoolExecutor() as pool,
+        ):
+            migrator.send(RUN, LONG_MIGRATION, {}, {})
+
+            def write_briefly() -> None:
+                with driver.session() as session, contextlib.suppress(neo4j.exceptions.Neo4jError):
+                    session.run(neo4j.Query("CREATE ()", timeout=1)).consume()
+
+            def is_listed() -> bool:
+                pool.submit(write_briefly)
+                return bool(listed(server, "writes_blocked"))
+
+            wait_for(is_listed, "the problem", 60, 0.3)
+        assert_cleared(server, "writes_blocked")

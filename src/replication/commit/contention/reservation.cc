@@ -183,7 +183,15 @@ void Reservation::on_blocked() {
   shared_.blocking_shape = first != other.shared_.first_requests.end() ? first->first : other.shared_.requesting.shape;
 }
 
-void Reservation::on_unblocked(env::Duration waited) {
+void Reservation::on_loss() {
+  has_lost_ = true;
+  shared_.outlasts_since.reset();
+}
+
+void Reservation::on_unblocked(Entry& blocker, env::Duration waited) {
+  std::optional<env::Duration>& outlasts_since = static_cast<Reservation&>(blocker).shared_.outlasts_since;
+  if (state() == ReservationTable::State::kAbsent && !outlasts_since)
+    outlasts_since = all_->clock_.monotonic() - waited;
   longest_wait_ = std::max(longest_wait_.load(), waited);
   if (const std::shared_ptr<WaitReport>& report = shared_.requesting.waits)
     report->add(shared_.blocking_user, shared_.blocking_shape ? *shared_.blocking_shape : std::string_view(), waited);

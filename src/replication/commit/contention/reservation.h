@@ -65,13 +65,13 @@ class Reservation final : public ReservationTable::Entry {
   static constexpr env::Duration kNotIdle = env::Duration::max();
 
   bool has_lapsed() const override;
-  void on_loss() override { has_lost_ = true; }
+  void on_loss() override;
   void on_eviction(ReservationTable::Eviction cause) override;
   bool may_pass(const Entry& blocker) const override;
   bool must_not_be_passed() const;
   void on_passing() override { has_passed_anybody_ = true; }
   void on_blocked() override;
-  void on_unblocked(env::Duration waited) override;
+  void on_unblocked(Entry& blocker, env::Duration waited) override;
   void on_wait_ended() override ABSL_NO_THREAD_SAFETY_ANALYSIS;  // the table's caller has the lock
 
   const std::shared_ptr<Reservations> all_;
@@ -104,6 +104,7 @@ class Reservation final : public ReservationTable::Entry {
     std::string blocking_user;
     Shape blocking_shape;
     env::Duration waits_since{0}, waited{0};
+    std::optional<env::Duration> outlasts_since;  // the start of the first wait for this holder that was given up
   } shared_;
 };
 

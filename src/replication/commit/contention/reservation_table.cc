@@ -182,8 +182,9 @@ void ReservationTable::block(Entry& waiter, Blocker blocker) {
 
 void ReservationTable::unblock(Entry& waiter) {
   if (waiter.blocker_ == nullptr) return;
-  std::erase(std::exchange(waiter.blocker_, nullptr)->blocked_, &waiter);
-  waiter.on_unblocked(clock_.monotonic() - waiter.wait_.blocked_since);
+  Entry& blocker = *std::exchange(waiter.blocker_, nullptr);
+  std::erase(blocker.blocked_, &waiter);
+  waiter.on_unblocked(blocker, clock_.monotonic() - waiter.wait_.blocked_since);
 }
 
 // Each waiter has one blocker, so a new cycle passes through the newest wait. The victim of a deadlock keeps waiting.

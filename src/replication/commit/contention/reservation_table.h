@@ -72,7 +72,7 @@ class ReservationTable {
     virtual bool may_pass(const Entry& /*blocker*/) const { return false; }
     virtual void on_passing() {}
     virtual void on_blocked() {}
-    virtual void on_unblocked(env::Duration /*waited*/) {}
+    virtual void on_unblocked(Entry& /*blocker*/, env::Duration /*waited*/) {}
     virtual void on_wait_ended() {}  // the state is kGranted or kAbsent
 
    private:

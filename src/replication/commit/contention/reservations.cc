@@ -1,5 +1,6 @@
 #include "replication/commit/contention/reservations.h"
 
+#include <algorithm>
 #include <utility>
 
 #include "replication/commit/commit_errors.h"
@@ -88,8 +89,11 @@ std::vector<WriteWait> Reservations::waits() const {
     const auto& own = static_cast<const Reservation&>(*entry);
     WriteWait wait{.transaction = own.requester_.transaction, .total = own.shared_.waited};
     if (own.blocker() != nullptr) {
-      wait.blocked_by = static_cast<const Reservation&>(*own.blocker()).requester_.transaction;
-      wait.current = clock_.monotonic() - own.shared_.waits_since;
+      const auto& blocker = static_cast<const Reservation&>(*own.blocker());
+      const env::Duration now = clock_.monotonic();
+      wait.blocked_by = blocker.requester_.transaction;
+      wait.current = now - own.shared_.waits_since;
+      wait.blocked_for = std::max(wait.current, now - blocker.shared_.outlasts_since.value_or(now));
       wait.total += wait.current;
     }
     all.push_back(wait);
