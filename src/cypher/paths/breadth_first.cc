@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <array>
 #include <bit>
+#include <span>
 
 #include "base/dcheck.h"
 
@@ -73,20 +74,21 @@ uint64_t BreadthFirst::expand_next(uint64_t max_degree) {
   return next_degree_;
 }
 
-bool BreadthFirst::expand_next_towards(const BreadthFirst& other) {
+bool BreadthFirst::expand_next_towards(const BreadthFirst& other, uint64_t levels) {
   if (expanded_ >= prefetched_) prefetch();
   nodes_.clear();
   relationships_.clear();
-  const bool is_partial = other.expand_into_visited(&automaton_, next().state(), &nodes_, &relationships_);
+  const bool is_partial = other.expand_into_visited(&automaton_, next().state(), levels, &nodes_, &relationships_);
   add_neighbours_of_next();
   return is_partial;
 }
 
-bool BreadthFirst::expand_into_visited(PathAutomaton* automaton, const ProductState& state,
+bool BreadthFirst::expand_into_visited(PathAutomaton* automaton, const ProductState& state, uint64_t levels,
                                        std::vector<uint64_t>* nodes, std::vector<uint64_t>* relationships) const {
-  if (automaton->expand(state, nodes, relationships, kNeighboursPerLookup * size()) == 0) return false;
-  std::vector<graph::NodeId> visited(size());
-  std::ranges::transform(visits_, visited.begin(), &Visit::node);
+  const std::span<const Visit> near(visits_.begin(), std::ranges::lower_bound(visits_, levels, {}, &Visit::depth));
+  if (automaton->expand(state, nodes, relationships, kNeighboursPerLookup * near.size()) == 0) return false;
+  std::vector<graph::NodeId> visited(near.size());
+  std::ranges::transform(near, visited.begin(), &Visit::node);
   std::ranges::sort(visited);
   visited.erase(std::unique(visited.begin(), visited.end()), visited.end());
   automaton->expand_into(state, visited, nodes, relationships);

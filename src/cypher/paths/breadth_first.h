@@ -48,17 +48,19 @@ class BreadthFirst {
   // Normally returns 0. If the next visit is a hub of more than max_degree, leaves it unexpanded and returns its
   // degree.
   uint64_t expand_next(uint64_t max_degree = kUnbounded);
-  // Like expand_next(), but may leave out the neighbours that `other` has not visited. Returns true if it has done so.
-  bool expand_next_towards(const BreadthFirst& other);
+  // Like expand_next(), but may leave out the neighbours that `other` has not visited in its first `levels`.
+  // Returns true if it has done so.
+  bool expand_next_towards(const BreadthFirst& other, uint64_t levels);
   void skip_next() {
     ++expanded_;
     next_degree_ = 0;
   }
   void expand_level();
   uint64_t level_cost(uint64_t enough) const;  // the work of expand_level(); the count ends at `enough`
-  // Calls automaton->expand(). At a hub, appends only the nodes that this search has visited, and returns true.
-  bool expand_into_visited(PathAutomaton* automaton, const ProductState& state, std::vector<uint64_t>* nodes,
-                           std::vector<uint64_t>* relationships) const;
+  // Calls automaton->expand(). At a hub, appends only the nodes that this search has visited in its first `levels`,
+  // and returns true.
+  bool expand_into_visited(PathAutomaton* automaton, const ProductState& state, uint64_t levels,
+                           std::vector<uint64_t>* nodes, std::vector<uint64_t>* relationships) const;
 
   // Whether this is the first visit that has read the whole pattern at its node. Does not test the last junction.
   bool is_first_end(uint32_t index) const;

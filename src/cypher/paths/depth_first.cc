@@ -101,7 +101,7 @@ inline bool DepthFirst::next_move(Level* level, Move* move) {
   if (automaton_.pattern().acyclic && state.node == task_.goal) return false;  // no second visit to the goal
   if (level->depth < task_.max_length && place.hops < step.pattern->hops.max.value_or(kUnbounded)) {
     if (task_.distances == nullptr) automaton_.expand(state, &nodes_, &relationships_);
-    else task_.distances->expand_back(state, task_.bound, task_.max_length, &nodes_, &relationships_);
+    else task_.distances->expand_back(state, level->depth, task_.bound, task_.max_length, &nodes_, &relationships_);
   }
   return next_hop(level, move);
 }

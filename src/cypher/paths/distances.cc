@@ -59,11 +59,11 @@ uint64_t Distances::estimate(const ProductState& state, uint64_t depth, uint64_t
   return corridor_is_cut_ ? std::min(length, add_lengths(horizon_.value_or(0), 1)) : length;
 }
 
-void Distances::expand_back(const ProductState& state, uint64_t bound, uint64_t max_length,
+void Distances::expand_back(const ProductState& state, uint64_t depth, uint64_t bound, uint64_t max_length,
                             std::vector<uint64_t>* nodes, std::vector<uint64_t>* relationships) {
   if (between_ && !horizon_) widen_corridor(bound);
   if (between_ && (!corridor_is_cut_ || max_length <= horizon_))
-    corridor_.expand_into_visited(&backward_.automaton(), state, nodes, relationships);
+    corridor_.expand_into_visited(&backward_.automaton(), state, max_length - depth, nodes, relationships);
   else backward_.automaton().expand(state, nodes, relationships);
 }
 
@@ -95,8 +95,9 @@ void Distances::widen_corridor(uint64_t bound) {
     if (rest != kUnbounded && visit.depth + rest <= horizon) {
       // Near the end, a walk within the horizon can only go on to a node that the backward search has visited.
       const uint64_t by_other_node = add_lengths(uint64_t{visit.depth} + 1, backward_.unknown_distance());
-      if (by_other_node <= horizon && !backward_.exhausted()) corridor_.expand_next();
-      else corridor_is_cut_ |= corridor_.expand_next_towards(backward_) && !backward_.exhausted();
+      if (backward_.exhausted()) corridor_.expand_next_towards(backward_, kUnbounded);  // loses no walk of any length
+      else if (by_other_node <= horizon) corridor_.expand_next();
+      else corridor_is_cut_ |= corridor_.expand_next_towards(backward_, horizon - visit.depth);
       continue;
     }
     corridor_is_cut_ |= rest != kUnbounded;

@@ -27,9 +27,10 @@ class Distances {
   // A lower bound of the length of a path that has reached `state` of the backward automaton after `depth`
   // relationships, or kUnbounded. It is the length of the shortest walk if that is at most `bound`.
   uint64_t estimate(const ProductState& state, uint64_t depth, uint64_t bound);
-  // Expands a state of the backward automaton. May leave out the neighbours that lie on no walk of at most max_length.
-  void expand_back(const ProductState& state, uint64_t bound, uint64_t max_length, std::vector<uint64_t>* nodes,
-                   std::vector<uint64_t>* relationships);
+  // Expands a state of the backward automaton that a path has reached after `depth` relationships. May leave out the
+  // neighbours that lie on no walk of at most max_length.
+  void expand_back(const ProductState& state, uint64_t depth, uint64_t bound, uint64_t max_length,
+                   std::vector<uint64_t>* nodes, std::vector<uint64_t>* relationships);
   // The length of the shortest walk from `state` to the start that avoids blocked relationships. Runs its own search.
   uint64_t remaining(const ProductState& state, const BreadthFirst::Blocked& blocked, uint64_t max_length);
 
