@@ -199,7 +199,9 @@ void MatchBuilder::match_steps(QueryGraph* g, const std::vector<Hint>* hints, co
                   {hints, builder_.few_rows_wanted() && !wanted.of_page});
   const MatchState chosen = order.choose(*g, start);
   const bool may_start_in_order = !wanted.keys.empty() && has_at_most_one_row(s->top);
-  const auto ordered = may_start_in_order ? order.choose_ordered(*g, start, wanted, chosen) : std::nullopt;
+  std::optional<OrderedStart> ordered;
+  if (may_start_in_order) ordered = order.choose_ordered(*g, start, wanted, chosen);
+  else if (!wanted.distinct_items.empty()) ordered = order.choose_for_values(*g, start, wanted, chosen);
   const bool sorts = !wanted.keys.empty() && !ordered && !chosen.steps.empty() &&
                      order.share_read(*g, chosen.steps[0].leaf, wanted, chosen.rows) <= 0;
   estimates_.add_cost_at_stake(*g, cost_at_stake(*g, chosen, sorts));

@@ -108,6 +108,8 @@ class CardinalityEstimator {
   void note_value(Slot slot, const Expr* value, double group_rows = 1);
   void note_item(Slot slot, const Expr* list);
   std::optional<double> list_length(const Expr* list) const;
+  // The number of different values that the expression has in the whole graph.
+  std::optional<double> distinct_values(const Expr* e) const;
   // The number of different combinations of these slots, or values of these expressions, in one run of an operator.
   double distinct_rows(const PlanNode& input, const SlotSet& slots) const;
   double group_count(const PlanNode& input, const std::vector<SlotExpr>& keys) const;
@@ -125,7 +127,6 @@ class CardinalityEstimator {
 
   std::optional<ListEstimate> list_of(const Expr* e) const;
   void note_alias(Slot slot, Slot original);
-  std::optional<double> distinct_values(const Expr* e) const;
   std::optional<double> distinct_property_values(Slot entity, const std::string& name) const;
   std::optional<double> population_of(Slot slot) const;
   std::optional<uint32_t> token_of(

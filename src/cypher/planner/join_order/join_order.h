@@ -11,7 +11,7 @@
 
 namespace graft::cypher {
 
-// Steps that find the matches in the order of an ORDER BY, so that its LIMIT ends them early.
+// Steps that find the matches in an order in which a LIMIT ends them early, such as that of an ORDER BY.
 struct OrderedStart {
   std::vector<MatchStep> steps;
   std::optional<uint64_t> budget;  // see SeekFallback; none: it needs no fallback
@@ -32,6 +32,9 @@ class JoinOrder {
   // None: `unordered`, which choose() has returned, and a sort cost less (ordered_start.cc).
   std::optional<OrderedStart> choose_ordered(const QueryGraph& g, MatchState start, const WantedOrder& wanted,
                                              const MatchState& unordered);
+  // None: `for_all`, which choose() has returned, is also the better way to the first values (ordered_start.cc).
+  std::optional<OrderedStart> choose_for_values(const QueryGraph& g, MatchState start, const WantedOrder& wanted,
+                                                const MatchState& for_all);
   // The share of the leaf's rows that lead to the wanted ones, if matches are spread evenly. 0: it has another order.
   double share_read(const QueryGraph& g, const LeafChoice& leaf, const WantedOrder& wanted, double matches) const;
 
@@ -40,6 +43,9 @@ class JoinOrder {
   bool choose_exactly(const QueryGraph& g, MatchState* state);
   bool search_from_both_ends(const QueryGraph& g, const JoinPart& part, MatchState* state);
   void consider_apart(const QueryGraph& g, const MatchState& before, const JoinPart& part, MatchState* after);
+
+  // ---- ordered_start.cc
+  double apply_steps(const QueryGraph& g, const std::vector<MatchStep>& steps, const SlotSet& slots, MatchState* state);
 
   // ---- greedy_order.cc
   MatchState choose_greedily(const QueryGraph& g, MatchState start);

@@ -1,5 +1,6 @@
 // Starts that provide the order of an ORDER BY ... LIMIT (Selinger's "interesting orders"). Such a plan costs only the
-// share of its work that leads to the first rows.
+// share of its work that leads to the first rows. The same holds for starts that lead to the first values of a
+// DISTINCT.
 
 #include <algorithm>
 #include <cmath>
@@ -95,6 +96,68 @@ std::optional<OrderedStart> JoinOrder::choose_ordered(const QueryGraph& g, Match
     best->steps[0].leaf.may_fail = false;  // this fallback serves a key that fails too
   }
   return best;
+}
+
+// Returns the fewest rows that any step leaves once the slots are bound. Later steps only repeat the values of those.
+double JoinOrder::apply_steps(const QueryGraph& g, const std::vector<MatchStep>& steps, const SlotSet& slots,
+                              MatchState* state) {
+  double fewest = HUGE_VAL;
+  for (const MatchStep& step : steps) {
+    apply_step(g, step, state);
+    if (all_bound(slots, state->bound)) fewest = std::min(fewest, state->rows);
+  }
+  return std::min(fewest, state->rows);
+}
+
+// A plan that binds the items early finds all matches of one value before it comes to the next value.
+std::optional<OrderedStart> JoinOrder::choose_for_values(const QueryGraph& g, MatchState start,
+                                                         const WantedOrder& wanted, const MatchState& for_all) {
+  if (g.edges.empty() || g.edges.size() > kExactEdges || for_all.steps.empty() ||
+      !only_expands_from(for_all.steps[0].leaf, for_all.steps))
+    return std::nullopt;
+  start.edge_done.resize(g.edges.size());
+  for (const GraphPredicate& p : g.predicates) start.predicate_done.push_back(all_bound(p.needs, start.bound));
+  SlotSet reads;
+  double values = 1;
+  for (const Expr* item : wanted.distinct_items) {
+    for (const Slot slot : slots_of(item, g.introduced)) reads.insert(slot);
+    values *= inputs_.estimates.distinct_values(item).value_or(1);
+  }
+  struct Candidate {
+    MatchState state;
+    double sources = 0;  // the rows that may bring a new value
+  };
+  std::vector<Candidate> candidates;
+  const auto add = [&](const std::vector<MatchStep>& steps) {
+    Candidate& c = candidates.emplace_back(Candidate{start});
+    c.sources = apply_steps(g, steps, reads, &c.state);
+    values = std::min(values, c.sources);
+  };
+  add(for_all.steps);
+  for (const LeafChoice& leaf : paths_.leaves(g, start)) {
+    MatchState state = start;
+    apply_step(g, {.leaf = leaf}, &state);
+    greedy(g, &state);
+    if (only_expands_from(leaf, state.steps)) add(state.steps);
+  }
+  if (values <= wanted.rows) return std::nullopt;                       // the LIMIT is never reached
+  const double needed = wanted.rows * values / (values - wanted.rows);  // the last values take the most draws
+  const MatchState& usual = candidates[0].state;
+  Candidate* best = nullptr;
+  double least = HUGE_VAL;
+  for (Candidate& c : candidates) {
+    const double regret = std::max(1.0, c.state.cost / usual.cost);
+    const double first =
+        std::min(1.0, needed / c.sources) * c.state.cost + kFirstEntries * static_cast<double>(c.state.steps.size());
+    const double more_conflicts = std::max(0.0, c.state.conflict_cost - usual.conflict_cost) / start.runs;
+    // A plan has to gain more if the estimates hold than it loses if it runs to its end.
+    const double cost = inputs_.shaken(first * regret + more_conflicts, static_cast<uint64_t>(&c - candidates.data()));
+    if (regret > kMaxRegret || cost >= least) continue;
+    least = cost;
+    best = &c;
+  }
+  if (best == nullptr || best->sources <= candidates[0].sources) return std::nullopt;
+  return OrderedStart{std::move(best->state.steps), std::nullopt};
 }
 
 }  // namespace graft::cypher

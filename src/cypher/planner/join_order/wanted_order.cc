@@ -16,10 +16,11 @@ const ProjectionClause* as_projection(const Clause* c) {
                                                                         : nullptr;
 }
 
-bool forms_groups(const ProjectionClause& c) {
-  return c.distinct ||
-         std::ranges::any_of(c.items, [](const ProjectionItem& item) { return contains_aggregation(item.expression); });
+bool has_aggregating_item(const ProjectionClause& c) {
+  return std::ranges::any_of(c.items, [](const ProjectionItem& item) { return contains_aggregation(item.expression); });
 }
+
+bool forms_groups(const ProjectionClause& c) { return c.distinct || has_aggregating_item(c); }
 
 double expected_count(const Expr* count) {
   constexpr double kUsualPage = 10;
@@ -124,6 +125,10 @@ WantedOrder order_wanted_by(std::span<Clause* const> following) {
     passed.push_back(c);
     out.grouped |= forms_groups(*c);
     if (c->order.empty()) {
+      if (i == 0 && c->distinct && c->limit != nullptr && !has_aggregating_item(*c)) {
+        out.rows = expected_count(c->limit);
+        for (const ProjectionItem& item : c->items) out.distinct_items.push_back(item.expression);
+      }
       if (c->limit != nullptr || c->skip != nullptr || (out.grouped && c->where != nullptr)) break;
       continue;
     }
