@@ -55,7 +55,8 @@ class FallbackOperator final : public Operator {
 
   uint64_t entity_at(const Batch& batch, uint32_t row) const {
     const Column& column = batch.column(seek_.entity);
-    return seek_.op == PlanOp::kRelationshipIndexSeek ? column.get(row).as_relationship() : column.node(row);
+    const bool relationships = seek_.op == PlanOp::kRelationshipIndexSeek || seek_.op == PlanOp::kRelationshipByIdSeek;
+    return relationships ? column.get(row).as_relationship() : column.node(row);
   }
 
   Batch* give(const Batch& batch, std::span<const uint32_t> rows) {
@@ -66,7 +67,7 @@ class FallbackOperator final : public Operator {
   }
 
   const PlanUnion& union_;
-  const PlanIndexSeek& seek_;
+  const PlanSeek& seek_;
   Batch out_;
   std::vector<Slot> keep_;
   PipelineReader other_;

@@ -2,6 +2,7 @@
 
 #include <absl/container/flat_hash_set.h>
 
+#include "cypher/executor/executor.h"
 #include "cypher/executor/operators.h"
 #include "cypher/executor/relationship_rows.h"
 #include "cypher/expression/data_error.h"
@@ -31,9 +32,14 @@ class IdSeek final : public Operator {
     seen_.clear();
     position_ = 0;
     Value value;
-    if (HeldError error; !error.attempt([&] { value = ids_->eval(argument_frame()); })) {
+    HeldError error;
+    const bool failed = !error.attempt([&] { value = ids_->eval(argument_frame()); });
+    const Slot gave_up = seek_.fallback.gave_up;
+    if (gave_up != kNoSlot) executor_.locals()[gave_up] = Value::boolean(failed);
+    if (failed) {
       if (!seek_.ids->defers_errors) error.throw_if_any();
-      return find_all();
+      if (gave_up == kNoSlot) find_all();
+      return;
     }
     if (seek_.many && value.type() == ValueType::kList) {
       for (const Value& item : value.as_list()) look_up(item);

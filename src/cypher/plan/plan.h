@@ -125,10 +125,25 @@ struct PlanNodeScan
   bool ordered = false, descending = false;
   Expr* first_id = nullptr;  // with `ordered`: nodes before it need not be returned
 };
-// WHERE id(n) = x / elementId(n) IN [...]: a missing or malformed id gives no row. ids: a value; with `many` a list.
-struct PlanIdSeek : PlanNode {  // kNodeByIdSeek, kRelationshipByIdSeek
-  explicit PlanIdSeek(PlanOp o) : PlanNode(o) {}
+// Where, in the ascending order of a seek, the matches belong that its index lacks because they lack a property.
+enum class Unindexed : uint8_t { kNone, kLast, kAnywhere };
+// Of a seek that was chosen for its order, or whose key defers its errors. It gives up when it has read its budget,
+// when it comes to where unindexed matches may belong, or if such a key fails. A PlanUnion above then finds the
+// remaining rows by another plan.
+struct SeekFallback {
+  static constexpr uint64_t kNoBudget = UINT64_MAX;
+  Slot gave_up = kNoSlot;  // a boolean among the executor's local variables. kNoSlot: the seek never gives up
+  uint64_t budget = 0;     // entries
+  Unindexed unindexed = Unindexed::kNone;
+};
+struct PlanSeek : PlanNode {  // by id or in an index
+  explicit PlanSeek(PlanOp o) : PlanNode(o) {}
   Slot entity = kNoSlot;
+  SeekFallback fallback;
+};
+// WHERE id(n) = x / elementId(n) IN [...]: a missing or malformed id gives no row. ids: a value; with `many` a list.
+struct PlanIdSeek : PlanSeek {  // kNodeByIdSeek, kRelationshipByIdSeek
+  explicit PlanIdSeek(PlanOp o) : PlanSeek(o) {}
   Expr* ids = nullptr;
   bool many = false;
   bool element_id = false;            // strings of elementId(); else integers of id()
@@ -171,17 +186,6 @@ void each_seek_expression(Key& key, Visit&& visit) {
   for (auto& bound : key.further) visit(bound.value);
   for (auto& value : key.cursor) visit(value);
 }
-// Where, in the ascending order of a seek, the matches belong that its index lacks because they lack a property.
-enum class Unindexed : uint8_t { kNone, kLast, kAnywhere };
-// Of a seek that was chosen for its order, or whose key defers its errors. It gives up when it has read its budget,
-// when it comes to where unindexed matches may belong, or if such a key fails. A PlanUnion above then finds the
-// remaining rows by another plan.
-struct SeekFallback {
-  static constexpr uint64_t kNoBudget = UINT64_MAX;
-  Slot gave_up = kNoSlot;  // a boolean among the executor's local variables. kNoSlot: the seek never gives up
-  uint64_t budget = 0;     // entries
-  Unindexed unindexed = Unindexed::kNone;
-};
 // A sort key that the seek fixes by an equality. The key still has an order, since a list sorts before the byte array
 // that it equals.
 struct EqualSortKey {
@@ -191,9 +195,8 @@ struct EqualSortKey {
 };
 // Leading keys of an index: equalities (kEqual, kIn), then at most one range, prefix or existence. A null value matches
 // nothing; a range matches only values that are comparable with its bound.
-struct PlanIndexSeek : PlanNode {  // kNodeIndexSeek, kNodeIndexScan (no keys), kRelationshipIndexSeek
-  explicit PlanIndexSeek(PlanOp o) : PlanNode(o) {}
-  Slot entity = kNoSlot;
+struct PlanIndexSeek : PlanSeek {  // kNodeIndexSeek, kNodeIndexScan (no keys), kRelationshipIndexSeek
+  explicit PlanIndexSeek(PlanOp o) : PlanSeek(o) {}
   graph::IndexId index = graph::kNoToken;
   bool unique = false;  // shown as NodeUniqueIndexSeek
   graph::IndexKind index_kind = graph::IndexKind::kRange;
@@ -206,7 +209,6 @@ struct PlanIndexSeek : PlanNode {  // kNodeIndexSeek, kNodeIndexScan (no keys), 
   bool any_order = false;    // the order of the rows cannot show in the result: see rewrite/hidden_order.h
   bool merges_list = false;  // with `ordered`: the order is that of the keys behind the only kIn, across all its values
   std::vector<EqualSortKey> equal_sort_keys;  // with `ordered`
-  SeekFallback fallback;
   Slot from = kNoSlot, to = kNoSlot;
   bool directed = true;
 };
@@ -447,11 +449,11 @@ struct PlanUnion
   std::vector<Slot> left_slots, right_slots, slots;
   // Not null: both sides find the same rows, the left one from this seek. The right one runs only if the seek gives up,
   // and adds the rows of the entities that it has not come to.
-  const PlanIndexSeek* fallback_of = nullptr;
+  const PlanSeek* fallback_of = nullptr;
 };
 // The seek that stands for this operator for as long as its keys do not fail, or else the operator itself.
 inline const PlanNode& without_fallback(const PlanNode& n) {
-  const PlanIndexSeek* seek = n.op == PlanOp::kUnion ? static_cast<const PlanUnion&>(n).fallback_of : nullptr;
+  const PlanSeek* seek = n.op == PlanOp::kUnion ? static_cast<const PlanUnion&>(n).fallback_of : nullptr;
   return seek != nullptr && seek->fallback.budget == SeekFallback::kNoBudget ? *seek : n;
 }
 

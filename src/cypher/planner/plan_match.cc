@@ -237,7 +237,7 @@ void MatchBuilder::emit_fallback(PlanStream first, const PlanStream& second, See
   GRAFT_CHECK(first.bound == second.bound);
   PlanNode* leaf = first.top;
   while (leaf->left != nullptr) leaf = leaf->left;
-  auto* seek = static_cast<PlanIndexSeek*>(leaf);
+  auto* seek = static_cast<PlanSeek*>(leaf);
   seek->fallback = fallback;
   seek->fallback.gave_up = draft_.new_slot(SlotKind::kValue);
   PlanUnion* either = draft_.node<PlanUnion>();

@@ -198,8 +198,7 @@ bool AccessPaths::defer_key_errors(const QueryGraph& g, const MatchState& state,
     key = arena_->make<Expr>(*key);
     key->defers_errors = true;
     // `row.k` fails only if the row is no map, on which the earlier clauses fail too.
-    seek->may_fail |= seek->index != nullptr && !is_property_chain(key) &&
-                      !is_one_of(key, {ExprKind::kLiteral, ExprKind::kParameter});
+    seek->may_fail |= !is_property_chain(key) && !is_one_of(key, {ExprKind::kLiteral, ExprKind::kParameter});
   };
   if (seek->ids != nullptr) defer(seek->ids);
   for (SeekKey& key : seek->keys) each_seek_expression(key, defer);
