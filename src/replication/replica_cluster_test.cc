@@ -421,6 +421,7 @@ TEST_F(ClusterTest, ALoneVoterThatCrashesBeforeItsTermIsDurableKeepsItsLearner) 
   ASSERT_TRUE(all_equal(1));
   const raft::Term durable = node(1).replica().status().raft.term;
 
+  voter.stop();
   ASSERT_TRUE(voter.start().ok());
   const ReleaseFlag released = std::make_shared<std::atomic<bool>>(false);
   voter.hang_log(released);

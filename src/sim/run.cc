@@ -11,6 +11,7 @@
 #include "sim/checkers/deposed_leader.h"
 #include "sim/checkers/liveness.h"
 #include "sim/checkers/replicas.h"
+#include "sim/checkers/rest.h"
 #include "sim/checkers/roots.h"
 #include "sim/checkers/routing.h"
 #include "sim/cluster.h"
@@ -18,7 +19,6 @@
 #include "sim/geography.h"
 #include "sim/workload.h"
 #include "sim/workloads/copies.h"
-#include "sim/checkers/rest.h"
 #include "sim/workloads/rollbacks.h"
 
 namespace graft::sim {
@@ -103,10 +103,12 @@ class Run {
   }
 
   void keep_trying(const std::string& statement) {
-    driver_.execute({.queries = {{statement}}, .sends_bookmark = false}, [this, statement](const Completion& completion) {
-      committed_ = completion.outcome == Outcome::kCommitted;
-      if (!committed_) cluster_.scheduler().after(milliseconds(50), [this, statement] { keep_trying(statement); });
-    });
+    driver_.execute({.queries = {{statement}}, .sends_bookmark = false},
+                    [this, statement](const Completion& completion) {
+                      committed_ = completion.outcome == Outcome::kCommitted;
+                      if (!committed_)
+                        cluster_.scheduler().after(milliseconds(50), [this, statement] { keep_trying(statement); });
+                    });
   }
 
   bool come_up() {
@@ -141,7 +143,8 @@ class Run {
     if (has_faults()) geography_.apply();
     workload_->start();
     if (workload_->directs_run())
-      return workload_->direct_run([this](Duration limit, const auto& condition) { return run_until(limit, condition); });
+      return workload_->direct_run(
+          [this](Duration limit, const auto& condition) { return run_until(limit, condition); });
     if (workload_->depends_on_clocks()) faults_.add_clock_jumps();
     if (has_faults()) faults_.start();
     run_until(milliseconds(random_.between(5000, 12000)) + 10 * (geography_.round_trip() + geography_.fsync()), [this] {

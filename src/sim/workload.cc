@@ -13,12 +13,12 @@
 #include "sim/workloads/handovers.h"
 #include "sim/workloads/history.h"
 #include "sim/workloads/keys.h"
+#include "sim/workloads/rollbacks.h"
 #include "sim/workloads/schema.h"
 #include "sim/workloads/sessions.h"
 #include "sim/workloads/stored.h"
 #include "sim/workloads/texts.h"
 #include "sim/workloads/unique.h"
-#include "sim/workloads/rollbacks.h"
 
 namespace graft::sim {
 
@@ -91,7 +91,7 @@ std::optional<graph::GraphView> Workload::leaders_view(raft::LogIndex at_least) 
 const std::vector<std::string>& workload_names() {
   static const std::vector<std::string> kNames = {"bank",     "append", "unique",    "schema",   "bulk",   "databases",
                                                   "history",  "busy",   "keys",      "expiry",   "copies", "crossing",
-                                                  "counters", "stored", "handovers", "sessions", "texts", "rollbacks"};
+                                                  "counters", "stored", "handovers", "sessions", "texts",  "rollbacks"};
   return kNames;
 }
 

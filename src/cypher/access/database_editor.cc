@@ -8,11 +8,11 @@
 
 #include "base/error_detail.h"
 #include "base/utf8.h"
+#include "cypher/access/copy_warnings.h"
 #include "graph/erasure/erasure_records.h"
 #include "graph/read/stored_format.h"
 #include "graph/read/stored_size.h"
 #include "graph/write/databases/database_changes.h"
-#include "graph/write/databases/kept_backlog.h"
 
 namespace graft::cypher {
 
@@ -50,13 +50,8 @@ void warn_of_default_alias(const QueryContext& context) {
 void warn_of_cut_copy(const QueryContext& context, const graph::GraphView& source) {
   const ExecutionOptions& options = context.options();
   if (options.server == nullptr) return;
-  for (std::string& warning : graph::backlog_warnings(source, "The copy")) {
-    options.server->warn(options.transaction_number, {.code = "Neo.ClientNotification.Procedure.ProcedureWarning",
-                                                      .title = "The copy lacks a part of a trigger's backlog.",
-                                                      .description = std::move(warning),
-                                                      .severity = "WARNING",
-                                                      .category = "GENERIC"});
-  }
+  for (Notification& warning : copy_warnings(source))
+    options.server->warn(options.transaction_number, std::move(warning));
 }
 
 void require_complete(const DatabaseRecord& database) {

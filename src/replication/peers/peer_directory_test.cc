@@ -125,8 +125,9 @@ TEST_F(PeerDirectoryTest, AMemberThatIsBeingReinstatedLearnsKeysAndConnectsToNob
     void on_not_reinstated(ReplicaState, const std::string&) override { FAIL(); }
   } host;
   peers_.promises.members = {with_key(1, "k1"), with_key(2, "k2"), with_key(7, "k7")};
-  Reinstater reinstater(directory_, {.self = directory_.self(), .start = 1}, "copied", Reinstatement(1, {with_key(1, "k1"), with_key(2, "k2")}, 3, {}),
-                        board_, peers_, host, clock_, env::RoleHandle(runner_, life_));
+  Reinstater reinstater(directory_, {.self = directory_.self(), .start = 1}, "copied",
+                        Reinstatement(1, {with_key(1, "k1"), with_key(2, "k2")}, 3, {}), board_, peers_, host, clock_,
+                        env::RoleHandle(runner_, life_));
   on_role([&] { reinstater.run(); });
   runner_.run();
   on_role([&] { EXPECT_TRUE(directory_.is_member(with_key(7, "k7"))); });

@@ -5,11 +5,11 @@
 
 #include <fmt/format.h>
 
+#include "cypher/access/copy_warnings.h"
 #include "graph/history/history_table.h"
 #include "graph/read/stored_format.h"
 #include "graph/write/databases/database_changes.h"
 #include "graph/write/databases/graph_copy.h"
-#include "graph/write/databases/kept_backlog.h"
 #include "server/statement/keyed_transaction.h"
 #include "server/transaction/stepped_write.h"
 
@@ -102,13 +102,7 @@ static Result<std::shared_ptr<RunningCopy>> begin_copy(StatementSetting setting,
     const graph::GraphView present(setting.bound(version));
     GRAFT_TRY_ASSIGN(copy->receipts, receipts_up_to(present, moment));
     if (const std::shared_ptr<RunningTransaction> entry = statement.entry.lock()) {
-      for (std::string& warning : graph::backlog_warnings(present, "The copy", moment)) {
-        entry->warn({.code = "Neo.ClientNotification.Procedure.ProcedureWarning",
-                     .title = "The copy lacks a part of a trigger's backlog.",
-                     .description = std::move(warning),
-                     .severity = "WARNING",
-                     .category = "GENERIC"});
-      }
+      for (cypher::Notification& warning : cypher::copy_warnings(present, moment)) entry->warn(std::move(warning));
     }
   } else if (graph::may_write_format(graph::GraphView(version), graph::kFormatWithKeptGraphs)) {
     copy->root = source.number();
