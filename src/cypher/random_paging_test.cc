@@ -108,6 +108,7 @@ class RandomPages {
       case 5: return {"MATCH (s:Town {id: 1}) WITH s LIMIT 1 ", "$last"};
       case 6: loop->may_notify = true; return {"UNWIND [1, 2] AS town WITH {town: town} AS c ", "$last"};
       case 7: return {"MATCH (s:Town) WITH DISTINCT s.id AS town WITH {town: town} AS c ", "$last"};
+      case 8: return {"MATCH (s:Town) WITH DISTINCT s.id AS town, $last AS last WITH {town: town} AS c, last ", "last"};
       default: return {"", "$last"};
     }
   }
@@ -118,12 +119,13 @@ class RandomPages {
   }
 
   std::string lower_bound(const std::string& key, const std::string& last, PagingLoop* loop) {
+    loop->starts_with_null = last == "$last" && one_in(8);
     if (absl::StrContains(key, "serial")) {
       const std::string day = "(" + last + " + 100) / 100 - 1", serial = "(" + last + " + 100) % 100";
-      return pick({"(p.day > " + day + " OR (p.day = " + day + " AND p.serial > " + serial + "))",
-                   "[p.day, p.serial] > [" + day + ", " + serial + "]"});
+      const std::string cursor = "p.day > " + day + " OR (p.day = " + day + " AND p.serial > " + serial + ")";
+      if (loop->starts_with_null) return "($last IS NULL OR " + cursor + ")";
+      return pick({"(" + cursor + ")", "[p.day, p.serial] > [" + day + ", " + serial + "]"});
     }
-    loop->starts_with_null = last == "$last" && one_in(8);
     if (loop->starts_with_null) return "($last IS NULL OR " + key + " > $last)";
     return pick({key + " > " + last, last + " < " + key, key + " >= " + last + " + 1",
                  key + " >= 0 AND " + key + " > " + last}) +
@@ -131,7 +133,7 @@ class RandomPages {
   }
 
   std::string later_pattern(const std::string& head, PagingLoop* loop) {
-    if (absl::StrContains(head, " AS c ")) return " MATCH (u:Member) WHERE u.town = c.town";
+    if (absl::StrContains(head, " AS c")) return " MATCH (u:Member) WHERE u.town = c.town";
     switch (random_() % 10) {
       case 0: loop->may_notify = true; return " MATCH (u:Member) WHERE u.id > $one";
       case 1: return " MATCH (u)-[:KNOWS*1..3]->(:Member {age: 7})";
@@ -182,9 +184,10 @@ TEST_F(RandomPaging, SeesEachRowOnce) {
     const std::vector<int64_t> all = keys_after(loop.text, start);
     const std::string paged = loop.text + " LIMIT " + std::to_string(all.size() / 5 + 1);
     // Random costs lead to the other plans, and to early fallbacks. They might also list all of countless paths.
-    if (seed % 3 == 0 && !absl::StrContains(loop.text, "KNOWS*")) database_.set_planner({.shake = seed + 1});
+    const bool shakes = seed % 3 == 0 && !absl::StrContains(loop.text, "KNOWS*");
+    if (shakes) database_.set_planner({.shake = seed + 1});
     if (advises_order(paged)) {
-      EXPECT_TRUE(loop.may_notify);
+      EXPECT_TRUE(loop.may_notify || shakes);  // random costs may keep clauses apart, so that several rows arrive
       ++notified;
       continue;
     }

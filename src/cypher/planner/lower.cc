@@ -138,6 +138,7 @@ void PlanBuilder::lower_subquery(Expr* e, const PlanStream& s, Expr* most) {
 
   const bool few = std::exchange(few_rows_wanted_, wants_one_row(*e));
   const double page_rows = std::exchange(page_rows_, 0);
+  const bool returned_rows = std::exchange(returns_rows_, e->kind == ExprKind::kCollectSubquery);
   draft_.begin_subplan();
   PlanStream inner;
   const auto limit_rows = [&] {
@@ -174,6 +175,7 @@ void PlanBuilder::lower_subquery(Expr* e, const PlanStream& s, Expr* most) {
   locals_ = saved;
   few_rows_wanted_ = few;
   page_rows_ = page_rows;
+  returns_rows_ = returned_rows;
   e->plan = draft_.end_subplan(&inner);
 }
 

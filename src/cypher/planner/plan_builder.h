@@ -106,6 +106,7 @@ class PlanBuilder {
   QueryType type_ = QueryType::kRead;
   bool large_write_ = false, skips_unsorted_rows_ = false;
   bool few_rows_wanted_ = false;  // a LIMIT follows the clause: nothing is to be read ahead
+  bool returns_rows_ = true;      // false within EXISTS and COUNT, which take no page
   double page_rows_ = 0;          // of the clause: see unsorted_page_rows()
   const PlanNode* rows_of_page_outside_ = nullptr;
   bool between_updates_ = false;  // updates before and after the clause may have to run row by row

@@ -39,13 +39,30 @@ bool is_node_scan(const LeafChoice& leaf) {
   return leaf.op == PlanOp::kAllNodesScan || leaf.op == PlanOp::kNodeByLabelScan;
 }
 
+// The nodes that single relationships connect with the leaf's entity, or with the incoming row.
+SlotSet nodes_around(const QueryGraph& g, const LeafChoice& leaf, SlotSet nodes) {
+  nodes.insert(leaf.edge < 0 ? leaf.node : g.edges[static_cast<size_t>(leaf.edge)].from);
+  for (size_t before = 0; before != nodes.size();) {
+    before = nodes.size();
+    WorkMeter::steps(g.edges.size());
+    for (const GraphEdge& e : g.edges) {
+      if (e.kind == EdgeKind::kSimple && (nodes.contains(e.from) || nodes.contains(e.to))) nodes.insert({e.from, e.to});
+    }
+  }
+  return nodes;
+}
+
 // A pattern that has at least the remaining matches of `g`. It lacks the predicates that would have to defer their
-// errors, and the paths and subqueries, whose plans can stand in only one place.
-QueryGraph without_early_predicates(const QueryGraph& g, const SlotSet& bound) {
+// errors, and the paths and subqueries, whose plans can stand in only one place. The nodes beyond a path are left out
+// with it, because they would form a product with the others.
+QueryGraph without_early_predicates(const QueryGraph& g, const LeafChoice& leaf, const SlotSet& bound) {
   QueryGraph wider;
   SlotSet known = bound;
-  std::ranges::copy_if(g.nodes, std::back_inserter(wider.nodes),
-                       [&](Slot node) { return bound.contains(node) || g.introduced.contains(node); });
+  const bool has_paths = std::ranges::any_of(g.edges, is_searched);
+  const SlotSet kept = has_paths ? nodes_around(g, leaf, bound) : g.introduced;
+  std::ranges::copy_if(g.nodes, std::back_inserter(wider.nodes), [&](Slot node) {
+    return bound.contains(node) || (g.introduced.contains(node) && kept.contains(node));
+  });
   known.insert(wider.nodes.begin(), wider.nodes.end());
   for (const GraphEdge& e : g.edges) {
     if (e.kind == EdgeKind::kSimple && !e.bound && all_bound({e.from, e.to}, known) && known.insert(e.slot).second)
@@ -166,8 +183,10 @@ void MatchBuilder::match_graph(QueryGraph* graph, const std::vector<Hint>* hints
   std::vector<PageKey> page_keys;
   // Only a MATCH clause whose joins are ordered has a list of hints. The pattern of an EXISTS within it takes no page.
   if (hints != nullptr && builder_.page_rows() > 0 && !planned_as_written(*graph))
-    page_keys = page_keys_of(*graph, s->bound, estimates_, &draft_);
-  if (page_keys.empty()) match_steps(graph, hints, wanted, &done, s);
+    page_keys = page_keys_of(*graph, s->bound, builder_.following_clauses(), estimates_, &draft_);
+  const bool has_ties = !page_keys.empty() && page_keys[0].has_ties;
+  if (has_ties) advise_order(page_keys[0], "Many entities share each value of the key");
+  if (page_keys.empty() || has_ties) match_steps(graph, hints, wanted, &done, s);
   else match_page(graph, hints, page_keys, &done, s);
   emit_paths(*graph, s);
   for (const GraphEdge& edge : graph->last_edges) {
@@ -460,7 +479,7 @@ void MatchBuilder::emit_seek_that_may_fail(const QueryGraph& g, const LeafChoice
   MatchStep step{.leaf = leaf};
   step.leaf.may_fail = false;
   emit_leaf(g, step, &sought);
-  QueryGraph wider = without_early_predicates(g, s->bound);
+  QueryGraph wider = without_early_predicates(g, leaf, s->bound);
   PlannerOptions options = options_;
   options.disabled |= PlannerOptions::bit(Optimisation::kHashJoins);
   JoinOrder order(estimates_, draft_.catalog(), draft_.arena(), options, {});

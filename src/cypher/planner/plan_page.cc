@@ -58,7 +58,13 @@ void MatchBuilder::match_page(QueryGraph* g, const std::vector<Hint>* hints, con
   const WantedOrder wanted{.keys = key.order, .rows = builder_.page_rows(), .of_page = true};
   const SlotSet arguments = slots_of(key.bound, s->bound);
   // Rows with one bound share a page, so their matches are sorted together, unless the rows have an order of their own.
-  const bool shares_page = may_repeat(s->top, arguments);
+  const auto has_one_value = [&](Slot slot) {
+    return estimates_.distinct_rows(*s->top, {slot}) <= 1 ||
+           estimates_.distinct_values(variable_of(slot, draft_.arena())) == 1;
+  };
+  const bool shares_page =
+      may_repeat(s->top, arguments) ||
+      (s->rows > 1 && s->top != nullptr && !has_given_order(s->top) && std::ranges::all_of(arguments, has_one_value));
   const bool sorts_together = shares_page && !has_given_order(s->top) && first_endless == INT_MAX;
   if (keys.size() > 1) advise_order(keys[1], "Another key with a lower bound is written first");
   else if ((shares_page && !sorts_together) || may_repeat(builder_.rows_of_page_outside(), arguments))

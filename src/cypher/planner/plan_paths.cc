@@ -125,13 +125,13 @@ void MatchBuilder::choose_known_ends(QueryGraph* g, const MatchState& start) {
     const PathEnd from = path_end_at(e.from, *g, start, estimates_, &paths),
                   to = path_end_at(e.to, *g, start, estimates_, &paths);
     const double few = std::max(kKeyRows, std::sqrt(estimates_.nodes_with({})));
-    const bool has_few_pairs = from.rows <= few && to.rows <= few;
     if (selected) {  // a search from one end visits all nodes, and no more
-      e.needs_both_ends = has_few_pairs || (from.rows > few && is_read_on_the_way(e, e.from)) ||
+      e.needs_both_ends = (from.rows <= few && to.rows <= few) || (from.rows > few && is_read_on_the_way(e, e.from)) ||
                           (to.rows > few && is_read_on_the_way(e, e.to));
     } else if (from.has_key && to.has_key) {
       e.needs_both_ends = true;
-    } else if (has_few_pairs) {
+    } else if (from.rows <= kKeyRows && to.rows <= kKeyRows) {
+      // Between larger groups the number of paths says little: a search from one end may prune them, or stop early.
       e.needs_both_ends =
           is_cheaper_from_both(from, to, estimates_.paths_from(*g, e, false), estimates_.paths_from(*g, e, true));
     }

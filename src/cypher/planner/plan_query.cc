@@ -140,7 +140,7 @@ PlanStream PlanBuilder::single_query(SingleQuery& part, PlanStream s, const Slot
     const bool matches =
         part.clauses[i]->kind == ClauseKind::kMatch || part.clauses[i]->kind == ClauseKind::kCallSubquery;
     const std::span<Clause* const> following = std::span(part.clauses).subspan(i + 1);
-    page_rows_ = matches ? unsorted_page_rows(following, outer_page_rows) : 0;
+    page_rows_ = matches && returns_rows_ ? unsorted_page_rows(following, outer_page_rows) : 0;
     rows_of_page_outside_ = page_rows_ > 0 && unsorted_page_rows(following, 0) <= 0 ? outer_rows_of_page : nullptr;
     if (page_rows_ > 0 && (procedure_inputs[i] || runs_for_each_row(*part.clauses[i])) && !has_at_most_one_row(s.top))
       rows_of_page_outside_ = s.top;

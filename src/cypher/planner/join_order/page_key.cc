@@ -1,8 +1,11 @@
 #include "cypher/planner/join_order/page_key.h"
 
 #include <algorithm>
+#include <array>
+#include <functional>
 
 #include "cypher/plan/expression_traits.h"
+#include "cypher/planner/join_order/key_use.h"
 #include "cypher/planner/join_order/seek_conditions.h"
 #include "cypher/semantic/analyzer.h"
 
@@ -11,8 +14,9 @@ namespace {
 
 class PageKeyFinder {
  public:
-  PageKeyFinder(const QueryGraph& g, const SlotSet& bound, const CardinalityEstimator& estimates, PlanDraft* draft)
-      : g_(g), estimates_(estimates), draft_(*draft) {
+  PageKeyFinder(const QueryGraph& g, const SlotSet& bound, std::span<Clause* const> following,
+                const CardinalityEstimator& estimates, PlanDraft* draft)
+      : g_(g), bound_(bound), following_(following), estimates_(estimates), draft_(*draft) {
     for (const GraphPredicate& p : g.predicates) {
       if (!all_bound(p.needs, bound)) predicates_.push_back(for_later_pages(p.expression));
     }
@@ -20,9 +24,10 @@ class PageKeyFinder {
 
   std::vector<PageKey> find() {
     for (Expr* predicate : predicates_) {
-      consider(predicate, predicate->position);
-      for (const Expr* implied : implied_conditions(predicate, draft_.arena())) consider(implied, predicate->position);
+      consider(predicate, *predicate);
+      for (const Expr* implied : implied_conditions(predicate, draft_.arena())) consider(implied, *predicate);
     }
+    if (!std::ranges::all_of(found_, &PageKey::has_ties)) std::erase_if(found_, std::mem_fn(&PageKey::has_ties));
     // A literal can be the bound of a loop only in a generated text, which has no other bound that varies.
     const auto is_literal = [](const PageKey& key) { return key.bound->kind == ExprKind::kLiteral; };
     if (!std::ranges::all_of(found_, is_literal)) std::erase_if(found_, is_literal);
@@ -44,10 +49,14 @@ class PageKeyFinder {
     if (predicate->kind != ExprKind::kOr) return predicate;
     std::vector<Expr*> alternatives = predicate->children;
     std::erase_if(alternatives, [&](const Expr* e) { return slots_of(e, g_.introduced).empty(); });
-    return alternatives.size() == 1 ? alternatives[0] : predicate;
+    if (alternatives.empty() || alternatives.size() == predicate->children.size()) return predicate;
+    if (alternatives.size() == 1) return alternatives[0];
+    Expr* rest = draft_.node<Expr>(*predicate);
+    rest->children = std::move(alternatives);
+    return rest;
   }
 
-  void consider(const Expr* condition, Position position) {
+  void consider(const Expr* condition, const Expr& predicate) {
     const bool less = is_one_of(condition, {ExprKind::kLess, ExprKind::kLessEqual});
     if (!less && !is_one_of(condition, {ExprKind::kGreater, ExprKind::kGreaterEqual})) return;
     OrderKey key;
@@ -57,18 +66,29 @@ class PageKeyFinder {
     const SlotSet holders = slots_of(bound, g_.introduced);
     const Slot holder = holders.empty() ? kNoSlot : *holders.begin();
     if (holders.size() > 1 || holder == key.slot || (holder != kNoSlot && !can_be_found_first(holder))) return;
-    std::vector<OrderKey> order = unique_order_from(key);
-    const bool excludes_bound = order.size() > 1 || is_one_of(condition, {ExprKind::kLess, ExprKind::kGreater});
-    if (!order.empty() && (bound->kind != ExprKind::kLiteral || excludes_bound))
-      found_.push_back({std::move(order), bound, holder, position});
+    if (!may_pass_on(key, g_, following_)) return;
+    // The alternatives of a keyset cursor imply only `>=` for its first key.
+    const bool excludes_bound =
+        predicate.kind == ExprKind::kOr || is_one_of(condition, {ExprKind::kLess, ExprKind::kGreater});
+    const bool varies = bound->kind != ExprKind::kLiteral;
+    PageKey found{unique_order_from(key), bound, holder, predicate.position};
+    if (found.order.empty() && varies && excludes_bound && !range_indexes_for(key).empty()) {
+      found.order = {key};
+      found.has_ties = true;
+    }
+    if (!found.order.empty() && (varies || excludes_bound || found.order.size() > 1))
+      found_.push_back(std::move(found));
   }
 
   bool is_node(Slot slot) const { return std::ranges::count(g_.nodes, slot) > 0; }
 
-  // Other comparisons between two nodes, such as `(a)--(b) WHERE a.id < b.id`, only relate the nodes of one match.
+  // A page has one bound, so its holder is a single node. Other comparisons between two nodes, as in
+  // `a.mail = b.mail AND id(a) < id(b)`, only relate the nodes of one match.
   bool can_be_found_first(Slot holder) const {
+    constexpr double kMostHolders = 4;  // allows for the error of the estimate
     const auto touches = [&](const GraphEdge& e) { return e.from == holder || e.to == holder; };
-    return is_node(holder) && (std::ranges::none_of(g_.edges, touches) || has_property_equality(g_, holder));
+    return is_node(holder) && (std::ranges::none_of(g_.edges, touches) || has_property_equality(g_, holder)) &&
+           estimates_.nodes_passing(g_, holder, bound_) <= kMostHolders;
   }
 
   std::vector<const graph::IndexDefinition*> indexes_of(Slot entity) const {
@@ -79,44 +99,76 @@ class PageKeyFinder {
     return graph::indexes_on(draft_.catalog(), graph::EntityKind::kRelationship, edge->types);
   }
 
-  // The order that begins with the key and tells nearly all entities apart. Empty: no index has such an order.
+  std::function<bool(const Expr*)> is_known_before(Slot entity) const {
+    return [entity](const Expr* value) { return slots_of(value, {entity}).empty(); };
+  }
+
+  // The indexes that have the entities in the order of the key: their earlier keys have an equality.
+  std::vector<const graph::IndexDefinition*> range_indexes_for(const OrderKey& key) const {
+    std::vector<SeekCondition> conditions;
+    conditions.reserve(predicates_.size());
+    for (const Expr* e : predicates_) conditions.push_back({e});
+    const auto is_constant = [&](const std::string& name) {
+      SeekKey sought;
+      return KeyConditions(conditions, key.slot, name, is_known_before(key.slot)).by_values(&sought) &&
+             sought.kind == SeekKind::kEqual;
+    };
+    std::vector<const graph::IndexDefinition*> indexes = indexes_of(key.slot);
+    std::erase_if(indexes, [&](const graph::IndexDefinition* index) {
+      if (index->kind != graph::IndexKind::kRange || index->state != graph::IndexState::kOnline) return true;
+      const std::vector<std::string> names = key_names_of(*index, draft_.catalog());
+      const auto first = std::ranges::find(names, key.access->name);
+      return key.access->kind != ExprKind::kProperty || first == names.end() ||
+             !std::all_of(names.begin(), first, is_constant);
+    });
+    return indexes;
+  }
+
+  // The order that begins with the key and tells nearly all entities apart. Empty: no index leads to such an order.
   std::vector<OrderKey> unique_order_from(const OrderKey& key) const {
     if (key.access->kind != ExprKind::kProperty) return is_node(key.slot) ? std::vector{key} : std::vector<OrderKey>();
+    const std::vector<const graph::IndexDefinition*> indexes = range_indexes_for(key);
     std::vector<OrderKey> longest;
+    const auto keep_longer = [&](std::vector<OrderKey> order) {
+      if (order.size() > longest.size()) longest = std::move(order);
+    };
+    for (const graph::IndexDefinition* index : indexes) keep_longer(order_in(*index, key));
+    if (indexes.empty()) return longest;
+    // The second key of a cursor may have an index of its own.
     for (const graph::IndexDefinition* index : indexes_of(key.slot)) {
-      if (index->kind != graph::IndexKind::kRange || index->state != graph::IndexState::kOnline) continue;
-      if (std::vector<OrderKey> order = order_in(*index, key); order.size() > longest.size())
-        longest = std::move(order);
+      if (index->keys.size() != 1 || !estimates_.is_key(*index)) continue;
+      const std::array names{key.access->name, key_names_of(*index, draft_.catalog())[0]};
+      if (names[0] != names[1]) keep_longer(cursor_on(key, names));
     }
     return longest;
   }
 
   std::vector<OrderKey> order_in(const graph::IndexDefinition& index, const OrderKey& key) const {
+    if (!estimates_.is_key(index)) return {};
     const std::vector<std::string> names = key_names_of(index, draft_.catalog());
-    const auto first = std::ranges::find(names, key.access->name);
-    const auto is_known = [&](const Expr* value) { return slots_of(value, {key.slot}).empty(); };
-    const auto is_constant = [&](const std::string& name) {
-      std::vector<SeekCondition> conditions;
-      conditions.reserve(predicates_.size());
-      for (const Expr* e : predicates_) conditions.push_back({e});
-      SeekKey sought;
-      return KeyConditions(conditions, key.slot, name, is_known).by_values(&sought) && sought.kind == SeekKind::kEqual;
-    };
-    if (first == names.end() || !std::all_of(names.begin(), first, is_constant) || !estimates_.is_key(index)) return {};
-    const std::span<const std::string> rest(first, names.end());
-    const size_t cursor = keyset_cursor(predicates_, key.slot, rest, false, is_known, draft_.arena()).size();
+    const std::span<const std::string> rest(std::ranges::find(names, key.access->name), names.end());
+    if (std::vector<OrderKey> cursor = cursor_on(key, rest); !cursor.empty()) return cursor;
     // The counts of a composite index do not say whether its first key alone is unique.
-    if (cursor == 0 && rest.size() > 1 && first == names.begin() && estimates_.has_many_ties(key.access)) return {};
-    std::vector<OrderKey> order = {key};
-    for (size_t i = 1; i < cursor; ++i) {
+    if (rest.size() > 1 && rest.size() == names.size() && estimates_.has_many_ties(key.access)) return {};
+    return {key};
+  }
+
+  // The order of a keyset cursor on the first of these properties. Empty: the predicates have no such cursor.
+  std::vector<OrderKey> cursor_on(const OrderKey& key, std::span<const std::string> names) const {
+    const size_t keys =
+        keyset_cursor(predicates_, key.slot, names, false, is_known_before(key.slot), draft_.arena()).size();
+    std::vector<OrderKey> order;
+    for (const std::string& name : names.first(keys)) {
       Expr* property = draft_.node<Expr>(*key.access);
-      property->name = rest[i];
+      property->name = name;
       order.push_back({.slot = key.slot, .access = property});
     }
     return order;
   }
 
   const QueryGraph& g_;
+  const SlotSet& bound_;
+  const std::span<Clause* const> following_;
   const CardinalityEstimator& estimates_;
   PlanDraft& draft_;
   std::vector<Expr*> predicates_;
@@ -125,9 +177,9 @@ class PageKeyFinder {
 
 }  // namespace
 
-std::vector<PageKey> page_keys_of(const QueryGraph& g, const SlotSet& bound, const CardinalityEstimator& estimates,
-                                  PlanDraft* draft) {
-  return PageKeyFinder(g, bound, estimates, draft).find();
+std::vector<PageKey> page_keys_of(const QueryGraph& g, const SlotSet& bound, std::span<Clause* const> following,
+                                  const CardinalityEstimator& estimates, PlanDraft* draft) {
+  return PageKeyFinder(g, bound, following, estimates, draft).find();
 }
 
 }  // namespace graft::cypher
