@@ -61,10 +61,10 @@ def batch(session: neo4j.Session, _number: int) -> None:
 Request = Callable[[neo4j.Session, int], None]
 # `make check` fails if a count exceeds its record by a fifth. Lower a record whenever its count has fallen.
 RECORDS: dict[Request, Counts] = {
-    read: Counts(153, 107),
-    write: Counts(290, 240),
-    transaction: Counts(604, 460),
-    batch: Counts(3490, 455),
+    read: Counts(142, 103),
+    write: Counts(248, 209),
+    transaction: Counts(533, 426),
+    batch: Counts(3454, 429),
 }
 
 

@@ -7,7 +7,7 @@ import subprocess
 
 from application import Application
 from harness import AUTH, BUILD, TEST_KEYS, Cluster, Server, wait_for
-from test_rollbacks import add_standby, data_of, restore, save, write
+from test_rollbacks import add_standby, data_of, restore, write
 
 NEW = BUILD / "bin"
 
@@ -177,8 +177,8 @@ def test_a_standby_keeps_its_writes_when_the_voter_returns_to_before_its_upgrade
     upgraded, voter.program = voter.program, old / "lgraph_server"
     with cluster:
         standby = add_standby(cluster)
-        save(voter)
         voter.stop()
+        shutil.copytree(data_of(voter), voter.directory / "saved")
         voter.program = upgraded
         write(voter.start().wait_serving(), "Kept", 50)
         cluster.wait_applied()
