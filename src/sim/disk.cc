@@ -222,9 +222,15 @@ std::vector<std::string> Disk::list(const std::string& directory) const {
   return {found.begin(), found.end()};
 }
 
+// The removal of a subdirectory is a change of this directory, so no file in that subdirectory can come back
+// afterwards.
 void Disk::sync_directory(const std::string& directory) {
+  const auto is_in_removed_child = [&](const std::string& path) {
+    return path.starts_with(directory + "/") &&
+           !directories_.contains(path.substr(0, path.find('/', directory.size() + 1)));
+  };
   std::erase_if(pending_, [&](const NameChange& c) {
-    if (c.directory != directory) return false;
+    if (c.directory != directory && !is_in_removed_child(c.path)) return false;
     apply(durable_names_, c);
     return true;
   });

@@ -189,7 +189,11 @@ class Run {
     for (const int i : cluster_.up()) {
       const Machine& m = cluster_.machine(i);
       std::optional<std::string> surplus;
-      const auto rests = [&] { return !m.member || !m.up() || !(surplus = surplus_of(m)); };
+      // A machine whose addition has failed keeps asking to join.
+      const auto is_member = [&] {
+        return m.member && m.up() && replication::find_member(m.replica->status().members, m.id) != nullptr;
+      };
+      const auto rests = [&] { return !is_member() || !(surplus = surplus_of(m)); };
       if (result_.report.ok() && !run_until(kAuditTime, rests) && result_.report.ok())
         result_.report.violation(fmt::format("at rest, {} keeps {}", m.host, surplus.value_or("")));
     }

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <map>
 
+#include <absl/strings/strip.h>
 #include <fmt/format.h>
 
 #include "storage/extent_check.h"
@@ -21,12 +22,15 @@ std::string kind_of_name(const std::string& name) {
 std::optional<std::string> surplus_file(const Disk& disk, const std::string& folder,
                                         std::initializer_list<std::string_view> needed) {
   if (!disk.directory_exists(folder)) return std::nullopt;
-  std::map<std::string, int> counts;
+  std::map<std::string, std::string> first_of_kind;
   for (const std::string& name : disk.list(folder)) {
     const std::string kind = kind_of_name(name);
     if (kind == "set-aside-" || kind == "before-recovery-") continue;  // the operator's files, until they delete them
-    if (std::ranges::count(needed, kind) == 0) return fmt::format("the file {}/{}", folder, name);
-    if (++counts[kind] > 1) return fmt::format("more than one {}/{}", folder, kind);
+    // A crash in the middle of a replacement leaves one small file, which the next replacement removes.
+    if (std::ranges::count(needed, std::string(absl::StripSuffix(kind, ".tmp"))) == 0)
+      return fmt::format("the file {}/{}", folder, name);
+    if (const auto [first, is_new] = first_of_kind.try_emplace(kind, name); !is_new)
+      return fmt::format("both {0}/{1} and {0}/{2}", folder, first->second, name);
   }
   return std::nullopt;
 }
