@@ -110,7 +110,14 @@ ROOMS = {
 LIBRARIES = {"apoc", "gds", "tugraph", "libraries"}
 
 # What other layers may include of a layer, where that is not all of it.
-FRONT_DOORS = {"cypher": {"cypher/query.h", "cypher/procedures/restore.h", "cypher/runtime/spill_space.h"}}
+FRONT_DOORS = {
+    "cypher": {
+        "cypher/query.h",
+        "cypher/access/copy_warnings.h",
+        "cypher/procedures/restore.h",
+        "cypher/runtime/spill_space.h",
+    }
+}
 
 # Only src/env/ may use these: everything else goes through the five doors.
 DOOR_ONLY = re.compile(
