@@ -70,7 +70,7 @@ graph::StateSums ReplicaChecker::check_pages(raft::LogIndex* index, bool* damage
     const graph::StateSums found = graph::recompute_state_sums(view);
     read_label_bitmaps(view);
     if (read.version.cancelled()) {
-      *damaged = true;
+      *damaged |= m.replica->status().state != replication::ReplicaState::kRemoved;  // a removed member never heals
       continue;
     }
     compare(m.host, read.position, carried);
