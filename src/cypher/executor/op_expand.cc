@@ -86,6 +86,7 @@ class Expand final : public Operator {
   void fill() {
     const auto rows = in_->rows();
     while (size_ < capacity_ && position_ < rows.size()) {
+      if (is_plain_ && !open_ && take_whole_lists(rows)) continue;
       const uint32_t row = rows[position_];
       if (!open_) open_row(row);
       if (take(row)) continue;
@@ -95,6 +96,27 @@ class Expand final : public Operator {
       ++position_;
     }
     if (size_ == capacity_) capacity_ = std::min(capacity_ * 4, kBatchRows);
+  }
+
+  // Most lists have an entry or two, and cost less than a cursor does. Returns false if it took no row.
+  bool take_whole_lists(std::span<const uint32_t> rows) {
+    uint64_t *const nodes = nodes_, *const relationships = relationships_;
+    uint32_t* const sources = sources_.data();
+    const uint32_t capacity = capacity_;
+    uint32_t size = size_, position = position_;
+    graph::EntryArrays list;
+    for (; position < rows.size() && lists_.in_one_piece(position, &list) && list.count <= capacity - size;
+         ++position) {
+      const uint32_t row = rows[position];
+      for (uint32_t i = 0; i < list.count; ++i, ++size) {
+        nodes[size] = list.neighbour(i);
+        if (relationships != nullptr) relationships[size] = list.relationship(i);
+        sources[size] = row;
+      }
+    }
+    hits_ += position - position_ + size - size_;
+    size_ = size;
+    return std::exchange(position_, position) != position;
   }
 
   void open_row(uint32_t row) {
@@ -190,6 +212,8 @@ class Expand final : public Operator {
   Predicate predicate_;
   const std::unique_ptr<Seen> seen_ = expand_.distinct ? std::make_unique<Seen>() : nullptr;
   const size_t max_seen_ = seen_ == nullptr ? 0 : context().memory().budget() / 256;
+  // Each neighbour makes a row, and nothing else does.
+  const bool is_plain_ = !optional_ && keyed_ == nullptr && seen_ == nullptr && expand_.unique_with.empty();
   bool dropped_walked_ = false;  // among the neighbours of the present row
 
   Batch* in_ = nullptr;

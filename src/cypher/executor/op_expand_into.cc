@@ -1,6 +1,7 @@
 // Expand(Into) and OptionalExpand(Into): relationships between two nodes that are bound.
 
 #include <algorithm>
+#include <array>
 
 #include "cypher/executor/executor.h"
 #include "cypher/executor/expand_output.h"
@@ -40,7 +41,10 @@ class ExpandInto final : public Operator {
         in_ = left().pull();
         if (in_ == nullptr) return nullptr;
         has_types_ = types_.resolve(context());
-        position_ = 0;
+        position_ = prefetched_end_ = 0;
+        const Column& from = in_->column(expand_.from);
+        from_ = {};
+        if (from.form() == Column::Form::kNodes) from_ = from.ids_at(in_->rows(), &own_from_);
       }
       fill();
       if (out_.count() > 0) return &out_;
@@ -55,10 +59,11 @@ class ExpandInto final : public Operator {
                          : &out_.column(expand_.relationship).set_ids(Column::Form::kRelationships);
     sources_.clear();
     null_rows_.clear();
+    outgoing_.start(context().view(), from_, graph::Direction::kOutgoing, types_.ids());
+    incoming_.start(context().view(), from_, graph::Direction::kIncoming, types_.ids());
     auto rows = in_->rows();
     while (position_ < rows.size() && sources_.size() < kBatchRows) {
       uint32_t row = rows[position_];
-      if (position_ % graph::GraphView::kPrefetchNodes == 0 && rows.size() > 1) prefetch(rows.subspan(position_));
       if (pending_.empty() && pending_position_ == 0) find(row);
       take(row);
       if (pending_position_ < pending_.size()) break;  // many parallel relationships: the rest goes into the next batch
@@ -72,8 +77,10 @@ class ExpandInto final : public Operator {
     if (position_ == rows.size()) in_ = nullptr;
   }
 
-  void prefetch(std::span<const uint32_t> rows) {
-    rows = rows.first(std::min(rows.size(), graph::GraphView::kPrefetchNodes));
+  void prefetch() {
+    if (position_ < prefetched_end_ || in_->count() == 1) return;
+    prefetched_end_ = std::min<uint32_t>(in_->count(), position_ + graph::GraphView::kPrefetchNodes);
+    const auto rows = in_->rows().subspan(position_, prefetched_end_ - position_);
     const Column &from = in_->column(expand_.from), &to = in_->column(expand_.to);
     if (!from.has_ids() || !to.has_ids() || !context().reads_one_version()) return;
     context().view().prefetch_adjacency(from.ids_at(rows, &prefetched_), expand_.direction);
@@ -85,8 +92,10 @@ class ExpandInto final : public Operator {
     if (from == graph::kNoId || to == graph::kNoId || !has_types_) return;
     hit();
     if (keyed_ != nullptr) {
+      prefetch();
       keyed_->between(frame(*in_, row), from, to, types_.ids(), &pending_);
-    } else {
+    } else if (!find_in_short_lists(to)) {
+      prefetch();
       context().view().relationships_between(from, to, expand_.direction, types_.ids(), &pending_);
     }
     if (from == to && expand_.direction == graph::Direction::kBoth) {
@@ -95,6 +104,20 @@ class ExpandInto final : public Operator {
     }
     std::erase_if(pending_, [&](graph::RelationshipId id) { return is_walked(*in_, row, expand_.unique_with, id); });
     hit(pending_.size());
+  }
+
+  // Needs no list of `to`. Returns false if the view has to be asked, which searches the shorter side.
+  bool find_in_short_lists(graph::NodeId to) {
+    std::array<graph::EntryArrays, 2> lists;
+    if (from_.empty() ||
+        (expand_.direction != graph::Direction::kIncoming && !outgoing_.in_one_piece(position_, &lists[0])) ||
+        (expand_.direction != graph::Direction::kOutgoing && !incoming_.in_one_piece(position_, &lists[1])))
+      return false;
+    for (const graph::EntryArrays& list : lists) {
+      for (uint32_t i = list.lower_bound(to, 0); i < list.count && list.neighbour(i) == to; ++i)
+        pending_.push_back(list.relationship(i));
+    }
+    return true;
   }
 
   void take(uint32_t row) {
@@ -120,7 +143,10 @@ class ExpandInto final : public Operator {
   Predicate predicate_;
   std::vector<graph::NodeId> prefetched_;
   Batch* in_ = nullptr;
-  uint32_t position_ = 0;
+  std::span<const graph::NodeId> from_;  // for each of its rows; empty if the nodes are boxed
+  std::vector<graph::NodeId> own_from_;
+  graph::NeighbourBatch outgoing_, incoming_;
+  uint32_t position_ = 0, prefetched_end_ = 0;
   bool has_types_ = false, carried_match_ = false;
   std::vector<graph::RelationshipId> pending_;
   size_t pending_position_ = 0;

@@ -1,5 +1,6 @@
 #include "cypher/executor/path_levels.h"
 
+#include <algorithm>
 #include <numeric>
 
 #include "cypher/executor/walked.h"
@@ -31,23 +32,32 @@ bool PathLevels::search(const Batch& batch, std::span<const uint32_t> rows) {
 
 bool PathLevels::expand_level(const Batch& batch, size_t begin, size_t max_hops) {
   const graph::Direction direction = segment_.steps[0].direction;
-  frontier_.clear();
-  for (const Hop& hop : std::span(hops_).subspan(begin)) frontier_.push_back(hop.node);
+  frontier_.resize(hops_.size() - begin);
+  std::ranges::transform(std::span(hops_).subspan(begin), frontier_.begin(), &Hop::node);
   lists_.start(context_.view(), frontier_, direction, types_.ids());
   graph::NeighbourCursor cursor;
   graph::NeighbourRun run;
   for (size_t at = 0; at < frontier_.size(); ++at) {
     const auto parent = static_cast<uint32_t>(begin + at);
     const Hop from = hops_[parent];
-    for (lists_.open(at, &cursor); cursor.next(&run);) {
-      if (hops_.size() + run.count > max_hops) return false;
-      const bool skips_loops = direction == graph::Direction::kBoth && run.direction == graph::Direction::kIncoming;
-      for (uint32_t i = 0; i < run.count; ++i) {
-        const Hop hop{run.neighbour(i), run.relationship(i), parent, from.row, static_cast<uint16_t>(from.length + 1)};
+    const auto follow = [&](const auto& list, bool skips_loops) {
+      if (hops_.size() + list.count > max_hops) return false;
+      for (uint32_t i = 0; i < list.count; ++i) {
+        const Hop hop{list.neighbour(i), list.relationship(i), parent, from.row,
+                      static_cast<uint16_t>(from.length + 1)};
         if ((skips_loops && hop.node == from.node) || is_on_path(parent, hop.relationship)) continue;
         if (plan_.unique_with.empty() || !is_walked(batch, from.row, plan_.unique_with, hop.relationship))
           hops_.push_back(hop);
       }
+      return true;
+    };
+    if (graph::EntryArrays list; lists_.in_one_piece(at, &list)) {
+      if (!follow(list, false)) return false;
+      continue;
+    }
+    for (lists_.open(at, &cursor); cursor.next(&run);) {
+      if (!follow(run, direction == graph::Direction::kBoth && run.direction == graph::Direction::kIncoming))
+        return false;
     }
   }
   return true;

@@ -28,7 +28,29 @@ class NeighbourBatch {
     else view_->expand(nodes_[i], direction_, types_, cursor);
   }
 
+  // A quicker way to the list of nodes[i], which may be kNoId. Returns false if the list needs open(), because it is
+  // not one piece of the node's own page, or because the view records or restricts its reads.
+  bool in_one_piece(size_t i, EntryArrays* list) {
+    if (!view_->direct_ || types_.size() != 1 || direction_ == Direction::kBoth) return false;
+    if (i >= end_) look_up_from(i);
+    const AdjacencySection section = sections_[i - first_];
+    const auto* group = reinterpret_cast<const AdjacencyGroup*>(section.begin);
+    if (section.begin != section.end && group->spilled()) return false;
+    *list = section.begin == section.end ? EntryArrays() : group->entries();
+    return true;
+  }
+
  private:
+  // Groups are sorted by type, so the cache lines of the later ones need not be read.
+  static AdjacencySection group_of(TypeId type, AdjacencySection section) {
+    for (const char* at = section.begin; at != section.end;) {
+      const auto* group = reinterpret_cast<const AdjacencyGroup*>(at);
+      if (group->type >= type) return {at, group->type == type ? at + group->bytes() : at};
+      at += group->bytes();
+    }
+    return {};
+  }
+
   void look_up_from(size_t first) {
     first_ = first;
     end_ = std::min(nodes_.size(), first + sections_.size());
@@ -36,6 +58,8 @@ class NeighbourBatch {
     if (view_->open_ != nullptr) return;  // a transaction's pages move while it writes
     if (direction_ != Direction::kOutgoing) view_->find_sections(part, Direction::kIncoming, sections_.data());
     if (direction_ != Direction::kIncoming) view_->find_sections(part, Direction::kOutgoing, sections_.data());
+    if (!view_->direct_ || types_.size() != 1) return;
+    for (AdjacencySection& section : std::span(sections_).first(part.size())) section = group_of(types_[0], section);
   }
 
   const GraphView* view_ = nullptr;

@@ -97,8 +97,9 @@ void prefetch_pages(const storage::TableReader& table, std::span<const NodeId> i
 
 AdjacencySection prefetch_section(const char* page, NodeId id) {
   const AdjacencySection section = adjacency_section({page, page == nullptr ? 0 : kRunDirectoryBytes}, id);
-  __builtin_prefetch(section.begin);
-  if (section.end - section.begin > 32) __builtin_prefetch(section.begin + 64);
+  // Each group's header leads to the next, and even a short section may begin at the end of a cache line.
+  const ptrdiff_t last = std::max<ptrdiff_t>(section.end - section.begin, 1) - 1;
+  for (const ptrdiff_t offset : {0, 64, 128}) __builtin_prefetch(section.begin + std::min(offset, last));
   return section;
 }
 
