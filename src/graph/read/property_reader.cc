@@ -239,6 +239,20 @@ bool PropertyReader::read_range(std::span<const uint64_t> ids, size_t begin, siz
     }
     return cell != Cell::kUnfit;
   };
+  // Scattered ids change the page at random, and a loop for each page would mispredict its end.
+  const auto read_known_pages = [&](size_t i) {
+    const Page* const pages = pages_.data();
+    const size_t mask = pages_.size() - 1;
+    const auto type = static_cast<uint64_t>(type_);
+    for (; i < end; ++i) {
+      const uint64_t id = ids[i];
+      const size_t place = column_page(id) & mask;
+      if (pages[place].tag == page_tag(id, type)) words[i] = fixed_slots(pages[place].header)[column_slot(id)];
+      else if (pages[place].tag == page_tag(id, kPacked | type)) words[i] = words_at(place)[column_slot(id)];
+      else break;
+    }
+    return i;
+  };
   for (size_t i = begin; i < end;) {
     const uint64_t id = ids[i];
     const size_t place = column_page(id) & (pages_.size() - 1);
@@ -248,8 +262,10 @@ bool PropertyReader::read_range(std::span<const uint64_t> ids, size_t begin, siz
     const auto in_page = [&] { return i < end && column_page(ids[i]) == column_page(id); };
     if (page.tag == page_tag(id, static_cast<uint64_t>(type_))) {
       for (; in_page(); ++i) words[i] = fixed_slots(header)[column_slot(ids[i])];
+      i = read_known_pages(i);
     } else if (page.tag == page_tag(id, kPacked | static_cast<uint64_t>(type_))) {
       i += read_packed(ids.subspan(i, end - i), place, words + i);
+      i = read_known_pages(i);
     } else if (page.tag == page_tag(id, kFullOfCells) && type_ == ValueType::kString) {
       // The loop also crosses into other cached pages, because scattered ids change the page in every row.
       const Page* const pages = pages_.data();
