@@ -112,13 +112,20 @@ class In final : public Evaluator {
     for (uint32_t i = 0; i < rows.size(); ++i) {
       const uint64_t id = std::exchange(items->words()[i], 0);
       if (id != graph::kNoId && lists[rows[i]].address() != unfit && sort_ids(lists[rows[i]], type, max_ids)) {
-        items->words()[i] = std::ranges::binary_search(ids_, id) ? 1 : 0;
+        items->words()[i] = has_id(id) ? 1 : 0;
         continue;
       }
       if (id != graph::kNoId) unfit = lists[rows[i]].address();
       items->set(i, search_.contains(id == graph::kNoId ? Value() : Value::from_word(type, id), lists[rows[i]]));
     }
     return true;
+  }
+
+  // A binary search without branches, half of which would be mispredicted.
+  bool has_id(uint64_t id) const {
+    size_t at = 0;
+    for (size_t left = ids_.size(); left > 1; left -= left / 2) at += ids_[at + left / 2] <= id ? left / 2 : 0;
+    return !ids_.empty() && ids_[at] == id;
   }
 
   // Puts the ids of a short list into ids_. Returns false unless all items have the type.
