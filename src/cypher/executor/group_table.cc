@@ -213,13 +213,58 @@ void GroupTable::find_or_add(Keys keys, uint32_t count, uint32_t* groups) {
     reserve(size_t{size_} + rows);
     const bool plain = has_plain_words(keys);
     size_t bytes = 0;
-    look_up(keys, first, rows, groups, [&](size_t at, uint32_t hash, uint32_t row) {
-      bytes += add_key(keys, row, plain);
-      entries_[at] = {hash, size_};
-      return size_++;
-    });
+    // While all keys are known, the branches of look_up() are predicted, and it does less.
+    const bool by_hashes = is_growing_ && plain && std::ranges::all_of(keys, words_identify);
+    if (!by_hashes || !add_by_hashes(keys, first, rows, groups)) {
+      look_up(keys, first, rows, groups, [&](size_t at, uint32_t hash, uint32_t row) {
+        bytes += add_key(keys, row, plain);
+        entries_[at] = {hash, size_};
+        return size_++;
+      });
+    }
+    is_growing_ = size_ > before;
     memory_.charge(bytes + (size_ - before) * (3 * sizeof(Entry) + keys.size() * sizeof(uint64_t)));
   }
+}
+
+// Takes equal hashes for equal keys, and compares the keys afterwards, column by column. So no branch depends on
+// whether a key is new, and the cache misses of the stored keys overlap. Returns false, and changes nothing, if two
+// keys share a hash.
+bool GroupTable::add_by_hashes(Keys keys, uint32_t first, uint32_t count, uint32_t* groups) {
+  std::array<uint64_t, kRowsPerProbe> hashes;
+  std::array<uint32_t, kRowsPerProbe> new_rows, new_places;
+  hash_rows(keys, first, count, hashes.data());
+  Entry* const entries = entries_.data();
+  const size_t mask = entries_.size() - 1;
+  const int shift = shift_;
+  for (uint32_t i = 0; i < count && mask >= kEntriesInCache; ++i)
+    __builtin_prefetch(entries + (hashes[i] >> 32 >> shift));
+  const uint32_t before = size_;
+  uint32_t added = 0;
+  for (uint32_t i = 0; i < count; ++i) {
+    const auto hash = static_cast<uint32_t>(hashes[i] >> 32);
+    size_t at = hash >> shift;
+    while (std::min(entries[at].hash ^ hash, entries[at].group ^ kNone) != 0) at = (at + 1) & mask;
+    const uint32_t group = std::min(entries[at].group, before + added);  // kNone is greater
+    entries[at] = {hash, group};
+    groups[first + i] = group;
+    new_rows[added] = first + i;
+    new_places[added] = static_cast<uint32_t>(at);
+    added += group == before + added ? 1 : 0;
+  }
+  uint64_t differences = 0;
+  for (size_t k = 0; k < keys.size(); ++k) {
+    if (added > 0) keys_[k].append(keys[k], std::span(new_rows).first(added), before);
+    const uint64_t *const stored = keys_[k].words(), *const words = keys[k].words();
+    for (uint32_t row = first; row < first + count; ++row) differences |= stored[groups[row]] ^ words[row];
+  }
+  if (differences != 0) {
+    for (const uint32_t at : std::span(new_places).first(added)) entries[at] = Entry();
+    for (Column& stored : keys_) stored.resize(before);
+    return false;
+  }
+  size_ += added;
+  return true;
 }
 
 // Returns the bytes beyond a word for each column.

@@ -40,6 +40,7 @@ class GroupTable {
   void probe(const uint64_t* hashes, uint32_t first, uint32_t count, uint32_t* groups, const Same& same,
              const Missing& missing) const;
   bool has_plain_words(Keys keys) const;
+  bool add_by_hashes(Keys keys, uint32_t first, uint32_t count, uint32_t* groups);
   size_t add_key(Keys keys, uint32_t row, bool plain);
 
   uint32_t size_ = 0;
@@ -47,6 +48,7 @@ class GroupTable {
   std::vector<std::vector<Outline>> outlines_;  // of columns of strings, which lie all over the pages
   std::vector<Entry> entries_;  // open addressing, at most half full; an entry's home is the upper bits of its hash
   int shift_ = 0;
+  bool is_growing_ = false;  // the last rows had a new key
   HeldValues held_;
   MemoryAccount memory_;
 };
