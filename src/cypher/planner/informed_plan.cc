@@ -7,8 +7,6 @@
 namespace graft::cypher {
 namespace {
 
-// The cost of sampling and planning again, in rows passed between operators.
-constexpr double kCostOfSampling = 2 * kSampledEntities;
 constexpr double kShareTolerance = 4;  // as for counts: see changed_much()
 constexpr double kWorkTolerance = 8;   // a hit and a unit of cost differ by a small factor even if all estimates hold
 constexpr double kRarestShare = 1e-9;

@@ -210,6 +210,16 @@ TEST_F(InformedPlans, AHubIsNoticedInAPatternThatIsCheapOnAverage) {
   EXPECT_NEAR(estimate("MATCH (p:Person)-[:LIKES]->(:Tag {id: 0}) USING SCAN p:Person RETURN p"), 3000, 300);
 }
 
+TEST_F(InformedPlans, HubsAreNoticedOneStepBehindAKey) {
+  run("UNWIND range(0, 9) AS i CREATE (t:Topic {id: i}) FOREACH (k IN range(1, 20) | CREATE (t)<-[:ABOUT]-(:Tag))");
+  run("CREATE INDEX FOR (t:Topic) ON (t.id)");
+  run("MATCH (t:Topic)<-[:ABOUT]-(tag), (p:Person) WHERE p.id < CASE t.id WHEN 0 THEN 600 ELSE 60 END "
+      "CREATE (p)-[:LIKES]->(tag)");
+  EXPECT_NEAR(estimate("MATCH (:Topic {id: 0})<-[:ABOUT]-(tag)<-[:LIKES]-(p) RETURN tag, p"), 12000, 1200);
+  EXPECT_NEAR(estimate("MATCH (p)-[:LIKES]->(tag)-[:ABOUT]->(:Topic {id: 0}) RETURN tag, p"), 12000, 1200);
+  EXPECT_LT(estimate("MATCH (:Topic {id: 1})<-[:ABOUT]-(tag)<-[:LIKES]-(p) RETURN tag, p"), 3000);
+}
+
 TEST_F(InformedPlans, GroupsAreEstimatedFromIndexesAndTheCalendar) {
   EXPECT_NEAR(estimate("MATCH (:Person {id: 1})-[:FOLLOWS]->()-[:FOLLOWS]->(b) RETURN DISTINCT b.id"), 9, 3);
   run("MATCH (p:Person) SET p.born = date('2000-01-01') + duration({days: p.id})");

@@ -134,6 +134,7 @@ class CardinalityEstimator {
   std::optional<GraphSampler::Step> step_from(const GraphEdge& e, Slot node) const;
   std::optional<GraphSampler::Paths> sampled_paths(const QueryGraph& g, const GraphEdge& e, bool reversed) const;
   double unknown_hub_factor(const QueryGraph& g, const GraphEdge& e, Slot node) const;
+  double skew_behind_key(const QueryGraph& g, const GraphEdge& first, const GraphEdge& second, Slot node) const;
   void note_key(Slot node, const QueryGraph& g);
   std::optional<double> use_sample(SampledFilter filter) const;
   double guess_equality(const Expr* e) const;

@@ -132,9 +132,13 @@ double FilterSampler::measure(const SampledFilter& filter, const ExpressionInput
   if (const auto& step = filter.relationships) {
     const std::vector<uint64_t> nodes = few_in_index(filter, frame).value_or(std::vector<uint64_t>());
     double sum = 0;
-    for (const graph::NodeId node : nodes) {
-      sum += filter.path_length > 1 ? graph().paths_from(node, *step, filter.path_length)
-                                    : static_cast<double>(view.degree(node, step->direction, step->types));
+    if (filter.onward) {
+      sum = nodes.empty() ? 0 : graph().degree_of_neighbours(nodes[0], *step, filter.neighbour_label, *filter.onward);
+    } else {
+      for (const graph::NodeId node : nodes) {
+        sum += filter.path_length > 1 ? graph().paths_from(node, *step, filter.path_length)
+                                      : static_cast<double>(view.degree(node, step->direction, step->types));
+      }
     }
     return std::max(filter.average_share, std::min(1.0, sum / std::max(1.0, filter.relationship_count)));
   }

@@ -16,6 +16,8 @@
 namespace graft::cypher {
 
 inline constexpr size_t kSampledEntities = 1024;
+// The cost of sampling and planning again, in rows passed between operators.
+inline constexpr double kCostOfSampling = 2 * kSampledEntities;
 // A SampledFilter with this variable measures the length of a list in the parameters, as a share of kLongestList. Its
 // only predicate is that list.
 inline constexpr Slot kListInParameters = kNoSlot - 1;
@@ -34,6 +36,9 @@ struct SampledFilter {
   // average is reported as the average, so that only hubs get plans of their own.
   std::optional<GraphSampler::Step> relationships;
   uint64_t path_length = 1;  // above 1: paths of up to so many relationships are counted instead
+  // If set, the share is that of the `onward` relationships which belong to an average neighbour with this label.
+  std::optional<GraphSampler::Step> onward;
+  graph::LabelId neighbour_label = graph::kNoToken;
   double relationship_count = 0, average_share = 0;
   std::string text;  // identifies the filter within its statement, also across repeated planning
 };

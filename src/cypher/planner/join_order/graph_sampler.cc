@@ -1,6 +1,7 @@
 #include "cypher/planner/join_order/graph_sampler.h"
 
 #include <algorithm>
+#include <numeric>
 
 #include "base/work_meter.h"
 
@@ -8,6 +9,7 @@ namespace graft::cypher {
 namespace {
 
 constexpr uint64_t kMaxWalkLength = 16;
+constexpr uint64_t kMaxNeighboursSeen = 16'384;  // of a hub
 
 }  // namespace
 
@@ -20,7 +22,7 @@ const std::vector<uint64_t>& GraphSampler::sample(graph::EntityKind entity, uint
 
 uint64_t GraphSampler::walk(const Step& step, graph::NodeId* node, graph::RelationshipId* relationship) {
   // A restricted view has to test each neighbour.
-  const uint64_t enough = view_.access() == nullptr ? 16'384 : 256;
+  const uint64_t enough = view_.access() == nullptr ? kMaxNeighboursSeen : 256;
   graph::NeighbourCursor cursor;
   graph::NeighbourRun run;
   uint64_t count = 0;
@@ -107,6 +109,25 @@ std::optional<double> GraphSampler::degree_on_arrival(graph::LabelId label, cons
   if (arrivals >= kFewestArrivals && degrees > 0)
     known->second = static_cast<double>(degrees) / static_cast<double>(arrivals);
   return known->second;
+}
+
+double GraphSampler::degree_of_neighbours(graph::NodeId node, const Step& step, graph::LabelId label,
+                                          const Step& onward) {
+  constexpr uint64_t kMostNeighbours = 1024;  // a few of them may have most of the relationships
+  const uint64_t seen = std::min(view_.degree(node, step.direction, step.types), kMaxNeighboursSeen);
+  const uint64_t stride = 1 + seen / kMostNeighbours;
+  std::vector<graph::NodeId> neighbours;
+  graph::NeighbourCursor cursor;
+  graph::NeighbourRun run;
+  view_.expand(node, step.direction, step.types, &cursor);
+  for (uint64_t passed = 0, next = 0; next < seen && cursor.next(&run); passed += run.count) {
+    for (; next < passed + run.count; next += stride)
+      neighbours.push_back(run.neighbour(static_cast<uint32_t>(next - passed)));
+  }
+  std::erase_if(neighbours, [&](graph::NodeId neighbour) { return !has_label(neighbour, label); });
+  std::vector<uint64_t> degrees(neighbours.size());
+  view_.degrees(neighbours, onward.direction, onward.types, degrees);
+  return std::accumulate(degrees.begin(), degrees.end(), 0.0) / std::max(1.0, static_cast<double>(degrees.size()));
 }
 
 // The estimator Duj1 of Haas and Stokes, "Estimating the number of classes in a finite population", 1998.

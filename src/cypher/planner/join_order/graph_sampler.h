@@ -34,6 +34,8 @@ class GraphSampler {
   // The mean degree by `onward` of the nodes with the label, each weighted by its degree by `back`. Rows that arrive
   // over relationships meet hubs more often than a scan does. `back` has at most one type.
   std::optional<double> degree_on_arrival(graph::LabelId label, const Step& back, const Step& onward);
+  // The mean degree by `onward` of the node's neighbours with the label; 0 if it has none.
+  double degree_of_neighbours(graph::NodeId node, const Step& step, graph::LabelId label, const Step& onward);
   double distinct_values(graph::EntityKind entity, uint32_t label_or_type, graph::PropertyKeyId key, double population);
 
  private:

@@ -8,6 +8,16 @@ namespace graft::cypher {
 
 constexpr double kPathsPerRelationship = 10;  // beyond this, paths count as countless
 
+namespace {
+
+std::string text_of_step(const GraphSampler::Step& step) {
+  std::string text = "-" + std::to_string(static_cast<int>(step.direction));
+  for (const graph::TypeId type : step.types) text += ":" + std::to_string(type);
+  return text;
+}
+
+}  // namespace
+
 std::optional<uint32_t> CardinalityEstimator::token_of(const Domain& domain) const {
   if (domain.names.empty()) return graph::kNoToken;
   if (domain.entity != graph::EntityKind::kNode) return catalog_.type(domain.names[0]);
@@ -87,8 +97,7 @@ double CardinalityEstimator::hub_factor(const QueryGraph& g, const GraphEdge& e,
   filter.relationships = step;
   filter.relationship_count = nodes * average_degree(labels, e.types, step->direction);
   filter.average_share = 1 / nodes;
-  filter.text = std::to_string(filter.variable) + "-" + std::to_string(static_cast<int>(step->direction));
-  for (const graph::TypeId type : step->types) filter.text += ":" + std::to_string(type);
+  filter.text = std::to_string(filter.variable) + text_of_step(*step);
   // A node's own degree says little about the paths that lead on from its neighbours, as at the root of a tree.
   if (const auto paths = is_long_path(e) ? sampled_paths(g, e, node != e.from) : std::nullopt) {
     filter.path_length = e.length.max.value_or(UINT64_MAX);
@@ -146,7 +155,34 @@ double CardinalityEstimator::skew_factor(const QueryGraph& g, const GraphEdge& f
   if (!label || !back || !onward) return 1;
   const double average = average_degree(labels, second.types, onward->direction);
   const std::optional<double> degree = knowledge_.sampler->graph().degree_on_arrival(*label, *back, *onward);
-  return degree && average > 0 ? std::clamp(*degree / average, 1 / kMaxSkew, kMaxSkew) : 1;
+  const double skew = degree && average > 0 ? std::max(*degree / average, 1 / kMaxSkew) : 1;
+  return std::min(kMaxSkew,
+                  std::max({skew, skew_behind_key(g, first, second, node), skew_behind_key(g, second, first, node)}));
+}
+
+// The neighbours of one node may all be hubs, as the products of a popular category are. If `first` leads from a key to
+// `node`, returns the factor by which their degree by `second` exceeds the average. Returns 0 if it does not.
+double CardinalityEstimator::skew_behind_key(const QueryGraph& g, const GraphEdge& first, const GraphEdge& second,
+                                             Slot node) const {
+  const auto key = keys_.find(first.from == node ? first.to : first.from);
+  if (key == keys_.end()) return 0;
+  SampledFilter filter = key->second;
+  filter.relationships = step_from(first, key->first);
+  filter.onward = step_from(second, node);
+  const std::vector<std::string> labels = labels_of(g, node);
+  const auto label = token_of({.names = labels});
+  if (!filter.relationships || !filter.onward || !label) return 0;
+  const double average = average_degree(labels, second.types, filter.onward->direction);
+  // Each call may have to take the sample, which must then cost less than the rows that it is about.
+  if (degree_from(g, first, key->first != first.from) * average < kCostOfSampling) return 0;
+  const double nodes = std::max(1.0, nodes_with(labels));
+  filter.neighbour_label = *label;
+  filter.relationship_count = nodes * average;
+  filter.average_share = 1 / nodes;
+  filter.text = std::to_string(filter.variable) + text_of_step(*filter.relationships) + "(" + std::to_string(*label) +
+                ")" + text_of_step(*filter.onward);
+  const double share = use_sample(std::move(filter)).value_or(0);
+  return share > 1 / nodes ? share * nodes : 0;
 }
 
 }  // namespace graft::cypher
