@@ -217,5 +217,24 @@ TEST_F(RandomOptimisations, KeepTheMatchesOfPatterns) {
   EXPECT_GE(started_over_, count_ / 20);
 }
 
+// The other tests' graphs have too few entities for DISTINCT to number them in an array.
+TEST_F(RandomOptimisations, KeepDistinctEntitiesApart) {
+  InProcessDatabase database;
+  ASSERT_TRUE(database.run("UNWIND range(0, 299) AS i CREATE (:N {i: i})").ok());
+  ASSERT_TRUE(database.run("MATCH (a:N), (b:N) WHERE (a.i * 7 + b.i) % 29 = 0 CREATE (a)-[:T]->(b)").ok());
+  const std::vector<std::string> keys = {"", "a.i % 3, ", "a, "},
+                                 values = {"b", "r", "CASE WHEN b.i % 5 > 0 THEN b END",
+                                           "CASE WHEN a.i < 250 THEN b ELSE r END"};
+  for (uint32_t seed = first_; seed <= first_ + count_ / 40 && !HasFailure(); ++seed) {
+    const std::string rows = "MATCH (a:N)-[r:T]->(b) WHERE (a.i + b.i) % " + std::to_string(2 + seed % 17) +
+                             " > 0 WITH a, " + values[seed % values.size()] + " AS x RETURN " +
+                             keys[seed % keys.size()];
+    const Statement entities{.text = rows + "count(DISTINCT x)"}, ids{.text = rows + "count(DISTINCT elementId(x))"};
+    compare(database, entities, seed);
+    EXPECT_EQ(run(database, entities, {}).rows, run(database, ids, {}).rows) << entities.text;
+  }
+  EXPECT_EQ(failed_, 0u);
+}
+
 }  // namespace
 }  // namespace graft::cypher

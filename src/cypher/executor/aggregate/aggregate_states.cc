@@ -4,6 +4,7 @@
 
 #include "cypher/executor/aggregate/group_overflow.h"
 #include "cypher/executor/aggregate/pair_set.h"
+#include "cypher/executor/aggregate/value_numbers.h"
 #include "cypher/executor/group_table.h"
 #include "cypher/executor/owned_text.h"
 #include "cypher/expression/batch.h"
@@ -96,14 +97,14 @@ class KeptRows final : public AggregateStates {
 // Finds the first row of each group and value, unless the value is null.
 class FirstRows {
  public:
-  explicit FirstRows(QueryContext& context) : values_(context), pairs_(context) {}
-  GroupTable& values() { return values_; }
+  FirstRows(QueryContext& context, bool of_all_rows) : values_(context, of_all_rows), pairs_(context) {}
+  ValueNumbers& values() { return values_; }
   DistinctCounts counts() const { return {values_.size(), pairs_seen_}; }
 
   // The numbers of these values in values(). Valid until the next call.
   std::span<uint32_t> number(const Column& values, uint32_t count) {
     numbers_.resize(count);
-    values_.find_or_add({&values, 1}, count, numbers_.data());
+    values_.find_or_add(values, count, numbers_.data());
     return numbers_;
   }
 
@@ -139,7 +140,7 @@ class FirstRows {
   // The result is valid until the next call.
   std::span<const uint32_t> unseen(const AggregatedRows& rows) {
     numbers_.resize(rows.count);
-    values_.find(rows.arguments.first(1), rows.count, numbers_.data());
+    values_.table().find(rows.arguments.first(1), rows.count, numbers_.data());
     rows_.clear();
     for (uint32_t i = 0; i < rows.count; ++i) {
       const bool seen =
@@ -163,7 +164,7 @@ class FirstRows {
     unseen_ = unseen;
   }
 
-  GroupTable values_;
+  ValueNumbers values_;
   PairSet pairs_;
   uint32_t unseen_ = 0;
   uint64_t pairs_seen_ = 0;
@@ -176,7 +177,7 @@ class FirstRows {
 class DistinctStates final : public AggregateStates {
  public:
   DistinctStates(QueryContext& context, std::unique_ptr<AggregateStates> states)
-      : context_(context), first_(std::make_unique<FirstRows>(context)), states_(std::move(states)) {}
+      : context_(context), first_(std::make_unique<FirstRows>(context, true)), states_(std::move(states)) {}
   size_t bytes_per_group() const override { return states_->bytes_per_group(); }
   void grow(uint32_t groups) override { states_->grow(groups); }
   void add(const AggregatedRows& rows) override {
@@ -245,7 +246,7 @@ class DistinctStates final : public AggregateStates {
 class NumberedRows final : public AggregateStates {
  public:
   NumberedRows(QueryContext& context, bool drops_repeats)
-      : first_(std::make_unique<FirstRows>(context)), kept_(context), drops_repeats_(drops_repeats) {}
+      : first_(std::make_unique<FirstRows>(context, false)), kept_(context), drops_repeats_(drops_repeats) {}
   size_t bytes_per_group() const override { return 0; }
   void grow(uint32_t) override {}
   void add(const AggregatedRows& rows) override {
@@ -256,7 +257,7 @@ class NumberedRows final : public AggregateStates {
   }
   Value finish(uint32_t) override { return {}; }
   void detach() override {
-    values_ = first_->values().take_keys();
+    values_ = first_->values().table().take_keys();
     first_ = nullptr;
     kept_.detach();
   }
