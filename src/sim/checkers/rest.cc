@@ -3,7 +3,6 @@
 #include <algorithm>
 #include <map>
 
-#include <absl/strings/strip.h>
 #include <fmt/format.h>
 
 #include "storage/extent_check.h"
@@ -27,8 +26,8 @@ std::optional<std::string> surplus_file(const Disk& disk, const std::string& fol
     const std::string kind = kind_of_name(name);
     if (kind == "set-aside-" || kind == "before-recovery-") continue;  // the operator's files, until they delete them
     // A crash in the middle of a replacement leaves one small file, which the next replacement removes.
-    if (std::ranges::count(needed, std::string(absl::StripSuffix(kind, ".tmp"))) == 0)
-      return fmt::format("the file {}/{}", folder, name);
+    if (needed.size() > 0 && name.ends_with(".tmp")) continue;
+    if (std::ranges::count(needed, kind) == 0) return fmt::format("the file {}/{}", folder, name);
     if (const auto [first, is_new] = first_of_kind.try_emplace(kind, name); !is_new)
       return fmt::format("both {0}/{1} and {0}/{2}", folder, first->second, name);
   }
