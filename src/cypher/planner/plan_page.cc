@@ -6,6 +6,7 @@
 #include <climits>
 
 #include "cypher/plan/describe.h"
+#include "cypher/plan/operator_traits.h"
 #include "cypher/planner/plan_builder.h"
 
 namespace graft::cypher {
