@@ -1,6 +1,7 @@
 """The script behind `make cluster`, in a directory and on ports of its own."""
 
 import importlib.util
+from unittest import mock
 
 from harness import ROOT, free_ports
 
@@ -10,6 +11,7 @@ def test_the_second_run_keeps_the_data(tmp_path, monkeypatch, capsys):
     script = importlib.util.module_from_spec(spec)
     spec.loader.exec_module(script)
     script.HOME, script.PORTS = tmp_path, free_ports("127.0.0.1", 3)
+    script.signal = mock.Mock()  # the script ends by ignoring SIGTERM, which the programs of later tests would inherit
     monkeypatch.setattr("sys.argv", ["cluster.py", "--once"])
     outputs = []
     for _ in range(2):
