@@ -20,7 +20,7 @@ CREATE TABLE crew (id int PRIMARY KEY, name text NOT NULL UNIQUE, tag int);
 CREATE TABLE ships (id int PRIMARY KEY, tag int);
 CREATE TABLE tows (a int REFERENCES ships {CASCADE}, b int REFERENCES ships {CASCADE}, tag int, PRIMARY KEY (a, b));
 CREATE TABLE logs (id int PRIMARY KEY, ship int REFERENCES ships {CASCADE}, tag int) PARTITION BY RANGE (id);
-CREATE TABLE low PARTITION OF logs FOR VALUES FROM (0) TO (10); CREATE TABLE high PARTITION OF logs DEFAULT;
+CREATE TABLE low PARTITION OF logs FOR VALUES FROM (MINVALUE) TO (10); CREATE TABLE high PARTITION OF logs DEFAULT;
 INSERT INTO crew VALUES (1, 'Ann', 1), (2, 'Bo', 2); INSERT INTO ships VALUES (1, 3), (2, 4);
 INSERT INTO tows VALUES (1, 2, 5); INSERT INTO logs VALUES (1, 1, 6), (11, 2, 7);
 """
@@ -360,9 +360,11 @@ def random_migration(draw, n):
                 f"ALTER TABLE tows DROP CONSTRAINT tows_b_fkey, ADD FOREIGN KEY (b) REFERENCES ships {CASCADE} NOT VALID",
                 "ALTER TABLE tows VALIDATE CONSTRAINT tows_b_fkey",
             ],
+            # These rows get unused keys. One with the key of a truncated row cannot be told from that row after an update.
             [
-                """ALTER TABLE low SET UNLOGGED; INSERT INTO logs (id, ship, tag) SELECT id, id, nextval('tags') FROM ships
-            ON CONFLICT DO NOTHING; ALTER TABLE low SET LOGGED"""
+                f"""ALTER TABLE low SET UNLOGGED;
+                    INSERT INTO logs (id, ship, tag) SELECT id - {100 * (n + 1)}, id, nextval('tags') FROM ships;
+                    ALTER TABLE low SET LOGGED"""
             ],
             [f"CREATE TABLE t{n} (id int PRIMARY KEY); INSERT INTO t{n} VALUES (1)", f"DROP TABLE t{n}"],
         ]
