@@ -363,7 +363,7 @@ def test_a_single_server_says_that_its_disk_hangs(tmp_path: pathlib.Path) -> Non
 def test_writes_that_wait_for_a_worker_are_a_problem(tmp_path: pathlib.Path) -> None:
     share_of_a_database = 8 * max(16, 4 * len(os.sched_getaffinity(0)))
     if share_of_a_database > 256:
-        pytest.skip("a server on this machine has too many workers")
+        pytest.skip("the test needs a connection for each worker, and more than 8 cores give a server too many")
     with Server.standalone(tmp_path, disable_auth=True) as server:
         server.wait_serving()
         with contextlib.ExitStack() as clients:
