@@ -10,6 +10,9 @@ class MemberConnection : public Connection {
  public:
   // The fingerprint of the peer's authenticated key. Valid from the first on_data, or `connected`.
   virtual std::string peer_key() const = 0;
+  // A connection normally frees and wipes its TLS buffers after each record, because it may be one of thousands, and
+  // may carry a password. That costs about as much as the encryption, so a connection for Raft keeps its buffers.
+  virtual void keep_buffers() {}
 };
 
 // Door 5 between the members of a cluster: TLS 1.3 in which both sides prove possession of a key. Any key passes the

@@ -135,6 +135,12 @@ void StreamConnection::resume_reading() {
   });
 }
 
+void StreamConnection::keep_buffers() {
+  thread_.post([self = shared_from_this()] {
+    if (self->tls_) self->tls_->keep_buffers();
+  });
+}
+
 void StreamConnection::close() {
   asio::post(thread_.context(), [self = shared_from_this()] { self->begin_close(); });
 }

@@ -45,6 +45,7 @@ class StreamConnection final : public MemberConnection, public std::enable_share
   void abort() override;
   std::string peer() const override { return peer_; }
   std::string peer_key() const override { return peer_key_; }
+  void keep_buffers() override;
   asio::io_context& context() const { return thread_.context(); }
   bool is_tls() const override { return tls_ != nullptr; }
 

@@ -28,6 +28,12 @@ std::string openssl_text() {
   return reason != nullptr ? reason : "TLS error " + std::to_string(code);
 }
 
+// SSL_get_error() needs an empty queue of errors. Looking is cheaper than clearing, which visits every slot.
+void forget_earlier_errors() {
+  if (ERR_peek_error() != 0) ERR_clear_error();
+  errno = 0;
+}
+
 // Leaves OpenSSL's errors in their queue.
 std::string fault_of_certificate(const SSL* ssl) {
   if (const long verdict = SSL_get_verify_result(ssl); verdict != X509_V_OK)
@@ -221,28 +227,27 @@ IoResult TlsSession::outcome_of(int r, size_t bytes) {
 }
 
 IoResult TlsSession::handshake() {
-  ERR_clear_error();
-  errno = 0;
+  forget_earlier_errors();
   const int r = SSL_do_handshake(ssl_);
   if (r <= 0) certificate_fault_ = fault_of_certificate(ssl_);
   return outcome_of(r, 0);
 }
 
 IoResult TlsSession::read(char* out, size_t n) {
-  ERR_clear_error();
-  errno = 0;
+  forget_earlier_errors();
   size_t got = 0;
   const int r = SSL_read_ex(ssl_, out, n, &got);
   return outcome_of(r, got);
 }
 
 IoResult TlsSession::write(const char* bytes, size_t n) {
-  ERR_clear_error();
-  errno = 0;
+  forget_earlier_errors();
   size_t written = 0;
   const int r = SSL_write_ex(ssl_, bytes, n, &written);
   return outcome_of(r, written);
 }
+
+void TlsSession::keep_buffers() { SSL_clear_mode(ssl_, SSL_MODE_RELEASE_BUFFERS); }
 
 void TlsSession::shutdown() {
   ERR_clear_error();

@@ -67,6 +67,7 @@ class TlsSession {
   IoResult read(char* out, size_t n);
   bool has_pending() const;  // bytes that have left the socket, but have not been read
   IoResult write(const char* bytes, size_t n);
+  void keep_buffers();  // see MemberConnection
   void shutdown();
   // After handshake() has failed on a server's side: what was wrong with the client's certificate. Empty: nothing.
   const std::string& certificate_fault() const { return certificate_fault_; }

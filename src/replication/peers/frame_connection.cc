@@ -30,6 +30,10 @@ std::string FrameConnection::peer_key() const {
   return c ? c->peer_key() : std::string();
 }
 
+void FrameConnection::keep_buffers() {
+  if (auto c = connection()) c->keep_buffers();
+}
+
 void FrameConnection::send(FrameType type, std::string_view body) {
   if (type == FrameType::kSnapshotChunk && compresses_) return send_compressed(type, body, {&body, 1});
   if (auto c = connection()) c->send(encode_frame(type, body));

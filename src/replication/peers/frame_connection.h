@@ -28,6 +28,7 @@ class FrameConnection final : public FrameChannel,
   void attach(std::shared_ptr<env::MemberConnection> connection);  // io role, before any data
   // The other side is a member: it may send large frames, and many of them.
   void trust() { trusted_ = true; }
+  void keep_buffers();  // see env::MemberConnection
   // Whether large frames should be compressed: the other side can read them, and is far enough away to repay the time.
   void set_compression(bool on) { compresses_ = on; }
   bool compresses() const { return compresses_; }

@@ -209,6 +209,7 @@ void IncomingPeers::welcome(const Hello& hello, const std::shared_ptr<FrameConne
 void IncomingPeers::serve_raft(const Hello& hello, const std::shared_ptr<FrameConnection>& connection) {
   forget(connection.get());
   connection->trust();
+  connection->keep_buffers();
   Key key{hello.from.id, hello.purpose};
   auto& current = current_[key];
   if (current.connection) current.connection->abort();  // its remaining messages are dropped

@@ -121,6 +121,7 @@ void OutgoingPeer::welcome(const Frame& frame) {
   const Status right = shared_->check_welcome(*connection_, frame, member_);
   if (!right.ok()) return meet_another(right.error());
   state_ = State::kOpen;
+  connection_->keep_buffers();
   opened_at_ = last_heard_;
   unanswered_pings_ = pongs_until_sample_ = 0;
   peer_decompresses_ = decode_welcome(frame.body)->decompresses;
