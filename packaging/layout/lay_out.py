@@ -52,8 +52,10 @@ def lay_out(programs: Path, out: Path) -> None:
         run(bolt, linked, "-o", work / SERVER, "-instrument", *profiles)
         train(work / SERVER, programs / "lgraph_import", work)
         run(bolt.with_name("merge-fdata"), "-o", work / "profile", *work.glob("member.*.fdata"))
-        run(bolt, linked, "-o", work / SERVER, f"-data={work}/profile", *LAYOUT)
-        shutil.move(work / SERVER, out)
+        unchecked = out.with_suffix(".new")  # a later run must not take a partial file for the result
+        run(bolt, linked, "-o", unchecked, f"-data={work}/profile", *LAYOUT)
+    run(unchecked, "--version")
+    unchecked.replace(out)
 
 
 def main(build: Path) -> None:
