@@ -26,6 +26,8 @@ class RerunPolicy {
   // Returns the cheapest remedy. If a refresh fails, ask again without that means.
   Remedy choose(Means means) const {
     if (is_exhausted()) return Remedy::kGiveUp;
+    // Only a repetition can run on the lane, where nothing conflicts, so the last chance is not spent on a refresh.
+    if (means.can_repeat && reruns_ + 1 == kMaxReruns) return Remedy::kRepeat;
     if (means.can_refresh) return Remedy::kRefresh;
     return means.can_repeat ? Remedy::kRepeat : Remedy::kGiveUp;
   }

@@ -25,5 +25,15 @@ TEST(RerunPolicy, CountsRefreshesAndRepetitionsTogether) {
   EXPECT_EQ(policy.choose({.can_refresh = true, .can_repeat = true}), Remedy::kGiveUp);
 }
 
+TEST(RerunPolicy, TheLastRerunIsARepetitionIfPossible) {
+  RerunPolicy policy;
+  for (int rerun = 1; rerun < kMaxReruns; ++rerun) {
+    ASSERT_EQ(policy.choose({.can_refresh = true, .can_repeat = true}), Remedy::kRefresh);
+    policy.count_rerun();
+  }
+  EXPECT_EQ(policy.choose({.can_refresh = true, .can_repeat = true}), Remedy::kRepeat);
+  EXPECT_EQ(policy.choose({.can_refresh = true}), Remedy::kRefresh);
+}
+
 }  // namespace
 }  // namespace graft::replication
