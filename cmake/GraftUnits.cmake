@@ -5,7 +5,8 @@
 # for all files. A file belongs to the first unit that matches it. The remaining files form one unit of the level `hot`.
 #
 #   level   for
-#   loops   the inner loops of whole-graph queries, which only -O3 vectorises
+#   loops   the inner loops of whole-graph queries, which only -O3 vectorises, and the steps of writing one value, which
+#           are inlined into each other only within a small unit
 #   core    storage, the graph, algorithms and the execution of statements
 #   hot     other code on the path of every request or commit
 #   warm    code that runs once for each new statement, connection or call

@@ -30,7 +30,11 @@ graft_isolated_crate(graft_fsst src/graph/pages/fsst FUNCTIONS train decode)
 graft_layer(graph DEPS storage env base
   LIBS graft_stop_words argon2 stemmer icuuc icui18n absl::flat_hash_map absl::flat_hash_set absl::btree absl::civil_time
     nlohmann_json::nlohmann_json graft_fsst
-  UNITS "loops read/property_reader read/view_expand read/view_scan" "core write/* write/*/* history/*" "core **")
+  UNITS "loops read/property_reader read/view_expand read/view_scan"
+        "loops write/transaction_entities write/transaction_rules write/undo_log write/writer write/writer_counts
+               write/writer_index write/writer_properties write/writer_records pages/column_reader pages/column_writer
+               pages/property_writer pages/row read/read_set value/value_codec"
+        "core write/* write/*/* history/*" "core **")
 graft_layer(raft DEPS env base LIBS graft_raft_core)
 graft_layer(replication DEPS graph raft storage env base LIBS prometheus-cpp-core
   UNITS "cold health/* recovery/* snapshot/* members/bootstrap* members/identity members/known_starts"
