@@ -77,6 +77,9 @@ class PageFile final : public FileMap, public ExtentSink {
 
   void notice_evictions();  // see Store
   bool is_in_memory(uint64_t file_slot) const { return !is_missing(extent_range(file_slot)); }
+  bool maps(const char* address) const {
+    return reinterpret_cast<uintptr_t>(address) - reinterpret_cast<uintptr_t>(base_) < options_.map_reserve_bytes;
+  }
   SizeCache& sizes() const { return sizes_; }
 
   // Checkpoint thread only, in this order: rebuild until done; any number of allocate, write, sync; then commit.

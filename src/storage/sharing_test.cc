@@ -6,6 +6,7 @@
 #include <gtest/gtest.h>
 
 #include "env/memory/scratch_memory.h"
+#include "storage/edit_viewed.h"
 #include "storage/rebase.h"
 #include "storage/test_model.h"
 
@@ -319,6 +320,34 @@ TEST(Sharing, AForkThatSpillsTakesNoHeap) {
   for (int i = 0; i < 2000; ++i) mutate(rng, *fork, model);
   EXPECT_EQ(read_all(fork->reader()), model);
   EXPECT_LE(store->stats().heap_pages, before);
+}
+
+TEST(Sharing, AViewedPageIsEditedInPlaceOnlyIfNobodyElseHasIt) {
+  MemoryFileSystem fs;
+  auto store = open_store(fs);
+  put_and_apply(*store, 0, "file");
+  ASSERT_TRUE(checkpoint(*store, 1).ok());
+  release_all(*store, 100);
+  put_and_apply(*store, 1, "heap");
+  const VersionRef before = store->head();
+  auto fork = store->fork(before);
+  const auto copies = [&](PageNo no, char first) {
+    const char* const viewed = fork->reader().page(1, no).data();
+    char* const edited = edit_viewed(*fork, 1, no, viewed);
+    edited[0] = first;
+    return edited != viewed;
+  };
+  for (const PageNo no : {0, 1}) {
+    EXPECT_TRUE(copies(no, 'a'));
+    EXPECT_FALSE(copies(no, 'b'));
+  }
+  fork->select(1);
+  fork->link_table(0, 1);
+  fork->select(0);
+  EXPECT_TRUE(copies(1, 'c'));
+  EXPECT_EQ(read_all(before.reader()), (Model{{{1, 0}, "file"}, {{1, 1}, "heap"}}));
+  EXPECT_EQ(read_all(fork->reader_of(1)), (Model{{{1, 0}, "bile"}, {{1, 1}, "beap"}}));
+  EXPECT_EQ(read_all(fork->reader()), (Model{{{1, 0}, "bile"}, {{1, 1}, "ceap"}}));
 }
 
 }  // namespace

@@ -11,6 +11,7 @@
 #include <dlfcn.h>
 #include <gtest/gtest.h>
 
+#include "storage/edit_viewed.h"
 #include "storage/extent_check.h"
 #include "storage/store.h"
 #include "testing/memory_file_system.h"
@@ -91,7 +92,8 @@ inline void mutate(std::mt19937_64& rng, Fork& fork, Model& model) {
     case 7:
     case 8:
       if (!model.count(key) || model[key].empty()) break;
-      fork.edit(table, no)[model[key].size() / 2] = '!';
+      if (bytes.size() % 2 == 0) fork.edit(table, no)[model[key].size() / 2] = '!';
+      else edit_viewed(fork, table, no, fork.reader().page(table, no).data())[model[key].size() / 2] = '!';
       model[key][model[key].size() / 2] = '!';
       break;
     case 9:

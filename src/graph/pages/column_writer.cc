@@ -8,6 +8,7 @@
 
 #include "base/check.h"
 #include "graph/value/date_time_word.h"
+#include "storage/edit_viewed.h"
 
 namespace graft::graph {
 
@@ -121,15 +122,20 @@ class ColumnWriter {
     return item;
   }
 
-  // Here and below the page grows before it is edited: the other order would copy a shared page twice.
+  char* edit(const char* page) { return storage::edit_viewed(fork_, table_, page_no_, page); }
+
+  // Returns the whole page for editing. The page grows first: the other order would copy a shared page twice.
+  char* grow(storage::PageView page, std::string_view more) {
+    return edit(fork_.append(table_, page_no_, more) - page.size());
+  }
+
   void write_fixed(uint64_t bits, storage::PageView page, bool was) {
     static constexpr char kZeros[8 * kColumnSlots] = {};
     if (was && fixed_slots(header_of(page))[slot_] == bits) return;
     const size_t slots = header_of(page)->slots, end = sizeof(ColumnHeader) + 8 * slots;
     const size_t grown = (slot_ < 16 ? slot_ : slot_ | 7) + 1;  // a page that keeps filling grows by several slots
     const size_t more = slot_ < slots ? 0 : 8 * (grown - slots);
-    if (more != 0) fork_.append(table_, page_no_, {kZeros, more});
-    char* p = fork_.edit(table_, page_no_);
+    char* p = more != 0 ? grow(page, {kZeros, more}) : edit(page.data());
     auto* h = reinterpret_cast<ColumnHeader*>(p);
     if (more != 0) {
       if (h->exceptions != 0) std::memmove(p + end + more, p + end, page.size() - end);
@@ -145,7 +151,7 @@ class ColumnWriter {
     const ColumnHeader* h = header_of(page);
     const bool has_word = was || h->ranked == 0;
     if (has_word && packed_words(h).holds(bits)) {
-      auto* edited = reinterpret_cast<ColumnHeader*>(fork_.edit(table_, page_no_));
+      auto* edited = reinterpret_cast<ColumnHeader*>(edit(page.data()));
       mark(edited, was);
       return packed_words(edited).set(edited->position(slot_), bits);
     }
@@ -164,7 +170,7 @@ class ColumnWriter {
     const std::string_view old = was ? column_cell(page, slot_).encoded : std::string_view();
     if (old == encoded) return;
     if (encoded.size() <= old.size() && header_of(page)->shared == 0)
-      return overwrite(cell, cell_offset(header_of(page), slot_), 2 + old.size());
+      return overwrite(edit(page.data()), cell, cell_offset(header_of(page), slot_), 2 + old.size());
     const bool is_long = !fits(encoded.size(), page.size());
     if (was && old.empty()) {
       if (fork_.reader().page(long_table_, id_) == encoded) return;
@@ -173,8 +179,7 @@ class ColumnWriter {
     const size_t garbage = header_of(page)->garbage + (old.empty() ? 0 : 2 + old.size());
     if (!is_long && needs_rebuild(page.size() + encoded.size(), garbage)) return rebuild(page, value);
     if (is_long) fork_.put(long_table_, id_, encoded);
-    else fork_.append(table_, page_no_, cell);
-    char* p = fork_.edit(table_, page_no_);
+    char* p = is_long ? edit(page.data()) : grow(page, cell);
     auto* h = reinterpret_cast<ColumnHeader*>(p);
     mark(h, was);
     h->garbage = static_cast<uint32_t>(garbage);
@@ -182,8 +187,7 @@ class ColumnWriter {
     std::memcpy(p + sizeof(ColumnHeader) + 2 * size_t{h->position(slot_)}, &offset, 2);
   }
 
-  void overwrite(std::string_view cell, uint16_t offset, size_t old_bytes) {
-    char* p = fork_.edit(table_, page_no_);
+  static void overwrite(char* p, std::string_view cell, uint16_t offset, size_t old_bytes) {
     std::memcpy(p + offset, cell.data(), cell.size());
     reinterpret_cast<ColumnHeader*>(p)->garbage += static_cast<uint32_t>(old_bytes - cell.size());
   }
@@ -197,7 +201,7 @@ class ColumnWriter {
       else freed = 2 + cell_length(page, old);
     }
     if (h->valid_count == 1) return fork_.erase(table_, page_no_);
-    auto* edited = reinterpret_cast<ColumnHeader*>(fork_.edit(table_, page_no_));
+    auto* edited = reinterpret_cast<ColumnHeader*>(edit(page.data()));
     if (edited->ranked != 0) close_gap(edited);
     edited->valid[slot_ >> 6] &= ~(uint64_t{1} << (slot_ & 63));
     --edited->valid_count;

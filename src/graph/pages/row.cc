@@ -6,6 +6,7 @@
 #include "base/check.h"
 #include "base/dcheck.h"
 #include "graph/pages/column.h"
+#include "storage/edit_viewed.h"
 
 namespace graft::graph {
 
@@ -58,8 +59,10 @@ bool write_row_cell(storage::Fork& fork, storage::TableId table, storage::PageVi
     return true;
   }
   // The page's length changes in steps, so that most writes only move bytes within it.
-  if (used > page.size()) fork.append(table, no, std::string(used + used / 8 + 64 - page.size(), '\0'));
-  char* const bytes = fork.edit(table, no);
+  const char* begin = page.data();
+  if (used > page.size())
+    begin = fork.append(table, no, std::string(used + used / 8 + 64 - page.size(), '\0')) - page.size();
+  char* const bytes = storage::edit_viewed(fork, table, no, begin);
   resize_in_row(bytes, row_slot(id), offset, removed, added);
   if (encoded) {
     const uint32_t head = key << kRowLengthBits | static_cast<uint32_t>(encoded->size());
