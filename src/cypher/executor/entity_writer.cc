@@ -101,6 +101,7 @@ LabelNames::LabelNames(Executor& executor, QueryContext& context, const std::vec
 template <class F>
 std::vector<graph::LabelId> LabelNames::collect(const Frame& frame, F&& id) {
   std::vector<graph::LabelId> labels;
+  labels.reserve(names_.size());
   auto add = [&](graph::LabelId label) {
     if (label != graph::kNoToken && std::find(labels.begin(), labels.end(), label) == labels.end())
       labels.push_back(label);
@@ -168,12 +169,15 @@ graph::PropertyList PatternCreator::properties(const Frame& frame, Properties& s
   properties.reserve(source.entries.size());
   // An expression must not see the keys that this entity brings, so all values come first.
   for (const auto& [key, value] : source.entries) properties.emplace_back(graph::kNoToken, value->eval(frame));
-  for (size_t i = 0; i < properties.size(); ++i) check_mergeable(source.entries[i].first.name(), properties[i].second);
+  for (size_t i = 0; merge_ && i < properties.size(); ++i)
+    check_mergeable(source.entries[i].first.name(), properties[i].second);
   for (size_t i = 0; i < properties.size(); ++i) {
     context_.tick();
     LateToken& key = source.entries[i].first;
     Value& value = properties[i].second;
-    if (!value.is_null()) properties[i] = {key.make(context_), stored_value(value, key.name())};
+    if (value.is_null()) continue;
+    properties[i].first = key.make(context_);
+    if (!graph::is_storable(value)) value = stored_value(value, key.name());
   }
   std::erase_if(properties, [](const auto& property) { return property.first == graph::kNoToken; });
   return properties;

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "base/dcheck.h"
+#include "graph/catalog/schema_lookup.h"
 #include "graph/pages/degrees.h"
 #include "graph/write/counter_limits.h"
 #include "graph/write/transaction_state.h"
@@ -163,11 +164,10 @@ Status GraphMutations::State::write_properties(EntityKind kind, uint64_t id, con
   uint64_t keys_seen = 0;
   for (const auto& [key, value] : properties) {
     if (value.is_null()) continue;
-    Value stored = value;
+    Value& stored = written->emplace_back(key, value).second;
     // A new entity has no old values to look up, unless the list repeats a key.
     const uint64_t bit = uint64_t{1} << key % 64;
     GRAFT_TRY(write_property(kind, id, key, &stored, (std::exchange(keys_seen, keys_seen | bit) & bit) == 0));
-    written->emplace_back(key, std::move(stored));
   }
   return {};
 }
@@ -187,8 +187,11 @@ Status GraphMutations::State::write_property(EntityKind kind, uint64_t id, Prope
   // An equal value is still a change for the log: the version that this is replayed on may have another.
   const bool changes_value = !are_stored_alike(old, *value);
   if (changes_value) {
-    GRAFT_TRY(charge_indexed_text(kind, id, key, *value));
-    if (is_checked() && !value->is_null()) GRAFT_TRY(check_unique(kind, id, key, *value));
+    const SchemaLookup& lookup = writer.catalog().lookup();
+    if (is_checked() && (lookup.is_indexed(kind, key) || lookup.is_constrained(kind, key))) {
+      GRAFT_TRY(charge_indexed_text(kind, id, key, *value));
+      if (!value->is_null()) GRAFT_TRY(check_unique(kind, id, key, *value));
+    }
     writer.set_property(kind, id, key, old, *value);
   }
   if (is_checked()) {

@@ -1,5 +1,6 @@
 // The part of GraphWriter that reads and writes property values.
 
+#include "graph/catalog/schema_lookup.h"
 #include "graph/pages/entity_cells.h"
 #include "graph/pages/property_writer.h"
 #include "graph/write/writer.h"
@@ -7,7 +8,7 @@
 namespace graft::graph {
 
 void GraphWriter::set_property(EntityKind kind, uint64_t id, PropertyKeyId key, const Value& old, const Value& value) {
-  update_indexes(kind, id, key, old, value);
+  if (catalog().lookup().is_indexed(kind, key)) update_indexes(kind, id, key, old, value);
   PropertyWriter(fork(), graph_.meta.generation, kind, key, packer()).write(id, value);
   if (!old.is_null()) graph_.meta.sums.properties -= property_item(kind, id, key, old);
   if (!value.is_null()) graph_.meta.sums.properties += property_item(kind, id, key, value);
