@@ -134,15 +134,16 @@ class Expand final : public Operator {
     if (nothing_) return false;
     const uint32_t most = capacity_ - size_;
     uint64_t* const relationships = relationships_ == nullptr ? nullptr : relationships_ + size_;
-    const uint32_t given = by_key_ ? keyed_->take(most, nodes_ + size_, relationships)
+    const uint32_t taken = by_key_ ? keyed_->take(most, nodes_ + size_, relationships)
                                    : neighbours_.take(most, nodes_ + size_, relationships);
+    const uint32_t given = keyed_ == nullptr ? taken : keyed_->drop_earlier(taken, nodes_ + size_, relationships);
     hits_ += given;
     const uint32_t end = seen_ != nullptr              ? drop_seen(row, size_ + given)
                          : expand_.unique_with.empty() ? size_ + given
                                                        : drop_walked(row, size_ + given);
     std::fill(sources_.data() + size_, sources_.data() + end, row);
     size_ = end;
-    return given == most;
+    return taken == most;
   }
 
   bool is_exhausted(uint32_t row, graph::NodeId from) {

@@ -232,6 +232,23 @@ TEST_F(IndexWork, AHubIsReachedFromItsIndexedNeighbours) {
            "[3997, 3999]");
 }
 
+TEST_F(IndexWork, ACommonValueRulesOutTheOlderNeighboursOfAHub) {
+  run("CREATE INDEX FOR (j:Job) ON (j.state)");
+  run("CREATE INDEX FOR ()-[h:HAS]-() ON (h.state)");
+  run("CREATE (q:Queue) WITH q UNWIND range(0, 3999) AS i WITH q, i, CASE WHEN i < 2000 THEN 'done' ELSE 'open' END "
+      "AS state CREATE (q)-[:HAS {state: state}]->(:Job {id: i, state: state, tag: [i / 2000]})");
+  const std::string match =
+      "UNWIND ['open'] AS state MATCH (q:Queue) WITH q, state LIMIT 1 MATCH (q)-[h:HAS]->(j:Job) ";
+  for (const std::string test : {"WHERE j.state = state", "WHERE h.state = state"}) {
+    expect(match + test + " RETURN j.id LIMIT 1", "[2000]");
+    expect(match + test + " RETURN count(*)", "[2000]", 2100);
+  }
+  run("CREATE INDEX FOR (j:Job) ON (j.tag)");
+  parameters_.emplace_back("bytes", graph::Value::bytes("\1"));
+  run("MATCH (j:Job {id: 3999}) SET j.tag = $bytes");
+  expect(match + "WHERE j.tag = [size(state) / 4] RETURN count(*)", "[2000]", 5000);
+}
+
 }  // namespace
 
 }  // namespace graft::cypher

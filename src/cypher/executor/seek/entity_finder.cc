@@ -43,7 +43,7 @@ std::unique_ptr<EntityFinder> EntityFinder::make(QueryContext& context, Subquery
 const std::vector<uint64_t>* EntityFinder::find(const Frame& frame, uint64_t otherwise_read) {
   found_.clear();
   rarest_ = graph::kNoToken;
-  tabled_ = 0;
+  tabled_ = least_id_ = 0;
   const Key key = evaluate(frame);
   if (key != Key::kKnown) return key == Key::kMatchesNothing ? &found_ : nullptr;
   for (const uint32_t name : names_) {
@@ -132,6 +132,9 @@ bool EntityFinder::find_in_index(const graph::IndexDefinition& index, uint64_t m
     found_.resize(before + cursor->next(std::span(found_).subspan(before)));
     if (found_.size() == before) return true;
   }
+  // The entries of one value are in the order of their ids, but those of a second form follow them.
+  const auto has_one_form = [](const Value& value) { return graph::other_stored_form(value).is_null(); };
+  if (std::ranges::all_of(values, has_one_form)) least_id_ = found_[0];
   return false;
 }
 

@@ -48,6 +48,8 @@ class EntityFinder {
   const std::vector<uint64_t>* find(const Frame& frame, uint64_t otherwise_read);
   // After find(), returns the rarest label or the relationship type, or kNoToken if there is neither.
   uint32_t rarest_name() const { return rarest_; }
+  // After find(), also if it has returned null: no entity with the key has a smaller id.
+  uint64_t least_id() const { return least_id_; }
   uint64_t tabled() const { return tabled_; }  // after find(): the number of entities read into a KeyTable
 
  private:
@@ -78,7 +80,7 @@ class EntityFinder {
   // The next fields describe the current input row.
   std::vector<uint32_t> names_;
   uint32_t rarest_ = graph::kNoToken;
-  uint64_t tabled_ = 0;
+  uint64_t tabled_ = 0, least_id_ = 0;
   std::vector<graph::PropertyKeyId> keys_;
   std::vector<graph::Value> values_;
   std::vector<uint64_t> found_;

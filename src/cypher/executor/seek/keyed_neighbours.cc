@@ -27,6 +27,7 @@ void KeyedNeighbours::clear() {
 bool KeyedNeighbours::open(const Frame& frame, graph::NodeId from, std::span<const graph::TypeId> types) {
   // A restricted view would have to count.
   const uint64_t degree = context_.view().everything().degree(from, direction_, types);
+  least_node_ = least_relationship_ = 0;
   if (degree <= few_) return false;
   clear();
   if (const auto* found = relationship_finder_ ? relationship_finder_->find(frame, degree) : nullptr) {
@@ -37,6 +38,8 @@ bool KeyedNeighbours::open(const Frame& frame, graph::NodeId from, std::span<con
     add_by_nodes(*found, from, types);
     return true;
   }
+  if (node_finder_) least_node_ = node_finder_->least_id();
+  if (relationship_finder_) least_relationship_ = relationship_finder_->least_id();
   if (!types.empty() || !relationship_finder_ || relationship_finder_->rarest_name() == graph::kNoToken) return false;
   add_by_type(relationship_finder_->rarest_name(), from);
   return true;
@@ -48,6 +51,18 @@ uint32_t KeyedNeighbours::take(uint32_t most, uint64_t* nodes, uint64_t* relatio
   if (relationships != nullptr) std::copy_n(relationships_.data() + given_, n, relationships);
   given_ += n;
   return static_cast<uint32_t>(n);
+}
+
+uint32_t KeyedNeighbours::drop_earlier(uint32_t count, uint64_t* nodes, uint64_t* relationships) const {
+  if (least_node_ == 0 && least_relationship_ == 0) return count;
+  context_.tick();
+  uint32_t kept = 0;
+  for (uint32_t i = 0; i < count; ++i) {
+    if (nodes[i] < least_node_ || (relationships != nullptr && relationships[i] < least_relationship_)) continue;
+    if (relationships != nullptr) relationships[kept] = relationships[i];
+    nodes[kept++] = nodes[i];
+  }
+  return kept;
 }
 
 void KeyedNeighbours::between(const Frame& frame, graph::NodeId from, graph::NodeId to,

@@ -22,6 +22,9 @@ class KeyedNeighbours {
   // These two work as in Neighbours, but open() returns false if scanning the node's relationships is cheaper.
   bool open(const Frame& frame, graph::NodeId from, std::span<const graph::TypeId> types);
   uint32_t take(uint32_t most, uint64_t* nodes, uint64_t* relationships);
+  // After open() has returned false, removes the scanned neighbours that precede the key's first entry in its index,
+  // such as the finished jobs before the first open one. Returns how many remain.
+  uint32_t drop_earlier(uint32_t count, uint64_t* nodes, uint64_t* relationships) const;
 
   // Like GraphView::relationships_between. Looks up by key if the last pair of nodes that was read in full had many
   // parallel relationships.
@@ -41,6 +44,7 @@ class KeyedNeighbours {
   std::unique_ptr<EntityFinder> node_finder_, relationship_finder_;  // one may be null
   std::vector<uint64_t> nodes_, relationships_;
   size_t given_ = 0;
+  uint64_t least_node_ = 0, least_relationship_ = 0;
   uint64_t last_parallel_ = 0;  // relationships between two nodes
 };
 
