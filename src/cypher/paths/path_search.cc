@@ -46,6 +46,7 @@ void PathSearch::start(graph::NodeId from, graph::NodeId to, const PathSelection
   end_ = to;
   open_end_ = to == graph::kNoId;
   found_ = 0;
+  enough_depth_ = kUnbounded;
   least_listed_ = 0;
   most_listed_ = max_length_;
   source_ = &onward_;
@@ -174,12 +175,18 @@ SearchProgress PathSearch::next_listed() {
   return progress;
 }
 
+PathSearch::Phase PathSearch::after_end() {
+  if (selection_.nearest_end && found_ > 0) enough_depth_ = std::min(enough_depth_, found_length_);
+  return open_end_ && !(selection_.one_end && found_ > 0) ? Phase::kFindingEnds : Phase::kDone;
+}
+
 // None: the phase has changed.
 std::optional<SearchProgress> PathSearch::next_end() {
   BreadthFirst& tree = distances_.tree();
   while (next_visit_ < tree.size()) {
     forward_.context().tick();
     const BreadthFirst::Visit visit = tree[next_visit_];
+    if (visit.depth >= enough_depth_) return SearchProgress::kDone;
     if (!tree.is_first_end(next_visit_++) || visit.depth > max_length_to(visit.node) ||
         !forward_.may_end_segment(visit.state()))
       continue;
@@ -190,6 +197,7 @@ std::optional<SearchProgress> PathSearch::next_end() {
       return std::nullopt;
     }
     found_ = 1;
+    found_length_ = visit.depth;
     source_ = nullptr;
     tree_ = &tree;
     visit_ = next_visit_ - 1;
@@ -209,6 +217,7 @@ std::optional<SearchProgress> PathSearch::next_reached() {
   const SearchProgress progress = reach_.next(&end);
   if (progress != SearchProgress::kFound) return progress;
   forward_.context().tick();
+  if (end.depth >= enough_depth_) return SearchProgress::kDone;
   if (end.depth > max_length_to(end.node) || !forward_.may_end_segment({end.node, {}})) return SearchProgress::kPaused;
   end_ = end.node;
   found_ = 0;

@@ -52,9 +52,7 @@ class PathSearch {
   std::optional<SearchProgress> next_end_of_table();
   std::optional<SearchProgress> next_of_table();
   void bind_lengths(uint64_t total);
-  Phase after_end() const {
-    return open_end_ && !(selection_.one_end && found_ > 0) ? Phase::kFindingEnds : Phase::kDone;
-  }
+  Phase after_end();
 
   const std::vector<bool>& wanted_;
   PathAutomaton forward_, backward_;
@@ -75,6 +73,7 @@ class PathSearch {
   Phase phase_ = Phase::kDone;
   uint32_t next_visit_ = 0;
   uint64_t found_ = 0, found_length_ = 0;  // found_ counts the paths or groups to the current end node
+  uint64_t enough_depth_ = kUnbounded;     // for nearest_end: no end at this distance can improve on those returned
   // The paths of found_length_ that back_ has returned and that table_ must not return again, each stored as its
   // relationships and segment ends. Beyond kMaxGiven, back_ has to finish the current end node itself.
   static constexpr size_t kMaxGiven = 4096;

@@ -55,6 +55,8 @@ void select_shortest(PlanPathSearch* search, const Demand& demand) {
   results.insert(search->to);
   search->selection.kind = PathSelection::kShortest;
   search->selection.one_end = !demand.observed.contains(search->to) && !share_a_slot(results, demand.least);
+  search->selection.nearest_end =
+      !demand.observed.contains(search->to) && !demand.least.contains(search->to) && demand.count == nullptr;
   search->selection.work_per_listing = 2;  // the listing that this replaces must not have been much cheaper
   search->count = demand.count;
 }
