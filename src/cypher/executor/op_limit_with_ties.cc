@@ -25,6 +25,8 @@ class LimitWithTies final : public Operator {
     if (skip_ != nullptr && rest_ > 0) rest_ += row_count(*skip_, argument_frame(), "SKIP");
     done_ = rest_ == 0;
     has_last_ = false;
+    // An OPTIONAL MATCH may return its row without having opened the seek.
+    if (limit_.gave_up != kNoSlot) executor_.locals()[limit_.gave_up] = graph::Value::boolean(false);
     left().open(argument());
   }
 

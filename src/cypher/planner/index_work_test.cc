@@ -249,6 +249,15 @@ TEST_F(IndexWork, ACommonValueRulesOutTheOlderNeighboursOfAHub) {
   expect(match + "WHERE j.tag = [size(state) / 4] RETURN count(*)", "[2000]", 5000);
 }
 
+TEST_F(IndexWork, AnOrderedStartNeedNotBeReached) {
+  add_messages("INDEX FOR (m:Msg) ON (m.at)");
+  set("last", "0");
+  expect(
+      "WITH $last AS last OPTIONAL MATCH (:User)-[:WROTE]->(m:Msg) WHERE last > 5 AND m.at > last "
+      "WITH m LIMIT 5 RETURN m.at ORDER BY m.at LIMIT 1",
+      "[null]");
+}
+
 }  // namespace
 
 }  // namespace graft::cypher
