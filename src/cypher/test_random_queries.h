@@ -118,7 +118,7 @@ class RandomQueries {
   std::string extremes() {
     const int kind = below(5);
     const std::string value = kind == 3 ? "a.y" : kind == 4 ? "r.w" : "a.x";
-    const std::string pattern = kind == 0   ? "(a:A)" + hop() + "()"
+    const std::string pattern = kind == 0   ? "(a:A)" + hop() + pick({"()", "(:B {x: 1})", "(:A {id: 1})"})
                                 : kind == 3 ? "(a:B {x: " + number() + "})"
                                 : kind == 4 ? "(a)-[r:R]-()"
                                             : "(a:A)";

@@ -108,7 +108,7 @@ void MatchBuilder::match_clause(const MatchClause& c, QueryGraph* graph, PlanStr
     graph->relevant_if = relevant_to(*following[0], draft_.arena());
     const bool may_order = options_.uses(Optimisation::kIndexOrder) && options_.uses(Optimisation::kJoinOrder) &&
                            !planned_as_written(*graph) && has_at_most_one_row(s->top);
-    return match_graph(graph, hints, s, may_order ? order_wanted_by(following) : WantedOrder());
+    return match_graph(graph, hints, s, may_order ? order_wanted_by(*graph, following) : WantedOrder());
   }
   PlanStream inner;
   inner.bound = s->bound;

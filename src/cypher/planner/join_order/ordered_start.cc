@@ -15,6 +15,12 @@ namespace {
 constexpr double kMaxRegret = 4;
 constexpr double kFirstEntries = 16;  // a seek reads these in any case
 
+// The entries that a plan follows before a LIMIT can end it. They are few if each has many matches, because an
+// expansion passes its first rows on before it takes the next entry.
+double first_entries(const LeafChoice& leaf, double matches) {
+  return kFirstEntries / std::max(1.0, matches / std::max(1.0, leaf.rows));
+}
+
 // The plan of a subquery or of a path's conditions can stand in only one place.
 bool can_be_planned_twice(const QueryGraph& g) {
   return std::ranges::all_of(g.edges, [](const GraphEdge& e) { return e.kind == EdgeKind::kSimple; }) &&
@@ -55,7 +61,7 @@ double JoinOrder::share_read(const QueryGraph& g, const LeafChoice& leaf, const 
     }
   }
   return wanted.rows / std::max(1.0, matches) +
-         (kFirstEntries + ties * (wanted.grouped ? wanted.rows : 1)) / std::max(1.0, leaf.rows);
+         (first_entries(leaf, matches) + ties * (wanted.grouped ? wanted.rows : 1)) / std::max(1.0, leaf.rows);
 }
 
 std::optional<OrderedStart> JoinOrder::choose_ordered(const QueryGraph& g, MatchState start, const WantedOrder& wanted,
@@ -90,7 +96,8 @@ std::optional<OrderedStart> JoinOrder::choose_ordered(const QueryGraph& g, Match
     least = cost;
     best = OrderedStart{std::move(state.steps), std::nullopt};
     // The ordered plan gives up once it has cost as much as the plan that sorts.
-    const double entries = std::min(1e18, kFirstEntries + leaf.rows * sorted_cost / whole);
+    const double entries =
+        std::min(1e18, std::ceil(first_entries(leaf, unordered.rows)) + leaf.rows * sorted_cost / whole);
     if (!falls_back) continue;
     best->budget = options_.shake != 0 ? options_.shake % 50 : static_cast<uint64_t>(entries);
     best->steps[0].leaf.may_fail = false;  // this fallback serves a key that fails too

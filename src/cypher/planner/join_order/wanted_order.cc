@@ -1,6 +1,7 @@
 #include "cypher/planner/join_order/wanted_order.h"
 
 #include <cmath>
+#include <optional>
 
 #include "cypher/functions/registry.h"
 #include "cypher/plan/graph_access.h"
@@ -39,6 +40,20 @@ double rows_asked_for(std::span<Clause* const> clauses) {
     if (c->where != nullptr) break;
   }
   return 0;
+}
+
+// A start in order lists the matches, and all partial ones if there is no match. Below an aggregation, longer patterns
+// are counted or pruned instead, at a cost that the join order does not know.
+bool may_list_all(const QueryGraph& g) {
+  return g.edges.empty() || (g.edges.size() == 1 && g.edges[0].kind == EdgeKind::kSimple);
+}
+
+std::optional<OrderKey> key_of_lone_extreme(const ProjectionClause& c) {
+  const int extreme = c.items.size() == 1 ? extreme_of(*c.items[0].expression) : 0;
+  if (extreme == 0) return std::nullopt;
+  const Expr& value = *c.items[0].expression->children[0];
+  OrderKey key{.descending = extreme > 0};
+  return value.kind == ExprKind::kProperty && key.follow(value) ? std::optional(key) : std::nullopt;
 }
 
 bool is_limited_to_one_row(const PlanNode& n) {
@@ -111,7 +126,14 @@ ServedOrder order_of_node_scan(Slot node, std::span<const OrderKey> keys) {
   return {.keys = 1, .descending = keys[0].descending};
 }
 
-WantedOrder order_wanted_by(std::span<Clause* const> following) {
+int extreme_of(const Expr& aggregation) {
+  if (aggregation.kind != ExprKind::kFunction || aggregation.function == nullptr) return 0;
+  return aggregation.function->aggregate == AggregateKind::kMax   ? 1
+         : aggregation.function->aggregate == AggregateKind::kMin ? -1
+                                                                  : 0;
+}
+
+WantedOrder order_wanted_by(const QueryGraph& g, std::span<Clause* const> following) {
   WantedOrder out;
   std::vector<const ProjectionClause*> passed;
   for (size_t i = 0; i < following.size(); ++i) {
@@ -122,6 +144,8 @@ WantedOrder order_wanted_by(std::span<Clause* const> following) {
       if (kind != ClauseKind::kMatch && kind != ClauseKind::kUnwind && kind != ClauseKind::kCallSubquery) break;
       continue;
     }
+    const std::optional<OrderKey> key_of_extreme = i == 0 && may_list_all(g) ? key_of_lone_extreme(*c) : std::nullopt;
+    if (key_of_extreme) return {.keys = {*key_of_extreme}, .rows = 1};
     passed.push_back(c);
     out.grouped |= forms_groups(*c);
     if (c->order.empty()) {

@@ -9,6 +9,7 @@
 #include "base/work_meter.h"
 #include "cypher/plan/plan.h"
 #include "cypher/plan/slots_of.h"
+#include "cypher/planner/join_order/query_graph.h"
 
 namespace graft::cypher {
 
@@ -43,7 +44,10 @@ struct ServedOrder {
 ServedOrder order_of_seek(const PlanIndexSeek& seek, std::span<const OrderKey> keys);
 ServedOrder order_of_node_scan(Slot node, std::span<const OrderKey> keys);
 
-// An ORDER BY ... LIMIT after a MATCH.
+// 1 for max(x), -1 for min(x), otherwise 0.
+int extreme_of(const Expr& aggregation);
+
+// An ORDER BY ... LIMIT after a MATCH. A lone min() or max() of a property wants the first row of such an order.
 struct WantedOrder {
   std::vector<OrderKey> keys;  // the leading keys; empty if there is no such clause
   double rows = 0;             // SKIP plus LIMIT; a guess if either is a parameter
@@ -54,7 +58,7 @@ struct WantedOrder {
   // the SKIP, because all pages of a loop need the same plan.
   std::vector<const Expr*> distinct_items;
 };
-WantedOrder order_wanted_by(std::span<Clause* const> following);
+WantedOrder order_wanted_by(const QueryGraph& g, std::span<Clause* const> following);
 
 // How many rows of a clause a later LIMIT takes in the order in which they come. Infinity: all rows are read for
 // that page. 0: no such page is taken. `outer` is the same number for the rows that the last clause returns.

@@ -1,57 +1,42 @@
 #include "cypher/planner/rewrite/index_extremes.h"
 
 #include <algorithm>
+#include <vector>
 
-#include "cypher/functions/registry.h"
+#include "base/check.h"
 #include "cypher/plan/plan_slots.h"
 #include "cypher/plan/repeatable.h"
+#include "cypher/planner/join_order/wanted_order.h"
 #include "cypher/semantic/analyzer.h"
 
 namespace graft::cypher {
 namespace {
 
-// The aggregated value, traced back through projections.
-struct TracedValue {
-  Slot slot = kNoSlot;  // the value's slot, or the entity's slot once the value is known to be a property
-  std::string property;
-
-  // Returns false if the value is not a property of an entity.
-  bool follow(const Expr& e) {
-    const bool is_property = property.empty() && e.kind == ExprKind::kProperty;
-    const Expr& variable = is_property ? *e.children[0] : e;
-    if (is_property) property = e.name;
-    slot = variable.slot;
-    return variable.kind == ExprKind::kVariable;
-  }
-  bool follow(const PlanProjection& projection) {
-    const auto item = std::ranges::find(projection.items, slot, &SlotExpr::slot);
-    return item == projection.items.end() || follow(*item->expression);
-  }
-};
-
-// Whether the operator keeps the order of its input, and its rows do not depend on that order.
-bool passes_order_on(PlanOp op) {
+bool can_be_copied(PlanOp op) {
   return op == PlanOp::kFilter || op == PlanOp::kProjection || op == PlanOp::kOptional || op == PlanOp::kExpandAll ||
-         op == PlanOp::kExpandInto || op == PlanOp::kSemiApply || op == PlanOp::kAntiSemiApply;
+         op == PlanOp::kExpandInto;
+}
+
+// The input whose order the operator keeps, if its rows do not depend on that order. Otherwise null.
+PlanNode* ordering_input(const PlanNode& n) {
+  if (n.op == PlanOp::kApply) return has_at_most_one_row(n.left) ? n.right.get() : nullptr;
+  const bool passes = can_be_copied(n.op) || n.op == PlanOp::kSemiApply || n.op == PlanOp::kAntiSemiApply ||
+                      (n.op == PlanOp::kUnion && static_cast<const PlanUnion&>(n).fallback_of != nullptr);
+  return passes ? n.left.get() : nullptr;
 }
 
 // The seek at the start of the chain, if it can return its entries in the order of the value. Otherwise null.
-PlanIndexSeek* seek_ordered_by(PlanNode* chain, TracedValue value) {
-  PlanNode* n = chain;
-  for (; passes_order_on(n->op); n = n->left) {
-    if (n->op == PlanOp::kProjection && !value.follow(static_cast<const PlanProjection&>(*n))) return nullptr;
+const PlanIndexSeek* seek_ordered_by(const PlanNode* n, const OrderKey& value) {
+  std::vector keys{value};
+  for (; const PlanNode* input = ordering_input(*n); n = input) {
+    if (n->op == PlanOp::kProjection) follow_items(static_cast<const PlanProjection*>(n)->items, &keys);
   }
   if (n->op != PlanOp::kNodeIndexSeek && n->op != PlanOp::kNodeIndexScan && n->op != PlanOp::kRelationshipIndexSeek)
     return nullptr;
-  auto* seek = static_cast<PlanIndexSeek*>(n);
-  if (seek->index_kind != graph::IndexKind::kRange || seek->ordered || seek->entity != value.slot) return nullptr;
-  size_t at = 0;
-  while (at < seek->keys.size() && seek->keys[at].kind == SeekKind::kEqual) ++at;
-  if (at == seek->properties.size() || seek->properties[at].name != value.property) return nullptr;
-  return seek;
+  const auto* seek = static_cast<const PlanIndexSeek*>(n);
+  return !seek->ordered && order_of_seek(*seek, keys).keys == 1 ? seek : nullptr;
 }
 
-// The chain has no operator with a right side.
 PlanNode* copy_of_chain(const PlanNode& n, PlanDraft* draft) {
   PlanNode* copy = nullptr;
   switch (n.op) {
@@ -67,23 +52,26 @@ PlanNode* copy_of_chain(const PlanNode& n, PlanDraft* draft) {
   return placed;
 }
 
-bool has_right_side(const PlanNode* chain) {
-  while (chain != nullptr && chain->right == nullptr) chain = chain->left;
-  return chain != nullptr;
+bool can_copy_chain(const PlanNode* n) {
+  while (can_be_copied(n->op)) n = n->left;
+  return n->left == nullptr;
 }
 
-void keep_first_row(PlanLink* link, const TracedValue& value, bool descending, PlanDraft* draft) {
-  PlanIndexSeek* seek = seek_ordered_by(*link, value);
-  seek->ordered = true;
-  seek->descending = descending;
-  auto* limit = draft->node<PlanLimit>(PlanOp::kLimit);
+// If the seek gives up, all the remaining rows pass.
+void keep_first_row(PlanLink* link, OrderKey value, bool descending, PlanDraft* draft) {
+  const Slot gave_up = seek_ordered_by(*link, value)->fallback.gave_up;
+  value.descending = descending;
+  const bool is_ordered = provide_order(*link, {value});
+  GRAFT_CHECK(is_ordered);
+  PlanLimit* limit = gave_up == kNoSlot ? draft->node<PlanLimit>(PlanOp::kLimit) : draft->node<PlanLimitWithTies>();
+  if (gave_up != kNoSlot) static_cast<PlanLimitWithTies*>(limit)->gave_up = gave_up;
   limit->count = draft->node<Expr>();
   limit->count->literal = graph::Value::integer(1);
   draft->replace(link, limit, *link, (*link)->available, 1);
 }
 
 // The first row of each direction.
-void keep_both_ends(PlanLink* link, const TracedValue& value, PlanDraft* draft) {
+void keep_both_ends(PlanLink* link, const OrderKey& value, PlanDraft* draft) {
   PlanLink ascending = *link;
   auto* both = draft->node<PlanUnion>();
   both->right = copy_of_chain(*ascending, draft);
@@ -117,13 +105,6 @@ void move_filters_into(PlanNode* apply, PlanLink* top) {
 
 }  // namespace
 
-int extreme_of(const Expr& aggregation) {
-  if (aggregation.kind != ExprKind::kFunction || aggregation.function == nullptr) return 0;
-  return aggregation.function->aggregate == AggregateKind::kMax   ? 1
-         : aggregation.function->aggregate == AggregateKind::kMin ? -1
-                                                                  : 0;
-}
-
 void serve_extremes(PlanNode* op, PlanDraft* draft) {
   if (op->op != PlanOp::kEagerAggregation) return;
   const auto& aggregation = static_cast<const PlanAggregation&>(*op);
@@ -135,12 +116,12 @@ void serve_extremes(PlanNode* op, PlanDraft* draft) {
       return;
     (extreme < 0 ? least : greatest) = true;
   }
-  TracedValue value;
+  OrderKey value;
   if ((!least && !greatest) || !value.follow(*aggregation.aggregations[0].expression->children[0])) return;
   PlanNode* apply = apply_within_groups(aggregation);
   if (apply == nullptr && !aggregation.grouping.empty()) return;
   PlanLink* link = apply != nullptr ? &apply->right : &op->left;
-  if (seek_ordered_by(*link, value) == nullptr || (least && greatest && has_right_side(*link))) return;
+  if (seek_ordered_by(*link, value) == nullptr || (least && greatest && !can_copy_chain(*link))) return;
   if (apply != nullptr) move_filters_into(apply, &op->left);
   if (least && greatest) return keep_both_ends(link, value, draft);
   keep_first_row(link, value, greatest, draft);

@@ -8,7 +8,4 @@ namespace graft::cypher {
 // stop at its first row in that order. Indexes order values of all types as these functions do, and hold no nulls.
 void serve_extremes(PlanNode* op, PlanDraft* draft);
 
-// 1 for max(x), -1 for min(x), otherwise 0.
-int extreme_of(const Expr& aggregation);
-
 }  // namespace graft::cypher

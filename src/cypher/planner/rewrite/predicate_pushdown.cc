@@ -13,7 +13,7 @@
 #include "cypher/plan/determinism.h"
 #include "cypher/plan/expression_traits.h"
 #include "cypher/planner/join_order/query_graph.h"
-#include "cypher/planner/rewrite/index_extremes.h"
+#include "cypher/planner/join_order/wanted_order.h"
 #include "cypher/semantic/analyzer.h"
 
 namespace graft::cypher {
