@@ -88,5 +88,17 @@ TEST_F(Replanning, APlanThatWasRightStaysAndNeedsNoSamples) {
 
 TEST_F(Replanning, PagesBySkipKeepTheirPlan) { EXPECT_FALSE(has(profile("RETURN u.id SKIP 4 LIMIT 2"), "Corrected")); }
 
+// A post has far less than one reply on average, so listing the replies seems to cost a little less than counting them.
+TEST_F(Replanning, ACorrectionGoesOnCountingWhatHasBeenCounted) {
+  run("CREATE INDEX FOR (p:Post) ON (p.state)");
+  run("UNWIND range(0, 29999) AS i CREATE (:Post {state: 's' + i})");
+  run("UNWIND range(0, 3999) AS i CREATE (p:Post {state: 'done'}), (p)<-[:REPLY_OF]-(), (p)<-[:REPLY_OF]-()");
+  for (const std::string end : {"count(r)", "p, count(r)"}) {
+    const std::string text = "PROFILE MATCH (p:Post {state: $state})<-[:REPLY_OF]-(r) RETURN " + end;
+    for (const char* state : {"s7", "done", "done"})
+      EXPECT_TRUE(has_operator(run(text, state).profile.value_or(PlanDescription()), "Walk")) << state << ": " << end;
+  }
+}
+
 }  // namespace
 }  // namespace graft::cypher

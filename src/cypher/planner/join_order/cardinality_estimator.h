@@ -37,6 +37,7 @@ class CardinalityEstimator {
   const Statistics& statistics() const { return statistics_; }
   bool fixed_graph() const { return knowledge_.fixed_graph; }
   bool restricted() const { return restricted_; }
+  bool refuted() const { return knowledge_.refuted; }
   bool has_samples() const { return knowledge_.sampler != nullptr; }
   std::vector<CountUsed> take_counts_used() { return statistics_.take_used(); }
   std::vector<SampleUsed> take_samples_used() { return std::move(samples_used_); }

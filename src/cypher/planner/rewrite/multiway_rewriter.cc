@@ -30,6 +30,9 @@ namespace {
 
 constexpr double kStepCost = 0.15;   // relative to passing a row on between operators
 constexpr double kNegligible = 500;  // rows or steps: below this, any plan is cheap
+// Intersections and counts limit the damage of hubs that the estimates miss. Where such hubs are likely, a chain has to
+// seem cheaper by this factor.
+constexpr double kClearlyCheaper = 2;
 
 void mark_read(const SlotSet& needed, MultiwayPattern* p) {
   for (PatternEdge& e : p->edges) {
@@ -119,7 +122,9 @@ std::optional<double> MultiwayRewriter::count(PlanLink* link, const SlotSet& nee
   const MultiwayPattern* best = nullptr;
   SlotSet read, best_read;
   MultiwayOrder best_order;
-  MultiwayCost best_cost{std::min(less_than / kStepCost, cost_of_pattern(**link) + kNegligible)};
+  // If a statement has met far more nodes than expected, average degrees say little about those nodes either.
+  const double chain = (estimates_.refuted() ? kClearlyCheaper : 1) * cost_of_pattern(**link);
+  MultiwayCost best_cost{std::min(less_than / kStepCost, chain + kNegligible)};
   const auto consider = [&](const MultiwayPattern& p, Slot start) {
     MultiwayOrder order = order_multiway(p, nodes_from(p, start, read), read);
     if (std::ranges::count(order.bound, false) == 0) return;
@@ -233,9 +238,9 @@ bool MultiwayRewriter::intersect_chain(PlanLink* link, const SlotSet& needed, do
   mark_read(read, &p);
   const MultiwayOrder order = order_multiway(p, nodes_from(p, kNoSlot, all), all);
   if (order.nodes.empty()) return false;
-  // Intersections limit the damage of hubs that the estimates miss, so the chain has to be clearly cheaper.
   const double steps = cost_of_multiway(p, order, all, estimates_).steps;
-  if (steps * kStepCost >= less_than || (steps > 2 * cost_of_pattern(**link) + kNegligible && !has_common_neighbour(p)))
+  if (steps * kStepCost >= less_than ||
+      (steps > kClearlyCheaper * cost_of_pattern(**link) + kNegligible && !has_common_neighbour(p)))
     return false;
   emit(link, p, order, read, (*link)->estimated_rows, kNoSlot);
   return true;
