@@ -99,7 +99,7 @@ class RandomPages {
 
   // The clauses before the pattern, and the value after which the page begins.
   std::pair<std::string, std::string> incoming_rows(PagingLoop* loop) {
-    switch (random_() % 12) {
+    switch (random_() % 15) {
       case 0: return {"WITH $last AS last ", "last"};
       case 1: return {"MATCH (s:Start) ", "s.at + $last"};
       case 2: return {"MATCH (s:Member {id: 5}) ", "s.at + $last"};
@@ -109,6 +109,16 @@ class RandomPages {
       case 6: loop->may_notify = true; return {"UNWIND [1, 2] AS town WITH {town: town} AS c ", "$last"};
       case 7: return {"MATCH (s:Town) WITH DISTINCT s.id AS town WITH {town: town} AS c ", "$last"};
       case 8: return {"MATCH (s:Town) WITH DISTINCT s.id AS town, $last AS last WITH {town: town} AS c, last ", "last"};
+      case 9:
+        return {pick({"MATCH (s:Start), (t:Town) ", "MATCH (s:Member {id: 5}) MATCH (t:Town) "}) +
+                    pick({"WITH DISTINCT s, t WITH ", "WITH DISTINCT ", "WITH count(*) AS n, ", "WITH "}) +
+                    "{town: t.id} AS c, s.at + $last AS last ",
+                "last"};
+      case 10:
+        loop->may_notify = true;
+        return {pick({"MATCH (s:Start) ", "MATCH (s:Member {id: 5}) "}) +
+                    "UNWIND [1, 2] AS town WITH {town: town} AS c, s.at + $last AS last ",
+                "last"};
       default: return {"", "$last"};
     }
   }
@@ -128,7 +138,8 @@ class RandomPages {
     }
     if (loop->starts_with_null) return "($last IS NULL OR " + key + " > $last)";
     return pick({key + " > " + last, last + " < " + key, key + " >= " + last + " + 1",
-                 key + " >= 0 AND " + key + " > " + last}) +
+                 key + " >= 0 AND " + key + " > " + last, "NOT " + key + " <= " + last,
+                 "NOT " + last + " + 1 > " + key}) +
            pick({"", "", " AND " + key + " < 1000"});
   }
 

@@ -20,14 +20,28 @@ QueryGraph first_part_of(QueryGraph g, size_t edges, const Test& has_node) {
   return g;
 }
 
-// Whether the operator may return several rows that all have the same values in these slots.
-bool may_repeat(const PlanNode* input, const SlotSet& slots) {
+// Replaces the slots that the operator computes by those from which it computes them.
+void trace_to_input(const PlanNode& n, SlotSet* slots) {
+  const auto trace = [&](const std::vector<SlotExpr>& items) {
+    const SlotSet input(n.left->available.begin(), n.left->available.end());
+    for (const SlotExpr& item : items) {
+      if (slots->erase(item.slot) > 0) slots->merge(slots_of(item.expression, input));
+    }
+  };
+  if (n.op == PlanOp::kProjection) trace(static_cast<const PlanProjection&>(n).items);
+  if (n.op == PlanOp::kEagerAggregation) trace(static_cast<const PlanAggregation&>(n).grouping);
+}
+
+// Whether the operator may return several rows that all have the same values in these slots, because those values stem
+// from one row. The estimates do not count for a list, whose next call may bring several bounds.
+bool may_repeat(const PlanNode* input, SlotSet slots, const CardinalityEstimator& estimates) {
   if (has_at_most_one_row(input)) return false;
-  const auto has_slots = [&](const PlanNode* n) { return std::ranges::includes(n->available, slots); };
-  for (const PlanNode* n = input; n != nullptr && has_slots(n); n = n->left) {
-    if (has_at_most_one_row(n)) return true;
+  for (const PlanNode* n = input; n != nullptr && std::ranges::includes(n->available, slots); n = n->left) {
+    if (slots.empty() || has_at_most_one_row(n)) return true;
+    if (input->estimated_rows > 1 && !has_given_order(n) && estimates.distinct_rows(*n, slots) <= 1) return true;
+    trace_to_input(*n, &slots);
   }
-  return slots.empty();
+  return false;
 }
 
 }  // namespace
@@ -59,16 +73,10 @@ void MatchBuilder::match_page(QueryGraph* g, const std::vector<Hint>* hints, con
   const WantedOrder wanted{.keys = key.order, .rows = builder_.page_rows(), .of_page = true};
   const SlotSet arguments = slots_of(key.bound, s->bound);
   // Rows with one bound share a page, so their matches are sorted together, unless the rows have an order of their own.
-  const auto has_one_value = [&](Slot slot) {
-    return estimates_.distinct_rows(*s->top, {slot}) <= 1 ||
-           estimates_.distinct_values(variable_of(slot, draft_.arena())) == 1;
-  };
-  const bool shares_page =
-      may_repeat(s->top, arguments) ||
-      (s->rows > 1 && s->top != nullptr && !has_given_order(s->top) && std::ranges::all_of(arguments, has_one_value));
+  const bool shares_page = may_repeat(s->top, arguments, estimates_);
   const bool sorts_together = shares_page && !has_given_order(s->top) && first_endless == INT_MAX;
   if (keys.size() > 1) advise_order(keys[1], "Another key with a lower bound is written first");
-  else if ((shares_page && !sorts_together) || may_repeat(builder_.rows_of_page_outside(), arguments))
+  else if ((shares_page && !sorts_together) || may_repeat(builder_.rows_of_page_outside(), arguments, estimates_))
     advise_order(key, "The pattern may be matched for several rows, one after another");
   if (sorts_together) return match_steps(g, nullptr, wanted, done, s);
 

@@ -57,19 +57,23 @@ class PageKeyFinder {
   }
 
   void consider(const Expr* condition, const Expr& predicate) {
+    // No seek can use `NOT n.k <= x`, which NaN passes too, but a loop relies on it as on `n.k > x`.
+    const bool negated = condition->kind == ExprKind::kNot;
+    if (negated) condition = condition->children[0];
     const bool less = is_one_of(condition, {ExprKind::kLess, ExprKind::kLessEqual});
     if (!less && !is_one_of(condition, {ExprKind::kGreater, ExprKind::kGreaterEqual})) return;
+    const size_t greater = less == negated ? 0 : 1;
     OrderKey key;
-    if (!key.follow(*condition->children[less ? 1 : 0]) || key.access == nullptr || !g_.introduced.contains(key.slot))
+    if (!key.follow(*condition->children[greater]) || key.access == nullptr || !g_.introduced.contains(key.slot))
       return;
-    const Expr* bound = condition->children[less ? 0 : 1];
+    const Expr* bound = condition->children[1 - greater];
     const SlotSet holders = slots_of(bound, g_.introduced);
     const Slot holder = holders.empty() ? kNoSlot : *holders.begin();
     if (holders.size() > 1 || holder == key.slot || (holder != kNoSlot && !can_be_found_first(holder))) return;
     if (!may_pass_on(key, g_, following_)) return;
     // The alternatives of a keyset cursor imply only `>=` for its first key.
     const bool excludes_bound =
-        predicate.kind == ExprKind::kOr || is_one_of(condition, {ExprKind::kLess, ExprKind::kGreater});
+        predicate.kind == ExprKind::kOr || is_one_of(condition, {ExprKind::kLess, ExprKind::kGreater}) != negated;
     const bool varies = bound->kind != ExprKind::kLiteral;
     PageKey found{unique_order_from(key), bound, holder, predicate.position};
     if (found.order.empty() && varies && excludes_bound && !range_indexes_for(key).empty()) {
