@@ -5,6 +5,7 @@
 //
 // GRAFT_OPTIMISATION_STATEMENTS sets their number, GRAFT_OPTIMISATION_SEED the first seed.
 
+#include <absl/strings/str_replace.h>
 #include <gtest/gtest.h>
 #include <set>
 
@@ -215,6 +216,35 @@ TEST_F(RandomOptimisations, KeepTheMatchesOfPatterns) {
   }
   EXPECT_GE(with_rows_, count_ / 20);
   EXPECT_GE(started_over_, count_ / 20);
+}
+
+// The other tests' graphs are too small for a seek or a look-up to give up, or for the nearest end to be far away.
+TEST_F(RandomOptimisations, KeepExtremesAndCommonValues) {
+  for (uint32_t seed = first_; seed <= first_ + count_ / 100 && !HasFailure(); ++seed) {
+    const auto seeded = [&](const std::string& text) {
+      return absl::StrReplaceAll(text, {{"#", std::to_string(seed % 1000)}});
+    };
+    InProcessDatabase database;
+    for (const char* text :
+         {"CREATE INDEX FOR (n:N) ON (n.x)", "CREATE INDEX FOR (n:N) ON (n.k)", "CREATE INDEX FOR ()-[r:T]-() ON (r.w)",
+          "UNWIND range(0, 59) AS i CREATE (:N {i: i, x: (i + #) / 7 % 3, k: CASE WHEN i % 9 > 0 THEN (i * 17 + #) % "
+          "61 END})",
+          "MATCH (a:N), (b:N) WHERE (a.i * a.i + b.i * b.i * b.i + a.i * b.i + #) % 41 = 0 CREATE (a)-[:T {w: (a.i + "
+          "#) / 5 % 3}]->(b)"})
+      ASSERT_TRUE(database.run(seeded(text)).ok()) << text;
+    for (const char* text :
+         {"MATCH (a:N) WITH a, a.i % 3 AS x MATCH (a)-[r:T]-(b:N) WHERE b.x = x RETURN a.i, b.i",
+          "MATCH (a:N) WITH a, a.i % 3 AS x MATCH (a)-[r:T]-(b) WHERE r.w = x RETURN a.i, b.i",
+          "MATCH (a:N)-[:T]-(b:N) WHERE a.i % 20 = # % 20 AND b.k < 50 RETURN max(b.k)",
+          "WITH # % 20 AS i MATCH (a:N)-[:T]->(b:N) WHERE b.i % 20 = i RETURN min(a.k)",
+          "MATCH (a:N)-[r:T]->(b:N) WHERE b.i % 30 = # % 30 RETURN max(r.w)",
+          "MATCH (a:N) WITH DISTINCT a MATCH p = (a)-[:T*2..4]-(b) WHERE b.x = a.x RETURN a.i, min(length(p))",
+          "MATCH (a:N) WITH DISTINCT a MATCH p = (a)-[:T*..4]-(b) WHERE b.x = a.x AND b.k >= a.k RETURN a.i, "
+          "min(length(p))"})
+      compare(database, {.text = seeded(text)}, seed);
+  }
+  EXPECT_EQ(failed_, 0U);
+  EXPECT_TRUE(operators_.contains("Fallback"));
 }
 
 // The other tests' graphs have too few entities for DISTINCT to number them in an array.
