@@ -2,7 +2,7 @@
 
 // Checks liveness. One member gets a lasting fault, drawn from the seed. While the fault lasts, a managed write and a
 // linearizable read have to succeed through other members, each within a time that follows from links and disks. A
-// member whose disk is at fault has to answer a read with the write's bookmark.
+// member whose disk is at fault has to answer a read with the write's bookmark, unless it is stuck in an election.
 
 #include <cstdint>
 #include <deque>
@@ -25,12 +25,14 @@ class LivenessChecker {
 
  private:
   bool inject_fault(int victim);  // true: the victim can still reach the leader
+  bool victim_cannot_follow();
   void try_next();
 
   SimCluster& cluster_;
   SimRandom random_;
   Driver driver_;
   std::deque<Transaction> requests_;
+  int victim_ = -1;
   std::string fault_ = "no fault";
   Duration limit_{0}, deadline_{0};
 };
