@@ -249,6 +249,17 @@ TEST_F(IndexWork, ACommonValueRulesOutTheOlderNeighboursOfAHub) {
   expect(match + "WHERE j.tag = [size(state) / 4] RETURN count(*)", "[2000]", 5000);
 }
 
+// The paths are too many for samples. They all end at ports, however many other nodes there are.
+TEST_F(IndexWork, CountlessPathsAreNotListedForAJoin) {
+  run("UNWIND range(0, 19999) AS i CREATE (:Other)");
+  run("UNWIND range(0, 199) AS i CREATE (:Port {code: i, country: i % 25})");
+  run("MATCH (a:Port), (b:Port) WHERE (a.code * a.code + 7 * b.code) % 29 = 0 CREATE (a)-[:ROUTE]->(b)");
+  expect(
+      "UNWIND range(1, 10) AS code MATCH p = (:Port {code: code})-[:ROUTE*1..4]-(:Port {country: 7}) "
+      "RETURN length(p) AS n ORDER BY n LIMIT 3",
+      "[1, 1, 1]", 40'000);
+}
+
 TEST_F(IndexWork, AnOrderedStartNeedNotBeReached) {
   add_messages("INDEX FOR (m:Msg) ON (m.at)");
   set("last", "0");

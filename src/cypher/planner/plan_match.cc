@@ -307,26 +307,31 @@ void MatchBuilder::emit_steps(QueryGraph* g, const std::vector<MatchStep>& steps
 }
 
 void MatchBuilder::emit_step(QueryGraph* g, const MatchStep& step, MatchDone* done, PlanStream* s) {
-  double hub = 1;  // a filter on the key of a hub keeps more of an expansion's rows than of a scan's
+  double excess = 1;  // the factor by which the following filter keeps more rows than its selectivity says
   if (step.kind == MatchStep::kLeaf && join_leaf(g, step, &done->predicates, s)) {
   } else if (step.kind == MatchStep::kLeaf) {
     for (int p : step.leaf.solved) done->predicates[static_cast<size_t>(p)] = true;
     if (is_node_scan(step.leaf) && s->top && s->rows >= 2 && !builder_.few_rows_wanted())
       emit_shared_scan(g, step, &done->predicates, s);
     else emit_leaf(*g, step, s);
+    std::vector<Expr*> sought;  // the filter repeats these conditions of the seek
+    for (int p : step.leaf.narrowed_by) sought.push_back(g->predicates[static_cast<size_t>(p)].expression);
+    excess = 1 / std::max(1e-9, estimates_.selectivity(sought));
     if (step.leaf.edge >= 0) {
       differ(step.leaf.edge, unique_with(*g, step.leaf.edge, done->edges), *g, s);
       done->edges[static_cast<size_t>(step.leaf.edge)] = true;
     }
   } else {
     const GraphEdge& e = g->edges[static_cast<size_t>(step.edge)];
-    if (const Slot to = step.reversed ? e.from : e.to; !s->bound.contains(to)) hub = estimates_.hub_factor(*g, e, to);
+    // A filter on the key of a hub keeps more of an expansion's rows than of a scan's.
+    if (const Slot to = step.reversed ? e.from : e.to; !s->bound.contains(to))
+      excess = estimates_.hub_factor(*g, e, to);
     emit_expand(g, step, done->edges, s);
     done->edges[static_cast<size_t>(step.edge)] = true;
   }
   const double unfiltered = s->rows;
   filters(g, &done->predicates, s, false);
-  if (hub > 1) s->top->estimated_rows = s->rows = std::min(unfiltered, s->rows * hub);
+  if (excess > 1) s->top->estimated_rows = s->rows = std::min(unfiltered, s->rows * excess);
 }
 
 // Requires that the relationship is none of the others.

@@ -31,8 +31,6 @@ bool is_read_on_the_way(const GraphEdge& e, Slot end) {
                      [&](const GraphEdge& part) { return read_by_steps(part).contains(end); });
 }
 
-constexpr double kKeyRows = 4;
-
 // The work to find the nodes at one end of a path by themselves, and their number, for one incoming row.
 struct PathEnd {
   double cost = 0, rows = 1;

@@ -220,6 +220,7 @@ class RandomPathSearch : public testing::Test {
         "MATCH (a) " + match + " RETURN a.id, min(length(p) + 1)",
         match + " RETURN length(p) AS l ORDER BY l LIMIT 1",
         before + match + " RETURN length(p) AS l, b.id ORDER BY l, b.id LIMIT " + random.pick({"1", "3", "7"}),
+        match + " RETURN b.id ORDER BY b.id DESC LIMIT " + random.pick({"1", "4"}),
         before + match + " WITH p LIMIT 1 RETURN count(*)",
         before + match + " RETURN a.id, b.id, count(*)",
         "MATCH (a), (b) WITH DISTINCT a, b " + match + " WITH a, b, p LIMIT 1000000 RETURN a.id, b.id, count(*)",

@@ -31,6 +31,14 @@ const std::string& CardinalityEstimator::label_at_end(const std::string& type, g
   return known->second;
 }
 
+// A label that the node at this end of the edge has, unless the edge is a path of no steps; empty: there is none.
+std::string CardinalityEstimator::label_implied_by(const GraphEdge& e, Slot node) const {
+  using enum graph::Direction;
+  if (e.types.size() != 1) return {};
+  if (e.direction == kBoth && label_at_end(e.types[0], kOutgoing) != label_at_end(e.types[0], kIncoming)) return {};
+  return label_at_end(e.types[0], (e.from == node) == (e.direction == kOutgoing) ? kOutgoing : kIncoming);
+}
+
 std::vector<std::string> CardinalityEstimator::labels_of(const QueryGraph& g, Slot node) const {
   std::vector<std::string> out;
   if (const auto seen = labels_seen_.find(node); seen != labels_seen_.end()) out = seen->second;
@@ -42,14 +50,8 @@ std::vector<std::string> CardinalityEstimator::labels_of(const QueryGraph& g, Sl
   }
   for (const GraphEdge& e : g.edges) {
     const bool has_step = e.kind == EdgeKind::kSimple || (e.kind == EdgeKind::kVarLength && e.length.min > 0);
-    if (!has_step || e.types.size() != 1 || (e.from != node && e.to != node)) continue;
-    if (e.direction == graph::Direction::kBoth &&
-        label_at_end(e.types[0], graph::Direction::kOutgoing) != label_at_end(e.types[0], graph::Direction::kIncoming))
-      continue;
-    const bool starts = (e.from == node) == (e.direction == graph::Direction::kOutgoing);
-    const std::string& label =
-        label_at_end(e.types[0], starts ? graph::Direction::kOutgoing : graph::Direction::kIncoming);
-    if (!label.empty()) out.push_back(label);
+    if (!has_step || (e.from != node && e.to != node)) continue;
+    if (std::string label = label_implied_by(e, node); !label.empty()) out.push_back(std::move(label));
   }
   return out;
 }
@@ -82,8 +84,13 @@ double CardinalityEstimator::nodes_with(const std::vector<std::string>& labels) 
 
 double CardinalityEstimator::share_to(const QueryGraph& g, const GraphEdge& e, bool reversed, double* nodes) const {
   const std::optional<GraphSampler::Paths> paths = sampled_paths(g, e, reversed);
-  const std::vector<std::string> labels =
-      e.kind == EdgeKind::kSimple || paths ? labels_of(g, reversed ? e.from : e.to) : std::vector<std::string>();
+  const Slot end = reversed ? e.from : e.to;
+  if (e.kind != EdgeKind::kSimple && !paths) {  // the paths are taken to end evenly among the nodes that they can reach
+    const std::string label = e.kind == EdgeKind::kVarLength ? label_implied_by(e, end) : std::string();
+    *nodes = std::max(1.0, label.empty() ? nodes_with({}) : nodes_with({label}));
+    return 1;
+  }
+  const std::vector<std::string> labels = labels_of(g, end);
   *nodes = std::max(1.0, nodes_with(labels));
   if (paths) return paths->found / paths->visited;
   return share_between(labels_of(g, reversed ? e.to : e.from), e.types,

@@ -145,6 +145,7 @@ class CardinalityEstimator {
   std::optional<double> sample(Slot variable, const std::vector<Expr*>& predicates) const;
   const graph::IndexDefinition* index_for_equality(SampledFilter* filter) const;
   const std::string& label_at_end(const std::string& type, graph::Direction end) const;
+  std::string label_implied_by(const GraphEdge& e, Slot node) const;
 
   Statistics statistics_;
   const graph::Catalog& catalog_;

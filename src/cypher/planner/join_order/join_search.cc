@@ -64,8 +64,8 @@ JoinSearch::JoinSearch(const JoinInputs& inputs, const QueryGraph& g, const Matc
   }
   table_.rows = start.rows;
   lone_.lone = true;
-  find_leaves(&table_);
   estimate_nodes();
+  find_leaves(&table_);
   for (size_t i = 0; i < edges_.size(); ++i) estimate_edge(i);
   take_predicates();
   for (size_t i = 0; i < nodes_.size() && inputs.estimates.has_samples(); ++i) estimate_skew(i);
@@ -188,6 +188,20 @@ double JoinSearch::rows_of(Set edges, Set nodes) const {
 
 // ---- Ways ---------------------------------------------------------------------------------------------------------
 
+// For a row whose key fails, a seek's fallback cannot follow a path back to the earlier clauses, so it returns every
+// entity, and each of them starts a search. If an earlier clause singles out a node, that node is the safe start.
+bool JoinSearch::would_fail_dearly(const LeafChoice& leaf) const {
+  const auto is_path = [&](int edge) { return g_.edges[static_cast<size_t>(edge)].kind != EdgeKind::kSimple; };
+  if (!leaf.may_fail || std::ranges::none_of(edges_, is_path)) return false;
+  const auto is_singled_out = [&](Slot node) {
+    const int at = position(node);
+    return at >= 0 && node != leaf.node && node_rows_[static_cast<size_t>(at)] <= kKeyRows;
+  };
+  return std::ranges::any_of(leaf.narrowed_by, [&](int predicate) {
+    return std::ranges::any_of(g_.predicates[static_cast<size_t>(predicate)].guard, is_singled_out);
+  });
+}
+
 // The best way to enter the part at each of its nodes and relationships.
 void JoinSearch::find_leaves(Table* table) {
   MatchState state = start_;
@@ -196,7 +210,7 @@ void JoinSearch::find_leaves(Table* table) {
   for (LeafChoice& leaf : inputs_.paths.leaves(g_, state)) {
     const bool ours =
         leaf.edge >= 0 ? std::find(edges_.begin(), edges_.end(), leaf.edge) != edges_.end() : position(leaf.node) >= 0;
-    if (!ours) continue;
+    if (!ours || would_fail_dearly(leaf)) continue;
     leaf.hints = hints_followed(leaf, g_, inputs_.goal.hints, inputs_.catalog);
     table->leaves.push_back(std::move(leaf));
   }

@@ -15,6 +15,7 @@ namespace graft::cypher {
 inline constexpr double kBuildCost = 4, kProbeCost = 3, kJoinedCost = 1;  // a row of a hash join
 inline constexpr double kProductCost = 0.5;                               // a row of a product
 inline constexpr double kMaxBuilt = 5e6;  // the most rows that a join is planned to hold
+inline constexpr double kKeyRows = 4;     // a condition that leaves no more nodes counts as a key
 
 // The most edges in a part for JoinSearch, at first and in a statement that is expensive enough for samples.
 inline constexpr size_t kExactEdges = 10, kExactEdgesWithSamples = 13;
@@ -81,6 +82,7 @@ class JoinSearch {
   Set nodes_of(Set edges) const;
   int position(Slot node) const;
 
+  bool would_fail_dearly(const LeafChoice& leaf) const;
   void find_leaves(Table* table);
   double leaf_cost(const LeafChoice& leaf) const;
   void fill(Table* table, bool joins);
