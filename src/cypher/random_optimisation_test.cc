@@ -239,8 +239,7 @@ TEST_F(RandomOptimisations, KeepExtremesAndCommonValues) {
           "WITH # % 20 AS i MATCH (a:N)-[:T]->(b:N) WHERE b.i % 20 = i RETURN min(a.k)",
           "MATCH (a:N)-[r:T]->(b:N) WHERE b.i % 30 = # % 30 RETURN max(r.w)",
           "MATCH (a:N) WITH DISTINCT a MATCH p = (a)-[:T*2..4]-(b) WHERE b.x = a.x RETURN a.i, min(length(p))",
-          "MATCH (a:N) WITH DISTINCT a MATCH p = (a)-[:T*..4]-(b) WHERE b.x = a.x AND b.k >= a.k RETURN a.i, "
-          "min(length(p))"})
+          "MATCH (a:N) WITH DISTINCT a MATCH p = (a)-[:T*..4]-(b) WHERE b.k > a.k RETURN a.i, min(length(p))"})
       compare(database, {.text = seeded(text)}, seed);
   }
   EXPECT_EQ(failed_, 0U);
