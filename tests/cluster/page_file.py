@@ -28,4 +28,5 @@ def symbol_tables(content):
 def decompressed(content, table):
     """Takes all bytes for codes, so that dead cells are decoded too. The code 255 escapes the next byte."""
     pieces = re.split("\xff(.)", content.replace(bytes(GRANULE), b"").decode("latin-1"), flags=re.DOTALL)
-    return "".join(piece if i % 2 else piece.translate(table) for i, piece in enumerate(pieces))
+    symbols = [symbol or "\0" for symbol in table]  # an unused code must not let distant bytes join into a word
+    return "".join(piece if i % 2 else piece.translate(symbols) for i, piece in enumerate(pieces))
