@@ -4,6 +4,7 @@ cluster recovers by itself."""
 import contextlib
 import os
 import pathlib
+import re
 import shutil
 import signal
 import subprocess
@@ -251,10 +252,16 @@ def test_a_huge_commit_that_the_followers_cannot_store_is_refused_alone(tmp_path
                 leader.write(create, {"n": 20, "value": os.urandom(100_000)})
             cluster.wait_applied()
             huge = {"text": "MATCH (n:Big) SET n.value = 0"}
+        free_mb = 25 + (30 if kind == "old values in the history" else 0)
         for disk in disks:
-            free_mb = 25 + (30 if kind == "old values in the history" else 0)
             (disk / "filler").write_bytes(bytes(shutil.disk_usage(disk).free - (free_mb << 20)))
-        wait_for(lambda: str(leader.query("CALL db.bolt.listRaftHealth()")).count("disk_nearly_full") == 2, "reports")
+
+        def both_are_reported():  # a member may also measure its disk while the filler is being written
+            health = str(leader.query("CALL db.bolt.listRaftHealth()"))
+            reported = re.findall(r"the disk has (\d+) MB free", health)
+            return health.count("disk_nearly_full") == 2 and max(map(int, reported)) <= free_mb
+
+        wait_for(both_are_reported, "the leader knows how full both disks are")
         entries = leader.raft_status()["commit"]
         with pytest.raises(neo4j.exceptions.TransientError, match="this commit needs"):
             leader.write(**huge)
