@@ -63,11 +63,7 @@ MatchState JoinOrder::choose_greedily(const QueryGraph& g, MatchState start) {
   MatchState best;
   bool found = false;
   for (const LeafChoice& leaf : starts) {
-    MatchState state = start;
-    MatchStep step;
-    step.leaf = leaf;
-    apply_step(g, step, &state);
-    greedy(g, &state);
+    MatchState state = greedy_from(g, leaf, start);
     if (!found || state.cost + (state.conflict_cost - best.conflict_cost) / start.runs < best.cost)
       best = std::move(state);
     found = true;
@@ -77,6 +73,12 @@ MatchState JoinOrder::choose_greedily(const QueryGraph& g, MatchState start) {
     return start;
   }
   return best;
+}
+
+MatchState JoinOrder::greedy_from(const QueryGraph& g, const LeafChoice& leaf, MatchState start) {
+  apply_step(g, {.leaf = leaf}, &start);
+  greedy(g, &start);
+  return start;
 }
 
 void JoinOrder::apply_step(const QueryGraph& g, const MatchStep& step, MatchState* state) {

@@ -52,6 +52,7 @@ class JoinOrder {
   // ---- greedy_order.cc
   MatchState choose_greedily(const QueryGraph& g, MatchState start);
   void greedy(const QueryGraph& g, MatchState* state);
+  MatchState greedy_from(const QueryGraph& g, const LeafChoice& leaf, MatchState start);
   void as_written(const QueryGraph& g, MatchState* state);
   void apply_step(const QueryGraph& g, const MatchStep& step, MatchState* state);
 

@@ -95,11 +95,7 @@ std::optional<OrderedStart> JoinOrder::choose_ordered(const QueryGraph& g, Match
       best.reset();
       continue;
     }
-    MatchState state = start;
-    MatchStep first;
-    first.leaf = leaf;
-    apply_step(g, first, &state);
-    greedy(g, &state);
+    MatchState state = greedy_from(g, leaf, start);
     const bool falls_back = leaf.index != nullptr && can_be_planned_twice(g);
     const bool safe = falls_back || (leaf.unindexed == Unindexed::kNone && state.cost <= kMaxRegret * sorted_cost);
     const double more_conflicts = std::max(0.0, leaf.conflict_cost - unordered.conflict_cost) / start.runs;
@@ -181,9 +177,7 @@ std::optional<OrderedStart> JoinOrder::choose_for_values(const QueryGraph& g, Ma
   };
   add(for_all.steps);
   for (const LeafChoice& leaf : paths_.leaves(g, start)) {
-    MatchState state = start;
-    apply_step(g, {.leaf = leaf}, &state);
-    greedy(g, &state);
+    const MatchState state = greedy_from(g, leaf, start);
     if (only_expands_from(leaf, state.steps)) add(state.steps);
   }
   if (values <= wanted.rows) return std::nullopt;                       // the LIMIT is never reached
