@@ -8,11 +8,9 @@
 #include "base/dcheck.h"
 #include "env/disk_use.h"
 #include "env/memory/scratch_memory.h"
-#include "storage/edit_viewed.h"
 #include "storage/page_file.h"
 #include "storage/page_file_format.h"
 #include "storage/store.h"
-#include "storage/store_impl.h"
 #include "storage/version_set.h"
 
 namespace graft::storage {
@@ -235,18 +233,14 @@ char* Fork::edit(TableId table, PageNo no) {
   return page->bytes();
 }
 
-char* edit_viewed(Fork& fork, TableId table, PageNo no, const char* bytes) {
-  return StoreImpl::edit_viewed(fork, table, no, bytes);
-}
-
 // The page keeps its length, so the sizes that the nodes above it have cached stay right.
-char* StoreImpl::edit_viewed(Fork& fork, TableId table, PageNo no, const char* bytes) {
-  GRAFT_DCHECK(bytes == fork.reader().page(table, no).data());
-  if (bytes != nullptr && !static_cast<const PageFile*>(fork.file_)->maps(bytes)) {
+char* Fork::edit_viewed(TableId table, PageNo no, const char* bytes) {
+  GRAFT_DCHECK(bytes == reader().page(table, no).data());
+  if (bytes != nullptr && !static_cast<const PageFile*>(file_)->maps(bytes)) {
     PageHeader* const page = reinterpret_cast<PageHeader*>(const_cast<char*>(bytes)) - 1;
-    if (fork.owns(heap_slot(page, 0))) return page->bytes();
+    if (owns(heap_slot(page, 0))) return page->bytes();
   }
-  return fork.edit(table, no);
+  return edit(table, no);
 }
 
 char* Fork::copy_grown(uint64_t* slot, const Place& place, std::string_view old, std::string_view more) {

@@ -6,7 +6,6 @@
 #include <gtest/gtest.h>
 
 #include "env/memory/scratch_memory.h"
-#include "storage/edit_viewed.h"
 #include "storage/rebase.h"
 #include "storage/test_model.h"
 
@@ -333,7 +332,7 @@ TEST(Sharing, AViewedPageIsEditedInPlaceOnlyIfNobodyElseHasIt) {
   auto fork = store->fork(before);
   const auto copies = [&](PageNo no, char first) {
     const char* const viewed = fork->reader().page(1, no).data();
-    char* const edited = edit_viewed(*fork, 1, no, viewed);
+    char* const edited = fork->edit_viewed(1, no, viewed);
     edited[0] = first;
     return edited != viewed;
   };

@@ -111,6 +111,9 @@ class Fork {
   void put(TableId table, PageNo no, std::string_view content);
   // The page's bytes, to change in place; copied first unless this fork made it. The page must exist.
   char* edit(TableId table, PageNo no);
+  // The same for a caller that has just read the page. `bytes` is where the page begins now, in the selected root. A
+  // page that this fork has made is then not looked up a second time.
+  char* edit_viewed(TableId table, PageNo no, const char* bytes);
   // Appends to a page (created when absent). Where the page's buffer has room and no other fork has appended past the
   // version this fork came from, nothing is copied: older versions keep seeing their own, shorter page. Returns the
   // address of the appended bytes.

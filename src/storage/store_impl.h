@@ -45,8 +45,7 @@ class StoreImpl final : public Store {
   Result<bool> wipe_free_space(uint64_t* segment) override { return file_->wipe_segment((*segment)++); }
   static Status check_extents(const VersionRef& version);  // see extent_check.h
   static uint64_t count_pinned_versions(const VersionRef& version) { return version.version_->set->pin_count(); }
-  static void rebase(Fork& fork, VersionRef head);                                    // see rebase.h
-  static char* edit_viewed(Fork& fork, TableId table, PageNo no, const char* bytes);  // see edit_viewed.h
+  static void rebase(Fork& fork, VersionRef head);  // see rebase.h
   static bool is_damaged(const VersionRef& version) { return static_cast<const PageFile*>(version.file_)->failed(); }
   // See sizes.h.
   static TreeSize table_size(const PageReader& pages, TableId table, CountBudget* budget);

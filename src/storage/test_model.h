@@ -11,7 +11,6 @@
 #include <dlfcn.h>
 #include <gtest/gtest.h>
 
-#include "storage/edit_viewed.h"
 #include "storage/extent_check.h"
 #include "storage/store.h"
 #include "testing/memory_file_system.h"
@@ -93,7 +92,7 @@ inline void mutate(std::mt19937_64& rng, Fork& fork, Model& model) {
     case 8:
       if (!model.count(key) || model[key].empty()) break;
       if (bytes.size() % 2 == 0) fork.edit(table, no)[model[key].size() / 2] = '!';
-      else edit_viewed(fork, table, no, fork.reader().page(table, no).data())[model[key].size() / 2] = '!';
+      else fork.edit_viewed(table, no, fork.reader().page(table, no).data())[model[key].size() / 2] = '!';
       model[key][model[key].size() / 2] = '!';
       break;
     case 9:

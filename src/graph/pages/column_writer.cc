@@ -8,7 +8,6 @@
 
 #include "base/check.h"
 #include "graph/value/date_time_word.h"
-#include "storage/edit_viewed.h"
 
 namespace graft::graph {
 
@@ -122,7 +121,7 @@ class ColumnWriter {
     return item;
   }
 
-  char* edit(const char* page) { return storage::edit_viewed(fork_, table_, page_no_, page); }
+  char* edit(const char* page) { return fork_.edit_viewed(table_, page_no_, page); }
 
   // Returns the whole page for editing. The page grows first: the other order would copy a shared page twice.
   char* grow(storage::PageView page, std::string_view more) {

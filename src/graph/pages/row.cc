@@ -6,7 +6,6 @@
 #include "base/check.h"
 #include "base/dcheck.h"
 #include "graph/pages/column.h"
-#include "storage/edit_viewed.h"
 
 namespace graft::graph {
 
@@ -62,7 +61,7 @@ bool write_row_cell(storage::Fork& fork, storage::TableId table, storage::PageVi
   const char* begin = page.data();
   if (used > page.size())
     begin = fork.append(table, no, std::string(used + used / 8 + 64 - page.size(), '\0')) - page.size();
-  char* const bytes = storage::edit_viewed(fork, table, no, begin);
+  char* const bytes = fork.edit_viewed(table, no, begin);
   resize_in_row(bytes, row_slot(id), offset, removed, added);
   if (encoded) {
     const uint32_t head = key << kRowLengthBits | static_cast<uint32_t>(encoded->size());

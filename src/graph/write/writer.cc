@@ -12,7 +12,6 @@
 #include "graph/pages/ends.h"
 #include "graph/read/stored_size.h"
 #include "graph/write/counter_limits.h"
-#include "storage/edit_viewed.h"
 
 namespace graft::graph {
 
@@ -175,7 +174,7 @@ NodeBlock* GraphWriter::edit_block_for(uint64_t block, LabelSetId labels, bool* 
   } else {
     const auto* b = reinterpret_cast<const NodeBlock*>(view.data());
     if (b->mixed == 0 ? b->label_set == labels : b->label_sets().holds(labels))
-      return reinterpret_cast<NodeBlock*>(storage::edit_viewed(fork(), id_of(LocalTable::kNodes), block, view.data()));
+      return reinterpret_cast<NodeBlock*>(fork().edit_viewed(id_of(LocalTable::kNodes), block, view.data()));
     graph_.fork->put(id_of(LocalTable::kNodes), block, mixed_block(*b, labels, may_pack()));
   }
   return reinterpret_cast<NodeBlock*>(graph_.fork->edit(id_of(LocalTable::kNodes), block));
