@@ -394,6 +394,8 @@ def test_a_full_disk_counts_before_a_stop_and_a_removal(tmp_path: pathlib.Path, 
         def members_that_warn() -> list[int]:
             return [s.node_id for s in cluster.alive() if "would cost the majority" in s.command("-d", "status").stdout]
 
+        # Members that have just started warn too, until they have heard that the others are ready.
+        wait_for(lambda: all(listed(server, "disk_full") for server in cluster.alive()), "all know of the full disk")
         wait_for(lambda: members_that_warn() == [2, 3], "only the members with room warn of their stop")
         wait_for(lambda: cluster.leader().node_id != 1, "another member leads")
         with pytest.raises(neo4j.exceptions.Neo4jError, match="no majority"):
