@@ -83,7 +83,8 @@ ASAN = Half(
     "asan",
     env={
         # With the default exit code of 1, a report would pass for a tool's refusal.
-        "ASAN_OPTIONS": "detect_leaks=1:strict_string_checks=1:exitcode=66",
+        # Some tests preload a library, which then comes before ASan's own.
+        "ASAN_OPTIONS": "detect_leaks=1:strict_string_checks=1:exitcode=66:verify_asan_link_order=0",
         "UBSAN_OPTIONS": "print_stacktrace=1:abort_on_error=1",  # on an abort, the generator prints its statement
         # Wrong answers are for `make check` to find. Here, fewer random cases reach the same code.
         "GRAFT_BARRIER_STATEMENTS": "900",

@@ -68,7 +68,6 @@ def test_members_with_other_libraries_stay_and_the_index_is_rebuilt(cluster, tmp
     (tmp_path / "stemmer.c").write_text(OTHER_STEMMER)
     subprocess.run(["cc", "-shared", "-fPIC", "-o", tmp_path / "stemmer.so", tmp_path / "stemmer.c"], check=True)
     monkeypatch.setenv("LD_PRELOAD", str(tmp_path / "stemmer.so"))
-    monkeypatch.setenv("ASAN_OPTIONS", "verify_asan_link_order=0")
 
     def upgrade(server):
         assert server.stop() == 0
