@@ -19,7 +19,10 @@ SECRETS = (
     " CREATE (p:Person {id: i, name: text, list: [text]})-[:OWNS {since: i, note: text}]->(:Thing) SET p['rare' + i % 90] = text"
 )
 KEYED = "MATCH (p:Person {id: 100}) SET p.long = $long, p.huge = $huge RETURN p.name"
-LONG = {"long": MARKER * 1000, "huge": MARKER * 100_000}
+# A table that is trained on a repeated word spells that word with two small codes, which any page holds by chance. So
+# the long texts repeat a word of their own, and a compressed trace of them counts from five repetitions, or ten codes.
+REPEATED = "xk4longpassword"
+LONG = {"long": REPEATED * 1000, "huge": REPEATED * 100_000}
 # Fills two column pages, since a page with only a few texts may stay plain.
 COMPRESSIBLE = (
     "MATCH (l:Letter) WHERE l.text IS NULL WITH id(l) / 256 AS page, collect(l) AS letters WHERE size(letters) = 256"
@@ -33,7 +36,10 @@ def has_marker(path):
     content = path.read_bytes()
     if path.name == "pages.graft":
         TABLES_SEEN[path] |= symbol_tables(content)
-    return MARKER.encode() in content or any(MARKER in decompressed(content, table) for table in TABLES_SEEN[path])
+    if MARKER.encode() in content or REPEATED.encode() in content:
+        return True
+    texts = (decompressed(content, table) for table in TABLES_SEEN[path])
+    return any(MARKER in text or REPEATED * 5 in text for text in texts)
 
 
 def files_with_marker(directory):
@@ -80,6 +86,8 @@ def test_deleted_values_leave_all_files_while_the_cluster_serves(tmp_path):
             assert (db.content(), db.element_ids()) == before
             db.enforces_constraints()
             assert files_with_marker(leader.directory) == files_with_marker(follower.directory) == []
+            for server in leader, follower:  # a symbol table would hold pieces of the long texts
+                assert not any(symbol_tables(path.read_bytes()) for path in files_below(server.directory) if path.name == "pages.graft")
             assert in_new_backup(leader, tmp_path / "backups") == []
             with db.refused("AlreadyCommitted", "erased"):
                 db.once("key", KEYED, **LONG)
