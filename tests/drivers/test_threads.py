@@ -16,7 +16,10 @@ QUERIES = [
     "MATCH (p:P) WHERE p.s ENDS WITH '777' RETURN p.i",
     "MATCH (p:P) RETURN p.i ORDER BY p.s DESC SKIP 1000 LIMIT 70000",
 ]
-ENDLESS = "MATCH (p:P) WHERE p.i > 40000 UNWIND range(1, 1000000000000) AS x RETURN sum(x % 2)"
+# Helpers join between two morsels, and only once a statement has worked for a while. So the first morsels need work too.
+ENDLESS = (
+    "MATCH (p:P) UNWIND range(1, CASE WHEN p.i > 40000 THEN 1000000000000 ELSE 100 END) AS x RETURN sum(x % 2)"
+)
 
 
 def helpers_time(server):
