@@ -74,6 +74,12 @@ export const run = async (page: Page, statement: string) => {
 export const faults = async (page: Page): Promise<string[]> => {
   // The policy forbids scripts in the page, not those of the test.
   await page.evaluate(`${axe.source}; undefined`);
+  // A dialog fades in, and its text has too little contrast until that animation has ended.
+  await page.waitForFunction(() =>
+    document
+      .getAnimations()
+      .every((each) => each.playState !== 'running' || each.effect?.getTiming().iterations === Infinity),
+  );
   const { violations } = (await page.evaluate('axe.run()')) as {
     violations: { id: string; nodes: { target: string[] }[] }[];
   };
