@@ -12,30 +12,72 @@ import subprocess
 import sys
 import threading
 import time
+import urllib.request
 
 import neo4j
 
 ROOT = pathlib.Path(__file__).resolve().parents[1]
+OWN_PASSWORD = os.environ.get("GRAFT_PASSWORD")  # the harness removes that variable
 sys.path.insert(0, str(ROOT / "tests" / "cluster"))
-from harness import AUTH, SHELL, Cluster, wait_for  # noqa: E402
+from harness import AUTH, SHELL, Cluster, Server, wait_for  # noqa: E402
 
 HOME = ROOT / "cluster"
 PORTS = 7687, 7688, 7070  # Bolt, Raft, HTTP
 DATABASE = "demo"  # the typed labels of the demonstration would get in the way of first steps in the default database
+
+DRIVER_ERRORS = neo4j.exceptions.DriverError, neo4j.exceptions.Neo4jError
 
 
 def say(text=""):
     print(text, flush=True)
 
 
-def members(cluster):
-    leader = cluster.leader()
+def passes(server: Server, check: str) -> bool:
+    """Health checks need no login, so they work whatever has become of the users and databases."""
+    direct = urllib.request.build_opener(urllib.request.ProxyHandler({}))
+    try:
+        direct.open(f"http://{server.host}:{server.config['port']}/health/{check}", timeout=2).close()
+    except OSError:
+        return False
+    return True
+
+
+def wait_for_members(cluster: Cluster) -> list[Server]:
+    """Returns the members that serve, the leader first, and says why the others do not."""
+    with contextlib.suppress(AssertionError):  # the status of each member says more than a timeout would
+        wait_for(lambda: not cluster.alive() or any(passes(s, "leader") for s in cluster.alive()), "a leader", 60, 0.1)
+        wait_for(lambda: all(passes(s, "current") for s in cluster.alive()), "all members serve", 5, 0.1)
+    serving = [server for server in cluster.alive() if passes(server, "ready")]
+    for server in cluster.servers.values():
+        if not server.running():
+            last_lines = server.console()[server.console_before_start :].splitlines()[-3:]
+            say("\n".join([f"Member {server.node_id} has ended:", *last_lines]))
+        elif server not in serving:
+            say(f"Member {server.node_id} does not serve:\n{server.command('-d', 'status').stdout}")
+    return sorted(serving, key=lambda server: not passes(server, "leader"))
+
+
+def find_password(server: Server) -> str | None:
+    """The password of `admin`, if it is the first one or that of GRAFT_PASSWORD."""
+    for password in filter(None, [OWN_PASSWORD, AUTH[1]]):
+        with contextlib.suppress(*DRIVER_ERRORS), server.driver((AUTH[0], password)) as driver:
+            driver.verify_connectivity()
+            return password
+    return None
+
+
+def members(leader: Server, password: str = AUTH[1]) -> None:
     unsettled = "CALL db.bolt.listRaftHealth() YIELD lag, reason WHERE lag > 0 OR reason IS NOT NULL RETURN lag"
-    with contextlib.suppress(AssertionError):  # what lasts longer belongs in the table
-        wait_for(lambda: not leader.query(unsettled), "all members have reported", 3)
+    # A lag that lasts longer belongs in the table.
+    with (
+        contextlib.suppress(AssertionError),
+        leader.driver((AUTH[0], password)) as driver,
+        driver.session(database="system") as session,
+    ):
+        wait_for(lambda: not session.run(unsettled).data(), "all members have reported", 3)
     subprocess.run(
-        [SHELL, "--uri", leader.bolt_uri, "--format", "table", ":cluster"],
-        env={**os.environ, "GRAFT_PASSWORD": AUTH[1]},
+        [SHELL, "--uri", leader.bolt_uri, "--database", "system", "--format", "table", ":cluster"],
+        env={**os.environ, "GRAFT_PASSWORD": password},
     )
 
 
@@ -131,30 +173,34 @@ def kill_the_leader(cluster, driver):
     say(f"  member {leader.node_id} starts again and catches up:")
     leader.start()
     wait_for(lambda: leader.raft_status()["applied"] >= cluster.leader().raft_status()["commit"], "it has caught up")
-    members(cluster)
+    members(cluster.leader())
     say(f"The warning about a crash of member {leader.node_id} comes from that kill -9, and ends after 15 minutes.")
     say(f"\nThe default database is still empty. The demonstration's data is in the database {DATABASE}. Try:")
     say(f"  USE {DATABASE} MATCH (:user)-[:voted_for]->(u) RETURN u.id, count(*) AS votes ORDER BY votes DESC LIMIT 5;")
 
 
-def show_kept(cluster):
-    count = cluster.leader().query("MATCH (n) RETURN count(n) AS n")[0]["n"]
-    say(
-        f"\nThe data of the last run is still here: {count} nodes in the default database. `make clean-cluster` deletes it; "
-        "the example then runs again."
-    )
+def demonstrate(cluster: Cluster) -> None:
+    try:
+        with cluster.driver(initial_retry_delay=0.1) as driver:
+            client_example(cluster, driver)
+            load(driver)
+            kill_the_leader(cluster, driver)
+    except (AssertionError, *DRIVER_ERRORS) as error:  # somebody may be changing the cluster meanwhile
+        say(f"\nThe demonstration has ended early: {error}")
 
 
-def say_how_to_go_on(cluster):
-    first = next(iter(cluster.servers.values()))
+def say_how_to_go_on(serving: list[Server], password: str | None) -> None:
+    first = min(serving, key=lambda server: server.node_id)
+    is_first_password = password == AUTH[1]
+    login = f"user {AUTH[0]}   password {AUTH[1]}" if is_first_password else "with the login that you have set"
     say("\nConnect with any Neo4j driver, or open a member's page in a browser:")
-    for server in cluster.servers.values():
+    for server in sorted(serving, key=lambda server: server.node_id):
         say(
-            f"  neo4j://{server.host}:{server.config['bolt_port']}   http://{server.host}:{server.config['port']}/   "
-            f"user {AUTH[0]}   password {AUTH[1]}"
+            f"  neo4j://{server.host}:{server.config['bolt_port']}   http://{server.host}:{server.config['port']}/   {login}"
         )
     say("\nThe cluster runs until Ctrl-C and keeps its data. To query it from another terminal:")
-    say(f"  GRAFT_PASSWORD={AUTH[1]} {os.path.relpath(SHELL, ROOT)} --uri neo4j://{first.host}")
+    variable = f"GRAFT_PASSWORD={AUTH[1]} " if is_first_password else ""  # the shell asks for any other password
+    say(f"  {variable}{os.path.relpath(SHELL, ROOT)} --uri neo4j://{first.host}")
     say(f"The tutorial goes on from here: http://{first.host}:{first.config['port']}/docs/start/tutorial.html")
 
 
@@ -164,19 +210,22 @@ def main():
     cluster = Cluster(HOME, 3, *PORTS, import_directory=str(ROOT / "examples/import"))  # for the guide's LOAD CSV
     say(f"Starting three members; configuration, data and logs are in {HOME}/node1, node2, node3.")
     try:
-        cluster.start().wait_serving()
-        members(cluster)
+        serving = wait_for_members(cluster.start())
+        if not serving:
+            say(f"No member serves. Their logs are in {HOME}. `make clean-cluster` deletes the cluster and its data.")
+            return 1
+        password = find_password(serving[0])
+        if password is not None:
+            members(serving[0], password)
         if kept:
-            show_kept(cluster)
+            say(
+                "\nThe data of the last run is still here. `make clean-cluster` deletes it; the example then runs again."
+            )
         else:
-            with cluster.driver(initial_retry_delay=0.1) as driver:
-                client_example(cluster, driver)
-                load(driver)
-                kill_the_leader(cluster, driver)
-        say_how_to_go_on(cluster)
-        if "--once" not in sys.argv:
-            signal.signal(signal.SIGTERM, signal.default_int_handler)
-            signal.pause()
+            demonstrate(cluster)
+        say_how_to_go_on(serving, password)
+        signal.signal(signal.SIGTERM, signal.default_int_handler)
+        signal.pause()
     except KeyboardInterrupt:
         pass
     finally:

@@ -1,21 +1,57 @@
 """The script behind `make cluster`, in a directory and on ports of its own."""
 
+import contextlib
 import importlib.util
+import socket
 from unittest import mock
 
-from harness import ROOT, free_ports
+import pytest
+from harness import AUTH, ROOT, Cluster, free_ports
 
 
-def test_the_second_run_keeps_the_data(tmp_path, monkeypatch, capsys):
+@pytest.fixture
+def script(tmp_path):
     spec = importlib.util.spec_from_file_location("make_cluster", ROOT / "scripts/cluster.py")
-    script = importlib.util.module_from_spec(spec)
-    spec.loader.exec_module(script)
-    script.HOME, script.PORTS = tmp_path, free_ports("127.0.0.1", 3)
-    script.signal = mock.Mock()  # the script ends by ignoring SIGTERM, which the programs of later tests would inherit
-    monkeypatch.setattr("sys.argv", ["cluster.py", "--once"])
-    outputs = []
-    for _ in range(2):
+    module = importlib.util.module_from_spec(spec)
+    spec.loader.exec_module(module)
+    module.HOME, module.PORTS = tmp_path, free_ports("127.0.0.1", 3)
+    module.signal = mock.Mock()  # the script ends by ignoring SIGTERM, which the programs of later tests would inherit
+    return module
+
+
+def test_later_runs_start_whatever_the_user_has_done(script, capsys):
+    def run(*statements, login=AUTH):
+        """Sends the statements while the script waits for Ctrl-C, and returns the script's output."""
+
+        def send():
+            with Cluster(script.HOME / "addresses", 3, *script.PORTS).driver(auth=login) as driver:
+                for text in statements:
+                    with driver.session(database="system") as session:
+                        session.run(text).consume()
+
+        script.signal.pause = send
         assert script.main() == 0
-        outputs.append(capsys.readouterr().out)
-    assert all("lgraph_cli" in output for output in outputs)
-    assert ["The data of the last run" in output for output in outputs] == [False, True]
+        output = capsys.readouterr().out
+        assert "lgraph_cli" in output and "does not serve" not in output
+        return output
+
+    first = run("STOP DATABASE default", f"ALTER CURRENT USER SET PASSWORD FROM '{AUTH[1]}' TO 'a new password'")
+    assert "The data of the last run" not in first and "ended early" not in first and AUTH[1] in first
+    second = run(
+        "CREATE USER ann SET PASSWORD 'a new password' CHANGE NOT REQUIRED",
+        "GRANT ROLE admin TO ann",
+        login=(AUTH[0], "a new password"),
+    )
+    assert "The data of the last run" in second and AUTH[1] not in second
+    script.OWN_PASSWORD = "a new password"
+    assert "a new password" not in run("DROP USER admin", login=("ann", "a new password"))
+    assert "the login that you have set" in run()
+
+
+def test_a_port_that_is_in_use_is_named(script, capsys):
+    with contextlib.ExitStack() as stack:
+        for host in "127.0.0.2", "127.0.0.3", "127.0.0.4":
+            stack.enter_context(socket.create_server((host, script.PORTS[0])))
+        assert script.main() == 1
+    output = capsys.readouterr().out
+    assert f":{script.PORTS[0]}" in output and "No member serves" in output
