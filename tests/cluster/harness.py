@@ -14,6 +14,7 @@ import re
 import shutil
 import signal
 import socket
+import struct
 import subprocess
 import sys
 import tempfile
@@ -131,6 +132,26 @@ def files_below(directory):
     return [pathlib.Path(parent, name) for parent, _, names in os.walk(directory) for name in names]
 
 
+def wait_settled(servers, seconds=30):
+    """Waits until a new cluster has made its own first writes, and each member has heard that the others are ready.
+
+    Until then, such a write may meet a test's full disk first, and members warn of a stop.
+    """
+
+    def has_written(statuses):
+        newest = min(status["newestFormat"] for status in statuses)
+        has_format = all(status["formatHeld"] or status["format"] == newest for status in statuses)
+        commit = max(status["commit"] for status in statuses)
+        return has_format and all(server.logged_commit() >= commit for server in servers)
+
+    def hears_all(server):
+        return "would cost the majority" not in server.command("-d", "status").stdout
+
+    wait_for(lambda: has_written([server.raft_status() for server in servers]), "the first writes are done", seconds)
+    if len(servers) > 1:
+        wait_for(lambda: all(map(hears_all, servers)), "all members have heard from each other", seconds)
+
+
 class Server:
     """One lgraph_server process and its directory."""
 
@@ -166,6 +187,7 @@ class Server:
         return server
 
     temporary = False
+    is_new = False  # the last start had no data directory
     # A test that is about the cost of a password's hash turns this off before the start.
     cheap_hashes = "pytest" in sys.modules and CHEAP_HASHES.exists()
 
@@ -191,6 +213,7 @@ class Server:
     def start(self):
         assert not self.running(), "already running"
         self.console_before_start = len(self.console())
+        self.is_new = not pathlib.Path(self.config["directory"]).exists()
         output = open(self.directory / "console.txt", "ab")
         self.process = subprocess.Popen(
             [str(self.program), "-c", str(self.config_path), "-d", "run"],
@@ -253,6 +276,18 @@ class Server:
     def console(self):
         path = self.directory / "console.txt"
         return path.read_text(errors="replace") if path.exists() else ""
+
+    def logged_commit(self):
+        """The commit index in the Raft log, which follows a commit by a tick. See docs/internals/file-formats.md."""
+        segment = max(pathlib.Path(self.config["directory"], "log").glob("log-*[0-9]")).read_bytes()
+        (commit,), at = struct.unpack_from("<Q", segment, 48), 72
+        while at + 48 <= len(segment):
+            length, kind, last_word = struct.unpack_from("<II32xQ", segment, at)
+            if kind == 0:
+                break
+            commit = last_word if kind == 2 else commit
+            at += 24 + (length + 7) // 8 * 8
+        return commit
 
     def audit_entries(self):
         """The complete lines of the audit log. On a slow disk, a line can appear after the client has its answer."""
@@ -330,6 +365,8 @@ class Server:
             return self.query("RETURN 1 AS one", access=neo4j.WRITE_ACCESS) == [{"one": 1}]
 
         wait_for(serving, f"node {self.node_id} serves", seconds)
+        if self.is_new and "bolt_raft_init_peers" not in self.config:
+            wait_settled([self], seconds)
         return self
 
     def __enter__(self):
@@ -461,7 +498,9 @@ class Cluster:
 
     def __enter__(self):
         try:
-            return self.start().wait_serving()
+            self.start().wait_serving()
+            wait_settled(self.alive())
+            return self
         except BaseException:
             self.__exit__()  # leave nothing behind
             raise

@@ -180,18 +180,9 @@ def test_a_write_that_meets_a_full_disk_is_told_so(tmp_path, hanging_disk, monke
     with Server.standalone(tmp_path) as server:
         server.wait_serving()
         gate = server.directory / "full"
-
-        def meet_the_full_disk():
-            """If one of the server's own writes meets the disk first, ours is refused, and wait_for tries again."""
-            gate.unlink(missing_ok=True)
-            server.write("CREATE (:before)")
-            gate.touch()
-            with pytest.raises(neo4j.exceptions.DatabaseError) as raised:
-                server.write("CREATE (:written {id: 1})")
-            return raised.value.message
-
-        message = wait_for(meet_the_full_disk, "a write is admitted")
-        assert re.search("lack of disk space.*may still take effect", message)
+        gate.touch()
+        with pytest.raises(neo4j.exceptions.DatabaseError, match="lack of disk space.*may still take effect"):
+            server.write("CREATE (:written {id: 1})")
         assert refused(server)
         gate.unlink()
         wait_for(lambda: server.write("CREATE (:written {id: 2}) RETURN 1 AS one"), "writes go on")
