@@ -2,15 +2,11 @@
 
 #include <algorithm>
 
-#include <absl/cleanup/cleanup.h>
 #include <absl/container/flat_hash_set.h>
 #include <absl/container/inlined_vector.h>
-#include <absl/strings/match.h>
 
 #include "cypher/executor/executor.h"
 #include "cypher/plan/graph_access.h"
-#include "cypher/plan/repeatable.h"
-#include "graph/read/read_set.h"
 #include "graph/write/change_prefetcher.h"
 
 namespace graft::cypher {
@@ -35,47 +31,6 @@ bool is_deleted_meanwhile(const QueryContext& context, const Value& entity) {
   const graph::GraphView& all = context.view().everything();
   return entity.type() == ValueType::kNode ? !all.node_exists(entity.as_node())
                                            : all.relationship(entity.as_relationship()).type == graph::kNoToken;
-}
-
-using Operands = std::vector<std::pair<const Expr*, bool>>;  // true: the operand is subtracted
-
-// Whether the expression is a sum that has the item's own property as a term, as in SET n.k = coalesce(n.k, 0) + 1. If
-// so, *operands gets the other terms, in the order in which they are added.
-bool adds_to_own_property(const SetItem& item, const Expr& value, Operands* operands) {
-  const auto does = [&](size_t child) { return adds_to_own_property(item, *value.children[child], operands); };
-  const auto with_operand = [&](size_t child) {
-    operands->emplace_back(value.children[child], value.kind == ExprKind::kSubtract);
-    return true;
-  };
-  switch (value.kind) {
-    case ExprKind::kAdd: return does(0) ? with_operand(1) : does(1) && with_operand(0);
-    case ExprKind::kSubtract: return does(0) && with_operand(1);
-    case ExprKind::kFunction:
-      return absl::EqualsIgnoreCase(value.name, "coalesce") && !value.children.empty() && does(0);
-    case ExprKind::kProperty:
-      return value.name == item.key && value.children[0]->kind == ExprKind::kVariable &&
-             item.target->kind == ExprKind::kVariable && value.children[0]->slot == item.target->slot;
-    default: return false;
-  }
-}
-
-// The operands of an increment, or none if the item is no increment. Each operand is evaluated a second time. Items
-// that are set together all start from the same value, so no other item may store into the property.
-Operands operands_of_increment(const SetItem& item, const std::vector<SetItem>& all) {
-  Operands operands;
-  if (item.kind != SetItemKind::kProperty || !adds_to_own_property(item, *item.value, &operands)) return {};
-  const bool is_stored_twice = std::ranges::any_of(all, [&](const SetItem& other) {
-    return &other != &item && are_set_together(item, other) && (other.kind != item.kind || other.key == item.key);
-  });
-  if (is_stored_twice || !std::ranges::all_of(operands, is_repeatable, &Operands::value_type::first)) return {};
-  return operands;
-}
-
-// Returns null for a value that has no negative.
-Value negated(const Value& value) {
-  if (value.type() == ValueType::kFloat) return Value::floating(-value.as_float());
-  return value.type() == ValueType::kInteger && value.as_integer() != INT64_MIN ? Value::integer(-value.as_integer())
-                                                                                : Value();
 }
 
 }  // namespace
@@ -285,38 +240,13 @@ void SetWriter::apply(const Batch& batch, uint32_t row) {
   }
 }
 
-// Only a transaction with a read set has a use for the operands.
-const std::vector<SetWriter::Operand>& SetWriter::operands_of(Item& item) {
-  if (!item.operands) {
-    item.operands.emplace();
-    for (const auto& [operand, is_subtracted] : operands_of_increment(*item.item, set_items_))
-      item.operands->push_back({compile(&executor_, context_, *operand), is_subtracted});
-  }
-  return *item.operands;
-}
-
-// Tells the read set of an increment, so that concurrent increments of one counter need not wait for each other.
-SetWriter::NewValue SetWriter::evaluate(const Frame& frame, const Value& entity, Item& item) {
-  graph::ReadSet* const reads = context_.writer().read_set();
-  if (reads == nullptr || operands_of(item).empty()) return {item.value->eval(frame)};
-  const graph::PropertyKeyId key = item.property.find(context_);
-  const bool relationship = entity.type() == ValueType::kRelationship;
-  const uint64_t id = relationship ? entity.as_relationship() : entity.as_node();
-  if (key == graph::kNoToken || !reads->begin_increment(id, relationship, key)) return {item.value->eval(frame)};
-  bool is_number = false;
-  const absl::Cleanup end = [&] {
-    reads->end_increment();
-    if (!is_number) reads->read_property(id, relationship, key);
-  };
-  NewValue sum{item.value->eval(frame)};
-  reads->end_increment();
-  if (!sum.value.is_number()) return sum;
-  for (const Operand& operand : *item.operands) {
-    const Value value = operand.evaluator->eval(frame);
-    sum.addends.push_back(operand.is_subtracted ? negated(value) : value);
-  }
-  is_number = true;
-  return sum;
+// Only a transaction with a read set has a use for the addends of an increment.
+Increment::Sum SetWriter::evaluate(const Frame& frame, const Value& entity, Item& item) {
+  if (context_.writer().read_set() == nullptr) return {item.value->eval(frame)};
+  if (!item.increment) item.increment = Increment::of(executor_, context_, *item.item, set_items_);
+  const graph::PropertyKeyId key = *item.increment != nullptr ? item.property.find(context_) : graph::kNoToken;
+  if (key == graph::kNoToken) return {item.value->eval(frame)};
+  return (*item.increment)->evaluate(frame, entity, key);
 }
 
 // As in Neo4j, SET n.a = 1, n.b = n.a computes the values of neighbouring items of one variable before it sets any.
@@ -324,13 +254,13 @@ size_t SetWriter::set_together(const Frame& frame, const Value& entity, size_t f
   size_t last = first;
   while (last + 1 < items_.size() && are_set_together(*items_[last].item, *items_[last + 1].item)) ++last;
   absl::InlinedVector<Value, 4> keys;
-  absl::InlinedVector<NewValue, 4> values;
+  absl::InlinedVector<Increment::Sum, 4> values;
   for (size_t i = first; i <= last; ++i) {
     keys.push_back(items_[i].key == nullptr ? Value() : items_[i].key->eval(frame));
     values.push_back(evaluate(frame, entity, items_[i]));
   }
   for (size_t i = first; i <= last; ++i) {
-    const NewValue& computed = values[i - first];
+    const Increment::Sum& computed = values[i - first];
     if (!computed.addends.empty()) increment(entity, items_[i].property.find(context_), computed);
     else if (items_[i].key == nullptr) set_property(entity, items_[i].property, computed.value);
     else set_dynamic(entity, keys[i - first], computed.value);
@@ -338,7 +268,7 @@ size_t SetWriter::set_together(const Frame& frame, const Value& entity, size_t f
   return last;
 }
 
-void SetWriter::increment(const Value& entity, graph::PropertyKeyId key, const NewValue& sum) {
+void SetWriter::increment(const Value& entity, graph::PropertyKeyId key, const Increment::Sum& sum) {
   context_.tick();
   if (is_deleted_by_statement(context_, entity)) return;
   const bool is_node = entity.type() == ValueType::kNode;

@@ -3,10 +3,12 @@
 // Writes entities from expressions, for CREATE, MERGE and SET.
 
 #include <memory>
+#include <optional>
 #include <vector>
 
 #include <absl/container/flat_hash_map.h>
 
+#include "cypher/executor/increment.h"
 #include "cypher/expression/evaluator.h"
 #include "cypher/functions/entities.h"
 #include "cypher/functions/stored_values.h"
@@ -92,24 +94,15 @@ class SetWriter {
   bool empty() const { return items_.empty(); }
 
  private:
-  struct Operand {  // of an increment
-    EvaluatorPtr evaluator;
-    bool is_subtracted = false;
-  };
-  struct NewValue {
-    graph::Value value;
-    std::vector<graph::Value> addends{};  // empty unless the value is the sum of an increment
-  };
   struct Item {
     const SetItem* item;
     EvaluatorPtr target, key, value;
     LabelNames labels;
     LateToken property;
-    std::optional<std::vector<Operand>> operands{};  // see operands_of()
+    std::optional<std::unique_ptr<Increment>> increment{};  // compiled at its first use; null: the item is none
   };
-  const std::vector<Operand>& operands_of(Item& item);
-  NewValue evaluate(const Frame& frame, const graph::Value& entity, Item& item);
-  void increment(const graph::Value& entity, graph::PropertyKeyId key, const NewValue& sum);
+  Increment::Sum evaluate(const Frame& frame, const graph::Value& entity, Item& item);
+  void increment(const graph::Value& entity, graph::PropertyKeyId key, const Increment::Sum& sum);
   size_t set_together(const Frame& frame, const graph::Value& entity, size_t first);
   void set_dynamic(const graph::Value& entity, const graph::Value& key, const graph::Value& value);
   void set_property(const graph::Value& entity, LateToken& key, const graph::Value& value);

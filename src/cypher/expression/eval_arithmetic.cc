@@ -1,3 +1,4 @@
+#include "cypher/expression/arithmetic.h"
 #include "cypher/expression/evaluators.h"
 #include "cypher/expression/kernels.h"
 #include "cypher/functions/operators.h"
@@ -9,8 +10,17 @@ using graph::ValueType;
 
 namespace {
 
-using BinaryOperation = Value (*)(const Value&, const Value&);
 using UnaryOperation = Value (*)(const Value&);
+
+size_t heap_length(const Value& v) {
+  return v.type() == ValueType::kString || v.type() == ValueType::kList ? v.heap_bytes() : 0;
+}
+
+bool joins_lists(BinaryOperation operation, const Value& a, const Value& b) {
+  const bool left = a.type() == ValueType::kList, right = b.type() == ValueType::kList;
+  if (operation == add) return (left || right) && !a.is_null() && !b.is_null();
+  return operation == concatenate && left && right;
+}
 
 class Binary final : public Evaluator {
  public:
@@ -23,43 +33,19 @@ class Binary final : public Evaluator {
   Value eval(const Frame& frame) override {
     if (right_first_) {
       const Value b = right_.evaluator().eval(frame);
-      return operate(frame.context, left_->eval(frame), b);
+      return operate(frame.context, operation_, left_->eval(frame), b);
     }
     Value a = left_->eval(frame);
-    return operate(frame.context, std::move(a), right_.evaluator().eval(frame));
+    return operate(frame.context, operation_, std::move(a), right_.evaluator().eval(frame));
   }
   void eval_rows(const Frame& frame, std::span<const uint32_t> rows, Column* out) override {
     left_->eval_rows(frame, rows, out);
     right_.apply(
         frame, rows, out, [&](Column* left, Column* right) { return compute_words(kind_, left, right); },
-        [&](Value a, const Value& b) { return operate(frame.context, std::move(a), b); });
+        [&](Value a, const Value& b) { return operate(frame.context, operation_, std::move(a), b); });
   }
 
  private:
-  Value operate(QueryContext& context, Value a, const Value& b) const {
-    const bool has_bytes = a.type() == ValueType::kBytes || b.type() == ValueType::kBytes;
-    if (has_bytes && (operation_ == add || operation_ == concatenate))
-      return operate(context, bytes_as_list(context, a), bytes_as_list(context, b));
-    const bool adds = operation_ == add || (operation_ == concatenate && a.type() == b.type());
-    if (adds && add_in_place(context, &a, b)) {
-      context.note_long(a);
-      return a;
-    }
-    const size_t bytes = length(a) + length(b);
-    if (bytes > 0) context.room_for(bytes);  // the result may be as long as both together
-    if (bytes > kLong && joins_lists(a, b)) return join_lists(context, a, b);
-    return operation_(a, b);
-  }
-  static constexpr size_t kLong = size_t{1} << 20;
-  bool joins_lists(const Value& a, const Value& b) const {
-    const bool left = a.type() == ValueType::kList, right = b.type() == ValueType::kList;
-    if (operation_ == add) return (left || right) && !a.is_null() && !b.is_null();
-    return operation_ == concatenate && left && right;
-  }
-  static size_t length(const Value& v) {
-    return v.type() == ValueType::kString || v.type() == ValueType::kList ? v.heap_bytes() : 0;
-  }
-
   EvaluatorPtr left_;
   RightOperand right_;
   ExprKind kind_;
@@ -100,6 +86,22 @@ BinaryOperation operation_of(const Expr& e) {
 }
 
 }  // namespace
+
+Value operate(QueryContext& context, BinaryOperation operation, Value a, const Value& b) {
+  constexpr size_t kLong = size_t{1} << 20;
+  const bool has_bytes = a.type() == ValueType::kBytes || b.type() == ValueType::kBytes;
+  if (has_bytes && (operation == add || operation == concatenate))
+    return operate(context, operation, bytes_as_list(context, a), bytes_as_list(context, b));
+  const bool adds = operation == add || (operation == concatenate && a.type() == b.type());
+  if (adds && add_in_place(context, &a, b)) {
+    context.note_long(a);
+    return a;
+  }
+  const size_t bytes = heap_length(a) + heap_length(b);
+  if (bytes > 0) context.room_for(bytes);  // the result may be as long as both together
+  if (bytes > kLong && joins_lists(operation, a, b)) return join_lists(context, a, b);
+  return operation(a, b);
+}
 
 EvaluatorPtr make_arithmetic(Compiler& compiler, const Expr& e) {
   if (e.kind == ExprKind::kNegate) return std::make_unique<Unary>(compiler.compile(*e.children[0]), negate);

@@ -254,7 +254,7 @@ bool ReadSet::note_store(uint64_t id, bool relationship, PropertyKeyId key, bool
   if (changes_value && !is_interactive_) return true;
   const uint64_t property = entity_term(kProperty, id, relationship, key);
   if (!is_interactive_) return !terms_.contains(property);
-  if (changes_value && is_counter(property)) return true;
+  if (is_counter(property)) return true;  // an increment is no lock, and no read either if its amount is 0
   terms_.add(entity_term(kPropertyLock, id, relationship, key));
   exclusive_locks_.add(entity_term(kPropertyLock, id, relationship, key));
   outline_.add(kind_of(kProperty, key, relationship));

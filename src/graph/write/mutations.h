@@ -75,8 +75,9 @@ class GraphMutations {
   Result<RelationshipId> create_relationship(TypeId type, NodeId start, NodeId end, const PropertyList& properties);
   Status set_node_property(NodeId id, PropertyKeyId key, const Value& value);  // null removes
   Status set_relationship_property(RelationshipId id, PropertyKeyId key, const Value& value);
-  // Stores a sum that was computed under ReadSet::begin_increment. If it is the present number plus the addends, in
-  // their order, a replay on a newer version adds them to the newer number. Otherwise the present value counts as read.
+  // Stores a sum of a number that was read under ReadSet::begin_increment. If it is the present number plus the
+  // addends, in their order, a replay on a newer version adds them to the newer number. Otherwise the present value
+  // counts as read.
   Status increment_property(EntityKind kind, uint64_t id, PropertyKeyId key, const Value& sum,
                             std::span<const Value> addends);
   Status add_label(NodeId id, LabelId label);

@@ -59,13 +59,13 @@ void GraphMutations::State::charge_or_spill() {
   if (huge == nullptr) {
     const uint64_t held = writer.fork().bytes_made() + changes.capacity() + undo.heap_bytes() + pending.heap_bytes() +
                           terms.heap_bytes() + read_set->heap_bytes() + (given == nullptr ? 0 : given->heap_bytes()) +
-                          kCopiesOfAName * counters.catalog_bytes + additions.capacity() * sizeof(Addition);
+                          kCopiesOfAName * counters.catalog_bytes;
     next_charge = changes.size() + kBytesBetweenCharges;
     if (changes.size() < max_change_bytes) next_charge = std::min(next_charge, max_change_bytes);
     // A shadow has no system records.
     const bool may_spill = max_change_bytes != 0 && scratch_source != nullptr && !terms.has_written_system_records();
     if (!may_spill || (held <= max_held_bytes && changes.size() < max_change_bytes)) {
-      memory_refused = !memory.resize(held);
+      memory_refused = !memory.resize(held + additions.capacity() * sizeof(Addition));
       if (!memory_refused || !may_spill || held < kWorthSpilling) return;
     }
     become_huge();

@@ -45,6 +45,9 @@ def begin(driver):
         ("SET c.n = 2 + (c.n - 3) + 4", 100, 103),
         ("SET c.n = c.n + 0.1 + 0.2", 0.7, 0.7 + 0.1 + 0.2),
         ("SET c.n = c.n + 1", 0.5, 1.5),
+        ("SET c.n = c.n + 0", 100, 100),
+        ("SET c.n = c.n + toInteger(rand()) + COUNT { (:Counter) }", 100, 101),
+        ("SET c.n = coalesce(c.n + 1, 1)", 100, 101),
         ("UNWIND [1, 2, 3] AS i SET c.n = coalesce(c.n, 0) + i", 100, 106),
         ("SET c.n = 9 WITH c SET c.n = c.n + 1", 100, 10),
         ("SET c.n = c.n + 1 WITH c SET c.n = 9", 100, 9),
@@ -59,6 +62,18 @@ def test_the_sum_is_that_of_the_serial_order(driver, begin, route, change, meanw
         transaction.run(text).consume()
     transaction.commit()
     assert auto(driver, COUNTER + "RETURN c.n") == [expected]
+
+
+def test_an_amount_is_evaluated_once(begin):
+    def hits(plan):
+        return plan["args"].get("DbHits", 0) + sum(map(hits, plan.get("children", [])))
+
+    transaction = begin()
+    amount = "COUNT { UNWIND range(1, 1000) AS i MATCH (c)-->(o) WHERE o.n <> -i }"
+    increment, store = (
+        hits(transaction.run(f"PROFILE {COUNTER}SET c.n = c.n {sign} {amount}").consume().profile) for sign in "+*"
+    )
+    assert increment == store >= 1000
 
 
 def test_a_relationship_can_count(driver, begin):
@@ -95,9 +110,9 @@ def test_an_index_follows_the_corrected_sums(driver, begin):
     [
         ["SET c.n = c.n + 1", "USING INDEX c:Counter(n) WHERE c.n > 6 RETURN count(c)"],
         ["SET c.n = c.n + 1, c.n = c.n + 2"],
-        ["SET c.n = c.n + toInteger(rand()) + 1"],
+        ["SET c.n = c.n + c.n"],
     ],
-    ids=["through an index", "stored twice", "random"],
+    ids=["through an index", "stored twice", "in the amount"],
 )
 def test_a_counter_is_held_if_the_transaction_depends_on_its_value(driver, begin, reads):
     auto(driver, "CREATE INDEX by_n FOR (c:Counter) ON (c.n)")
