@@ -94,20 +94,6 @@ std::shared_ptr<const ReadAccess> ReadAccess::with(std::shared_ptr<const LaterLa
   return std::make_shared<const ReadAccess>(rules_, std::move(later));
 }
 
-bool ReadAccess::shows(EntityKind kind, std::span<const std::string> labels_or_type, std::string_view key) const {
-  const auto allows = [&](AccessAction action) {
-    TokenPrivilege privilege;
-    for (const AccessRule& rule : rules_) {
-      const bool concerns_key = action == AccessAction::kTraverse || rule.key.empty() || rule.key == key;
-      const bool concerns_name = rule.name.empty() || std::ranges::count(labels_or_type, rule.name) != 0;
-      if (rule.action == action && rule.kind == kind && concerns_key && concerns_name)
-        privilege.add(rule.deny, std::nullopt);
-    }
-    return privilege.covers_all();
-  };
-  return allows(AccessAction::kTraverse) && (key.empty() || allows(AccessAction::kRead));
-}
-
 std::shared_ptr<const AccessFilter> ReadAccess::filter(const CatalogData& catalog) const {
   {
     MutexLock lock(mutex_);

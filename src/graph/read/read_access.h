@@ -14,8 +14,6 @@
 #include <memory>
 #include <optional>
 #include <span>
-#include <string>
-#include <string_view>
 #include <vector>
 
 #include "base/mutex.h"
@@ -85,8 +83,6 @@ class ReadAccess {
   // Equal for equal rules, never 0: cached plans differ by it.
   uint64_t id() const { return id_; }
   const AccessRules& rules() const { return rules_; }
-  // Whether an entity with these labels, or of this type, is visible, and its property too unless `key` is empty.
-  bool shows(EntityKind kind, std::span<const std::string> labels_or_type, std::string_view key) const;
   std::shared_ptr<const AccessFilter> filter(const CatalogData& catalog) const;
 
  private:

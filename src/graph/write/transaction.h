@@ -19,7 +19,6 @@
 namespace graft::graph {
 
 class AccessRights;
-class ChangeScope;
 class ChangeTargets;
 class ReadSet;
 struct Event;
@@ -104,9 +103,6 @@ class GraphTransaction final : public GraphMutations {
   // Terms that the taken change set wrote (old and new values), for validating others' read sets.
   WriteSet take_write_set();
   WriteSet take_news_of_write_set();  // see WriteSet::take_news
-
-  // Of the changes from a change_position() on. Returns null if the transaction is huge.
-  std::shared_ptr<const ChangeScope> scope_of_changes(size_t since) const;
 
   // Increments; only with a read set.
   std::span<const Addition> additions() const;  // for a replay of change_set()

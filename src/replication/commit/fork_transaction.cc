@@ -139,15 +139,13 @@ Claim ForkTransaction::reserve_and_validate(bool needs_reads) {
   if (reservation_->take_loss() && std::exchange(holds_earlier_, false)) run_.state = Run::State::kNew;
   if (std::exchange(run_.state, Run::State::kRequested) == Run::State::kNew) {
     if (needs_reads) run_.needed = run_.own;
-    const bool needs_all = !holds_earlier_ || reservation_->has_passed_anybody();
-    if (needs_reads && needs_all && earlier_reads_.size() + earlier_changes_.change_bytes != 0) {
+    if (needs_reads && !holds_earlier_ && earlier_reads_.size() + earlier_changes_.change_bytes != 0) {
       graph::ReadSet all_reads = earlier_reads_;
       all_reads.add(run_.own->read);
       run_.needed = make_footprint(std::move(all_reads), transaction_->write_set());
     }
     // The request may end a deadlock at the transaction's own cost, so a grant needs another look.
     if (reservation_->request(run_.needed, run_.guessed)) return reserve_and_validate(needs_reads);
-    reservation_->describe_changes(transaction_->scope_of_changes(needs_all ? 0 : earlier_changes_.change_position));
     return Claim::kBlocked;
   }
   if (is_current(needs_reads ? run_.needed : run_.guessed)) return Claim::kFirm;

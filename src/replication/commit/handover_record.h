@@ -4,12 +4,14 @@
 // Their new entities have ids that no commit shows yet, and later leaders must not give those ids to others.
 
 #include <cstdint>
+#include <map>
 #include <string>
 #include <string_view>
 #include <vector>
 
 #include "graph/read/view.h"
 #include "graph/write/id_allocator.h"
+#include "graph/write/mutations.h"
 #include "raft/raft_node.h"
 
 namespace graft::replication {
@@ -26,9 +28,16 @@ struct IdPeriod {
   }
 };
 
+// The number of transactions that hold data, for each database that has any.
+using HolderCounts = std::map<graph::DatabaseNo, uint64_t>;
+// Stands for all databases, if a leader of release 0.9.0 or earlier has recorded only the total.
+inline constexpr graph::DatabaseNo kUnknownDatabase = UINT32_MAX - 1;
+uint64_t total_of(const HolderCounts& holders);
+
 struct HandoverRecord {
   static constexpr std::string_view kKey = "cluster/handover";
   static constexpr std::string_view kLessonsKey = "cluster/lessons";  // a record of its own: see WritePredictor
+  static constexpr std::string_view kHoldersKey = "cluster/holders";  // likewise, since older programs do not know it
   // A transaction that holds data moves at each change of the leader, so older entries are of no use.
   static constexpr raft::Term kTermsKept = 16;
 
@@ -40,11 +49,11 @@ struct HandoverRecord {
   };
 
   raft::Term term = 0;   // of the last handover
-  uint64_t holders = 0;  // the number of transactions that held data at that handover
+  HolderCounts holders;  // at that handover
   std::vector<GivenBlocks> given;
 
   static HandoverRecord read(const graph::GraphView& view);  // empty if there is none
-  std::string encode() const;
+  void write(graph::GraphMutations& transaction) const;
 };
 
 }  // namespace graft::replication

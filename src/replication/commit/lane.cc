@@ -443,7 +443,6 @@ bool Lane::pass_reservations(const Chain::Batch& batch, const std::shared_ptr<La
   if (job->reservation == nullptr)
     job->reservation = std::make_shared<Reservation>(reservations_, batch.leadership, job->database, job->requester());
   job->reservation->queue(std::move(written));
-  job->reservation->describe_changes(transaction.scope_of_changes(0));
   job->reservation->wait(
       [this, job](const Status& status) { status.ok() ? submit(job) : job->finish(status.error()); });
   return false;

@@ -57,7 +57,9 @@ struct Requester {
   Interruption interruption;
   std::string user;
   StatementTag tag;
-  std::shared_ptr<const graph::ReadAccess> access{};  // the part of the graph that the user sees; null: everything
+  // Gets true when the write loses its data to a waiter, and false when it holds that data again. Called on any thread
+  // and under a lock. May be null.
+  std::function<void(bool has_lost_data)> on_holding_changed{};
 };
 
 // A write that holds a reservation or waits for one.

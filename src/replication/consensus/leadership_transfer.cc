@@ -107,22 +107,24 @@ void LeadershipTransfer::give_way(env::Duration lag) {
 
 void LeadershipTransfer::on_raft_state() {
   advance();
-  if (!driver_.leads()) return work_->limit_arrivals(0);
+  if (!driver_.leads()) return work_->stop_awaiting_arrivals();
   work_->await_arrivals();
-  arrivals_end_ = clock_.monotonic() + driver_.election_timeout() + board_.latency().failover();
+  awaits_arrivals_since_ = clock_.monotonic();
 }
 
 // A member that does not begin to move its transactions within an election timeout counts as failed. A transaction that
-// has begun to arrive gets some more time to run its statements again, but not to wait for a holder that is held back.
+// has begun to arrive gets more time to run its statements again, but not to wait for a holder that is held back.
+// Either holds up its database for no longer than a silent client may.
 void LeadershipTransfer::end_late_arrivals() {
   const RunningWork::Arrivals arrivals = work_->arrivals();
   if (arrivals.awaited == 0) return;
-  const env::Duration now = clock_.monotonic();
-  if (now < arrivals_end_) return;
+  const env::Duration waited = clock_.monotonic() - awaits_arrivals_since_;
+  const bool has_time = waited < lane_.reservations()->timeout();
+  if (has_time && waited < driver_.election_timeout() + board_.latency().failover()) return;
   const auto waiting = std::ranges::count_if(lane_.reservations()->waits(),
                                              [](const WriteWait& wait) { return wait.blocked_by.has_value(); });
-  if (std::cmp_greater(arrivals.under_way, waiting) && now < arrivals_end_ + kLongestSilenceAtStop) return;
-  work_->limit_arrivals(0);
+  if (has_time && std::cmp_greater(arrivals.under_way, waiting)) return;
+  work_->stop_awaiting_arrivals();
   if (arrivals.awaited == UINT64_MAX) return;
   env::trace(env::TraceLevel::kInfo, "replica",
              "{} of the transactions that held data at the handover have not arrived; other writes go on",
@@ -133,7 +135,7 @@ void LeadershipTransfer::on_leadership(const AppliedPoint& point) {
   const graph::GraphView view(point.version);
   lane_.reservations()->predictor().adopt_lessons(view.system_record(HandoverRecord::kLessonsKey));
   const HandoverRecord record = HandoverRecord::read(view);
-  work_->limit_arrivals(record.term + 1 == point.term ? record.holders : 0);
+  work_->expect_arrivals(record.term + 1 == point.term ? record.holders : HolderCounts());
 }
 
 void LeadershipTransfer::on_tick(const raft::RaftStatus& status) {
@@ -328,15 +330,16 @@ void LeadershipTransfer::advance_wait(Transfer& transfer) {
 
 // No statement is answered any more, so the record covers all ids that a client has seen.
 void LeadershipTransfer::record_open_transactions(Transfer& transfer) {
-  const uint64_t holders = work_->holders();
+  const bool has_writers = work_->has_writers();
   const std::shared_ptr<Leadership> leadership = chain_.leadership();
   std::string lessons = lane_.reservations()->predictor().encode_lessons();
-  if ((holders == 0 && lessons.empty()) || leadership == nullptr) return drain(transfer);
+  if ((!has_writers && lessons.empty()) || leadership == nullptr) return drain(transfer);
   enter(Phase::kRecordCommits, kDrainTimeout + board_.latency().request());
-  auto write = [holders, leadership, lessons = std::move(lessons)](graph::GraphTransaction& transaction) -> Status {
+  auto write = [has_writers, holders = work_->holders(), leadership,
+                lessons = std::move(lessons)](graph::GraphTransaction& transaction) -> Status {
     if (!leadership->alive) return {};
     transaction.set_system_record(HandoverRecord::kLessonsKey, lessons);
-    if (holders == 0) return {};
+    if (!has_writers) return {};
     HandoverRecord record = HandoverRecord::read(transaction.view());
     record.term = leadership->term;
     record.holders = holders;
@@ -349,7 +352,7 @@ void LeadershipTransfer::record_open_transactions(Transfer& transfer) {
     record.given.push_back({period});  // also if all its blocks are committed
     std::ranges::copy(leadership->ids.beyond(transaction.fork().base_version(), period),
                       std::back_inserter(record.given));
-    transaction.set_system_record(HandoverRecord::kKey, record.encode());
+    record.write(transaction);
     return {};
   };
   const auto written = [this, role = role_](const Result<raft::LogIndex>&) {

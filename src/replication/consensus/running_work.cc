@@ -24,22 +24,47 @@ bool WorkTicket::is_overdue() const {
   return issuer_->overdue_;
 }
 
+void WorkTicket::set_database(graph::DatabaseNo database) {
+  Work work = work_;
+  work.database = database;
+  if (issuer_ != nullptr) issuer_->amend(*this, work);
+}
+
+void WorkTicket::set_lost_data(bool has_lost_data) {
+  Work work = work_;
+  work.has_lost_data = has_lost_data;
+  if (issuer_ != nullptr) issuer_->amend(*this, work);
+}
+
 bool RunningWork::admits(const Work& work) const {
   if (work.kind == WorkKind::kArrival) return true;
   if (stage_ == Stage::kClosed) return false;
   if (stage_ == Stage::kHoldsNewBoundWork && work.kind == WorkKind::kBound && work.is_new) return false;
   const bool has_bound_work = open_[static_cast<size_t>(WorkKind::kBound)] != 0;
   if (stage_ == Stage::kHoldsNewBoundWork && work.intents == Intents::kFirst && !has_bound_work) return false;
-  return arrived_ >= expected_arrivals_ || work.is_arriving || work.kind == WorkKind::kCommit;
+  if (work.is_arriving || work.kind == WorkKind::kCommit) return true;
+  return awaited_ && !awaited_->contains(work.database) && !awaited_->contains(kUnknownDatabase);
+}
+
+void RunningWork::count(const Work& work, int change) {
+  const auto add = static_cast<uint64_t>(change);  // wraps around for -1
+  open_[static_cast<size_t>(work.kind)] += add;
+  if (work.has_written) writers_ += add;
+  if (work.intents != Intents::kNone) holders_of_intents_ += add;
+  if (work.holds_data() && (holders_[work.database] += add) == 0) holders_.erase(work.database);
+}
+
+void RunningWork::amend(WorkTicket& ticket, const Work& work) {
+  const MutexLock lock(mutex_);
+  count(std::exchange(ticket.work_, work), -1);
+  count(work, 1);
 }
 
 std::optional<WorkTicket> RunningWork::issue(Work work) {
   WorkTicket ticket;
   const MutexLock lock(mutex_);
   if (!admits(work)) return std::nullopt;
-  ++open_[static_cast<size_t>(work.kind)];
-  holders_ += work.holds_data ? 1 : 0;
-  holders_of_intents_ += work.intents != Intents::kNone ? 1 : 0;
+  count(work, 1);
   ticket.work_ = work;
   ticket.epoch_ = epoch_;
   ticket.issuer_ = shared_from_this();
@@ -49,11 +74,11 @@ std::optional<WorkTicket> RunningWork::issue(Work work) {
 void RunningWork::take_back(const WorkTicket& ticket) {
   const Work& work = ticket.work_;
   const MutexLock lock(mutex_);
-  --open_[static_cast<size_t>(work.kind)];
-  holders_ -= work.holds_data ? 1 : 0;
-  holders_of_intents_ -= work.intents != Intents::kNone ? 1 : 0;
+  count(work, -1);
   present_ -= is_awaited(work.kind) && ticket.epoch_ < epoch_ ? 1 : 0;
-  arrived_ += work.kind == WorkKind::kArrival ? 1 : 0;
+  if (work.kind != WorkKind::kArrival || !awaited_) return;
+  const auto awaited = awaited_->find(awaited_->contains(kUnknownDatabase) ? kUnknownDatabase : work.database);
+  if (awaited != awaited_->end() && --awaited->second == 0) awaited_->erase(awaited);
 }
 
 void RunningWork::mark_present_work() {
@@ -96,9 +121,14 @@ bool RunningWork::has_commits() const {
   return open_[static_cast<size_t>(WorkKind::kCommit)] != 0;
 }
 
-uint64_t RunningWork::holders() const {
+bool RunningWork::has_writers() const {
   const MutexLock lock(mutex_);
-  return holders_;
+  return writers_ != 0;
+}
+
+HolderCounts RunningWork::holders() const {
+  const MutexLock lock(mutex_);
+  return {holders_.begin(), holders_.end()};
 }
 
 void RunningWork::set_overdue() {
@@ -114,20 +144,22 @@ void RunningWork::open() {
 
 void RunningWork::await_arrivals() {
   const MutexLock lock(mutex_);
-  arrived_ = 0;
-  expected_arrivals_ = UINT64_MAX;
+  awaited_.reset();
+}
+
+void RunningWork::expect_arrivals(HolderCounts holders) {
+  const MutexLock lock(mutex_);
+  if (!awaited_) awaited_ = std::move(holders);
+}
+
+void RunningWork::stop_awaiting_arrivals() {
+  const MutexLock lock(mutex_);
+  awaited_.emplace();
 }
 
 RunningWork::Arrivals RunningWork::arrivals() const {
   const MutexLock lock(mutex_);
-  const uint64_t awaited =
-      expected_arrivals_ == UINT64_MAX ? UINT64_MAX : expected_arrivals_ - std::min(arrived_, expected_arrivals_);
-  return {open_[static_cast<size_t>(WorkKind::kArrival)], awaited};
-}
-
-void RunningWork::limit_arrivals(uint64_t most) {
-  const MutexLock lock(mutex_);
-  expected_arrivals_ = std::min(expected_arrivals_, most);
+  return {open_[static_cast<size_t>(WorkKind::kArrival)], awaited_ ? total_of(*awaited_) : UINT64_MAX};
 }
 
 }  // namespace graft::replication

@@ -8,7 +8,10 @@
 #include <memory>
 #include <optional>
 
+#include <absl/container/flat_hash_map.h>
+
 #include "base/mutex.h"
+#include "replication/commit/handover_record.h"
 
 namespace graft::replication {
 
@@ -31,9 +34,14 @@ enum class Intents : uint8_t {
 struct Work {
   WorkKind kind = WorkKind::kBound;
   bool is_new = true;        // nobody can be waiting for it yet, so holding it back causes no deadlock
-  bool holds_data = false;   // in an open transaction, which its member moves as soon as it knows the next leader
+  bool has_written = false;  // or locked, in an open transaction that can move
   bool is_arriving = false;  // a statement of a transaction that has a ticket of kArrival
   Intents intents = Intents::kNone;
+  graph::DatabaseNo database = kUnknownDatabase;
+  bool has_lost_data = false;  // to a waiting writer
+
+  // The client's member moves such a transaction as soon as it knows the next leader.
+  bool holds_data() const { return has_written && !has_lost_data; }
 };
 
 class RunningWork;
@@ -46,6 +54,9 @@ class WorkTicket {
   ~WorkTicket();
   // Whether a handover has waited so long for this work that the work should give way if its client is silent.
   bool is_overdue() const;
+  // These change the declaration of work that has been admitted.
+  void set_database(graph::DatabaseNo database);
+  void set_lost_data(bool has_lost_data);
 
  private:
   friend class RunningWork;
@@ -68,15 +79,17 @@ class RunningWork : public std::enable_shared_from_this<RunningWork> {
   // Holds back all work, and returns true. Without force, it does nothing while bound work is running.
   bool close(bool force);
   bool has_commits() const;
-  uint64_t holders() const;  // the tickets with holds_data
+  bool has_writers() const;      // tickets with has_written
+  HolderCounts holders() const;  // the tickets with holds_data()
   void set_overdue();
   void open();  // ends the handover
 
   // ---- on a new leader
   // Holds back all statements but those of arriving transactions, so that these get their data back before others can
-  // change it. That ends when as many tickets of kArrival have been returned as limit_arrivals() says.
+  // change it. For a database, that ends when as many tickets of kArrival have been returned as expect_arrivals() says.
   void await_arrivals();
-  void limit_arrivals(uint64_t most);
+  void expect_arrivals(HolderCounts holders);  // has no effect after stop_awaiting_arrivals()
+  void stop_awaiting_arrivals();
   struct Arrivals {
     uint64_t under_way = 0;
     uint64_t awaited = 0;  // those under way too; UINT64_MAX: the number is not known yet
@@ -88,17 +101,21 @@ class RunningWork : public std::enable_shared_from_this<RunningWork> {
   enum class Stage : uint8_t { kOpen, kHoldsNewBoundWork, kClosed };
   static bool is_awaited(WorkKind kind) { return kind == WorkKind::kRepeatable || kind == WorkKind::kBound; }
   bool admits(const Work& work) const ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
+  void count(const Work& work, int change) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
+  void amend(WorkTicket& ticket, const Work& work);
   void take_back(const WorkTicket& ticket);
 
   mutable Mutex mutex_;
   Stage stage_ ABSL_GUARDED_BY(mutex_) = Stage::kOpen;
   bool overdue_ ABSL_GUARDED_BY(mutex_) = false;
   std::array<uint64_t, static_cast<size_t>(WorkKind::kArrival) + 1> open_ ABSL_GUARDED_BY(mutex_) = {};  // by kind
-  uint64_t holders_ ABSL_GUARDED_BY(mutex_) = 0;
+  uint64_t writers_ ABSL_GUARDED_BY(mutex_) = 0;
+  absl::flat_hash_map<graph::DatabaseNo, uint64_t> holders_ ABSL_GUARDED_BY(mutex_);  // has no count of 0
   uint64_t holders_of_intents_ ABSL_GUARDED_BY(mutex_) = 0;
   uint64_t epoch_ ABSL_GUARDED_BY(mutex_) = 0;    // counts the calls of mark_present_work()
   uint64_t present_ ABSL_GUARDED_BY(mutex_) = 0;  // awaited tickets of earlier epochs
-  uint64_t arrived_ ABSL_GUARDED_BY(mutex_) = 0, expected_arrivals_ ABSL_GUARDED_BY(mutex_) = 0;
+  // The transactions that have not arrived yet. Nullopt: the handover's record has not been read.
+  std::optional<HolderCounts> awaited_ ABSL_GUARDED_BY(mutex_) = HolderCounts();
 };
 
 }  // namespace graft::replication

@@ -8,7 +8,7 @@ namespace {
 TEST(RunningWork, AHandoverWaitsOnlyForPresentOrBoundWork) {
   const auto work = std::make_shared<RunningWork>();
   std::optional<WorkTicket> present = work->issue({WorkKind::kRepeatable});
-  const std::optional<WorkTicket> idle = work->issue({.kind = WorkKind::kMovable, .holds_data = true});
+  const std::optional<WorkTicket> idle = work->issue({.kind = WorkKind::kMovable, .has_written = true});
   work->mark_present_work();
   const std::optional<WorkTicket> later = work->issue({WorkKind::kRepeatable});
   std::optional<WorkTicket> bound = work->issue({WorkKind::kBound});
@@ -29,7 +29,7 @@ TEST(RunningWork, AHandoverWaitsOnlyForPresentOrBoundWork) {
   EXPECT_TRUE(work->has_commits());
   commit.reset();
   EXPECT_FALSE(work->has_commits());
-  EXPECT_EQ(work->holders(), 1u);
+  EXPECT_EQ(total_of(work->holders()), 1u);
   work->open();
   EXPECT_TRUE(work->issue({WorkKind::kBound}).has_value());
 }
@@ -44,21 +44,52 @@ TEST(RunningWork, OnlyAwaitedWorkBecomesOverdue) {
   EXPECT_FALSE(movable.is_overdue());
 }
 
-TEST(RunningWork, ANewLeaderAdmitsOtherWorkAfterTheLastArrival) {
+bool admits_write(RunningWork& work, graph::DatabaseNo database) {
+  return work.issue({.kind = WorkKind::kRepeatable, .database = database}).has_value();
+}
+
+void arrive(RunningWork& work, graph::DatabaseNo database) {
+  std::optional<WorkTicket> arrival = work.issue({WorkKind::kArrival});
+  ASSERT_TRUE(arrival.has_value());
+  arrival->set_database(database);
+  EXPECT_TRUE(work.issue({.kind = WorkKind::kRepeatable, .is_arriving = true, .database = database}).has_value());
+  EXPECT_FALSE(admits_write(work, database));
+}
+
+TEST(RunningWork, ANewLeaderAdmitsADatabasesWorkAfterItsLastArrival) {
   const auto work = std::make_shared<RunningWork>();
   work->await_arrivals();
-  work->limit_arrivals(2);
-  for (int arrival = 0; arrival < 2; ++arrival) {
-    const std::optional<WorkTicket> arriving = work->issue({WorkKind::kArrival});
-    EXPECT_TRUE(work->issue({.kind = WorkKind::kRepeatable, .is_arriving = true}).has_value());
-    EXPECT_FALSE(work->issue({WorkKind::kRepeatable}).has_value());
-  }
-  EXPECT_TRUE(work->issue({WorkKind::kRepeatable}).has_value());
+  EXPECT_FALSE(admits_write(*work, 3));
+  work->expect_arrivals({{1, 2}, {2, 1}});
+  EXPECT_TRUE(admits_write(*work, 3));
+  arrive(*work, 1);
+  arrive(*work, 1);
+  EXPECT_TRUE(admits_write(*work, 1));
+  EXPECT_FALSE(admits_write(*work, 2));
 
   work->await_arrivals();
-  work->limit_arrivals(0);  // the time is up
-  work->limit_arrivals(2);
-  EXPECT_TRUE(work->issue({WorkKind::kRepeatable}).has_value());
+  work->stop_awaiting_arrivals();  // the time is up
+  work->expect_arrivals({{1, 2}});
+  EXPECT_TRUE(admits_write(*work, 1));
+}
+
+TEST(RunningWork, HoldersOfUnknownDatabasesHoldUpAll) {
+  const auto work = std::make_shared<RunningWork>();
+  work->await_arrivals();
+  work->expect_arrivals({{kUnknownDatabase, 2}});
+  arrive(*work, 1);
+  arrive(*work, 2);
+  EXPECT_TRUE(admits_write(*work, 3));
+}
+
+TEST(RunningWork, AWriterThatHasLostItsDataIsNoHolder) {
+  const auto work = std::make_shared<RunningWork>();
+  std::optional<WorkTicket> ticket = work->issue({.kind = WorkKind::kMovable, .has_written = true, .database = 7});
+  ASSERT_TRUE(ticket.has_value());
+  ticket->set_lost_data(true);
+  EXPECT_TRUE(work->has_writers() && work->holders().empty());
+  ticket->set_lost_data(false);
+  EXPECT_EQ(work->holders(), (HolderCounts{{7, 1}}));
 }
 
 }  // namespace

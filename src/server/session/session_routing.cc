@@ -139,9 +139,9 @@ void SessionRouting::tell_keeper(int64_t result) {
   is_kept_elsewhere_ ? channel_.send_unasked(encode_note(*note)) : kept_.take_note(*std::move(note));
 }
 
-void SessionRouting::forbid_move() {
-  if (!is_kept_elsewhere_) return kept_.take_note({});
-  channel_.send_unasked(encode_note({}));
+void SessionRouting::tell_keeper_now(TransactionNote note) {
+  if (!is_kept_elsewhere_) return kept_.take_note(std::move(note));
+  channel_.send_unasked(encode_note(note));
   channel_.flush();
 }
 

@@ -51,7 +51,8 @@ class SessionRouting {
   std::optional<Continuation> take_continuation();  // for a transaction that begins on this member
   // Call before each SUCCESS about a result of such a transaction.
   void tell_keeper(int64_t result);
-  void forbid_move();  // the transaction has been ended for good
+  void tell_keeper_now(TransactionNote note);  // also between two requests
+  void forbid_move() { tell_keeper_now({}); }  // the transaction has been ended for good
   // Returns true if the transaction is going to continue on the next leader, instead of failing with the error.
   bool try_move_after(const Error& error);
   // Call between requests. A transaction that holds data moves at once, so that it gets its data back before others do.

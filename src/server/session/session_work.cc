@@ -144,6 +144,10 @@ void Session::handle_begin(BeginRequest& request) {
     if (!(*transaction)->may_write() && !routing_.kept().is_replaying()) routing_.forbid_move();
     routing_.forget_kept_request();
     transaction_ = std::move(transaction).value();
+    transaction_->send_note = [weak = std::weak_ptr(self()), mine = transaction_.get()](TransactionNote note) {
+      const std::shared_ptr<Session> session = weak.lock();
+      if (session != nullptr && session->transaction_.get() == mine) session->routing_.tell_keeper_now(std::move(note));
+    };
     entry_ = enter_registry(transaction_->extra(), transaction_->earlier_age());
     entry_->note_database(transaction_->database().record, false);
     login_.note_rights(transaction_->rights());

@@ -21,12 +21,14 @@ class LeaderWork {
   bool try_begin(replication::Work work) {
     const MutexLock lock(mutex_);
     if (ticket_ && held_.kind == replication::WorkKind::kBound) return true;
+    work.has_lost_data = has_lost_data_;
     std::optional<replication::WorkTicket> ticket = services_.replica.issue_ticket(wanted_ = work);
     if (!ticket) return false;
     // An older ticket may be one that a handover waits for.
     const bool keeps_intents =
         (held_.intents == replication::Intents::kNone) == (work.intents == replication::Intents::kNone);
-    if (!ticket_ || held_.kind != work.kind || held_.holds_data != work.holds_data || !keeps_intents)
+    if (!ticket_ || held_.kind != work.kind || held_.has_written != work.has_written ||
+        held_.database != work.database || !keeps_intents)
       ticket_ = std::move(ticket);
     held_ = work;
     return true;
@@ -37,6 +39,11 @@ class LeaderWork {
     auto poll = [this, then = std::move(then)](const Status&) { try_begin(wanted_) ? then() : begin_later(then); };
     services_.io.post_after(
         kPollInterval, [resume = flow_.callback<void>(RequestFlow::Wait::kVersion, std::move(poll))] { resume({}); });
+  }
+  void set_lost_data(bool has_lost_data) {
+    const MutexLock lock(mutex_);
+    has_lost_data_ = has_lost_data;
+    if (ticket_) ticket_->set_lost_data(has_lost_data);
   }
   void end() {
     const MutexLock lock(mutex_);
@@ -55,6 +62,7 @@ class LeaderWork {
   replication::Work wanted_;
   mutable Mutex mutex_;
   replication::Work held_ ABSL_GUARDED_BY(mutex_);
+  bool has_lost_data_ ABSL_GUARDED_BY(mutex_) = false;
   std::optional<replication::WorkTicket> ticket_ ABSL_GUARDED_BY(mutex_);
 };
 

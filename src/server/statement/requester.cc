@@ -77,10 +77,7 @@ replication::Requester requester_of(const StatementSetting& setting, const State
                  "The transaction reached its timeout while it waited for another one or for the disks, and was rolled "
                  "back. SHOW TRANSACTIONS tells which transactions block others."};
   };
-  return {.transaction = first.transaction_number,
-          .interruption = std::move(interruption),
-          .user = setting.identity(),
-          .access = setting.read_access()};
+  return {.transaction = first.transaction_number, .interruption = std::move(interruption), .user = setting.identity()};
 }
 
 }  // namespace graft::server

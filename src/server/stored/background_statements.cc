@@ -223,7 +223,8 @@ void BackgroundStatements::start_runs(const Database& database, graph::StoredSta
     tracked->is_due = false;
     if (!check(tracked, round)) continue;
     auto ticket = sessions_->services().replica.issue_ticket(
-        {is_job ? replication::WorkKind::kBound : replication::WorkKind::kRepeatable});
+        {.kind = is_job ? replication::WorkKind::kBound : replication::WorkKind::kRepeatable,
+         .database = tracked->database});
     if (!ticket) return;  // a planned handover has begun, and the next leader will start this run
     tracked->ticket = std::move(*ticket);
     ++running;

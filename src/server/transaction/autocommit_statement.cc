@@ -104,7 +104,10 @@ void AutocommitStatement::started(Status status) {
 bool AutocommitStatement::begin_leader_work(bool can_move) {
   using enum replication::WorkKind;
   if (setting_.is_stored) return true;  // a job's scheduler holds the ticket
-  if (leader_work_.try_begin({can_move ? kRepeatable : kBound, !has_had_effect_})) return true;
+  if (leader_work_.try_begin({.kind = can_move ? kRepeatable : kBound,
+                              .is_new = !has_had_effect_,
+                              .database = setting_.database->graph_root()}))
+    return true;
   leader_work_.begin_later([self = self()] { self->restart({}); });
   return false;
 }

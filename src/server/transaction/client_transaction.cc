@@ -194,6 +194,17 @@ void ClientTransaction::set_idle(bool idle) {
   if (graph_ != nullptr && graph_->writer != nullptr) graph_->writer->set_idle(idle);
 }
 
+std::function<void(bool)> ClientTransaction::holding_observer() {
+  return [weak = weak_from_this(), &io = services_.io](bool has_lost_data) {
+    io.post([weak, has_lost_data] {
+      const std::shared_ptr<ClientTransaction> self = weak.lock();
+      if (self == nullptr || self->over_) return;
+      std::optional<TransactionNote> note = self->mobility_.set_lost_data(has_lost_data);
+      if (note && self->send_note != nullptr) self->send_note(*std::move(note));
+    });
+  };
+}
+
 void ClientTransaction::drop() {
   mobility_.end();
   // A worker may still be charging the changes.

@@ -78,6 +78,7 @@ class ClientTransaction : public std::enable_shared_from_this<ClientTransaction>
   env::Duration earlier_age() const { return mobility_.age(); }
   void count_request(size_t bytes) { mobility_.count_request(bytes); }
   std::optional<TransactionNote> take_note(int64_t number, bool with_bookmark);
+  std::function<void(TransactionNote)> send_note;  // for a note that belongs to no reply; may be null
   bool give_way_to_handover() { return mobility_.give_way_to_handover(); }
   bool has_outlived_leader() const { return !over_ && may_write() && graph_->writer->outlived_term(); }
   // Whether the next leader waits for this transaction, so that a statement which still runs here only delays the move.
@@ -110,6 +111,7 @@ class ClientTransaction : public std::enable_shared_from_this<ClientTransaction>
   void begin_without_leader(const Error& reason, const Begun& done);
   void begun(std::shared_ptr<Graph> graph, replication::Position position, const Begun& done);
   void set_idle(bool idle);
+  std::function<void(bool)> holding_observer();  // for Requester::on_holding_changed
   // Calls back with `outcome` once the writer's reads are confirmed (Replica::confirm), or with the reason why not.
   void confirm(Status outcome, std::function<void(Status)> done);
   Status add_receipt();

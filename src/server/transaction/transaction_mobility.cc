@@ -64,12 +64,13 @@ void TransactionMobility::end() {
 // A transaction that has only read is never bound, since it can finish its reads on a former leader. One that is about
 // to become bound counts as new work, since it can still move if a handover holds it back here.
 bool TransactionMobility::try_declare(WorkKind kind_if_movable, bool writes) {
-  const bool is_bound = !can_move_ && (writes || holds_data_);
+  const bool is_bound = !can_move_ && (writes || has_written_);
   return work_.try_begin({.kind = is_bound ? WorkKind::kBound : kind_if_movable,
-                          .is_new = !holds_data_ || told_.can_move,
-                          .holds_data = holds_data_ && can_move_,
+                          .is_new = !has_written_ || told_.can_move,
+                          .has_written = has_written_ && can_move_,
                           .is_arriving = is_arriving_,
-                          .intents = intents_});
+                          .intents = intents_,
+                          .database = database_});
 }
 
 void TransactionMobility::supply_sources(uint64_t statement, StatementSources& sources) const {
@@ -77,10 +78,11 @@ void TransactionMobility::supply_sources(uint64_t statement, StatementSources& s
     sources.supply(draws->second.times, draws->second.numbers);
 }
 
-bool TransactionMobility::try_begin_statement(cypher::Effects effects, bool writes) {
+bool TransactionMobility::try_begin_statement(graph::DatabaseNo database, cypher::Effects effects, bool writes) {
+  database_ = database;
   can_move_ &= can_run_anywhere(effects);
   // A transaction that has moved once gets the time to finish a statement, however often the leader changes.
-  const bool is_awaited = writes || (holds_data_ && (!is_short_ || earlier_.holds_data));
+  const bool is_awaited = writes || (has_written_ && (!is_short_ || earlier_.holds_data));
   return try_declare(is_awaited ? WorkKind::kRepeatable : WorkKind::kMovable, writes);
 }
 
@@ -101,24 +103,26 @@ bool TransactionMobility::try_answer(uint64_t number, const Statement& statement
   can_move_ &=
       !has_left_graph && (statement.sources == nullptr || statement.sources->complete()) && !writer.graph().is_huge();
   is_short_ = is_short;
-  const bool holds_data = writer.has_written();
-  const WorkKind kind = !holds_data  ? WorkKind::kMovable
+  const bool has_written = writer.has_written();
+  const WorkKind kind = !has_written ? WorkKind::kMovable
                         : !can_move_ ? WorkKind::kBound
                         : is_short   ? WorkKind::kMovable
                                      : WorkKind::kRepeatable;
-  const bool holds_intents = !holds_data && can_move_ && writer.holds_intents();
+  const bool holds_intents = !has_written && can_move_ && writer.holds_intents();
   const bool is_first = number == 0 && earlier_.statements == 0;
   intents_ = !holds_intents ? Intents::kNone : is_first ? Intents::kFirst : Intents::kHeld;
   return work_.try_begin({.kind = kind,
                           .is_new = false,
-                          .holds_data = holds_data && can_move_,
+                          .has_written = has_written && can_move_,
                           .is_arriving = is_arriving_,
-                          .intents = intents_});
+                          .intents = intents_,
+                          .database = database_});
 }
 
 void TransactionMobility::answered(uint64_t statement, replication::ForkTransaction& writer) {
-  holds_data_ = writer.has_written();
+  has_written_ = writer.has_written();
   if (intents_ == Intents::kFirst) intents_ = Intents::kHeld;
+  if (arrival_) arrival_->set_database(database_);
   if (statement + 1 >= earlier_.statements) {
     is_arriving_ = false;
     arrival_.reset();
@@ -138,8 +142,9 @@ void TransactionMobility::answered(uint64_t statement, replication::ForkTransact
 
 bool TransactionMobility::try_commit(bool is_small) {
   GRAFT_CHECK(intents_ != Intents::kFirst);  // every statement has been answered
-  if (!holds_data_) return true;
-  return work_.try_begin({.kind = is_small && is_short_ ? WorkKind::kCommit : WorkKind::kBound, .is_new = false});
+  if (!has_written_) return true;
+  return work_.try_begin(
+      {.kind = is_small && is_short_ ? WorkKind::kCommit : WorkKind::kBound, .is_new = false, .database = database_});
 }
 
 bool TransactionMobility::give_way_to_handover() {
@@ -155,13 +160,21 @@ std::optional<TransactionNote> TransactionMobility::take_note(uint64_t statement
   if (!can_move_) return told_ = TransactionNote();
   StatementDraws draws = std::exchange(untold_, {});
   if (sources != nullptr) sources->take_untold(&draws.times, &draws.numbers);
-  if (draws.empty() && told_.holds_data == holds_data_ && told_.bookmark == bookmark && told_database_ == database)
+  if (draws.empty() && told_.holds_data == holds_data() && told_.bookmark == bookmark && told_database_ == database)
     return std::nullopt;
   GRAFT_CHECK(!told_database_ || told_database_ == database);  // the first statement has chosen the database
   told_database_ = draws.database = database;
-  told_.holds_data = holds_data_;
+  told_.holds_data = holds_data();
   told_.bookmark = bookmark;
-  return TransactionNote{true, holds_data_, std::move(bookmark), statement, std::move(draws)};
+  return TransactionNote{true, holds_data(), std::move(bookmark), statement, std::move(draws)};
+}
+
+std::optional<TransactionNote> TransactionMobility::set_lost_data(bool has_lost_data) {
+  has_lost_data_ = has_lost_data;
+  work_.set_lost_data(has_lost_data);
+  if (!told_.can_move || !told_database_ || told_.holds_data == holds_data()) return std::nullopt;
+  told_.holds_data = holds_data();
+  return TransactionNote{.can_move = true, .holds_data = holds_data(), .draws = {.database = *told_database_}};
 }
 
 }  // namespace graft::server

@@ -31,7 +31,7 @@ class TransactionMobility {
   // ---- the start of a statement. Statements count from 0
   void supply_sources(uint64_t statement, StatementSources& sources) const;
   // The three try_ methods return false while a handover holds the step back. Then call work().begin_later().
-  bool try_begin_statement(cypher::Effects effects, bool writes);
+  bool try_begin_statement(graph::DatabaseNo database, cypher::Effects effects, bool writes);
   void before_run(uint64_t statement, replication::ForkTransaction& writer);
 
   // is_short: running all statements so far again would be quick.
@@ -47,8 +47,12 @@ class TransactionMobility {
   // Returns nullopt if the client's member knows all of that already. `sources` may be null.
   std::optional<TransactionNote> take_note(uint64_t statement, graph::DatabaseNo database, StatementSources* sources,
                                            std::string bookmark);
+  // A transaction that has lost its data to a waiter is no holder, so the next leader does not give that data back.
+  // Returns the note that says so, if the client's member needs one.
+  std::optional<TransactionNote> set_lost_data(bool has_lost_data);
 
  private:
+  bool holds_data() const { return has_written_ && !has_lost_data_; }
   bool try_declare(replication::WorkKind kind_if_movable, bool writes);
 
   const StatementServices& services_;
@@ -58,7 +62,9 @@ class TransactionMobility {
   bool can_move_;
   const Continuation earlier_;
   size_t request_bytes_ = 0;
-  bool holds_data_ = false, is_short_ = true;  // as of the last answer
+  bool has_written_ = false, is_short_ = true;  // as of the last answer; a lock counts as a write
+  bool has_lost_data_ = false;
+  graph::DatabaseNo database_ = replication::kUnknownDatabase;
   replication::Intents intents_ = replication::Intents::kNone;
   uint64_t earlier_nodes_ = 0, earlier_relationships_ = 0;  // the number of ids before the current run
   StatementDraws untold_;

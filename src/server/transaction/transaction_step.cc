@@ -142,7 +142,8 @@ bool ClientTransaction::Step::try_begin_leader_work() {
   const bool runs = prepared_->mode() != cypher::QueryMode::kExplain;
   const bool writes = is_keyed() || (runs && prepared_->type() != cypher::QueryType::kRead);
   if (state_ == State::kStarting &&
-      !tx.mobility_.try_begin_statement(runs ? prepared_->effects() : cypher::Effects(), writes))
+      !tx.mobility_.try_begin_statement(tx.database().graph_root(), runs ? prepared_->effects() : cypher::Effects(),
+                                        writes))
     return false;
   state_ = State::kRunning;
   tx.writes_ |= writes;
@@ -317,6 +318,7 @@ bool ClientTransaction::Step::before_run(RunOn role) {
   if (tx.commit_canceller_ == nullptr) {
     tx.commit_canceller_ = std::make_shared<Canceller>();
     writer.requester = requester_of(tx.setting_, *statement_, tx.commit_canceller_, tx.limit_);
+    writer.requester.on_holding_changed = tx.holding_observer();
   }
   writer.begin_statement(tag_of(tx.setting_, *statement_, prepared_, number() + 1));
   if (role == RunOn::kWorker && !tx.writes_ && !tx.graph_->confirmed && tx.graph_->confirmation == nullptr)

@@ -87,7 +87,11 @@ def test_deleted_values_leave_all_files_while_the_cluster_serves(tmp_path):
             db.enforces_constraints()
             assert files_with_marker(leader.directory) == files_with_marker(follower.directory) == []
             for server in leader, follower:  # a symbol table would hold pieces of the long texts
-                assert not any(symbol_tables(path.read_bytes()) for path in files_below(server.directory) if path.name == "pages.graft")
+                assert not any(
+                    symbol_tables(path.read_bytes())
+                    for path in files_below(server.directory)
+                    if path.name == "pages.graft"
+                )
             assert in_new_backup(leader, tmp_path / "backups") == []
             with db.refused("AlreadyCommitted", "erased"):
                 db.once("key", KEYED, **LONG)

@@ -150,6 +150,57 @@ def test_arriving_transactions_do_not_wait_for_each_others_intents(shared):
     assert shared.leader().write("MATCH (n:Arriving) RETURN count(n) AS n") == [{"n": 3}]
 
 
+@pytest.mark.parametrize("is_forwarded", [False, True])
+def test_a_transaction_that_has_lost_its_data_does_not_get_it_back(shared, is_forwarded):
+    leader, (successor, other) = shared.leader(), shared.followers()
+    lock = "MATCH (a:Lost {id: $id}) CALL apoc.lock.nodes([a]) "
+    leader.write("CREATE (:Lost {id: $id, balance: 10})", {"id": is_forwarded})
+    with transaction(other if is_forwarded else leader) as silent, transaction(leader) as holder:
+
+        def go_on_late():
+            silent.run(lock + "SET a.balance = 1", id=is_forwarded).consume()
+            silent.commit()
+
+        silent.run(lock + "RETURN a.balance", id=is_forwarded).consume()
+        holder.run("CALL apoc.util.sleep(200)").consume()  # so the silent transaction would arrive first
+        holder.run(lock + "SET a.balance = a.balance * 2 RETURN a.balance", id=is_forwarded).consume()
+        hand_over(shared, successor)
+        with ThreadPoolExecutor() as pool:
+            late = pool.submit(go_on_late)
+            waiting = "SHOW TRANSACTIONS YIELD status WHERE status STARTS WITH 'Blocked'"
+            wait_for(lambda: late.done() or successor.query(waiting), "the former holder waits")
+            holder.commit()
+            with loses_its_leader("other results"):
+                late.result(30)
+    assert successor.write("MATCH (a:Lost {id: $id}) RETURN a.balance AS n", {"id": is_forwarded}) == [{"n": 20}]
+
+
+def test_an_arriving_transaction_holds_up_only_its_database_and_only_for_the_timeout(shared):
+    shared.leader().write("CREATE DATABASE elsewhere WAIT")
+    sleeping = "SHOW TRANSACTIONS YIELD currentQuery WHERE currentQuery STARTS WITH 'CALL apoc.util.sleep'"
+
+    def hand_over_beside_a_slow_transaction():
+        """Returns whether the events had the right order, which a stalled machine may spoil in one attempt."""
+        leader, (successor, _) = shared.leader(), shared.followers()
+
+        def timeouts():
+            return successor.console().count("that held data at the handover have not arrived")
+
+        before = timeouts()
+        with transaction(leader) as slow:
+            slow.run("CREATE (:Visit)").consume()
+            slow.run("CALL apoc.util.sleep(3000)").consume()  # longer than reservation_timeout_ms
+            leader.write("CALL db.bolt.transferRaftLeader($id)", {"id": successor.node_id})
+            successor.query("CREATE (:Other)", access=neo4j.WRITE_ACCESS, database="elsewhere")
+            other_went_first = timeouts() == before and successor.query(sleeping)
+            successor.write("CREATE (:Other)")
+            own_waited_for_timeout = timeouts() == before + 1 and successor.query(sleeping)
+            slow.commit()
+        return other_went_first and own_waited_for_timeout
+
+    wait_for(hand_over_beside_a_slow_transaction, "writers go on while the transaction runs again", 60)
+
+
 def test_a_partly_fetched_result_goes_on(shared):
     with transaction(shared.followers()[1]) as tx:
         tx.run("CREATE (:Fetching)").consume()

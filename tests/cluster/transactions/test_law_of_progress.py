@@ -1,6 +1,7 @@
 """The law of progress: transactions that lock or write their data in one order, and do not pause for long, never fail.
 
-A round lets clients that never retry run generated transactions, in some rounds beside planned handovers.
+A round lets clients that never retry run generated transactions, in some rounds beside planned handovers. Half of the
+clients cannot read one property. In further rounds, transactions are at work for longer than reservation_timeout_ms.
 GRAFT_PROGRESS_SEED and GRAFT_PROGRESS_ROUNDS choose the rounds."""
 
 import collections
@@ -12,11 +13,12 @@ import time
 
 import neo4j
 import pytest
-from harness import Cluster, wait_for
+from harness import AUTH, Cluster, Server, wait_for
 
 FIRST_SEED = int(os.environ.get("GRAFT_PROGRESS_SEED", "0"))
 ROUNDS = int(os.environ.get("GRAFT_PROGRESS_ROUNDS", "6"))
 CLIENTS, TRANSACTIONS, KEYS = 10, 4, 6
+LOGINS = [AUTH, ("clerk", "long enough")]
 
 ITEM = "MATCH (i:Item {key: $key}) "
 # Each way to take an item, with the amount by which it changes the item's number.
@@ -24,12 +26,16 @@ TAKES = {
     ITEM + "SET i.n = i.n + 1": 1,
     ITEM + "SET i.n = 2 + coalesce(i.n, 0)": 2,
     ITEM + "SET i.n = i.n - 0.5": -0.5,
+    ITEM + "SET i.n = i.n + 0 * $key": 0,
+    ITEM + "SET i.n = i.n + COUNT { (:Shelf) }": 1,
     ITEM + "SET i.n = i.n + 1 RETURN i.n": 1,
     ITEM + "CALL apoc.lock.nodes([i]) SET i.n = i.n + 1 RETURN i": 1,
     ITEM + "CALL apoc.lock.nodes([i]) RETURN i.n": 0,
     ITEM + "SET i.note = $key + rand()": 0,
+    ITEM + "SET i.note = $key + rand() RETURN i": 0,
+    ITEM + "SET i.secret = rand()": 0,
 }
-INCREMENTS = list(TAKES)[:3]
+INCREMENTS = list(TAKES)[:5]
 READ = ITEM + "RETURN i.n"  # holds its item only after the transaction's first write or lock
 # Work on no shared data, by its weight. Each kind is beyond another limit of the server.
 FILLERS = {
@@ -41,6 +47,9 @@ FILLERS = {
     "CREATE (:Filler {luck: size([i IN range(0, 65536) WHERE rand() < 0])})": 0.5,  # too much to keep for a repetition
     "CALL apoc.util.sleep(700)": 0.6,  # longer than an election timeout
 }
+SHORT_TIMEOUT_MS = 200
+# Outlasts that timeout, and has too many random numbers for a repetition.
+LONG_WORK = "CALL apoc.util.sleep(250) RETURN size([i IN range(0, 65536) WHERE rand() < 0])"
 SETTINGS = [
     [],
     ["CREATE INDEX FOR (i:Item) ON (i.n)"],
@@ -55,17 +64,28 @@ def generate(rng):
     for key in sorted(rng.sample(range(KEYS), rng.randint(1, 3))):
         is_counter = key % 2 == 1 and rng.random() < 0.85
         steps.append((rng.choice(INCREMENTS if is_counter else [*TAKES, READ] if steps else list(TAKES)), key))
+        if is_counter and rng.random() < 0.4:
+            steps.append((rng.choice(INCREMENTS), key))
         if rng.random() < 0.6:
             steps.append((rng.choices(list(FILLERS), FILLERS.values())[0], None))
     return steps
 
 
-def run_client(target, database, rng):
+def generate_long(rng):
+    """Either a long transaction, or a short one that may change only the hidden property."""
+    key = rng.randrange(KEYS)
+    if rng.random() < 0.5:
+        return [(rng.choice([text for text in TAKES if text.endswith("RETURN i")]), key), (LONG_WORK, None)]
+    return [(rng.choice([rng.choice(list(TAKES)), *(text for text in TAKES if "secret" in text)]), key)]
+
+
+def run_client(target, login, database, rng, generate_steps):
     """Returns the sum of the committed changes for each key, and the failures."""
     sums, failures = collections.Counter(), []
-    with target.driver(notifications_min_severity="OFF") as driver, driver.session(database=database) as session:
+    driver = target.driver(auth=login, notifications_min_severity="OFF")
+    with driver, driver.session(database=database) as session:
         for _ in range(TRANSACTIONS):
-            steps = generate(rng)
+            steps = generate_steps(rng)
             pauses = [rng.choice([0, 0, 0.005, 0.02]) for _ in steps]
             try:
                 if len(steps) == 1:
@@ -94,12 +114,24 @@ def keep_handing_over(cluster, rng, stop):
     return count
 
 
+def add_clerk(server):
+    for text in [
+        "CREATE ROLE clerk AS COPY OF editor",
+        "DENY READ {secret} ON GRAPH * TO clerk",
+        f"CREATE USER clerk SET PASSWORD '{LOGINS[1][1]}' CHANGE NOT REQUIRED",
+        "GRANT ROLE clerk TO clerk",
+    ]:
+        server.write(text)
+
+
 @pytest.fixture(scope="module")
 def cluster(tmp_path_factory):
     # No pause of a busy machine reaches this reservation timeout.
-    keys = {"disable_auth": True, "reservation_timeout_ms": 60_000, "bolt_raft_election_tick": 20}
+    keys = {"reservation_timeout_ms": 60_000, "bolt_raft_election_tick": 20}
     with Cluster(tmp_path_factory.mktemp("progress"), **keys) as started:
         wait_for(lambda: all(server.raft_status()["format"] >= 8 for server in started.alive()), "format 8")
+        add_clerk(started.leader())
+        started.wait_applied()
         yield started
 
 
@@ -107,31 +139,51 @@ def missed_arrivals(cluster):
     return sum(server.console().count(NOT_ARRIVED) for server in cluster.alive())
 
 
-@pytest.mark.parametrize("seed", range(FIRST_SEED, FIRST_SEED + ROUNDS))
-def test_transactions_in_one_order_never_fail(cluster, seed):
+def create_items(target, seed):
     database = f"round{seed}"
-    with cluster.driver() as driver:
+    with target.driver() as driver:
         driver.execute_query(f"CREATE DATABASE {database} WAIT")
         for text in [
             "CREATE CONSTRAINT FOR (i:Item) REQUIRE i.key IS UNIQUE",
-            f"UNWIND range(0, {KEYS - 1}) AS key CREATE (:Item {{key: key, n: 0, note: 0}})",
-            "CREATE (:Filler {text: '', luck: 0}), (:Logged)",
+            f"UNWIND range(0, {KEYS - 1}) AS key CREATE (:Item {{key: key, n: 0, note: 0, secret: 0}})",
+            "CREATE (:Filler {text: '', luck: 0}), (:Logged), (:Shelf)",
             *SETTINGS[seed // 2 % len(SETTINGS)],
         ]:
             driver.execute_query(text, database=database, database_=database)
+    return database
+
+
+def run_clients(targets, database, seed, generate_steps):
+    """Returns the sum of the committed changes for each key, and the failures."""
+
+    def run(number):
+        target, login = targets[number // len(LOGINS) % len(targets)], LOGINS[number % len(LOGINS)]
+        return run_client(target, login, database, random.Random(f"{seed} {number}"), generate_steps)
+
+    with concurrent.futures.ThreadPoolExecutor(CLIENTS) as pool:
+        results = list(pool.map(run, range(CLIENTS)))
+    expected = {key: sum(sums[key] for sums, _ in results) for key in range(KEYS)}
+    return expected, [failure for _, failures in results for failure in failures]
+
+
+def check_round(leader, database, seed, expected, failures):
+    assert not failures, f"GRAFT_PROGRESS_SEED={seed}: {len(failures)} failed, first {min(failures, key=len)}"
+    stored = leader.query("MATCH (i:Item) RETURN i.key, i.n", access=neo4j.WRITE_ACCESS, database=database)
+    assert {row["i.key"]: row["i.n"] for row in stored} == expected
+
+
+@pytest.mark.parametrize("seed", range(FIRST_SEED, FIRST_SEED + ROUNDS))
+def test_transactions_in_one_order_never_fail(cluster, seed):
+    database = create_items(cluster, seed)
     term, missed = cluster.leader().raft_status()["term"], missed_arrivals(cluster)
 
     stop = threading.Event()
-    targets = [cluster, *cluster.alive()]
-    with concurrent.futures.ThreadPoolExecutor(CLIENTS + 1) as pool:
+    with concurrent.futures.ThreadPoolExecutor(1) as pool:
         operator = pool.submit(keep_handing_over, cluster, random.Random(seed), stop) if seed % 2 else None
-        clients = [
-            pool.submit(run_client, targets[number % len(targets)], database, random.Random(f"{seed} {number}"))
-            for number in range(CLIENTS)
-        ]
-        concurrent.futures.wait(clients)
-        stop.set()
-    failures = [failure for client in clients for failure in client.result()[1]]
+        try:
+            expected, failures = run_clients([cluster, *cluster.alive()], database, seed, generate)
+        finally:
+            stop.set()
 
     # The law assumes that only planned handovers change the leader, and that every member is quick enough to move its
     # transactions. A stalled machine breaks those assumptions, so its failures say nothing about the law.
@@ -141,7 +193,21 @@ def test_transactions_in_one_order_never_fail(cluster, seed):
         or cluster.leader().raft_status()["term"] > term + (operator.result() if operator else 0)
     ):
         pytest.skip("the machine stalled: a leader was lost, or a member did not move its transactions in time")
-    assert not failures, f"GRAFT_PROGRESS_SEED={seed}: {len(failures)} failed, first {min(failures, key=len)}"
-    stored = cluster.leader().query("MATCH (i:Item) RETURN i.key, i.n", access=neo4j.WRITE_ACCESS, database=database)
-    expected = {key: sum(client.result()[0][key] for client in clients) for key in range(KEYS)}
-    assert {row["i.key"]: row["i.n"] for row in stored} == expected
+    check_round(cluster.leader(), database, seed, expected, failures)
+
+
+@pytest.fixture(scope="module")
+def impatient(tmp_path_factory):
+    with Server.standalone(tmp_path_factory.mktemp("long"), reservation_timeout_ms=SHORT_TIMEOUT_MS) as started:
+        add_clerk(started.wait_serving())
+        yield started
+
+
+@pytest.mark.parametrize("seed", range(FIRST_SEED, FIRST_SEED + max(1, ROUNDS // 3)))
+def test_transactions_that_work_for_longer_than_the_timeout_never_fail(impatient, seed):
+    database = create_items(impatient, seed)
+    expected, failures = run_clients([impatient], database, seed, generate_long)
+    # A busy machine can stretch a client's pause beyond the timeout. The law promises nothing for that transaction.
+    check_round(
+        impatient, database, seed, expected, [failure for failure in failures if "it paused for" not in failure]
+    )

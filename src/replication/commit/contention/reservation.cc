@@ -6,7 +6,6 @@
 #include <fmt/format.h>
 
 #include "base/check.h"
-#include "graph/write/change_scope.h"
 #include "replication/commit/commit_errors.h"
 #include "replication/commit/contention/rules.h"
 #include "replication/commit/write_limits.h"
@@ -41,11 +40,9 @@ bool Reservation::request(Data needed, Data guessed) {
   const int priority = is_committing_ && statement_.number <= 1 ? 0 : retry() != Attempt::Match::kNone ? 1 : 2;
   const Data previous = std::exchange(needed_, needed);  // freed after the lock is released
   has_request_ = true;
-  is_retry_ = retry() != Attempt::Match::kNone;
   set_idle(false);
   const Reservations::WakingLock lock(*all_);
   has_entered_ = true;
-  shared_.scope = nullptr;
   shared_.requesting = statement_;
   shared_.waits_since = all_->clock_.monotonic();
   all_->table_.request(*this, {std::move(needed), std::move(guessed), {priority, attempt_.age()}, intents_.patience()});
@@ -63,7 +60,7 @@ void Reservation::queue(graph::WriteSet written) {
 
 // The next run may read other data than the last one did.
 bool Reservation::lose(bool may_widen) {
-  was_stale_ = runs_again_ = true;
+  was_stale_ = true;
   const int excess = ++losses_ - (is_costly(needed_) ? 1 : kExactRerunsOfSmallWrite);
   if (needed_ == nullptr || !may_widen) return false;
   if (excess <= 0) return !has_entered_ && !request(needed_);  // the lane releases the reservation of a failed commit
@@ -74,11 +71,6 @@ bool Reservation::lose(bool may_widen) {
   return true;
 }
 
-void Reservation::describe_changes(std::shared_ptr<const graph::ChangeScope> scope) {
-  const MutexLock lock(all_->mutex_);
-  shared_.scope = std::move(scope);
-}
-
 void Reservation::keep() {
   if (!std::exchange(has_request_, false)) return;
   const Data needed = std::exchange(needed_, nullptr);
@@ -87,6 +79,7 @@ void Reservation::keep() {
   if (shared_.first_requests.size() < kBlamedStatements && !is_costly(needed) && !is_costly(last_request().guessed))
     shared_.first_requests.emplace_back(statement_.shape, last_request());
   all_->table_.keep(*this);
+  set_evicted(false);
 }
 
 void Reservation::release() {
@@ -116,18 +109,21 @@ void Reservation::wait(std::function<void(Status)> done) {
 }
 
 void Reservation::set_idle(bool idle) {
-  if (idle) runs_again_ = false;
   const env::Duration since =
       idle_since_.exchange(idle ? all_->clock_.monotonic() : kNotIdle, std::memory_order_relaxed);
-  if (since == kNotIdle) return;
-  const env::Duration pause = all_->clock_.monotonic() - since;
-  ended_pauses_ += pause.count();
-  if (last_eviction_ == ReservationTable::Eviction::kLapse && lapsed_pause_.load() == kNotIdle) lapsed_pause_ = pause;
+  if (since != kNotIdle && last_eviction_ == ReservationTable::Eviction::kLapse && lapsed_pause_.load() == kNotIdle)
+    lapsed_pause_ = all_->clock_.monotonic() - since;
 }
 
 void Reservation::on_eviction(ReservationTable::Eviction cause) {
   lapsed_pause_ = kNotIdle;
   last_eviction_ = cause;
+  if (leadership_->alive) set_evicted(true);  // at the end of a leadership, the data moves to the next leader
+}
+
+void Reservation::set_evicted(bool is_evicted) {
+  if (std::exchange(shared_.is_evicted, is_evicted) != is_evicted && requester_.on_holding_changed != nullptr)
+    requester_.on_holding_changed(is_evicted);
 }
 
 Error Reservation::explain(const Error& conflict) const {
@@ -148,22 +144,6 @@ Error Reservation::explain(const Error& conflict) const {
         std::chrono::ceil<milliseconds>(pause).count(), std::chrono::ceil<milliseconds>(all_->timeout_).count());
   }
   return error;
-}
-
-// A read set does not tell hidden data from other data. So a restricted user's reads may stop a write that cannot
-// change their answers. That user's transaction then runs again at its commit, and finds the same answers.
-bool Reservation::may_pass(const Entry& blocker) const {
-  const auto& holder = static_cast<const Reservation&>(blocker);
-  const auto& access = holder.requester_.access;
-  if (access == nullptr || shared_.scope == nullptr || holder.must_not_be_passed()) return false;
-  const env::Duration waited = shared_.waited + (all_->clock_.monotonic() - shared_.waits_since);
-  return waited + Reservations::kTick >= all_->timeout_ && shared_.scope->is_hidden_from(*access);
-}
-
-// A long write would otherwise be passed in each of its runs, and never commit. A client cannot stretch this protection
-// by taking its time.
-bool Reservation::must_not_be_passed() const {
-  return runs_again_ || (is_retry_ && env::Duration(ended_pauses_.load()) < all_->timeout_);
 }
 
 bool Reservation::has_lapsed() const {

@@ -34,11 +34,6 @@ class Reservation final : public ReservationTable::Entry {
   // Calls `done` once the request is granted, possibly before returning. Passes an error if the wait is aborted or too
   // many writes are waiting. Waiting blocks no thread.
   void wait(std::function<void(Status)> done);
-  // Call when a request has to wait. The request passes the reads of users who cannot see these changes, once the write
-  // has waited for as long as a silent client may block it.
-  void describe_changes(std::shared_ptr<const graph::ChangeScope> scope);
-  // If so, kept data may overlap the reads of a holder, and each later request has to name all writes again.
-  bool has_passed_anybody() const { return has_passed_anybody_; }
   void keep();  // the granted request, until release()
   bool has_request() const { return has_request_; }
   bool take_loss() { return has_lost_.exchange(false); }  // whether kept data was dropped since the last call
@@ -67,9 +62,7 @@ class Reservation final : public ReservationTable::Entry {
   bool has_lapsed() const override;
   void on_loss() override;
   void on_eviction(ReservationTable::Eviction cause) override;
-  bool may_pass(const Entry& blocker) const override;
-  bool must_not_be_passed() const;
-  void on_passing() override { has_passed_anybody_ = true; }
+  void set_evicted(bool is_evicted);
   void on_blocked() override;
   void on_unblocked(Entry& blocker, env::Duration waited) override;
   void on_wait_ended() override ABSL_NO_THREAD_SAFETY_ANALYSIS;  // the table's caller has the lock
@@ -87,18 +80,16 @@ class Reservation final : public ReservationTable::Entry {
   bool has_request_ = false, is_committing_ = false, was_stale_ = false;
 
   std::atomic<env::Duration> idle_since_{kNotIdle}, longest_wait_{env::Duration(0)};
-  std::atomic<bool> has_lost_{false}, was_contended_{false}, has_passed_anybody_{false};
-  std::atomic<bool> runs_again_{false}, is_retry_{false};  // the current statement or commit; the whole transaction
-  std::atomic<env::Duration::rep> ended_pauses_{0};        // their total length
+  std::atomic<bool> has_lost_{false}, was_contended_{false};
   std::atomic<ReservationTable::Eviction> last_eviction_{ReservationTable::Eviction::kNone};
   std::atomic<env::Duration> lapsed_pause_{kNotIdle};  // the length of that lapse's pause; kNotIdle while it lasts
   std::atomic<bool> has_entered_{false};               // false: release() needs no lock
 
-  // The state that the lock of Reservations guards, like the base class. All but `done` and `scope` serves the
+  // The state that the lock of Reservations guards, like the base class. All but `done` and `is_evicted` serves the
   // statistics.
   struct Shared {
     std::function<void(Status)> done;
-    std::shared_ptr<const graph::ChangeScope> scope;  // of the waiting request; null: anybody may see its changes
+    bool is_evicted = false;  // the write has lost its data to a waiter, and has kept none since
     StatementTag requesting;
     std::vector<std::pair<Shape, ReservationTable::Request>> first_requests;
     std::string blocking_user;

@@ -10,29 +10,26 @@ namespace graft::replication {
 
 // ---- conflicts
 
-// A lock is a term that its owner both reads and writes. Passing a holder's reads must not pass its locks.
 ReservationTable::Obstacle ReservationTable::obstacle_between(const Footprint* needed, const Footprint* guessed,
-                                                              const Request& other, bool is_passed) {
-  const auto meet = [is_passed](const Footprint* own, const std::shared_ptr<const Footprint>& requested) {
-    if (own == nullptr || requested == nullptr) return false;
-    if (!is_passed) return own->conflicts_with(*requested);
-    return requested->depends_on(*own) || own->read.terms().meets(requested->read.exclusive_locks());
+                                                              const Request& other) {
+  const auto meet = [](const Footprint* own, const std::shared_ptr<const Footprint>& requested) {
+    return own != nullptr && requested != nullptr && own->conflicts_with(*requested);
   };
   if (meet(needed, other.needed)) return Obstacle::kData;
   const bool by_guess = meet(guessed, other.guessed) || meet(guessed, other.needed) || meet(needed, other.guessed);
   return by_guess ? Obstacle::kGuess : Obstacle::kNone;
 }
 
-ReservationTable::Obstacle ReservationTable::Entry::obstacle_to(const Request& other, bool is_passed) const {
+ReservationTable::Obstacle ReservationTable::Entry::obstacle_to(const Request& other) const {
   Obstacle worst = Obstacle::kNone;
   const auto is_data = [&](const Footprint* needed, const Footprint* guessed) {
-    worst = std::max(worst, obstacle_between(needed, guessed, other, is_passed));
+    worst = std::max(worst, obstacle_between(needed, guessed, other));
     return worst == Obstacle::kData;
   };
   if (state_ == State::kGranted && is_data(request_.needed.get(), request_.guessed.get())) return worst;
   if (kept_needed_.any_part([&](const Footprint& part) { return is_data(&part, nullptr); })) return worst;
   const auto is_in_the_way = [&](const Footprint& part) {
-    return obstacle_between(nullptr, &part, other, is_passed) != Obstacle::kNone;
+    return obstacle_between(nullptr, &part, other) != Obstacle::kNone;
   };
   return worst == Obstacle::kNone && kept_guessed_.any_part(is_in_the_way) ? Obstacle::kGuess : worst;
 }
@@ -43,7 +40,7 @@ ReservationTable::Blocker ReservationTable::find_blocker(const Entry& entry, con
   const auto try_holder = [&](uint64_t id) -> Blocker {
     Entry& other = *entries_.at(id);
     if (&other == &entry || other.database_ != entry.database_) return {};
-    const Obstacle obstacle = other.obstacle_to(request, entry.has_passed(other));
+    const Obstacle obstacle = other.obstacle_to(request);
     return obstacle <= entry.wait_.ignores || remove_if_lapsed(other) ? Blocker() : Blocker(&other, obstacle);
   };
   if (likely != nullptr && likely->state_ == State::kGranted)
@@ -57,7 +54,7 @@ ReservationTable::Blocker ReservationTable::find_blocker(const Entry& entry, con
   for (const auto& [number, other] : barriers_) {
     if (number >= entry.wait_.number || entry.wait_.ignores >= Obstacle::kBarrier) break;
     // A barrier does not stop the writes that its waiter has to wait for anyway.
-    if (other->database_ == entry.database_ && !entry.has_passed(*other) &&
+    if (other->database_ == entry.database_ &&
         obstacle_between(request.needed.get(), request.guessed.get(), other->request_) != Obstacle::kNone &&
         entry.obstacle_to(other->request_) == Obstacle::kNone)
       return {other, Obstacle::kBarrier};
@@ -72,7 +69,7 @@ bool ReservationTable::is_reserved(graph::DatabaseNo database, const graph::Writ
   const auto is_changed = [&](const Footprint& part) { return part.is_changed_by(written); };
   const bool found = std::ranges::any_of(holders, [&](uint64_t id) {
     Entry& other = *entries_.at(id);
-    if (&other == own || other.database_ != database || (own != nullptr && own->has_passed(other))) return false;
+    if (&other == own || other.database_ != database) return false;
     const auto is_granted = [&](const std::shared_ptr<const Footprint>& part) {
       return other.state_ == State::kGranted && part != nullptr && is_changed(*part);
     };
@@ -91,7 +88,6 @@ bool ReservationTable::is_reserved(graph::DatabaseNo database, const graph::Writ
 void ReservationTable::request(Entry& entry, Request request) {
   GRAFT_CHECK(entry.state_ != State::kWaiting);
   if (entry.state_ == State::kAbsent) entries_.emplace(entry.id_ = ++last_number_, &entry);
-  entry.passed_.clear();
   const Blocker blocker = find_blocker(entry, request);
   entry.request_ = std::move(request);
   if (entry.state_ == State::kGranted) unsettle_behind(entry);
@@ -236,12 +232,6 @@ void ReservationTable::tick() {
   const env::Duration now = clock_.monotonic();
   for (const auto& [number, waiter] : absl::btree_map<uint64_t, Entry*>(waiters_)) {
     if (waiter->blocker_ == nullptr || remove_if_lapsed(*waiter->blocker_)) continue;
-    if (!waiter->has_passed(*waiter->blocker_) && waiter->may_pass(*waiter->blocker_)) {
-      waiter->passed_.push_back(waiter->blocker_->id_);
-      waiter->on_passing();
-      unsettle(*waiter);
-      continue;
-    }
     Entry::Wait& wait = waiter->wait_;
     if (now >= wait.barrier_until && barriers_.erase(number) != 0) {
       trace_rule(ContentionRule::kBarrierLifted);

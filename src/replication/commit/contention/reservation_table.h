@@ -11,8 +11,7 @@
 // A new request replaces the last one, whereas kept data stays until leave().
 //
 // Invariants, which hold between calls:
-//  1. A request is granted only if its needed data conflicts with no needed data that is granted or kept. The
-//     exception is the reads of a holder that the request has passed: see Entry::may_pass.
+//  1. A request is granted only if its needed data conflicts with no needed data that is granted or kept.
 //  2. Each waiter has one blocker, which is in the table and in the same database.
 //  3. The waits form no cycle.
 //
@@ -20,7 +19,6 @@
 // its way, the waiter raises a barrier against further conflicting requests. A barrier that is not enough is lifted,
 // and the next one stands twice as long. So no waiter starves, and no long transaction stops others through a waiter.
 
-#include <algorithm>
 #include <cstdint>
 #include <memory>
 #include <optional>
@@ -68,9 +66,6 @@ class ReservationTable {
     virtual bool has_lapsed() const = 0;             // if so, the entry is removed as soon as it is in somebody's way
     virtual void on_loss() = 0;                      // the table has dropped the kept data
     virtual void on_eviction(Eviction /*cause*/) {}  // precedes a loss that the write has not asked for
-    // Whether this waiter may from now on change the data that its blocker has only read.
-    virtual bool may_pass(const Entry& /*blocker*/) const { return false; }
-    virtual void on_passing() {}
     virtual void on_blocked() {}
     virtual void on_unblocked(Entry& /*blocker*/, env::Duration /*waited*/) {}
     virtual void on_wait_ended() {}  // the state is kGranted or kAbsent
@@ -84,8 +79,7 @@ class ReservationTable {
       Obstacle obstacle = Obstacle::kNone, ignores = Obstacle::kNone;
     };
     auto order() const { return std::tie(request_.rank, id_); }
-    Obstacle obstacle_to(const Request& other, bool is_passed = false) const;  // by the granted and kept data
-    bool has_passed(const Entry& holder) const { return std::ranges::count(passed_, holder.id_) != 0; }
+    Obstacle obstacle_to(const Request& other) const;  // by the granted and kept data
 
     const graph::DatabaseNo database_;
     State state_ = State::kAbsent;
@@ -95,7 +89,6 @@ class ReservationTable {
     Wait wait_;
     Entry* blocker_ = nullptr;
     std::vector<Entry*> blocked_;
-    std::vector<uint64_t> passed_;  // by the last request: the ids of the holders
   };
 
   explicit ReservationTable(const env::Clock& clock) : clock_(clock) {}
@@ -112,8 +105,7 @@ class ReservationTable {
   const absl::btree_map<uint64_t, Entry*>& waiters() const { return waiters_; }
   bool is_consistent() const;  // checks the invariants 2 and 3
 
-  static Obstacle obstacle_between(const Footprint* needed, const Footprint* guessed, const Request& other,
-                                   bool is_passed = false);
+  static Obstacle obstacle_between(const Footprint* needed, const Footprint* guessed, const Request& other);
 
  private:
   using Blocker = std::pair<Entry*, Obstacle>;

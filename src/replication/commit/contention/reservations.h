@@ -39,6 +39,7 @@ class Reservations : public std::enable_shared_from_this<Reservations> {
   // validates its reads after they were granted misses no write.
   bool admit(Leadership& leadership, graph::DatabaseNo database, const Reservation* own, graph::WriteSet* written);
   std::vector<WriteWait> waits() const;
+  env::Duration timeout() const { return timeout_; }
   WritePredictor& predictor() { return predictor_; }
   void fail_waiters(const Error& error);
   void forget_waiters();  // drops the callbacks without calling them, for shutdown
