@@ -371,7 +371,8 @@ class Engine final : public QueryEngine, public NestedStatements {
       return verdict;
     }
     verdict = {.corrected = true};
-    if (may_start_over && running.is_pure_read())
+    // The client gets the notifications of the first plan, so a page must not lose its order in this run.
+    if (may_start_over && running.is_pure_read() && better->notifications().size() <= running.notifications().size())
       verdict.start_over = {better, static_cast<const Prepared&>(*better).plan_for(context.view())};
     return verdict;
   }

@@ -1,5 +1,5 @@
-// The law of paging: a loop that takes pages without ORDER BY, and continues after the greatest unique indexed key of
-// each, sees each row once. Where no order can be promised, the statement gets a notification instead.
+// The law of paging: a loop that takes pages without ORDER BY, and continues at the last indexed key of each, sees
+// every row, whatever its operator. Where no order can be promised, the statement gets a notification instead.
 //
 // GRAFT_PAGING_SEED and GRAFT_PAGING_ROUNDS choose the first round and the number of rounds.
 
@@ -8,6 +8,7 @@
 
 #include <algorithm>
 #include <random>
+#include <set>
 #include <string>
 #include <utility>
 #include <vector>
@@ -23,6 +24,9 @@ std::vector<std::string> graph_for_pages() {
   return {"CREATE INDEX FOR (n:Note) ON (n.seq)",
           "CREATE INDEX FOR ()-[w:WROTE]-() ON (w.seq)",
           "CREATE INDEX FOR (n:Note) ON (n.state)",
+          "CREATE INDEX FOR (n:Note) ON (n.pair)",
+          "CREATE INDEX FOR (n:Note) ON (n.dozen)",
+          "CREATE INDEX FOR (n:Note) ON (n.crowd)",
           "CREATE INDEX FOR (n:Note) ON (n.day, n.serial)",
           "CREATE CONSTRAINT FOR (n:Member) REQUIRE n.id IS UNIQUE",
           "CREATE INDEX FOR (n:Member) ON (n.age)",
@@ -31,18 +35,21 @@ std::vector<std::string> graph_for_pages() {
           ("UNWIND range(0, 3) AS t CREATE (town:Town {id: t}) WITH * UNWIND range(t, 599, 4) AS i "
            "CREATE (town)<-[:IN]-(u:Member {id: i, name: 'n' + i, age: i % 59, town: t, at: 0}) "
            "FOREACH (j IN [2 * i, 2 * i + 1] | CREATE (u)-[:WROTE {seq: j * 7 % 1200}]->(:Note {seq: j * 7919 % 1200, "
+           "pair: j * 13 % 1200 * 5 / 6, dozen: j * 13 % 1200 / 12, crowd: j * 13 % 1200 / 100, "
            "by: u.name, state: j % 3, day: j * 11 % 1200 / 100, serial: j * 11 % 100, late: j * 7919 % 1200 > 1000}))"),
           "MATCH (a:Member) UNWIND [1, 17] AS d MATCH (b:Member {id: (a.id + d) % 600}) CREATE (a)-[:KNOWS]->(b)",
           "MATCH (u:Member) WHERE u.age % 7 = 0 SET u:Admin",
           "CALL db.awaitIndexes()"};
 }
 
-// A statement that is complete with a LIMIT. Its first column is a number that tells its rows apart, and for which the
-// next call passes `$last`.
+// A statement that is complete with a LIMIT. Its first column is the key, of which the next call passes the last
+// value as `$last`. The second column tells the rows apart.
 struct PagingLoop {
   std::string text;
   bool may_notify = false;  // the statement has a feature for which the manual promises no order
   bool starts_with_null = false;
+  bool includes_last = false;  // each page begins with the ties of the last one, which the client drops
+  bool descends = false;
 };
 
 class RandomPages {
@@ -51,7 +58,8 @@ class RandomPages {
 
   PagingLoop next() {
     PagingLoop loop;
-    const std::string key = pick({"p.seq", "p.seq", "p.seq", "w.seq", "w.seq", "id(p)", "100 * p.day + p.serial"});
+    const std::string key = pick({"p.seq", "p.seq", "p.seq", "w.seq", "w.seq", "id(p)", "100 * p.day + p.serial",
+                                  "p.pair", "p.pair", "p.dozen", "p.crowd"});
     const auto [head, last] = incoming_rows(&loop);
     std::vector<std::string> parts = {pick({"(p:Note)<-[w:WROTE]-(u)", "(u:Member)-[w:WROTE]->(p:Note)"})};
     for (const std::string& part :
@@ -81,19 +89,23 @@ class RandomPages {
               parts[i];
       if (i != bounded) continue;
       if (key == "p.seq" && parts.size() == 1 && one_in(3)) text += hint(&loop);
-      text += " WHERE " + lower_bound(key, last, &loop);
+      text += " WHERE " + bound_of(key, last, &loop);
     }
-    text += later_pattern(head, &loop);
+    text += later_pattern(head);
+    loop.may_notify |= absl::StrContains(text, "$one");  // the loop might be about that other key
     if (one_in(4)) text = "CALL () { " + text + " RETURN p, w, u }";
+    const std::string identity = (has_ties(key) ? "id(p)" : key) + " AS row";
     loop.text = text +
                 pick({"", "", " WITH p, w, u", " OPTIONAL MATCH (u)-[:IN]->(home)", " UNWIND [1] AS one",
                       " MATCH (author:Member) WHERE author.name = p.by"}) +
-                pick({" RETURN ", " RETURN DISTINCT "}) + key + " AS seq" + pick({"", ", u.name", ", count(*)"});
-    if (absl::StrContains(loop.text, "KNOWS*")) loop.text = text + " RETURN DISTINCT " + key + " AS seq";
+                pick({" RETURN ", " RETURN DISTINCT "}) + key + " AS seq, " + identity +
+                pick({"", ", u.name", ", count(*)"});
+    if (absl::StrContains(loop.text, "KNOWS*")) loop.text = text + " RETURN DISTINCT " + key + " AS seq, " + identity;
     return loop;
   }
 
  private:
+  static bool has_ties(const std::string& key) { return key == "p.pair" || key == "p.dozen" || key == "p.crowd"; }
   bool one_in(uint32_t n) { return random_() % n == 0; }
   std::string pick(std::initializer_list<std::string> texts) { return texts.begin()[random_() % texts.size()]; }
 
@@ -128,7 +140,7 @@ class RandomPages {
     return pick({" USING SCAN p:Note", " USING INDEX p:Note(seq)"});
   }
 
-  std::string lower_bound(const std::string& key, const std::string& last, PagingLoop* loop) {
+  std::string bound_of(const std::string& key, const std::string& last, PagingLoop* loop) {
     loop->starts_with_null = last == "$last" && one_in(8);
     if (absl::StrContains(key, "serial")) {
       const std::string day = "(" + last + " + 100) / 100 - 1", serial = "(" + last + " + 100) % 100";
@@ -136,17 +148,22 @@ class RandomPages {
       if (loop->starts_with_null) return "($last IS NULL OR " + cursor + ")";
       return pick({"(" + cursor + ")", "[p.day, p.serial] > [" + day + ", " + serial + "]"});
     }
-    if (loop->starts_with_null) return "($last IS NULL OR " + key + " > $last)";
+    loop->descends = one_in(12);
+    loop->includes_last = has_ties(key) ? !one_in(5) : one_in(8);
+    loop->may_notify |= loop->descends || key == "p.crowd" || (has_ties(key) && !loop->includes_last);
+    const std::string beyond = std::string(loop->descends ? " <" : " >") + (loop->includes_last ? "= " : " ");
+    if (loop->starts_with_null) return "($last IS NULL OR " + key + beyond + "$last)";
+    if (loop->descends || loop->includes_last || has_ties(key)) return key + beyond + last;
     return pick({key + " > " + last, last + " < " + key, key + " >= " + last + " + 1",
                  key + " >= 0 AND " + key + " > " + last, "NOT " + key + " <= " + last,
                  "NOT " + last + " + 1 > " + key}) +
            pick({"", "", " AND " + key + " < 1000"});
   }
 
-  std::string later_pattern(const std::string& head, PagingLoop* loop) {
+  std::string later_pattern(const std::string& head) {
     if (absl::StrContains(head, " AS c")) return " MATCH (u:Member) WHERE u.town = c.town";
     switch (random_() % 10) {
-      case 0: loop->may_notify = true; return " MATCH (u:Member) WHERE u.id > $one";
+      case 0: return " MATCH (u:Member) WHERE u.id > $one";
       case 1: return " MATCH (u)-[:KNOWS*1..3]->(:Member {age: 7})";
       case 2: return " MATCH (u)-[:KNOWS*]->(:Member {id: 7})";
       default: return "";
@@ -162,14 +179,27 @@ class RandomPaging : public testing::Test {
     for (const std::string& text : graph_for_pages()) ASSERT_TRUE(database_.run(text).ok()) << text;
   }
 
-  // Sorted.
-  std::vector<int64_t> keys_after(const std::string& text, const graph::Value& last) {
+  using Rows = std::set<std::pair<int64_t, int64_t>>;
+
+  Rows rows_after(const std::string& text, const graph::Value& last) {
     const Result<QueryAnswer> answer = database_.run(text, {{"last", last}, {"one", graph::Value::integer(1)}});
     EXPECT_TRUE(answer.ok()) << answer.error().message;
-    std::vector<int64_t> keys;
-    for (size_t i = 0; answer.ok() && i < answer->rows.size(); ++i) keys.push_back(answer->rows[i][0].as_integer());
-    std::ranges::sort(keys);
-    return keys;
+    Rows rows;
+    for (size_t i = 0; answer.ok() && i < answer->rows.size(); ++i)
+      EXPECT_TRUE(rows.emplace(answer->rows[i][0].as_integer(), answer->rows[i][1].as_integer()).second);
+    return rows;
+  }
+
+  // Ends at a page that brings no new row.
+  Rows rows_of_loop(const PagingLoop& loop, const std::string& paged, graph::Value last) {
+    for (Rows seen;;) {
+      const Rows page = rows_after(paged, last);
+      const size_t before = seen.size();
+      seen.insert(page.begin(), page.end());
+      EXPECT_TRUE(loop.includes_last || seen.size() == before + page.size()) << "A row came twice.";
+      if (seen.size() == before) return seen;
+      last = graph::Value::integer(loop.descends ? page.begin()->first : page.rbegin()->first);
+    }
   }
 
   bool advises_order(const std::string& text) {
@@ -184,16 +214,18 @@ class RandomPaging : public testing::Test {
 
 TEST_F(RandomPaging, SeesEachRowOnce) {
   constexpr uint32_t kLoopsOfRound = 50;
-  const uint32_t first = test_setting("GRAFT_PAGING_SEED", 0U), rounds = test_setting("GRAFT_PAGING_ROUNDS", 8U);
+  const uint32_t first = test_setting("GRAFT_PAGING_SEED", 0U), rounds = test_setting("GRAFT_PAGING_ROUNDS", 12U);
   uint32_t with_rows = 0, notified = 0;
   for (uint32_t i = 0; i < rounds * kLoopsOfRound; ++i) {
     const uint32_t round = first + i / kLoopsOfRound, seed = round * kLoopsOfRound + i % kLoopsOfRound;
     const PagingLoop loop = RandomPages(seed).next();
     SCOPED_TRACE("round " + std::to_string(round) + ": " + loop.text);
-    const graph::Value start = loop.starts_with_null ? graph::Value() : graph::Value::integer(-1);
+    const graph::Value start =
+        loop.starts_with_null ? graph::Value() : graph::Value::integer(loop.descends ? INT32_MAX : -1);
     database_.set_planner({});
-    const std::vector<int64_t> all = keys_after(loop.text, start);
-    const std::string paged = loop.text + " LIMIT " + std::to_string(all.size() / 5 + 1);
+    const Rows all = rows_after(loop.text, start);
+    const std::string paged =
+        loop.text + " LIMIT " + std::to_string(all.size() / 5 + (loop.includes_last ? 101 : 1));  // beyond any ties
     // Random costs lead to the other plans, and to early fallbacks. They might also list all of countless paths.
     const bool shakes = seed % 3 == 0 && !absl::StrContains(loop.text, "KNOWS*");
     if (shakes) database_.set_planner({.shake = seed + 1});
@@ -203,10 +235,7 @@ TEST_F(RandomPaging, SeesEachRowOnce) {
       continue;
     }
     with_rows += all.empty() ? 0 : 1;
-    std::vector<int64_t> seen;
-    for (std::vector<int64_t> page = keys_after(paged, start); !page.empty() && seen.size() <= all.size();
-         page = keys_after(paged, graph::Value::integer(seen.back())))
-      seen.insert(seen.end(), page.begin(), page.end());
+    const Rows seen = rows_of_loop(loop, paged, start);
     EXPECT_TRUE(seen == all) << "The loop saw " << seen.size() << " of " << all.size() << " rows.";
   }
   EXPECT_GT(with_rows, rounds * kLoopsOfRound / 2);

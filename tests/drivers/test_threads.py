@@ -17,9 +17,7 @@ QUERIES = [
     "MATCH (p:P) RETURN p.i ORDER BY p.s DESC SKIP 1000 LIMIT 70000",
 ]
 # Helpers join between two morsels, and only once a statement has worked for a while. So the first morsels need work too.
-ENDLESS = (
-    "MATCH (p:P) UNWIND range(1, CASE WHEN p.i > 40000 THEN 1000000000000 ELSE 100 END) AS x RETURN sum(x % 2)"
-)
+ENDLESS = "MATCH (p:P) UNWIND range(1, CASE WHEN p.i > 40000 THEN 1000000000000 ELSE 100 END) AS x RETURN sum(x % 2)"
 
 
 def helpers_time(server):

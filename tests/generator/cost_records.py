@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Measures the database hits of stored statements over Bolt, and keeps their records. README.md describes the law of cost."""
+"""Measures the cost of stored statements over Bolt, and keeps their records. README.md describes the law of cost."""
 
 import argparse
 import contextlib
@@ -10,7 +10,7 @@ import sys
 import tempfile
 from collections.abc import Iterator
 from dataclasses import dataclass, field
-from typing import Any
+from typing import Any, NamedTuple
 
 TESTS = pathlib.Path(__file__).resolve().parents[1]
 sys.path[:0] = [str(TESTS / "cluster"), str(TESTS / "drivers")]
@@ -21,20 +21,36 @@ from harness import AUTH, PROGRAM, Server
 
 RECORDS = TESTS / "generator" / "cost_records.txt"
 SETS = ("selective", "unselective")
-UNFINISHED = 10**12  # the hits of a run that has reached its time limit
+UNFINISHED = 10**12  # each measure of a run that has reached its time limit
 MOST_HITS = 150_000  # a dearer statement is not stored, so that the law stays cheap
 WRITES = re.compile(r"\b(SET|CREATE|MERGE|DELETE)\b")
+# A transaction that writes holds all that such an operator has read, so insertions anywhere in that range wait.
+SCANS = re.compile(r"Scan|SeekByRange")
 
 
-def limit_of(record: int) -> int:
-    return 2 * record + 500
+class Cost(NamedTuple):
+    hits: int
+    rows: int  # of all operators, since joins and sorts have no hits
+    scans: int  # of labels, types and ranges of an index
+
+    def __str__(self) -> str:
+        return ",".join(map(str, self))
+
+    def lowest(self, other: "Cost") -> "Cost":
+        return Cost(*map(min, self, other))
+
+    def is_within(self, record: "Cost") -> bool:
+        return self.hits <= 2 * record.hits + 500 and self.rows <= 2 * record.rows + 2000 and self.scans <= record.scans
+
+
+NO_END = Cost(UNFINISHED, UNFINISHED, UNFINISHED)
 
 
 @dataclass
 class Statement:
     kind: str
     text: str
-    records: list[int]  # for each of SETS
+    records: list[Cost]  # for each of SETS
     comments: list[str] = field(default_factory=list)
 
 
@@ -62,7 +78,8 @@ class Records:
                 records.parameters[name] = values
             else:
                 *counts, text = line.split(maxsplit=len(SETS))
-                records.statements.append(Statement(section, text, list(map(int, counts)), comments))
+                costs = [Cost(*map(int, count.split(","))) for count in counts]
+                records.statements.append(Statement(section, text, costs, comments))
                 comments = []
         return records
 
@@ -78,9 +95,11 @@ class Records:
         path.write_text("\n".join(lines) + "\n")
 
 
-def hits_in(plan: dict[str, Any]) -> int:
-    own: int = plan["args"].get("DbHits", 0) + plan["args"].get("AbandonedDbHits", 0)
-    return own + sum(map(hits_in, plan.get("children", [])))
+def cost_of(plan: dict[str, Any]) -> Cost:
+    hits, rows = plan["args"].get("DbHits", 0), plan["args"].get("Rows", 0)
+    has_scanned = hits + rows > 0 and SCANS.search(plan["operatorType"]) is not None
+    own = Cost(hits + plan["args"].get("AbandonedDbHits", 0), rows, int(has_scanned))
+    return Cost(*map(sum, zip(own, *map(cost_of, plan.get("children", [])), strict=True)))
 
 
 class Meter:
@@ -113,8 +132,8 @@ class Meter:
     def parameters_of(self, text: str, which: int) -> dict[str, Any]:
         return {name: self.values[name][which] for name in re.findall(r"\$(\w+)", text)}
 
-    def hits(self, text: str, which: int) -> int:
-        """The hits of the second run with one of SETS."""
+    def cost(self, text: str, which: int) -> Cost:
+        """The cost of the second run with one of SETS."""
         # Each measurement gets a plan of its own. A plan that has been fast before would run on an I/O thread, where
         # the clock decides whether the plan is corrected.
         self.measurements += 1
@@ -122,10 +141,10 @@ class Meter:
         parameters = self.parameters_of(text, which)
         try:
             self.profile(text, parameters)
-            return hits_in(self.profile(text, parameters))
+            return cost_of(self.profile(text, parameters))
         except bolt.Failure as failure:
             if re.search("TimedOut|Memory", str(failure)):
-                return UNFINISHED
+                return NO_END
             raise AssertionError(f"{text}: {failure.metadata['message']}") from failure
 
     def excesses(self, statement: Statement) -> list[str]:
@@ -133,10 +152,10 @@ class Meter:
         found = []
         for which, record in enumerate(statement.records):
             # The planner drops a sample that takes 50 ms, which a pause of the machine can bring about.
-            if self.hits(statement.text, which) <= limit_of(record):
+            if self.cost(statement.text, which).is_within(record):
                 continue
-            if (hits := self.hits(statement.text, which)) > limit_of(record):
-                took = "no end" if hits == UNFINISHED else f"{hits} hits"
+            if not (cost := self.cost(statement.text, which)).is_within(record):
+                took = "no end" if cost == NO_END else f"{cost} (hits, rows, scans)"
                 found.append(f"{statement.kind}, {SETS[which]}: {took} instead of {record}: {statement.text}")
         return found
 
@@ -157,14 +176,14 @@ def draw(seed: int, count: int) -> Records:
     rng = random.Random(seed)
     shape = cost_workload.Shape.drawn(rng)
     drawn = cost_workload.statements(rng, count)
-    statements = [Statement(kind, text, [UNFINISHED] * len(SETS)) for kind, texts in drawn.items() for text in texts]
+    statements = [Statement(kind, text, [NO_END] * len(SETS)) for kind, texts in drawn.items() for text in texts]
     return Records(cost_workload.graph(shape), cost_workload.parameters(shape), statements)
 
 
 def lower(records: Records, program: pathlib.Path, timeout_ms: int) -> None:
     with meter(records, program, timeout_ms) as m:
         for statement in records.statements:
-            statement.records = [min(record, m.hits(statement.text, i)) for i, record in enumerate(statement.records)]
+            statement.records = [record.lowest(m.cost(statement.text, i)) for i, record in enumerate(statement.records)]
 
 
 def check(records: Records, program: pathlib.Path, timeout_ms: int) -> bool:
@@ -191,7 +210,7 @@ def main() -> int:
     for program in options.programs:
         lower(records, program.resolve(), options.timeout_ms)
     if options.command == "draw":
-        records.statements = [statement for statement in records.statements if max(statement.records) <= MOST_HITS]
+        records.statements = [each for each in records.statements if max(each.records).hits <= MOST_HITS]
     records.write(options.file)
     return 0
 

@@ -65,6 +65,7 @@ SORT_KEYS = {
     "Post": ["id", "at", "likes"],
     "Town": ["id", "name"],
 }
+RECENT = {"Order": ["x.ref >= $ref", "x.day >= $day"], "Post": ["x.at >= $since"], "Buyer": ["x.id > $last"]}
 GROUP_KEYS = {
     "Buyer": ["age", "tier", "id"],
     "Order": ["state", "day", "region"],
@@ -366,6 +367,35 @@ def unsorted_page(rng: random.Random) -> str:
     return f"{head}{pattern.with_filters(0, 2).text()} WITH {key} AS k LIMIT $size RETURN max(k)"
 
 
+def recent_rows(rng: random.Random) -> str:
+    """A filter on a returned key before a LIMIT looks like a page, although no loop follows."""
+    outer = Pattern(rng, rng.randint(0, 2)).with_key()
+    v, label, steps = outer.nodes[-1].variable, outer.nodes[-1].label, ""
+    while not steps or label not in RECENT:
+        arrow, label = step_from(rng, label)
+        steps += f"{arrow}(:{label})"
+        if steps.count("(") > 2:
+            label, steps = outer.nodes[-1].label, ""
+    inner = f"({v}){steps.removesuffix(f'(:{label})')}(x:{label}) WHERE {rng.choice(RECENT[label])}"
+    return f"{outer.text()} WITH {rng.choice(['DISTINCT ', ''])}{v} MATCH {inner} RETURN x LIMIT 10"
+
+
+def best_below_key(rng: random.Random) -> str:
+    """The greatest value among the entities that belong to one key. Others write below other keys meanwhile."""
+    pattern, values = rng.choice(
+        [
+            ("(:Shop {id: $shop})<-[:AT]-(x:Order)", ["x.ref", "x.day", "x.id"]),
+            ("(:Town {id: $town})<-[:IN]-(x:Buyer)", ["x.age", "x.id"]),
+            ("(x:Order {region: $region})", ["x.day", "x.id"]),
+            ("(:Post {id: $post})<-[:REPLY_TO*]-(x:Post)", ["x.likes", "x.at"]),
+            ("(:Buyer {id: $buyer})-[:KNOWS*1..4]->(x:Buyer)", ["x.age", "x.name"]),
+        ]
+    )
+    value = rng.choice(values)
+    ends = [f"RETURN max({value})", f"WITH max({value}) AS last CREATE (:Note {{n: last}})"]
+    return f"MATCH {pattern} {rng.choice([*ends, f'WITH x ORDER BY {value} DESC LIMIT 1 SET x.best = true'])}"
+
+
 def queue(rng: random.Random) -> str:
     pattern = Pattern(rng, rng.choice([0, 0, 1, 1, 2]), "Order")
     pattern.nodes[0].key = rng.choice(["state: 'open'", "state: 'open'", "state: $state"])
@@ -460,10 +490,12 @@ def subquery(rng: random.Random) -> str:
 
 # Each kind of statement, with its share in percent.
 KINDS: dict[str, tuple[Callable[[random.Random], str], int]] = {
-    "lookups": (lookup, 14),
-    "first rows": (first_rows, 14),
+    "lookups": (lookup, 11),
+    "first rows": (first_rows, 11),
     "sorted pages": (sorted_page, 13),
     "unsorted pages": (unsorted_page, 8),
+    "recent rows": (recent_rows, 4),
+    "best below a key": (best_below_key, 2),
     "queues": (queue, 7),
     "batches": (batch, 12),
     "paths": (paths, 10),

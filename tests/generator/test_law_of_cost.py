@@ -1,4 +1,4 @@
-"""The law of cost: no stored statement has many more database hits than its record. README.md says how to change one."""
+"""The law of cost: no stored statement has many more hits or rows than its record, or more scans. See README.md."""
 
 import cost_records
 import pytest

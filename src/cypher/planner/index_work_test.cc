@@ -271,12 +271,23 @@ TEST_F(IndexWork, AnOrderedStartNeedNotBeReached) {
 
 TEST_F(IndexWork, AnExtremeStartsFromTheIndexOfItsValue) {
   add_messages("INDEX FOR (m:Msg) ON (m.at)");
-  run("CREATE INDEX FOR (m:Msg) ON (m.room)");
   const std::string match = "MATCH (u:User)-[:WROTE]->(m:Msg {room: 1}) WHERE u.id % 2 = 0 ";
   expect(match + "RETURN max(m.at)", "[3979]", 300);
   expect("WITH 1 AS one " + match + "RETURN min(m.at)", "[1]", 300);
   // The matches lie at the far end of the index, so that the seek gives up.
   expect("MATCH (u:User)-[:WROTE]->(m:Msg) WHERE u.id < 50 RETURN max(m.at)", "[999]", 4000);
+}
+
+TEST_F(IndexWork, AnExtremeKeepsItsStartAtAKey) {
+  add_messages("INDEX FOR (m:Msg) ON (m.at)");
+  run("MATCH (m:Msg) MERGE (r:Room {id: m.room}) CREATE (r)<-[:IN]-(m)");
+  run("CREATE INDEX FOR (m:Msg) ON (m.room)");
+  for (const std::string match : {"MATCH (:Room {id: 1})<-[:IN]-(m:Msg)", "MATCH (m:Msg {room: 1})"}) {
+    const QueryAnswer answer = run("PROFILE " + match + " RETURN max(m.at)");
+    std::string operators;
+    hits_of(answer.profile.value_or(PlanDescription()), &operators);
+    EXPECT_EQ(operators.find("IndexScan"), std::string::npos) << operators;
+  }
 }
 
 }  // namespace

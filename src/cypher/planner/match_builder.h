@@ -41,8 +41,9 @@ class MatchBuilder {
   void match_clause(const MatchClause& c, QueryGraph* graph, PlanStream* s);
   void match_graph(QueryGraph* graph, const std::vector<Hint>* hints, PlanStream* s, const WantedOrder& wanted = {});
   MatchState state_of(const PlanStream& s) const;
-  // Chooses and emits the steps for the nodes and edges that are not done yet.
-  void match_steps(QueryGraph* g, const std::vector<Hint>* hints, const WantedOrder& wanted, MatchDone* done,
+  // Chooses and emits the steps for the nodes and edges that are not done yet. Returns false, and emits nothing,
+  // only if the order of a page would cost too much.
+  bool match_steps(QueryGraph* g, const std::vector<Hint>* hints, const WantedOrder& wanted, MatchDone* done,
                    PlanStream* s);
   double cost_at_stake(const QueryGraph& g, const MatchState& chosen, bool sorts) const;
   void apply(const PlanStream& inner, const SlotSet& introduced, PlanStream* s);
@@ -57,10 +58,12 @@ class MatchBuilder {
   void differ(int edge, const std::vector<Slot>& others, const QueryGraph& g, PlanStream* s);
 
   // ---- Pages without ORDER BY (plan_page.cc)
-  void match_page(QueryGraph* g, const std::vector<Hint>* hints, const std::vector<PageKey>& keys, MatchDone* done,
-                  PlanStream* s);
+  // Returns false if the page gets no order. The caller then has to match the rest of the pattern.
+  bool try_match_page(QueryGraph* g, const std::vector<Hint>* hints, const std::vector<PageKey>& keys, MatchDone* done,
+                      PlanStream* s);
   void put_in_order(const std::vector<OrderKey>& keys, PlanStream* s);
   void advise_order(const PageKey& key, const std::string& reason);
+  void warn_of_ties(const PageKey& key);
 
   // ---- Decorrelation (subquery_join.cc)
   struct SubqueryJoin {

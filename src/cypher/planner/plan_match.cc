@@ -75,6 +75,13 @@ QueryGraph without_early_predicates(const QueryGraph& g, const LeafChoice& leaf,
   return wider;
 }
 
+// An order that nobody has asked for may cost a multiple of the unordered page, plus a millisecond or two.
+bool is_worth_ordering(const MatchState& unordered, double ordered_cost, double page_rows) {
+  constexpr double kMostFactor = 16, kFreeCost = 100'000;
+  const double unordered_cost = unordered.cost * std::min(1.0, page_rows / std::max(1.0, unordered.rows));
+  return ordered_cost <= kMostFactor * unordered_cost + kFreeCost;
+}
+
 }  // namespace
 
 std::vector<Slot> unique_with(const QueryGraph& g, int edge, const std::vector<bool>& done) {
@@ -183,11 +190,9 @@ void MatchBuilder::match_graph(QueryGraph* graph, const std::vector<Hint>* hints
   std::vector<PageKey> page_keys;
   // Only a MATCH clause whose joins are ordered has a list of hints. The pattern of an EXISTS within it takes no page.
   if (hints != nullptr && builder_.page_rows() > 0 && !planned_as_written(*graph))
-    page_keys = page_keys_of(*graph, s->bound, builder_.following_clauses(), estimates_, &draft_);
-  const bool has_ties = !page_keys.empty() && page_keys[0].has_ties;
-  if (has_ties) advise_order(page_keys[0], "Many entities share each value of the key");
-  if (page_keys.empty() || has_ties) match_steps(graph, hints, wanted, &done, s);
-  else match_page(graph, hints, page_keys, &done, s);
+    page_keys = page_keys_of(*graph, s->bound, builder_.following_clauses(), builder_.page_rows(), estimates_, &draft_);
+  if (page_keys.empty() || !try_match_page(graph, hints, page_keys, &done, s))
+    match_steps(graph, hints, wanted, &done, s);
   emit_paths(*graph, s);
   for (const GraphEdge& edge : graph->last_edges) {
     filters(graph, &done.predicates, s, false);
@@ -207,7 +212,7 @@ MatchState MatchBuilder::state_of(const PlanStream& s) const {
   return state;
 }
 
-void MatchBuilder::match_steps(QueryGraph* g, const std::vector<Hint>* hints, const WantedOrder& wanted,
+bool MatchBuilder::match_steps(QueryGraph* g, const std::vector<Hint>* hints, const WantedOrder& wanted,
                                MatchDone* done, PlanStream* s) {
   MatchState start = state_of(*s);
   start.edge_done = done->edges;
@@ -224,18 +229,26 @@ void MatchBuilder::match_steps(QueryGraph* g, const std::vector<Hint>* hints, co
   const bool sorts = !wanted.keys.empty() && !ordered && !chosen.steps.empty() &&
                      order.share_read(*g, chosen.steps[0].leaf, wanted, chosen.rows) <= 0;
   estimates_.add_cost_at_stake(*g, cost_at_stake(*g, chosen, sorts));
+  if (wanted.of_page && (ordered || sorts || !may_start_in_order) &&
+      !is_worth_ordering(chosen, ordered ? ordered->cost : chosen.cost + chosen.rows, wanted.rows))
+    return false;
   estimates_.add_expected_work(chosen.cost * chosen.runs);
   note_missed_joins(hints, chosen.hints, &notifications_);
   const bool may_join =
       !ordered && !wanted.of_page && (hints == nullptr || hints->empty()) && std::ranges::count(done->edges, true) == 0;
   if (auto join = may_join ? choose_subquery_join(*g, chosen, *s, &order) : std::nullopt) {
     done->predicates.assign(done->predicates.size(), true);
-    return emit_subquery_join(g, chosen, &*join, &order, s);
+    emit_subquery_join(g, chosen, &*join, &order, s);
+    return true;
   }
   filters(g, &done->predicates, s, false);
-  if (ordered && ordered->budget) return emit_ordered(g, *ordered, chosen.steps, wanted, done, s);
-  emit_steps(g, ordered ? ordered->steps : chosen.steps, done, s);
-  if (wanted.of_page) put_in_order(wanted.keys, s);
+  if (ordered && ordered->budget) {
+    emit_ordered(g, *ordered, chosen.steps, wanted, done, s);
+  } else {
+    emit_steps(g, ordered ? ordered->steps : chosen.steps, done, s);
+    if (wanted.of_page) put_in_order(wanted.keys, s);
+  }
+  return true;
 }
 
 void MatchBuilder::emit_ordered(QueryGraph* g, const OrderedStart& ordered, const std::vector<MatchStep>& unordered,

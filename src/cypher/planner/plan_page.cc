@@ -1,9 +1,12 @@
 // A MATCH before a LIMIT without ORDER BY. If its pattern has a page key (join_order/page_key.h), it is planned as if
-// the matches of each incoming row had an ORDER BY on that key. Where that order cannot be promised, or is not enough
-// for a loop, the statement gets a notification.
+// the matches of each incoming row had an ORDER BY on that key. Where that order cannot be promised, costs too much,
+// or is not enough for a loop, the statement gets a notification.
 
 #include <algorithm>
 #include <climits>
+
+#include <fmt/format.h>
+#include <fmt/ranges.h>
 
 #include "cypher/plan/describe.h"
 #include "cypher/plan/operator_traits.h"
@@ -44,15 +47,32 @@ bool may_repeat(const PlanNode* input, SlotSet slots, const CardinalityEstimator
   return false;
 }
 
+Notification page_warning(const PageKey& key, std::string description) {
+  return {.code = "Neo.ClientNotification.Statement.UnorderedPageWarning",
+          .title = "The rows before a LIMIT may come in any order.",
+          .description = std::move(description),
+          .severity = "WARNING",
+          .category = "GENERIC",
+          .position = key.position};
+}
+
 }  // namespace
 
-void MatchBuilder::match_page(QueryGraph* g, const std::vector<Hint>* hints, const std::vector<PageKey>& keys,
-                              MatchDone* done, PlanStream* s) {
+bool MatchBuilder::try_match_page(QueryGraph* g, const std::vector<Hint>* hints, const std::vector<PageKey>& keys,
+                                  MatchDone* done, PlanStream* s) {
   const PageKey& key = keys[0];
+  const auto refuse = [&](const std::string& reason) {
+    advise_order(key, reason);
+    return false;
+  };
+  if (key.kind == PageKey::Kind::kUnordered)
+    return refuse(key.order[0].descending ? "The key has only an upper bound"
+                                          : "Many entities share each value of the key");
+  if (key.kind == PageKey::Kind::kFewTies && key.excludes_bound) warn_of_ties(key);
   if (!hints->empty()) {
     match_steps(g, hints, {}, done, s);
     if (!provide_order(s->top, key.order)) advise_order(key, "A hint has chosen another plan");
-    return;
+    return true;
   }
   // A sort lists all paths. Paths that can multiply therefore have an order only if an earlier clause has the key.
   int first_countless = INT_MAX, first_endless = INT_MAX;  // clauses
@@ -61,10 +81,8 @@ void MatchBuilder::match_page(QueryGraph* g, const std::vector<Hint>* hints, con
     first_countless = std::min(first_countless, e.clause);
     if (!e.length.max) first_endless = std::min(first_endless, e.clause);
   }
-  if (first_countless <= draft_.clause_of(key.order[0].slot)) {
-    advise_order(key, "The pattern may have too many paths to sort");
-    return match_steps(g, hints, {}, done, s);
-  }
+  if (first_countless <= draft_.clause_of(key.order[0].slot))
+    return refuse("The pattern may have too many paths to sort");
   filters(g, &done->predicates, s, false);
   if (key.holder != kNoSlot) {
     QueryGraph holder = first_part_of(*g, 0, [&](Slot node) { return node == key.holder; });
@@ -75,19 +93,21 @@ void MatchBuilder::match_page(QueryGraph* g, const std::vector<Hint>* hints, con
   // Rows with one bound share a page, so their matches are sorted together, unless the rows have an order of their own.
   const bool shares_page = may_repeat(s->top, arguments, estimates_);
   const bool sorts_together = shares_page && !has_given_order(s->top) && first_endless == INT_MAX;
-  if (keys.size() > 1) advise_order(keys[1], "Another key with a lower bound is written first");
+  if (keys.size() > 1) advise_order(keys[1], "The page has the order of another key with a bound");
   else if ((shares_page && !sorts_together) || may_repeat(builder_.rows_of_page_outside(), arguments, estimates_))
     advise_order(key, "The pattern may be matched for several rows, one after another");
-  if (sorts_together) return match_steps(g, nullptr, wanted, done, s);
+  const std::string too_dear = "The pattern has too many matches to sort";
+  if (sorts_together) return match_steps(g, nullptr, wanted, done, s) || refuse(too_dear);
 
   const auto is_before_endless = [&](const GraphEdge& e) { return e.clause < first_endless; };
   QueryGraph ordered =
       first_part_of(*g, static_cast<size_t>(std::ranges::count_if(g->edges, is_before_endless)),
                     [&](Slot node) { return s->bound.contains(node) || draft_.clause_of(node) < first_endless; });
   PlanStream matches{.bound = s->bound, .runs = s->runs * std::max(1.0, s->rows), .outer = s->top ? s->top : s->outer};
-  match_steps(&ordered, nullptr, wanted, done, &matches);
+  if (!match_steps(&ordered, nullptr, wanted, done, &matches)) return refuse(too_dear);
   apply(matches, matches.bound, s);
   if (first_endless != INT_MAX) match_steps(g, nullptr, {}, done, s);
+  return true;
 }
 
 void MatchBuilder::put_in_order(const std::vector<OrderKey>& keys, PlanStream* s) {
@@ -108,17 +128,22 @@ void MatchBuilder::put_in_order(const std::vector<OrderKey>& keys, PlanStream* s
 }
 
 void MatchBuilder::advise_order(const PageKey& key, const std::string& reason) {
-  std::string order;
-  for (const OrderKey& part : key.order) order += (order.empty() ? "" : ", ") + to_text(*part.access);
-  notifications_.push_back({.code = "Neo.ClientNotification.Statement.UnorderedPageWarning",
-                            .title = "The rows before a LIMIT may come in any order.",
-                            .description = reason + ", so the rows may not be in the order of `" + order +
-                                           "`. A loop that continues after the greatest value of each page can then "
-                                           "miss rows. For such a loop, add ORDER BY " +
-                                           order + " before the LIMIT.",
-                            .severity = "WARNING",
-                            .category = "GENERIC",
-                            .position = key.position});
+  std::vector<std::string> parts;
+  for (const OrderKey& part : key.order) parts.push_back(to_text(*part.access) + (part.descending ? " DESC" : ""));
+  notifications_.push_back(page_warning(
+      key,
+      fmt::format("{0}, so the rows may not be in the order of `{1}`. A loop that continues after the {2} value of "
+                  "each page can then miss rows. For such a loop, add ORDER BY {1} before the LIMIT.",
+                  reason, fmt::join(parts, ", "), key.order[0].descending ? "least" : "greatest")));
+}
+
+void MatchBuilder::warn_of_ties(const PageKey& key) {
+  notifications_.push_back(page_warning(
+      key,
+      fmt::format("Several entities share a value of `{0}`. A loop that continues after the greatest value of each "
+                  "page can miss the other rows with that value. For such a loop, add ORDER BY {0} before the LIMIT, "
+                  "and continue with >= unless the values are unique among the matches.",
+                  to_text(*key.order[0].access))));
 }
 
 }  // namespace graft::cypher

@@ -15,6 +15,7 @@ namespace graft::cypher {
 struct OrderedStart {
   std::vector<MatchStep> steps;
   std::optional<uint64_t> budget;  // see SeekFallback; none: it needs no fallback
+  double cost = 0;                 // up to the last wanted row of an order
 };
 
 // Made for one MATCH.
@@ -45,8 +46,6 @@ class JoinOrder {
   void consider_apart(const QueryGraph& g, const MatchState& before, const JoinPart& part, MatchState* after);
 
   // ---- ordered_start.cc
-  std::optional<OrderedStart> start_at_sort_key(const QueryGraph& g, const MatchState& start, const WantedOrder& wanted,
-                                                const MatchState& unordered);
   double apply_steps(const QueryGraph& g, const std::vector<MatchStep>& steps, const SlotSet& slots, MatchState* state);
 
   // ---- greedy_order.cc

@@ -14,9 +14,9 @@ namespace {
 
 class PageKeyFinder {
  public:
-  PageKeyFinder(const QueryGraph& g, const SlotSet& bound, std::span<Clause* const> following,
+  PageKeyFinder(const QueryGraph& g, const SlotSet& bound, std::span<Clause* const> following, double page_rows,
                 const CardinalityEstimator& estimates, PlanDraft* draft)
-      : g_(g), bound_(bound), following_(following), estimates_(estimates), draft_(*draft) {
+      : g_(g), bound_(bound), following_(following), page_rows_(page_rows), estimates_(estimates), draft_(*draft) {
     for (const GraphPredicate& p : g.predicates) {
       if (!all_bound(p.needs, bound)) predicates_.push_back(for_later_pages(p.expression));
     }
@@ -27,23 +27,23 @@ class PageKeyFinder {
       consider(predicate, *predicate);
       for (const Expr* implied : implied_conditions(predicate, draft_.arena())) consider(implied, *predicate);
     }
-    if (!std::ranges::all_of(found_, &PageKey::has_ties)) std::erase_if(found_, std::mem_fn(&PageKey::has_ties));
-    // A literal can be the bound of a loop only in a generated text, which has no other bound that varies.
-    const auto is_literal = [](const PageKey& key) { return key.bound->kind == ExprKind::kLiteral; };
-    if (!std::ranges::all_of(found_, is_literal)) std::erase_if(found_, is_literal);
-    std::ranges::stable_sort(found_, {}, [](const PageKey& key) { return key.position.offset; });
+    std::ranges::stable_sort(found_, {}, [](const PageKey& key) { return std::pair(key.kind, key.position.offset); });
     std::vector<PageKey> keys;
     for (PageKey& key : found_) {
-      const auto has_key = [&](const PageKey& earlier) {
-        return std::ranges::any_of(
-            earlier.order, [&](const OrderKey& part) { return same_expression(part.access, key.order[0].access); });
+      if (!keys.empty() && keys[0].kind == Kind::kUnique && key.kind == Kind::kLiteral) continue;
+      const auto covers = [&](const PageKey& earlier) {
+        const auto is_same = [&](const OrderKey& part) { return same_expression(part.access, key.order[0].access); };
+        return (earlier.kind != Kind::kLiteral || key.kind == Kind::kLiteral) &&
+               std::ranges::any_of(earlier.order, is_same);
       };
-      if (std::ranges::none_of(keys, has_key)) keys.push_back(std::move(key));
+      if (std::ranges::none_of(keys, covers)) keys.push_back(std::move(key));
     }
     return keys;
   }
 
  private:
+  using Kind = PageKey::Kind;
+
   // In `$last IS NULL OR n.seq > $last`, the first alternative only serves the first page.
   Expr* for_later_pages(Expr* predicate) const {
     if (predicate->kind != ExprKind::kOr) return predicate;
@@ -63,25 +63,58 @@ class PageKeyFinder {
     const bool less = is_one_of(condition, {ExprKind::kLess, ExprKind::kLessEqual});
     if (!less && !is_one_of(condition, {ExprKind::kGreater, ExprKind::kGreaterEqual})) return;
     const size_t greater = less == negated ? 0 : 1;
-    OrderKey key;
-    if (!key.follow(*condition->children[greater]) || key.access == nullptr || !g_.introduced.contains(key.slot))
-      return;
-    const Expr* bound = condition->children[1 - greater];
-    const SlotSet holders = slots_of(bound, g_.introduced);
-    const Slot holder = holders.empty() ? kNoSlot : *holders.begin();
-    if (holders.size() > 1 || holder == key.slot || (holder != kNoSlot && !can_be_found_first(holder))) return;
-    if (!may_pass_on(key, g_, following_)) return;
     // The alternatives of a keyset cursor imply only `>=` for its first key.
     const bool excludes_bound =
         predicate.kind == ExprKind::kOr || is_one_of(condition, {ExprKind::kLess, ExprKind::kGreater}) != negated;
-    const bool varies = bound->kind != ExprKind::kLiteral;
-    PageKey found{unique_order_from(key), bound, holder, predicate.position};
-    if (found.order.empty() && varies && excludes_bound && !range_indexes_for(key).empty()) {
-      found.order = {key};
-      found.has_ties = true;
+    for (const size_t side : {greater, 1 - greater}) {
+      OrderKey key{.descending = side != greater};
+      if (!key.follow(*condition->children[side]) || key.access == nullptr || !g_.introduced.contains(key.slot))
+        continue;
+      const Expr* bound = condition->children[1 - side];
+      const SlotSet holders = slots_of(bound, g_.introduced);
+      const Slot holder = holders.empty() ? kNoSlot : *holders.begin();
+      if (holders.size() > 1 || holder == key.slot || (holder != kNoSlot && !can_be_found_first(holder))) continue;
+      if (may_pass_on(key, g_, following_))
+        classify({.order = {key},
+                  .bound = bound,
+                  .holder = holder,
+                  .position = predicate.position,
+                  .excludes_bound = excludes_bound});
     }
-    if (!found.order.empty() && (varies || excludes_bound || found.order.size() > 1))
-      found_.push_back(std::move(found));
+  }
+
+  void classify(PageKey found) {
+    const OrderKey key = found.order[0];
+    const bool varies = found.bound->kind != ExprKind::kLiteral;
+    if (std::vector<OrderKey> unique = unique_order_from(key); !unique.empty() && !key.descending) {
+      if (!varies && !found.excludes_bound && unique.size() == 1) return;
+      found.kind = varies ? Kind::kUnique : Kind::kLiteral;
+      found.order = std::move(unique);
+    } else {
+      const std::vector<const graph::IndexDefinition*> indexes = range_indexes_for(key);
+      if (!can_be_cursor(*found.bound) || (unique.empty() && indexes.empty())) return;
+      const auto has_few = [&](const graph::IndexDefinition* index) { return has_few_ties(*index, key); };
+      found.kind = !key.descending && std::ranges::any_of(indexes, has_few) ? Kind::kFewTies : Kind::kUnordered;
+    }
+    found_.push_back(std::move(found));
+  }
+
+  // A loop cannot pass its position in a bound such as `datetime()`.
+  static bool can_be_cursor(const Expr& e) {
+    return e.kind == ExprKind::kParameter || e.kind == ExprKind::kVariable || e.query != nullptr ||
+           std::ranges::any_of(e.children, [](const Expr* child) { return can_be_cursor(*child); });
+  }
+
+  // A small page may stand for a parameter, whose value is unknown.
+  bool has_few_ties(const graph::IndexDefinition& index, const OrderKey& key) const {
+    constexpr double kValuesOfPage = 4, kSmallPage = 64;
+    const Statistics& statistics = estimates_.statistics();
+    // The counts of a composite index say nothing about its earlier keys alone.
+    const double values = key_names_of(index, draft_.catalog()).back() == key.access->name
+                              ? static_cast<double>(statistics.index_distinct(index.id))
+                              : estimates_.distinct_values(key.access).value_or(0);
+    return kValuesOfPage * static_cast<double>(statistics.index_entries(index.id)) <=
+           values * std::max(page_rows_, kSmallPage);
   }
 
   bool is_node(Slot slot) const { return std::ranges::count(g_.nodes, slot) > 0; }
@@ -173,6 +206,7 @@ class PageKeyFinder {
   const QueryGraph& g_;
   const SlotSet& bound_;
   const std::span<Clause* const> following_;
+  const double page_rows_;
   const CardinalityEstimator& estimates_;
   PlanDraft& draft_;
   std::vector<Expr*> predicates_;
@@ -182,8 +216,8 @@ class PageKeyFinder {
 }  // namespace
 
 std::vector<PageKey> page_keys_of(const QueryGraph& g, const SlotSet& bound, std::span<Clause* const> following,
-                                  const CardinalityEstimator& estimates, PlanDraft* draft) {
-  return PageKeyFinder(g, bound, following, estimates, draft).find();
+                                  double page_rows, const CardinalityEstimator& estimates, PlanDraft* draft) {
+  return PageKeyFinder(g, bound, following, page_rows, estimates, draft).find();
 }
 
 }  // namespace graft::cypher

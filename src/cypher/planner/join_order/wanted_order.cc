@@ -145,7 +145,7 @@ WantedOrder order_wanted_by(const QueryGraph& g, std::span<Clause* const> follow
       continue;
     }
     const std::optional<OrderKey> key_of_extreme = i == 0 && may_list_all(g) ? key_of_lone_extreme(*c) : std::nullopt;
-    if (key_of_extreme) return {.keys = {*key_of_extreme}, .rows = 1};
+    if (key_of_extreme) return {.keys = {*key_of_extreme}, .rows = 1, .of_extreme = true};
     passed.push_back(c);
     out.grouped |= forms_groups(*c);
     if (c->order.empty()) {

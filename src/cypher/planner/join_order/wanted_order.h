@@ -52,8 +52,9 @@ struct WantedOrder {
   std::vector<OrderKey> keys;  // the leading keys; empty if there is no such clause
   double rows = 0;             // SKIP plus LIMIT; a guess if either is a parameter
   bool more_keys = false;
-  bool grouped = false;  // an aggregation or DISTINCT precedes the sort
-  bool of_page = false;  // the order is not written (page_key.h), so the plan of the pattern has to sort if need be
+  bool grouped = false;     // an aggregation or DISTINCT precedes the sort
+  bool of_extreme = false;  // of a lone min() or max()
+  bool of_page = false;     // the order is not written (page_key.h), so the plan of the pattern has to sort if need be
   // Instead of keys: the items of a DISTINCT ... LIMIT without ORDER BY that follows directly. `rows` then leaves out
   // the SKIP, because all pages of a loop need the same plan.
   std::vector<const Expr*> distinct_items;
