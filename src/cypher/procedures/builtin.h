@@ -15,7 +15,8 @@ void add_index_procedures(ProcedureRegistry& registry);       // db.awaitIndex .
 void add_overview_procedures(ProcedureRegistry& registry);    // db.schema.*
 void add_statistics_procedures(ProcedureRegistry& registry);  // db.stats.retrieve, db.clearQueryCaches
 void add_cdc_procedures(ProcedureRegistry& registry);         // db.cdc.*
-void add_history_procedures(ProcedureRegistry& registry);     // db.history, db.undo
+void add_history_procedures(ProcedureRegistry& registry);     // db.history.*
+void add_undo_procedures(ProcedureRegistry& registry);        // db.undo.*
 void add_snapshot_procedures(ProcedureRegistry& registry);    // db.snapshot.*
 void add_repack_procedures(ProcedureRegistry& registry);      // db.repack.*
 // db.index.fulltext.*, db.index.vector.* ... indexes: speeds up vector search; null: every vector is compared.

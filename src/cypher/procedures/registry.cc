@@ -232,6 +232,7 @@ std::shared_ptr<ProcedureRegistry> make_builtin_registry(std::shared_ptr<VectorI
   add_statistics_procedures(*registry);
   add_cdc_procedures(*registry);
   add_history_procedures(*registry);
+  add_undo_procedures(*registry);
   add_snapshot_procedures(*registry);
   add_repack_procedures(*registry);
   add_system_procedures(registry);

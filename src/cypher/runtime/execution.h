@@ -87,7 +87,8 @@ class BatchTransaction {
   bool repeatable = false;  // false: the writes of clauses outside the subquery
   // Instead of a commit, the caller reserves the whole database for the transaction that is begun next.
   bool asks_for_reservation = false;
-  size_t heap_before = 0;  // the statement's memory when the batch began; for BatchRunner
+  graph::TxId undone_tx = 0;  // see graph::BatchOrigin
+  size_t heap_before = 0;     // the statement's memory when the batch began; for BatchRunner
 };
 class BatchTransactions {
  public:
@@ -109,6 +110,8 @@ class ServerInformation {
   virtual std::vector<graph::Map> settings(const ProcedureContext& caller) = 0;
   // Adds a warning to the summary of the running statement of that transaction.
   virtual void warn(uint64_t transaction_number, Notification warning) = 0;
+  // The name of the transaction that may still commit batches with this graph::BatchOrigin::token, or an empty string.
+  virtual std::string transaction_with_batches(uint64_t token) = 0;
   // What a database uses of this member now, for SHOW DATABASES.
   struct Usage {
     uint64_t memory_bytes = 0, transactions = 0;

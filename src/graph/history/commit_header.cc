@@ -27,17 +27,22 @@ void encode_header(const CommitHeader& header, std::string* out) {
   w.bytes(author.user);
   w.bytes(author.metadata);
   const bool has_details = header.options.capture != Enrichment::kOff || !author.impersonator.empty();
-  if (!has_details && author.identity_hash == 0) return;
+  const bool has_hashes = !author.impersonator.empty() || author.identity_hash != 0 || author.batch.token != 0;
+  if (!has_details && !has_hashes) return;
   const CommitAuthor& details = has_details ? author : kCluster;
   w.varint(has_details ? header.member : 0);
   w.varint(details.start_us == 0 ? 0 : header.time_us - std::min(details.start_us, header.time_us));
   w.bytes(details.client);
   w.bytes(details.server);
   // Older releases store the following fields without decoding them.
-  if (author.impersonator.empty() && author.identity_hash == 0) return;
+  if (!has_hashes) return;
   w.bytes(author.impersonator);
   w.u64(author.identity_hash);
   if (!author.impersonator.empty()) w.u64(author.impersonator_hash);
+  if (author.batch.token == 0) return;
+  w.u64(author.batch.token);
+  w.varint(author.batch.first_tx);
+  w.varint(author.batch.undone_tx);
 }
 
 std::optional<DecodedHeader> decode_header(std::string_view bytes) {
@@ -65,7 +70,10 @@ RecordOrigin decode_origin(std::string_view bytes, uint64_t commit_time_us) {
   origin.author.server = in.bytes();
   origin.author.impersonator = in.bytes();
   origin.author.identity_hash = in.u64();
-  origin.author.impersonator_hash = in.u64();
+  if (!origin.author.impersonator.empty()) origin.author.impersonator_hash = in.u64();
+  origin.author.batch.token = in.u64();
+  origin.author.batch.first_tx = in.varint();
+  origin.author.batch.undone_tx = in.varint();
   return origin;
 }
 

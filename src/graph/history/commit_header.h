@@ -24,7 +24,16 @@ struct HistoryOptions {
 // Returns the database's history options, with defaults for unset options.
 HistoryOptions history_options(const DatabaseOptions& options);
 
-// The origin of a commit. Without enrichment only the user names and the metadata are kept.
+// Ties a commit to the statement in batches that made it. Only the server sets these fields, from format 9 on.
+struct BatchOrigin {
+  uint64_t token = 0;  // a random number that all batches of the statement share; 0: the commit is not a batch
+  TxId first_tx = 0;   // the statement's first commit; 0: this commit is the first
+  TxId undone_tx = 0;  // the batch that db.undo.statement has reversed with this commit, or 0
+  // Returns the statement's id for users, which is the txId of its first batch. 0: commit `tx` is not a batch.
+  TxId statement_id(TxId tx) const { return token == 0 || first_tx != 0 ? first_tx : tx; }
+};
+
+// The origin of a commit. Without enrichment only the user names, the metadata and `batch` are kept.
 struct CommitAuthor {
   std::string user;               // empty: the cluster itself
   std::string metadata;           // the transaction's metadata as an encoded map, or empty
@@ -33,6 +42,7 @@ struct CommitAuthor {
   std::string impersonator = {};  // the authenticated user, if that user impersonates `user`
   // The checksum64() of the two users' identities (graph::Owner), or 0 if the commit has only their names.
   uint64_t identity_hash = 0, impersonator_hash = 0;
+  BatchOrigin batch = {};
   const std::string& authenticated_user() const { return impersonator.empty() ? user : impersonator; }
 };
 

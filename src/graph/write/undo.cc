@@ -1,6 +1,7 @@
 #include "graph/write/undo.h"
 
 #include <algorithm>
+#include <tuple>
 
 #include <absl/algorithm/container.h>
 #include <fmt/format.h>
@@ -56,56 +57,25 @@ Status check_in_window(const HistoryState& state, int64_t tx) {
 
 Result<UndoPlan> UndoPlan::make(const GraphView& view, TxId tx, uint64_t now_us) {
   GRAFT_TRY(check_in_window(readable_history(view, now_us), static_cast<int64_t>(tx)));
-  UndoPlan plan(view, tx);
-  GRAFT_TRY(plan.read_history());
-  if (!plan.own_.empty()) return plan;
-  return Error{ErrorCode::kArgument,
-               fmt::format("Commit {} changed only indexes, constraints or schemas, which an undo leaves alone: create "
-                           "or drop them by their own commands. The database AT {} shows them as they were.",
-                           tx, tx - 1)};
-}
-
-Status UndoPlan::read_history() {
-  EventCursor cursor = events();
-  IdSet ends;
-  Event event;
-  for (EncodedEvent encoded; cursor.next(&encoded);) {
-    WorkMeter::steps(1);
-    const bool is_own = cursor.tx() == tx_;
-    if (is_own) own_.insert(encoded.entity());
-    if (is_own && encoded.type == EventType::kNodeDeleted) deleted_nodes_.insert(encoded.id);
-    const bool wanted = is_own ? encoded.type == EventType::kRelationshipDeleted
-                               : own_.contains(encoded.entity()) ||
-                                     (encoded.type == EventType::kNodeDeleted && ends.contains(encoded.id));
-    if (!wanted) continue;
-    if (!decode_event(encoded, Enrichment::kOff, &event)) return damaged_history();
-    if (is_own) {
-      ends.insert(event.relationship.start);
-      ends.insert(event.relationship.end);
-    } else {
-      note_later(event, cursor.tx());
-    }
+  const auto scope = std::make_shared<UndoScope>(std::make_shared<RetainedHistory>(view));
+  scope->oldest_tx = tx;
+  GRAFT_TRY(scope->watched.add_commit(view.reader(), tx));
+  if (scope->watched.changed.empty()) {
+    return Error{
+        ErrorCode::kArgument,
+        fmt::format("Commit {} changed only indexes, constraints or schemas, which an undo leaves alone: create "
+                    "or drop them by their own commands. The database AT {} shows them as they were.",
+                    tx, tx - 1)};
   }
-  return cursor.status();
+  GRAFT_TRY(scope->history->for_each_event(
+      tx, [&](const EncodedEvent& event, TxId by) { return scope->later.add(event, by, LaterEvents::End::kLatest); }));
+  return make(view, tx, scope);
 }
 
-void UndoPlan::note_later(const Event& event, TxId tx) {
-  LaterChanges& changes = later_[event.entity];
-  const auto note = [&](auto& items, uint32_t token, auto old) {
-    if (changes.complete) old = {};
-    items.try_emplace(token, Overwritten<decltype(old)>{std::move(old), tx}).first->second.by = tx;
-  };
-  for (const auto& [key, old] : event.before) note(changes.properties, key, old);
-  for (const LabelId label : event.labels_removed) note(changes.labels, label, true);
-  for (const LabelId label : event.labels_added) note(changes.labels, label, false);
-  if (event.operation != Operation::kUpdate) changes.existence = tx;
-  changes.complete = changes.complete || event.operation == Operation::kDelete;
-}
-
-const UndoPlan::LaterChanges& UndoPlan::later(EntityRef entity) const {
-  static const LaterChanges kNone;
-  const auto found = later_.find(entity);
-  return found == later_.end() ? kNone : found->second;
+Result<UndoPlan> UndoPlan::make(const GraphView& view, TxId tx, std::shared_ptr<const UndoScope> scope) {
+  UndoPlan plan(view, tx, std::move(scope));
+  GRAFT_TRY(plan.own_.add_commit(plan.scope_->history->start(), tx));
+  return plan;
 }
 
 Result<bool> UndoPlan::next(EventCursor* cursor, Event* event) const {
@@ -118,7 +88,7 @@ Result<bool> UndoPlan::next(EventCursor* cursor, Event* event) const {
 }
 
 bool UndoPlan::has_work(const Event& event) const {
-  return event.operation != Operation::kCreate || exists(*view_, event.entity);
+  return event.operation != Operation::kCreate || exists(event.entity);
 }
 
 // Reads the graph even if the history shows no later change, so that the read set catches concurrent commits.
@@ -130,34 +100,25 @@ std::optional<UndoConflict> UndoPlan::conflict(const Event& event) const {
 
 std::optional<UndoConflict> UndoPlan::conflict_of_creation(const Event& event) const {
   const LaterChanges& changes = later(event.entity);
-  for (const auto& [key, value] : properties_of(*view_, event.entity))
+  for (const auto& [key, value] : state().properties(*view_, event.entity))
     if (auto found = property_conflict(event.entity, key)) return found;
   for (const auto& [key, overwritten] : changes.properties)
     if (auto found = property_conflict(event.entity, key)) return found;
   if (!event.entity.is_node()) return std::nullopt;
   const NodeId node = event.entity.id();
-  for (const LabelId label : view_->labels(node))
+  for (const LabelId label : state().labels(*view_, node))
     if (auto found = label_conflict(node, label)) return found;
   for (const auto& [label, overwritten] : changes.labels)
     if (auto found = label_conflict(node, label)) return found;
-  NeighbourCursor cursor;
-  NeighbourRun run;
-  view_->expand(node, Direction::kBoth, {}, &cursor);
-  while (cursor.next(&run)) {
-    WorkMeter::steps(run.count);
-    for (uint32_t i = 0; i < run.count; ++i) {
-      const auto attached = EntityRef::relationship(run.relationship(i));
-      if (own_.contains(attached)) continue;
-      return in_the_way(creator_of(attached), fmt::format("attached {} to {}, which the undo would delete",
-                                                          name_of(attached), name_of(event.entity)));
-    }
-  }
-  return std::nullopt;
+  const std::optional<RelationshipId> attached = state().find_attached(*view_, node, own_.changed);
+  if (!attached) return std::nullopt;
+  return in_the_way(creator_of(*attached),
+                    fmt::format("attached {} to {}, which the undo would delete",
+                                name_of(EntityRef::relationship(*attached)), name_of(event.entity)));
 }
 
 std::optional<UndoConflict> UndoPlan::conflict_of_update(const Event& event) const {
-  if (!exists(*view_, event.entity))
-    return in_the_way(later(event.entity).existence, "deleted " + name_of(event.entity));
+  if (!exists(event.entity)) return in_the_way(later(event.entity).existence, "deleted " + name_of(event.entity));
   for (const auto& [key, old] : event.before)
     if (auto found = property_conflict(event.entity, key)) return found;
   for (const std::vector<LabelId>* labels : {&event.labels_removed, &event.labels_added}) {
@@ -168,12 +129,12 @@ std::optional<UndoConflict> UndoPlan::conflict_of_update(const Event& event) con
 }
 
 std::optional<UndoConflict> UndoPlan::conflict_of_deletion(const Event& event) const {
-  if (exists(*view_, event.entity))
+  if (exists(event.entity))
     return in_the_way(later(event.entity).existence, fmt::format("restored {} already", name_of(event.entity)));
   if (event.entity.is_node()) return std::nullopt;
   for (const NodeId id : {event.relationship.start, event.relationship.end}) {
     const auto end = EntityRef::node(id);
-    if (deleted_nodes_.contains(id) || exists(*view_, end)) continue;
+    if (own_.deleted_nodes.contains(id) || exists(end)) continue;
     return in_the_way(later(end).existence,
                       fmt::format("deleted {}, an end of {}", name_of(end), name_of(event.entity)));
   }
@@ -181,23 +142,23 @@ std::optional<UndoConflict> UndoPlan::conflict_of_deletion(const Event& event) c
 }
 
 std::optional<UndoConflict> UndoPlan::property_conflict(EntityRef entity, PropertyKeyId key) const {
-  const Value now = property_of(*view_, entity, key);
+  const Value now = state().property(*view_, entity, key);
   const LaterChanges& changes = later(entity);
   const auto found = changes.properties.find(key);
   const bool listed = found != changes.properties.end();
   if (listed ? identical(now, found->second.value) : !changes.complete || now.is_null()) return std::nullopt;
   return in_the_way(
-      listed ? found->second.by : changes.existence,
+      listed ? writer_of(entity, key) : changes.existence,
       fmt::format("changed the property `{}` of {}", view_->catalog_data().property_key_name(key), name_of(entity)));
 }
 
 std::optional<UndoConflict> UndoPlan::label_conflict(NodeId node, LabelId label) const {
-  const bool now = view_->has_label(node, label);
+  const bool now = state().has_label(*view_, node, label);
   const LaterChanges& changes = later(EntityRef::node(node));
   const auto found = changes.labels.find(label);
   const bool listed = found != changes.labels.end();
   if (listed ? now == found->second.value : !changes.complete || !now) return std::nullopt;
-  return in_the_way(listed ? found->second.by : changes.existence,
+  return in_the_way(listed ? found->second.first : changes.existence,
                     fmt::format("changed the label `{}` of {}", view_->catalog_data().label_name(label),
                                 name_of(EntityRef::node(node))));
 }
@@ -209,20 +170,44 @@ UndoConflict UndoPlan::in_the_way(TxId tx, const std::string& what) const {
                           tx_, tx, what, tx_ - 1)};
 }
 
-TxId UndoPlan::creator_of(EntityRef entity) const {
-  if (!creators_) {
-    creators_.emplace();
-    EventCursor cursor(view_->reader(), tx_ + 1, 0);
-    for (EncodedEvent encoded; cursor.next(&encoded);) {
-      WorkMeter::steps(1);
-      if (encoded.type != EventType::kRelationshipCreated) continue;
-      const RelationshipRecord r = view_->relationship(encoded.id);
-      if (own_.contains(EntityRef::node(r.start)) || own_.contains(EntityRef::node(r.end)))
-        (*creators_)[encoded.entity()] = cursor.tx();
-    }
+TxId UndoPlan::writer_of(EntityRef entity, PropertyKeyId key) const {
+  const auto& changed = later(entity).properties.at(key);
+  if (changed.first == changed.last) return changed.first;
+  if (!writers_) {
+    writers_.emplace();
+    Event event;
+    // The next change of a property holds the value that a commit has written. The summary has decoded these events.
+    std::ignore = scope_->history->for_each_event(tx_, [&](const EncodedEvent& encoded, TxId tx) {
+      if (!own_.changed.contains(encoded.entity()) || !decode_event(encoded, Enrichment::kOff, &event)) return Status();
+      for (const auto& [changed_key, old] : event.before) {
+        Writer& writer = (*writers_)[{event.entity, changed_key}];
+        if (writer.wrote_present_value) continue;
+        writer.wrote_present_value =
+            writer.tx != 0 && identical(old, state().property(*view_, event.entity, changed_key));
+        if (!writer.wrote_present_value) writer.tx = tx;
+      }
+      return Status();
+    });
   }
-  const auto found = creators_->find(entity);
-  return found == creators_->end() ? 0 : found->second;
+  return (*writers_)[{entity, key}].tx;
+}
+
+TxId UndoPlan::creator_of(RelationshipId id) const {
+  auto& creators = scope_->creators;
+  if (!creators) {
+    creators.emplace();
+    const IdSet& nodes = scope_->watched.created_nodes;
+    // A damaged history only leaves the conflict without its commit.
+    std::ignore = scope_->history->for_each_event(scope_->oldest_tx, [&](const EncodedEvent& event, TxId tx) {
+      if (event.type != EventType::kRelationshipCreated) return Status();
+      const RelationshipRecord r = view_->relationship(event.id);
+      const bool is_deleted = r.type == kNoToken;  // possibly by a batch, whose undo would restore the relationship
+      if (is_deleted || nodes.contains(r.start) || nodes.contains(r.end)) creators->try_emplace(event.id, tx);
+      return Status();
+    });
+  }
+  const auto found = creators->find(id);
+  return found == creators->end() ? 0 : found->second;
 }
 
 std::string UndoPlan::name_of(EntityRef entity) const {
@@ -238,7 +223,7 @@ Status UndoPlan::for_each(absl::FunctionRef<Status(const Event&)> visit, EventTy
     end += first.summary().counts[type];
   }
   GRAFT_TRY(first.status());
-  EventCursor cursor(view_->reader(), tx_, begin);
+  EventCursor cursor(scope_->history->start(), tx_, begin);
   Event event;
   for (; begin < end; ++begin) {
     GRAFT_TRY_ASSIGN(const bool more, next(&cursor, &event));

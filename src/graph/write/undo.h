@@ -4,16 +4,17 @@
 // their ids back, which is safe because no id is given twice (ADR 0003).
 //
 // A later commit conflicts with an undo only if its effect is still present. Commits can therefore be undone one by
-// one, newest first.
+// one, newest first. A conflict names the first commit that brought about the present state. The last such commit may
+// be an undo, and the advice to undo that one would lead in a circle.
 
+#include <memory>
 #include <optional>
 #include <string>
 
-#include <absl/container/btree_map.h>
 #include <absl/container/flat_hash_map.h>
 
-#include "graph/history/entity_set.h"
-#include "graph/history/history_table.h"
+#include "graph/history/retained_history.h"
+#include "graph/history/rewound_graph.h"
 #include "graph/write/mutations.h"
 
 namespace graft::graph {
@@ -23,14 +24,33 @@ struct UndoConflict {
   std::string message;
 };
 
+// The knowledge about later commits that the undo of one commit needs, or the undos of several batches share.
+struct UndoScope {
+  explicit UndoScope(std::shared_ptr<const RetainedHistory> retained) : history(std::move(retained)) {}
+  UndoScope(const UndoScope&) = delete;
+  UndoScope& operator=(const UndoScope&) = delete;
+
+  const std::shared_ptr<const RetainedHistory> history;
+  TxId oldest_tx = 0;  // of the commits to undo
+  WatchedEntities watched;
+  LaterEvents later{watched};  // all commits after the one that is undone next
+  RewoundGraph state{watched};
+  // The commits that attached relationships to the watched nodes. Built on demand, for conflict messages.
+  mutable std::optional<absl::flat_hash_map<RelationshipId, TxId>> creators;
+};
+
 // Checks and applies the undo of one commit. The work is charged to the WorkMeter.
 class UndoPlan {
  public:
   // `view` must be unrestricted and outlive the plan. Fails with kArgument if the commit is outside the history window,
   // or changed no entity.
   static Result<UndoPlan> make(const GraphView& view, TxId tx, uint64_t now_us);
+  // For a commit that `scope` watches.
+  static Result<UndoPlan> make(const GraphView& view, TxId tx, std::shared_ptr<const UndoScope> scope);
 
-  EventCursor events() const { return {view_->reader(), tx_, 0}; }
+  TxId tx() const { return tx_; }
+  const RewoundGraph& state() const { return scope_->state; }  // on which the undo would work
+  EventCursor events() const { return {scope_->history->start(), tx_, 0}; }
   // Decodes the undo data of the commit's next event. Returns false after the last event.
   Result<bool> next(EventCursor* cursor, Event* event) const;
   // Returns false if the commit created the entity and the entity has since been deleted.
@@ -43,42 +63,33 @@ class UndoPlan {
   Result<EventCounts> apply(GraphMutations& transaction, uint64_t max_change_bytes) const;
 
  private:
-  // A property or label that later commits changed. `value` is its state right after commit tx_, and `by` is the last
-  // commit that changed it.
-  template <class T>
-  struct Overwritten {
-    T value;
-    TxId by;
-  };
-  struct LaterChanges {
-    TxId existence = 0;     // the last commit that deleted or restored the entity
-    bool complete = false;  // a later commit deleted the entity, so unlisted properties and labels were absent
-    absl::btree_map<PropertyKeyId, Overwritten<Value>> properties;
-    absl::btree_map<LabelId, Overwritten<bool>> labels;
-  };
+  using LaterChanges = LaterEvents::Changes;
 
-  UndoPlan(const GraphView& view, TxId tx) : view_(&view), tx_(tx) {}
-  Status read_history();
-  void note_later(const Event& event, TxId tx);
-  const LaterChanges& later(EntityRef entity) const;
+  UndoPlan(const GraphView& view, TxId tx, std::shared_ptr<const UndoScope> scope)
+      : view_(&view), tx_(tx), scope_(std::move(scope)) {}
+  const LaterChanges& later(EntityRef entity) const { return scope_->later.of(entity); }
+  bool exists(EntityRef entity) const { return state().exists(*view_, entity); }
   std::optional<UndoConflict> conflict_of_creation(const Event& event) const;
   std::optional<UndoConflict> conflict_of_update(const Event& event) const;
   std::optional<UndoConflict> conflict_of_deletion(const Event& event) const;
   std::optional<UndoConflict> property_conflict(EntityRef entity, PropertyKeyId key) const;
   std::optional<UndoConflict> label_conflict(NodeId node, LabelId label) const;
   UndoConflict in_the_way(TxId tx, const std::string& what) const;
-  TxId creator_of(EntityRef entity) const;
+  TxId writer_of(EntityRef entity, PropertyKeyId key) const;
+  TxId creator_of(RelationshipId id) const;
   std::string name_of(EntityRef entity) const;
   Status for_each(absl::FunctionRef<Status(const Event&)> visit, EventType from, EventType to) const;
 
   const GraphView* view_;
   TxId tx_;
-  EntitySet own_;  // the entities that commit tx_ changed
-  IdSet deleted_nodes_;
-  // Later changes to the entities in own_, and to the end nodes of relationships that the commit deleted.
-  absl::flat_hash_map<EntityRef, LaterChanges> later_;
-  // The commits that created later relationships. Built on demand, for conflict messages.
-  mutable std::optional<absl::flat_hash_map<EntityRef, TxId>> creators_;
+  std::shared_ptr<const UndoScope> scope_;
+  WatchedEntities own_;  // of commit tx_
+  // For the properties in own_ that several later commits changed. Built on demand, for conflict messages.
+  struct Writer {
+    TxId tx = 0;
+    bool wrote_present_value = false;
+  };
+  mutable std::optional<absl::flat_hash_map<std::pair<EntityRef, PropertyKeyId>, Writer>> writers_;
 };
 
 // Fails with kArgument unless `tx` is a commit that the history still retains.

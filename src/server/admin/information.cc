@@ -120,6 +120,12 @@ std::vector<Map> Information::transactions(const cypher::ProcedureContext& calle
   return rows;
 }
 
+std::string Information::transaction_with_batches(uint64_t token) {
+  for (const auto& transaction : transactions_->all())
+    if (transaction->batch_token() == token) return transaction->name();
+  return {};
+}
+
 Information::Usage Information::usage(graph::DatabaseNo database) {
   const uint64_t vectors = vector_indexes_.bytes_of(database);
   const Tenant* tenant = tenants_.find(database);

@@ -40,6 +40,7 @@ class Information final : public cypher::ServerInformation, public env::Quaranti
                                     const cypher::ProcedureContext& caller) override;
   std::vector<graph::Map> servers(const cypher::ProcedureContext& caller) override;
   std::vector<graph::Map> settings(const cypher::ProcedureContext& caller) override;
+  std::string transaction_with_batches(uint64_t token) override;
   Usage usage(graph::DatabaseNo database) override;
   env::Duration retention_start() override { return server::retention_start(clock_, replica_); }
   std::optional<IndexUse> index_use(graph::DatabaseNo database, graph::IndexId index) override {

@@ -80,6 +80,10 @@ class RunningTransaction {
   // Records the memory held between statements: the transaction's changes.
   void note_memory(uint64_t bytes) { held_bytes_.store(bytes, std::memory_order_relaxed); }
 
+  // The graph::BatchOrigin::token of its statement while that may still commit batches, and 0 otherwise.
+  void set_batch_token(uint64_t token) { batch_token_.store(token); }
+  uint64_t batch_token() const { return batch_token_.load(); }
+
   // Cancels running work and notifies the session. Returns false if already terminated.
   bool terminate();
   bool terminated() const;
@@ -110,6 +114,7 @@ class RunningTransaction {
   std::vector<cypher::Notification> warnings_ ABSL_GUARDED_BY(mutex_);
   bool terminated_ ABSL_GUARDED_BY(mutex_) = false;
   std::atomic<uint64_t> held_bytes_{0};
+  std::atomic<uint64_t> batch_token_{0};
   std::atomic<Tenant*> tenant_{nullptr};
 };
 

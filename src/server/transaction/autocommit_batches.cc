@@ -1,5 +1,6 @@
 #include "server/transaction/autocommit_batches.h"
 
+#include "graph/read/stored_format.h"
 #include "server/statement/admission.h"
 #include "server/statement/requester.h"
 
@@ -12,30 +13,37 @@ constexpr size_t kFirstBatchBytes = 64 * 1024;
 class ReplicaBatch final : public cypher::BatchTransaction {
  public:
   ReplicaBatch(std::unique_ptr<replication::ForkTransaction> transaction, std::string name,
-               std::shared_ptr<const StatementSetting> setting)
-      : transaction_(std::move(transaction)), name_(std::move(name)), setting_(std::move(setting)) {
+               std::shared_ptr<const StatementSetting> setting, graph::BatchOrigin origin)
+      : transaction_(std::move(transaction)), name_(std::move(name)), setting_(std::move(setting)), origin_(origin) {
     rights = setting_->rights.get();
   }
   graph::GraphTransaction& graph() override { return transaction_->graph(); }
   std::string name() const override { return name_; }
   const std::shared_ptr<const StatementSetting>& setting() const { return setting_; }
   std::unique_ptr<replication::ForkTransaction> take() { return std::move(transaction_); }
+  replication::Author author(graph::CommitAuthor statements) const {
+    statements.batch = origin_;
+    statements.batch.undone_tx = undone_tx;
+    return std::make_shared<const graph::CommitAuthor>(std::move(statements));
+  }
 
  private:
   std::unique_ptr<replication::ForkTransaction> transaction_;
   std::string name_;
   std::shared_ptr<const StatementSetting> setting_;
+  graph::BatchOrigin origin_;
 };
 
 // Each batch is admitted anew, and has the rights of its time.
 class ReplicaBatches final : public cypher::BatchTransactions {
  public:
   ReplicaBatches(StatementSetting setting, const Statement& statement, Prepared prepared,
-                 std::shared_ptr<replication::CommitPipeline> pipeline)
+                 std::shared_ptr<replication::CommitPipeline> pipeline, std::shared_ptr<graph::BatchOrigins> origins)
       : setting_(std::move(setting)),
         statement_{.entry = statement.entry, .check_batch = statement.check_batch},
         prepared_(std::move(prepared)),
-        pipeline_(std::move(pipeline)) {}
+        pipeline_(std::move(pipeline)),
+        origins_(std::move(origins)) {}
 
   Result<std::unique_ptr<cypher::BatchTransaction>> begin() override {
     const StatementServices& services = *setting_.services;
@@ -45,9 +53,10 @@ class ReplicaBatches final : public cypher::BatchTransactions {
     transaction->use(setting_.database->number());
     if (statement_.check_batch) GRAFT_TRY(statement_.check_batch(transaction->graph()));
     transaction->graph().act_for(setting_.limits());
+    GRAFT_TRY_ASSIGN(const graph::BatchOrigin origin, origins_->begin_batch(transaction->graph().view().reader()));
     return std::unique_ptr<cypher::BatchTransaction>(std::make_unique<ReplicaBatch>(
         std::move(transaction), services.transactions->next_name(setting_.database->record.name),
-        std::make_shared<const StatementSetting>(setting_)));
+        std::make_shared<const StatementSetting>(setting_), origin));
   }
 
  private:
@@ -55,6 +64,7 @@ class ReplicaBatches final : public cypher::BatchTransactions {
   const Statement statement_;
   const Prepared prepared_;
   const std::shared_ptr<replication::CommitPipeline> pipeline_;
+  const std::shared_ptr<graph::BatchOrigins> origins_;
   std::vector<std::shared_ptr<const graph::AccessRights>> rights_used_;  // procedures that still run may point to them
 };
 
@@ -93,9 +103,15 @@ void AutocommitStatement::Batches::run() {
 
 void AutocommitStatement::Batches::start(replication::ReadVersion version) {
   owner_.position_ = version.position;
+  // The format at the start decides for all batches, so that the history never shows a part of them as the whole.
+  const bool is_recorded = graph::may_write_format(graph::GraphView(version.version), graph::kFormatWithBatchOrigins);
+  const uint64_t token = is_recorded ? owner_.services_.random.next() | 1 : 0;
+  origins_ = std::make_shared<graph::BatchOrigins>(token);
+  announce(token);
   auto work = [this, owner = owner_.shared_from_this(), version = std::move(version)]() -> Status {
     GRAFT_TRY_ASSIGN(pipeline_, owner_.services_.replica.begin_pipeline());
-    auto batches = std::make_unique<ReplicaBatches>(owner_.setting_, owner_.statement_, owner_.prepared_, pipeline_);
+    auto batches =
+        std::make_unique<ReplicaBatches>(owner_.setting_, owner_.statement_, owner_.prepared_, pipeline_, origins_);
     if (auto begun = batches->begin(); !begun.ok()) return begun.error();  // fail before running
     auto view = std::make_shared<graph::GraphView>(
         graph::GraphView(owner_.setting_.bound(version.version)).restricted(owner_.setting_.read_access()));
@@ -111,10 +127,16 @@ void AutocommitStatement::Batches::start(replication::ReadVersion version) {
   });
 }
 
+// Lets db.undo.statement see whether more batches may follow.
+void AutocommitStatement::Batches::announce(uint64_t token) const {
+  if (const auto entry = owner_.statement_.entry.lock()) entry->set_batch_token(token);
+}
+
 void AutocommitStatement::Batches::commit(std::unique_ptr<cypher::BatchTransaction> batch, std::function<void()> then) {
   auto& own = static_cast<ReplicaBatch&>(*batch);
   std::unique_ptr<replication::ForkTransaction> transaction = own.take();
-  transaction->author = author_of(owner_.setting_, owner_.statement_.entry);
+  transaction->author = own.author(*author_of(owner_.setting_, owner_.statement_.entry));
+  if (transaction->graph().has_changes()) origins_->note_changes();
   transaction->requester = requester_of(owner_.setting_, owner_.statement_);
   if (batch->asks_for_reservation) {
     auto reserved = [this, owner = owner_.shared_from_this(), then = std::move(then)](const Status& status) {
@@ -169,6 +191,7 @@ void AutocommitStatement::Batches::flush(Status status, Done done) {
                done = std::move(done)](const Result<replication::Position>& position) {
     if (position.ok() && owner_.result_->committed()) owner_.result_->set_committed(*position);
     if (position.ok()) owner_.position_ = *position;
+    if (owner_.result_->done() || !status.ok() || !position.ok()) announce(0);
     if (owner_.result_->done()) owner_.leader_work_.end();
     done(position.ok() ? status : Status(position.error()));
   };

@@ -139,6 +139,8 @@ const Grammar kCrossingGrammar = {
       "USE #graph AT #moment MATCH (n) RETURN n", "USE #graph MATCH p = (:Item {id: #id})-[*1..2]-() RETURN p LIMIT 20",
       "CALL db.cdc.earliest() YIELD id CALL db.cdc.query(id) YIELD event, metadata RETURN *", "CALL db.history()",
       "CALL db.history() YIELD txId WITH txId LIMIT #n CALL db.undo.preview(txId) YIELD now, `then` RETURN *",
+      ("CALL db.history() YIELD statementId WITH max(statementId) AS id WHERE id > 0 "
+       "CALL db.undo.statement.preview(id) YIELD now, `then` RETURN *"),
       "CALL db.index.fulltext.queryNodes('words', '*:*')", "CALL db.index.vector.queryNodes('near', 3, #vector)",
       "CALL db.stats.statements()", "CALL db.stats.indexAdvice()", "SHOW #listing YIELD *"}},
     {"listing",

@@ -1,0 +1,31 @@
+#include "graph/history/batch_origins.h"
+
+#include <algorithm>
+#include <utility>
+
+namespace graft::graph {
+
+Result<RecordedBatch> read_batch(HistoryCursor& history, TxId tx) {
+  CommitSummary summary;
+  if (!history.seek(tx) || !open_fragment(history.fragment(), &summary)) return damaged_history();
+  return RecordedBatch{decode_origin(summary.origin, 0).author.batch, summary.events()};
+}
+
+Result<BatchOrigin> BatchOrigins::begin_batch(const storage::PageReader& version) {
+  if (origin_.token == 0 || origin_.first_tx != 0) return origin_;
+  HistoryCursor history(version);
+  const HistoryState& state = history.state();
+  const TxId searched_tx = std::exchange(searched_tx_, state.last_tx);
+  if (!std::exchange(has_changes_, false)) return origin_;
+  for (TxId tx = std::max(searched_tx, state.base_tx) + 1; tx <= state.last_tx; ++tx) {
+    GRAFT_TRY_ASSIGN(const RecordedBatch batch, read_batch(history, tx));
+    if (batch.origin.token != origin_.token) continue;
+    origin_.first_tx = tx;
+    return origin_;
+  }
+  // The first batch may have left the window already. A later batch must not pass for the first.
+  if (state.base_tx > searched_tx) origin_ = {};
+  return origin_;
+}
+
+}  // namespace graft::graph
