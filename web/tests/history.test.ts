@@ -72,4 +72,26 @@ describe.skipIf(!ready)('the History page', () => {
         ['Deleted 2 nodes'],
       ]);
   });
+
+  it('shows the batches of a statement as one row, and undoes them with one button', async () => {
+    await at.ask('UNWIND range(1, 60) AS i CREATE (:Bike {id: i})');
+    await at.ask('MATCH (b:Bike) CALL (b) { DELETE b } IN TRANSACTIONS OF 2 ROWS');
+    await at.ask('CREATE (:Payment)');
+    await at.page.getByRole('button', { name: 'Show 32 newer commits' }).click();
+    await expect
+      .poll(async () => (await rows()).slice(0, 3), patient)
+      .toEqual([['Created 1 node'], ['Deleted 60 nodes', 'One statement in 30 batches'], ['Created 60 nodes']]);
+    await at.page.getByRole('button', { name: 'Undo statement 10…' }).click();
+    await at.page.getByText('Brings back 60 nodes').waitFor();
+    await at.page.getByRole('dialog').getByRole('button', { name: 'Undo statement 10' }).click();
+    await expect
+      .poll(async () => (await rows()).slice(0, 3), patient)
+      .toEqual([
+        ['Undid a statement', 'Created 60 nodes', 'One statement in 30 batches'],
+        ['Created 1 node'],
+        ['Deleted 60 nodes', 'One statement in 30 batches', 'Undone'],
+      ]);
+    expect(await at.ask('RETURN COUNT { (:Bike) }, COUNT { (:Payment) }')).toEqual([[60, 1]]);
+    expect(await faults(at.page)).toEqual([]);
+  });
 });

@@ -1,4 +1,4 @@
-// Shows the part of the graph that a commit changed, as that part was before the commit.
+// Shows the part of the graph that a commit or a statement changed, as that part was before the first change.
 import { go } from '../app/routes';
 import { connections } from '../app/session';
 import { readFailure } from '../bolt/errors';
@@ -7,14 +7,16 @@ import { assignParameter } from '../query/parameters';
 import { run, text } from '../query/run';
 import { closeDialog, toast } from '../ui/overlay';
 import { nodesOf, readChanges } from './source';
+import type { Target } from './undos';
 
 const around = 'MATCH (n) WHERE elementId(n) IN $changed\nOPTIONAL MATCH (n)-[r]-(m)\nRETURN n, r, m\nLIMIT 300';
 const anywhere = 'MATCH (n)\nRETURN n\nLIMIT 50';
 
-export const lookBefore = async (database: string, txId: number) => {
+export const lookBefore = async (database: string, target: Target) => {
+  const { txId } = target;
   toast(`Reading the graph as it was before commit ${txId}`);
   // A commit that changed only the schema has no preview.
-  const changes = await readChanges(database, txId).catch(() => []);
+  const changes = await readChanges(database, target).catch(() => []);
   const created = new Set(changes.filter(({ action }) => action === 'delete').map(({ elementId }) => elementId));
   const changed = changes.flatMap(nodesOf).filter((id) => !created.has(id));
   try {

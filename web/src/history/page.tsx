@@ -1,5 +1,5 @@
 // The History view lists the database's commits, newest first. The user can view the graph before a commit, or undo the
-// commit. Further tabs list the snapshots and the dropped databases.
+// commit. All batches of a statement share one row. Further tabs list the snapshots and the dropped databases.
 import { useEffect, useState } from 'preact/hooks';
 import { go } from '../app/routes';
 import { system } from '../bolt/connections';
@@ -11,15 +11,24 @@ import { momentOf, presentOf } from '../database/name';
 import { checkDatabase, database as chosen, trouble } from '../database/state';
 import { Button, Tabs } from '../ui/controls';
 import { useLoaded } from '../ui/load';
-import { list, plural } from '../ui/text';
+import { list, number, plural } from '../ui/text';
 import { lookBefore } from './before';
 import { DroppedDatabases } from './dropped';
 import { Time, Who } from './rows';
 import { useSchemaChanges } from './schema-changes';
 import { Snapshots } from './snapshots';
-import { pageSize, readCommits, readUndos, readWindow, type Commit, type Window } from './source';
+import {
+  pageSize,
+  readCommits,
+  readUndos,
+  readWindow,
+  startAfter,
+  type Commit,
+  type Start,
+  type Window,
+} from './source';
 import { openUndo } from './undo';
-import { undoneIn } from './undos';
+import { undoneIn, type Target } from './undos';
 
 const interval = 2000; // ms between polls for newer commits
 
@@ -47,12 +56,27 @@ interface RowProps {
   database: string;
   commit: Commit;
   schema?: string[]; // the commit's changes to indexes and constraints
-  undoneBy?: number;
+  undos: Map<number, number>; // see readUndos
+  earliest: number; // see Window
   undone: () => void;
 }
 
-const Row = ({ database, commit, schema, undoneBy, undone }: RowProps) => {
-  const { txId, at, user } = commit;
+const batchesOf = (count: number) => (count === 1 ? '1 batch' : `${number(count)} batches`);
+
+const undoneText = ({ txId, statement }: Commit, undos: Map<number, number>) => {
+  if (!statement) return undos.has(txId) && `Undone by commit ${undos.get(txId)}`;
+  const count = statement.batches.filter((batch) => undos.has(batch)).length;
+  if (count === statement.batches.length) return 'Undone';
+  return count > 0 && `${number(count)} of ${batchesOf(statement.batches.length)} undone`;
+};
+
+const Row = ({ database, commit, schema, undos, earliest, undone }: RowProps) => {
+  const { at, user, statement } = commit;
+  const target: Target = statement ? { kind: 'statement', txId: statement.id } : { kind: 'commit', txId: commit.txId };
+  const { kind, txId } = target;
+  const last = statement?.batches.reduce((a, b) => Math.max(a, b), txId) ?? txId;
+  const isIncomplete = txId <= earliest;
+  const undoneNote = undoneText(commit, undos);
   const undid = undoneIn(commit.metadata);
   const metadata = Object.entries(commit.metadata)
     .filter(([key]) => key !== 'undoes' || undid === undefined)
@@ -62,34 +86,42 @@ const Row = ({ database, commit, schema, undoneBy, undone }: RowProps) => {
   return (
     <li>
       <b class="num">
-        <span class="sr">Commit </span>
-        {txId}
+        <span class="sr">{last > txId ? 'Commits ' : 'Commit '}</span>
+        {last > txId ? `${txId}–${last}` : txId}
       </b>
       <Time at={at} />
       <Who user={user} />
       <div class="what">
         {undid !== undefined && <b>Undid commit {undid}</b>}
+        {statement?.undoes && <b>Undid a statement</b>}
         <Counts commit={commit} schema={schema} />
-        {undoneBy !== undefined && <small class="warn">Undone by commit {undoneBy}</small>}
+        {statement && (
+          <small>
+            One statement in {batchesOf(statement.batches.length)}
+            {isIncomplete && ', and earlier ones that the history has lost'}
+          </small>
+        )}
+        {undoneNote && <small class="warn">{undoneNote}</small>}
         {metadata && <small title={metadata}>{metadata}</small>}
-        {momentOf(chosen.value) === String(txId) && (
+        {momentOf(chosen.value) === String(last) && (
           <small class="warn">You are looking at the state after this commit</small>
         )}
       </div>
       <div class="acts">
         <Button
           class="quiet"
-          aria-label={`See before commit ${txId}`}
-          title="The graph as it was before this commit"
-          onClick={() => lookBefore(database, txId)}
+          aria-label={`See before ${kind} ${txId}`}
+          title={`The graph as it was before this ${kind}`}
+          disabled={isIncomplete}
+          onClick={() => lookBefore(database, target)}
         >
           See before
         </Button>
         <Button
-          aria-label={`Undo commit ${txId}…`}
+          aria-label={`Undo ${kind} ${txId}…`}
           disabled={!undoable}
           title={undoable ? 'Shows what would change first' : 'An undo leaves indexes and constraints as they are'}
-          onClick={() => openUndo({ database, txId, done: undone })}
+          onClick={() => openUndo({ database, target, isIncomplete, done: undone })}
         >
           Undo…
         </Button>
@@ -149,22 +181,27 @@ const useLastCommit = (database: string) => {
 
 const Commits = ({ database }: { database: string }) => {
   // Where each page starts, from the second page to the current page.
-  const [starts, setStarts] = useState<number[]>([]);
+  const [starts, setStarts] = useState<Start[]>([]);
   const [onlyDeletions, setOnlyDeletions] = useState(false);
   const { value, failure } = useLoaded(async () => {
     const window = await readWindow(database);
-    const commits = await readCommits(database, starts.at(-1) ?? window.last + 1, onlyDeletions);
-    return { window, commits, undos: await readUndos(database, commits.at(-1)?.txId ?? window.last, window.last) };
+    const start = starts.at(-1) ?? { before: window.last + 1, listed: [] };
+    const commits = await readCommits(database, start, window.last, onlyDeletions);
+    const oldest = Math.min(window.last, ...commits.map(({ txId, statement }) => statement?.id ?? txId));
+    return { window, start, commits, undos: await readUndos(database, oldest, window.last) };
   }, [starts, onlyDeletions]);
   const newer = useLastCommit(database) - (value?.window.last ?? Infinity);
   const toNewest = () => setStarts([]);
-  const turnTo = (next: number[]) => {
+  const turnTo = (next: Start[]) => {
     setStarts(next);
     document.getElementById('main')?.scrollTo(0, 0);
   };
   const kept = value ? value.window.last - value.window.earliest : 0;
   const shown = value?.commits.slice(0, pageSize) ?? [];
-  const schemaChanges = useSchemaChanges(database, shown);
+  const schemaChanges = useSchemaChanges(
+    database,
+    shown.filter(({ statement }) => !statement),
+  );
   const older = (value?.commits.length ?? 0) > pageSize;
   return (
     <>
@@ -183,7 +220,7 @@ const Commits = ({ database }: { database: string }) => {
       )}
       {failure && <Refusal database={database} failure={failure} retry={toNewest} />}
       {value && !kept && <Empty database={database} window={value.window} />}
-      {kept > 0 && (
+      {value && kept > 0 && (
         <section aria-labelledby="commits">
           <div class="section-top">
             <h2 id="commits">Commits, newest first</h2>
@@ -207,7 +244,8 @@ const Commits = ({ database }: { database: string }) => {
                   database={database}
                   commit={commit}
                   schema={schemaChanges.get(commit.txId)}
-                  undoneBy={value?.undos.get(commit.txId)}
+                  undos={value.undos}
+                  earliest={value.window.earliest}
                   undone={toNewest}
                 />
               ))}
@@ -222,7 +260,7 @@ const Commits = ({ database }: { database: string }) => {
               <Button disabled={!starts.length} onClick={() => turnTo(starts.slice(0, -1))}>
                 Newer
               </Button>
-              <Button disabled={!older} onClick={() => turnTo([...starts, shown.at(-1)!.txId])}>
+              <Button disabled={!older} onClick={() => turnTo([...starts, startAfter(value.start, shown)])}>
                 Older
               </Button>
               <span class="note">Page {starts.length + 1}</span>

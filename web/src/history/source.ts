@@ -2,7 +2,7 @@
 import { connections } from '../app/session';
 import type { Parameters } from '../bolt/connections';
 import type { Node } from '../bolt/values';
-import { standingUndos } from './undos';
+import { standingUndos, undoProcedure, type Target } from './undos';
 
 export interface Commit {
   txId: number;
@@ -11,6 +11,13 @@ export interface Commit {
   metadata: Parameters;
   counts: Record<string, number>; // nodesCreated and so on
   schemaChanged: boolean;
+  // Set if this entry stands for all batches of a statement. `txId` is then the batch at which the list shows the entry.
+  statement?: { id: number; batches: number[]; undoes: boolean };
+}
+// The place at which a page of the list starts.
+export interface Start {
+  before: number; // a txId
+  listed: number[]; // the ids of the statements on earlier pages
 }
 export interface Window {
   earliest: number; // the history holds the commits after this txId
@@ -53,53 +60,108 @@ export const readWindow = async (database: string): Promise<Window> => {
   return { earliest: Number(row.earliestTxId), last: Number(row.lastTxId) };
 };
 
-// Reads one commit more than a page holds, so that the caller can tell whether older commits exist.
-export const readCommits = async (database: string, before: number, onlyDeletions: boolean): Promise<Commit[]> => {
+const countsOf = (row: Parameters) => Object.fromEntries(counters.map((name) => [name, Number(row[name])]));
+
+// Reads the next commits, up to and including the first batch of a statement that is not listed yet.
+const readUpToBatch = async (database: string, { before, listed }: Start, onlyDeletions: boolean) => {
   const rows = await connections().ask(
     database,
-    `CALL db.history($before) YIELD txId, time, user, metadata, schemaChanged, ${counters.join(', ')}
-     ${onlyDeletions ? 'WHERE nodesDeleted + relationshipsDeleted > 0' : ''} RETURN * LIMIT ${pageSize + 1}`,
-    { before: BigInt(before) },
+    `CALL db.history($before) YIELD txId, time, user, metadata, schemaChanged, statementId, ${counters.join(', ')}
+     WHERE (statementId IS NULL OR NOT statementId IN $listed)
+     ${onlyDeletions ? 'AND nodesDeleted + relationshipsDeleted > 0' : ''} RETURN * LIMIT ${pageSize + 1}`,
+    { before: BigInt(before), listed: listed.map(BigInt) },
   );
-  return rows.map((row) => ({
+  const batch = rows.findIndex(({ statementId }) => statementId !== null);
+  return (batch < 0 ? rows : rows.slice(0, batch + 1)).map((row): Commit => ({
     txId: Number(row.txId),
     at: timeOf(row.time),
     user: row.user as string | null,
     metadata: (row.metadata ?? {}) as Parameters,
-    counts: Object.fromEntries(counters.map((name) => [name, Number(row[name])])),
+    counts: countsOf(row),
     schemaChanged: row.schemaChanged === true,
+    statement: row.statementId === null ? undefined : { id: Number(row.statementId), batches: [], undoes: false },
   }));
+};
+
+const statementsOf = (commits: Commit[]) => commits.flatMap(({ statement }) => (statement ? [statement.id] : []));
+
+// Adds up the batches of each statement.
+const withAllBatches = async (database: string, commits: Commit[], last: number): Promise<Commit[]> => {
+  const ids = statementsOf(commits);
+  if (!ids.length) return commits;
+  const rows = await connections().ask(
+    database,
+    `CALL db.history($before) YIELD txId, statementId, undoneTxId, schemaChanged, ${counters.join(', ')}
+     WITH * LIMIT $count WITH * WHERE statementId IN $ids
+     RETURN statementId, collect(txId) AS batches, count(undoneTxId) > 0 AS undoes,
+       max(schemaChanged) AS schemaChanged, ${counters.map((name) => `sum(${name}) AS ${name}`).join(', ')}`,
+    { before: BigInt(last + 1), count: BigInt(last + 1 - Math.min(...ids)), ids: ids.map(BigInt) },
+  );
+  return commits.map((commit) => {
+    const row = rows.find(({ statementId }) => Number(statementId) === commit.statement?.id);
+    if (!row) return commit;
+    const batches = (row.batches as bigint[]).map(Number);
+    const statement = { id: Number(row.statementId), batches, undoes: row.undoes === true };
+    return { ...commit, counts: countsOf(row), schemaChanged: row.schemaChanged === true, statement };
+  });
+};
+
+export const startAfter = (start: Start, commits: Commit[]): Start => ({
+  before: commits.at(-1)?.txId ?? start.before,
+  listed: [...start.listed, ...statementsOf(commits)],
+});
+
+// Reads one entry more than a page holds, so that the caller can tell whether older entries exist.
+export const readCommits = async (
+  database: string,
+  start: Start,
+  last: number,
+  onlyDeletions: boolean,
+): Promise<Commit[]> => {
+  const commits: Commit[] = [];
+  for (let more = true; more && commits.length <= pageSize;) {
+    const next = await readUpToBatch(database, startAfter(start, commits), onlyDeletions);
+    commits.push(...next);
+    more = next.at(-1)?.statement !== undefined;
+  }
+  return withAllBatches(database, commits.slice(0, pageSize + 1), last);
 };
 
 // Maps each undone commit between `oldest` and `last` to the commit that undid it.
 export const readUndos = async (database: string, oldest: number, last: number): Promise<Map<number, number>> => {
   const rows = await connections().ask(
     database,
-    `CALL db.history($before) YIELD txId, metadata WITH * LIMIT $count
-     WITH * WHERE metadata.undoes IS NOT NULL RETURN txId, metadata`,
+    `CALL db.history($before) YIELD txId, metadata, undoneTxId WITH * LIMIT $count
+     WITH * WHERE coalesce(undoneTxId, metadata.undoes) IS NOT NULL RETURN txId, metadata, undoneTxId`,
     { before: BigInt(last + 1), count: BigInt(last - oldest) },
   );
-  return standingUndos(rows.map((row) => ({ txId: Number(row.txId), metadata: row.metadata as Parameters })));
+  return standingUndos(
+    rows.map((row) => ({
+      txId: Number(row.txId),
+      metadata: (row.metadata ?? {}) as Parameters,
+      undoneTxId: row.undoneTxId === null ? undefined : Number(row.undoneTxId),
+    })),
+  );
 };
 
-export const readChanges = async (database: string, txId: number): Promise<Change[]> => {
+export const readChanges = async (database: string, target: Target): Promise<Change[]> => {
   const of = async (entity: string) =>
     (await connections().ask(
       database,
-      `CALL db.undo.preview($txId) YIELD action, entity, elementId, now, then, conflict, conflictTxId
+      `CALL ${undoProcedure(target)}.preview($txId) YIELD action, entity, elementId, now, then, conflict, conflictTxId
        WHERE entity = $entity RETURN * LIMIT ${mostChanges}`,
-      { txId: BigInt(txId), entity },
+      { txId: BigInt(target.txId), entity },
     )) as unknown as Change[];
   const all = [...(await of('node')), ...(await of('relationship'))];
   return all.sort((a, b) => Number(!a.conflict) - Number(!b.conflict));
 };
 
-const readTotals = async (database: string, txId: number): Promise<Total[]> => {
+const readTotals = async (database: string, target: Target): Promise<Total[]> => {
   const rows = await connections().ask(
     database,
-    `CALL db.undo.preview($txId) YIELD action, entity, conflictTxId
+    `CALL ${undoProcedure(target)}.preview($txId) YIELD action, entity, conflictTxId WHERE action IS NOT NULL
      RETURN action, entity, conflictTxId, count(*) AS count`,
-    { txId: BigInt(txId) },
+    { txId: BigInt(target.txId) },
   );
   return rows.map((row) => ({ ...(row as unknown as Total), count: Number(row.count) }));
 };
@@ -117,19 +179,19 @@ const readNodes = async (database: string, ids: string[]): Promise<[string, Enti
   return rows.map(({ n }) => [(n as Node).elementId, n as Node]);
 };
 
-export const readPreview = async (database: string, txId: number): Promise<Preview> => {
-  const changes = await readChanges(database, txId);
+export const readPreview = async (database: string, target: Target): Promise<Preview> => {
+  const changes = await readChanges(database, target);
   const totals =
     changes.length < mostChanges
       ? changes.map((change) => ({ ...change, count: 1 }))
-      : await readTotals(database, txId);
+      : await readTotals(database, target);
   const nodes = new Map<string, Entity>();
   for (const { entity, elementId, now, then } of changes) {
     const known = now ?? then;
     if (entity === 'node' && known) nodes.set(elementId, known);
   }
   // The nodes are read only for their names, so a failure does not prevent the preview.
-  for (const state of [database, `${database}@${txId - 1}`]) {
+  for (const state of [database, `${database}@${target.txId - 1}`]) {
     const unknown = changes.flatMap(nodesOf).filter((id) => !nodes.has(id));
     for (const [id, node] of await readNodes(state, unknown).catch(() => [])) nodes.set(id, node);
   }

@@ -14,7 +14,7 @@ import { openDialog } from '../ui/overlay';
 import { capital, list, number, plural } from '../ui/text';
 import { lookBefore } from './before';
 import { readPreview, type Change, type Entity, type Preview, type Total } from './source';
-import { metadataFor, undoStatement } from './undos';
+import { metadataFor, undoStatement, type Target } from './undos';
 
 const longest = 120; // the maximum number of characters that are shown of a value
 const mostInTheWay = 5; // the maximum number of conflicting commits that the dialog names
@@ -88,8 +88,8 @@ const Values = ({ change: { now, then, conflict } }: { change: Change }) => {
 const Changes = ({ preview: { changes, totals, nodes } }: { preview: Preview }) => (
   <div>
     <ul class="changes" tabIndex={0} aria-label="What would change">
-      {changes.map((change) => (
-        <li key={change.elementId} title={change.elementId}>
+      {changes.map((change, at) => (
+        <li key={at} title={change.elementId}>
           <span class={change.conflict ? 'bad' : 'note'}>{change.conflict ? 'Conflict' : capital(change.action)}</span>
           <span>
             <Subject change={change} nodes={nodes} />
@@ -110,7 +110,8 @@ const Changes = ({ preview: { changes, totals, nodes } }: { preview: Preview }) 
 
 interface Props {
   database: string;
-  txId: number;
+  target: Target;
+  isIncomplete?: boolean; // the history has lost the statement's first batches
   done: () => void;
 }
 
@@ -134,23 +135,39 @@ const Conflicts = ({ totals, ...props }: Props & { totals: Total[] }) => {
           ? 'They changed the same data later. Undo them first, the newest first.'
           : 'It changed the same data later. Undo that one first.'}
       </p>
-      <Button onClick={() => openUndo({ ...props, txId: all[0] })}>Go to commit {all[0]}</Button>
+      <Button onClick={() => openUndo({ ...props, target: { kind: 'commit', txId: all[0] }, isIncomplete: false })}>
+        Go to commit {all[0]}
+      </Button>
     </div>
   );
 };
 
 const Undo = (props: Props) => {
-  const { database, txId, done } = props;
-  const { value: preview, failure } = useLoaded(() => readPreview(database, txId), []);
-  const blocked = preview?.changes.some(({ conflict }) => conflict);
-  const statement = undoStatement(txId);
+  const { database, target, isIncomplete, done } = props;
+  const name = `${target.kind} ${target.txId}`;
+  const inBatches = target.kind === 'statement';
+  const { value: preview, failure } = useLoaded(() => readPreview(database, target), []);
+  const hasConflicts = preview?.changes.some(({ conflict }) => conflict);
+  // A commit between two batches may be undoable only after the later batch, so a statement's undo can always begin.
+  const blocked = hasConflicts && !inBatches;
+  const statement = undoStatement(target);
   const run = async () => {
-    const [counts] = await connections().write(database, statement, {}, metadataFor(statement));
-    await (isPast(chosen.value) ? toPresent() : refreshDatabase());
-    done();
-    const numbers = Object.entries(counts).map(([name, count]) => [name, Number(count)]);
+    const refresh = async () => {
+      await (isPast(chosen.value) ? toPresent() : refreshDatabase());
+      done();
+    };
+    const [counts] = await connections()
+      .write(database, statement, {}, metadataFor(statement))
+      .catch(async (error: unknown) => {
+        if (inBatches) await refresh().catch(() => {}); // some batches may have been undone
+        throw error;
+      });
+    await refresh();
+    const numbers = Object.entries(counts).flatMap(([key, count]) =>
+      key.startsWith('batches') ? [] : [[key, Number(count)]],
+    );
     const changes = changesOf(Object.fromEntries(numbers));
-    return `Commit ${txId} is undone${changes && `: ${changes}`}`;
+    return `${capital(name)} is undone${changes && `: ${changes}`}`;
   };
   const body = () => {
     if (failure)
@@ -168,15 +185,23 @@ const Undo = (props: Props) => {
     if (!preview.changes.length) return <p>There is nothing to undo: later commits have reversed all of it.</p>;
     return (
       <>
-        {blocked ? (
+        {hasConflicts ? (
           <Conflicts {...props} totals={preview.totals} />
         ) : (
           <Points>
             {[
               ...consequences(preview.totals),
-              'Later commits stay. The undo is a new commit, which can itself be undone.',
+              inBatches
+                ? 'Other commits stay. The undo commits batch by batch, newest first, and can itself be undone.'
+                : 'Later commits stay. The undo is a new commit, which can itself be undone.',
             ]}
           </Points>
+        )}
+        {hasConflicts && inBatches && (
+          <p class="warn">The undo stops at the first batch with a conflict. Run it again to continue from there.</p>
+        )}
+        {isIncomplete && (
+          <p class="warn">The first batches have left the history, so they cannot be undone and are not counted.</p>
         )}
         <Changes preview={preview} />
       </>
@@ -184,13 +209,13 @@ const Undo = (props: Props) => {
   };
   return (
     <Action
-      title={blocked ? `Commit ${txId} of “${database}” cannot be undone yet` : `Undo commit ${txId} of “${database}”?`}
-      act={`Undo commit ${txId}`}
+      title={blocked ? `${capital(name)} of “${database}” cannot be undone yet` : `Undo ${name} of “${database}”?`}
+      act={`Undo ${name}`}
       statements={preview?.changes.length && !blocked ? [statement] : []}
       run={run}
       danger={preview?.totals.some(({ action }) => action === 'delete')}
       other={
-        <Button icon="history" class="quiet other" onClick={() => lookBefore(database, txId)}>
+        <Button icon="history" class="quiet other" onClick={() => lookBefore(database, target)}>
           See the graph before it
         </Button>
       }
@@ -200,4 +225,5 @@ const Undo = (props: Props) => {
   );
 };
 
-export const openUndo = (props: Props) => openDialog(`Undo commit ${props.txId}`, <Undo {...props} />, 'wide undo');
+export const openUndo = (props: Props) =>
+  openDialog(`Undo ${props.target.kind} ${props.target.txId}`, <Undo {...props} />, 'wide undo');
