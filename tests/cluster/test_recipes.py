@@ -39,7 +39,9 @@ SITUATIONS = {
         "CREATE OR REPLACE DATABASE before AS COPY OF sales WAIT",
         "MATCH (c:Customer {id: 777}) DETACH DELETE c",
     ],
-    "secure/erasure.md#erasing-data-for-good": ["CREATE (:Person {email: 'ann@example.com'}) RETURN 'ann@example.com' AS email"],
+    "secure/erasure.md#erasing-data-for-good": [
+        "CREATE (:Person {email: 'ann@example.com'}) RETURN 'ann@example.com' AS email"
+    ],
 }
 
 WORLD = [
@@ -93,7 +95,10 @@ def find_recipes():
         f"{page.relative_to(DOCS)}#{anchor}"
         for page in pages
         for anchor, section in sections_of(page).items()
-        if any(writes.search(text) and not re.match(r"(GRANT|DENY|REVOKE|CREATE ROLE) ", text) for text in statements_of(section))
+        if any(
+            writes.search(text) and not re.match(r"(GRANT|DENY|REVOKE|CREATE ROLE) ", text)
+            for text in statements_of(section)
+        )
     ]
 
 
@@ -115,14 +120,18 @@ class Shop:
             return session.run(text, parameters).data()
 
     def values(self, user=None):
-        rows = self.run(f"{ENTITIES} UNWIND keys(e) AS key RETURN DISTINCT toStringOrNull(e[key]) AS value", impersonated_user=user)
+        rows = self.run(
+            f"{ENTITIES} UNWIND keys(e) AS key RETURN DISTINCT toStringOrNull(e[key]) AS value", impersonated_user=user
+        )
         return {row["value"] for row in rows}
 
     def duplicates_refused(self):
         """Maps each value of an original entity to whether a second entity of the same kind may not have it."""
         refused = {}
-        for row in self.run(f"{ENTITIES} WITH e WHERE e.serial IS NOT NULL RETURN properties(e) AS has, "
-                            "CASE WHEN e IS :: NODE THEN labels(e) END AS labels, CASE WHEN e IS :: RELATIONSHIP THEN type(e) END AS type"):
+        for row in self.run(
+            f"{ENTITIES} WITH e WHERE e.serial IS NOT NULL RETURN properties(e) AS has, "
+            "CASE WHEN e IS :: NODE THEN labels(e) END AS labels, CASE WHEN e IS :: RELATIONSHIP THEN type(e) END AS type"
+        ):
             pattern = "(:$($labels) $has)" if row["labels"] else "()-[:$($type) $has]->()"
             for key, value in row["has"].items():
                 if isinstance(value, str) and not value.startswith("other "):
@@ -152,8 +161,12 @@ class Shop:
                 for old, new in self.moves
             ),
         ]
-        deleted = transaction.run("MATCH ()-[r:REFERRED]->() WHERE r.trial IS NOT NULL WITH r, r.trial AS t DELETE r RETURN t").value()
-        transaction.run("MATCH (c:Customer {id: 4}) CREATE (c)-[:REFERRED {trial: $value}]->(c)", value=f"trial {number}")
+        deleted = transaction.run(
+            "MATCH ()-[r:REFERRED]->() WHERE r.trial IS NOT NULL WITH r, r.trial AS t DELETE r RETURN t"
+        ).value()
+        transaction.run(
+            "MATCH (c:Customer {id: 4}) CREATE (c)-[:REFERRED {trial: $value}]->(c)", value=f"trial {number}"
+        )
         return [value for text in updates for value in transaction.run(text, value=f"other {number} ").value()], deleted
 
     def commit_as_the_other_client(self, meanwhile=lambda: None):

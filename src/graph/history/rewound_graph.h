@@ -25,6 +25,7 @@ class RewoundGraph {
   RelationshipRecord relationship(const GraphView& view, RelationshipId id) const;
   // Returns a relationship of a watched node that is not in `ignored`. A watched commit must have created the node.
   std::optional<RelationshipId> find_attached(const GraphView& view, NodeId node, const EntitySet& ignored) const;
+  bool restores_relationships() const { return !restored_relationships_.empty(); }  // of such nodes
 
  private:
   const WatchedEntities& watched_;

@@ -201,8 +201,8 @@ TxId UndoPlan::creator_of(RelationshipId id) const {
     std::ignore = scope_->history->for_each_event(scope_->oldest_tx, [&](const EncodedEvent& event, TxId tx) {
       if (event.type != EventType::kRelationshipCreated) return Status();
       const RelationshipRecord r = view_->relationship(event.id);
-      const bool is_deleted = r.type == kNoToken;  // possibly by a batch, whose undo would restore the relationship
-      if (is_deleted || nodes.contains(r.start) || nodes.contains(r.end)) creators->try_emplace(event.id, tx);
+      const bool may_return = r.type == kNoToken && state().restores_relationships();
+      if (may_return || nodes.contains(r.start) || nodes.contains(r.end)) creators->try_emplace(event.id, tx);
       return Status();
     });
   }

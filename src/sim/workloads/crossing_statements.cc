@@ -131,7 +131,9 @@ const Grammar kCrossingGrammar = {
       "MERGE (a:Typed {id: 1}) MERGE (b:Typed {id: 2}) MERGE (a)-[:TYPED]->(b) SET a.hidden = $hidden"}},
     {"batches",
      {"MATCH (n:#label) CALL (n) { SET n.#key = #value } IN TRANSACTIONS OF #n ROWS",
-      "MATCH (n:Extra) CALL (n) { DETACH DELETE n } IN TRANSACTIONS OF 7 ROWS ON ERROR CONTINUE"}},
+      "MATCH (n:Extra) CALL (n) { DETACH DELETE n } IN TRANSACTIONS OF 7 ROWS ON ERROR CONTINUE",
+      ("CALL db.history() YIELD statementId WITH max(statementId) AS id WHERE id > 0 "
+       "CALL db.undo.statement(id) YIELD batchesUndone RETURN *")}},
     {"read",
      {"MATCH (n) OPTIONAL MATCH (n)-[r]-() RETURN n, r LIMIT 50",
       "MATCH (n:#label) WHERE n.#key IS NOT NULL RETURN n.#key AS x ORDER BY x",

@@ -15,6 +15,7 @@ from harness import AUTH, Cluster, Server, wait_for
 FIRST_SEED = int(os.environ.get("GRAFT_UNDO_SEED", "1"))
 ROUNDS = int(os.environ.get("GRAFT_UNDO_ROUNDS", "25"))
 MOST_STEPS = 30  # more than the other commits of a round
+INTERRUPTIONS = (neo4j.exceptions.DriverError, neo4j.exceptions.TransientError, neo4j.exceptions.DatabaseError)
 UNDO = "CALL db.undo.statement($id)"
 PREVIEW = "CALL db.undo.statement.preview($id)"
 BIKES = "UNWIND range(1, $n) AS i CREATE (:Bike {id: i})"
@@ -189,7 +190,9 @@ def test_each_kind_of_statement_in_batches_is_undone(db, mistake):
     db.run(BIKES, n=10)
     before = db.content()
     db.run(mistake)
-    wait_for(lambda: not db.run("CALL apoc.periodic.list() YIELD done WHERE NOT done RETURN *"), "the job has ended", 10)
+    wait_for(
+        lambda: not db.run("CALL apoc.periodic.list() YIELD done WHERE NOT done RETURN *"), "the job has ended", 10
+    )
     assert db.bikes() == 0
     assert db.run(UNDO, id=db.last_statement())[0]["batchesUndone"] >= 4
     assert db.content() == before
@@ -226,7 +229,9 @@ def test_concurrent_calls_undo_each_batch_once(db):
 
 def test_a_running_statement_has_to_end_first(db):
     with db.session(fetch_size=1) as session:
-        rows = session.run(f"UNWIND range(1, 100000) AS i CALL () {{ CREATE (:Bike) }} IN TRANSACTIONS OF 1 ROW {WIDE_ROW}")
+        rows = session.run(
+            f"UNWIND range(1, 100000) AS i CALL () {{ CREATE (:Bike) }} IN TRANSACTIONS OF 1 ROW {WIDE_ROW}"
+        )
         rows.peek()
         db.run(re.search(r"TERMINATE TRANSACTION '.*?'", db.refusal(UNDO, id=1))[0])
         with pytest.raises(neo4j.exceptions.Neo4jError):
@@ -262,7 +267,9 @@ def test_an_undo_needs_the_rights_to_read_all_and_to_make_each_change(db):
 
 def test_an_undo_outlives_the_window_that_its_own_commits_push_forward(driver):
     db = Database(driver, options="OPTIONS {history: {size: '100KB'}, queryMemory: '4MB'}")
-    db.run("UNWIND range(1, 4000) AS i CALL (i) { CREATE (:Bike {text: apoc.text.random(500)}) } IN TRANSACTIONS OF 50 ROWS")
+    db.run(
+        "UNWIND range(1, 4000) AS i CALL (i) { CREATE (:Bike {text: apoc.text.random(500)}) } IN TRANSACTIONS OF 50 ROWS"
+    )
     assert db.run(UNDO, id=1)[0]["batchesUndone"] == 80 and db.bikes() == 0
     undo, earliest = db.last_statement(), db.value("CALL db.history.window()")
     assert earliest > undo == 81
@@ -290,13 +297,14 @@ def delete_and_undo_across_a_failover(cluster, bikes, rows):
 
         def pay():
             while not is_over:
-                driver.execute_query("MERGE (:Payment {id: $id})", id=len(paid), database_=db.name)
-                paid.append(len(paid))
+                with contextlib.suppress(*INTERRUPTIONS):  # MERGE makes it safe to send a payment again
+                    driver.execute_query("MERGE (:Payment {id: $id})", id=len(paid), database_=db.name)
+                    paid.append(len(paid))
 
         def undo():
             try:
                 return db.run(UNDO, id=statement)
-            except (neo4j.exceptions.DriverError, neo4j.exceptions.TransientError, neo4j.exceptions.DatabaseError):
+            except INTERRUPTIONS:
                 return None
 
         db.run("CREATE INDEX FOR (p:Payment) ON (p.id)")
@@ -316,6 +324,8 @@ def delete_and_undo_across_a_failover(cluster, bikes, rows):
             assert interrupted.result() is None
             cluster.leader()
             (counts,) = wait_for(undo, "the same call continues", 300)
+            paid_so_far = len(paid)
+            wait_for(lambda: len(paid) > paid_so_far, "the writer has got over the failover")
         finally:
             is_over = True
         writer.result()
