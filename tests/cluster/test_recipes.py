@@ -152,8 +152,10 @@ class Shop:
         number = len(self.written)
         updates = [
             "CREATE (:Payment {value: $value}) RETURN $value",
-            f"{ENTITIES} WITH e WHERE e.serial IS NOT NULL AND (e:Customer OR e:Product OR e:REFERRED) "
-            f"SET e.note{number} = $value + e.serial RETURN e.note{number}",
+            (
+                f"{ENTITIES} WITH e WHERE e.serial IS NOT NULL AND (e:Customer OR e:Product OR e:REFERRED) "
+                f"SET e.note{number} = $value + e.serial RETURN e.note{number}"
+            ),
             # A new version of the application uses the new name already.
             *(
                 f"MATCH (p:Product) WHERE p.{old} IS NOT NULL WITH p LIMIT 1 SET p.{new} = $value + '{new}' "

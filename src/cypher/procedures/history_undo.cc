@@ -4,6 +4,7 @@
 
 #include <fmt/format.h>
 
+#include "base/error_detail.h"
 #include "cypher/access/database_editor.h"
 #include "cypher/procedures/history_rows.h"
 #include "cypher/procedures/history_time.h"

@@ -91,9 +91,11 @@ OTHER_WRITES = [
     ("v", "MATCH (:N {id: $a})-[r:R]->() SET r.v = $value RETURN elementId(r) AS id, null AS is"),
     (
         "v",
-        "MATCH (n:N {id: $a}) CREATE (p:Payment {v: $value})-[r:FOR {v: $value}]->(n) "
-        "UNWIND [[elementId(p), ['Payment']], [elementId(r), [elementId(p), 'FOR', elementId(n)]]] AS made "
-        "RETURN made[0] AS id, made[1] AS is",
+        (
+            "MATCH (n:N {id: $a}) CREATE (p:Payment {v: $value})-[r:FOR {v: $value}]->(n) "
+            "UNWIND [[elementId(p), ['Payment']], [elementId(r), [elementId(p), 'FOR', elementId(n)]]] AS made "
+            "RETURN made[0] AS id, made[1] AS is"
+        ),
     ),
 ]
 
