@@ -148,7 +148,8 @@ Status check_source_columns(const ImportSource& source) {
     if (count(ColumnRole::kStart) != 1 || count(ColumnRole::kEnd) != 1)
       return bad_input(
           "relationships need one column for the start and one for the end: check the header, --ends, --delimiter and "
-          "--skip-lines");
+          "--skip-lines. The columns are '{}'",
+          abbreviated(absl::StrJoin(source.header, "', '"), 500));
     if (count(ColumnRole::kType) == 0 && source.names.empty())
       return bad_input(
           "the relationships have no type: write --relationships TYPE=FILE, or name its column with --type-column");

@@ -233,6 +233,12 @@ class CsvTableReader final : public TableReader {
         return words.data() - text.data();
       const bool is_row = is_clearly_comment(line.data()) ? may_be_header && marked.size() == 1 && fits(line)
                                                           : columns == 0 || fits(line);
+      // "# number,name" marks a header, whereas the sign belongs to the name in "# of items,name".
+      if (is_row && columns > 1 && line.starts_with("# ") && fits(words)) {
+        const std::vector<std::string> names = first_row({std::string(words)}, true);
+        if (!names.empty() && !names.front().empty() && names.front().find(' ') == std::string::npos)
+          return words.data() - text.data();
+      }
       if (is_row) return line.data() - text.data();
       options_.bipartite = options_.bipartite || line.starts_with("% bip");
       ++options_.comment_lines;

@@ -2,6 +2,8 @@
 
 #include <absl/strings/str_join.h>
 
+#include "base/check.h"
+#include "base/checksum.h"
 #include "tables/key_words.h"
 
 namespace graft::tools {
@@ -15,18 +17,6 @@ size_t words_naming_label(const std::string& column, const std::string& label) {
   for (; !name.suffix.empty() && !name.subject.empty(); name.subject.erase(name.subject.begin()))
     if (is_named_after(absl::StrJoin(name.subject, "_"), {label, ""})) return name.subject.size();
   return 0;
-}
-
-// Beside a column `id`, van_id may be a key of the vans, but is also the usual name of a reference to that id.
-bool is_usual_name_of_id(const std::string& name, const std::string& label, const std::string& id) {
-  return split_key_name(id).subject.empty() && split_key_name(name).suffix == "id" && is_named_after(name, {label, ""});
-}
-
-// An edge list has such a name for its ends, whatever their key is.
-bool is_usual_name_of_end(const std::string& name) {
-  const NameWords words = words_of_name(name);
-  const NameHint hint = hint_of_name(name, 0);
-  return words.size() == 1 && (hint.start || hint.end || words.front() == "node" || words.front() == "vertex");
 }
 
 }  // namespace
@@ -80,47 +70,63 @@ std::string id_among(const std::vector<std::string>& properties, const std::stri
 
 void KeyValues::add(const graph::Value& key, graph::NodeId node) {
   if (key.is_null()) has_null = true;
-  else if (nodes.find(key) != graph::kNoId) repeated = key;
-  else nodes.set(key, node);
+  else if (const graph::NodeId other = nodes.find(key); other == graph::kNoId) nodes.set(key, node);
+  else if (other != node) repeated = key;
 }
 
-KeyChoice::KeyChoice(const std::string& label, const std::string& id, const IdSpace& ids, const std::string& named)
-    : ids_(ids),
-      names_peer_(suggests_peer(named)),
-      names_label_(mentions_label(named, label)),
-      names_any_end_(is_usual_name_of_end(named)),
-      may_be_reference_(split_key_name(named).suffix == "id"),
-      name_settles_tie_(!is_usual_name_of_id(named, label, id)) {}
+void KeyChoice::add_id(const std::string& key, const IdSpace& ids) {
+  GRAFT_CHECK(candidates_.empty());
+  candidates_.push_back({.key = key, .ids = &ids});
+}
 
-void KeyChoice::see_node(const graph::Value& named_value, graph::NodeId node) {
-  const bool is_beyond_ids = !named_value.is_null() && ids_.find_end(named_value) == graph::kNoId;
+void KeyChoice::add_property(const std::string& key, bool is_named) {
+  GRAFT_CHECK(!has(key));
+  candidates_.push_back({.key = key, .is_named = is_named});
+}
+
+bool KeyChoice::has(const std::string& key) const { return std::ranges::count(candidates_, key, &Candidate::key) != 0; }
+
+void KeyChoice::see_node(const graph::Value& value, graph::NodeId node) {
+  Candidate& last = candidates_.back();
   // A reference often has 0 or -1 where it refers to nothing.
-  if (is_beyond_ids && (named_value.type() != graph::ValueType::kInteger || named_value.as_integer() > 0))
-    has_value_beyond_ids_ = true;
-  named_.add(named_value, node);
+  const bool is_none = value.is_null() || (value.type() == graph::ValueType::kInteger && value.as_integer() <= 0);
+  if (!is_none && (candidates_.size() == 1 || candidates_.front().find(value) == graph::kNoId))
+    last.has_own_values = true;
+  last.values.add(value, node);
 }
+
+bool KeyChoice::needs_ends() const { return std::ranges::count_if(candidates_, &Candidate::may_be_key) > 1; }
 
 void KeyChoice::see_end(const graph::Value& end, graph::NodeId other_end) {
   if (end.is_null()) return;
-  const graph::NodeId by_id = ids_.find_end(end), by_name = named_.nodes.find_end(end);
-  if (by_id != graph::kNoId) ++found_by_id_;
-  if (by_name != graph::kNoId) ++found_by_name_;
-  if (by_name != graph::kNoId && by_name == other_end) ++loops_by_name_;
-  if (by_id != by_name) ++differences_;
+  ++ends_;
+  for (Candidate& candidate : candidates_) {
+    const graph::NodeId node = candidate.find(end);
+    candidate.digest = checksum64({reinterpret_cast<const char*>(&node), sizeof(node)}, candidate.digest);
+    if (node == graph::kNoId) continue;
+    ++candidate.found;
+    if (node == other_end && candidate.key == column_) ++candidate.loops;
+  }
 }
 
-KeyChoice::Verdict KeyChoice::verdict() const {
-  const bool repeats = !named_.repeated.is_null();
-  // These show that the property is a foreign key of the nodes, like the column that has its name.
-  const bool finds_own_rows = found_by_name_ != 0 && loops_by_name_ == found_by_name_;
-  if (!is_open() || (repeats && !has_value_beyond_ids_) || (finds_own_rows && found_by_id_ != 0)) return Verdict::kId;
-  if (found_by_id_ == 0) return found_by_name_ == 0 && (repeats || !name_settles_tie_) ? Verdict::kId : Verdict::kNamed;
-  if (found_by_name_ == 0 || differences_ == 0 || names_any_end_) return Verdict::kId;
-  if (repeats) return found_by_name_ < found_by_id_ ? Verdict::kId : Verdict::kEither;
-  // A column that holds only ids of its own table may be a reference, although no value repeats.
-  const bool is_like_key = !named_.has_null && (has_value_beyond_ids_ || !may_be_reference_);
-  const bool wins_tie = found_by_name_ == found_by_id_ && name_settles_tie_ && is_like_key;
-  return found_by_name_ > found_by_id_ || wins_tie ? Verdict::kNamed : Verdict::kEither;
+std::vector<std::string> KeyChoice::best_keys(bool creates_nodes) const {
+  std::vector<const Candidate*> keys;
+  for (const Candidate& candidate : candidates_)
+    if (candidate.may_be_key()) keys.push_back(&candidate);
+  // A property that leads each row back to the row's own node is the end's column itself, stored by an earlier import.
+  const auto finds_others = [](const Candidate* key) { return key->found > key->loops; };
+  if (std::ranges::any_of(keys, finds_others)) std::erase_if(keys, std::not_fn(finds_others));
+  if (keys.empty()) return {};
+  const Candidate* const best = *std::ranges::max_element(keys, {}, &Candidate::found);
+  std::vector<std::string> names;
+  for (const Candidate* key : keys) {
+    const bool differs = key->digest != best->digest || (creates_nodes && best->found < ends_);
+    // Dense ids also find the ends that dangle under the true key, so a named key with values of its own stays in.
+    const bool is_rival = key->found == best->found || best->repeats() ||
+                          (key->found != 0 && key->is_named && key->has_own_values && !key->repeats());
+    if (key == best || (differs && is_rival)) names.push_back(key->key);
+  }
+  return names;
 }
 
 }  // namespace graft::tools

@@ -31,30 +31,49 @@ struct KeyValues {
   void add(const graph::Value& key, graph::NodeId node);
 };
 
-// Chooses between the nodes' id and another property that an end's column names. Tables number their rows from 1, so
-// both may find nodes. Show it all nodes and then all ends, for as long as is_open() holds.
+// Chooses among the keys to which a column of ends may refer, by counting the ends that each key finds. Tables number
+// their rows from 1, so several keys often find nodes. A name may propose a key, but only the values can choose it.
 class KeyChoice {
  public:
-  enum class Verdict : uint8_t { kId, kNamed, kEither };
+  explicit KeyChoice(std::string column) : column_(std::move(column)) {}
 
-  // `ids` must outlive this object. It is empty if the nodes have no id.
-  KeyChoice(const std::string& label, const std::string& id, const IdSpace& ids, const std::string& named);
+  // If the nodes have an id, add it first. `ids` must outlive this object.
+  void add_id(const std::string& key, const IdSpace& ids);
+  // is_named: the name of a column proposes the property. Then call see_node() for all nodes.
+  void add_property(const std::string& key, bool is_named);
+  bool has(const std::string& key) const;
+  void see_node(const graph::Value& value, graph::NodeId node);
 
-  // The name is only that of the relationship's other end, and therefore settles no tie.
-  void doubt_name() { name_settles_tie_ = false; }
-  bool is_open() const { return !names_peer_ && (named_.repeated.is_null() || names_label_); }
-  void see_node(const graph::Value& named_value, graph::NodeId node);
-  // `other_end` is the node at the row's other end, if that is known.
+  bool needs_ends() const;
+  // `other_end` is the node at the row's other end, if the row may be that node's own.
   void see_end(const graph::Value& end, graph::NodeId other_end = graph::kNoId);
-  Verdict verdict() const;
+
+  // Several keys are a tie with different graphs, which only the user can settle. Of keys that give the same graph, the
+  // result has the one that was added first. The result is empty if no candidate can be a key.
+  std::vector<std::string> best_keys(bool creates_nodes) const;
 
  private:
-  const IdSpace& ids_;
-  const bool names_peer_, names_label_, names_any_end_, may_be_reference_;
-  bool name_settles_tie_;
-  KeyValues named_;
-  bool has_value_beyond_ids_ = false;
-  uint64_t found_by_id_ = 0, found_by_name_ = 0, differences_ = 0, loops_by_name_ = 0;
+  struct Candidate {
+    std::string key;
+    const IdSpace* ids = nullptr;  // null: `values` has the nodes
+    bool is_named = false;
+    KeyValues values;
+    bool has_own_values = false;  // otherwise the first candidate has all its values, so it may be a reference
+    uint64_t found = 0;           // the ends that it finds
+    uint64_t loops = 0;           // those that are the row's other end, if the key has the column's name
+    uint64_t digest = 0;          // of the node that each end finds
+
+    graph::NodeId find(const graph::Value& value) const {
+      return (ids != nullptr ? *ids : values.nodes).find_end(value);
+    }
+    bool repeats() const { return !values.repeated.is_null(); }
+    // A key with a few duplicates must not silently give way to the id.
+    bool may_be_key() const { return !repeats() || (is_named && has_own_values); }
+  };
+
+  const std::string column_;  // the name of the ends' column
+  std::vector<Candidate> candidates_;
+  uint64_t ends_ = 0;
 };
 
 }  // namespace graft::tools

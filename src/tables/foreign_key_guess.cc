@@ -34,7 +34,8 @@ class ForeignKeyReview {
         absl::EqualsIgnoreCase(given[1], chosen_[1])) {
       GRAFT_TRY(check_given_ends());
     } else if (source_.ends_scope == ImportSource::EndsScope::kOwn) {
-      return bad_input("--ends {} names a column that the file does not have", absl::StrJoin(given, ","));
+      return bad_input("--ends {} names a column that the file does not have. Its columns are '{}'",
+                       absl::StrJoin(given, ","), abbreviated(absl::StrJoin(source_.header, "', '"), 500));
     } else if (own[0].empty() && own[1].empty()) {
       GRAFT_TRY(check_bare_id());
     } else if (roles_.ends.by_position || nodes_[0] != nodes_[1] || (chosen_[0] != own[0] && chosen_[1] != own[1])) {
@@ -97,7 +98,7 @@ class ForeignKeyReview {
     if (!candidates.empty()) {
       const std::string& name = candidates.front();
       if (!other_label_of(name, side).empty()) return name;
-      if (!mentions_label(name, nodes_[side].label) || suggests_peer(name) || resembles_type(name)) return "";
+      if (!mentions_label(name, nodes_[side].label) || resembles_type(name)) return "";
     }
     for (const Column& column : columns_)
       if (column.name != roles_.own_keys[1 - side] && !other_label_of(column.name, side).empty()) return column.name;
@@ -125,9 +126,12 @@ class ForeignKeyReview {
     const auto option = [&](const std::string& key) {
       return fmt::format("--ends {},{}", side == 0 ? key : own, side == 0 ? own : key);
     };
-    if (best.size() > 1)
-      return bad_input("'{}' and '{}' may both refer to the {} nodes: after its --relationships, give {} or {}",
-                       best[0], best[1], side == 0 ? "start" : "end", option(best[0]), option(best[1]));
+    if (best.size() > 1) {
+      const auto append_option = [&](std::string* out, const std::string& key) { out->append(option(key)); };
+      return bad_input("'{}' may {} refer to the {} nodes: after its --relationships, give {}",
+                       absl::StrJoin(best, "' and '"), best.size() == 2 ? "both" : "all", side == 0 ? "start" : "end",
+                       absl::StrJoin(best, " or ", append_option));
+    }
     if (std::string other = column_of_unnamed_label(best, side); !other.empty()) return other;
     // The first two columns are the ends by convention, as in an edge list.
     const std::string beside = chosen_[1 - side] == own ? chosen_[side] : columns_.size() == 2 ? chosen_[1 - side] : "";

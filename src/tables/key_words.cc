@@ -130,14 +130,6 @@ bool suggests_reference(const std::string& name) {
   return hint.id || hint.start || hint.end || has_word_of(name, kPeerWords);
 }
 
-bool suggests_peer(const std::string& name) {
-  constexpr std::string_view kRoleWords[] = {"by",     "to",      "partner",    "spouse",   "rival",    "opponent",
-                                             "mentor", "coach",   "supervisor", "owner",    "referrer", "invited",
-                                             "create", "created", "creator",    "update",   "updated",  "modified",
-                                             "last",   "prev",    "previous",   "successor"};
-  return has_word_of(name, kPeerWords) || has_word_of(name, kRoleWords);
-}
-
 bool suggests_measure(const std::string& name) {
   const NameHint hint = hint_of_name(name, 0);
   return hint.property || (!hint.id && has_word_of(name, kMeasureWords));

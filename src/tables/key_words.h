@@ -31,7 +31,6 @@ std::vector<std::string> words_of_name(std::string_view name);
 // Tests whether a column is named after the nodes' label, their id or both, as in User, userId or User.email.
 bool is_named_after(const std::string& name, const EndNodes& nodes);
 bool suggests_reference(const std::string& name);  // such as owner_id, boss or reports_to
-bool suggests_peer(const std::string& name);       // such as manager_id or created_by
 bool suggests_measure(const std::string& name);    // such as weight or age
 bool suggests_row_number(const std::string& name);
 

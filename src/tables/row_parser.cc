@@ -59,8 +59,10 @@ void reject_duplicate_ids(const SourceColumn& id, IdSpace* space, ImportBatch* b
     const bool taken = space->find(row.key) != graph::kNoId;
     if (!taken) space->set(row.key, 0);
     else
-      batch->reject(row, fmt::format("another node has the id {}{}", to_text(row.key),
-                                     id.name.empty() ? "" : fmt::format(" in '{}'", id.name)));
+      batch->reject(row,
+                    fmt::format("another node has the id {}{}", to_text(row.key),
+                                id.name.empty() ? "" : fmt::format(" in '{}'", id.name)),
+                    true);
     return taken;
   });
 }

@@ -25,7 +25,7 @@ struct ImportBatch {
     uint64_t line;
     std::string_view source;
     std::string reason;
-    bool lacks_node = false;
+    bool is_about_key = false;  // an end finds no node, or an id is repeated
   };
 
   std::unique_ptr<TableBlock> block;                     // owns the rows' sources
@@ -42,8 +42,8 @@ struct ImportBatch {
   std::span<graph::Value> properties(const Row& row) {
     return std::span(values).subspan(row.first_value, row.value_count);
   }
-  void reject(const Row& row, std::string reason, bool lacks_node = false) {
-    bad.emplace(row.place, BadRow{row.line, row.source, std::move(reason), lacks_node});
+  void reject(const Row& row, std::string reason, bool is_about_key = false) {
+    bad.emplace(row.place, BadRow{row.line, row.source, std::move(reason), is_about_key});
   }
 };
 

@@ -86,7 +86,7 @@ struct KeyMapping {
   std::vector<SourceReference> references;  // of relationships: the start and the end
   bool of_table = false;       // the keys and references list their columns; otherwise the columns' roles tell them
   bool optional_ends = false;  // the rows are nodes with a foreign key, so an empty end means no relationship
-  std::string advice;          // for a row whose end finds no node, or empty
+  std::string advice;          // for a row whose end finds no node or whose id is repeated, or empty
 };
 
 // Files with the same columns, or a table of a database.
@@ -121,7 +121,7 @@ struct ImportSource {
   Header header_kind = Header::kInFile;
   bool trust_header = false;  // whatever the rows say against it
   EndsScope ends_scope = EndsScope::kOnly;
-  bool keys_only = false;  // if the file supplies nodes, its relationships get no properties
+  bool keys_only = false;  // relationships from a table of nodes get no properties
 
   // Determined before the rows are read.
   std::vector<std::string> header;
@@ -137,6 +137,7 @@ struct ImportSource {
 
   bool nodes() const { return entity == graph::EntityKind::kNode; }
   bool skips(const std::string& name) const { return std::ranges::count(skipped_columns, name) != 0; }
+  bool has_invented_names() const { return format == TableFormat::kCsv && header_kind == Header::kNone; }
   bool doubts_header() const { return format == TableFormat::kCsv && header_kind == Header::kInFile && !trust_header; }
   const SourceColumn* column(SourceColumn::Role role) const {
     for (const SourceColumn& column : columns)

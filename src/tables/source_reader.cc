@@ -109,8 +109,7 @@ Status SourceReader::review_ends(ImportSource& source, RoleGuess* roles, const I
   if (*changed) GRAFT_TRY(with_place(path, columns_from_header(&source, roles)));
   const Result<std::string> shared = &starts == &ends ? review_shared_ids(source) : std::string();
   if (!shared.ok()) return with_place(path, shared.error());
-  const std::string copies = roles->supplies_nodes ? drop_or_warn_about_copied_columns(&source) : "";
-  for (const std::string& doubt : {doubt_header_of_edges(source, roles->ends), *shared, copies})
+  for (const std::string& doubt : {doubt_header_of_edges(source, roles->ends), *shared})
     if (!doubt.empty()) warn_(fmt::format("{}: {}", path, doubt));
   return {};
 }

@@ -3,9 +3,13 @@
 import dataclasses
 import random
 
-NOUNS = {"customer": "customers", "book": "books", "tag": "tags", "shelf": "shelves", "person": "people"}
+# No name may decide between two keys, so most of these words are unknown to the importer, and a few are usual ones.
+NOUNS = {"customer": "customers", "partner": "partners", "shelf": "shelves", "person": "people", "kunde": "kundes"}
+NOUNS |= {"libro": "libros", "navire": "navires"}
+ROLES = ["deputy", "mentor", "vertreter", "padrino", "zastępca", "order", "target"]
 ID_NAMES = ["id", "id", "{}_id", "{}Id", "{}_no"]
-ALTERNATE_KEY_NAMES = ["shop_{}_id", "legacy_{}_id", "{}_code", "{}_id"]
+UNUSUAL_ID_NAMES = ["pk", "emp_no", "clave", "番号"]
+ALTERNATE_KEY_NAMES = ["shop_{}_id", "legacy_{}_id", "{}_code", "{}_id", "{}_number"]
 
 
 @dataclasses.dataclass
@@ -15,13 +19,14 @@ class Table:
     rows: list[dict]
     id: str = ""
     alternate_key: str = ""
+    has_header: bool = True
 
     @property
     def label(self):
         return self.noun.capitalize()
 
     def text(self):
-        lines = [self.rows[0].keys(), *(row.values() for row in self.rows)]
+        lines = [self.rows[0].keys()] * self.has_header + [row.values() for row in self.rows]
         return "".join(",".join("" if field is None else str(field) for field in line) + "\n" for line in lines)
 
 
@@ -36,14 +41,15 @@ class End:
         names = [other["name"] for other in self.table.rows if other[self.key] == row[self.column] is not None]
         return names[0] if names else None
 
-    def has_two_readings(self):
-        """Whether the column's name fits the alternate key, and that key's name or values speak for the id as well."""
+    def has_two_readings(self, rows, is_stored):
+        """Whether another key than the true one is in question, and finds some of the ends in `rows` differently."""
         table = self.table
-        if not table.alternate_key or not self.column.endswith(table.alternate_key):
-            return False
-        values = {row[table.alternate_key] for row in table.rows}
-        may_be_reference = table.alternate_key.endswith("_id") and values <= {row[table.id] for row in table.rows}
-        return table.alternate_key == f"{table.noun}_id" or None in values or may_be_reference
+        named = [key for key in table.rows[0] if self.column.endswith(key)] if table.has_header else []
+        rivals = table.rows[0] if is_stored and table.id != "id" else [table.id, *named]
+        if rows is table.rows:
+            rivals = [key for key in rivals if key != self.column]
+        others = [End(self.column, table, key) for key in rivals]
+        return any(other.node(row) not in (None, self.node(row)) for other in others for row in rows)
 
 
 @dataclasses.dataclass
@@ -61,8 +67,9 @@ class Link:
         pairs = [(self.ends[0].node(row), self.ends[1].node(row)) for row in self.table.rows]
         return [pair for pair in pairs if None not in pair]
 
-    def has_two_readings(self):
-        return any(end.has_two_readings() for end in self.ends)
+    def has_two_readings(self, stored=()):
+        """`stored` has the tables whose nodes an earlier command has imported."""
+        return any(end.has_two_readings(self.table.rows, end.table in stored) for end in self.ends)
 
 
 @dataclasses.dataclass
@@ -117,6 +124,38 @@ def random_join_table(draw, name, start, end):
     if draw.random() < 0.3:
         rows = [row | {"stars": draw.randint(1, 3)} for row in rows]
     return Link(name, Table("", f"f/{start.noun}_{NOUNS[end.noun]}.csv", rows), ends)
+
+
+def random_schema_with_decoys(draw: random.Random):
+    """One table whose other columns hold ids too, or nothing. An end has the name of such a column."""
+    noun, role = draw.choice(list(NOUNS)), draw.choice(ROLES)
+    count = draw.randint(3, 5)
+    table = Table(noun, f"f/{NOUNS[noun]}.csv", [], draw.choice(["id", "id", *UNUSUAL_ID_NAMES]))
+    ids = draw.sample(range(1, count + 1), count)
+    decoy = draw.choice([role, role, f"{noun}_number"])
+    table.rows = [{table.id: ids[i], decoy: ids[i - 1], "name": f"{noun}{i}"} for i in range(count)]
+    if draw.random() < 0.5:
+        table.rows = [row | {"fax": None} for row in table.rows]
+    if decoy == role and draw.random() < 0.4:
+        return Schema([table], [Link("R0", table, (End(table.id, table, table.id), End(role, table, table.id)))])
+    columns = ["from_id", draw.choice(["to_id", decoy, f"work_{decoy}"])]
+    ends = End(columns[0], table, table.id), End(columns[1], table, draw.choice([table.id, decoy]))
+    if columns[1] == "to_id":
+        ends[1].key = table.id
+    rows = [dict(zip(columns, draw.sample(ids, 2), strict=True)) for _ in range(draw.randint(2, 4))]
+    return Schema([table], [Link("R0", Table("", "f/links.csv", rows), ends)])
+
+
+def random_schema_without_headers(draw: random.Random):
+    """The importer calls the second column of both files column2. The third one has the names."""
+    count = draw.randint(3, 5)
+    ids = list(range(1, count + 1))
+    seconds = draw.sample(draw.choice([ids, [*ids, 25, 40]]), count)
+    rows = [{"id": ids[i], "second": seconds[i], "name": f"p{i}"} for i in range(count)]
+    table = Table("p", "f/p.csv", rows, "id", has_header=False)
+    pairs = [dict(zip("ab", draw.sample(ids, 2), strict=True)) for _ in range(3)]
+    ends = End("a", table, "id"), End("b", table, "id")
+    return Schema([table], [Link("R0", Table("", "f/links.csv", pairs, has_header=False), ends)])
 
 
 def random_schema(draw: random.Random):

@@ -58,8 +58,8 @@ def rated(text, labels="User:Film"):
 
 
 def with_id(header):
-    """The second column is the id."""
-    files = files_of(header + "\n2,1\n1,2\n", r="from,to\n1,2\n")
+    """The second column is the id, and the first one finds no end."""
+    files = files_of(header + "\n3,1\n4,2\n", r="from,to\n1,2\n")
     return R, files, R, files, header.split(",")[1] + ":ID(P)"
 
 

@@ -34,31 +34,22 @@ def test_a_foreign_key_to_a_stored_label_needs_that_label(step, online_server, k
 
 
 @pytest.mark.parametrize(
-    "books, header, key, expected",
-    [
-        (BOOKS, "shop_book_id,tag_id", "shop_book_id", "Ulysses"),
-        (BOOKS.replace("shop_book_id", "isbn"), "isbn,tag_id", "isbn", "Ulysses"),
-        (BOOKS, "book_id,tag_id", "book_id", "Emma"),
-        ("book_id,made_by,name\n1,2,Emma\n2,1,Ulysses\n", "made_by,tag_id", "book_id", "Emma"),
-    ],
+    "header, row, key, expected",
+    [("shop_book_id,tag_id", "9,1", "shop_book_id", "Walden"), ("book_id,tag_id", "1,1", "book_id", "Emma")],
 )
-def test_an_end_with_the_name_of_a_column(step, online_server, books, header, key, expected):
+def test_an_end_with_the_name_of_a_column(step, online_server, header, row, key, expected):
     arguments = "--nodes Book=b.csv --nodes Tag=t.csv --relationships TAGGED:Book:Tag=r.csv"
-    output = step(arguments, b=books, t=TAGS, r=header + "\n1,1\n")
-    assert f"START_ID(Book.{key})" in output and ("and not to Book.made_by" in output) == ("made_by" in header)
+    assert f"START_ID(Book.{key})" in step(arguments, b=BOOKS, t=TAGS, r=f"{header}\n{row}\n")
     assert links(online_server) == [f"{expected} long"]
 
 
+@pytest.mark.parametrize("column", ["mentor", "deputy"])
 @pytest.mark.parametrize(
-    "column, values, is_refused",
-    [
-        ("create_user_id", "0 1 2", False),
-        ("partner_id", "2 3 1", False),
-        ("seen_user_id", "0 1 1", False),
-        ("seen_user_id", "2 3 1", True),
-    ],
+    "values, is_refused",
+    [("0 1 1", False), ("3 1 0", False), ("1 2 7", False), ("2 3 1", True), ("2 7 8", True)],
+    ids=["repeats", "finds fewer", "same graph", "tie", "key with a dangling end"],
 )
-def test_a_reference_of_the_parent_is_no_key(step, online_server, column, values, is_refused):
+def test_the_values_choose_between_two_keys(step, online_server, column, values, is_refused):
     users = f"id,name,{column}\n" + "".join(f"{i},u{i},{value}\n" for i, value in enumerate(values.split(), 1))
     arguments = f"--nodes User=u.csv --nodes Post=p.csv --relationships BY:Post:User=p.csv --ends id,{column}"
     output = step(arguments, int(is_refused), u=users, p=f"id,name,{column}\n1,a,1\n2,b,2\n")
@@ -66,12 +57,51 @@ def test_a_reference_of_the_parent_is_no_key(step, online_server, column, values
     assert links(online_server) == ([] if is_refused else ["a u1", "b u2"])
 
 
-@pytest.mark.parametrize(
-    "column, header", [("node", "node1,node2"), ("start", "start,end"), ("target", "source,target")]
-)
-def test_the_usual_name_of_an_end_does_not_choose_a_property(step, online_server, column, header):
-    step("--nodes P=p.csv --relationships R=r.csv", p=STAFF.replace("mentor_id", column), r=header + "\n1,2\n")
+def test_an_id_that_is_chosen_by_its_name_has_the_first_column_as_a_rival(step, online_server):
+    advice = "--relationships R:Player.pk:Player.pk=r.csv"
+    files = {"p": "pk,name,player_id\n1,Ann,2\n2,Bo,1\n", "r": "from,to\n1,2\n"}
+    assert advice in step("--nodes Player=p.csv --relationships R=r.csv", 1, **files)
+    step("--nodes Player=p.csv " + advice)
     assert links(online_server) == ["Ann Bo"]
+
+
+def test_the_advice_settles_the_ties_of_both_ends(step, online_server):
+    step("--nodes Player=p.csv", p="pk,name,player_number\n1,Ann,2\n2,Bo,1\n")
+    advice = "--relationships R:Player.pk:Player.pk=r.csv"
+    assert advice in step("--relationships R:Player:Player=r.csv", 1, r="from_id,to_id\n1,2\n")
+    step(advice)
+    assert links(online_server) == ["Ann Bo"]
+
+
+@pytest.mark.parametrize("option, count", [("--keys-only", 0), ("", 2)])
+def test_keys_only_holds_for_a_stored_table(step, online_server, option, count):
+    step("--nodes P=s.csv", s="id,name,boss,pay\n1,Ann,,90\n2,Bo,1,50\n")
+    assert ("get a copy" in step(f"--relationships BOSS:P:P=s.csv --ends id,boss {option}")) == (count != 0)
+    assert rows(online_server, "MATCH ()-[r]->() RETURN size(keys(r))") == [(count,)]
+
+
+@pytest.mark.parametrize("option", ["--keys-only", "--ends a,b", "--bad-rows b.csv", "--no-header", "--id-type string"])
+def test_an_option_without_effect_gives_a_warning(step, tmp_path, option):
+    (tmp_path / "p.jsonl").write_text('{"id": 1}\n')
+    assert f"{option.split()[0]} has no effect" in step(f"--nodes P=p.jsonl {option}")
+
+
+def test_all_columns_that_may_be_the_end_are_named(step):
+    staff = "id,name,active,store_id,manager_id\n1,Ann,1,2,2\n2,Bo,1,1,1\n"
+    assert "--ends id,manager_id" in step("--nodes P=p.csv --relationships R=p.csv", 1, p=staff)
+
+
+def test_a_repeated_first_column_leads_to_the_key(step, online_server):
+    files = {"p": "town,name\nRome,Ann\nRome,Bo\n", "r": "from,to\nAnn,Bo\n"}
+    assert "TYPE:P.KEY:P.KEY=FILE" in step("--nodes P=p.csv --relationships R=r.csv", 1, **files)
+    step("--nodes P=p.csv --relationships R:P.name:P.name=r.csv")
+    assert links(online_server) == ["Ann Bo"]
+
+
+@pytest.mark.parametrize("first, name", [("# employeeNumber", "employeeNumber"), ("# of items", "# of items")])
+def test_a_header_loses_its_comment_mark(step, online_server, first, name):
+    step("--nodes P=p.csv", p=f"{first},name\n1,Ann\n")
+    assert rows(online_server, "MATCH (n) RETURN n") == [({name: 1, "name": "Ann"},)]
 
 
 def test_a_measure_becomes_no_key_unasked(step, online_server):
@@ -95,8 +125,8 @@ def test_a_skipped_duplicate_does_not_spoil_a_unique_key(step, online_server):
 def test_skipped_rows_do_not_make_a_key_seem_repeated(step, online_server):
     nodes = "--nodes Book=b.csv --nodes Tag=t.csv"
     step(nodes, b=BOOKS, t=TAGS)
-    step(nodes + " --relationships TAGGED:Book:Tag=r.csv --continue-on-error", r="shop_book_id,tag_id\n1,1\n")
-    assert links(online_server) == ["Ulysses long"]
+    step(nodes + " --relationships TAGGED:Book:Tag=r.csv --continue-on-error", r="shop_book_id,tag_id\n9,1\n")
+    assert links(online_server) == ["Walden long"]
 
 
 def test_a_named_key_with_a_repeated_value_is_not_replaced_by_the_id(step):
@@ -145,6 +175,9 @@ def test_nodes_are_created_only_if_no_other_key_has_the_ends(step, online_server
         ("CREATE CONSTRAINT FOR (n:P) REQUIRE (n.mail, n.n) IS UNIQUE", "9999,m0,1", "which must be unique"),
         ("CREATE CONSTRAINT FOR (n:P) REQUIRE n.mail IS NOT NULL", "9999,,1", "requires the property 'mail'"),
         ("CREATE CONSTRAINT FOR (n:P) REQUIRE n.id IS UNIQUE", "-1,new,1", "another P has the value -1"),
+        pytest.param(
+            "CREATE CONSTRAINT FOR (n:P) REQUIRE n.mail IS UNIQUE", f"9999,{'x' * 9000},1", "too large", id="long"
+        ),
         ("RETURN 1", "9999", "has 1 fields"),
     ],
 )
@@ -156,6 +189,25 @@ def test_a_bad_row_in_a_later_batch_stores_nothing(step, online_server, rule, ro
     assert "p.csv:9002: " in output and "Nothing was imported" in output
     assert message in output or "another node has the id -1" in output
     assert rows(online_server, "MATCH (n) RETURN count(n)") == [(1,)]
+
+
+@pytest.mark.parametrize("is_stored", [False, True])
+@pytest.mark.parametrize("row, message", [("2,1,7", "does not join"), ("1,2,5", "between the same two nodes")])
+def test_a_relationship_that_breaks_its_schema_stores_nothing(step, online_server, is_stored, row, message):
+    online_server.write("""CALL db.createEdgeLabel('R', '[["A", "B"]]', 'n', 'INT64', false)""")
+    online_server.write("CALL db.addEdgeIndex('R', 'n', false, true)")
+    nodes = "--nodes a.csv --label-column kind"
+    files = {"a": "id,kind\n1,A\n2,B\n3,B\n", "r": f"from,to,n\n1,2,5\n1,3,5\n{row}\n"}
+    if is_stored:
+        step(nodes, **files)
+        nodes = "--relationships R:" + ("B:A" if row == "2,1,7" else "A:B") + "=r.csv"
+    output = step(
+        nodes + " --relationships R=r.csv" * (not is_stored),
+        1,
+        **files | ({"r": f"from,to,n\n{row}\n{row}\n"} if is_stored else {}),
+    )
+    assert message in output and "Nothing was imported" in output
+    assert rows(online_server, "RETURN COUNT { () }, COUNT { ()-->() }") == [(3 * is_stored, 0)]
 
 
 def test_a_bad_edge_in_a_whole_graph_stores_nothing(online_server, tmp_path):
@@ -181,10 +233,34 @@ def test_an_import_that_ends_halfway_says_how_to_go_on(step, online_server, tmp_
     (tmp_path / "r.csv").write_text("from,to\n1,2\n")
     arguments = f"--online --uri {online_server.bolt_uri} --user ann --nodes P=p.csv --relationships R=r.csv"
     output = run("lgraph_import", tmp_path, arguments, code=1, password="a_long_secret")
-    for text in "rows before line 2 are in the database", "duplicates", "the rest of the relationships of r.csv.":
-        assert text in output
-    step("--relationships R:P:P=r.csv")
+    assert "with --resume" in output
+    online_server.write("REVOKE DENY CREATE ON GRAPH * RELATIONSHIPS R FROM loaders")
+    run("lgraph_import", tmp_path, arguments + " --resume", password="a_long_secret")
     assert links(online_server) == ["Ann Bo"]
+
+
+@pytest.mark.parametrize(
+    "values, expected", [(",1,1", ["s2 s1", "s3 s1"]), ("2,3,1", []), ("7,,1", []), (",1,2", None)]
+)
+def test_a_name_that_fits_its_own_table_refers_to_no_other(online_server, tmp_path, values, expected):
+    sales = "".join(f"{i},s{i},{value}\n" for i, value in enumerate(values.split(","), 1))
+    files = {
+        "f/sales_orders.csv": "id,name,previous_sales_order_id\n" + sales,
+        "f/purchase_orders.csv": "id,name\n1,p\n",
+    }
+    output = load_online(online_server, tmp_path, "--from f", files, code=int(expected is None))
+    assert ("may refer to sales_orders.id, or be a second key" in output) == (expected is None)
+    assert links(online_server) == (expected or [])
+
+
+def test_an_outer_object_with_an_id_is_a_row(online_server, tmp_path):
+    files = {
+        "f/1.json": '{"id": 1, "name": "Ann", "pets": [{"id": 5, "name": "Rex"}]}',
+        "f/2.json": '{"id": 2, "name": "Bo", "pets": []}',
+    }
+    assert "--skip-column" in load_online(online_server, tmp_path, "--nodes Person=f", files, code=1)
+    load_online(online_server, tmp_path, "--nodes Person=f --skip-column pets")
+    assert rows(online_server, "MATCH (n) RETURN n.name ORDER BY n.name") == [("Ann",), ("Bo",)]
 
 
 def test_a_folder_has_tables_in_json(online_server, tmp_path):

@@ -13,7 +13,7 @@ import re
 import subprocess
 
 import pytest
-from import_schemas import Link, Table, random_schema
+from import_schemas import Link, Table, random_schema, random_schema_with_decoys, random_schema_without_headers
 from transfer import AUTH, BUILD, serving
 
 FIRST_SEED = int(os.environ.get("GRAFT_IMPORT_SEED", "0"))
@@ -34,19 +34,25 @@ class Relationships:
         option = f"--relationships {':'.join([self.link.type, *self.labels])}={self.link.table.file}"
         return option + f" --ends {columns}" * self.has_ends
 
-    def has_one_reading(self):
+    def has_one_reading(self, stored):
         link = self.link
-        if link.has_two_readings() or (not self.labels and link.ends[0].table is not link.ends[1].table):
+        if link.has_two_readings(stored) or (not self.labels and link.ends[0].table is not link.ends[1].table):
             return False
         # A name such as parent_id or main_book_id does not rule out the other numbers in a table's rows.
         is_plain = link.ends[1].column.startswith((link.ends[1].table.noun, "shop_", "legacy_"))
         return link.is_join() or self.has_ends or is_plain or len(link.table.rows[0]) == 3
 
     def is_true(self, labels):
-        return all(
-            text in (end.table.label, f"{end.table.label}.{end.key}", placeholder)
-            for text, end, placeholder in zip(labels, self.link.ends, ("START_LABEL", "END_LABEL"), strict=True)
-        )
+        """A key that finds the same nodes as the true one is as good."""
+
+        def fits(text, end, placeholder):
+            label, _, key = text.partition(".")
+            if label != end.table.label or not key:
+                return text in (end.table.label, placeholder)
+            other = dataclasses.replace(end, key=key)
+            return key in end.table.rows[0] and all(other.node(row) == end.node(row) for row in self.link.table.rows)
+
+        return all(map(fits, labels, self.link.ends, ("START_LABEL", "END_LABEL")))
 
 
 @dataclasses.dataclass
@@ -111,9 +117,20 @@ def in_steps(draw, schema):
     return commands + later
 
 
+def as_one_table(draw, schema):
+    """The relationships come with the nodes, or in a later command."""
+    (table,), (link,) = schema.tables, schema.links
+    option = Relationships(link, [table.label] * 2, has_ends=not link.is_join())
+    options = "" if table.has_header else "--no-header"
+    if draw.random() < 0.5:
+        return [Command([table], [option], options)]
+    return [Command([table], [], options), Command([], [option], options)]
+
+
 def graph_of_names(driver):
-    nodes = driver.execute_query("MATCH (n) RETURN coalesce(n.name, 'a node without a row')").records
-    pairs = driver.execute_query("MATCH (a)-->(b) RETURN coalesce(a.name, '?'), coalesce(b.name, '?')").records
+    name = "coalesce({0}.name, {0}.column3, 'a node without a row')".format
+    nodes = driver.execute_query(f"MATCH (n) RETURN {name('n')}").records
+    pairs = driver.execute_query(f"MATCH (a)-->(b) RETURN {name('a')}, {name('b')}").records
     return sorted(name for (name,) in nodes), sorted(map(tuple, pairs))
 
 
@@ -143,9 +160,16 @@ class Trial:
 
     def run(self, command, is_online):
         target = f"--online --uri {self.server.bolt_uri}" if is_online else "--to data"
-        has_one_reading = all(option.has_one_reading() for option in command.relationships)
+        stored = [table for table in self.schema.tables if table not in command.nodes]
+        has_one_reading = all(option.has_one_reading(stored) for option in command.relationships)
         if "--from" in command.options:
             has_one_reading = not any(link.has_two_readings() for link in self.schema.links)
+            # A column such as legacy_book_id with a gap could as well refer to its own table.
+            has_one_reading &= all(
+                row.get(t.alternate_key, 0) is not None for t in self.schema.tables for row in t.rows
+            )
+            # Of book_no and book_code, either could be the table's key.
+            has_one_reading &= not any(t.id.endswith("_no") and t.alternate_key for t in self.schema.tables)
         if (command.nodes or "--from" in command.options) and self.draw.random() < 0.25:
             self.spoil(command)
         elif command.relationships and self.draw.random() < 0.25:
@@ -168,7 +192,7 @@ class Trial:
             assert done.returncode == 1
             assert self.stored(is_online) == before, "a refused import has stored something"
             message = done.stderr.partition("lgraph_import: ")[2]
-            if self.spoilt and re.match(rf"{self.spoilt.file}:{len(self.spoilt.rows) + 2}: ", message):
+            if self.spoilt and re.match(rf"{self.spoilt.file}:{self.spoilt.text().count(chr(10)) + 1}: ", message):
                 (self.directory / self.spoilt.file).write_text(self.spoilt.text())
                 self.spoilt = None
                 continue
@@ -211,15 +235,21 @@ def outcomes():
     print(f"\nCommands that succeeded: {dict(counts)}")
 
 
-# Steps have the most variants, so they get each seed, and the other routes get every second one.
-@pytest.mark.parametrize(
-    "seed, route", [(seed, route) for seed in SEEDS for route in (in_steps, (as_folder, as_files)[seed % 2])]
-)
-def test_the_true_graph_or_nothing(online_server, driver, outcomes, tmp_path, seed, route):
-    schema = random_schema(random.Random(seed))
+def cases_of(seed):
+    """Steps and decoys have the most variants, so they get each seed."""
+    yield seed, random_schema, in_steps
+    yield seed, random_schema, (as_folder, as_files)[seed % 2]
+    yield seed, random_schema_with_decoys, as_one_table
+    if seed % 8 == 0:
+        yield seed, random_schema_without_headers, as_one_table
+
+
+@pytest.mark.parametrize("seed, generator, route", [case for seed in SEEDS for case in cases_of(seed)])
+def test_the_true_graph_or_nothing(online_server, driver, outcomes, tmp_path, seed, generator, route):
+    schema = generator(random.Random(seed))
     draw = random.Random(f"{seed} {route.__name__}")
     trial = Trial(draw, schema, tmp_path, online_server, driver)
-    is_online = route is in_steps or draw.random() < 0.75  # an offline import needs a server of its own
+    is_online = route in (in_steps, as_one_table) or draw.random() < 0.75  # an offline import needs a server of its own
     online_server.write("CALL db.dropDB()")
     try:
         for command in route(draw, schema):

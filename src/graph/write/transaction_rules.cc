@@ -1,25 +1,27 @@
 // Constraints and typed schemas: immediate checks, and those at the end of a statement.
 
 #include <algorithm>
+#include <functional>
 
 #include <absl/algorithm/container.h>
 
 #include "base/error_detail.h"
 #include "graph/catalog/schema_check.h"
-#include "graph/pages/btree.h"
 #include "graph/read/restricted_reads.h"
 #include "graph/write/counter_limits.h"
+#include "graph/write/entity_rules.h"
 #include "graph/write/transaction_state.h"
 
 namespace graft::graph {
 namespace {
 
 Status check_key_size(const IndexDefinition& index, const IndexKey& key) {
-  constexpr size_t kMost = kMaxTreeKeyBytes - sizeof(uint64_t);                        // the entity's id follows
-  if (key.bytes.size() <= kMost || key.lengths.size() < index.keys.size()) return {};  // a value is missing: no entry
+  if (key.bytes.size() <= kMaxIndexKeyBytes || key.lengths.size() < index.keys.size())
+    return {};  // a value is missing: no entry
   const char* remedy = index.unique ? "" : " until all members are upgraded and the format is released";
   return Error{ErrorCode::kConstraintViolation, "Property value is too large for index `" + index.name +
-                                                    "`: a key may have " + std::to_string(kMost) + " bytes" + remedy};
+                                                    "`: a key may have " + std::to_string(kMaxIndexKeyBytes) +
+                                                    " bytes" + remedy};
 }
 
 // Of a storable value. The strings of a list may share their memory, but each is stored in full.
@@ -49,36 +51,8 @@ Status GraphMutations::State::check_value(EntityKind kind, uint64_t id, Property
   const CatalogData& catalog = writer.catalog();
   if (!catalog.lookup().checks_values(kind)) return {};
   if (reads() != nullptr && kind == EntityKind::kNode) reads()->read_labels(id);
-  const std::span<const uint32_t> tokens = writer.labels_or_type(kind, id);
-  const std::string& name = catalog.property_key_name(key);
-  size_t schemas = 0;
-  bool declared = false;
-  for (uint32_t token : tokens) {
-    if (const LabelSchema* schema = catalog.schema(kind, token)) {
-      ++schemas;
-      for (const SchemaField& field : schema->fields) {
-        if (field.name != name) continue;
-        declared = true;
-        GRAFT_TRY(fit_field(field, value));
-      }
-    }
-    for (const ConstraintDefinition* c : catalog.lookup().constraints_on(kind, token)) {
-      if (c->kind != ConstraintKind::kPropertyType || !absl::c_linear_search(c->keys, key)) continue;
-      if (!conforms(c->property_type, *value))
-        return Error{ErrorCode::kConstraintViolation,
-                     "Property `" + name + "` must be " + c->property_type + " (constraint `" + c->name + "`), not " +
-                         to_text(*value),
-                     ErrorDetail::kPropertyType};
-    }
-  }
-  if (schemas != 0 && schemas == tokens.size() && !declared) {
-    const std::string& owner = kind == EntityKind::kNode ? catalog.label_name(tokens[0]) : catalog.type_name(tokens[0]);
-    return Error{ErrorCode::kConstraintViolation,
-                 "`" + owner + "` has no field `" + name + "` in its schema. `" + owner +
-                     "` is a typed label, which allows only the fields that were declared for it. "
-                     "Add the field with db.alterLabelAddFields, or use another label."};
-  }
-  return {};
+  return check_property_rules(catalog, kind, writer.labels_or_type(kind, id), key, catalog.property_key_name(key),
+                              value);
 }
 
 Status GraphMutations::State::check_unique(EntityKind kind, uint64_t id, PropertyKeyId key, const Value& value) {
@@ -164,11 +138,7 @@ Status GraphMutations::State::check_ends(TypeId type, NodeId start, NodeId end) 
     const std::vector<LabelId>& labels = writer.label_sets().set(writer.label_set_of(id));
     return std::binary_search(labels.begin(), labels.end(), *label);
   };
-  for (const auto& [from, to] : schema->end_labels)
-    if (has_label(start, from) && has_label(end, to)) return {};
-  return Error{ErrorCode::kConstraintViolation,
-               "Relationship type `" + catalog.type_name(type) +
-                   "` does not join nodes with these labels (its schema lists the pairs)"};
+  return check_end_labels(catalog, *schema, std::bind_front(has_label, start), std::bind_front(has_label, end));
 }
 
 // Existence constraints, keys and required fields.
@@ -186,18 +156,8 @@ Status GraphMutations::State::check_present(EntityKind kind, uint64_t id) {
         who + std::to_string(id) + ") with " + of + "` must have the property `" + catalog.property_key_name(key) + "`",
         ErrorDetail::kMissingProperty};
   };
-  for (uint32_t token : writer.labels_or_type(kind, id)) {
-    for (const ConstraintDefinition* c : catalog.lookup().constraints_on(kind, token)) {
-      if (c->kind != ConstraintKind::kExists && c->kind != ConstraintKind::kKey) continue;
-      for (PropertyKeyId key : c->keys) GRAFT_TRY(present(token, key));
-    }
-    const LabelSchema* schema = catalog.schema(kind, token);
-    if (schema == nullptr) continue;
-    for (const SchemaField& field : schema->fields) {
-      if (field.optional) continue;
-      GRAFT_TRY(present(token, *catalog.property_key(field.name)));
-    }
-  }
+  for (uint32_t token : writer.labels_or_type(kind, id))
+    GRAFT_TRY(check_required_keys(catalog, kind, token, [&](PropertyKeyId key) { return present(token, key); }));
   return {};
 }
 

@@ -7,6 +7,7 @@
 #include <utility>
 
 #include "env/posix/terminal.h"
+#include "server/bolt/messages.h"
 #include "tables/answer_parts.h"
 
 namespace graft::tools {
@@ -237,9 +238,14 @@ Result<std::vector<graph::List>> Client::rows_with_retries(std::string_view stat
   return all;
 }
 
-Status Client::transaction(const std::function<Status()>& work) {
+Status Client::transaction(const std::function<Status()>& work, std::string_view idempotency_key) {
   GRAFT_CHECK(!in_transaction_);
-  GRAFT_TRY(ask(bolt_request::begin(transaction_options())));
+  bolt_request::Options options = transaction_options();
+  if (!idempotency_key.empty())
+    options.more.emplace_back(
+        "tx_metadata",
+        graph::Value::map({{std::string(server::kIdempotencyKey), graph::Value::string(idempotency_key)}}));
+  GRAFT_TRY(ask(bolt_request::begin(options)));
   in_transaction_ = true;
   Status done = work();
   if (done.ok()) done = ask(bolt_request::commit());
@@ -262,6 +268,8 @@ Status Client::on_any_member(const std::function<Status()>& attempt) {
   connection_ = nullptr;
   return first;
 }
+
+Status Client::repeat_until_done(const std::function<Status()>& attempt) { return retry_for_a_while(true, attempt); }
 
 Status Client::transaction_with_retries(const std::function<Status()>& work) {
   return retry_for_a_while(false, [&] { return transaction(work); });

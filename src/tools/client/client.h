@@ -45,9 +45,12 @@ class Client {
   Status receive(const RowHandler& on_row);
 
   // Calls `work` in one transaction and commits it. kUnknownOutcome: the connection was lost during the commit.
-  Status transaction(const std::function<Status()>& work);
+  Status transaction(const std::function<Status()>& work, std::string_view idempotency_key = {});
   // The same, retried for about half a minute after errors that had no effect: a failover, a conflict.
   Status transaction_with_retries(const std::function<Status()>& work);
+
+  // For an attempt that may run twice: retried like a transaction, and also if its outcome is unknown.
+  static Status repeat_until_done(const std::function<Status()>& attempt);
 
   // Calls `attempt`, and after a retryable error repeats it once on each other member that the URI leads to. The client
   // stays with the member on which the attempt has succeeded. If there is none, the first error is returned.

@@ -10,6 +10,7 @@
 #include "graph/value/json_text.h"
 #include "tables/bad_input.h"
 #include "tables/json_text.h"
+#include "tables/key_words.h"
 #include "tables/text_blocks.h"
 #include "tools/formats/nested_json.h"
 #include "tools/formats/table_files.h"
@@ -39,6 +40,11 @@ Result<const JsonMember*> find_list_of_rows(const std::string& path, const std::
   constexpr const char* kForms =
       "A table in JSON has an object for each row: on its own line, in an array, or in the only list of an outer "
       "object. In pandas, write to_json(orient='records'). Give a whole graph with --from";
+  const auto is_id = [](const JsonMember& member) {
+    return words_of_name(member.name) == NameWords{"id"} && !member.value.starts_with('{') &&
+           !member.value.starts_with('[');
+  };
+  if (std::ranges::any_of(members, is_id)) return static_cast<const JsonMember*>(nullptr);
   std::vector<const JsonMember*> lists;
   for (const JsonMember& member : members)
     if (member.value.starts_with('[') && json_layout(member.value) == JsonLayout::kFree) lists.push_back(&member);

@@ -68,12 +68,13 @@ Result<bool> EndResolver::is_unique(const std::string& label, const std::string&
   return values.repeated.is_null();
 }
 
-// If the stored nodes of the end's label have all of the file's columns, returns the column with each row's own node.
+// If the stored nodes of the end's label have all of the file's columns with values, returns the column with each row's
+// own node.
 Result<std::string> EndResolver::key_of_stored_table(const End& end) {
-  if (roles_.supplies_nodes || (!end.is_open && lacks_key(end))) return std::string();
+  if (roles_.supplies_nodes || source_.has_invented_names() || (!end.is_open && lacks_key(end))) return std::string();
   const std::vector<std::string>& header = source_.header;
   for (size_t i = 0; i < header.size(); ++i) {
-    if (source_.columns[i].role == SourceColumn::Role::kIgnore) continue;
+    if (source_.columns[i].role == SourceColumn::Role::kIgnore || source_.sample.columns[i].empty()) continue;
     GRAFT_TRY_ASSIGN(const bool is_stored, known_.database_has(end.label, header[i]));
     if (!is_stored) return std::string();
   }
@@ -90,7 +91,7 @@ Result<std::string> EndResolver::key_of_stored_table(const End& end) {
 
 // Returns the one key besides the id to which the header points, as customer_code does, or the empty string.
 Result<std::string> EndResolver::key_suggested_by_header(const End& end) {
-  if (!end.is_open || !roles_.own_keys[end.side].empty()) return std::string();
+  if (!end.is_open || !roles_.own_keys[end.side].empty() || source_.has_invented_names()) return std::string();
   const bool has_id = !lacks_key(end);
   std::set<std::string> keys;
   for (size_t i = 0; i < source_.header.size(); ++i) {
@@ -99,7 +100,7 @@ Result<std::string> EndResolver::key_suggested_by_header(const End& end) {
     if (has_id && is_named_after(column, roles_.nodes[end.side])) return std::string();
     if (has_id && !mentions_label(column, end.label)) continue;
     GRAFT_TRY_ASSIGN(const std::string key, known_.key_named_by(column, end.label));
-    if (key.empty() || key == index_of(end).nodes.key || suggests_peer(key)) continue;
+    if (key.empty() || key == index_of(end).nodes.key) continue;
     GRAFT_TRY_ASSIGN(const auto holders, known_.keys_holding(end.label, source_.sample.columns[i]));
     if (std::ranges::count(holders, key) != 0) keys.insert(key);
   }
@@ -133,7 +134,8 @@ Result<std::array<IndexName, 2>> EndResolver::add_evidence() {
 // Returns another label than the files' one, if the end's column is named after that label or after its key.
 Result<std::string> EndResolver::other_label_of(const End& end) {
   const std::set<std::string>& own = linker_.labels_of_files();
-  if (end.has_given_label || end.column == index_of(end).nodes.key) return std::string();
+  if (end.has_given_label || source_.has_invented_names() || end.column == index_of(end).nodes.key)
+    return std::string();
   if (std::string label = other_label_named_by(end.column, roles_.all_labels, own); !label.empty()) return label;
   if (std::ranges::any_of(own, [&](const std::string& label) { return mentions_label(end.column, label); }))
     return std::string();
@@ -173,67 +175,108 @@ Status EndResolver::use_key(const End& end, const std::string& key) {
   return {};
 }
 
-Status EndResolver::choose_named_key(const End& end, const std::string& named, bool is_own_name) {
-  const std::string id = index_of(end).nodes.key;
-  KeyChoice choice(end.label, id, index_of(end).ids, named);
-  if (!is_own_name) choice.doubt_name();
-  if (choice.is_open())
-    GRAFT_TRY(known_.scan(end.label, named, [&](const graph::Value& value, graph::NodeId node) {
-      choice.see_node(id_key(value), node);
-      return choice.is_open();
-    }));
+Status EndResolver::add_candidate(const End& end, const std::string& key, bool is_named, KeyChoice* choice) {
+  if (key.empty() || choice->has(key)) return {};
+  choice->add_property(key, is_named);
+  return known_.scan(end.label, key, [&](const graph::Value& value, graph::NodeId node) {
+    choice->see_node(id_key(value), node);
+    return true;
+  });
+}
+
+Status EndResolver::count_ends(const End& end, KeyChoice* choice) {
   // Only a file with the nodes' id at its other end can be a copy of the nodes' own foreign key.
   const End other = end_at(1 - end.side);
   const KeyLinker::Index& others = index_of(other);
   const bool has_own_ids = other.column == others.nodes.key || is_named_after(other.column, others.nodes);
   const auto see_ends = [&](const ImportBatch& batch) {
     for (const ImportBatch::Row& row : batch.rows)
-      choice.see_end(batch.row_keys[row.first_key + end.side],
-                     has_own_ids ? others.ids.find_end(batch.row_keys[row.first_key + other.side]) : graph::kNoId);
+      choice->see_end(batch.row_keys[row.first_key + end.side],
+                      has_own_ids ? others.ids.find_end(batch.row_keys[row.first_key + other.side]) : graph::kNoId);
     return Status();
   };
   for (const std::string& path : source_.paths) {
-    if (!choice.is_open()) break;
     const RowParser parser(source_, path);
     const auto parse = [&](std::unique_ptr<TableBlock> block) { return parser.parse(std::move(block)); };
     GRAFT_TRY(reader_.read(source_, path, "ends of " + path, parse, see_ends));
   }
-  const KeyChoice::Verdict verdict = choice.verdict();
-  if (verdict == KeyChoice::Verdict::kNamed) return use_key(end, named);
-  const std::string by_id = key_title({end.label, id}), by_name = key_title({end.label, named});
-  if (verdict == KeyChoice::Verdict::kEither)
-    return bad_input("'{}' may refer to {} or to {}: give {} or {}", end.column, by_id, by_name,
-                     option_with_key(end, id), option_with_key(end, named));
-  if (end.column == named && finds_nodes(end))
-    warnings_.push_back(fmt::format("'{}' is taken to refer to {}, and not to {}. If that is wrong, give {}.",
-                                    end.column, by_id, by_name, option_with_key(end, named)));
   return {};
 }
 
-Status EndResolver::choose_keys() {
-  std::vector<End> nameless;
+// Returns the property that the end's column names, or the empty string.
+Result<std::string> EndResolver::key_named_by(const End& end) {
+  if (!end.is_open || source_.has_invented_names()) return std::string();
+  // In the nodes' own table, the property with the column's name is that column itself.
+  const std::string& own = roles_.own_keys[end.side];
+  return known_.key_named_by(end.column, end.label, own.empty() || own == end.column ? "" : end.column);
+}
+
+// The candidates are the id and the proposed properties. Without a certain id, so are all properties that hold the
+// ends.
+Result<std::vector<std::string>> EndResolver::best_keys(const End& end, const std::vector<std::string>& proposed) {
+  const std::string id = index_of(end).nodes.key, &own = roles_.own_keys[end.side];
+  if (!own.empty() && end.column == own) return std::vector{own};
+  KeyChoice choice(end.column);
+  if (!lacks_key(end)) choice.add_id(id, index_of(end).ids);
+  if (lacks_key(end) || known_.is_id_guessed(end.label)) {
+    GRAFT_TRY_ASSIGN(const auto holders, known_.keys_holding(end.label, *end.sample));
+    for (const std::string& key : holders)
+      if (own.empty() || key != end.column)
+        GRAFT_TRY(add_candidate(end, key, std::ranges::count(proposed, key) != 0, &choice));
+  }
+  for (const std::string& key : proposed) GRAFT_TRY(add_candidate(end, key, true, &choice));
+  if (const std::string first = known_.displaced_first_column(end.label); own.empty() || first != end.column)
+    GRAFT_TRY(add_candidate(end, first, false, &choice));
+  if (choice.needs_ends()) GRAFT_TRY(count_ends(end, &choice));
+  std::vector<std::string> keys = choice.best_keys(source_.create_nodes);
+  // A measure may hold the ends by chance, so check_key() asks before it becomes the key.
+  if (keys.size() == 1 && lacks_key(end) && std::ranges::count(proposed, keys[0]) == 0 && suggests_measure(keys[0]))
+    keys.clear();
+  if (keys.empty()) keys = {id};
+  if (keys == std::vector{id} && end.column != id && std::ranges::count(proposed, end.column) != 0 && finds_nodes(end))
+    warnings_.push_back(fmt::format("'{}' is taken to refer to {}, and not to {}. If that is wrong, give {}.",
+                                    end.column, key_title({end.label, id}), key_title({end.label, end.column}),
+                                    option_with_key(end, end.column)));
+  return keys;
+}
+
+// Each option names the keys of both ends, so that it settles all that is open.
+Error EndResolver::describe_tie(const std::array<std::vector<std::string>, 2>& keys) const {
+  std::vector<std::string> doubts, options;
+  std::array<std::vector<std::string>, 2> texts;
   for (const End& end : {end_at(0), end_at(1)}) {
+    for (const std::string& key : keys[end.side])
+      texts[end.side].push_back(key_title({end.label.empty() ? "LABEL" : end.label, key}));
+    if (texts[end.side].size() > 1)
+      doubts.push_back(fmt::format("'{}' may refer to {}", end.column, absl::StrJoin(texts[end.side], " or to ")));
+    const std::string& given = end.side == 0 ? source_.start : source_.end;
+    if (texts[end.side].empty()) texts[end.side] = {given.empty() ? end.label : given};
+  }
+  for (const std::string& start : texts[0])
+    for (const std::string& end : texts[1]) options.push_back(option_with({start, end}));
+  const bool lacks_label = end_at(0).label.empty() || end_at(1).label.empty();
+  return bad_input("{}: give {}{}", absl::StrJoin(doubts, ", and "), absl::StrJoin(options, " or "),
+                   lacks_label ? ". The nodes need a label for that, as in --nodes LABEL=FILE" : "");
+}
+
+Status EndResolver::choose_keys() {
+  std::array ends{end_at(0), end_at(1)};
+  std::array<std::string, 2> named;
+  for (const End& end : ends) {
+    GRAFT_TRY_ASSIGN(named[end.side], key_named_by(end));
+  }
+  if (named[0].empty() && !named[1].empty()) std::swap(ends[0], ends[1]);
+  std::array<std::vector<std::string>, 2> keys;
+  for (const End& end : ends) {
     if (!end.is_open) continue;
-    const std::string& own = roles_.own_keys[end.side];
-    if (!own.empty() && end.column == own) {
-      GRAFT_TRY(use_key(end, own));
-      continue;
-    }
-    // In the nodes' own table, the property with the column's name is that column itself.
-    GRAFT_TRY_ASSIGN(const std::string named,
-                     known_.key_named_by(end.column, end.label, own.empty() ? "" : end.column));
-    if (named.empty()) nameless.push_back(end);
-    else if (named != index_of(end).nodes.key) GRAFT_TRY(choose_named_key(end, named, true));
-  }
-  // In `isbn,similar_to`, the second end may use the key of the first.
-  for (const End& end : nameless) {
-    const End other = end_at(1 - end.side);
-    const std::string key = index_of(other).nodes.key;
+    std::vector<std::string> proposed{named[end.side]};
+    // In `isbn,similar_to`, the second end may use the key of the first.
     const bool names_id = !lacks_key(end) && is_named_after(end.column, index_of(end).nodes);
-    if (other.is_open && other.label == end.label && key != index_of(end).nodes.key && !names_id)
-      GRAFT_TRY(choose_named_key(end, key, false));
+    if (named[end.side].empty() && !names_id && ends[0].label == ends[1].label) proposed = keys[1 - end.side];
+    GRAFT_TRY_ASSIGN(keys[end.side], best_keys(end, proposed));
+    if (keys[end.side].size() == 1) GRAFT_TRY(use_key(end, keys[end.side].front()));
   }
-  return {};
+  return keys[0].size() > 1 || keys[1].size() > 1 ? describe_tie(keys) : Status();
 }
 
 // If nodes exist but no end finds one, the key is probably wrong, and --create-nodes would give each node a twin.
@@ -255,8 +298,6 @@ Status EndResolver::check_key(const End& end) {
                     end.side == 0 ? "start" : "end", title, option_with_key(end, "PROPERTY"));
     return {};
   }
-  if (lacks && end.is_open && holders.size() == 1 && !suggests_measure(holders.front()))
-    return use_key(end, holders.front());
   if (holders.empty() && source_.create_nodes) {
     if (!end.is_open) return {};
     return bad_input("no {} has the property '{}'. If the ends are new nodes with that key, give {}", end.label, key,

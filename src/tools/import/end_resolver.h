@@ -1,5 +1,6 @@
 #pragma once
 
+#include "tables/end_key.h"
 #include "tools/import/known_nodes.h"
 
 namespace graft::tools {
@@ -41,7 +42,11 @@ class EndResolver {
   Result<std::string> other_label_of(const End& end);
   Status check_labels();
   Status use_key(const End& end, const std::string& key);
-  Status choose_named_key(const End& end, const std::string& named, bool is_own_name);
+  Status add_candidate(const End& end, const std::string& key, bool is_named, KeyChoice* choice);
+  Status count_ends(const End& end, KeyChoice* choice);
+  Result<std::string> key_named_by(const End& end);
+  Result<std::vector<std::string>> best_keys(const End& end, const std::vector<std::string>& proposed);
+  Error describe_tie(const std::array<std::vector<std::string>, 2>& keys) const;
   Status choose_keys();
   Status check_key(const End& end);
 

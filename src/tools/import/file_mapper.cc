@@ -1,6 +1,7 @@
 #include "tools/import/file_mapper.h"
 
 #include <absl/strings/match.h>
+#include <absl/strings/str_join.h>
 
 #include <algorithm>
 
@@ -9,6 +10,7 @@
 #include "tables/bad_input.h"
 #include "tables/columns.h"
 #include "tables/end_key.h"
+#include "tables/foreign_key_guess.h"
 #include "tables/key_words.h"
 #include "tools/import/end_resolver.h"
 
@@ -52,7 +54,26 @@ Result<std::vector<std::string>> FileMapper::confirm(ImportSource& source) {
   auto warnings = resolver.decide();
   if (!warnings.ok()) return with_place(path, warnings.error()).error();
   GRAFT_TRY(check_rival_ids(source, roles));
+  const bool is_table_of_nodes = roles.supplies_nodes || !roles.own_keys[0].empty() || !roles.own_keys[1].empty();
+  // If the command has no table of nodes, --keys-only can only be meant for its other files.
+  const auto supplies_nodes = [](const auto& entry) { return entry.second.supplies_nodes; };
+  if (is_table_of_nodes || (source.keys_only && std::ranges::none_of(guesses_, supplies_nodes)))
+    if (std::string copies = drop_or_warn_about_copied_columns(&source); !copies.empty())
+      warnings->push_back(std::move(copies));
+  if (!source.end_columns.empty() && !are_given_ends_used(source))
+    warnings->push_back(fmt::format("--ends {} has no effect, because the header {}.",
+                                    absl::StrJoin(source.end_columns, ","),
+                                    source.plain ? "lacks such a column" : "declares the ends"));
   return warnings;
+}
+
+// One --ends serves all files that have those columns.
+bool FileMapper::are_given_ends_used(const ImportSource& source) const {
+  return std::ranges::any_of(guesses_, [&](const auto& entry) {
+    const auto is_same_name = [](const std::string& a, const std::string& b) { return absl::EqualsIgnoreCase(a, b); };
+    return (entry.first == &source || source.ends_scope != ImportSource::EndsScope::kOwn) &&
+           std::ranges::equal(entry.second.ends.names, source.end_columns, is_same_name);
+  });
 }
 
 // If the nodes' first column became their id for want of a better one, an end has to name that column or its rival.
@@ -163,6 +184,12 @@ Status FileMapper::plan_key(ImportSource& source, const RoleGuess& roles) {
   source.mapping.keys.push_back({.name = {.owner = id->space}});
   KeyLinker::Index& index = linker_.index(source.mapping.keys.back().name);
   if (is_new) index.nodes = {label, id->stored() ? id->name : "id"};
+  if (source.plain && !label.empty() && roles.wanted_id.empty() && !absl::EqualsIgnoreCase(id->name, "id") &&
+      id->name != "~id")
+    source.mapping.advice = fmt::format(
+        "'{0}' is only guessed to be the id. If another column is the key, name that column in each --relationships: "
+        "write {1}.KEY for the label {1}, as in TYPE:{1}.KEY:{1}.KEY=FILE.",
+        id->name, label);
   if (!roles.rival_id.empty()) space.rival = roles.rival_id;
   if (!id->stored() || label.empty() || !space.stored_as.emplace(label, id->name).second) return {};
   GRAFT_TRY(known_.add_stored_ids(label, id->name, &index.ids));

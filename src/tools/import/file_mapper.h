@@ -31,6 +31,7 @@ class FileMapper {
   Status prefer_referenced_id(ImportSource* nodes, RoleGuess* roles);
   Status plan_key(ImportSource& source, const RoleGuess& roles);
   Status plan_references(ImportSource& source);
+  bool are_given_ends_used(const ImportSource& source) const;
   Status check_rival_ids(const ImportSource& source, const RoleGuess& roles) const;
   Result<EndNodes> describe(const std::string& where);  // LABEL, LABEL.PROPERTY or empty
   Result<IndexName> find(const ImportSource& source, const SourceColumn& end);

@@ -1,7 +1,5 @@
 #include "tools/import/importer.h"
 
-#include <absl/strings/str_join.h>
-
 #include <algorithm>
 #include <utility>
 
@@ -19,12 +17,6 @@ constexpr size_t kLongestReason = 1000;
 
 void print_line(std::FILE* stream, const std::string& text) {
   if (stream != nullptr) fmt::print(stream, "{}\n", escape_controls(text));
-}
-
-// Whether another command could import the source's remaining rows, and link them with those that are stored.
-bool is_resumable(const ImportSource& source) {
-  const SourceColumn* id = source.column(SourceColumn::Role::kId);
-  return !source.mapping.of_table && (id == nullptr || (id->stored() && !source.names.empty()));
 }
 
 // An id space of Neo4j's header, or TuGraph's configuration, leaves no choice about the ends.
@@ -50,7 +42,6 @@ Result<Importer::Counts> Importer::run(ImportPlan plan) {
                   std::bind_front(&Importer::add_links, this));
   const Status done = run_steps(plan);
   const Status closed = bad_rows_ ? bad_rows_->close() : Status();
-  if (!done.ok() && sink_.has_committed()) return Error{done.error().code, done.error().message + how_to_go_on()};
   GRAFT_TRY(done);
   GRAFT_TRY(closed);
   linker_.reset();  // frees the memory for the sink
@@ -78,10 +69,11 @@ Status Importer::check_and_store(const ImportPlan& plan, const std::function<Sta
   if (!sink_.online()) return pass();
   check_ = std::make_unique<RowCheck>(*sink_.database(), *linker_);
   const auto catalog = sink_.catalog();  // the user may import without the right to see the schema
-  if (!options_.continue_on_error) {
+  // The first run of a continued import has checked the rules, and the stored rows would now seem to be duplicates.
+  if (!options_.continue_on_error && !sink_.has_committed()) {
     if (catalog.ok()) check_->enforce(*catalog);
     for (const PlannedKey& key : plan.keys) check_->enforce(key);
-  } else if (catalog.ok()) {  // the rows that the database refuses are skipped
+  } else if (options_.continue_on_error && catalog.ok()) {  // the rows that the database refuses are skipped
     for (const graph::IndexDefinition& index : (*catalog)->indexes()) {
       if (!index.unique || index.entity != graph::EntityKind::kNode || index.keys.size() != 1) continue;
       linker_->allow_repetitions(
@@ -105,13 +97,11 @@ Status Importer::load_sources(ImportPlan& plan) {
   GRAFT_TRY(mapper.begin());
   for (ImportSource* source : sources) GRAFT_TRY(mapper.propose(*source));
   GRAFT_TRY(check_named_columns(plan.sources));
+  if (options_.has_id_type && std::ranges::all_of(plan.sources, &ImportSource::plain))
+    warn("--id-type has no effect without a column :ID. In a plain header, write id:string or id:long.");
   bool is_settled = false;
   GRAFT_TRY(check_and_store(plan, [&]() -> Status {
     for (const ImportSource* source : sources) linker_->expect(*source);
-    if (std::ranges::all_of(plan.sources, is_resumable))
-      for (const ImportSource* source : sources)
-        for (const std::string& path : source->paths)
-          unfinished_files_.push_back(fmt::format("the {} of {}", source->nodes() ? "nodes" : "relationships", path));
     for (ImportSource* source : sources) {
       if (!is_settled) GRAFT_TRY(settle_columns(mapper, *source));
       GRAFT_TRY(load(*source));
@@ -170,10 +160,7 @@ Status Importer::create_missing_nodes(ImportSource& source) {
 
 Status Importer::load(ImportSource& source) {
   if (source.create_nodes && !source.nodes() && !source.mapping.of_table) GRAFT_TRY(create_missing_nodes(source));
-  for (const std::string& path : source.paths) {
-    GRAFT_TRY(load_file(source, path));
-    if (!unfinished_files_.empty()) unfinished_files_.pop_front();
-  }
+  for (const std::string& path : source.paths) GRAFT_TRY(load_file(source, path));
   return {};
 }
 
@@ -182,17 +169,11 @@ Status Importer::load_file(ImportSource& source, const std::string& path) {
   const uint64_t before = count;
   const RowParser parser(source, path);
   const auto parse = [&](auto block) { return linker_->find_ends(source, parser.parse(std::move(block))); };
-  uint64_t without_end = 0, last_line = 0;
-  Status added;
-  const Status read = reader_.read(source, path, check_ ? "checking " + path : path, parse, [&](ImportBatch batch) {
+  uint64_t without_end = 0;
+  GRAFT_TRY(reader_.read(source, path, check_ ? "checking " + path : path, parse, [&](ImportBatch batch) {
     without_end += batch.without_end;
-    if (!batch.rows.empty()) last_line = batch.rows.back().line;
-    return added = add(source, path, std::move(batch));
-  });
-  if (!read.ok() && added.ok() && sink_.has_committed())
-    return Error{read.error().code,
-                 fmt::format("{}\nThe rows up to line {} are in the database.", read.error().message, last_line)};
-  GRAFT_TRY(read);
+    return add(source, path, std::move(batch));
+  }));
   if (without_end != 0)
     report_stored(fmt::format("{}: no relationship for {} with an empty end", path, counted(without_end, "row")));
   report_stored(fmt::format("{}: {}", path, counted(count - before, source.nodes() ? "node" : "relationship")));
@@ -273,11 +254,14 @@ Status Importer::report_bad_rows(const ImportSource& source, const std::string& 
   for (const auto& [place, row] : batch.bad) {
     if (!options_.continue_on_error) {
       Error error = bad_input("{}:{}: {}", path, row.line, abbreviated(row.reason, kLongestReason));
-      if (sink_.has_committed()) return Error{error.code, error.message + "\nThe rows before it are in the database."};
+      if (sink_.has_committed())
+        return Error{
+            error.code,
+            error.message + "\nRemove the cause in the database, or add --continue-on-error to skip such rows."};
       error.message += "\nNothing was imported. Correct the row, or skip such rows with --continue-on-error.";
       if (source.mapping.of_table && source.column(SourceColumn::Role::kId) != nullptr)
         error.message += "\nIf the table's key or a type is wrong, edit the file of --write-mapping instead.";
-      if (row.lacks_node && !source.mapping.advice.empty())
+      if (row.is_about_key && !source.mapping.advice.empty())
         error.message += '\n' + escape_controls(source.mapping.advice);
       return error;
     }
@@ -297,13 +281,6 @@ Status Importer::report_bad_rows(const ImportSource& source, const std::string& 
     ++counts_.skipped;
   }
   return {};
-}
-
-std::string Importer::how_to_go_on() const {
-  const std::string risk = "\nRepeating the command would store duplicates of the rows that were imported. ";
-  if (unfinished_files_.empty()) return risk + "To go on, delete those nodes first, or import into an empty database.";
-  return risk + "To go on, import only the rows that are missing: the rest of " +
-         escape_controls(abbreviated(absl::StrJoin(unfinished_files_, ", and all "), kLongestReason)) + '.';
 }
 
 void Importer::report_stored(const std::string& text) const {

@@ -23,6 +23,7 @@ class Importer {
     bool continue_on_error = false;
     std::string bad_rows = "bad-rows.csv";            // written if rows are skipped
     std::FILE *reports = stdout, *warnings = stderr;  // null: none
+    bool has_id_type = false;                         // the user has given --id-type
   };
   struct Counts {
     uint64_t nodes = 0, relationships = 0, skipped = 0;
@@ -52,7 +53,6 @@ class Importer {
   Status reject_repeated_keys(const ImportSource& source, const std::string& path, ImportBatch* batch);
   Status add_links(const ImportSource& source, ImportBatch* batch);
   Status report_bad_rows(const ImportSource& source, const std::string& path, const ImportBatch& batch);
-  std::string how_to_go_on() const;
   void report_stored(const std::string& text) const;
   void warn(const std::string& text);
 
@@ -61,9 +61,8 @@ class Importer {
   ImportSink& sink_;
   const Options options_;
   std::optional<KeyLinker> linker_;
-  std::unique_ptr<RowCheck> check_;           // during the first pass of an online import
-  std::deque<std::string> unfinished_files_;  // empty if a later import could not add the remaining rows
-  std::set<std::string> warned_;              // a file may be read several times
+  std::unique_ptr<RowCheck> check_;  // during the first pass of an online import
+  std::set<std::string> warned_;     // a file may be read several times
   std::optional<OutputFile> bad_rows_;
   Counts counts_;
   const ImportSource* doubted_key_ = nullptr;  // the last source whose repeated key has been reported

@@ -1,5 +1,6 @@
 #include "tools/import/key_review.h"
 
+#include <absl/strings/str_join.h>
 #include <fmt/core.h>
 
 #include "tables/end_key.h"
@@ -19,7 +20,11 @@ class KeyReview {
   Status run() {
     for (RelationalTable& table : schema_.tables)
       for (const ForeignKey& key : std::vector(table.foreign_keys))
-        if (is_guess(table.name, key) && key.parent != table.name) GRAFT_TRY(choose_referenced_key(&table, key));
+        if (is_guess(table.name, key)) GRAFT_TRY(choose_referenced_key(&table, key));
+    for (RelationalTable& table : schema_.tables)
+      for (const ForeignKey& key : std::vector(table.foreign_keys))
+        if (is_guess(table.name, key) && key.parent == table.name && !names_parent_row(key.columns.front()))
+          GRAFT_TRY(review_self_reference(&table, key));
     std::vector<std::string> repeated_warnings;
     mapping_ = propose_mapping(schema_, true, &repeated_warnings);
     for (MappedTable& mapped : mapping_.tables) {
@@ -91,40 +96,74 @@ class KeyReview {
         fmt::format("{}, because {}. If that is wrong, edit the file of --write-mapping.", guess, cause));
   }
 
-  // The guess refers to the parent's usual key, but the column may have the name of another of the parent's columns.
+  // The column may refer to the parent's primary key, to the key that its ending suggests, or to a column of its name.
   Status choose_referenced_key(RelationalTable* table, const ForeignKey& guess) {
     RelationalTable& parent = *std::ranges::find(schema_.tables, guess.parent, &RelationalTable::name);
-    const std::string &column = guess.columns.front(), &id = guess.parent_columns.front();
-    const std::string named = column_named_by(column, parent);
-    if (named.empty() || named == id) return {};
-    KeyValues ids;
-    graph::List named_values;
-    GRAFT_TRY(scan({.table = parent.name}, {{id}, {named}}, [&](const graph::List& values) {
-      ids.add(values[0], named_values.size());
-      named_values.push_back(values[1]);
-    }));
-    KeyChoice choice(parent.label, id, ids.nodes, named);
-    for (size_t row = 0; row < named_values.size(); ++row) choice.see_node(named_values[row], row);
-    if (choice.is_open())
+    const std::string &column = guess.columns.front(), &guessed = guess.parent_columns.front();
+    const std::string named = &parent == table ? guessed : column_named_by(column, parent);
+    ColumnNames candidates;
+    for (const std::string& key :
+         {parent.primary_key.size() == 1 ? parent.primary_key.front() : guessed, guessed, named})
+      if (!key.empty() && std::ranges::count(candidates, key) == 0) candidates.push_back(key);
+    if (candidates.size() == 1) return {};
+    KeyChoice choice(column);
+    for (const std::string& key : candidates) {
+      choice.add_property(key, key == named || key == guessed);
+      graph::NodeId row = 0;
+      GRAFT_TRY(
+          scan({.table = parent.name}, {{key}}, [&](const graph::List& values) { choice.see_node(values[0], row++); }));
+    }
+    if (choice.needs_ends())
       GRAFT_TRY(
           scan({.table = table->name}, {{column}}, [&](const graph::List& values) { choice.see_end(values[0]); }));
+    const ColumnNames best = choice.best_keys(false);
     const auto key = std::ranges::find(table->foreign_keys, guess);
     const std::string title = qualified_columns(table->name, {column});
-    const std::string by_id = qualified_columns(parent.name, {id}), by_name = qualified_columns(parent.name, {named});
-    switch (choice.verdict()) {
-      case KeyChoice::Verdict::kId:
+    const auto append_title = [&](std::string* out, const std::string& name) {
+      *out += qualified_columns(parent.name, {name});
+    };
+    if (best.size() > 1) {
+      schema_.ambiguities.push_back(
+          fmt::format("{} may refer to {}", title, absl::StrJoin(best, " or to ", append_title)));
+      table->foreign_keys.erase(key);
+    } else if (best.size() == 1 && (best.front() == guessed || best.front() == named)) {  // the others are only rivals
+      key->parent_columns = best;
+      if (best.front() != guessed && !parent.are_unique(best)) parent.unique_keys.push_back({best});
+      if (best.front() != candidates.back())
         schema_.warnings.push_back(fmt::format(
             "{} is taken to refer to {}, and not to {}. If that is wrong, edit the file of --write-mapping.", title,
-            by_id, by_name));
-        break;
-      case KeyChoice::Verdict::kNamed:
-        key->parent_columns = {named};
-        parent.unique_keys.push_back({{named}});
-        break;
-      case KeyChoice::Verdict::kEither:
-        schema_.ambiguities.push_back(fmt::format("{} may refer to {} or to {}", title, by_id, by_name));
-        table->foreign_keys.erase(key);
+            qualified_columns(parent.name, best), qualified_columns(parent.name, {candidates.back()})));
     }
+    return {};
+  }
+
+  // In the table orders, previous_order_id is a reference, but legacy_order_id is a second key. A reference has only
+  // values of the key, and either repeats one or is empty somewhere. A second key may be empty somewhere too.
+  Status review_self_reference(RelationalTable* table, const ForeignKey& guess) {
+    KeyValues keys, values;
+    graph::NodeId row = 0;
+    bool dangles = false;
+    GRAFT_TRY(
+        scan({.table = table->name}, {guess.parent_columns}, [&](const graph::List& own) { keys.add(own[0], row++); }));
+    GRAFT_TRY(scan({.table = table->name}, {guess.columns}, [&](const graph::List& own) {
+      values.add(own[0], row++);
+      dangles = dangles || (!own[0].is_null() && keys.nodes.find(own[0]) == graph::kNoId);
+    }));
+    if (!dangles && !values.repeated.is_null()) return {};
+    std::erase(table->foreign_keys, guess);
+    const std::string title = qualified_columns(table->name, guess.columns),
+                      key = qualified_columns(table->name, guess.parent_columns);
+    const auto refers_to_column = [&](const RelationalTable& other) {
+      return std::ranges::any_of(other.foreign_keys, [&](const ForeignKey& reference) {
+        return reference.parent == table->name && reference.parent_columns == guess.columns;
+      });
+    };
+    if (values.nodes.empty() || std::ranges::any_of(schema_.tables, refers_to_column)) return {};
+    if (!dangles && values.has_null)
+      schema_.ambiguities.push_back(fmt::format("{} may refer to {}, or be a second key", title, key));
+    else
+      withdraw(fmt::format("{} is not taken to refer to {}", title, key),
+               dangles ? "that column lacks some of its values" : "each row has a value of its own");
     return {};
   }
 
@@ -135,9 +174,11 @@ class KeyReview {
     const bool is_unreferenced = is_guessed && keys.try_emplace(primary).second;
     std::vector<ColumnNames> names;
     for (const auto& entry : keys) names.push_back(entry.first);
+    graph::NodeId row = 0;
     GRAFT_TRY(scan({.table = table->name}, names, [&](const graph::List& values) {
       auto value = values.begin();
-      for (auto& [columns, key] : keys) key.add(*value++, 0);
+      for (auto& [columns, key] : keys) key.add(*value++, row);
+      ++row;
     }));
     if (!is_guessed) return {};
     if (const KeyValues& key = keys.at(primary); key.has_null || !key.repeated.is_null()) {

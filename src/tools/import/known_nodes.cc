@@ -4,6 +4,7 @@
 #include "tables/answer_parts.h"
 #include "tables/bad_input.h"
 #include "tables/end_key.h"
+#include "tables/key_words.h"
 #include "tools/import/row_check.h"
 
 namespace graft::tools {
@@ -14,14 +15,15 @@ using graph::Value;
 namespace {
 
 // A user may import without the right to list names.
-Result<std::vector<std::string>> listed_names(Client& database, const std::string& statement) {
-  std::vector<std::string> names;
-  const Status listed = database.run(statement, {}, [&](const graph::List& row) {
-    names.emplace_back(text_of(row[0]));
-    return Status();
+Result<std::vector<std::string>> listed_names(ImportJournal& journal, const std::string& statement) {
+  return journal.recall(statement, [&]() -> Result<std::vector<std::string>> {
+    const auto rows = journal.client().rows_with_retries(statement, {});
+    if (!rows.ok() && rows.error().code != ErrorCode::kForbidden) return rows.error();
+    std::vector<std::string> names;
+    if (rows.ok())
+      for (const graph::List& row : *rows) names.emplace_back(text_of(row[0]));
+    return names;
   });
-  if (!listed.ok() && listed.error().code != ErrorCode::kForbidden) return listed.error();
-  return names;
 }
 
 bool may_have_label(const ImportSource& source, const std::string& label) {
@@ -33,9 +35,9 @@ bool may_have_label(const ImportSource& source, const std::string& label) {
 
 Status KnownNodes::read_stored_names() {
   if (!sink_.online()) return {};
-  GRAFT_TRY_ASSIGN(const auto labels, listed_names(*sink_.database(), "CALL db.labels()"));
+  GRAFT_TRY_ASSIGN(const auto labels, listed_names(*sink_.journal(), "CALL db.labels()"));
   stored_labels_ = {labels.begin(), labels.end()};
-  GRAFT_TRY_ASSIGN(stored_keys_, listed_names(*sink_.database(), "CALL db.propertyKeys()"));
+  GRAFT_TRY_ASSIGN(stored_keys_, listed_names(*sink_.journal(), "CALL db.propertyKeys()"));
   return {};
 }
 
@@ -54,9 +56,9 @@ bool KnownNodes::files_have(const std::string& label, const std::string& key) co
 
 Result<bool> KnownNodes::database_has(const std::string& label, const std::string& key) {
   if (!stored_labels_.contains(label) || std::ranges::count(stored_keys_, key) == 0) return false;
-  GRAFT_TRY_ASSIGN(const auto rows,
-                   sink_.database()->rows(fmt::format("MATCH (n:{}) WHERE n.{} IS NOT NULL RETURN 1 LIMIT 1",
-                                                      quoted_name(label), quoted_name(key))));
+  GRAFT_TRY_ASSIGN(const auto rows, listed_names(*sink_.journal(),
+                                                 fmt::format("MATCH (n:{}) WHERE n.{} IS NOT NULL RETURN 'yes' LIMIT 1",
+                                                             quoted_name(label), quoted_name(key))));
   return !rows.empty();
 }
 
@@ -88,12 +90,28 @@ Result<std::string> KnownNodes::id_of(const std::string& label) {
   return stored_ids_.at(label);
 }
 
+bool KnownNodes::is_id_guessed(const std::string& label) const {
+  const auto found = stored_ids_.find(label);
+  return found != stored_ids_.end() && found->second != "id";
+}
+
+std::string KnownNodes::displaced_first_column(const std::string& label) const {
+  for (const ImportSource& source : sources_) {
+    const SourceColumn* id = source.column(SourceColumn::Role::kId);
+    if (!source.plain || id == nullptr || !may_have_label(source, label) || words_of_name(id->name) == NameWords{"id"})
+      continue;
+    const SourceColumn& first = *std::ranges::find_if(source.columns, &SourceColumn::stored);
+    if (&first != id && (!first.type.declared() || first.type == id->type)) return first.name;
+  }
+  return "";
+}
+
 Result<std::string> KnownNodes::stored_id_of(const std::string& label) {
   GRAFT_TRY_ASSIGN(const bool has_id, database_has(label, "id"));
   if (has_id) return std::string("id");
   GRAFT_TRY_ASSIGN(const auto properties,
-                   listed_names(*sink_.database(), fmt::format("MATCH (n:{}) UNWIND keys(n) AS key RETURN DISTINCT key",
-                                                               quoted_name(label))));
+                   listed_names(*sink_.journal(), fmt::format("MATCH (n:{}) UNWIND keys(n) AS key RETURN DISTINCT key",
+                                                              quoted_name(label))));
   if (std::string id = id_among(properties, label); !id.empty()) return id;
   const auto catalog = sink_.catalog();
   if (!catalog.ok()) return std::string();  // the user may import without the right to see the schema
@@ -122,11 +140,12 @@ Status KnownNodes::scan_database(const std::string& label, const std::string& ke
   if (!sink_.online() || label.empty()) return {};
   bool wants_more = true;  // ending the statement early would cost the connection
   const auto on_row = [&](const graph::List& row) {
-    wants_more = wants_more && use(row[0], static_cast<graph::NodeId>(row[1].as_integer()));
+    const auto node = static_cast<graph::NodeId>(row[1].as_integer());
+    if (wants_more && !sink_.journal()->is_node_of_earlier_run(node)) wants_more = use(row[0], node);
     return Status();
   };
-  return sink_.database()->run(fmt::format("MATCH (n:{}) RETURN n.{}, id(n)", quoted_name(label), quoted_name(key)), {},
-                               on_row);
+  const std::string statement = fmt::format("MATCH (n:{}) RETURN n.{}, id(n)", quoted_name(label), quoted_name(key));
+  return Client::repeat_until_done([&] { return sink_.database()->run(statement, {}, on_row); });
 }
 
 // Reads the files again, because the sink does not give its nodes back. A row finds its node by its id.
@@ -187,11 +206,17 @@ Result<std::vector<std::string>> KnownNodes::keys_holding(const std::string& lab
   };
   if (stored_labels_.contains(label)) {
     const std::string statement = fmt::format(
-        "MATCH (n:{}) UNWIND keys(n) AS key WITH key, n[key] AS value WHERE value IN $values RETURN key, value",
+        "MATCH (n:{}) UNWIND keys(n) AS key WITH n, key, n[key] AS value WHERE value IN $values RETURN key, value, "
+        "id(n)",
         quoted_name(label));
-    GRAFT_TRY(sink_.database()->run(statement, {{"values", Value::list(std::move(spellings))}}, [&](const auto& row) {
-      see(text_of(row[0]), row[1]);
-      return Status();
+    const graph::Map parameters{{"values", Value::list(std::move(spellings))}};
+    GRAFT_TRY(Client::repeat_until_done([&] {
+      holders.clear();
+      return sink_.database()->run(statement, parameters, [&](const graph::List& row) {
+        if (!sink_.journal()->is_node_of_earlier_run(static_cast<graph::NodeId>(row[2].as_integer())))
+          see(text_of(row[0]), row[1]);
+        return Status();
+      });
     }));
   }
   GRAFT_TRY(scan_files(label, [&](const ImportBatch& batch, const ImportBatch::Row& row, graph::NodeId) {

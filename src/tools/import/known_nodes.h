@@ -9,7 +9,8 @@ namespace graft::tools {
 // database has already. The empty label stands for all nodes of the files. For one thread.
 class KnownNodes {
  public:
-  // Receives a node's value, which may be null. Returns whether more nodes are wanted.
+  // Receives a node's value, which may be null. Returns whether more nodes are wanted. After a failover, the nodes come
+  // again.
   using UseValue = std::function<bool(const graph::Value& value, graph::NodeId node)>;
 
   KnownNodes(SourceReader& reader, ImportSink& sink, KeyLinker& linker, std::vector<ImportSource>& sources)
@@ -29,6 +30,10 @@ class KnownNodes {
   bool is_only_space(const std::string& space) const;
   // Returns the key that an end means unless it names another, or the empty string if the label's nodes have none.
   Result<std::string> id_of(const std::string& label);
+  // Whether id_of() could only go by the names and constraints of the stored properties.
+  bool is_id_guessed(const std::string& label) const;
+  // If a later column of a file has become the id only by its name, returns the first column. Otherwise empty.
+  std::string displaced_first_column(const std::string& label) const;
   // Returns the label's property that the column names, other than `ignored`, or the empty string.
   Result<std::string> key_named_by(const std::string& column, const std::string& label,
                                    const std::string& ignored = {});

@@ -2,7 +2,9 @@
 // docs/migrate/import.md
 
 #include <absl/strings/ascii.h>
+#include <absl/strings/str_join.h>
 #include <re2/re2.h>
+#include <unistd.h>
 
 #include <CLI/CLI.hpp>
 #include <csignal>
@@ -53,7 +55,7 @@ struct Arguments {
   std::string to, from, configuration, delimiter, id_type, password, url, mapping, write_mapping;
   std::vector<std::string> nodes, relationships;
   std::vector<EndsOption> ends;
-  bool online = false, no_header = false, follow = false, resync = false, unfollow = false;
+  bool online = false, no_header = false, follow = false, resync = false, unfollow = false, resume = false;
   ImportSource defaults;
   Importer::Options importer;
   MappingOptions tables;
@@ -70,6 +72,7 @@ CLI::Option* add_switch(CLI::App& app, const std::string& names, bool& value, co
 void add_options(CLI::App& app, Arguments& a) {
   app.add_option("-d,--to", a.to, "A new or empty data directory")->option_text("DATADIR");
   add_switch(app, "--online", a.online, "Add to a running database instead");
+  app.add_flag("--resume", a.resume, "Continue the unfinished online import of the same command");
   auto* nodes = app.add_option("--nodes", a.nodes, "May be repeated")->option_text("[LABEL[:LABEL]...=]FILE[,FILE]...");
   auto* relationships = app.add_option("--relationships", a.relationships, "May be repeated")
                             ->option_text("[TYPE[:START_LABEL:END_LABEL]=]FILE[,FILE]...");
@@ -239,6 +242,7 @@ Status check_neo4j_options(const CLI::App& app) {
 
 Status complete_defaults(Arguments& a) {
   GRAFT_TRY_ASSIGN(a.defaults.text.delimiter, parse_delimiter(a.delimiter));
+  a.importer.has_id_type = !a.id_type.empty();
   a.defaults.integer_ids = a.id_type == "integer";
   if (a.no_header) a.defaults.header_kind = ImportSource::Header::kNone;
   return {};
@@ -267,26 +271,119 @@ Result<ImportPlan> make_plan(env::FileSystem& files, const Arguments& a, TableOr
   return plan_arguments(files, a.nodes, a.relationships, a.ends, a.defaults);
 }
 
-Status run_script(env::FileSystem& files, const std::string& path, const Arguments& a) {
-  if (!a.online)
-    return bad_input("{} is a Cypher script, which needs a running server: give --online in place of --to", path);
+// Earlier releases accepted these options where they have no effect, so they give a warning and no error.
+void warn_of_unused_options(const CLI::App& app, const Arguments& a, const ImportPlan& plan) {
+  const auto warn_unless = [&](bool is_used, std::initializer_list<const char*> names, const char* reason) {
+    for (const char* name : names)
+      if (!is_used && app.count(name) != 0) fmt::print(stderr, "Warning: {} has no effect {}.\n", name, reason);
+  };
+  warn_unless(!a.relationships.empty(), {"--ends", "--keys-only", "--create-nodes"}, "without --relationships");
+  warn_unless(a.importer.continue_on_error, {"--bad-rows"}, "without --continue-on-error");
+  const bool has_csv = std::ranges::count(plan.sources, TableFormat::kCsv, &ImportSource::format) != 0;
+  warn_unless(has_csv || plan.graph != nullptr, {"--delimiter", "--no-header", "--no-quotes", "--null"},
+              "without a CSV file");
+}
+
+// The options that a continued import must repeat: all but those that say how to reach the cluster, or what to do
+// about a bad row. The user may have to skip the row that has ended the first run.
+std::string options_of_import(const CLI::App& app, const Arguments& a) {
+  const std::set<std::string> left_out{
+      "--resume", "--continue-on-error", "--continue_on_error", "--bad-rows",   "--online",      "--uri",
+      "--user",   "--username",          "--password",          "--token-file", "--client-cert", "--client-key",
+      "--ends",   "--relationships"};
+  std::string text = "--user " + a.target.user;
+  for (const CLI::Option* option : app.get_options()) {
+    if (left_out.contains(option->get_name())) continue;
+    for (const std::string& value : option->results())
+      text += fmt::format(" {}{}", option->get_name(), option->get_expected_max() == 0 ? "" : ' ' + value);
+  }
+  for (size_t count = 0; count <= a.relationships.size(); ++count) {
+    if (count != 0) text += " --relationships " + a.relationships[count - 1];
+    for (const EndsOption& ends : a.ends)
+      if (a.ends.size() == 1 ? count == a.relationships.size() : ends.relationships_before == count)
+        text += " --ends " + absl::StrJoin(ends.columns, ",");
+  }
+  return text;
+}
+
+ImportCommand command_of_import(env::FileSystem& files, const CLI::App& app, const Arguments& a, TableOrigin origin,
+                                const ImportPlan& plan) {
+  ImportCommand command{.uri = a.target.uri, .inputs = plan.graph_options.paths, .resumes = a.resume};
+  if (origin == TableOrigin::kPostgres) {
+    command.obstacle = "PostgreSQL's snapshot ends with the importer";
+    return command;
+  }
+  command.options = options_of_import(app, a);
+  const auto is_file = [&](const std::string& path) {  // a reader of SQLite may leave an empty log behind
+    const auto file = files.open(path, env::OpenMode::kRead);
+    const Result<uint64_t> size = file.ok() ? (*file)->size() : Result<uint64_t>(file.error());
+    return size.ok() && *size != 0;
+  };
+  for (const ImportSource& source : plan.sources)
+    if (source.format != TableFormat::kDatabase) std::ranges::copy(source.paths, std::back_inserter(command.inputs));
+  // SQLite keeps recent changes in the second file. An export describes itself in one of the others.
+  for (const std::string& path :
+       {a.from, a.from + "-wal", a.from + "/export.json", a.from + "/schema.cypher", a.from + "/copy.cypher"})
+    if (!a.from.empty() && is_file(path)) command.inputs.push_back(path);
+  for (const std::string& path : {a.mapping, a.configuration}) {
+    if (is_file(path)) command.inputs.push_back(path);
+    else if (!path.empty()) command.obstacle = fmt::format("{} is a pipe, whose content cannot be read again", path);
+  }
+  return command;
+}
+
+// The journal is always ready for the end of the process, so a signal only has to print the advice.
+void advise_on_interruption(const ImportJournal& journal) {
+  static const std::string* advice = nullptr;
+  advice = new std::string(fmt::format("\nlgraph_import: interrupted. {}\n", escape_controls(journal.how_to_go_on())));
+  for (const int number : {SIGINT, SIGTERM}) {
+    const auto handler = [](int received) {
+      [[maybe_unused]] const ssize_t written = ::write(STDERR_FILENO, advice->data(), advice->size());
+      std::signal(received, SIG_DFL);
+      std::raise(received);
+    };
+    if (std::signal(number, handler) == SIG_IGN) std::signal(number, SIG_IGN);  // as for a shell's background job
+  }
+}
+
+Status run_script(env::FileSystem& files, const std::string& path, const Arguments& a, ImportJournal& journal) {
   if (a.importer.continue_on_error) return bad_input("a script has no rows to skip: leave out --continue-on-error");
-  GRAFT_TRY_ASSIGN(const ScriptCounts counts, import_script(files, path, a.target));
+  GRAFT_TRY_ASSIGN(const ScriptCounts counts, import_script(files, path, journal));
   fmt::print("Ran {}. The database has {} and {}.\n", counted(counts.statements, "statement"),
              counted(counts.nodes, "node"), counted(counts.relationships, "relationship"));
   return {};
 }
 
-Result<Importer::Counts> run_plan(env::FileSystem& files, ImportPlan plan, const Arguments& a,
-                                  const std::string& alias) {
+Status print_counts(const Result<Importer::Counts>& counts, const Arguments& a, env::Duration begun) {
+  if (!counts.ok()) return counts.error();
+  fmt::print("Imported {} and {} in {}.\n", counted(counts->nodes, "node"),
+             counted(counts->relationships, "relationship"), env::duration_text(env::PosixClock().monotonic() - begun));
+  if (counts->skipped != 0)
+    fmt::print("Skipped {}: see {}.\n", counted(counts->skipped, "bad row"), a.importer.bad_rows);
+  return {};
+}
+
+// journal: null for an offline import.
+Result<Importer::Counts> run_plan(env::FileSystem& files, ImportPlan plan, const Arguments& a, const std::string& alias,
+                                  ImportJournal* journal) {
   env::ThreadRunner pool("worker", env::processor_count() + 1);  // one may be waiting for the disk
   std::unique_ptr<ImportSink> sink;
-  if (a.online) {
-    GRAFT_TRY_ASSIGN(sink, make_online_sink(a.target));
+  if (journal != nullptr) {
+    sink = make_online_sink(*journal);
   } else {
     GRAFT_TRY_ASSIGN(sink, make_offline_sink(files, a.to, plan, pool, alias));
   }
   return Importer(files, pool, *sink, a.importer).run(std::move(plan));
+}
+
+Status run_online(env::FileSystem& files, ImportPlan plan, const Arguments& a, ImportCommand command,
+                  env::Duration begun) {
+  GRAFT_TRY_ASSIGN(Client client, connect_for_import(a.target));
+  GRAFT_TRY_ASSIGN(const auto journal, ImportJournal::open(files, std::move(client), std::move(command)));
+  advise_on_interruption(*journal);
+  // The journal is removed only after the success has been reported, so a killed importer leaves no doubt.
+  if (!plan.script.empty()) return journal->close(run_script(files, plan.script, a, *journal));
+  return journal->close(print_counts(run_plan(files, std::move(plan), a, "", journal.get()), a, begun));
 }
 
 Result<Importer::Counts> run_copy(env::FileSystem& files, const CLI::App& app, Arguments& a, const std::string& alias) {
@@ -338,6 +435,9 @@ Status run(const CLI::App& app, Arguments& a) {
     GRAFT_TRY_ASSIGN(a.tables.given, read_mapping(files, a.mapping));
   }
   const bool follows = a.follow || a.unfollow;
+  if (a.resume && (!a.online || copies || follows || !a.write_mapping.empty()))
+    return bad_input(
+        "--resume is for an online import of files. This command can be repeated as it is: leave out --resume");
   if (!a.write_mapping.empty() && !follows)
     return write_proposed_mapping(files, table_import(a, origin), a.write_mapping);
   if (a.dry_run) return bad_input("there is no dry run: import into a directory that you remove afterwards");
@@ -354,13 +454,18 @@ Status run(const CLI::App& app, Arguments& a) {
   for (const char* name : {"--label", "--type", "--id-key"})
     if (plan.graph == nullptr && app.count(name) != 0)
       return bad_input("{} is only for a graph in one file, such as GraphML or JSON: leave it out", name);
-  if (!plan.script.empty()) return run_script(files, plan.script, a);
+  warn_of_unused_options(app, a, plan);
+  if (a.online && !copies) {
+    ImportCommand command = command_of_import(files, app, a, origin, plan);
+    return run_online(files, std::move(plan), a, std::move(command), begun);
+  }
+  if (!plan.script.empty())
+    return bad_input("{} is a Cypher script, which needs a running server: give --online in place of --to",
+                     plan.script);
   GRAFT_TRY_ASSIGN(const std::string alias, a.online ? std::string() : offline_alias(a.target.database));
-  GRAFT_TRY_ASSIGN(const Importer::Counts counts,
-                   copies ? run_copy(files, app, a, alias) : run_plan(files, std::move(plan), a, alias));
-  fmt::print("Imported {} and {} in {}.\n", counted(counts.nodes, "node"),
-             counted(counts.relationships, "relationship"), env::duration_text(clock.monotonic() - begun));
-  if (counts.skipped != 0) fmt::print("Skipped {}: see {}.\n", counted(counts.skipped, "bad row"), a.importer.bad_rows);
+  const Result<Importer::Counts> counts =
+      copies ? run_copy(files, app, a, alias) : run_plan(files, std::move(plan), a, alias, nullptr);
+  GRAFT_TRY(print_counts(counts, a, begun));
   if (a.online) return {};
   if (!alias.empty()) fmt::print("A new directory has one database, \"default\". \"{}\" is an alias of it.\n", alias);
   fmt::print("Start a server with \"directory\": \"{}\". For a cluster, first copy it to each founder.\n", a.to);

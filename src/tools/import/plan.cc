@@ -42,6 +42,7 @@ Status add_source_path(env::FileSystem& files, const std::string& path, ImportSo
   if (!exists) return bad_input("there is no file '{}'", path);
   const Result<std::vector<std::string>> names = files.list(path);
   if (!names.ok()) {
+    GRAFT_TRY(check_not_pipe(files, path));
     source->paths.push_back(path);
     if (!partition.empty()) source->partitions[path] = partition;
     return {};
@@ -177,6 +178,15 @@ std::vector<std::string> losses_of_tugraph_export(const JsonObject& json) {
 }
 
 }  // namespace
+
+Status check_not_pipe(env::FileSystem& files, const std::string& path) {
+  const auto file = files.open(path, env::OpenMode::kRead);
+  if (file.ok() || !file.error().message.ends_with("not a regular file")) return {};
+  return bad_input(
+      "{} is not a regular file. A pipe gives its rows only once, but the importer reads them to check them, to store "
+      "them, and to continue with --resume: save the rows to a file, which may be compressed",
+      path);
+}
 
 Status add_table_files(env::FileSystem& files, const std::vector<std::string>& paths, ImportSource source,
                        ImportPlan* plan) {

@@ -27,6 +27,7 @@ struct ImportPlan {
   std::vector<PlannedKey> keys;
 };
 
+Status check_not_pipe(env::FileSystem& files, const std::string& path);
 // Adds the files, and those in the folders, as sources with the settings of `source`.
 Status add_table_files(env::FileSystem& files, const std::vector<std::string>& paths, ImportSource source,
                        ImportPlan* plan);

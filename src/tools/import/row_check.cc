@@ -1,9 +1,12 @@
 #include "tools/import/row_check.h"
 
+#include <absl/container/inlined_vector.h>
 #include <absl/strings/str_join.h>
 
-#include "graph/catalog/schema_check.h"
+#include "graph/read/pair_unique.h"
 #include "graph/value/cypher_text.h"
+#include "graph/write/entity_rules.h"
+#include "tables/answer_parts.h"
 #include "tables/bad_input.h"
 
 namespace graft::tools {
@@ -32,24 +35,20 @@ std::string pattern_of_owner(EntityKind entity, const std::string& name) {
   return fmt::format("()-[n:{}]->()", graph::quoted_name(name));
 }
 
-Error repeated_unique_key(const std::string& owner, const std::vector<std::string>& properties,
-                          const std::string& key) {
-  return bad_input("another {} has the value {} in '{}', which must be unique", owner, excerpt(key),
-                   absl::StrJoin(properties, "', '"));
+// `parts` may go on with the ids of a relationship's ends.
+Error repeated_unique_key(const std::string& owner, const std::vector<std::string>& properties, graph::List parts) {
+  const char* const scope = parts.size() > properties.size() ? " between the same two nodes" : "";
+  parts.resize(properties.size());
+  return bad_input("another {} has the value {} in '{}', which must be unique{}", owner,
+                   excerpt(text_of_unique_key(parts)), absl::StrJoin(properties, "', '"), scope);
 }
 
-Status check_typed_fields(const graph::LabelSchema& schema, const ImportBatch& batch, const ImportBatch::Row& row) {
-  for (const graph::SchemaField& field : schema.fields) {
-    Value value = property_of_row(batch, row, field.name);
-    if (value.is_null() && !field.optional) return bad_input("the property '{}' is not optional", field.name);
-    GRAFT_TRY(graph::fit_field(field, &value));
-  }
-  if (batch.names[row.names].size() > 1) return {};  // another label may allow further properties
-  for (size_t at = row.first_value; at < row.first_value + row.value_count; ++at)
-    if (const std::string& key = (*batch.keys)[batch.value_keys[at]];
-        std::ranges::count(schema.fields, key, &graph::SchemaField::name) == 0)
-      return bad_input("the schema of {} has no field '{}'", batch.names[row.names].front(), key);
-  return {};
+Status check_size_of_unique_key(const std::vector<std::string>& properties, const graph::List& parts) {
+  std::string key;
+  for (const Value& part : parts) graph::encode_index_key(part, &key);
+  if (key.size() <= graph::kMaxIndexKeyBytes) return {};
+  return bad_input("the value in '{}' is too large for a unique index: a key may have {} bytes",
+                   absl::StrJoin(properties, "', '"), graph::kMaxIndexKeyBytes);
 }
 
 }  // namespace
@@ -59,23 +58,23 @@ void RowCheck::enforce(std::shared_ptr<const graph::CatalogData> catalog) {
   const auto rules_of = [&](EntityKind entity, uint32_t token) -> Rules& {
     return rules_[{entity, entity == EntityKind::kNode ? catalog_->label_name(token) : catalog_->type_name(token)}];
   };
-  const auto names_of = [&](const std::vector<graph::PropertyKeyId>& keys) {
-    std::vector<std::string> names;
-    names.reserve(keys.size());
-    for (const graph::PropertyKeyId key : keys) names.push_back(catalog_->property_key_name(key));
-    return names;
-  };
-  for (const graph::ConstraintDefinition& constraint : catalog_->constraints()) {
-    using enum graph::ConstraintKind;
-    Rules& rules = rules_of(constraint.entity, constraint.label_or_type);
-    const std::vector<std::string> keys = names_of(constraint.keys);
-    if (constraint.kind == kUnique || constraint.kind == kKey) rules.unique.try_emplace(keys);
-    if (constraint.kind == kExists || constraint.kind == kKey)
-      rules.required.insert(rules.required.end(), keys.begin(), keys.end());
-    if (constraint.kind == kPropertyType) rules.types.emplace_back(keys.front(), constraint.property_type);
+  for (const graph::IndexDefinition& index : catalog_->indexes()) {
+    if (!index.unique && !graph::is_pair_unique(index)) continue;
+    std::vector<std::string> properties;
+    properties.reserve(index.keys.size());
+    for (const graph::PropertyKeyId key : index.keys) properties.push_back(catalog_->property_key_name(key));
+    rules_of(index.entity, index.labels_or_types.front()).unique[properties].is_per_pair = !index.unique;
   }
-  for (const graph::LabelSchema& schema : catalog_->schemas())
-    rules_of(schema.entity, schema.label_or_type).schema = &schema;
+  for (const graph::ConstraintDefinition& constraint : catalog_->constraints())
+    if (constraint.kind != graph::ConstraintKind::kUnique)
+      rules_of(constraint.entity, constraint.label_or_type).restricts_properties = true;
+  for (const graph::LabelSchema& schema : catalog_->schemas()) {
+    Rules& rules = rules_of(schema.entity, schema.label_or_type);
+    rules.restricts_properties = true;
+    if (schema.end_labels.empty()) continue;
+    rules.schema_of_ends = &schema;
+    needs_labels_ = true;
+  }
 }
 
 void RowCheck::enforce(const PlannedKey& key) {
@@ -84,8 +83,9 @@ void RowCheck::enforce(const PlannedKey& key) {
 
 Result<bool> RowCheck::has_stored_entities(const Owner& owner, Rules* rules) {
   if (rules->has_stored_entities) return *rules->has_stored_entities;
-  GRAFT_TRY_ASSIGN(const auto rows, database_.rows(fmt::format("MATCH {} RETURN 1 LIMIT 1",
-                                                               pattern_of_owner(owner.first, owner.second))));
+  GRAFT_TRY_ASSIGN(const auto rows,
+                   database_.rows_with_retries(
+                       fmt::format("MATCH {} RETURN 1 LIMIT 1", pattern_of_owner(owner.first, owner.second)), {}));
   return rules->has_stored_entities.emplace(!rows.empty());
 }
 
@@ -94,18 +94,42 @@ Status RowCheck::check_unique(const Owner& owner, Rules* rules, const ImportBatc
     if (!values.is_covered)
       values.is_covered = owner.first == EntityKind::kNode && properties.size() == 1 &&
                           linker_.has_index_of({owner.second, properties.front()});
-    if (values.is_covered.value_or(false)) continue;
     graph::List parts;
     for (const std::string& property : properties) parts.push_back(property_of_row(batch, row, property));
     if (std::ranges::any_of(parts, &Value::is_null)) continue;
+    if (!values.is_per_pair) GRAFT_TRY(check_size_of_unique_key(properties, parts));
+    if (values.is_covered.value_or(false)) continue;
+    if (values.is_per_pair)
+      for (const graph::NodeId end : {row.start, row.end}) parts.push_back(Value::integer(static_cast<int64_t>(end)));
     const bool is_number = parts.size() == 1 && parts.front().type() == graph::ValueType::kInteger;
     const Value key = is_number ? parts.front() : Value::string(text_of_unique_key(parts));
-    if (values.seen.find(key) != graph::kNoId)
-      return repeated_unique_key(owner.second, properties, text_of_unique_key(parts));
+    if (values.seen.find(key) != graph::kNoId) return repeated_unique_key(owner.second, properties, parts);
     values.seen.set(key, 0);
     if (!rules->has_stored_entities.value_or(true)) continue;
     values.unasked.emplace(text_of_unique_key(parts), &row);
     values.first_parts.push_back(parts.front());
+  }
+  return {};
+}
+
+Status RowCheck::check_properties(EntityKind entity, const ImportBatch& batch, const ImportBatch::Row& row) const {
+  const std::vector<std::string>& names = batch.names[row.names];
+  absl::InlinedVector<uint32_t, 4> tokens;
+  for (const std::string& name : names)
+    tokens.push_back(
+        (entity == EntityKind::kNode ? catalog_->label(name) : catalog_->type(name)).value_or(graph::kNoToken));
+  for (size_t at = row.first_value; at < row.first_value + row.value_count; ++at) {
+    const std::string& name = (*batch.keys)[batch.value_keys[at]];
+    Value value = batch.values[at];
+    GRAFT_TRY(graph::check_property_rules(*catalog_, entity, tokens,
+                                          catalog_->property_key(name).value_or(graph::kNoToken), name, &value));
+  }
+  for (size_t i = 0; i < tokens.size(); ++i) {
+    GRAFT_TRY(graph::check_required_keys(*catalog_, entity, tokens[i], [&](graph::PropertyKeyId key) -> Status {
+      const std::string& name = catalog_->property_key_name(key);
+      if (!property_of_row(batch, row, name).is_null()) return {};
+      return bad_input("the schema of {} requires the property '{}'", names[i], name);
+    }));
   }
   return {};
 }
@@ -116,16 +140,40 @@ Status RowCheck::check_row(EntityKind entity, const ImportBatch& batch, const Im
     const auto found = rules_.find({entity, *name});
     if (found == rules_.end() || std::find(names.begin(), name, *name) != name) continue;
     Rules& rules = found->second;
-    for (const std::string& key : rules.required)
-      if (property_of_row(batch, row, key).is_null())
-        return bad_input("a constraint of {} requires the property '{}'", *name, key);
-    if (rules.schema != nullptr) GRAFT_TRY(check_typed_fields(*rules.schema, batch, row));
-    for (const auto& [key, type] : rules.types)
-      if (const Value value = property_of_row(batch, row, key);
-          rules.schema == nullptr && !value.is_null() && !graph::conforms(type, value))  // a schema converts the value
-        return bad_input("a constraint of {} requires '{}' to be {}, not {}", *name, key, type,
-                         excerpt(to_text(value)));
+    if (rules.restricts_properties) GRAFT_TRY(check_properties(entity, batch, row));
+    if (rules.schema_of_ends != nullptr)
+      GRAFT_TRY(graph::check_end_labels(*catalog_, *rules.schema_of_ends,
+                                        std::bind_front(&RowCheck::has_label, this, row.start),
+                                        std::bind_front(&RowCheck::has_label, this, row.end)));
     GRAFT_TRY(check_unique(found->first, &rules, batch, row));
+  }
+  return {};
+}
+
+const std::vector<std::string>* RowCheck::shared_labels(const std::vector<std::string>& labels) {
+  return &*label_sets_.insert(labels).first;
+}
+
+bool RowCheck::has_label(graph::NodeId node, const std::string& label) const {
+  const std::vector<std::string>* labels =
+      node < kFirstProvisionalNode ? stored_labels_.at(node) : std::prev(provisional_labels_.upper_bound(node))->second;
+  return labels == nullptr || std::ranges::count(*labels, label) != 0;
+}
+
+Status RowCheck::read_labels_of_ends(const ImportBatch& batch) {
+  graph::List ids;
+  for (const ImportBatch::Row& row : batch.rows)
+    for (const graph::NodeId end : {row.start, row.end})
+      if (end < kFirstProvisionalNode && stored_labels_.try_emplace(end, nullptr).second)
+        ids.push_back(Value::integer(static_cast<int64_t>(end)));
+  if (ids.empty()) return {};
+  GRAFT_TRY_ASSIGN(const auto rows,
+                   database_.rows_with_retries("UNWIND $ids AS id MATCH (n) WHERE id(n) = id RETURN id, labels(n)",
+                                               {{"ids", Value::list(std::move(ids))}}));
+  for (const graph::List& row : rows) {
+    std::vector<std::string> labels;
+    for (const Value& label : items_of(row[1])) labels.emplace_back(text_of(label));
+    stored_labels_[static_cast<graph::NodeId>(row[0].as_integer())] = shared_labels(labels);
   }
   return {};
 }
@@ -139,25 +187,32 @@ Status RowCheck::reject_stored_keys(const Owner& owner, Rules* rules, ImportBatc
     if (!has_stored) continue;
     std::vector<std::string> terms;
     for (const std::string& property : properties) terms.push_back("n." + graph::quoted_name(property));
+    if (values.is_per_pair) terms.insert(terms.end(), {"id(startNode(n))", "id(endNode(n))"});
     const std::string statement =
         fmt::format("MATCH {} WHERE {} IN $values RETURN {}", pattern_of_owner(owner.first, owner.second),
                     terms.front(), absl::StrJoin(terms, ", "));
-    GRAFT_TRY(database_.run(statement, {{"values", first_parts}}, [&, &names = properties](const graph::List& parts) {
+    GRAFT_TRY_ASSIGN(const auto stored, database_.rows_with_retries(statement, {{"values", first_parts}}));
+    for (const graph::List& parts : stored)
       if (const auto found = unasked.find(text_of_unique_key(parts)); found != unasked.end())
-        batch->reject(*found->second, repeated_unique_key(owner.second, names, found->first).message);
-      return Status();
-    }));
+        batch->reject(*found->second, repeated_unique_key(owner.second, properties, parts).message);
   }
   return {};
 }
 
 Status RowCheck::add(EntityKind entity, ImportBatch* batch) {
-  if (entity == EntityKind::kNode)
-    for (ImportBatch::Row& row : batch->rows) row.node = next_node_++;
+  if (entity == EntityKind::kNode) {
+    for (ImportBatch::Row& row : batch->rows) {
+      row.node = next_node_++;
+      if (needs_labels_ &&
+          (provisional_labels_.empty() || *provisional_labels_.rbegin()->second != batch->names[row.names]))
+        provisional_labels_[row.node] = shared_labels(batch->names[row.names]);
+    }
+  }
   const auto has_rules = [&](const std::vector<std::string>& names) {
     return std::ranges::any_of(names, [&](const std::string& name) { return rules_.contains({entity, name}); });
   };
   if (std::ranges::none_of(batch->names, has_rules)) return {};
+  if (needs_labels_ && entity == EntityKind::kRelationship) GRAFT_TRY(read_labels_of_ends(*batch));
   for (const ImportBatch::Row& row : batch->rows) {
     const Status checked = check_row(entity, *batch, row);
     if (checked.ok()) continue;

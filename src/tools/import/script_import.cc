@@ -23,6 +23,14 @@ namespace {
 constexpr size_t kStatementsPerTransaction = 1000, kBytesPerTransaction = 1 << 20;
 // A dump marks its nodes with such a label and a number, to connect its relationships. The dump then removes both.
 constexpr const char* kTemporaryLabels[] = {"__mg_vertex__", "UNIQUE IMPORT LABEL"};
+constexpr const char* kMemgraphCleanup =
+    "MATCH (u:__mg_vertex__) CALL { WITH u REMOVE u:__mg_vertex__, u.__mg_id__ } IN TRANSACTIONS";
+
+// Of the statements that run alone, and therefore have no idempotency key.
+bool may_run_twice(const std::string& statement) {
+  static const RE2 kAboutSchema(R"((?i)^(?:(?:CREATE|DROP)\s+(?:\w+\s+)?(?:INDEX|CONSTRAINT)\b|CALL\s+db\.await))");
+  return statement == kMemgraphCleanup || RE2::PartialMatch(statement, kAboutSchema);
+}
 
 // Whether it may share a transaction with its neighbours. A dump has a statement for each node and relationship.
 bool only_changes_the_graph(const std::string& statement) {
@@ -38,10 +46,13 @@ const RE2& parameter_command() {
 
 class ScriptImport {
  public:
-  ScriptImport(Client client, const std::string& path) : client_(std::move(client)), path_(path) {}
+  ScriptImport(ImportJournal& journal, const std::string& path)
+      : journal_(journal), client_(journal.client()), path_(path) {}
 
   Result<ScriptCounts> run(TextStream& in) {
-    GRAFT_TRY(check_temporary_labels("an earlier import of a dump was not finished. Delete them first"));
+    if (!follows_earlier_run_)
+      GRAFT_TRY(check_temporary_labels(
+          "an earlier import of a dump was not finished. Delete them first, or continue that import with --resume"));
     Progress progress(path_, Progress::Unit::kRows, 0);
     for (;; progress.advance(1)) {
       GRAFT_TRY_ASSIGN(ScriptStatement statement, next_statement(in));
@@ -74,24 +85,26 @@ class ScriptImport {
   // first_line: of the transaction.
   Status with_lines(const Status& done, uint64_t line, uint64_t first_line) const {
     if (done.ok()) return done;
-    const bool unknown = done.error().code == ErrorCode::kUnknownOutcome;
-    return Error{done.error().code,
-                 fmt::format("{}:{}: {}\nThe statements before line {} are in the database{}.", path_, line,
-                             abbreviated(done.error().message, 1000), first_line,
-                             unknown ? fmt::format("; of those up to line {}, either all are or none", line) : "")};
+    if (done.error().code == ErrorCode::kUnknownOutcome || is_retryable(done.error().code))
+      return with_place(fmt::format("{}:{}", path_, line), done);
+    return Error{done.error().code, fmt::format("{}:{}: {}\nThe statements before line {} are in the database.", path_,
+                                                line, abbreviated(done.error().message, 1000), first_line)};
   }
 
   Status flush() {
     if (pending_.empty()) return {};
-    uint64_t line = 0;
-    const Status done = client_.transaction_with_retries([&]() -> Status {
+    uint64_t line = pending_.front().first.line;
+    const auto work = [&](ImportJournal::Step*) -> Status {
       for (const auto& [statement, parameters] : pending_) {
         line = statement.line;
         GRAFT_TRY(client_.run(statement.text, parameters));
       }
       return {};
-    });
-    GRAFT_TRY(with_lines(done, line, pending_.front().first.line));
+    };
+    if (!journal_.take_earlier_step()) {
+      const Status done = journal_.commit({.count = pending_.size()}, work);
+      GRAFT_TRY(with_lines(done, line, pending_.front().first.line));
+    }
     pending_.clear();
     pending_bytes_ = 0;
     return {};
@@ -100,8 +113,7 @@ class ScriptImport {
   Status add(ScriptStatement statement) {
     ++counts_.statements;
     // Memgraph's last statement changes every node, which may be too much for one transaction.
-    if (statement.text == "MATCH (u) REMOVE u:__mg_vertex__, u.__mg_id__")
-      statement.text = "MATCH (u:__mg_vertex__) CALL { WITH u REMOVE u:__mg_vertex__, u.__mg_id__ } IN TRANSACTIONS";
+    if (statement.text == "MATCH (u) REMOVE u:__mg_vertex__, u.__mg_id__") statement.text = kMemgraphCleanup;
     if (!only_changes_the_graph(statement.text)) {
       GRAFT_TRY(flush());
       return with_lines(run_alone(statement), statement.line, statement.line);
@@ -137,13 +149,40 @@ class ScriptImport {
                  escape_controls(fmt::format("Warning: {}:{}: left out, since Graft has no such command: {}", path_,
                                              statement.line, excerpt(statement.text))));
     if (command.action == kLeaveOut || command.action == kNothing) return {};
+    // Step::result is empty unless the statement has created an index.
+    std::optional<ImportJournal::Step> step = journal_.take_earlier_step();
+    if (!step) {
+      step = {.count = 1};
+      if (may_run_twice(statement.text)) {
+        // An attempt whose answer was lost, in this run or an earlier one, may have dropped the index or constraint.
+        bool may_have_run = follows_earlier_run_;
+        GRAFT_TRY(Client::repeat_until_done([&] {
+          const Status done = run_command(command, &step->result);
+          const bool is_gone = !done.ok() && (done.error().code == ErrorCode::kConstraintDropFailed ||
+                                              done.error().code == ErrorCode::kIndexDropFailed);
+          return std::exchange(may_have_run, true) && is_gone ? Status() : done;
+        }));
+        GRAFT_TRY(journal_.note(*step));
+      } else {
+        GRAFT_TRY(journal_.begin(*step));
+        GRAFT_TRY(run_command(command, &step->result));
+        GRAFT_TRY(journal_.finish());
+      }
+    }
+    if (!step->result.empty()) own_indexes_.emplace(command.label, command.keys);
+    if (command.action == kCreateUnique) own_indexes_.erase({command.label, command.keys});
+    return {};
+  }
+
+  Status run_command(const SchemaCommand& command, std::string* result) {
+    using enum SchemaCommand::Action;
     if (command.action == kDropIndex || command.action == kDropUnique)
       return drop(command, command.action == kDropIndex);
     // Memgraph has an index beside a constraint. Here the constraint brings its own.
-    if (command.action == kCreateUnique && own_indexes_.erase({command.label, command.keys}) != 0)
+    if (command.action == kCreateUnique && own_indexes_.contains({command.label, command.keys}))
       GRAFT_TRY(drop(command, true));
     const Status done = client_.run(command.statement, parameters_);
-    if (done.ok() && command.action == kCreateIndex) own_indexes_.emplace(command.label, command.keys);
+    if (done.ok() && command.action == kCreateIndex) *result = "index";
     if (done.ok() || done.error().code == ErrorCode::kEquivalentRuleExists) return {};
     // Ignore the error if the index or constraint exists under another name, or a constraint already provides the
     // index.
@@ -172,7 +211,9 @@ class ScriptImport {
     return {};
   }
 
-  Client client_;
+  ImportJournal& journal_;
+  Client& client_;
+  const bool follows_earlier_run_ = journal_.has_committed();
   const std::string& path_;
   ScriptCounts counts_;
   graph::Map parameters_;
@@ -199,11 +240,10 @@ Status check_script(env::FileSystem& files, const std::string& path) {
 
 }  // namespace
 
-Result<ScriptCounts> import_script(env::FileSystem& files, const std::string& path, const Target& target) {
+Result<ScriptCounts> import_script(env::FileSystem& files, const std::string& path, ImportJournal& journal) {
   GRAFT_TRY(check_script(files, path));
-  GRAFT_TRY_ASSIGN(Client client, connect_for_import(target));
   GRAFT_TRY_ASSIGN(TextStream in, TextStream::open(files, path));
-  return ScriptImport(std::move(client), path).run(in);
+  return ScriptImport(journal, path).run(in);
 }
 
 }  // namespace graft::tools

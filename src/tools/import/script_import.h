@@ -5,7 +5,7 @@
 #include <string>
 
 #include "env/file.h"
-#include "tools/client/target.h"
+#include "tools/import/import_journal.h"
 
 namespace graft::tools {
 
@@ -15,6 +15,6 @@ struct ScriptCounts {
 };
 
 // Prints warnings. An error says how far the script got.
-Result<ScriptCounts> import_script(env::FileSystem& files, const std::string& path, const Target& target);
+Result<ScriptCounts> import_script(env::FileSystem& files, const std::string& path, ImportJournal& journal);
 
 }  // namespace graft::tools

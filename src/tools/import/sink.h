@@ -5,7 +5,7 @@
 #include "env/task_runner.h"
 #include "replication/recovery/seed.h"
 #include "tables/row_parser.h"
-#include "tools/client/client.h"
+#include "tools/import/import_journal.h"
 #include "tools/import/plan.h"
 
 namespace graft::tools {
@@ -17,10 +17,11 @@ class ImportSink {
   virtual Status change_schema(const std::string& statement) = 0;
   virtual Result<std::shared_ptr<const graph::CatalogData>> catalog() = 0;
   // A running database may have nodes already, and keeps each batch even if a later one fails. Otherwise null.
-  virtual Client* database() { return nullptr; }
-  bool online() { return database() != nullptr; }
+  virtual ImportJournal* journal() { return nullptr; }
+  Client* database() { return online() ? &journal()->client() : nullptr; }
+  bool online() { return journal() != nullptr; }
   // Whether rows may stay although the import fails.
-  virtual bool has_committed() const { return false; }
+  bool has_committed() { return online() && journal()->has_committed(); }
   // Sets Row::node. It may reject rows; unless continue_on_error is set, it then adds none after the first.
   virtual Status add(graph::EntityKind entity, ImportBatch* batch, bool continue_on_error) = 0;
   virtual Status finish() = 0;
@@ -44,7 +45,7 @@ Result<std::unique_ptr<DirectorySink>> make_offline_sink(env::FileSystem& files,
 Result<std::string> offline_alias(const std::string& database);
 // Fails unless the target's database exists and is the present.
 Result<Client> connect_for_import(const Target& target);
-// A transaction for each batch.
-Result<std::unique_ptr<ImportSink>> make_online_sink(const Target& target);
+// A transaction for each batch. The journal must outlive the sink.
+std::unique_ptr<ImportSink> make_online_sink(ImportJournal& journal);
 
 }  // namespace graft::tools

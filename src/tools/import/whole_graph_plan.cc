@@ -50,6 +50,7 @@ Result<ImportPlan> plan_whole_graph(env::FileSystem& files, const std::string& p
   GRAFT_TRY_ASSIGN(const bool exists, files.exists(path));
   if (!exists) return bad_input("there is no file or directory '{}'", path);
   if (files.list(path).ok()) return plan_directory(files, path, defaults);
+  GRAFT_TRY(check_not_pipe(files, path));
   GRAFT_TRY_ASSIGN(const GraphFormat::Kind kind, kind_of_graph(files, path));
   ImportPlan plan{.graph_options = defaults};
   plan.graph_options.paths = {path};

@@ -155,13 +155,18 @@ class KeyInference {
     return keys;
   }
 
-  // Tries the longest name first: billing_address_id refers to billing_addresses, or else to addresses. The dropped
-  // words go to *role. Tables with a prefix count as rivals, or with `prefixed` by themselves.
+  // Tries the longest name first: billing_address_id refers to billing_addresses, or else to addresses. A name that
+  // fits the column's own table is not shortened further. The dropped words go to *role. Tables with a prefix count as
+  // rivals, or with `prefixed` by themselves.
   std::vector<ForeignKey> best_readings(const RelationalTable& table, const std::string& column, bool prefixed,
                                         NameWords* role) {
     role->clear();
     for (KeyName name = split_key_name(column);; name.subject.erase(name.subject.begin())) {
-      std::vector<ForeignKey> keys = readings(table, column, name, *role == NameWords{"parent"});
+      // Only the values tell such a reference from a second key, and a database's proposals are listed without them.
+      const bool names_itself = !role->empty() && names_table(name.subject, table);
+      std::vector<ForeignKey> keys =
+          readings(table, column, name, *role == NameWords{"parent"} || (names_itself && !schema_.declares_keys));
+      if (names_itself) return keys;
       if (prefixed || !keys.empty()) {
         const std::vector<ForeignKey> others = prefixed_readings(table, column, name, false);
         std::ranges::copy(prefixed_readings(table, column, name, true), std::back_inserter(keys));
@@ -188,7 +193,7 @@ class KeyInference {
                                                 keys[1].parent_columns[0]));
     } else if (keys.size() == 1) {
       table->foreign_keys.push_back(keys[0]);
-      if (!role.empty())
+      if (!role.empty() && (keys[0].parent != table->name || names_parent_row(column)))
         schema_.warnings.push_back(
             fmt::format("{}.{} is taken to refer to {}, although the names differ. If that is wrong, edit the file of "
                         "--write-mapping.",
@@ -222,6 +227,11 @@ std::string column_named_by(const std::string& column, const RelationalTable& pa
   for (const RelationalColumn& own : parent.columns) names.push_back(own.name);
   const ColumnNames keys = keys_named_by(column, names);
   return keys.empty() ? "" : keys.front();
+}
+
+bool names_parent_row(const std::string& column) {
+  const NameWords subject = split_key_name(column).subject;
+  return !subject.empty() && subject.front() == "parent";
 }
 
 void infer_keys_from_names(RelationalSchema* schema) { KeyInference(schema).run(); }

@@ -11,5 +11,7 @@ void infer_keys_from_names(RelationalSchema* schema);
 
 // Returns the parent's column that has the name of a referring column, or the empty string.
 std::string column_named_by(const std::string& column, const RelationalTable& parent);
+// Whether the column is called like parent_id or parent_order_id.
+bool names_parent_row(const std::string& column);
 
 }  // namespace graft::tools

@@ -1,0 +1,32 @@
+#pragma once
+
+// Finds out whether a transaction was committed, although its client got no answer. docs/internals/mechanisms.md
+
+#include "tools/client/client.h"
+
+namespace graft::tools {
+
+// What a client knows of a transaction before it sends the commit.
+struct CommitEvidence {
+  std::string key;          // the transaction's idempotency key, which no other transaction has
+  std::string earlier_key;  // that of an earlier committed transaction; its receipt expires first
+  // A statement that reads one entity that the transaction has created, by the parameter $id. Empty: there is none.
+  std::string witness;
+  uint64_t witness_id = 0;
+  uint64_t witness_digest = 0;  // of the statement's answer within the transaction
+  bool is_complete = false;     // the work has ended, so the commit may have been sent
+};
+
+// Commits a transaction that changes nothing, so that `key` can serve as CommitEvidence::earlier_key.
+Status commit_empty_transaction(Client& client, const std::string& key);
+// Call this last in the transaction. Sets the digest, or clears the witness if the user may not read the entity.
+Status observe_witness(Client& client, CommitEvidence* evidence);
+
+enum class WitnessState : uint8_t { kMissing, kChanged, kSame };
+Result<WitnessState> look_at_witness(Client& client, const CommitEvidence& evidence);
+
+// If the result is false, the transaction can no longer be committed. Fails if the cluster stays unavailable, or if the
+// receipt has expired and the witness does not tell.
+Result<bool> was_committed(Client& client, const CommitEvidence& evidence);
+
+}  // namespace graft::tools
