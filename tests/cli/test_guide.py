@@ -13,7 +13,7 @@ from harness import AUTH, ROOT, SHELL, Server, wait_for
 GUIDE = ROOT / "docs/cypher"
 START = (GUIDE / "README.md").read_text()
 PAGES = ["README.md", *re.findall(r"^\d+\. \[.*?\]\((.*?)\)", START, re.MULTILINE)]
-EXAMPLE = re.compile(r"```cypher\n((?:(?!```).)*)```\n```text\n([^`]*)```", re.DOTALL)
+EXAMPLE = re.compile(r"```cypher\n((?:(?!```).)*)```\n```text\n(.*?)```", re.DOTALL)
 DURATION = re.compile(r", (under )?[\d.]+ m?s$", re.MULTILINE)
 OPERATOR_TIME = re.compile(r"[│┼][^│┼\n]*$", re.MULTILINE)  # the last column of a profile
 SHOP = (ROOT / "examples/shop.cypher").read_text()

@@ -111,7 +111,7 @@ class Shop:
     def __init__(self, driver, pool):
         self.driver, self.pool = driver, pool
         self.parameters = {}
-        self.written, self.deleted = set(), set()  # values, by the other client
+        self.written, self.deleted = set(), set()  # see write_as_the_other_client
         self.commits = {}  # the txIds for which the manual's 41, 42 and 57 stand
         self.moves = []  # pairs of an old and a new property name
 
@@ -148,7 +148,7 @@ class Shop:
             return False
 
     def write_as_the_other_client(self, transaction):
-        """Inserts, updates and deletes. Returns the values that it has written, and those that it has deleted."""
+        """Inserts, updates and deletes. Returns the written values, and the trials that have lost their relationship."""
         number = len(self.written)
         updates = [
             "CREATE (:Payment {value: $value}) RETURN $value",
@@ -163,12 +163,8 @@ class Shop:
                 for old, new in self.moves
             ),
         ]
-        deleted = transaction.run(
-            "MATCH ()-[r:REFERRED]->() WHERE r.trial IS NOT NULL WITH r, r.trial AS t DELETE r RETURN t"
-        ).value()
-        transaction.run(
-            "MATCH (c:Customer {id: 4}) CREATE (c)-[:REFERRED {trial: $value}]->(c)", value=f"trial {number}"
-        )
+        deleted = transaction.run("MATCH (t:Trial)-[r:REFERRED]->() DELETE r RETURN t.number").value()
+        transaction.run("CREATE (t:Trial {number: $number})-[:REFERRED]->(t)", number=number)
         return [value for text in updates for value in transaction.run(text, value=f"other {number} ").value()], deleted
 
     def commit_as_the_other_client(self, meanwhile=lambda: None):
@@ -275,7 +271,7 @@ def test_a_recipe_is_safe_beside_another_client_and_restricted_users(shop, recip
     assert shop.written
     faults = {
         "lost writes": set() if recipe == DELETES_ALL else shop.written - everything,
-        "lost deletions": shop.deleted & everything,
+        "lost deletions": shop.deleted & {row["n"] for row in shop.run("MATCH (t:Trial)--() RETURN t.number AS n")},
         "accepted duplicates": {key for key, now in shop.duplicates_refused().items() if refused.get(key) and not now},
         **{f"seen despite DENY {denial}": hidden[denial] & shop.values(name) for name, denial in zip(READERS, DENIALS)},
     }
