@@ -192,11 +192,27 @@ def test_an_issuing_authority_and_its_revocation_list(tmp_path):
             (signed.public_bytes(serialization.Encoding.DER), "binary data"),
             (b"revoked: " + signed.public_bytes(PEM), "does not stand alone"),
             (signed.public_bytes(PEM).replace(b"X509 CRL", b"PKCS7"), "a block 'PKCS7'"),
+            (signed.public_bytes(PEM)[1:], f"in line {len(authority.splitlines()) + 1}, an incomplete"),
+            (signed.public_bytes(PEM).replace(b"-----", "—".encode()), "an incomplete"),
+            (signed.public_bytes(PEM).replace(b"-----END", b"# -----END"), "an incomplete"),
+            (signed.public_bytes(PEM).replace(b"\n", b"\nAAAA", 1), "a damaged PEM block"),
         ):
             trusted.write_bytes(authority + skipped)
             checked = server.command("--check")
             assert checked.returncode == 1 and words in checked.stderr + checked.stdout
-        trusted.write_bytes(authority + "Zurückgezogen:\r\n".encode() + signed.public_bytes(PEM))
+        trusted.unlink()
+        for make, remove, words in (
+            (trusted.mkdir, trusted.rmdir, "is a directory"),
+            (lambda: os.mkfifo(trusted), trusted.unlink, "is not a regular file"),
+        ):
+            make()
+            assert words in server.command("--check").stderr
+            wait_for(lambda words=words: words in server.console(), "the running server refuses the file", 60, 0.2)
+            assert admits(good, ours)
+            remove()
+        retired = b"".join(b"# " + line for line in root.file.read_bytes().splitlines(keepends=True))
+        remark = "Zurückgezogen von FRONT-END CA:\r\n".encode()
+        trusted.write_bytes(retired + authority + remark + signed.public_bytes(PEM).replace(b"\n", b"\r\n"))
         wait_for(lambda: not admits(revoked, ours), "the revoked client is refused", 60, 0.2)
         assert admits(good, ours)
         wait_for(lambda: "trusted.pem: 1, revoked certificates: 1" in server.console(), "the counts in the log")

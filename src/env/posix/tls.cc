@@ -7,15 +7,11 @@
 #include <unistd.h>
 
 #include <algorithm>
-#include <cctype>
 #include <cerrno>
 #include <cstring>
-#include <fstream>
-#include <iterator>
-
-#include <fmt/format.h>
 
 #include "base/secret.h"
+#include "env/posix/client_authorities.h"
 
 namespace graft::env {
 namespace {
@@ -96,49 +92,8 @@ int refuse_revoked(int is_valid, X509_STORE_CTX* chain) {
   return is_revoked ? 0 : 1;
 }
 
-// OpenSSL skips whatever it does not recognise, and a revocation list that is skipped would admit its clients. Returns
-// the fault, or an empty text. Plain text between the blocks is allowed.
-std::string unusable_part_of(const std::string& path) {
-  std::ifstream file(path, std::ios::binary);
-  const std::string text{std::istreambuf_iterator<char>(file), {}};
-  if (std::ranges::any_of(text, [](unsigned char c) { return c < ' ' && std::isspace(c) == 0; }))
-    return "binary data: convert a revocation list with `openssl crl -inform DER`, and a certificate with `openssl "
-           "x509 "
-           "-inform DER`";
-  const std::unique_ptr<BIO, decltype(&BIO_free)> in(BIO_new_mem_buf(text.data(), static_cast<int>(text.size())),
-                                                     &BIO_free);
-  constexpr std::string_view kBegin = "-----BEGIN";
-  constexpr std::string_view kUsable[] = {PEM_STRING_X509, PEM_STRING_X509_OLD, PEM_STRING_X509_TRUSTED,
-                                          PEM_STRING_X509_CRL};
-  for (size_t at = text.find(kBegin); at != std::string::npos; at = text.find(kBegin, at + 1)) {
-    char *name = nullptr, *header = nullptr;
-    unsigned char* data = nullptr;
-    long size = 0;
-    if (PEM_read_bio(in.get(), &name, &header, &data, &size) != 1) {
-      ERR_clear_error();
-      return "an incomplete PEM block, or one whose first or last line does not stand alone";
-    }
-    const std::string kind = name;
-    OPENSSL_free(name);
-    OPENSSL_free(header);
-    OPENSSL_clear_free(data, static_cast<size_t>(size));
-    if (std::ranges::count(kUsable, kind) == 0)
-      return fmt::format("a block '{}', which is neither a certificate nor a revocation list: remove that block", kind);
-  }
-  return {};
-}
-
 Status ask_for_client_certificates(SSL_CTX* context, const TlsFiles& files) {
-  GRAFT_TRY(check_readable("client authority", files.client_ca));
-  if (const std::string fault = unusable_part_of(files.client_ca); !fault.empty())
-    return Error{ErrorCode::kInvalidArgument, "client authority " + files.client_ca + " has " + fault};
-  STACK_OF(X509_NAME)* names = SSL_load_client_CA_file(files.client_ca.c_str());
-  if (names == nullptr || SSL_CTX_load_verify_file(context, files.client_ca.c_str()) != 1) {
-    sk_X509_NAME_pop_free(names, X509_NAME_free);
-    return Error{ErrorCode::kInvalidArgument,
-                 "client authority " + files.client_ca + " has no PEM certificate: " + openssl_text()};
-  }
-  SSL_CTX_set_client_CA_list(context, names);
+  GRAFT_TRY(trust_client_authorities(context, files.client_ca));
   // An issuing authority is trusted without its root, which would admit the clients of its siblings too.
   X509_VERIFY_PARAM_set_flags(SSL_CTX_get0_param(context), X509_V_FLAG_PARTIAL_CHAIN);
   SSL_CTX_set_verify(context, SSL_VERIFY_PEER | (files.client_cert_required ? SSL_VERIFY_FAIL_IF_NO_PEER_CERT : 0),
