@@ -60,11 +60,38 @@ def test_only_the_files_of_the_archive_are_served(prefix):
             assert status == 404 and b"no such page" in body, path
 
 
-@pytest.mark.parametrize(("size", "cause"), [(520, "is damaged"), (33 << 20, "has more than 32 MB")])
-def test_a_server_works_without_a_usable_archive(prefix, size, cause):
+def test_only_a_client_that_asks_for_gzip_gets_it(prefix):
+    with installed_server(prefix) as server:
+        server.wait_serving()
+        tags = {}
+        for asked, coding in {
+            "identity": None,
+            "": None,
+            "br, gzip;q=0, *": None,
+            "deflate, GZIP": "gzip",
+            "*": "gzip",
+        }.items():
+            _, headers, body = get(server, "/docs/", Accept_Encoding=asked)
+            assert (headers["Content-Encoding"], body) == (coding, b"<h1>Index</h1>"), asked
+            assert "Accept-Encoding" in headers["Vary"]
+            tags[coding] = headers["ETag"]
+        assert get(server, "/docs/", If_None_Match=tags["gzip"])[0] == 200
+
+
+@pytest.mark.parametrize(
+    ("damage", "cause"),
+    [
+        (lambda data: data[:520], "is damaged"),
+        (lambda data: b"j" + data[1:], "is damaged"),
+        (lambda data: data[:530] + bytes([data[530] ^ 1]) + data[531:], "is damaged"),
+        (lambda data: bytes(512) + data[512:], "is damaged"),
+        (lambda data: data + bytes(33 << 20), "has more than 32 MB"),
+    ],
+    ids=["cut", "name", "content", "zeros", "large"],
+)
+def test_a_server_works_without_a_usable_archive(prefix, damage, cause):
     unstarted = installed_server(prefix)
-    with (prefix / ARCHIVE).open("r+b") as archive:
-        archive.truncate(size)
+    (prefix / ARCHIVE).write_bytes(damage((prefix / ARCHIVE).read_bytes()))
     with unstarted as server:
         status, _, body = get(server.wait_serving(), "/docs/")
         assert status == 404 and b"share/graft" in body

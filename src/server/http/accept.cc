@@ -63,4 +63,14 @@ std::optional<std::string_view> negotiate(std::string_view accept, std::span<con
   return chosen;
 }
 
+bool accepts_gzip(std::string_view accept_encoding) {
+  const std::vector<MediaRange> codings = media_ranges(accept_encoding);
+  for (const std::string_view name : {"gzip", "x-gzip", "*"}) {
+    for (const MediaRange& coding : codings) {
+      if (coding.type == name) return coding.weight > 0;
+    }
+  }
+  return false;
+}
+
 }  // namespace graft::server

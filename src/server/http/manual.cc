@@ -14,6 +14,7 @@ constexpr uint64_t kMaxManualBytes = uint64_t{32} << 20;
 
 // The layout of a header in POSIX's ustar format.
 constexpr size_t kTarBlockBytes = 512, kTarNameBytes = 100, kTarSizeOffset = 124, kTarSizeDigits = 11;
+constexpr size_t kTarSumOffset = 148, kTarSumBytes = 8;
 
 Result<std::string> read_manual_archive(env::FileSystem& files, const std::string& path) {
   GRAFT_TRY_ASSIGN(const std::unique_ptr<env::File> file, files.open(path, env::OpenMode::kRead));
@@ -29,9 +30,18 @@ struct TarEntry {
   std::string_view name, content;
 };
 
+// The sum of the header's bytes, in which the field of the sum counts as spaces.
+bool has_right_sum(std::string_view header) {
+  uint32_t stored = 0, sum = 0;
+  std::from_chars(header.data() + kTarSumOffset, header.data() + kTarSumOffset + kTarSumBytes, stored, 8);
+  for (size_t i = 0; i < header.size(); ++i)
+    sum += i >= kTarSumOffset && i < kTarSumOffset + kTarSumBytes ? ' ' : static_cast<uint8_t>(header[i]);
+  return sum == stored;
+}
+
 // Removes the first entry from `archive`. Returns nullopt if the archive does not begin with a whole entry.
 std::optional<TarEntry> take_tar_entry(std::string_view* archive) {
-  if (archive->size() < kTarBlockBytes) return std::nullopt;
+  if (archive->size() < kTarBlockBytes || !has_right_sum(archive->substr(0, kTarBlockBytes))) return std::nullopt;
   const std::string_view name = archive->substr(0, kTarNameBytes);
   const char* digits = archive->data() + kTarSizeOffset;
   uint64_t size = 0;
@@ -60,11 +70,14 @@ Status Manual::load(env::FileSystem& files, const std::string& program) {
   const std::string path = real_program.substr(0, real_program.rfind('/')) + "/../share/graft/manual.tar";
   GRAFT_TRY_ASSIGN(const std::string archive, read_manual_archive(files, path));
   constexpr std::string_view kCompressed = ".gz";
-  for (std::string_view rest = archive; !rest.starts_with('\0');) {  // a block of zeros ends the archive
+  for (std::string_view rest = archive;
+       rest.empty() || rest.find_first_not_of('\0') != rest.npos;) {  // zeros end the archive
     std::optional<TarEntry> entry = take_tar_entry(&rest);
     if (!entry || !entry->name.ends_with(kCompressed)) return Error{ErrorCode::kIo, path + " is damaged"};
     entry->name.remove_suffix(kCompressed.size());
-    files_.emplace(entry->name, Page::File::of(entry->name, std::string(entry->content), true));
+    Page::File file = Page::File::of(entry->name, std::string(entry->content), true);
+    if (!file.decompressed().ok()) return Error{ErrorCode::kIo, path + " is damaged"};
+    files_.emplace(entry->name, std::move(file));
   }
   return {};
 }

@@ -3,6 +3,7 @@
 #include <fmt/format.h>
 
 #include "base/checksum.h"
+#include "env/input/decompressor.h"
 #include "env/trace.h"
 
 namespace graft::server {
@@ -52,6 +53,22 @@ bool Page::read_folder(env::FileSystem& files, const std::string& folder) {
 Page::File Page::File::of(std::string_view name, std::string content, bool compressed) {
   std::string tag = fmt::format("\"{:016x}\"", checksum64(content));
   return {std::move(content), type_of(name), std::move(tag), compressed};
+}
+
+Result<std::string> Page::File::decompressed() const {
+  constexpr size_t kStepBytes = 64 << 10, kMaxBytes = 32 << 20;
+  GRAFT_CHECK(compressed);
+  const std::unique_ptr<env::Decompressor> gzip = env::Decompressor::create(env::Compression::kGzip);
+  std::string plain;
+  for (std::string_view in = content; plain.size() < kMaxBytes;) {
+    plain.resize(plain.size() + kStepBytes);
+    std::span<char> out = std::span(plain).last(kStepBytes);
+    GRAFT_TRY_ASSIGN(const bool has_ended, gzip->step(&in, &out));
+    plain.resize(plain.size() - out.size());
+    if (has_ended) return plain;
+    if (!out.empty()) break;
+  }
+  return Error{ErrorCode::kCorruption, "the file is incomplete or too large"};
 }
 
 void Page::add(const std::string& name, std::string content, bool compressed) {

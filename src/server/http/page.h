@@ -28,6 +28,7 @@ class Page {
     bool compressed = false;
 
     static File of(std::string_view name, std::string content, bool compressed);
+    Result<std::string> decompressed() const;  // only of a compressed file. kCorruption: its checksum does not match
   };
 
   // Reads all files now, so that no request has to. folder: empty, or the configuration's `web`. If Graft's page is not

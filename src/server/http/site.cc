@@ -41,12 +41,20 @@ std::string bolt_address_for(const BaseUrl& base, const Config& config) {
 
 HttpAnswer file_answer(const env::HttpReader& request, const Page::File& file, std::string_view caching,
                        std::string_view policy) {
+  const bool decompresses = file.compressed && !accepts_gzip(request.header("Accept-Encoding"));
+  std::string tag = file.tag;
+  if (decompresses) tag.insert(1, "plain-");  // each coding needs a tag of its own
   std::string headers = fmt::format(
       "ETag: {}\r\nCache-Control: {}\r\nContent-Security-Policy: {}\r\n"
-      "Referrer-Policy: no-referrer\r\nVary: Accept\r\n",
-      file.tag, caching, policy);
-  if (request.header("If-None-Match").find(file.tag) != std::string_view::npos)
+      "Referrer-Policy: no-referrer\r\nVary: Accept, Accept-Encoding\r\n",
+      tag, caching, policy);
+  if (request.header("If-None-Match").find(tag) != std::string_view::npos)
     return {304, file.type, "", std::move(headers)};
+  if (decompresses) {
+    Result<std::string> plain = file.decompressed();
+    if (!plain.ok()) return {500, "text/plain; charset=utf-8", "This file is damaged. Install Graft again.\n"};
+    return {200, file.type, std::move(*plain), std::move(headers)};
+  }
   if (file.compressed) headers += "Content-Encoding: gzip\r\n";
   return {200, file.type, file.content, std::move(headers)};
 }
