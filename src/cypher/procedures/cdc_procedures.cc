@@ -121,9 +121,7 @@ std::unique_ptr<ProcedureRows> wait_for_changes(const ProcedureCall& call) {
   return rows;
 }
 
-std::unique_ptr<ProcedureRows> cursor_row(const graph::StreamCursor& cursor) {
-  return make_rows({{Value::string(cursor.text())}});
-}
+std::unique_ptr<ProcedureRows> id_row(const std::string& id) { return make_rows({{Value::string(id)}}); }
 
 }  // namespace
 
@@ -131,13 +129,11 @@ void add_cdc_procedures(ProcedureRegistry& registry) {
   constexpr Effects kFollows = {Effect::kReadsGraph, Effect::kFollowsChanges};
   registry.add_reading(
       "db.cdc.current", {}, {{"id", "STRING"}}, "The change identifier of the last commit that this transaction sees.",
-      [](const ProcedureCall& call) { return cursor_row(graph::current_cursor(captured_graph(call))); }, kFollows);
+      [](const ProcedureCall& call) { return id_row(graph::current_cursor(captured_graph(call)).text()); }, kFollows);
   registry.add_reading(
       "db.cdc.earliest", {}, {{"id", "STRING"}},
       "The change identifier from which db.cdc.query returns all changes that are still kept.",
-      [](const ProcedureCall& call) {
-        return cursor_row(graph::earliest_cursor(captured_graph(call), history_time_us(call)));
-      },
+      [](const ProcedureCall& call) { return id_row(graph::earliest_id(captured_graph(call), history_time_us(call))); },
       kFollows);
   ProcedureInfo query{
       .name = "db.cdc.query",

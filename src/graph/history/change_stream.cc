@@ -13,6 +13,11 @@
 namespace graft::graph {
 namespace {
 
+// An id that moves with the window has a capital F as the first digit of its `seq`. Earlier releases read such an id as
+// an ordinary cursor, and an ordinary cursor does not become one when a client changes its case.
+constexpr size_t kSeqOffset = 8 + 16 + 16;
+constexpr std::string_view kMovingSeq = "Ffffffffffffffff";
+
 uint64_t commit_time_of(HistoryCursor& history, TxId tx) {
   if (tx == history.state().last_tx) return history.state().last_time_us;
   return history.seek(tx) ? history.fragment().time_us : history.state().base_time_us;
@@ -69,6 +74,15 @@ StreamCursor earliest_cursor(const GraphView& view, uint64_t now_us) {
   return {view.database(), state.stream_generation, tx, StreamCursor::kEndOfCommit, commit_time_of(history, tx)};
 }
 
+std::string earliest_id(const GraphView& view, uint64_t now_us) {
+  const StreamCursor cursor = earliest_cursor(view, now_us);
+  std::string id = cursor.text();
+  // While the stream is complete, its consumer can rely on getting either all changes or an error.
+  if (cursor.tx > read_history_state(view.reader()).uncaptured_tx)
+    id.replace(kSeqOffset, kMovingSeq.size(), kMovingSeq);
+  return id;
+}
+
 Result<StreamCursor> parse_cursor(std::string_view text, const GraphView& view, uint64_t now_us) {
   const std::optional<StreamCursor> cursor = decode_cursor(text);
   if (!cursor) return invalid_cursor("is malformed: give an id from db.cdc.current(), earliest() or query()");
@@ -84,7 +98,8 @@ Result<StreamCursor> parse_cursor(std::string_view text, const GraphView& view, 
   }
   const TxId earliest = std::max(state.base_tx, state.uncaptured_tx);
   if (std::pair(cursor->tx, cursor->seq) < std::pair(earliest, StreamCursor::kEndOfCommit)) {
-    if (was_current_at_erasure(*cursor, view, state)) return earliest_cursor(view, now_us);
+    if (text.substr(kSeqOffset).starts_with(kMovingSeq) || was_current_at_erasure(*cursor, view, state))
+      return earliest_cursor(view, now_us);
     return outdated_cursor(fmt::format(
         "it names commit {}, and the stream begins after commit {} (see the option `history`)", cursor->tx, earliest));
   }

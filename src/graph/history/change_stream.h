@@ -30,8 +30,11 @@ struct StreamCursor {
 std::optional<StreamCursor> decode_cursor(std::string_view text);  // does not compare the cursor with any history
 StreamCursor current_cursor(const GraphView& view);
 StreamCursor earliest_cursor(const GraphView& view, uint64_t now_us);
+// The id that db.cdc.earliest() returns. Once commits leave the window, a busy database would outdate the text of
+// earliest_cursor() before a client could use it. The id then stands for the earliest position at the time of its use.
+std::string earliest_id(const GraphView& view, uint64_t now_us);
 // Fails with kInvalidChangeIdentifier if the cursor is malformed, from another database, too old, or in the future.
-// After an erasure the result may be a later position, if no event lies in between.
+// The result may be a later position for an earliest_id(), and after an erasure if no event lies in between.
 Result<StreamCursor> parse_cursor(std::string_view text, const GraphView& view, uint64_t now_us);
 
 class ChangeStream {

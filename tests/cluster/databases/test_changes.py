@@ -150,6 +150,31 @@ def test_cursors_that_would_miss_changes_are_refused(driver):
     assert status(last) == "52N29"
 
 
+def test_the_earliest_cursor_moves_with_a_full_window(driver):
+    name = create(driver)
+    run(driver, "system", f"ALTER DATABASE {name} SET OPTION history {{size: '1MB'}}")
+
+    def earliest():
+        return run(driver, name, "CALL db.cdc.earliest()")[0]["id"]
+
+    def move_window():
+        edge = earliest()
+        wait_for(
+            lambda: run(driver, name, "CREATE ({text: $filler})", filler="x" * 50_000) or earliest() != edge, "a move"
+        )
+
+    complete = earliest()
+    move_window()
+    cursor = earliest()
+    first = changes(driver, name, cursor)[0]["id"]
+    for _ in range(3):
+        move_window()
+    assert changes(driver, name, cursor) == changes(driver, name, earliest()) != []
+    assert run(driver, name, "CALL db.cdc.wait($cursor, [], 1) YIELD id RETURN id", cursor=cursor)
+    for missed in (complete, first, first.upper()):
+        assert refusal(driver, name, "CALL db.cdc.query($cursor)", cursor=missed).gql_status == "52N29"
+
+
 @pytest.mark.parametrize("explicit", [False, True])
 def test_wait_returns_with_the_first_matching_change(driver, explicit):
     name = create(driver)
