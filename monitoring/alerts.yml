@@ -1,4 +1,5 @@
 # Alert rules for Prometheus: add this file to rule_files. docs/operate/troubleshooting.md lists symptoms and remedies.
+# Each cluster needs a job of its own, whose name begins with "graft".
 groups:
   - name: graft
     rules:
@@ -7,7 +8,7 @@ groups:
         for: 15s
         labels: {severity: critical}
         annotations:
-          summary: The cluster commits no writes. Reads go on.
+          summary: "The cluster {{ $labels.job }} commits no writes. Reads go on."
           description: lgraph_server -d status on any member gives the cause and the remedy.
 
       - alert: GraftWritesBlocked
@@ -19,7 +20,7 @@ groups:
           description: SHOW TRANSACTIONS on the leader lists the waiting writes, and the transactions in their way.
 
       - alert: GraftMemberDown
-        expr: up{job="graft"} == 0
+        expr: up{job=~"graft.*"} == 0
         for: 1m
         labels: {severity: critical}
         annotations:
@@ -36,7 +37,7 @@ groups:
         expr: count by (job, kind, member) (graft_problem_start_timestamp_seconds{severity="critical", kind!="no_leader"})
         labels: {severity: critical}
         annotations:
-          summary: "The cluster has the problem {{ $labels.kind }}."
+          summary: "The cluster {{ $labels.job }} has the problem {{ $labels.kind }}."
           description: lgraph_server -d status on any member gives the cause and the remedy.
 
       - alert: GraftMemberUnreachable
@@ -55,7 +56,7 @@ groups:
           description: /health/ready of that member says why.
 
       - alert: GraftMemberLags
-        expr: graft_member_lag_entries > 10000 and on (instance, member) graft_member_receives_snapshot == 0
+        expr: graft_member_lag_entries > 10000 and on (job, instance, member) graft_member_receives_snapshot == 0
         for: 5m
         labels: {severity: warning}
         annotations:
@@ -93,7 +94,7 @@ groups:
           description: Writes will be refused below graft_disk_needed_bytes.
 
       - alert: GraftSlowLogSync
-        expr: histogram_quantile(0.99, sum by (instance, le) (rate(graft_log_sync_seconds_bucket[5m]))) > 0.1
+        expr: histogram_quantile(0.99, sum by (job, instance, le) (rate(graft_log_sync_seconds_bucket[5m]))) > 0.1
         for: 5m
         labels: {severity: warning}
         annotations:
@@ -107,7 +108,7 @@ groups:
           description: dbms.listPools() tells which limit is reached, SHOW TRANSACTIONS which ones hold most.
 
       - alert: GraftLoginsRefused
-        expr: sum by (instance) (increase(graft_failures_total{code=~"Neo.ClientError.Security.(Unauthorized|AuthenticationRateLimit)"}[5m])) > 50
+        expr: sum by (job, instance) (increase(graft_failures_total{code=~"Neo.ClientError.Security.(Unauthorized|AuthenticationRateLimit)"}[5m])) > 50
         labels: {severity: warning}
         annotations:
           summary: "{{ $labels.instance }} has refused {{ $value | humanize }} logins in 5 minutes."

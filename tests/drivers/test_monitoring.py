@@ -79,3 +79,10 @@ def test_alerts_are_complete():
     for rule in ALERTS:
         assert set(rule) <= {"alert", "expr", "for", "labels", "annotations"}
         assert rule["labels"]["severity"] in ("critical", "warning") and rule["annotations"]["summary"]
+
+
+def test_alerts_keep_the_jobs_of_several_clusters_apart():
+    for rule in ALERTS:
+        assert all("job" in labels for labels in re.findall(r"\b(?:by|on) \((.*?)\)", rule["expr"])), rule["alert"]
+        for operator, pattern in re.findall(r'job(=~?)"(.*?)"', rule["expr"]):
+            assert operator == "=~" and re.fullmatch(pattern, "graft") and re.fullmatch(pattern, "graft-staging")

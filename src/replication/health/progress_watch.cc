@@ -67,7 +67,12 @@ void ProgressWatch::on_tick(const raft::RaftStatus& status, bool throttled) {
 void ProgressWatch::judge_waits(env::Duration now, env::Duration limit) {
   next_look_at_waits_ = now + kWaitsInterval;
   const OldestWait oldest = oldest_wait_();
-  board_.problems().set(ProblemKind::kWritesBlocked, oldest.time < limit ? "" : cause_of_wait(oldest.place));
+  if (oldest.time >= limit) {
+    blocked_at_ = now;
+    board_.problems().raise(ProblemKind::kWritesBlocked, cause_of_wait(oldest.place));
+  } else if (now - blocked_at_ >= limit) {  // no write waits while the blocked clients pause before their next attempt
+    board_.problems().clear(ProblemKind::kWritesBlocked);
+  }
 }
 
 // Returns an empty text if writes commit, or if another problem says why they do not.

@@ -42,7 +42,8 @@ class ProgressWatch {
   const std::function<OldestWait()> oldest_wait_;
   const env::Clock& clock_;
   env::Duration last_tick_{0}, next_look_at_waits_{0};
-  raft::Term led_term_ = 0;  // 0: this member does not lead
+  env::Duration blocked_at_{0};  // when a write was last seen to wait too long
+  raft::Term led_term_ = 0;      // 0: this member does not lead
   Standstill applied_, throttle_;
   std::map<raft::MemberId, Standstill> logs_;
 };
