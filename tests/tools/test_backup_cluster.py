@@ -148,6 +148,27 @@ def test_a_routed_backup_leaves_a_member_that_lags(tmp_path, hanging_disk, monke
     assert [(backup["nodes"], backup["confirmed"]) for backup in listed(tmp_path / "repository")] == [(500, True)]
 
 
+def test_without_a_quorum_the_member_with_the_most_writes_is_backed_up(tmp_path):
+    repository = tmp_path / "repository"
+    with Cluster(tmp_path, 4) as cluster:
+        behind, *gone = cluster.followers()
+        cluster.wait_applied()
+        behind.stop()
+        ahead = cluster.leader()
+        ahead.write("UNWIND range(1, 10) AS i CREATE ()")
+        for server in gone:
+            server.kill()
+        ahead.stop()
+        # Two voters of four elect nobody, so neither catches up.
+        for server in (ahead, behind):
+            server.start().wait_listening()
+        wait_for(lambda: ahead.query("MATCH (n) RETURN count(n) AS n") == [{"n": 10}], "the log is replayed")
+        made = tool("create", "--uri", behind.bolt_uri.replace("bolt:", "neo4j:"), "--to", repository)
+        assert "may lack the latest writes" in made.stderr and "10 nodes" in made.stdout
+        made = create(behind, repository, "--keep", 1)
+        assert "no backup was removed" in made.stderr and len(listed(repository)) == 2
+
+
 def test_the_survivor_of_three_is_recovered(three, tmp_path):
     three.wait_applied()
     survivor = three.followers()[0]

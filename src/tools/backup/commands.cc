@@ -42,6 +42,14 @@ struct BackupSession {
   bool confirmed = false;  // see Source::open
 };
 
+Result<uint64_t> applied_index_of_member(Client& client) {
+  GRAFT_TRY_ASSIGN(
+      const graph::Value index,
+      call_backup(client, "CALL db.bolt.getRaftStatus() YIELD status RETURN apoc.convert.fromJsonMap(status).applied",
+                  {}, graph::ValueType::kInteger));
+  return static_cast<uint64_t>(index.as_integer());
+}
+
 // Leaves the client connected to the member that has the session. A member without a quorum is still worth backing up.
 Result<BackupSession> begin_backup_session(Client& client) {
   BackupSession confirmed{.confirmed = true};
@@ -51,6 +59,7 @@ Result<BackupSession> begin_backup_session(Client& client) {
   });
   if (begun.ok()) return confirmed;
   if (!is_retryable(begun.error().code)) return begun.error();
+  client.move_to_best_member([&] { return applied_index_of_member(client); });
   GRAFT_TRY_ASSIGN(const graph::Value id,
                    call_backup(client, "CALL dbms.backup.begin(false)", {}, graph::ValueType::kString));
   backup_warning("no leader confirms that this member is up to date: the backup may lack the latest writes");
@@ -277,7 +286,15 @@ Status BackupCommands::create(const CreateOptions& options) {
              made->databases.size() > 1 ? " in " + counted(made->databases.size(), "database") : "",
              readable_bytes(made->bytes), readable_bytes(made->added_bytes),
              env::duration_text(clock_.monotonic() - begun));
-  return options.keep == 0 ? Status() : prune(made->moment.position.cluster, options.keep);
+  if (options.keep == 0) return {};
+  const backup::ClusterFiles earlier = files_of(clusters, made->moment.position.cluster);
+  if (const backup::Moment* furthest = earlier.furthest_backup();
+      furthest != nullptr && furthest->position.index > made->moment.position.index) {
+    backup_warning(fmt::format("no backup was removed, because the backup {} has later writes than this one",
+                               describe(*furthest)));
+    return {};
+  }
+  return prune(made->moment.position.cluster, options.keep);
 }
 
 Result<backup::Manifest> BackupCommands::copy_from(const backup::Source& source,

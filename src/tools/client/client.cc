@@ -254,6 +254,19 @@ Status Client::transaction(const std::function<Status()>& work, std::string_view
   return done;
 }
 
+void Client::move_to_best_member(const std::function<Result<uint64_t>()>& score) {
+  std::optional<uint64_t> highest;
+  for (const env::Address& address : std::vector(uri_.addresses)) {
+    if (!log_in(address).ok()) continue;
+    const Result<uint64_t> own = score();
+    if (!own.ok() || (highest && *own <= *highest)) continue;
+    highest = *own;
+    std::erase(uri_.addresses, address);
+    uri_.addresses.insert(uri_.addresses.begin(), address);
+  }
+  connection_ = nullptr;  // the next call connects to the first address
+}
+
 Status Client::on_any_member(const std::function<Status()>& attempt) {
   Status first = attempt();
   if (first.ok() || !is_retryable(first.error().code)) return first;

@@ -55,6 +55,9 @@ class Client {
   // Calls `attempt`, and after a retryable error repeats it once on each other member that the URI leads to. The client
   // stays with the member on which the attempt has succeeded. If there is none, the first error is returned.
   Status on_any_member(const std::function<Status()>& attempt);
+  // Moves to the member with the highest `score`, among those that the URI leads to and on which `score` succeeds. The
+  // earlier member wins a tie.
+  void move_to_best_member(const std::function<Result<uint64_t>()>& score);
 
   const std::string& bookmark() const { return bookmark_; }  // of the last transaction
   void forget_bookmark() { bookmark_.clear(); }
