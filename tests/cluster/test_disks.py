@@ -62,14 +62,14 @@ def hanging_disk(tmp_path_factory):
 
 @pytest.fixture
 def small_disk():
-    """Mounts a file system of SIZE_MB at a directory."""
+    """Mounts a file system of SIZE_MB, or of the given size, at a directory."""
     mounted = []
 
-    def mount(directory):
+    def mount(directory, size_mb=SIZE_MB):
         directory = pathlib.Path(directory)
         directory.mkdir(parents=True, exist_ok=True)
         done = subprocess.run(
-            ["mount", "-t", "tmpfs", "-o", f"size={SIZE_MB}m", "graft-test", directory], capture_output=True, text=True
+            ["mount", "-t", "tmpfs", "-o", f"size={size_mb}m", "graft-test", directory], capture_output=True, text=True
         )
         if done.returncode != 0:
             pytest.skip(f"no file system can be mounted here: {done.stderr.strip()}")
@@ -267,6 +267,52 @@ def test_a_huge_commit_that_the_followers_cannot_store_is_refused_alone(tmp_path
             leader.write(**huge)
         assert leader.raft_status()["commit"] < entries + 5  # no piece was sent
         leader.write("CREATE (:Small)")
+
+
+def test_the_pages_of_an_open_transaction_do_not_count_against_the_followers(tmp_path, small_disk):
+    cluster = Cluster(tmp_path, disable_auth=True)
+    cluster.servers[1].config["leader_priority"] = 2
+    cluster.servers[1].write_config()
+    disks = [small_disk(cluster.servers[node].config["directory"]) for node in (2, 3)]
+    with cluster:
+        wait_for(lambda: cluster.leader().node_id == 1, "the member with the large disk leads")
+        leader = wait_format(cluster.leader())
+        for disk in disks:
+            (disk / "filler").write_bytes(bytes(shutil.disk_usage(disk).free - (28 << 20)))
+        health = "CALL db.bolt.listRaftHealth()"
+        wait_for(lambda: len(re.findall(r"the disk has [23]\d MB", str(leader.query(health)))) == 2, "the reports")
+        with leader.driver() as driver, driver.session() as large, driver.session() as small:
+            for _ in range(5):  # the leader measures its pages only now and then
+                with large.begin_transaction() as tx:
+                    tx.run("UNWIND range(1, 300) AS i CREATE (:Big {value: $v})", v=os.urandom(100_000)).consume()
+                    small.run("CREATE (:Small)").consume()
+                    with pytest.raises(neo4j.exceptions.TransientError, match="this commit needs"):
+                        tx.commit()
+
+
+@pytest.mark.slow
+def test_huge_commits_that_fit_are_accepted(tmp_path, small_disk):
+    def leave_free(megabytes):
+        (disk / "filler").unlink(missing_ok=True)
+        server.stop()  # the last checkpoint ends all changes of the files
+        with open(disk / "filler", "wb") as filler:
+            os.posix_fallocate(filler.fileno(), 0, shutil.disk_usage(disk).free - (megabytes << 20))
+        wait_format(server.start().wait_serving())
+
+    disk = small_disk(tmp_path / "disk", 512)
+    server = Server.standalone(tmp_path / "server", temp_directory=str(tmp_path / "temp"), query_memory_mb=64)
+    server.config["directory"] = str(disk / "data")
+    server.write_config()
+    with server:
+        server.wait_serving()
+        leave_free(230)
+        server.write("UNWIND range(1, 120000) AS i CREATE (:Big {text: i + $text})", {"text": "some words " * 90})
+        leave_free(100)
+        with pytest.raises(neo4j.exceptions.TransientError, match="are needed"):
+            server.write("MATCH (n:Big) DELETE n")
+        leave_free(210)  # the history keeps 115 MB of old values
+        server.write("MATCH (n:Big) DELETE n")
+        assert server.query("MATCH (n) RETURN count(n) AS n") == [{"n": 0}]
 
 
 def test_a_member_without_space_for_the_snapshot_gets_it_later(tmp_path, small_disk):

@@ -17,6 +17,8 @@ namespace {
 
 using graph::catalog_bytes;
 
+constexpr uint64_t kLogOfHugeCommit = 64 << 20;
+
 // A deletion with a receipt still counts, or clients that use idempotency keys could not free space.
 bool only_removes(const CommitAdmission::Write& write) {
   const graph::WriteCounters& c = write.counters;
@@ -84,11 +86,13 @@ Result<std::string> CommitAdmission::admit_fork(graph::GraphTransaction& fork, c
   if (fork.is_huge() || fork.change_bytes() > large_bytes) {
     fork.view().write_pending();
     // A huge transaction is judged by its size too, since no other write can change its database before the commit.
-    const Write write{.origin = Origin::kClient,
-                      .database = head.root(),
-                      .counters = fork.counters(),
-                      .log_bytes = fork.change_bytes(),
-                      .after = fork.is_huge() ? &fork.fork() : nullptr};
+    Write write{.origin = Origin::kClient, .database = head.root(), .counters = fork.counters()};
+    if (fork.is_huge()) {
+      write.after = &fork.fork();  // its first step demands the disk space, when the size of its record is known
+    } else {
+      write.log_bytes = fork.change_bytes();
+      write.growth = fork.fork().bytes_made();
+    }
     GRAFT_TRY(CommitAdmission(limits_, board_, room_)
                   .admit(graph::GraphView(head.in(0)), write, storage::checkpoint_bytes(fork.fork().base_version())));
   }
@@ -100,21 +104,34 @@ Result<std::string> CommitAdmission::admit_fork(graph::GraphTransaction& fork, c
   return fork.change_set();
 }
 
+// The changes end up in pages, which may be smaller. Pages that are only rewritten need no lasting space. The
+// changes and the record also pass through the log, which checkpoints cut meanwhile.
+uint64_t CommitAdmission::disk_bytes_of_huge(uint64_t change_bytes, uint64_t page_bytes, uint64_t record_bytes) {
+  return std::min(change_bytes, page_bytes) + record_bytes + std::min(change_bytes + record_bytes, kLogOfHugeCommit);
+}
+
+// The other half is for pieces that are on their way to the log, and keeps the disk clear of a shortage.
+bool CommitAdmission::must_cut_log(uint64_t log_bytes) const {
+  return log_bytes > kLogOfHugeCommit / 2 && room_.tight();
+}
+
 Status CommitAdmission::check_room(const Write& write, uint64_t checkpoint_bytes) const {
   constexpr uint64_t kCommandBytes = 1 << 10;
   const bool removes = only_removes(write);
   // Dropping a graph, an index or the history costs next to nothing. Deleting entities copies pages first.
   const graph::WriteCounters& c = write.counters;
   const bool deletes = c.nodes_deleted + c.relationships_deleted + c.properties_removed + c.labels_removed != 0;
-  if (removes && write.log_bytes <= kCommandBytes && (write.replaces_graph || !deletes)) return {};
+  if (removes && write.log_bytes + write.later_bytes <= kCommandBytes && (write.replaces_graph || !deletes)) return {};
   if (!removes || !room_.level()) GRAFT_TRY(board_.check_room());
   // The changes go to the log, and into a record of the history that may not have been made yet.
-  const uint64_t bytes = checkpoint_bytes + 2 * write.log_bytes;
-  if (const std::optional<std::string> lack = room_.lacks_for_commit(bytes, removes)) return no_room_error(*lack);
-  // A commit that filled the followers' disks would have all other writes refused with it.
+  const uint64_t bytes = 2 * write.log_bytes + write.later_bytes;
+  if (const auto lack = room_.lacks_for_commit(checkpoint_bytes + bytes, removes)) return no_room_error(*lack);
+  // A commit that filled the followers' disks would have all other writes refused with it. Only its own pages count
+  // there, because checkpoint_bytes includes those of other open transactions, which the followers may never get.
+  const uint64_t own_bytes = std::min(write.growth, checkpoint_bytes) + bytes;
   const uint64_t spare = board_.spare_bytes_of_majority();
-  if (removes || bytes <= spare) return {};
-  const uint64_t added = room_.added_by_commit(bytes);
+  if (removes || own_bytes <= spare) return {};
+  const uint64_t added = room_.added_by_commit(own_bytes);
   if (added <= spare) return {};
   return no_room_error(fmt::format("this commit needs {}, and the disks of a majority of the voters can spare only {}",
                                    readable_bytes(added), readable_bytes(spare)));

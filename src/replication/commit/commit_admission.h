@@ -36,6 +36,7 @@ class CommitAdmission {
     const storage::Fork* after = nullptr;        // the database after the commit; null for a step before the last
     uint64_t growth = 0;                         // an upper bound on the growth of the database's pages, in bytes
     graph::GraphTransaction* changes = nullptr;  // null if they have passed admit_fork()
+    uint64_t later_bytes = 0;                    // the disk space that the later steps of the commit will take
   };
 
   CommitAdmission(Limits limits, const StatusBoard& board, const DiskRoom& room)
@@ -48,6 +49,11 @@ class CommitAdmission {
   // is bound to the transaction's database. Any thread.
   Result<std::string> admit_fork(graph::GraphTransaction& fork, const storage::VersionRef& head,
                                  uint64_t large_bytes) const;
+  // The disk space that a huge commit takes. `record_bytes` is the size of its record for the history.
+  static uint64_t disk_bytes_of_huge(uint64_t change_bytes, uint64_t page_bytes, uint64_t record_bytes);
+  // Whether a huge commit should wait for a checkpoint, so that the log stays within the space that was demanded for
+  // it.
+  bool must_cut_log(uint64_t log_bytes) const;
   void forget_sizes() { bounds_.clear(); }  // call when a new leadership begins
 
  private:

@@ -31,7 +31,7 @@ class LargeCommit final : public SteppedCommit {
 
   Status begin() override;
   void clean_up() override;
-  uint64_t unsent_bytes() const override { return unsent_bytes_; }
+  uint64_t later_bytes() const override { return 2 * unsent_bytes_; }  // in the log, and as staged parts
   void send_part(uint64_t part);
   Result<LaneJob::Next> run_last_step(graph::GraphTransaction& transaction);
   void catch_up();

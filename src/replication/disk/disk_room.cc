@@ -204,7 +204,7 @@ std::optional<std::string> DiskRoom::lacks_for_commit(uint64_t bytes, bool only_
 // As in lacks_for_commit(), a quarter of the minimum counts as held back, so that filling disks end in a shortage().
 uint64_t DiskRoom::added_by_commit(uint64_t bytes) const {
   MutexLock lock(mutex_);
-  return bytes - std::min(bytes, needed_ - minimum_ + minimum_ / 4);
+  return bytes - std::min(bytes, minimum_ / 4);
 }
 
 bool DiskRoom::would_exhaust_reserve(uint64_t bytes) const {

@@ -58,7 +58,7 @@ class DiskRoom {
   // The same for a commit. bytes: its log entry and the whole next checkpoint. A commit may use a quarter of the
   // minimum, so that a filling disk ends in a shortage() that the cluster acts on. A deletion may use half.
   std::optional<std::string> lacks_for_commit(uint64_t bytes, bool only_deletes) const;
-  // The part of those `bytes` that is not yet held back for the next checkpoint. Every member needs that much more.
+  // The part of a commit's own `bytes` for which a member needs spare space, beyond what it holds back anyway.
   uint64_t added_by_commit(uint64_t bytes) const;
   // Whether writing this many bytes would use up the released reserve and still not succeed. On the role of look().
   bool would_exhaust_reserve(uint64_t bytes) const;

@@ -94,11 +94,14 @@ Status HugeCommit::begin() {
   const graph::GraphView records = graph.view().everything().unrecorded();
   history_ = graph::history_options(graph::database_of(records).value_or(graph::DatabaseRecord()).options);
   const auto now_us = static_cast<uint64_t>(deps_.lane.wall() / std::chrono::microseconds(1));
+  const uint64_t change_bytes = graph.change_bytes(), page_bytes = graph.fork().bytes_made();
   commit_ = graph.take_huge_commit({now_us, history_, deps_.board.self(), transaction_->author.get()});
   GRAFT_TRY(graph.memory_status());
   if (graph.view().pin_cancelled()) return graph::lost_pin(graph.view());
   GRAFT_CHECK(!commit_.change_sets.empty());
-  for (const std::string_view change_set : commit_.change_sets) bytes_ += change_set.size();
+  uint64_t bytes = 0;  // of the changes and the record
+  for (const std::string_view change_set : commit_.change_sets) bytes += change_set.size();
+  disk_bytes_ = CommitAdmission::disk_bytes_of_huge(change_bytes, page_bytes, bytes - std::min(bytes, change_bytes));
   sent_.reader.emplace(commit_.change_sets[sent_.next_change_set++]);
   prefetched_ = sent_;
   create_shadow(true, [this] {
@@ -122,7 +125,22 @@ void HugeCommit::prefetch_pieces() {
       [this, self = shared_from_this(), changes] { send_next(); });
 }
 
+// On a tight disk, pieces must not outrun the checkpoints that cut the log. The wait is limited, because a snapshot in
+// flight keeps the log.
+bool HugeCommit::waits_for_log() {
+  constexpr env::Duration kPause = std::chrono::milliseconds(20), kLongestWait = std::chrono::seconds(10);
+  if (!deps_.lane.admission().must_cut_log(deps_.log.bytes())) {
+    waited_for_log_ = {};
+    return false;
+  }
+  if (waited_for_log_ >= kLongestWait) return false;
+  waited_for_log_ += kPause;
+  deps_.worker.post_after(kPause, [this, self = shared_from_this()] { send_next(); });
+  return true;
+}
+
 void HugeCommit::send_next() {
+  if (sent_.reader && waits_for_log()) return;
   if (prefetched_.changes < sent_.changes) prefetched_ = sent_;
   const bool covers_piece = !prefetched_.reader || prefetched_.changes >= sent_.changes + kChangesOfPiece ||
                             prefetched_.bytes >= sent_.bytes + deps_.step_bytes;

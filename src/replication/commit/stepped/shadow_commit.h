@@ -46,15 +46,18 @@ class HugeCommit final : public ShadowCommit {
   };
 
   Status begin() override;
-  uint64_t unsent_bytes() const override { return bytes_ - sent_.bytes; }
+  // Only the first step demands the space. Later, the free space is no measure, since the log has yet to be cut.
+  uint64_t later_bytes() const override { return shadow() == 0 ? disk_bytes_ : 0; }
   void send_next();
+  bool waits_for_log();
   Status make_piece(graph::GraphTransaction& shadow, std::string* piece);
   void prefetch_pieces();
   std::string next_slice(Cursor* from) const;
 
   graph::HistoryOptions history_;
   graph::GraphTransaction::HugeCommit commit_;
-  uint64_t bytes_ = 0;  // of commit_, which also has the record for the history
+  uint64_t disk_bytes_ = 0;          // that the whole commit takes
+  env::Duration waited_for_log_{0};  // since the log was last short enough
   Cursor sent_, prefetched_;
 };
 

@@ -22,7 +22,13 @@ class SteppedCommit::StepJob final : public LaneJob {
   bool stands_alone() const override { return step_.ready != nullptr; }
 
   CommitAdmission::Write for_admission(const CommitAdmission::Write& own) const override {
-    if (step_.then) return {origin, commit_->database_, commit_->counters_, own.log_bytes + commit_->unsent_bytes()};
+    if (step_.then) {
+      return {.origin = origin,
+              .database = commit_->database_,
+              .counters = commit_->counters_,
+              .log_bytes = own.log_bytes,
+              .later_bytes = commit_->later_bytes()};
+    }
     return {origin, database, commit_->counters_, own.log_bytes, own.replaces_graph, own.after, own.growth};
   }
 

@@ -46,9 +46,9 @@ class SteppedCommit : public std::enable_shared_from_this<SteppedCommit> {
   };
   virtual Status begin() = 0;   // on a worker; submits the first step
   virtual void clean_up() = 0;  // best effort: the next leader removes any leftovers
-  // The bytes that the commit has yet to put into the log, as far as they are known. Each step needs room for them all,
-  // so that a commit that does not fit is refused before it has filled the disks. Lane role.
-  virtual uint64_t unsent_bytes() const { return 0; }
+  // The disk space for later steps that the current step demands too, so that a commit that does not fit is refused
+  // before it has filled the disks. Lane role.
+  virtual uint64_t later_bytes() const { return 0; }
   void submit(Step step);
   void on_worker(std::function<void()> work);
   void finish(const Result<raft::LogIndex>& result);
