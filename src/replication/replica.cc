@@ -199,10 +199,11 @@ class ReplicaHandle final : public Replica {
     if (!running) return done(running.error());
     running->membership().add(std::move(member), std::move(done));
   }
-  void remove_member(raft::MemberId id, bool force, std::function<void(Status)> done) override {
+  void remove_member(raft::MemberId id, bool force, Requester::Interruption interruption,
+                     std::function<void(Status)> done) override {
     const Running running(*life_);
     if (!running) return done(running.error());
-    running->membership().remove(id, force, std::move(done));
+    running->membership().remove({id, force, std::move(interruption)}, std::move(done));
   }
   void change_address(Member member, std::function<void(Status)> done) override {
     const Running running(*life_);

@@ -180,8 +180,10 @@ class Replica {
 
   // Leader only; call back when applied.
   virtual void add_member(Member member, std::function<void(Status)> done) = 0;  // member.learner: never promoted
-  // Refused, except with force, when too few of the remaining voters answer.
-  virtual void remove_member(raft::MemberId id, bool force, std::function<void(Status)> done) = 0;
+  // Refused, except with force, when too few of the remaining voters answer. Until the removal is proposed, an error
+  // of `interruption` (may be null) calls it off.
+  virtual void remove_member(raft::MemberId id, bool force, Requester::Interruption interruption,
+                             std::function<void(Status)> done) = 0;
   // Records a member's new address: ip and ports.
   virtual void change_address(Member member, std::function<void(Status)> done) = 0;
   // Blocks or unblocks upgrades of the cluster's format (members/format.h).

@@ -48,7 +48,8 @@ class ClusterTest : public ReplicaTest {
     return change_members([&](Replica& replica, auto done) { replica.add_member(m, std::move(done)); });
   }
   Status remove_member(raft::MemberId id) {
-    return change_members([&](Replica& replica, auto done) { replica.remove_member(id, false, std::move(done)); });
+    return change_members(
+        [&](Replica& replica, auto done) { replica.remove_member(id, false, nullptr, std::move(done)); });
   }
   bool votes(raft::MemberId id) {
     for (const Member& m : leader().replica().status().members) {

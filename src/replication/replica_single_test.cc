@@ -295,7 +295,7 @@ TEST_F(SingleReplicaTest, ForeignBookmarksAreRefused) {
 
 TEST_F(SingleReplicaTest, TheLastVoterStays) {
   Awaited<Status> removed;
-  node(0).replica().remove_member(1, false, removed.callback());
+  node(0).replica().remove_member(1, false, nullptr, removed.callback());
   Status status = removed.get();
   ASSERT_FALSE(status.ok());
   EXPECT_NE(status.error().message.find("last voter"), std::string::npos);

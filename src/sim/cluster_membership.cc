@@ -25,7 +25,7 @@ void SimCluster::add_member(int leader, int i, bool learner, std::function<void(
 
 void SimCluster::remove_member(int leader, raft::MemberId id, std::function<void(Status)> done) {
   if (!machine(leader).up()) return done(down_error());
-  machine(leader).replica->remove_member(id, false, answer_once(leader, std::move(done)));
+  machine(leader).replica->remove_member(id, false, nullptr, answer_once(leader, std::move(done)));
 }
 
 void SimCluster::transfer(int i, raft::MemberId to, std::function<void(Status)> done) {

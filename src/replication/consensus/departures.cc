@@ -2,8 +2,9 @@
 
 #include <utility>
 
+#include <fmt/format.h>
+
 #include "env/trace.h"
-#include "replication/commit/requests.h"
 
 namespace graft::replication {
 namespace {
@@ -17,10 +18,16 @@ constexpr env::Duration kLongestDeparture = kLongestRequestAtStop + kLongestSile
 
 }  // namespace
 
-void Departures::begin(raft::MemberId id, std::function<void(Done)> remove, Done done) {
+Status RemovalRequest::check_wanted() const {
+  const std::optional<Error> why = interruption ? interruption() : std::nullopt;
+  if (!why) return {};
+  return Error{why->code, fmt::format("The statement was terminated or has timed out, so node {} stays a member.", id)};
+}
+
+void Departures::begin(RemovalRequest request, std::function<void(Done)> remove, Done done) {
   if (Status serving = board_.check_serving(); !serving.ok()) return done(std::move(serving));
-  removals_.push_back(
-      std::make_shared<Removal>(id, std::move(remove), std::move(done), clock_.monotonic() + kLongestDeparture));
+  removals_.push_back(std::make_shared<Removal>(std::move(request), std::move(remove), std::move(done),
+                                                clock_.monotonic() + kLongestDeparture));
 }
 
 void Departures::ask(const std::shared_ptr<Removal>& removal) {
@@ -30,9 +37,9 @@ void Departures::ask(const std::shared_ptr<Removal>& removal) {
     if (removal->has_answered) removal->next_request = clock.monotonic() + kLeaveRequestInterval;
   };
   removal->next_request = env::Duration::max();
-  if (removal->id == board_.self()) return take_answer(answer());
-  if (board_.presence(removal->id).is_away(clock_.monotonic()) ||
-      !directory_.call(removal->id, CallKind::kLeave, "", take_answer))
+  if (removal->request.id == board_.self()) return take_answer(answer());
+  if (board_.presence(removal->request.id).is_away(clock_.monotonic()) ||
+      !directory_.call(removal->request.id, CallKind::kLeave, "", take_answer))
     removal->has_left = true;
 }
 
@@ -55,7 +62,14 @@ void Departures::on_tick() {
   std::erase_if(removals_, [](const std::shared_ptr<Removal>& removal) { return removal->has_ended.load(); });
   for (const std::shared_ptr<Removal>& removal : std::vector(removals_)) {  // a callback may begin another removal
     if (now >= removal->next_request) ask(removal);
-    if (removal->remove == nullptr || (!removal->has_left && now < removal->deadline)) continue;
+    if (removal->remove == nullptr) continue;
+    if (Status wanted = removal->request.check_wanted(); !wanted.ok()) {
+      removal->remove = nullptr;
+      removal->has_ended = true;
+      removal->done(std::move(wanted));
+      continue;
+    }
+    if (!removal->has_left && now < removal->deadline) continue;
     std::exchange(removal->remove, nullptr)([removal](Status removed) {
       removal->has_ended = true;
       removal->done(std::move(removed));

@@ -13,10 +13,19 @@
 #include <vector>
 
 #include "env/clock.h"
+#include "replication/commit/requests.h"
 #include "replication/members/status_board.h"
 #include "replication/peers/peer_directory.h"
 
 namespace graft::replication {
+
+struct RemovalRequest {
+  raft::MemberId id = 0;
+  bool force = false;  // see Replica::remove_member for both
+  Requester::Interruption interruption = nullptr;
+
+  Status check_wanted() const;  // fails once the caller's statement has ended
+};
 
 class Departures {
  public:
@@ -27,15 +36,16 @@ class Departures {
       : drain_(std::move(drain)), board_(board), directory_(directory), clock_(clock) {}
 
   // Calls `remove` when the member's clients have left, and passes its outcome to `done`. The member may be this one.
-  // A member that is away, or whose release does not know the request, is removed at once.
-  void begin(raft::MemberId id, std::function<void(Done)> remove, Done done);
+  // A member that is away, or whose release does not know the request, is removed at once. The wait ends with the
+  // caller's statement.
+  void begin(RemovalRequest request, std::function<void(Done)> remove, Done done);
   std::string answer();  // handles CallKind::kLeave
   void on_tick();
   void abandon(const Error& error);  // fails the removals that still wait
 
  private:
   struct Removal {
-    raft::MemberId id = 0;
+    RemovalRequest request;
     std::function<void(Done)> remove;  // null once it has been called
     Done done;
     env::Duration deadline{0}, next_request{0};

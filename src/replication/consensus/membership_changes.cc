@@ -73,6 +73,13 @@ Status check_removal(const graph::GraphView& view, raft::MemberId id) {
                                                         id)};
 }
 
+// A member that is stopping, or is being removed, still stores entries, but reports that it is neither ready nor
+// serving.
+bool is_leaving(const ReplicaStatus& status, raft::MemberId id) {
+  return std::ranges::count(status.not_serving, id) != 0 &&
+         (id == status.self || std::ranges::count(status.not_ready, id) != 0);
+}
+
 }  // namespace
 
 MembershipChanges::MembershipChanges(Options options, RaftDriver& driver, const Chain& chain, Lane& lane,
@@ -171,11 +178,11 @@ void MembershipChanges::add(Member member, Done done) {
 }
 
 // A member can forward its clients' work only while it is a member, so the removal comes after their departure.
-void MembershipChanges::remove(raft::MemberId id, bool force, Done done) {
-  check_removable(id, force, [this, id, force, done = std::move(done)](const Status& removable) {
+void MembershipChanges::remove(const RemovalRequest& request, Done done) {
+  check_removable(request.id, request.force, [this, request, done = std::move(done)](const Status& removable) {
     if (!removable.ok()) return done(removable);
-    if (id == options_.self) return remove_self(force, done);
-    departures_.begin(id, std::bind_front(&MembershipChanges::remove_departed, this, id, force), done);
+    if (request.id == options_.self) return remove_self(request, done);
+    departures_.begin(request, std::bind_front(&MembershipChanges::remove_departed, this, request), done);
   });
 }
 
@@ -190,7 +197,11 @@ void MembershipChanges::check_removable(raft::MemberId id, bool force, Done done
     if (force) return done(Status());
     std::vector<raft::MemberId> others = driver_.configuration().voters;
     std::erase(others, id);
-    reports_.listen_for(std::move(others), transfer_.keeps_up(), board_.latency().request(),
+    // A member that has just started looks like one that leaves, until its next report.
+    const auto stays = [this, keeps_up = transfer_.keeps_up()](raft::MemberId voter) {
+      return keeps_up(voter) && !is_leaving(board_.status(), voter);
+    };
+    reports_.listen_for(std::move(others), stays, board_.latency().request(),
                         [this, id, done](const PeerReports::Unavailable& unavailable) {
                           done(check_majority_without(id, unavailable));
                         });
@@ -198,15 +209,16 @@ void MembershipChanges::check_removable(raft::MemberId id, bool force, Done done
 }
 
 // Checks again, because other voters may have failed during the departure.
-void MembershipChanges::remove_departed(raft::MemberId id, bool force, Done done) {
-  check_removable(id, force, [this, id, done = std::move(done)](const Status& removable) {
+void MembershipChanges::remove_departed(const RemovalRequest& request, Done done) {
+  check_removable(request.id, request.force, [this, request, done = std::move(done)](const Status& removable) {
     if (!removable.ok()) return done(removable);
-    auto remove = [id](graph::GraphTransaction& transaction) -> Status {
-      GRAFT_TRY(check_removal(transaction.view(), id));
-      replication::remove_member(transaction, id);
+    auto remove = [request](graph::GraphTransaction& transaction) -> Status {
+      GRAFT_TRY(request.check_wanted());
+      GRAFT_TRY(check_removal(transaction.view(), request.id));
+      replication::remove_member(transaction, request.id);
       return {};
     };
-    submit_change(std::move(remove), ConfigurationChange{raft::ChangeKind::kRemove, id}, done);
+    submit_change(std::move(remove), ConfigurationChange{raft::ChangeKind::kRemove, request.id}, done);
   });
 }
 
@@ -217,23 +229,25 @@ Status MembershipChanges::check_majority_without(raft::MemberId id, const PeerRe
   const ReplicaStatus status = board_.status();
   std::vector<raft::MemberId> missed;
   for (raft::MemberId voter : left) {
-    if (!status.takes_entries(voter) || std::ranges::count(unavailable, voter) != 0) missed.push_back(voter);
+    if (!status.takes_entries(voter) || is_leaving(status, voter) || std::ranges::count(unavailable, voter) != 0)
+      missed.push_back(voter);
   }
   if ((left.size() - missed.size()) * 2 > left.size()) return {};
   return Error{
       ErrorCode::kInvalidArgument,
       fmt::format(
-          "without node {0} there would be no majority: of the {1} voters left {2} would not answer or could not write "
+          "without node {0} there would be no majority: of the {1} voters left {2} would not answer, could not write "
+          "or would have stopped "
           "(node {3}), "
           "and nothing could be written any more. Bring node {3} back, or remove it first: "
           "CALL db.bolt.removeRaftNode({4}). CALL db.bolt.removeRaftNode({0}, true) removes it without this check",
           id, left.size(), missed.size(), fmt::join(missed, ", "), missed.empty() ? 0 : missed.front())};
 }
 
-void MembershipChanges::remove_self(bool force, Done done) {
-  transfer_.request(0, "this member is being removed", [this, force, done = std::move(done)](Status transferred) {
+void MembershipChanges::remove_self(const RemovalRequest& request, Done done) {
+  transfer_.request(0, "this member is being removed", [this, request, done = std::move(done)](Status transferred) {
     if (!transferred.ok()) return done(std::move(transferred));
-    departures_.begin(options_.self, std::bind_front(&MembershipChanges::ask_for_own_removal, this, force), done);
+    departures_.begin(request, std::bind_front(&MembershipChanges::ask_for_own_removal, this, request.force), done);
   });
 }
 
@@ -329,7 +343,7 @@ void MembershipChanges::answer_remove(const std::string& bytes, Respond respond)
   raft::MemberId id = reader.varint();
   if (!reader.ok() || id == options_.self) return;  // a former leader asks for its own removal
   const bool force = reader.remaining() > 0 && reader.u8() == 1;
-  remove_departed(id, force, [respond](Status status) { respond(status.ok() ? "" : status.error().message); });
+  remove_departed({id, force}, [respond](Status status) { respond(status.ok() ? "" : status.error().message); });
 }
 
 // ---- learner promotion

@@ -28,7 +28,7 @@ class MembershipChanges {
 
   // See Replica.
   void add(Member member, Done done);
-  void remove(raft::MemberId id, bool force, Done done);
+  void remove(const RemovalRequest& request, Done done);
   void change_address(Member member, Done done);
   void hold_format(bool held, Done done);
 
@@ -48,9 +48,9 @@ class MembershipChanges {
   void try_change(SystemJob::Work work, std::optional<ConfigurationChange> change, env::Duration deadline, Done done);
   Status check_majority_without(raft::MemberId id, const PeerReports::Unavailable& unavailable) const;
   void check_removable(raft::MemberId id, bool force, Done done);
-  void remove_self(bool force, Done done);
+  void remove_self(const RemovalRequest& request, Done done);
   void ask_for_own_removal(bool force, const Done& done);
-  void remove_departed(raft::MemberId id, bool force, Done done);
+  void remove_departed(const RemovalRequest& request, Done done);
   void promote(raft::MemberId id);
   void record_keys();
   void bind(const Member& record, const Hello& hello, std::function<void(Status)> done);

@@ -4,6 +4,8 @@
 
 #include "env/host.h"
 
+#include "server/statement/requester.h"
+
 namespace graft::server {
 namespace {
 
@@ -42,14 +44,19 @@ Result<replication::Member> new_member(const std::vector<Value>& arguments, bool
   return member;
 }
 
+MemberChangeDone without_rows(const ServerCallHandler::Done& done) {
+  return [done](const Status& status) {
+    if (status.ok()) done(ServerCallHandler::Rows());
+    else done(status.error());
+  };
+}
+
 // `change` either starts the change, or returns an error without calling its callback.
 ServerCallHandler member_change(CallEffect effect,
                                 std::function<Status(Replica&, const std::vector<Value>&, MemberChangeDone)> change) {
   auto run = [change = std::move(change)](const StatementSetting& setting, const cypher::ServerCall& call,
                                           const Statement&, const ServerCallHandler::Done& done) {
-    const auto ended = [done](const Status& status) {
-      status.ok() ? done(ServerCallHandler::Rows()) : done(status.error());
-    };
+    const MemberChangeDone ended = without_rows(done);
     if (const Status begun = change(setting.services->replica, call.arguments, ended); !begun.ok()) ended(begun);
   };
   return {std::move(run), effect};
@@ -77,12 +84,14 @@ ServerCallHandler change_address_handler() {
 }
 
 ServerCallHandler remove_member_handler() {
-  return member_change(CallEffect::kHandsOver,
-                       [](Replica& replica, const std::vector<Value>& arguments, MemberChangeDone done) -> Status {
-                         GRAFT_TRY_ASSIGN(const uint64_t id, member_id(arguments[0]));
-                         replica.remove_member(id, arguments[1].as_boolean(), std::move(done));
-                         return {};
-                       });
+  auto run = [](const StatementSetting& setting, const cypher::ServerCall& call, const Statement& statement,
+                const ServerCallHandler::Done& done) {
+    const Result<uint64_t> id = member_id(call.arguments[0]);
+    if (!id.ok()) return done(id.error());
+    setting.services->replica.remove_member(*id, call.arguments[1].as_boolean(),
+                                            requester_of(setting, statement).interruption, without_rows(done));
+  };
+  return {std::move(run), CallEffect::kHandsOver};
 }
 
 ServerCallHandler transfer_leadership_handler() {

@@ -120,6 +120,43 @@ def test_a_member_serves_again_if_its_removal_is_refused(cluster):
     spared.write("CREATE (:Item)")
 
 
+@pytest.mark.parametrize("end", ["terminated", "timeout"])
+@pytest.mark.parametrize("role", ["leader", "follower"])
+def test_a_removal_ends_with_its_statement(cluster, role, end):
+    leader = cluster.leader()
+    spared = leader if role == "leader" else cluster.followers()[0]
+    removal = neo4j.Query(REMOVE, timeout=3 if end == "timeout" else None)
+    with Graph(spared, mode="r") as busy, ThreadPoolExecutor() as pool, busy.begun() as run, Graph(leader) as admin:
+        run("RETURN 1")
+        with admin.at("system").begun() as keep_open:  # a member that leaves closes idle connections
+            keep_open("SHOW TRANSACTIONS")
+            removing = pool.submit(leader.write, removal, {"id": spared.node_id})
+            wait_for(lambda: run("RETURN 1") and (removing.done() or not is_ready(spared)), "the member leaves")
+            if end == "terminated":
+                [[found]] = keep_open(
+                    "SHOW TRANSACTIONS YIELD transactionId, currentQuery WHERE currentQuery STARTS WITH 'CALL' RETURN transactionId"
+                )
+                keep_open(f"TERMINATE TRANSACTION '{found}'")
+            wait_for(lambda: run("RETURN 1") and removing.done(), "the statement ends", 20)
+        with pytest.raises(neo4j.exceptions.Neo4jError, match="stays a member"):
+            removing.result()
+    wait_for(lambda: is_ready(spared), "the member is ready again", interval=0.2)
+    assert len(cluster.leader().raft_nodes()) == 3
+
+
+def test_a_voter_that_is_stopping_does_not_count_for_the_majority(cluster):
+    leader, (stopping, other) = cluster.leader(), cluster.followers()
+    with Graph(stopping, mode="r") as busy, contextlib.suppress(Failure), busy.begun() as run:
+        run("RETURN 1")  # keeps the follower running
+        stopping.signal(signal.SIGTERM)
+        warns = "would cost the majority"
+        wait_for(lambda: run("RETURN 1") and warns in other.command("-d", "status").stdout, "the others know")
+        with pytest.raises(neo4j.exceptions.Neo4jError, match="no majority"):
+            leader.write(REMOVE, {"id": other.node_id})
+    assert stopping.process.wait(60) == 0
+    leader.write("CREATE (:Item)")
+
+
 def test_a_member_that_does_not_answer_is_removed(cluster):
     leader, (frozen, _) = cluster.leader(), cluster.followers()
     frozen.signal(signal.SIGSTOP)
