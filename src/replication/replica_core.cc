@@ -77,6 +77,9 @@ void ReplicaCore::make_monitor() {
   options.cluster_id = files_->identity().cluster_id;
   options.filling = [this] { return snapshots_->receiving(); };
   options.fence = [this] { return fence_->certificate(); };
+  options.review_branch = [this](const std::vector<MemberHealth>& members) {
+    return running_ ? running_->divergence().review(members) : std::nullopt;
+  };
   monitor_ = std::make_unique<ClusterMonitor>(std::move(options), board_, *directory_, fs_, clock_, role(roles_.raft),
                                               role(roles_.background));
 }
@@ -572,7 +575,25 @@ void ReplicaCore::on_diverged(const std::string& cause) {
 void ReplicaCore::halt_diverged(const std::string& cause) {
   board_.problems().raise(ProblemKind::kLostWrites, cause, {}, std::to_string(options_.self.id));
   const std::string reason = board_.problems().check(ProblemKind::kLostWrites).error().message;
-  if (board_.halt(ReplicaState::kFailed, reason)) role(roles_.raft).post([this, reason] { running_->halt(reason); });
+  if (!board_.halt(ReplicaState::kFailed, reason)) return;
+  role(roles_.raft).post([this, cause, reason] {
+    running_->halt(reason);
+    running_->divergence().on_stopped(cause);
+  });
+}
+
+// A halted core cannot resume, so another one opens the files.
+void ReplicaCore::on_divergence_ended() {
+  if (!inheritance_.reopen) return;
+  env::trace(env::TraceLevel::kWarning, "replica", "the leader has all entries of node {}, which serves again",
+             options_.self.id);
+  board_.set_state(ReplicaState::kHealing, "this node's history agrees with the leader's again");
+  const auto note = [this]() -> Status {
+    GRAFT_TRY(files_->remove_divergence());
+    board_.problems().clear(ProblemKind::kLostWrites, std::to_string(options_.self.id));
+    return {};
+  };
+  running_->leave_files([this, note] { replace_core(note, false); });
 }
 
 // Everything stops; once no role works on the files any more, another core takes over, which finds the note.

@@ -92,6 +92,7 @@ class ReplicaCore final : public std::enable_shared_from_this<ReplicaCore>,
   void fail_log(Error error) override;
   Status on_pages_received() override;
   void on_diverged(const std::string& cause) override;
+  void on_divergence_ended() override;
   bool heal_state(const Error& error) override { return heal(error, Damage::kState); }
 
   env::RoleHandle role(env::TaskRunner& runner) { return env::RoleHandle(runner, weak_from_this()); }

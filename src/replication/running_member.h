@@ -20,6 +20,7 @@
 #include "replication/health/progress_watch.h"
 #include "replication/maintenance/scheduler.h"
 #include "replication/recovery/checkpointer.h"
+#include "replication/recovery/divergence_watch.h"
 #include "replication/recovery/doubts.h"
 #include "replication/recovery/file_eraser.h"
 #include "replication/recovery/heal_offers.h"
@@ -62,6 +63,8 @@ class MemberHost {  // called on the raft role
   virtual void on_outdated(const std::string& reason) = 0;
   // The leader lacks entries that are committed here. The member stops serving until an operator decides.
   virtual void on_diverged(const std::string& cause) = 0;
+  // The leader has all entries of this stopped member again.
+  virtual void on_divergence_ended() = 0;
 };
 
 class RunningMember final : public ApplierHost, public RaftDriverHost, public SnapshotHost {
@@ -88,6 +91,7 @@ class RunningMember final : public ApplierHost, public RaftDriverHost, public Sn
   void on_room_report(raft::MemberId from, const std::string& bytes);
   std::optional<Promises> promises() const { return driver_.promises(); }
   std::optional<LogHistory> history() const { return histories_.own(); }
+  DivergenceWatch& divergence() { return divergence_; }
   void answer_heal(const Member& from, std::string_view request, Respond respond) {
     heal_offers_.answer(from, request, std::move(respond));
   }
@@ -180,6 +184,13 @@ class RunningMember final : public ApplierHost, public RaftDriverHost, public Sn
   Doubts doubts_;
   HistoryComparison histories_{self_,   chain_,         context_.files.log(),
                                driver_, context_.clock, std::bind_front(&MemberHost::on_diverged, &host_)};
+  DivergenceWatch divergence_{histories_,
+                              context_.files.log(),
+                              context_.board,
+                              context_.clock,
+                              context_.raft,
+                              context_.background,
+                              std::bind_front(&MemberHost::on_divergence_ended, &host_)};
   HealOffers heal_offers_;
   NearestSource snapshot_source_;
   ClientWork clients_;

@@ -36,6 +36,10 @@ const TermStart& TermHistory::at(raft::LogIndex index) const {
   return *std::prev(later);
 }
 
+std::optional<TermStart> TermHistory::start_at(raft::LogIndex index) const {
+  return starts_.empty() || index < starts_.front().index ? std::nullopt : std::optional(at(index));
+}
+
 // A difference can only begin where a term begins in one of the histories.
 std::optional<raft::LogIndex> TermHistory::first_difference(const TermHistory& other) const {
   if (starts_.empty() || other.starts_.empty()) return std::nullopt;

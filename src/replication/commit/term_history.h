@@ -30,6 +30,8 @@ class TermHistory {
   void add(const TermStart& start);  // ignored unless the term is later than all others
   TermHistory up_to(raft::LogIndex index) const;
   raft::Term last_term() const { return starts_.empty() ? 0 : starts_.back().term; }
+  // The start of the term that has this entry. Returns nullopt if the history begins later.
+  std::optional<TermStart> start_at(raft::LogIndex index) const;
 
   // The first index that both histories know, and at which they name different leaders. The last term of a history
   // counts as endless, so the caller has to check that both logs reach the result.

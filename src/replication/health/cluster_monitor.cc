@@ -138,10 +138,12 @@ void ClusterMonitor::report_self(const ReplicaStatus& status) {
   }
   if (health != self_report_.health && (status.state == ReplicaState::kFailed || health == Health::kHealing))
     record(event(event_kind::kFailed, options_.self, "stopped serving", reason));
+  const std::optional<Branch> branch = self_report_.branch;
   self_report_ = {health,       status.raft.term,   self_report_.history_checksum, std::move(reason), status.leader,
                   status.ready, status.is_cut_off()};
   self_report_.fence = options_.fence();
   self_report_.version = kVersion;
+  self_report_.branch = branch;
   HealthTracker& tracker = watched_[options_.self].tracker;
   tracker.on_report(self_report_);
   tracker.on_applied(status.raft.applied, commit_, clock_.monotonic());
@@ -176,6 +178,7 @@ void ClusterMonitor::judge_members(const ReplicaStatus& status) {
     watched.shown = health;
     all.push_back(std::move(health));
   }
+  self_report_.branch = options_.review_branch(all);
   MutexLock lock(mutex_);
   health_.swap(all);
 }

@@ -32,6 +32,7 @@ class ClusterMonitor {
     std::string cluster_id;              // empty: not known yet
     std::function<bool()> filling;       // whether a snapshot is being received
     std::function<std::string()> fence;  // see SelfReport
+    std::function<std::optional<Branch>(const std::vector<MemberHealth>&)> review_branch;  // see DivergenceWatch
   };
   // Reads the files of the history and the quarantine. Any thread.
   ClusterMonitor(Options options, StatusBoard& board, const PeerDirectory& directory, env::FileSystem& fs,

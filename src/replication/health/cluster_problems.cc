@@ -5,6 +5,8 @@
 
 #include <fmt/format.h>
 
+#include "replication/health/lost_writes.h"
+
 namespace graft::replication {
 namespace {
 
@@ -59,6 +61,7 @@ ClusterProblems cluster_problems(const ReplicaStatus& status, const std::vector<
                                status.hears_majority() ? "the voters have not elected a leader yet"
                                                        : "no majority of the voters can be reached"));
   }
+  explain_lost_writes(members, has_leader, wall, &list);
   sort_and_merge_problems(&list);
   const bool accepted = has_leader && std::ranges::none_of(list, &Problem::stops_writes);
   std::string headline = fmt::format("writes are {}; {} problem{}", accepted ? "accepted" : "refused",

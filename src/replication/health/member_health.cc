@@ -33,6 +33,15 @@ const char* health_name(Health health) {
   return "unknown";
 }
 
+std::optional<raft::LogIndex> first_divergence(const std::vector<MemberHealth>& members,
+                                               std::optional<raft::LogIndex> first) {
+  for (const MemberHealth& member : members) {
+    const std::optional<raft::LogIndex> found = member.branch ? member.branch->found : std::nullopt;
+    if (found && (first.value_or(0) == 0 || (*found != 0 && found < first))) first = found;
+  }
+  return first;
+}
+
 std::string encode_self_report(const SelfReport& report) {
   std::string bytes;
   ByteWriter out(&bytes);
@@ -61,6 +70,8 @@ std::string encode_self_report(const SelfReport& report) {
   out.bytes(report.version);
   out.varint(report.profile.stuck.size());
   for (const raft::MemberId id : report.profile.stuck) out.varint(id);
+  out.u8(report.branch ? 1 : 0);
+  if (report.branch) report.branch->write(&out);
   return bytes;
 }
 
@@ -89,6 +100,7 @@ SelfReport decode_self_report(std::string_view bytes) {
     report.version = env::printable(in.bytes());
     for (uint64_t left = in.varint(); left > 0 && in.ok(); --left) report.profile.stuck.push_back(in.varint());
   }
+  if (!in.done() && in.u8() != 0) report.branch = Branch::read(&in);
   if (!in.ok() || report.health > Health::kFailed) return {};
   return report;
 }
@@ -115,6 +127,7 @@ MemberHealth HealthTracker::judge(const Presence& presence, raft::LogIndex commi
   out.reason = report_.reason;
   out.term = report_.term;
   out.version = report_.version;
+  out.leader = report_.leader;
   out.applied = applied_;
   out.lag = lag_;
   if (const std::optional<env::Duration> contact = presence.last_contact(now)) out.last_seen = wall - (now - *contact);
@@ -131,7 +144,10 @@ MemberHealth HealthTracker::judge(const Presence& presence, raft::LogIndex commi
     if (out.reason.empty()) out.reason = "it is more than 3 s behind in applying the log";
     began = wall - kLaggingAfter;
   }
-  if (out.health != Health::kAway) out.problems = report_.problems;
+  if (out.health != Health::kAway) {
+    out.problems = report_.problems;
+    out.branch = report_.branch;
+  }
   if (std::exchange(health_, out.health) != out.health) since_ = began;
   out.since = since_;
   return out;

@@ -6,8 +6,10 @@
 #include <optional>
 #include <string>
 #include <string_view>
+#include <vector>
 
 #include "env/clock.h"
+#include "replication/health/branch.h"
 #include "replication/members/member.h"
 #include "replication/members/presence.h"
 #include "replication/members/problems.h"
@@ -33,7 +35,13 @@ struct MemberHealth {
   std::optional<env::Duration> degraded_since = {};  // wall clock: since when a member that serves has had a `reason`
   std::vector<Problem> problems = {};  // as reported; empty for the observer, and for a member that is away
   std::string version = {};            // as last reported; empty: not known
+  raft::MemberId leader = 0;           // the leader that it follows, as last reported
+  std::optional<Branch> branch = {};   // as reported; nullopt for a member that is away
 };
+
+// The lowest index at which one of the members, or the caller, has found histories to differ. See Branch::found.
+std::optional<raft::LogIndex> first_divergence(const std::vector<MemberHealth>& members,
+                                               std::optional<raft::LogIndex> first = std::nullopt);
 
 // The status that a member reports in each pong.
 struct SelfReport {
@@ -50,6 +58,7 @@ struct SelfReport {
   std::string fence = {};              // likewise; the certificate by which the member is fenced, if it is
   std::vector<Problem> problems = {};  // likewise
   std::string version = {};            // likewise
+  std::optional<Branch> branch = {};   // likewise
 };
 std::string encode_self_report(const SelfReport& report);
 // What an older program leaves out has its default, as has all of a malformed report.

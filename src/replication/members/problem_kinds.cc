@@ -33,8 +33,9 @@ constexpr ProblemTraits kProblemKinds[] = {
      .name = "lost_writes",
      .critical = true,
      .event = "has found that committed writes were lost",
-     .remedy = "To keep these writes, stop all members, and run `lgraph_backup recover` on node {0}. To give them up, "
-               "replace that member: CALL db.bolt.removeRaftNode({0})"},
+     // The remedy depends on the logs of all members (health/lost_writes.h).
+     .remedy = "Keep the directory of node {}, and start all members. `lgraph_server -d status` then says what each "
+               "choice loses, and names the member for `lgraph_backup recover`"},
     {.kind = ProblemKind::kHang,
      .name = "hang",
      .critical = true,

@@ -27,6 +27,7 @@ Problem Problem::of(ProblemKind kind, raft::MemberId member, env::Duration since
 }
 
 std::string Problem::remedy() const {
+  if (!advice.empty()) return advice;
   const ProblemTraits* traits = find_problem_kind(kind);
   if (traits == nullptr) return "Ask a member that runs the newest release";
   return fmt::format(fmt::runtime(traits->remedy), subject);

@@ -25,9 +25,10 @@ struct Problem {
   raft::MemberId member = 0;  // 0: the whole cluster
   bool critical = false;
   bool stops_writes = false;
-  env::Duration since{0};  // wall clock
-  std::string cause;       // every user may read the cause, so it names no database, user or data
-  std::string detail;      // only for administrators
+  env::Duration since{0};   // wall clock
+  std::string cause;        // every user may read the cause, so it names no database, user or data
+  std::string detail;       // only for administrators
+  std::string advice = {};  // replaces the kind's remedy, if the observer knows better; not sent to other members
 
   static Problem of(ProblemKind kind, raft::MemberId member, env::Duration since, std::string cause);
   const char* severity() const { return critical ? "critical" : "warning"; }

@@ -175,6 +175,12 @@ std::string DataDirectory::divergence() const {
   return cause.ok() ? env::printable(*cause) : std::string();
 }
 
+Status DataDirectory::remove_divergence() {
+  GRAFT_TRY_ASSIGN(const bool exists, fs_.exists(path_ + "/diverged"));
+  if (exists) GRAFT_TRY(fs_.remove(path_ + "/diverged"));
+  return fs_.sync_directory(path_);
+}
+
 std::vector<Member> DataDirectory::member_list() const {
   const Result<std::string> text = fs_.read_file(path_ + "/members");
   if (!text.ok()) return {};

@@ -83,6 +83,7 @@ class DataDirectory {
 
   std::string divergence() const;  // empty: there is no such file
   Status write_divergence(const std::string& cause) { return env::replace_file(fs_, path_ + "/diverged", cause); }
+  Status remove_divergence();
 
   Status remove_seed_note() { return remove_file(path_ + "/seed"); }
 

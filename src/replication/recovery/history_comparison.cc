@@ -1,10 +1,18 @@
 #include "replication/recovery/history_comparison.h"
 
 #include <algorithm>
+#include <charconv>
 
 #include <fmt/format.h>
 
+#include "env/trace_limited.h"
+
 namespace graft::replication {
+namespace {
+
+constexpr std::string_view kBeforeFirstEntry = "has the log entries ";
+
+}  // namespace
 
 std::optional<LogHistory> HistoryComparison::own() const {
   const raft::LogIndex applied = chain_.applied().index;  // before the terms, which only grow
@@ -40,7 +48,7 @@ void HistoryComparison::announce(std::vector<raft::OutgoingMessage>* messages) {
 
 void HistoryComparison::compare(Peer* peer) const {
   const LogHistory here = own().value_or(LogHistory());
-  peer->contradicts = here.contradicts(peer->history);
+  peer->first_contradiction = here.first_contradiction(peer->history);
   peer->first_lacking = peer->history.leader_term == 0 ? std::nullopt : here.first_entry_lacking_in(peer->history);
 }
 
@@ -49,10 +57,17 @@ bool HistoryComparison::admits(raft::MemberId from, std::string_view message) {
   if (std::optional<LogHistory> history = LogHistory::decode(message)) {
     peer.history = std::move(*history);
     peer.may_be_silent = false;
+    const bool was_known = peer.first_contradiction.has_value();
     compare(&peer);
+    if (peer.first_contradiction && !was_known) {
+      env::trace_limited(env::TraceLevel::kError, "replica",
+                         "node {} has another history than this node from log entry {} on, so its messages are "
+                         "dropped: see the problem lost_writes",
+                         from, *peer.first_contradiction);
+    }
     return false;
   }
-  if (peer.contradicts || peer.first_lacking) return admits_from_differing(from, peer, message);
+  if (peer.first_contradiction || peer.first_lacking) return admits_from_differing(from, peer, message);
   if (from != driver_.state().leader) return true;
   leader_heard_at_ = clock_.monotonic();
   if (peer.may_be_silent && driver_.running()) silent_leader_.on_message(from, message);
@@ -64,7 +79,7 @@ bool HistoryComparison::admits_from_differing(raft::MemberId from, const Peer& p
   if (!info.ok() || !driver_.running()) return false;
   const bool sends_as_leader = peer.first_lacking && info->is_from_leader && info->term == peer.history.leader_term;
   // Any deposed leader may lack the commits of its successors. Raft tells it of the later term.
-  if (!peer.contradicts && (!sends_as_leader || info->term < driver_.state().term)) return true;
+  if (!peer.first_contradiction && (!sends_as_leader || info->term < driver_.state().term)) return true;
   // The sender may have been paused, and not know yet that its majority has gone over to this member's history.
   const bool has_own_leader =
       driver_.leads() || (leader_heard_at_ && clock_.monotonic() - *leader_heard_at_ < driver_.election_timeout());
@@ -73,8 +88,31 @@ bool HistoryComparison::admits_from_differing(raft::MemberId from, const Peer& p
 }
 
 void HistoryComparison::stop_for(raft::MemberId leader, std::optional<raft::LogIndex> first_lacking) {
-  diverged_(fmt::format("node {} has the log entries {} to {}, which the leader, node {}, lacks", self_,
+  diverged_(fmt::format("node {} {}{} to {}, which the leader, node {}, lacks", self_, kBeforeFirstEntry,
                         first_lacking ? std::to_string(*first_lacking) : "up", log_.last_index(), leader));
+}
+
+raft::LogIndex HistoryComparison::first_entry_named_in(std::string_view cause) {
+  raft::LogIndex first = 0;
+  if (const size_t at = cause.find(kBeforeFirstEntry); at != std::string_view::npos)
+    std::from_chars(cause.data() + at + kBeforeFirstEntry.size(), cause.data() + cause.size(), first);
+  return first;
+}
+
+std::optional<raft::LogIndex> HistoryComparison::contradiction_with(raft::MemberId id) const {
+  const auto peer = peers_.find(id);
+  return peer == peers_.end() ? std::nullopt : peer->second.first_contradiction;
+}
+
+// Finding no difference proves nothing, because the histories may not overlap, or may lack nonces. The commit index is
+// no bound either: after a crash, this member may have forgotten that later entries are committed.
+bool HistoryComparison::leads_with_whole_log(raft::MemberId id, raft::Term term) const {
+  const auto peer = peers_.find(id);
+  if (peer == peers_.end() || term == 0 || peer->second.history.leader_term != term) return false;
+  const LogHistory here = own().value_or(LogHistory());
+  const raft::LogIndex last = std::max(log_.last_index(), here.commit);
+  const std::optional<TermStart> ours = here.terms.start_at(last), theirs = peer->second.history.terms.start_at(last);
+  return ours && theirs && ours->nonce != 0 && ours->term == theirs->term && ours->nonce == theirs->nonce;
 }
 
 bool HistoryComparison::admits_snapshot(const storage::CheckpointMeta& snapshot) const {

@@ -50,11 +50,19 @@ class HistoryComparison {
   // A snapshot may come from another member than the leader, and so bring entries that nobody has compared.
   void on_snapshot_installed();
 
+  // ---- the findings
+  // The first index at which that member has committed another entry than this member.
+  std::optional<raft::LogIndex> contradiction_with(raft::MemberId id) const;
+  // Whether that member has announced that it leads in `term`, with a history that proves it to have this whole log.
+  bool leads_with_whole_log(raft::MemberId id, raft::Term term) const;
+  // The first lacking entry in a cause that was passed to `diverged`; 0 if the cause names none.
+  static raft::LogIndex first_entry_named_in(std::string_view cause);
+
  private:
   struct Peer {
     LogHistory history;
     bool may_be_silent = true;  // its present process may run a release that announces nothing
-    bool contradicts = false;
+    std::optional<raft::LogIndex> first_contradiction = {};
     std::optional<raft::LogIndex> first_lacking = {};  // only of a leader
   };
   void compare(Peer* peer) const;

@@ -48,9 +48,9 @@ std::optional<LogHistory> LogHistory::of(TermHistory applied_terms, raft::LogInd
   return history;
 }
 
-bool LogHistory::contradicts(const LogHistory& other) const {
+std::optional<raft::LogIndex> LogHistory::first_contradiction(const LogHistory& other) const {
   const std::optional<raft::LogIndex> first = terms.first_difference(other.terms);
-  return first && *first <= std::min(commit, other.commit);
+  return first && *first <= std::min(commit, other.commit) ? first : std::nullopt;
 }
 
 // Raft would take the entries of a reused term for the leader's, whether they are committed or not.

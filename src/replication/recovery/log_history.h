@@ -21,7 +21,8 @@ struct LogHistory {
   static std::optional<LogHistory> of(TermHistory applied_terms, raft::LogIndex applied, const raft::LogFile& log);
 
   // Whether both have committed different entries at one index. Raft alone never leads to that.
-  bool contradicts(const LogHistory& other) const;
+  bool contradicts(const LogHistory& other) const { return first_contradiction(other).has_value(); }
+  std::optional<raft::LogIndex> first_contradiction(const LogHistory& other) const;
   // The first entry that this log would lose, or wrongly keep, if it followed that leader.
   std::optional<raft::LogIndex> first_entry_lacking_in(const LogHistory& leader) const;
 

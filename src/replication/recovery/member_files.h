@@ -106,6 +106,7 @@ class MemberFiles {
   // Why the member waits for an operator to decide about its history; empty: it does not. Any role.
   std::string divergence() const { return directory_->divergence(); }
   Status store_divergence(const std::string& cause) { return directory_->write_divergence(cause); }
+  Status remove_divergence() { return directory_->remove_divergence(); }
   Status write_clean_stop() { return directory_->write_clean_stop(); }  // any role, after the last write
   Status store_identity(const Identity& identity) { return directory_->write_identity(identity); }  // any role
   // True: the list differs from the last one, and has to be stored.

@@ -33,10 +33,7 @@ void KeptCommitsChecker::sample() {
     const Machine& machine = cluster_.machine(i);
     Known& known = machines_[i];
     const replication::ReplicaStatus status = machine.replica->status();
-    if (status.state == replication::ReplicaState::kFailed) known.has_stopped = true;
     if (status.state != replication::ReplicaState::kServing) continue;
-    if (known.has_stopped && status.members.size() > 1)
-      cluster_.report().violation(machine.host + " serves again, although no operator has decided about its history");
     const replication::ReadVersion read = machine.replica->applied();
     if (!read.version || std::exchange(known.sampled, read.position.index) == read.position.index) continue;
     const std::set<int64_t> present = writes_in(read.version);

@@ -33,7 +33,6 @@ class KeptCommitsChecker {
   struct Known {
     std::map<int64_t, raft::LogIndex> writes;  // with an index at which each was applied
     raft::LogIndex sampled = 0;
-    bool has_stopped = false;
   };
   std::optional<std::string> disagreement_of(const Machine& machine, const Machine* leader);
 

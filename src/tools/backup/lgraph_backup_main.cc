@@ -169,8 +169,10 @@ void add_subcommands(CLI::App& app, Arguments& given) {
                                          "Stop before this log entry; lists the commits that would be lost")
                             ->type_name("ENTRY")
                             ->check(CLI::Range(int64_t{1}, INT64_MAX).description(""));
-  recover->add_flag("--fence", given.recover.fence,
-                    "Make the former members refuse writes when they reach the new cluster; not for drills");
+  recover->add_flag_function(
+      "--fence,!--no-fence", [&given](int64_t count) { given.recover.fence = count > 0; },
+      "Make the former members refuse writes when they reach the new cluster; not for drills. This is "
+      "the default for a member that reports lost_writes");
   recover->add_flag("--accept-loss", given.recover.accept_loss, "Give up those commits, and recover")->needs(before);
 }
 

@@ -60,6 +60,12 @@ std::optional<env::Duration> last_recorded_time(const storage::VersionRef& versi
   return time_us == 0 ? std::nullopt : std::optional<env::Duration>(std::chrono::microseconds(time_us));
 }
 
+// Ahead of an error message, which goes to another stream.
+void print_now(const std::string& text) {
+  std::fputs(text.c_str(), stdout);
+  std::fflush(stdout);
+}
+
 class Recovery {
  public:
   Recovery(env::FileSystem& fs, std::string directory, const RecoverOptions& options)
@@ -74,7 +80,8 @@ class Recovery {
                                                           : lock.error();
     GRAFT_TRY_ASSIGN(const bool built, choose_aside());
     GRAFT_TRY_ASSIGN(const auto note, replication::read_seed_note(fs_, directory_));
-    if (options_.fence && !built && ((note && !note->id.empty()) || member_count(directory_) == 1)) return add_fence();
+    if (options_.fence.value_or(false) && !built && ((note && !note->id.empty()) || member_count(directory_) == 1))
+      return add_fence();
     if (!built || !note || !note->id.empty()) {
       GRAFT_TRY(check_member(note && !note->id.empty()));
       GRAFT_TRY(build_seed());
@@ -148,11 +155,13 @@ class Recovery {
   }
 
   Result<std::optional<env::KeyPair>> key_for_fence(const replication::Identity& identity) const {
-    if (!options_.fence) return std::optional<env::KeyPair>();
+    GRAFT_TRY_ASSIGN(const bool has_diverged, fs_.exists(directory_ + "/diverged"));
+    if (!options_.fence.value_or(has_diverged)) return std::optional<env::KeyPair>();
     const Result<env::KeyPair> key = replication::DataDirectory::inspect(fs_, directory_).key(identity.incarnation);
     if (key.ok()) return std::optional(*key);
     return refusal(
-        "--fence needs the member's identity and key, which cannot be read. Leave it out, and keep the former members "
+        "--fence needs the member's identity and key, which cannot be read. Give --no-fence instead, and keep the "
+        "former members "
         "down");
   }
 
@@ -189,7 +198,7 @@ class Recovery {
     if (!time) time = last_recorded_time(builder.seed().store().applied());
     return env::replace_file(
         fs_, aside_ + "/report.txt",
-        loss + report(content, committed, time) + steps_after_recovery(members, identity.id, options_.fence) + damage);
+        loss + report(content, committed, time) + steps_after_recovery(members, identity.id, key.has_value()) + damage);
   }
 
   // Describes the commits that --before gives up. Fails unless the operator has accepted their loss.
@@ -197,6 +206,9 @@ class Recovery {
                                     raft::LogIndex newest) const {
     if (options_.before == 0) return std::string();
     if (const raft::LogIndex stored = store.durable_meta().applied_index; options_.before <= stored) {
+      // The list helps an operator who has to choose between two histories.
+      const auto commits = describe_lost_commits(log, options_.before, graph::GraphView(store.applied()));
+      if (commits.ok() && options_.before >= log.first_index()) print_now(*commits);
       return refusal(
           fmt::format("its pages already contain the log up to entry {}. Name a later entry, recover another member, "
                       "or restore a backup with --at",
@@ -206,8 +218,7 @@ class Recovery {
       return refusal(fmt::format("its log ends at entry {}. Check the number, or recover another member", newest));
     GRAFT_TRY_ASSIGN(std::string loss, describe_lost_commits(log, options_.before, graph::GraphView(store.applied())));
     if (options_.accept_loss) return loss;
-    std::fputs(loss.c_str(), stdout);
-    std::fflush(stdout);
+    print_now(loss);
     return Error{ErrorCode::kInvalidArgument,
                  "nothing has been changed. To recover, repeat the command with --accept-loss"};
   }

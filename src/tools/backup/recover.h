@@ -1,5 +1,6 @@
 #pragma once
 
+#include <optional>
 #include <string>
 
 #include "env/file.h"
@@ -7,7 +8,9 @@
 namespace graft::tools {
 
 struct RecoverOptions {
-  bool fence = false;   // the former members refuse writes once they reach the new cluster
+  // The former members refuse writes once they reach the new cluster. By default only a member that has stopped over
+  // lost writes fences them, because they are known to be alive.
+  std::optional<bool> fence = {};
   uint64_t before = 0;  // the first log entry to give up; 0: none
   bool accept_loss =
       false;  // without it, a recovery with `before` only prints the commits that it would lose, and fails

@@ -89,7 +89,11 @@ def test_a_standby_keeps_the_writes_of_restored_voters_and_recovers_them(tmp_pat
             server.stop()
         assert_stopped(standby.start().wait_listening(), [])
         assert standby.stop() == 0
-        tool("recover", data_of(standby), "--fence")
+        first = re.search(r"entries (\d+)", (data_of(standby) / "diverged").read_text())[1]
+        assert tool("recover", data_of(standby), "--before", first, fails=True).stdout.count("1 node created") == 50
+        shutil.copytree(data_of(standby), tmp_path / "copy")
+        assert "are not fenced" in tool("recover", tmp_path / "copy", "--no-fence").stdout
+        assert "will refuse writes" in tool("recover", data_of(standby)).stdout
         standby.start().wait_serving()
         assert (count(standby, "Kept"), count(standby, "Later")) == (50, 0)
         assert not listed(standby, "lost_writes")
@@ -115,3 +119,74 @@ def test_a_former_leader_with_another_history_stops_until_it_is_replaced(cluster
     former.stop()
     assert_cleared(restored[0], "lost_writes")
     assert (count(restored[0], "Lost"), count(restored[0], "Later")) == (0, 100)
+
+
+def test_two_histories_without_a_leader_are_reported_and_either_can_be_kept(cluster):
+    cluster.wait_applied()
+    former, restored = cluster.leader(), cluster.followers()
+    for server in restored:
+        save(server)
+    write(former, "Lost", 5)
+    former.stop()
+    for server in restored:
+        restore(server, as_volume=True)
+    for server in restored:
+        server.start()
+    survivor = cluster.leader()
+    write(survivor, "Later", 7)
+    cluster.followers()[0].kill()
+    wait_for(lambda: survivor.raft_status()["raftState"] != "StateLeader", "the leader steps down")
+    former.start()
+    for server in (former, survivor):
+        (problem,) = wait_for(lambda s=server: listed(s, "lost_writes"), "the problem", 60, 0.1)
+        wait_for(lambda s=server: "has another history" in s.console(), "the line in the log")
+        assert "lost_writes" in listed(server, "no_leader")[0]["remedy"]
+    to_keep = {int(node_id) for node_id in re.findall(r"--fence` on node (\d)", problem["remedy"])}
+    assert to_keep == {former.node_id, survivor.node_id}
+    assert sorted(re.findall(r"loses? (\d+) commits", problem["remedy"])) == ["5", "7"]
+
+
+def test_a_member_that_has_only_elections_at_stake_is_to_be_replaced(cluster):
+    voters = cluster.alive()
+    standby = add_standby(cluster)
+    cluster.wait_applied()
+    for server in voters:
+        server.kill()
+    for server in voters:
+        shutil.copytree(data_of(server), server.directory / "saved")
+        server.start()
+    cluster.wait_applied()
+    standby.stop()
+    for server in voters:
+        restore(server)
+    for server in (*voters, standby):
+        server.start()
+    write(cluster.leader(), "Later", 3)
+    (problem,) = wait_for(lambda: listed(voters[0], "lost_writes"), "the problem", 60, 0.1)
+    assert "They hold 0 commits of clients" in problem["cause"] and "recover" not in problem["remedy"]
+    voters[0].write(re.search(r"CALL .*", problem["remedy"])[0])
+    assert_cleared(voters[0], "lost_writes")
+
+
+@pytest.mark.parametrize("restarts", [False, True])
+def test_a_member_serves_again_when_the_right_directory_is_back(tmp_path, restarts):
+    with Cluster(tmp_path, 1) as cluster:
+        voter, standby = cluster.leader(), add_standby(cluster)
+        save(voter)
+        write(voter, "Kept", 20)
+        cluster.wait_applied()
+        voter.stop()
+        shutil.copytree(data_of(voter), tmp_path / "right")
+        restore(voter)
+        write(voter.start().wait_serving(), "Mistaken", 3)
+        wait_for((data_of(standby) / "diverged").exists, "the standby stops")
+        voter.stop()
+        shutil.rmtree(data_of(voter))
+        (tmp_path / "right").rename(data_of(voter))
+        if restarts:
+            standby.stop()
+            standby.start()
+        write(voter.start().wait_serving(), "Kept", 1)
+        wait_for(lambda: standby.query("MATCH (n) RETURN count(n) AS n") == [{"n": 21}], "the standby follows", 60)
+        assert_cleared(voter, "lost_writes")
+        assert not (data_of(standby) / "diverged").exists()
