@@ -31,6 +31,12 @@ def test_notifications_are_filtered_for_a_connection(standalone):
             assert notified(driver) == left, filters
 
 
+def test_explain_omits_its_result(standalone):
+    with standalone.driver() as driver:
+        summary = driver.execute_query("EXPLAIN RETURN 1").summary
+    assert [status.gql_status for status in summary.gql_status_objects] == ["00001"]
+
+
 def test_a_session_filters_for_itself(standalone):
     with standalone.driver(notifications_min_severity="OFF") as driver:
         assert notified(driver, notifications_min_severity="INFORMATION") == ["01N50", "03N90"]

@@ -39,7 +39,8 @@ graph::Map summary(const StatementResult& result, std::string_view database, env
   if (result.plan()) metadata.emplace_back(profiled ? "profile" : "plan", plan_value(*result.plan(), profiled));
   std::vector<cypher::Notification> all = prepared.notifications();
   for (cypher::Notification& warning : entry.take_warnings()) all.push_back(std::move(warning));
-  add_notifications(notifications.filter(all), version, !prepared.columns().empty(), result.had_rows(), &metadata);
+  const bool has_result = !prepared.columns().empty() && prepared.mode() != cypher::QueryMode::kExplain;
+  add_notifications(notifications.filter(all), version, has_result, result.had_rows(), &metadata);
   return metadata;
 }
 

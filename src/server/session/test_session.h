@@ -158,7 +158,8 @@ class FakeReplica final : public replication::Replica {
     ways_to_leader.push_back({std::move(client), std::move(handler), std::move(done)});
   }
   void add_member(replication::Member, std::function<void(Status)>) override {}
-  void remove_member(raft::MemberId, bool, std::function<void(Status)>) override {}
+  void remove_member(raft::MemberId, bool, replication::Requester::Interruption, std::function<void(Status)>) override {
+  }
   void change_address(replication::Member, std::function<void(Status)>) override {}
   void hold_format(bool, std::function<void(Status)>) override {}
   void transfer_leadership(raft::MemberId, std::function<void(Status)>) override {}
