@@ -293,9 +293,10 @@ std::string options_of_import(const CLI::App& app, const Arguments& a) {
       "--ends",   "--relationships"};
   std::string text = "--user " + a.target.user;
   for (const CLI::Option* option : app.get_options()) {
-    if (left_out.contains(option->get_name())) continue;
+    const std::string name = "--" + option->get_single_name();  // get_name() is empty for a hidden option
+    if (left_out.contains(name)) continue;
     for (const std::string& value : option->results())
-      text += fmt::format(" {}{}", option->get_name(), option->get_expected_max() == 0 ? "" : ' ' + value);
+      text += fmt::format(" {}{}", name, option->get_expected_max() == 0 ? "" : ' ' + value);
   }
   for (size_t count = 0; count <= a.relationships.size(); ++count) {
     if (count != 0) text += " --relationships " + a.relationships[count - 1];
