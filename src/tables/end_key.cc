@@ -122,7 +122,8 @@ std::vector<std::string> KeyChoice::best_keys(bool creates_nodes) const {
   for (const Candidate* key : keys) {
     const bool differs = key->digest != best->digest || (creates_nodes && best->found < ends_);
     // Dense ids also find the ends that dangle under the true key, so a named key with values of its own stays in.
-    const bool is_rival = key->found == best->found || best->repeats() ||
+    // For the same reason, a property that no column names never replaces the id.
+    const bool is_rival = key->found == best->found || best->repeats() || (key->ids != nullptr && !best->is_named) ||
                           (key->found != 0 && key->is_named && key->has_own_values && !key->repeats());
     if (key == best || (differs && is_rival)) names.push_back(key->key);
   }

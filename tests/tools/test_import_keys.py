@@ -291,3 +291,16 @@ def test_stray_json_beside_other_tables_is_left_out(online_server, tmp_path):
 def test_the_only_line_of_json_lines_is_a_row(online_server, tmp_path):
     load_online(online_server, tmp_path, "--nodes P=p.jsonl", {"p.jsonl": '{"user": {"id": 3}}\n'})
     assert rows(online_server, "MATCH (n) RETURN n.`user.id`") == [(3,)]
+
+
+@pytest.mark.parametrize("is_stored", [False, True])
+def test_a_dangling_end_does_not_make_another_property_the_key(step, online_server, is_stored):
+    files = {"p": "locker,member_id,name\n3,1,Ann\n4,2,Bo\n1,3,Cy\n2,7,Di\n", "r": "from,to\n1,2\n4,4\n"}
+    command = "--nodes Member=p.csv --continue-on-error "
+    if is_stored:
+        step(command, **files)
+        command = "--continue-on-error "
+    advice = "--relationships R:Member.member_id:Member.member_id=r.csv"
+    assert advice in step(command + "--relationships R:Member:Member=r.csv", 1, **files)
+    step(command + advice)
+    assert links(online_server) == ["Ann Bo"]

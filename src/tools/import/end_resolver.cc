@@ -216,15 +216,16 @@ Result<std::string> EndResolver::key_named_by(const End& end) {
 Result<std::vector<std::string>> EndResolver::best_keys(const End& end, const std::vector<std::string>& proposed) {
   const std::string id = index_of(end).nodes.key, &own = roles_.own_keys[end.side];
   if (!own.empty() && end.column == own) return std::vector{own};
+  // Several proposals are the other end's tie, which speaks for none of them.
+  const auto is_named = [&](const std::string& key) { return proposed == std::vector{key}; };
   KeyChoice choice(end.column);
   if (!lacks_key(end)) choice.add_id(id, index_of(end).ids);
   if (lacks_key(end) || known_.is_id_guessed(end.label)) {
     GRAFT_TRY_ASSIGN(const auto holders, known_.keys_holding(end.label, *end.sample));
     for (const std::string& key : holders)
-      if (own.empty() || key != end.column)
-        GRAFT_TRY(add_candidate(end, key, std::ranges::count(proposed, key) != 0, &choice));
+      if (own.empty() || key != end.column) GRAFT_TRY(add_candidate(end, key, is_named(key), &choice));
   }
-  for (const std::string& key : proposed) GRAFT_TRY(add_candidate(end, key, true, &choice));
+  for (const std::string& key : proposed) GRAFT_TRY(add_candidate(end, key, is_named(key), &choice));
   if (const std::string first = known_.displaced_first_column(end.label); own.empty() || first != end.column)
     GRAFT_TRY(add_candidate(end, first, false, &choice));
   if (choice.needs_ends()) GRAFT_TRY(count_ends(end, &choice));
