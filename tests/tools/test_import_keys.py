@@ -304,3 +304,11 @@ def test_a_dangling_end_does_not_make_another_property_the_key(step, online_serv
     assert advice in step(command + "--relationships R:Member:Member=r.csv", 1, **files)
     step(command + advice)
     assert links(online_server) == ["Ann Bo"]
+
+
+def test_keys_only_leaves_the_properties_of_an_edge_list(step, online_server):
+    files = {"s": "id,name,boss\n1,Ann,\n2,Bo,1\n", "r": "from,to,weight\n1,2,5\n"}
+    assert "--keys-only has no effect" in step("--nodes P=s.csv --relationships R=r.csv --keys-only", **files)
+    step("--relationships BOSS:P:P=s.csv --ends id,boss --relationships S:P:P=r.csv --keys-only")
+    found = rows(online_server, "MATCH ()-[r]->() RETURN type(r), keys(r) ORDER BY type(r)")
+    assert found == [("BOSS", []), ("R", ["weight"]), ("S", ["weight"])]

@@ -55,11 +55,15 @@ Result<std::vector<std::string>> FileMapper::confirm(ImportSource& source) {
   if (!warnings.ok()) return with_place(path, warnings.error()).error();
   GRAFT_TRY(check_rival_ids(source, roles));
   const bool is_table_of_nodes = roles.supplies_nodes || !roles.own_keys[0].empty() || !roles.own_keys[1].empty();
-  // If the command has no table of nodes, --keys-only can only be meant for its other files.
   const auto supplies_nodes = [](const auto& entry) { return entry.second.supplies_nodes; };
-  if (is_table_of_nodes || (source.keys_only && std::ranges::none_of(guesses_, supplies_nodes)))
+  if (is_table_of_nodes) {
     if (std::string copies = drop_or_warn_about_copied_columns(&source); !copies.empty())
       warnings->push_back(std::move(copies));
+  } else if (source.keys_only && std::ranges::none_of(guesses_, supplies_nodes)) {
+    warnings->emplace_back(
+        "--keys-only has no effect, because this file is no table of nodes. To leave a column out, give "
+        "--skip-column.");
+  }
   if (!source.end_columns.empty() && !are_given_ends_used(source))
     warnings->push_back(fmt::format("--ends {} has no effect, because the header {}.",
                                     absl::StrJoin(source.end_columns, ","),
