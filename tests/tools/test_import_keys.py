@@ -312,3 +312,10 @@ def test_keys_only_leaves_the_properties_of_an_edge_list(step, online_server):
     step("--relationships BOSS:P:P=s.csv --ends id,boss --relationships S:P:P=r.csv --keys-only")
     found = rows(online_server, "MATCH ()-[r]->() RETURN type(r), keys(r) ORDER BY type(r)")
     assert found == [("BOSS", []), ("R", ["weight"]), ("S", ["weight"])]
+
+
+@pytest.mark.parametrize("other", ["orders", "purchase_orders"])
+def test_a_second_key_with_the_name_of_its_table_refers_to_no_other(online_server, tmp_path, other):
+    files = {"f/sales_orders.csv": "id,sales_order_id\n1,2\n2,1\n", f"f/{other}.csv": "id\n1\n2\n"}
+    load_online(online_server, tmp_path, "--from f", files)
+    assert rows(online_server, "RETURN COUNT { () }, COUNT { ()-->() }") == [(4, 0)]

@@ -177,7 +177,7 @@ class KeyInference {
                 "{}.{} is taken to refer to {}, and not to {}. If that is wrong, edit the file of --write-mapping.",
                 table.name, column, keys[0].parent, other.parent));
       }
-      if (!keys.empty() || name.subject.empty()) return keys;
+      if (!keys.empty() || name.subject.empty() || names_table(name.subject, table)) return keys;
       role->push_back(name.subject.front());
     }
   }
