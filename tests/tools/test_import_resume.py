@@ -269,9 +269,10 @@ def test_a_pipe_says_why_it_cannot_continue(imports, tmp_path, option):
     assert "A pipe gives its rows only once" in imports.run(option + " --resume", 1)
 
 
-def test_the_journal_has_no_password(imports, tmp_path):
+def test_the_journal_has_no_password_and_no_statement_to_run(imports, tmp_path):
     arguments = as_csv(tmp_path)
     imports.run_through_relay(f"{arguments} --password {AUTH[1]}", 3, True, signal.SIGKILL)
     (journal,) = tmp_path.glob(".lgraph_import*")
     assert AUTH[1].encode() not in journal.read_bytes()
+    assert b"$id" not in journal.read_bytes()
     imports.run(arguments + " --resume")

@@ -23,8 +23,22 @@ Result<bool> has_receipt_of_work(Client& client, const std::string& key) {
   return probed.error();
 }
 
-graph::Map parameters_of_witness(const CommitEvidence& evidence) {
-  return {{"id", graph::Value::integer(static_cast<int64_t>(evidence.witness_id))}};
+const char* statement_of_witness(const Witness& witness) {
+  if (witness.kind == Witness::Kind::kRelationship)
+    return "MATCH (a)-[n]->(b) WHERE id(n) = $id RETURN type(n), id(a), id(b)";
+  return "MATCH (n) WHERE id(n) = $id AND all(label IN $labels WHERE label IN labels(n)) RETURN [key IN $keys | "
+         "n[key]]";
+}
+
+graph::Map parameters_of_witness(const Witness& witness) {
+  const auto list_of = [](const std::vector<std::string>& names) {
+    graph::List values;
+    for (const std::string& name : names) values.push_back(graph::Value::string(name));
+    return graph::Value::list(std::move(values));
+  };
+  return {{"id", graph::Value::integer(static_cast<int64_t>(witness.id))},
+          {"keys", list_of(witness.keys)},
+          {"labels", list_of(witness.labels)}};
 }
 
 uint64_t digest_of_witness(const graph::List& row) { return checksum64(to_text(graph::Value::list(row))); }
@@ -36,18 +50,21 @@ Status commit_empty_transaction(Client& client, const std::string& key) {
 }
 
 Status observe_witness(Client& client, CommitEvidence* evidence) {
-  if (evidence->witness.empty()) return {};
-  GRAFT_TRY_ASSIGN(const auto rows, client.rows(evidence->witness, parameters_of_witness(*evidence)));
-  if (rows.empty()) evidence->witness.clear();
-  else evidence->witness_digest = digest_of_witness(rows.front());
+  Witness& witness = evidence->witness;
+  if (!witness.exists()) return {};
+  GRAFT_TRY_ASSIGN(const auto rows, client.rows(statement_of_witness(witness), parameters_of_witness(witness)));
+  if (rows.empty()) witness = {};
+  else witness.digest = digest_of_witness(rows.front());
   return {};
 }
 
 Result<WitnessState> look_at_witness(Client& client, const CommitEvidence& evidence) {
-  GRAFT_CHECK(!evidence.witness.empty());
-  GRAFT_TRY_ASSIGN(const auto rows, client.rows_with_retries(evidence.witness, parameters_of_witness(evidence)));
+  const Witness& witness = evidence.witness;
+  GRAFT_CHECK(witness.exists());
+  GRAFT_TRY_ASSIGN(const auto rows,
+                   client.rows_with_retries(statement_of_witness(witness), parameters_of_witness(witness)));
   if (rows.empty()) return WitnessState::kMissing;
-  return digest_of_witness(rows.front()) == evidence.witness_digest ? WitnessState::kSame : WitnessState::kChanged;
+  return digest_of_witness(rows.front()) == witness.digest ? WitnessState::kSame : WitnessState::kChanged;
 }
 
 Result<bool> was_committed(Client& client, const CommitEvidence& evidence) {
@@ -57,7 +74,7 @@ Result<bool> was_committed(Client& client, const CommitEvidence& evidence) {
   // If an older receipt still exists after that probe, the missing one cannot have expired.
   GRAFT_TRY_ASSIGN(const bool keeps_receipts, has_receipt_of_work(client, evidence.earlier_key));
   if (keeps_receipts || !evidence.is_complete) return false;
-  if (!evidence.witness.empty()) {
+  if (evidence.witness.exists()) {
     GRAFT_TRY_ASSIGN(const WitnessState state, look_at_witness(client, evidence));
     if (state != WitnessState::kChanged) return state == WitnessState::kSame;
   }

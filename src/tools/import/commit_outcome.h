@@ -6,15 +6,26 @@
 
 namespace graft::tools {
 
+// One entity that a transaction has created. It is described by values and never by a statement, because whoever can
+// write to the working directory can write a journal.
+struct Witness {
+  enum class Kind : uint8_t { kNone, kNode, kRelationship };
+
+  Kind kind = Kind::kNone;
+  uint64_t id = 0;
+  std::vector<std::string> labels;  // of a node
+  std::vector<std::string> keys;    // of a node's properties
+  uint64_t digest = 0;              // of the entity as the transaction saw it
+
+  bool exists() const { return kind != Kind::kNone; }
+};
+
 // What a client knows of a transaction before it sends the commit.
 struct CommitEvidence {
   std::string key;          // the transaction's idempotency key, which no other transaction has
   std::string earlier_key;  // that of an earlier committed transaction; its receipt expires first
-  // A statement that reads one entity that the transaction has created, by the parameter $id. Empty: there is none.
-  std::string witness;
-  uint64_t witness_id = 0;
-  uint64_t witness_digest = 0;  // of the statement's answer within the transaction
-  bool is_complete = false;     // the work has ended, so the commit may have been sent
+  Witness witness;
+  bool is_complete = false;  // the work has ended, so the commit may have been sent
 };
 
 // Commits a transaction that changes nothing, so that `key` can serve as CommitEvidence::earlier_key.

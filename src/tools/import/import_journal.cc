@@ -33,11 +33,16 @@ std::vector<std::string> texts_of_record(std::string_view record) {
 
 std::string record_of_step(JournalRecord kind, const JournalStep& step) {
   const CommitEvidence& evidence = step.evidence;
-  std::string record = journal_record(kind, {step.result, evidence.key, evidence.earlier_key, evidence.witness});
+  std::string record = journal_record(kind, {step.result, evidence.key, evidence.earlier_key});
   ByteWriter out(&record);
-  for (const uint64_t number : {step.count, step.digest, uint64_t{step.is_refusal}, uint64_t{evidence.is_complete},
-                                evidence.witness_id, evidence.witness_digest})
+  for (const uint64_t number :
+       {step.count, step.digest, uint64_t{step.is_refusal}, uint64_t{evidence.is_complete},
+        static_cast<uint64_t>(evidence.witness.kind), evidence.witness.id, evidence.witness.digest})
     out.varint(number);
+  for (const auto* names : {&evidence.witness.labels, &evidence.witness.keys}) {
+    out.varint(names->size());
+    for (const std::string& name : *names) out.bytes(name);
+  }
   for (const auto& [first, count] : step.nodes) {
     out.varint(first);
     out.varint(count);
@@ -49,13 +54,16 @@ JournalStep step_of_record(std::string_view record) {
   ByteReader in(record.substr(1));
   JournalStep step;
   CommitEvidence& evidence = step.evidence;
-  for (std::string* text : {&step.result, &evidence.key, &evidence.earlier_key, &evidence.witness}) *text = in.bytes();
+  for (std::string* text : {&step.result, &evidence.key, &evidence.earlier_key}) *text = in.bytes();
   step.count = in.varint();
   step.digest = in.varint();
   step.is_refusal = in.varint() != 0;
   evidence.is_complete = in.varint() != 0;
-  evidence.witness_id = in.varint();
-  evidence.witness_digest = in.varint();
+  evidence.witness.kind = static_cast<Witness::Kind>(in.varint());
+  evidence.witness.id = in.varint();
+  evidence.witness.digest = in.varint();
+  for (auto* names : {&evidence.witness.labels, &evidence.witness.keys})
+    for (uint64_t count = in.varint(); count != 0 && in.ok(); --count) names->emplace_back(in.bytes());
   while (in.ok() && !in.done()) {
     const graph::NodeId first = in.varint();
     step.nodes.emplace_back(first, in.varint());
@@ -189,7 +197,7 @@ Status ImportJournal::read_records(const std::vector<std::string>& records) {
 
 Status ImportJournal::resume() {
   if (pending_ && pending_->evidence.key.empty()) return bad_input("--resume: {}", how_to_go_on());
-  const auto has_witness = [](const Step& step) { return !step.evidence.witness.empty(); };
+  const auto has_witness = [](const Step& step) { return step.evidence.witness.exists(); };
   if (const auto last = std::find_if(earlier_steps_.rbegin(), earlier_steps_.rend(), has_witness);
       last != earlier_steps_.rend()) {
     GRAFT_TRY_ASSIGN(const WitnessState state, look_at_witness(client_, last->evidence));
@@ -213,7 +221,7 @@ Status ImportJournal::resume() {
 Status ImportJournal::check_not_repeated() {
   for (const Step* step :
        {pending_ ? &*pending_ : nullptr, earlier_steps_.empty() ? nullptr : &earlier_steps_.back()}) {
-    if (step == nullptr || step->evidence.witness.empty()) continue;
+    if (step == nullptr || !step->evidence.witness.exists()) continue;
     GRAFT_TRY_ASSIGN(const WitnessState state, look_at_witness(client_, step->evidence));
     if (state == WitnessState::kSame)
       return bad_input(

@@ -107,12 +107,9 @@ class OnlineSink final : public ImportSink {
       ++step->nodes.back().second;
     }
     const ImportBatch::Row& row = rows.front();
-    step->evidence.witness_id = row.node;
-    step->evidence.witness =
-        fmt::format("MATCH (n{}) WHERE id(n) = $id RETURN id(n)", cypher_labels(batch.names[row.names]));
-    std::set<uint32_t> keys(batch.value_keys.begin() + row.first_value,
-                            batch.value_keys.begin() + row.first_value + row.value_count);
-    for (const uint32_t key : keys) step->evidence.witness += ", n." + graph::quoted_name((*batch.keys)[key]);
+    step->evidence.witness = {.kind = Witness::Kind::kNode, .id = row.node, .labels = batch.names[row.names]};
+    for (const uint32_t key : std::span(batch.value_keys).subspan(row.first_value, row.value_count))
+      step->evidence.witness.keys.push_back((*batch.keys)[key]);
   }
 
   // Keys that at least half of the rows have get a field in each row, which is the faster way; the others go into a
@@ -158,8 +155,8 @@ class OnlineSink final : public ImportSink {
     if (!rows.empty()) GRAFT_TRY(create(statement, std::move(rows)));
     if (step == nullptr) return {};
     GRAFT_TRY_ASSIGN(const graph::List answer, create(statement + ", max(id(n))", {last}));
-    step->evidence.witness = "MATCH (a)-[n]->(b) WHERE id(n) = $id RETURN type(n), id(a), id(b)";
-    step->evidence.witness_id = static_cast<uint64_t>(answer[1].as_integer());
+    step->evidence.witness = {.kind = Witness::Kind::kRelationship,
+                              .id = static_cast<uint64_t>(answer[1].as_integer())};
     return {};
   }
 
