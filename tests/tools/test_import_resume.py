@@ -276,3 +276,35 @@ def test_the_journal_has_no_password_and_no_statement_to_run(imports, tmp_path):
     assert AUTH[1].encode() not in journal.read_bytes()
     assert b"$id" not in journal.read_bytes()
     imports.run(arguments + " --resume")
+
+
+def test_a_script_is_not_continued_in_an_emptied_database(imports, tmp_path):
+    arguments = as_script(tmp_path)
+    imports.run_through_relay(arguments, 3, True, signal.SIGKILL)
+    imports.empty()
+    assert "the database lacks rows" in imports.run(arguments + " --resume", 1)
+    assert imports.graph() == []
+
+
+def test_a_commit_without_an_answer_is_not_skipped_if_its_rows_were_deleted(imports, online_server, tmp_path):
+    (tmp_path / "p.csv").write_text("id\n1\n2\n")
+    imports.run_through_relay("--nodes P=p.csv", 2, True, signal.SIGKILL)
+    online_server.write("MATCH (n) DELETE n")
+    assert "the database lacks rows" in imports.run("--nodes P=p.csv --resume", 1)
+    assert "2 nodes" in imports.run_through_relay("--nodes P=p.csv")[1]
+
+
+def test_other_nodes_with_the_same_ids_are_not_taken_for_the_imported_ones(imports, online_server, tmp_path):
+    (tmp_path / "p.csv").write_text("id\n1\n2\n")
+    (tmp_path / "r.csv").write_text("from,to\n1,2\n")
+    (tmp_path / "others.csv").write_text("id\n8\n9\n")
+    arguments = "--database replaced --nodes P=p.csv --relationships R=r.csv"
+    online_server.write("CREATE DATABASE replaced")
+    try:
+        imports.run_through_relay(arguments, 3, False, signal.SIGKILL)
+        online_server.write("DROP DATABASE replaced")
+        online_server.write("CREATE DATABASE replaced")
+        imports.run("--database replaced --nodes P=others.csv")
+        assert "the database lacks rows" in imports.run(arguments + " --resume", 1)
+    finally:
+        online_server.write("DROP DATABASE replaced IF EXISTS")

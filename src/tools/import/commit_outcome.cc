@@ -11,7 +11,8 @@ enum class KeyUse : int8_t { kProbe = -1, kEmptyTransaction = -2 };
 
 Status commit_with_key(Client& client, const std::string& key, KeyUse use) {
   const graph::Map parameters{{"id", graph::Value::integer(static_cast<int64_t>(use))}};
-  const auto work = [&] { return client.run("MATCH (n) WHERE id(n) = $id RETURN count(n)", parameters); };
+  // The answer has no rows. The server would withhold rows after a change of privileges, with kAlreadyCommitted.
+  const auto work = [&] { return client.run("MATCH (n) WHERE id(n) = $id RETURN id(n)", parameters); };
   return Client::repeat_until_done([&] { return client.transaction(work, key); });
 }
 
@@ -65,6 +66,15 @@ Result<WitnessState> look_at_witness(Client& client, const CommitEvidence& evide
                    client.rows_with_retries(statement_of_witness(witness), parameters_of_witness(witness)));
   if (rows.empty()) return WitnessState::kMissing;
   return digest_of_witness(rows.front()) == witness.digest ? WitnessState::kSame : WitnessState::kChanged;
+}
+
+Result<bool> is_still_stored(Client& client, const CommitEvidence& evidence) {
+  GRAFT_CHECK(!evidence.key.empty());
+  if (evidence.witness.exists()) {
+    GRAFT_TRY_ASSIGN(const WitnessState state, look_at_witness(client, evidence));
+    if (state != WitnessState::kChanged) return state == WitnessState::kSame;
+  }
+  return has_receipt_of_work(client, evidence.key);
 }
 
 Result<bool> was_committed(Client& client, const CommitEvidence& evidence) {

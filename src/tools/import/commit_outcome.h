@@ -36,6 +36,10 @@ Status observe_witness(Client& client, CommitEvidence* evidence);
 enum class WitnessState : uint8_t { kMissing, kChanged, kSame };
 Result<WitnessState> look_at_witness(Client& client, const CommitEvidence& evidence);
 
+// Whether the database shows a transaction that was committed: by the witness, or else by the receipt. A database that
+// has been dropped or restored since then has neither.
+Result<bool> is_still_stored(Client& client, const CommitEvidence& evidence);
+
 // If the result is false, the transaction can no longer be committed. Fails if the cluster stays unavailable, or if the
 // receipt has expired and the witness does not tell.
 Result<bool> was_committed(Client& client, const CommitEvidence& evidence);

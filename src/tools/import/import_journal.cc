@@ -195,20 +195,24 @@ Status ImportJournal::read_records(const std::vector<std::string>& records) {
   return {};
 }
 
+Status ImportJournal::check_last_commit_is_stored() {
+  const auto has_key = [](const Step& step) { return !step.evidence.key.empty(); };
+  const auto last = std::find_if(earlier_steps_.rbegin(), earlier_steps_.rend(), has_key);
+  if (last == earlier_steps_.rend()) return {};
+  GRAFT_TRY_ASSIGN(const bool is_stored, is_still_stored(client_, last->evidence));
+  if (is_stored) return {};
+  return bad_input(
+      "--resume: the database lacks rows that the import has stored, or no longer tells because its idempotencyWindow "
+      "has passed. Check --uri. Otherwise delete any imported data, and import again without --resume");
+}
+
 Status ImportJournal::resume() {
   if (pending_ && pending_->evidence.key.empty()) return bad_input("--resume: {}", how_to_go_on());
-  const auto has_witness = [](const Step& step) { return step.evidence.witness.exists(); };
-  if (const auto last = std::find_if(earlier_steps_.rbegin(), earlier_steps_.rend(), has_witness);
-      last != earlier_steps_.rend()) {
-    GRAFT_TRY_ASSIGN(const WitnessState state, look_at_witness(client_, last->evidence));
-    if (state == WitnessState::kMissing)
-      return bad_input(
-          "--resume: the database lacks rows that the import has stored: check --uri. If they were deleted, import "
-          "again without --resume");
-  }
+  GRAFT_TRY(check_last_commit_is_stored());  // first, since another database would give a wrong outcome
   if (const std::optional<Step> last = pending_) {
     GRAFT_TRY_ASSIGN(const bool is_committed, settle_pending_step());
     if (is_committed) earlier_steps_.push_back(*last);
+    GRAFT_TRY(check_last_commit_is_stored());
   }
   last_key_.clear();  // that receipt may be about to expire
   has_committed_ = !earlier_steps_.empty();

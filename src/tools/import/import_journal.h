@@ -67,6 +67,7 @@ class ImportJournal {
   Status open_file();
   Status find_file_to_resume();
   Status read_records(const std::vector<std::string>& records);
+  Status check_last_commit_is_stored();
   Status resume();
   Status check_not_repeated();
   Status append(const std::string& record);
