@@ -308,3 +308,16 @@ def test_other_nodes_with_the_same_ids_are_not_taken_for_the_imported_ones(impor
         assert "the database lacks rows" in imports.run(arguments + " --resume", 1)
     finally:
         online_server.write("DROP DATABASE replaced IF EXISTS")
+
+
+def test_a_script_may_change_the_schema_within_a_query(imports, online_server, tmp_path):
+    declare = "UNWIND ['A'] AS label CALL db.createVertexLabel(label, 'id', 'id', 'INT64', false) RETURN 1;\n"
+    (tmp_path / "s.cypher").write_text(declare + "CREATE (:A {id: 1});\n")
+    imports.run("--from s.cypher")
+    assert rows(online_server, "MATCH (n:A) RETURN n.id") == [(1,)]
+
+
+def test_a_refused_statement_leaves_no_doubt_and_no_journal(imports, tmp_path):
+    (tmp_path / "s.cypher").write_text("CREATE (:P);\nCALL db.misspelt();\n")
+    assert imports.run("--from s.cypher", 1).endswith("The statements before line 2 are in the database.\n")
+    assert not list(tmp_path.glob(".lgraph_import*"))

@@ -353,8 +353,14 @@ std::string ImportJournal::how_to_go_on() const {
 }
 
 Status ImportJournal::close(Status outcome) {
-  if (!outcome.ok() && has_committed())
-    return Error{outcome.error().code, outcome.error().message + '\n' + how_to_go_on()};
+  if (!outcome.ok() && has_committed()) {
+    const ErrorCode code = outcome.error().code;
+    const bool is_unknowable = pending_ && pending_->evidence.key.empty();
+    // If the server has refused a script's statement, the error already says which statements are stored.
+    if (!is_unknowable || is_retryable(code) || code == ErrorCode::kUnknownOutcome)
+      outcome = Error{code, outcome.error().message + '\n' + how_to_go_on()};
+    if (!is_unknowable) return outcome;
+  }
   if (!file_) return outcome;
   if (const Status removed = files_.remove(path_); !removed.ok())
     fmt::print(stderr, "Warning: {}\n", escape_controls(removed.error().message));

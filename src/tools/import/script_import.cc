@@ -102,7 +102,13 @@ class ScriptImport {
       return {};
     };
     if (!journal_.take_earlier_step()) {
-      const Status done = journal_.commit({.count = pending_.size()}, work);
+      Status done = journal_.commit({.count = pending_.size()}, work);
+      // A procedure may change the schema, and such a transaction cannot have an idempotency key.
+      if (!done.ok() && done.error().code == ErrorCode::kUnsupported) {
+        GRAFT_TRY(journal_.begin({.count = pending_.size()}));
+        done = client_.transaction_with_retries([&] { return work(nullptr); });
+        if (done.ok()) done = journal_.finish();
+      }
       GRAFT_TRY(with_lines(done, line, pending_.front().first.line));
     }
     pending_.clear();
