@@ -21,7 +21,9 @@ namespace {
 
 // No key has the order in which the entities were created.
 std::vector<std::string> graph_for_pages() {
-  return {"CREATE INDEX FOR (n:Note) ON (n.seq)",
+  return {"ALTER DATABASE default SET OPTION nestedProperties 'ON'",
+          "CREATE INDEX FOR (n:Note) ON (n.seq)",
+          "CREATE INDEX FOR (n:Note) ON (n.place)",
           "CREATE INDEX FOR ()-[w:WROTE]-() ON (w.seq)",
           "CREATE INDEX FOR (n:Note) ON (n.state)",
           "CREATE INDEX FOR (n:Note) ON (n.pair)",
@@ -38,6 +40,7 @@ std::vector<std::string> graph_for_pages() {
            "pair: j * 13 % 1200 * 5 / 6, dozen: j * 13 % 1200 / 12, crowd: j * 13 % 1200 / 100, "
            "by: u.name, state: j % 3, day: j * 11 % 1200 / 100, serial: j * 11 % 100, late: j * 7919 % 1200 > 1000}))"),
           "MATCH (a:Member) UNWIND [1, 17] AS d MATCH (b:Member {id: (a.id + d) % 600}) CREATE (a)-[:KNOWS]->(b)",
+          "MATCH (n:Note) SET n.place = [n.seq, {day: n.day}]",
           "MATCH (u:Member) WHERE u.age % 7 = 0 SET u:Admin",
           "CALL db.awaitIndexes()"};
 }
@@ -59,7 +62,7 @@ class RandomPages {
   PagingLoop next() {
     PagingLoop loop;
     const std::string key = pick({"p.seq", "p.seq", "p.seq", "w.seq", "w.seq", "id(p)", "100 * p.day + p.serial",
-                                  "p.pair", "p.pair", "p.dozen", "p.crowd"});
+                                  "p.pair", "p.pair", "p.dozen", "p.crowd", "p.place[0]"});
     const auto [head, last] = incoming_rows(&loop);
     std::vector<std::string> parts = {pick({"(p:Note)<-[w:WROTE]-(u)", "(u:Member)-[w:WROTE]->(p:Note)"})};
     for (const std::string& part :
@@ -147,6 +150,10 @@ class RandomPages {
       const std::string cursor = "p.day > " + day + " OR (p.day = " + day + " AND p.serial > " + serial + ")";
       if (loop->starts_with_null) return "($last IS NULL OR " + cursor + ")";
       return pick({"(" + cursor + ")", "[p.day, p.serial] > [" + day + ", " + serial + "]"});
+    }
+    if (key == "p.place[0]") {  // the indexed key is the whole nested value
+      loop->starts_with_null = false;
+      return "p.place >= [" + last + " + 1]";
     }
     loop->descends = one_in(12);
     loop->includes_last = has_ties(key) ? !one_in(5) : one_in(8);

@@ -11,10 +11,13 @@
 #include <map>
 
 #include "cypher/query.h"
+#include "cypher/typed_json.h"
 #include "graph/value/json_text.h"
+#include "graph/value/nested_value.h"
 #include "tables/bad_input.h"
 #include "tables/bracketed_list.h"
 #include "tables/column_survey.h"
+#include "tables/json_text.h"
 
 namespace graft::tools {
 
@@ -159,11 +162,31 @@ Result<Value> parse_list_field(std::string_view text, ColumnType type, char deli
   });
 }
 
+bool holds_nested_values(ColumnType type) {
+  return type.form == ColumnType::Form::kNested || type.form == ColumnType::Form::kTyped;
+}
+
+Result<Value> convert_nested_field(const Value& json, ColumnType type) {
+  if (type.form == ColumnType::Form::kNested) return nested_field(json);
+  const Result<Value> value = cypher::value_of_typed(json);
+  return value.ok() ? nested_field(*value) : bad_input("{}", abbreviated(value.error().message, 200));
+}
+
 }  // namespace
+
+Result<Value> nested_field(const Value& value) {
+  if (value.is_null() || is_plain(value)) return value;
+  if (value.type() == ValueType::kList && std::ranges::all_of(value.items(), &Value::is_number))
+    return convert_list_field(value.as_list(), {ValueType::kFloat});
+  if (const Result<uint64_t> size = stored_size(value); !size.ok()) return bad_input("{}", size.error().message);
+  return with_sorted_keys(value);
+}
 
 std::optional<ColumnType> parse_column_type(std::string_view name) {
   std::string lower = absl::AsciiStrToLower(for_absl(name));
   if (lower == "json") return ColumnType{.form = ColumnType::Form::kJson};
+  if (lower == "nested") return ColumnType{.form = ColumnType::Form::kNested};
+  if (lower == "typed") return ColumnType{.form = ColumnType::Form::kTyped};
   if (lower == "list") return ColumnType{.form = ColumnType::Form::kBracketed};
   if (lower == "byte[]") return kByteArrayType;
   for (const auto& [known, element] : kColumnTypeNames) {
@@ -191,6 +214,8 @@ std::string column_type_name(ColumnType type) {
     return fmt::format("vector{{coordinateType:{}{}}}", kCoordinateNames[static_cast<size_t>(type.coordinates)],
                        type.dimensions == 0 ? "" : fmt::format(",dimensions:{}", type.dimensions));
   if (type.form == ColumnType::Form::kJson) return "json";
+  if (type.form == ColumnType::Form::kNested) return "nested";
+  if (type.form == ColumnType::Form::kTyped) return "typed";
   if (type.form == ColumnType::Form::kBracketed) return "list";
   if (type == kByteArrayType) return "byte[]";
   for (const auto& [name, element] : kColumnTypeNames)
@@ -199,6 +224,7 @@ std::string column_type_name(ColumnType type) {
 }
 
 ColumnType column_type_of(const Value& storable) {
+  if (is_nested(storable)) return {.form = ColumnType::Form::kTyped};
   if (storable.type() == ValueType::kBytes) return kByteArrayType;
   if (storable.type() == ValueType::kVector)
     return {.element = ValueType::kVector,
@@ -212,6 +238,11 @@ Result<Value> parse_field(std::string_view text, ColumnType type, char array_del
   if (type.form == ColumnType::Form::kJson) {
     const Result<Value> value = graph::read_json(text, {});
     return value.ok() ? convert_field(*value, {}, array_delimiter) : wrong_field_type(text, type);
+  }
+  if (holds_nested_values(type)) {
+    if (without_blanks(text).empty()) return Value();
+    GRAFT_TRY_ASSIGN(const Value value, parse_json_text(text));
+    return convert_nested_field(value, type);
   }
   if (has_elements(type)) return parse_list_field(text, type, array_delimiter);
   if (type.element == ValueType::kString || type.element == ValueType::kNull) {
@@ -229,25 +260,30 @@ Result<Value> parse_field(std::string_view text, ColumnType type, char array_del
 Result<Value> convert_field(const Value& value, ColumnType type, char array_delimiter) {
   if (value.is_null()) return value;
   if (value.type() == ValueType::kString) return parse_field(value.as_string(), type, array_delimiter);
+  if (holds_nested_values(type)) return convert_nested_field(value, type);
   const bool list = value.type() == ValueType::kList;
   if (type.element == ValueType::kNull) {
-    if (is_storable(value)) return value;
+    if (is_plain(value)) return value;
     if (list && std::ranges::all_of(value.as_list(), &Value::is_number))
       return convert_list_field(value.as_list(), {ValueType::kFloat});
     return bad_input(
         "{} cannot be a property, which is a simple value or a list of one type without nulls; --skip-column leaves it "
-        "out",
+        "out, and --nested stores it as a nested value",
         excerpt(to_text(value)));
   }
   if (list && has_elements(type)) return convert_list_field(value.as_list(), type);
   if (column_type_of(value) == type || (value.type() == ValueType::kBytes && type.element == value.type()))
     return value;
-  if (list || !is_storable(value)) return wrong_field_type(to_text(value), type);
+  if (list || !is_plain(value)) return wrong_field_type(to_text(value), type);
   return parse_field(field_text(value), type, array_delimiter);
 }
 
 std::string field_text(const Value& storable) {
   std::string text;
+  if (is_nested(storable)) {
+    cypher::append_typed_json(storable, &text);
+    return text;
+  }
   switch (storable.type()) {
     case ValueType::kString: return std::string(storable.as_string());
     case ValueType::kFloat:  // state sums see the sign of a NaN

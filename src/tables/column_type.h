@@ -15,8 +15,10 @@ struct ColumnType {
   enum class Form : uint8_t {
     kSingle,
     kList,       // elements between array delimiters; with kBytes, the bytes as numbers
-    kJson,       // any value as JSON text
+    kJson,       // a plain value as JSON text
     kBracketed,  // a list as in bracketed_list.h; without an element type, each list has the narrowest that holds it
+    kNested,     // any storable value as JSON text
+    kTyped,      // any storable value as typed JSON, which keeps dates and points
   };
   graph::ValueType element = graph::ValueType::kNull;  // kNull: not declared
   Form form = Form::kSingle;
@@ -29,7 +31,7 @@ struct ColumnType {
 
 inline constexpr char kArrayDelimiter = ';';
 
-// "long", "date[]", "json", "list"; case-insensitive.
+// "long", "date[]", "json", "nested", "list"; case-insensitive.
 std::optional<ColumnType> parse_column_type(std::string_view name);
 // One of the options in "vector{coordinateType:float,dimensions:3}". False: not such an option.
 bool set_vector_option(std::string_view key, std::string_view value, ColumnType* type);
@@ -40,6 +42,8 @@ ColumnType column_type_of(const graph::Value& storable);
 Result<graph::Value> parse_field(std::string_view text, ColumnType type, char array_delimiter);
 // The same for a field that has a type of its own, as in JSON. Without a declared type it keeps that.
 Result<graph::Value> convert_field(const graph::Value& value, ColumnType type, char array_delimiter);
+// Returns the value as a property holds it, even if it is a map or a nested list. Null stays null.
+Result<graph::Value> nested_field(const graph::Value& value);
 // Text that parse_field reads back as the same value, unless a list's strings are empty or contain kArrayDelimiter.
 std::string field_text(const graph::Value& storable);
 

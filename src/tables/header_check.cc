@@ -5,6 +5,7 @@
 
 #include <algorithm>
 
+#include "graph/value/nested_value.h"
 #include "tables/bad_input.h"
 #include "tables/column_survey.h"
 #include "tables/header_field.h"
@@ -151,7 +152,7 @@ void add_to_sample(TableBlock& block, size_t columns, RowSample* sample) {
     for (size_t i = 0; i < row.values.size(); ++i)
       if (const graph::Value& value = row.values[i]; !value.is_null())
         sample->columns[row.sparse ? row.columns[i] : i].push_back(
-            is_storable(value) && value.type() != graph::ValueType::kList ? field_text(value) : "");
+            is_plain(value) && value.type() != graph::ValueType::kList ? field_text(value) : "");
   }
 }
 

@@ -117,6 +117,10 @@ Result<Value> RowParser::convert(const Field& field, ColumnType type) const {
     if (const auto integer = integer_with_point(without_blanks(text))) return Value::integer(*integer);
   if (type == ColumnType{ValueType::kString, ColumnType::Form::kList} && is_list_of_strings(text, source_))
     type.form = ColumnType::Form::kBracketed;
+  if (source_.nested && column.role == SourceColumn::Role::kProperty) {
+    if (type.form == ColumnType::Form::kJson) type.form = ColumnType::Form::kNested;
+    if (!type.declared() && field.value != nullptr && !is_string) return nested_field(*field.value);
+  }
   if (field.value != nullptr) return convert_field(*field.value, type, source_.array_delimiter);
   if (field.text.data() != nullptr && column.parse != nullptr) return column.parse(field.text);
   if (field.text.data() != nullptr) return parse_field(field.text, type, source_.array_delimiter);

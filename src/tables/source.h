@@ -121,6 +121,7 @@ struct ImportSource {
   Header header_kind = Header::kInFile;
   bool trust_header = false;  // whatever the rows say against it
   EndsScope ends_scope = EndsScope::kOnly;
+  bool nested = false;     // JSON's objects and mixed lists become nested values
   bool keys_only = false;  // relationships from a table of nodes get no properties
 
   // Determined before the rows are read.

@@ -9,6 +9,7 @@
 #include "cypher/functions/entities.h"
 #include "cypher/functions/unicode.h"
 #include "cypher/procedures/warnings.h"
+#include "graph/value/nested_value.h"
 
 namespace graft::cypher::apoc {
 namespace {
@@ -29,6 +30,7 @@ Value entity_fields(QueryContext& context, const Value& entity) {
 }  // namespace
 
 std::string exported_type(const Value& value) {
+  if (is_nested(value)) return "nested";  // no header declares this type, so the exports warn of its loss
   switch (value.type()) {
     case ValueType::kList: return (value.list_size() == 0 ? "string" : exported_type(value.list_item(0))) + "[]";
     case ValueType::kInteger: return "long";
@@ -140,7 +142,7 @@ std::map<std::string, std::string> property_types(QueryContext& context, const E
   std::set<std::string> with_empty_lists;  // an empty list fits every type of list
   for (const Value& entity : entities) {
     for (const Value all = any_properties(context, entity); const auto& [key, value] : all.as_map()) {
-      const std::string type = exported_type(value);
+      const std::string type = is_nested(value) ? "string" : exported_type(value);
       if (is_empty_list(value)) with_empty_lists.insert(key);
       else if (types.try_emplace(key, type).first->second != type) types[key] = "string";
     }

@@ -7,6 +7,7 @@
 #include "base/utf8.h"
 #include "cypher/functions/entities.h"
 #include "cypher/functions/unicode.h"
+#include "graph/value/nested_value.h"
 
 namespace graft::cypher::apoc {
 namespace {
@@ -115,7 +116,8 @@ class CsvExport {
   }
   void value(const Value& one) {
     if (one.is_null() && marks_nulls_) return skip(1);
-    if (one.type() != ValueType::kList || array_delimiter_.empty()) return field(field_text(context_, one));
+    if (one.type() != ValueType::kList || is_nested(one) || array_delimiter_.empty())
+      return field(field_text(context_, one));
     field(joined_items(one.items()));
   }
   // The importers know no escape for the delimiter of a list.

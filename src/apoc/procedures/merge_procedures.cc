@@ -126,6 +126,7 @@ std::unique_ptr<ProcedureRows> merge_node(const ProcedureCall& call) {
     const std::vector<graph::LabelId> labels = make_labels(call, call.arguments[0]);
     const PropertyList properties = to_properties(call.query, new_properties(identity, on_create));
     rows.push_back({Value::node(unwrap(writer_of(call).create_node(labels, properties)))});
+    for (const auto& [key, value] : identity) check_mergeable_value(key, stored_value(value));
   }
   return make_rows(std::move(rows));
 }
@@ -166,6 +167,7 @@ std::unique_ptr<ProcedureRows> merge_relationship(const ProcedureCall& call) {
     graph::GraphMutations& transaction = writer_of(call);
     rows.push_back(
         {Value::relationship(unwrap(transaction.create_relationship(transaction.type(type), start, end, properties)))});
+    for (const auto& [key, value] : identity) check_mergeable_value(key, stored_value(value));
   }
   return make_rows(std::move(rows));
 }

@@ -7,6 +7,7 @@
 #include "apoc/procedures/support.h"
 #include "cypher/procedures/graph_summary.h"
 #include "graph/read/proven_rules.h"
+#include "graph/value/nested_value.h"
 
 namespace graft::cypher {
 namespace {
@@ -17,6 +18,7 @@ using graph::Value;
 using graph::ValueType;
 
 std::string java_type_name(const Value& v) {
+  if (is_nested(v)) return std::string(graph::type_name(v.type()));
   if (v.type() == ValueType::kList) return (v.list_size() == 0 ? "String" : java_type_name(v.list_item(0))) + "Array";
   if (v.type() == ValueType::kBytes) return "ByteArray";
   return v.type() == ValueType::kInteger ? "Long"

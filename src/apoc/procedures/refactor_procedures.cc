@@ -9,6 +9,7 @@
 #include "cypher/procedures/entity_changes.h"
 #include "cypher/regex/regex.h"
 #include "cypher/runtime/distinct_values.h"
+#include "graph/value/nested_value.h"
 
 namespace graft::cypher {
 namespace {
@@ -89,14 +90,14 @@ Value combined(const MergeConfig& config, const graph::List& values) {
     if (seen.insert(v)) all.push_back(v);
   };
   for (const Value& value : values) {
-    if (value.type() != ValueType::kList) add(value);
+    if (value.type() != ValueType::kList || is_nested(value)) add(value);
     else
       for (const Value& item : value.as_list()) add(item);
   }
   if (all.size() == 1 && !config.single_as_list) return all[0];
   const bool numbers = std::all_of(all.begin(), all.end(), [](const Value& v) { return v.is_number(); });
   Value list = Value::list(all);
-  if (numbers || is_storable(list)) return list;
+  if (numbers || is_plain(list) || std::ranges::any_of(all, graph::is_nested)) return list;
   for (Value& v : all)
     if (v.type() != ValueType::kString) v = Value::string(graph::to_text(v));
   return Value::list(std::move(all));

@@ -80,6 +80,8 @@ void require_format(const QueryContext& context, uint8_t format, std::string_vie
 
 void require_format_for(const QueryContext& context, const graph::DatabaseOptions& options) {
   if (options.cypher25) require_format(context, graph::kFormatWithDefaultLanguage, "The default language CYPHER 25");
+  if (options.nested_properties)
+    require_format(context, graph::kFormatWithNestedProperties, "Setting nestedProperties");
   if (options.max_snapshots) require_format(context, graph::kFormatWithKeptGraphs, "Setting maxSnapshots");
   if (options.expiry != graph::ExpiryOptions())
     require_format(context, graph::kFormatWithExpiry, "Setting expiry or idempotencyWindow");

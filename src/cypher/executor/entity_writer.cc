@@ -7,6 +7,8 @@
 
 #include "cypher/executor/executor.h"
 #include "cypher/plan/graph_access.h"
+#include "graph/read/restricted_reads.h"
+#include "graph/value/nested_value.h"
 #include "graph/write/change_prefetcher.h"
 
 namespace graft::cypher {
@@ -118,6 +120,13 @@ void PatternCreator::check_mergeable(const std::string& key, const Value& value)
     throw_error(ErrorCode::kSemantic, "Cannot merge the pattern because of null property value for '" + key + "'");
 }
 
+void PatternCreator::check_found_again(const graph::PropertyList& stored) const {
+  if (!merge_) return;
+  for (const auto& [key, value] : stored) {
+    if (is_nested(value)) check_mergeable_value(context_.view().catalog_data().property_key_name(key), value);
+  }
+}
+
 graph::PropertyList PatternCreator::properties(const Frame& frame, Properties& source) {
   if (source.map != nullptr) return properties_in(source.map->eval(frame));
   graph::PropertyList properties;
@@ -132,7 +141,7 @@ graph::PropertyList PatternCreator::properties(const Frame& frame, Properties& s
     Value& value = properties[i].second;
     if (value.is_null()) continue;
     properties[i].first = key.make(context_);
-    if (!graph::is_storable(value)) value = stored_value(value, key.name());
+    if (value.type() == ValueType::kList) value = stored_value(value);
   }
   std::erase_if(properties, [](const auto& property) { return property.first == graph::kNoToken; });
   return properties;
@@ -145,7 +154,7 @@ graph::PropertyList PatternCreator::properties_in(const Value& map) {
   properties.reserve(map.as_map().size());
   for (const auto& [key, value] : map.as_map()) {
     context_.tick();
-    if (!value.is_null()) properties.emplace_back(keys_.token(key).make(context_), stored_value(value, key));
+    if (!value.is_null()) properties.emplace_back(keys_.token(key).make(context_), stored_value(value));
   }
   return properties;
 }
@@ -155,6 +164,7 @@ void PatternCreator::create(Batch* batch, uint32_t row) {
   for (NodeItem& node : nodes_) {
     graph::PropertyList values = properties(frame, node.properties);
     graph::NodeId id = unwrap(context_.writer().create_node(node.labels.make(frame), values));
+    check_found_again(values);
     if (node.item->node != kNoSlot) batch->column(node.item->node).set(row, Value::node(id));
   }
   for (RelationshipItem& relationship : relationships_) create_relationship(frame, relationship, batch, row);
@@ -182,6 +192,7 @@ void PatternCreator::create_relationship(const Frame& frame, RelationshipItem& i
   graph::NodeId from = end_of(*batch, row, item.item->from), to = end_of(*batch, row, item.item->to);
   graph::PropertyList values = properties(frame, item.properties);
   graph::RelationshipId id = unwrap(context_.writer().create_relationship(type_of(frame, item), from, to, values));
+  check_found_again(values);
   if (item.item->relationship != kNoSlot) batch->column(item.item->relationship).set(row, Value::relationship(id));
 }
 
@@ -189,8 +200,8 @@ SetWriter::SetWriter(Executor& executor, QueryContext& context, const std::vecto
     : executor_(executor), context_(context), set_items_(items), remove_(remove) {
   auto compiled = [&](const Expr* e) { return e == nullptr ? nullptr : compile(&executor, context, *e); };
   for (const SetItem& item : items) {
-    items_.push_back({&item, compiled(item.target), compiled(item.key_expression), compiled(item.value),
-                      LabelNames(executor, context, item.labels, item.dynamic_labels),
+    items_.push_back({&item, SetTarget(executor, context, *item.target), compiled(item.key_expression),
+                      compiled(item.value), LabelNames(executor, context, item.labels, item.dynamic_labels),
                       LateToken(LateToken::kPropertyKey, item.key)});
   }
 }
@@ -200,8 +211,8 @@ void SetWriter::prefetch(const Batch& batch) {
   graph::ChangePrefetcher prefetcher(context_.view());
   for (const Item& item : items_) {
     const auto key = context_.view().planning_catalog().property_key(item.property.name());
-    if (!key || item.target->plain_slot() == kNoSlot) continue;
-    const Column& column = batch.column(item.target->plain_slot());
+    if (!key || item.target.plain_slot() == kNoSlot) continue;
+    const Column& column = batch.column(item.target.plain_slot());
     const bool nodes = column.form() == Column::Form::kNodes;
     if (!nodes && column.form() != Column::Form::kRelationships) continue;
     for (const uint32_t row : batch.rows()) {
@@ -217,13 +228,18 @@ void SetWriter::apply(const Batch& batch, uint32_t row) {
   Frame frame{context_, &batch, row, executor_.locals()};
   for (size_t i = 0; i < items_.size(); ++i) {
     Item& item = items_[i];
-    Value entity = item.target->eval(frame);
+    const SetTarget::Place place = item.target.find(frame);
+    const Value& entity = place.subject;
     if (entity.is_null()) continue;
     if (entity.type() != ValueType::kNode && entity.type() != ValueType::kRelationship)
       throw_type("Node or Relationship", entity);
     if (item.item->kind == SetItemKind::kLabels && entity.type() == ValueType::kNode)
       require_node(context_, entity.as_node());
     if (is_deleted_meanwhile(context_, entity)) continue;
+    if (!place.keys.empty()) {
+      change_inside(frame, place, item);
+      continue;
+    }
     switch (item.item->kind) {
       case SetItemKind::kProperty:
       case SetItemKind::kDynamicProperty: i = set_together(frame, entity, i); break;
@@ -238,6 +254,34 @@ void SetWriter::apply(const Batch& batch, uint32_t row) {
       case SetItemKind::kLabels: set_labels(frame, entity, item); break;
     }
   }
+}
+
+// Reads and writes the whole property.
+void SetWriter::change_inside(const Frame& frame, const SetTarget::Place& place, Item& item) {
+  const bool merges = item.item->kind == SetItemKind::kMerge;
+  const Value key = item.key != nullptr ? item.key->eval(frame) : Value::string(item.item->key);
+  const Value value = item.value != nullptr ? item.value->eval(frame) : Value();
+  if (key.is_null() && item.value == nullptr) return;  // REMOVE
+  if (merges && value.is_null()) throw_type("Map, Node or Relationship", value);
+  if (place.keys[0].type() != ValueType::kString) throw_type("String", place.keys[0]);
+  const std::string name(place.keys[0].as_string());
+  if (key.type() != ValueType::kString) {
+    throw_error(ErrorCode::kType, "Only the entries of a map can be changed inside `" + name +
+                                      "`, and their keys are strings. Set a list as a whole.");
+  }
+  const bool is_node = place.subject.type() == ValueType::kNode;
+  const graph::RestrictedReads* restriction = context_.view().restriction();
+  const graph::PropertyKeyId id = keys_.token(name).find(context_);
+  // The entries that the user cannot read would be lost.
+  if (restriction != nullptr && id != graph::kNoToken &&
+      !restriction->sees_property(is_node ? graph::EntityKind::kNode : graph::EntityKind::kRelationship,
+                                  is_node ? place.subject.as_node() : place.subject.as_relationship(), id))
+    throw_error(ErrorCode::kForbidden, "Changing a part of `" + name + "` needs the right to read that property.");
+  const graph::Map entries =
+      merges ? properties_of(context_, value).as_map() : graph::Map{{std::string(key.as_string()), value}};
+  const Value stored = property_of(context_, place.subject, name);
+  const Value changed = with_entries(stored, std::span(place.keys).subspan(1), entries, !merges, name);
+  if (!changed.is_null()) set_property(place.subject, keys_.token(name), changed);
 }
 
 // Only a transaction with a read set has a use for the addends of an increment.
@@ -298,8 +342,7 @@ void SetWriter::set_property(const Value& entity, LateToken& key, const Value& v
     if (id != graph::kNoToken) write(entity, id, value);
     return;
   }
-  Value stored = stored_value(value, key.name());
-  write(entity, key.make(context_), stored);
+  write(entity, key.make(context_), stored_value(value));
 }
 
 void SetWriter::set_properties(const Value& entity, const Value& source, bool replace) {

@@ -9,6 +9,7 @@
 #include <absl/container/flat_hash_map.h>
 
 #include "cypher/executor/increment.h"
+#include "cypher/executor/set_target.h"
 #include "cypher/expression/evaluator.h"
 #include "cypher/functions/entities.h"
 #include "cypher/functions/stored_values.h"
@@ -72,6 +73,7 @@ class PatternCreator {
   graph::PropertyList properties(const Frame& frame, Properties& source);
   graph::PropertyList properties_in(const graph::Value& map);
   void check_mergeable(const std::string& key, const graph::Value& value) const;
+  void check_found_again(const graph::PropertyList& stored) const;
   void create_relationship(const Frame& frame, RelationshipItem& item, Batch* batch, uint32_t row);
   graph::TypeId type_of(const Frame& frame, RelationshipItem& item) const;
   graph::NodeId end_of(const Batch& batch, uint32_t row, Slot slot) const;
@@ -96,12 +98,14 @@ class SetWriter {
  private:
   struct Item {
     const SetItem* item;
-    EvaluatorPtr target, key, value;
+    SetTarget target;
+    EvaluatorPtr key, value;
     LabelNames labels;
     LateToken property;
     std::optional<std::unique_ptr<Increment>> increment{};  // compiled at its first use; null: the item is none
   };
   Increment::Sum evaluate(const Frame& frame, const graph::Value& entity, Item& item);
+  void change_inside(const Frame& frame, const SetTarget::Place& place, Item& item);
   void increment(const graph::Value& entity, graph::PropertyKeyId key, const Increment::Sum& sum);
   size_t set_together(const Frame& frame, const graph::Value& entity, size_t first);
   void set_dynamic(const graph::Value& entity, const graph::Value& key, const graph::Value& value);

@@ -6,6 +6,7 @@
 #include <tuple>
 
 #include "cypher/expression/evaluators.h"
+#include "cypher/expression/inner_reader.h"
 #include "cypher/expression/repeated_search.h"
 #include "cypher/functions/entities.h"
 #include "cypher/functions/operators.h"
@@ -22,9 +23,28 @@ namespace {
 class Property final : public Evaluator {
  public:
   Property(EvaluatorPtr subject, std::string key)
-      : subject_(std::move(subject)), key_(LateToken::kPropertyKey, std::move(key)) {}
+      : subject_(std::move(subject)), key_(LateToken::kPropertyKey, std::move(key)) {
+    auto* const outer = dynamic_cast<Property*>(subject_.get());
+    if (outer == nullptr) return;
+    first_ = outer->first_ != nullptr ? outer->first_ : outer;
+    inner_path_ = outer->inner_path_;
+    inner_path_.push_back(key_.name());
+  }
 
-  Value eval(const Frame& frame) override { return read(frame, subject_->eval(frame)); }
+  Value eval(const Frame& frame) override {
+    if (first_ == nullptr) return read(frame, subject_->eval(frame));
+    Value value = first_->subject_->eval(frame);
+    const bool is_node = value.type() == ValueType::kNode;
+    const graph::PropertyKeyId key =
+        is_node || value.type() == ValueType::kRelationship ? first_key(frame) : graph::kNoToken;
+    if (key != graph::kNoToken && value.word() <= graph::kMaxEntityId) {
+      const graph::EntityKind entity = is_node ? graph::EntityKind::kNode : graph::EntityKind::kRelationship;
+      if (is_node) require_node(frame.context, value.as_node());
+      else require_relationship(frame.context, value.as_relationship());
+      return InnerReader(frame.context, entity, key, inner_path_).read(value.word());
+    }
+    return read_from_first(frame, value);
+  }
 
   void eval_rows(const Frame& frame, std::span<const uint32_t> rows, Column* out) override {
     const Slot slot = subject_->plain_slot();
@@ -37,6 +57,7 @@ class Property final : public Evaluator {
       if (read_words(frame.context, entity, ids, key, out)) return;
       read_boxed(frame.context, entity, ids, key, &out->set_values());
     } else {
+      if (read_inner_rows(frame, rows, out)) return;
       subject_->eval_rows(frame, rows, out);
       if (read_date_components(out)) return;
       for (Value& value : out->box()) {
@@ -68,6 +89,25 @@ class Property final : public Evaluator {
     }
     if (subject.type() == ValueType::kMap) return entry(subject.as_map());
     return property_of(frame.context, subject, key_.name());
+  }
+
+  // kNoToken: the pages do not have the answer.
+  graph::PropertyKeyId first_key(const Frame& frame) const {
+    return frame.context.has_deleted() ? graph::kNoToken : first_->key_.find(frame.context);
+  }
+
+  Value read_from_first(const Frame& frame, const Value& first_subject) {
+    if (first_ == nullptr) return read(frame, first_subject);
+    return read(frame, static_cast<Property&>(*subject_).read_from_first(frame, first_subject));
+  }
+
+  bool read_inner_rows(const Frame& frame, std::span<const uint32_t> rows, Column* out) {
+    const Slot slot = first_ != nullptr ? first_->subject_->plain_slot() : kNoSlot;
+    if (slot == kNoSlot || !frame.batch->column(slot).has_ids()) return false;
+    const graph::PropertyKeyId key = first_key(frame);
+    const Column& subjects = frame.batch->column(slot);
+    return key != graph::kNoToken &&
+           InnerReader(frame.context, entity_kind(subjects), key, inner_path_).read(subjects.ids_at(rows, &ids_), out);
   }
 
   bool read_date_components(Column* dates) const {
@@ -131,6 +171,9 @@ class Property final : public Evaluator {
 
   EvaluatorPtr subject_;
   LateToken key_;
+  // In a chain such as n.a.b.c: the evaluator of n.a, and the further keys. Null if the subject is no property.
+  Property* first_ = nullptr;
+  std::vector<std::string> inner_path_;
   size_t place_ = 0;
   std::optional<graph::PropertyReader> reader_;
   std::tuple<uint64_t, graph::EntityKind, graph::PropertyKeyId> reader_source_;

@@ -155,6 +155,7 @@ EvaluatorPtr Compiler::dispatch(const Expr& e) {
     case ExprKind::kAny:
     case ExprKind::kNone:
     case ExprKind::kSingle:
+    case ExprKind::kMapComprehension:
     case ExprKind::kReduce: return make_comprehension(*this, e);
     case ExprKind::kPatternComprehension:
     case ExprKind::kPatternExpression:

@@ -1,4 +1,7 @@
-// [x IN list WHERE p | e], all/any/none/single(x IN list WHERE p), reduce(a = i, x IN list | e)
+// [x IN list WHERE p | e], all/any/none/single(x IN list WHERE p), reduce(a = i, x IN list | e), and
+// {k: v IN map WHERE p | key: e}
+
+#include <absl/container/flat_hash_map.h>
 
 #include "cypher/expression/accumulator.h"
 #include "cypher/expression/evaluators.h"
@@ -43,6 +46,46 @@ class ListComprehension final : public Evaluator {
  private:
   size_t slot_;
   EvaluatorPtr list_, predicate_, projection_;
+};
+
+class MapComprehension final : public Evaluator {
+ public:
+  MapComprehension(Compiler& compiler, const Expr& e)
+      : slot_(e.slot),
+        value_slot_(e.slot2),
+        source_(compiler.compile(*e.children[0])),
+        predicate_(compiler.compile_with_locals(e.children[1], e.slot, e.slot2)),
+        key_(compiler.compile_with_locals(e.children[2], e.slot, e.slot2)),
+        value_(compiler.compile_with_locals(e.children[3], e.slot, e.slot2)) {}
+
+  Value eval(const Frame& frame) override {
+    const bool over_map = value_slot_ != kNoSlot;
+    const Value source = over_map ? source_->eval(frame) : coerce_to_list(frame.context, source_->eval(frame));
+    if (source.is_null()) return {};
+    if (over_map && source.type() != ValueType::kMap) throw_type("Map", source);
+    graph::Map entries;
+    absl::flat_hash_map<std::string, size_t> places;
+    for (size_t i = 0, size = over_map ? source.as_map().size() : source.list_size(); i < size; ++i) {
+      frame.context.tick();
+      frame.locals[slot_] = over_map ? Value::string(source.as_map()[i].first) : source.list_item(i);
+      if (over_map) frame.locals[value_slot_] = source.as_map()[i].second;
+      if (predicate_ != nullptr && truth(predicate_->eval(frame)) != 1) continue;
+      const Value key = key_->eval(frame);
+      if (key.type() != ValueType::kString) throw_type("String", key);
+      frame.context.reads(key.as_string().size());
+      if (entries.size() == entries.capacity()) frame.context.room_for(4 * entries.size() * sizeof(entries[0]));
+      const auto [place, is_new] = places.try_emplace(std::string(key.as_string()), entries.size());
+      if (is_new) entries.emplace_back(key.as_string(), Value());
+      entries[place->second].second = value_->eval(frame);
+    }
+    Value made = make_map(std::move(entries));
+    frame.context.note_long(made);
+    return made;
+  }
+
+ private:
+  Slot slot_, value_slot_;
+  EvaluatorPtr source_, predicate_, key_, value_;
 };
 
 class QuantifierTest final : public Evaluator {
@@ -190,6 +233,7 @@ class AllReduce final : public Evaluator {
 
 EvaluatorPtr make_comprehension(Compiler& compiler, const Expr& e) {
   switch (e.kind) {
+    case ExprKind::kMapComprehension: return std::make_unique<MapComprehension>(compiler, e);
     case ExprKind::kListComprehension: return std::make_unique<ListComprehension>(compiler, e);
     case ExprKind::kReduce:
       if (e.children.size() > 3) return std::make_unique<AllReduce>(compiler, e);

@@ -5,6 +5,7 @@
 #include "base/work_meter.h"
 #include "cypher/expression/evaluators.h"
 #include "cypher/functions/unicode.h"
+#include "graph/value/nested_value.h"
 
 namespace graft::cypher {
 
@@ -56,7 +57,7 @@ bool is_of_type(const Value& v, const TypeExpr& type) {
     case TypeKind::kMap: return t == ValueType::kMap;
     case TypeKind::kPath: return t == ValueType::kPath;
     case TypeKind::kList: return is_list_of(v, type);
-    case TypeKind::kPropertyValue: return is_storable(v);
+    case TypeKind::kPropertyValue: return is_plain(v);
     case TypeKind::kAny: return true;
     default: return false;
   }

@@ -3,7 +3,10 @@
 #include <bit>
 #include <cmath>
 
+#include <absl/container/flat_hash_map.h>
+
 #include "base/error_detail.h"
+#include "base/work_meter.h"
 #include "cypher/functions/function_helpers.h"
 #include "cypher/functions/temporal.h"
 #include "cypher/functions/unicode.h"
@@ -74,6 +77,19 @@ std::string text_of(const Value& v) {
 
 bool is_duration(const Value& v) { return v.type() == ValueType::kDuration; }
 
+// The entries of `b` replace those with the same key.
+Value add_maps(const graph::Map& a, const graph::Map& b) {
+  WorkMeter::steps(a.size() + b.size());
+  absl::flat_hash_map<std::string_view, const Value*> added(b.size());
+  for (const auto& [key, value] : b) added.emplace(key, &value);
+  graph::Map sum = a;
+  for (auto& [key, value] : sum) {
+    if (const auto replacement = added.extract(key)) value = *replacement.mapped();
+  }
+  std::ranges::copy_if(b, std::back_inserter(sum), [&](const auto& entry) { return added.contains(entry.first); });
+  return Value::map(std::move(sum));
+}
+
 }  // namespace
 
 Value make_list(List items) {
@@ -105,6 +121,7 @@ Value add(const Value& a, const Value& b) {
   if (either_null(a, b)) return {};
   if (both_numbers(a, b)) return Value::floating(a.as_number() + b.as_number());
   if (a.type() == ValueType::kList || b.type() == ValueType::kList) return add_lists(a, b);
+  if (a.type() == ValueType::kMap && b.type() == ValueType::kMap) return add_maps(a.as_map(), b.as_map());
   if (is_temporal_sum(a, b)) return add_temporal(a, b);
   if ((a.type() == ValueType::kString && joins_string(b)) || (b.type() == ValueType::kString && joins_string(a))) {
     return Value::string(text_of(a) + text_of(b));

@@ -159,6 +159,8 @@ enum class ExprKind : uint8_t {
   kSingle,  // list, predicate (never null)
   kReduce,  // accumulator (name, slot), variable (name2, slot2); children: initial value, list, expression.
             // allReduce() has its predicate as a fourth
+  // {name IN list ...}, or {name: name2 IN map ...} with slot2. children: list or map, predicate or null, key, value
+  kMapComprehension,
   // Patterns and subqueries: resolved by the planner: plan, and slot = the column of plan that is wanted
   kPatternComprehension,  // [name = pattern WHERE children[0] | children[1]]: list of slot's values over plan's rows
   kPatternExpression,  // (a)-->(b) as a predicate: true if plan gives a row; where a list is wanted (size(...)): list
@@ -384,7 +386,7 @@ struct CreateClause : Clause {  // CREATE and INSERT
 };
 
 enum class SetItemKind : uint8_t {
-  kProperty,         // target.key = value       target: entity expression; key
+  kProperty,         // target.key = value       target: an entity, or a path into a stored map
   kDynamicProperty,  // target[key_expression] = value
   kReplace,          // target = value (map, node, relationship)
   kMerge,            // target += value

@@ -6,6 +6,7 @@
 #include <limits>
 
 #include "base/error_detail.h"
+#include "base/work_meter.h"
 #include "cypher/parser/parser_impl.h"
 
 namespace graft::cypher {
@@ -34,7 +35,7 @@ Expr* Parser::atom() {
     case TokenKind::kSymbol:
       if (t.raw == "(") return parenthesised();
       if (t.raw == "[") return list_or_comprehension();
-      if (t.raw == "{") return map();
+      if (t.raw == "{") return map_or_comprehension();
       break;
     case TokenKind::kStringMiddle:
     case TokenKind::kStringTail:
@@ -184,7 +185,60 @@ Expr* Parser::pattern_comprehension() {
   return finish(e);
 }
 
-Expr* Parser::map() {
+// `{k: v IN m` begins a literal map too, so only the token behind that first entry tells the two apart.
+Expr* Parser::map_or_comprehension() {
+  const size_t start = next_;
+  if (map_comprehensions_.contains(start) || (is_name(1) && is_word("IN", 2))) return map_comprehension();
+  const bool may_be_one = is_name(1) && is_symbol(":", 2) && is_name(3) && is_word("IN", 4);
+  if (Expr* literal = map(may_be_one)) return literal;
+  map_comprehensions_.insert(start);  // nested comprehensions are read twice instead of 2^depth times
+  next_ = start;
+  return map_comprehension();
+}
+
+Expr* Parser::map_comprehension() {
+  needs_cypher25("A map comprehension");
+  const Position position = here();
+  expect_symbol("{");
+  const std::string name = expect_name("a variable");
+  const bool has_two_variables = symbol(":");
+  const std::string name2 = has_two_variables ? expect_name("a variable") : "";
+  expect_word("IN");
+  const bool bar = std::exchange(no_bar_, true);
+  Expr* source = expression();
+  Expr* predicate = word("WHERE") ? expression() : nullptr;
+  no_bar_ = false;
+  expect_symbol("|");
+  const size_t outer_key_end = std::exchange(key_end_, find_key_end());
+  Expr* key = expression();
+  key_end_ = outer_key_end;
+  expect_symbol(":");
+  Expr* value = expression();
+  no_bar_ = bar;
+  expect_symbol("}");
+  Expr* e = make(ExprKind::kMapComprehension, position, {source, predicate, key, value});
+  e->name = name;
+  e->name2 = name2;
+  return e;
+}
+
+// The first colon that lies neither in brackets nor in a CASE.
+size_t Parser::find_key_end() const {
+  int brackets = 0, cases = 0;
+  size_t ahead = 0;
+  for (; tokens_[next_ + ahead].kind != TokenKind::kEnd && brackets >= 0; ++ahead) {
+    WorkMeter::steps(1);
+    if (is_symbol("(", ahead) || is_symbol("[", ahead) || is_symbol("{", ahead)) ++brackets;
+    if (is_symbol(")", ahead) || is_symbol("]", ahead) || is_symbol("}", ahead)) --brackets;
+    if (brackets != 0 || (ahead > 0 && is_symbol(".", ahead - 1))) continue;
+    if (is_word("CASE", ahead)) ++cases;
+    if (is_word("END", ahead) && cases > 0) --cases;
+    if (cases == 0 && is_symbol(":", ahead)) break;
+  }
+  return next_ + ahead;
+}
+
+Expr* Parser::map(bool may_be_comprehension) {
   Expr* e = make(ExprKind::kMap, here());
   expect_symbol("{");
   const bool bar = std::exchange(no_bar_, false);
@@ -194,6 +248,10 @@ Expr* Parser::map() {
       e->names.push_back(expect_name("a property key"));
       expect_symbol(":");
       e->children.push_back(expression());
+      if (std::exchange(may_be_comprehension, false) && (is_symbol("|") || is_word("WHERE"))) {
+        no_bar_ = bar;
+        return nullptr;
+      }
     } while (symbol(","));
     expect_symbol("}");
   }

@@ -244,7 +244,7 @@ Expr* Parser::postfix_on(Expr* subject) {
       subject = e;
     } else if (is_symbol("[")) {
       subject = bracket(subject);
-    } else if (is_symbol(":") &&
+    } else if (is_symbol(":") && next_ != key_end_ &&
                (is_name(1) || is_symbol("!", 1) || is_symbol("%", 1) || is_symbol("(", 1) || is_symbol("$", 1))) {
       Expr* e = make(ExprKind::kHasLabels, position, {subject});
       ++next_;

@@ -287,7 +287,8 @@ SetItem Parser::set_item() {
   item.target = target;
   if (symbol("+=")) {
     item.kind = SetItemKind::kMerge;
-    if (target->kind != ExprKind::kVariable) fail("'+=' needs a variable on its left side", item.position);
+    if (target->kind != ExprKind::kVariable && target->kind != ExprKind::kProperty && target->kind != ExprKind::kIndex)
+      fail("'+=' needs a variable or a property on its left side", item.position);
   } else {
     expect_symbol("=");
     if (target->kind == ExprKind::kProperty) {

@@ -171,7 +171,10 @@ class Parser {
   Expr* list_or_comprehension();
   Expr* list_comprehension();
   Expr* pattern_comprehension();
-  Expr* map();
+  Expr* map_or_comprehension();
+  Expr* map(bool may_be_comprehension = false);  // null if it turns out to be one
+  Expr* map_comprehension();
+  size_t find_key_end() const;
   Expr* map_projection(Expr* subject);
   Expr* case_expression();
   Expr* case_condition(Expr* subject, bool* extended);
@@ -269,7 +272,9 @@ class Parser {
   int postfix_lists_ = 0;  // in the type that is being parsed: INTEGER LIST LIST nests without the parser recursing
   uint32_t tallest_ = 0;   // the greatest height of an expression within the operand that is being parsed
   bool no_bar_ = false;    // inside [x IN xs WHERE x:A | ...]: the bar ends a label expression
-  std::set<size_t> no_comprehension_;  // tokens '[' that are known to begin a plain list
+  std::set<size_t> no_comprehension_;    // tokens '[' that are known to begin a plain list
+  std::set<size_t> map_comprehensions_;  // tokens '{' that are known to begin one
+  size_t key_end_ = 0;  // the colon behind the key of a map comprehension, which begins no test of a label
   LanguageVersion language_;
   bool only_cypher5_ = false;
   size_t first_clause_token_ = 0;

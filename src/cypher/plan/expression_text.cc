@@ -102,6 +102,12 @@ std::string local_text(const Expr& e, std::span<const SlotInfo> slots) {
   return "[" + inner + "]";
 }
 
+std::string map_comprehension_text(const Expr& e, std::span<const SlotInfo> slots) {
+  std::string text = "{" + e.name + (e.name2.empty() ? "" : ": " + e.name2) + " IN " + to_text(*e.children[0], slots);
+  if (e.children[1] != nullptr) text += " WHERE " + to_text(*e.children[1], slots);
+  return text + " | " + to_text(*e.children[2], slots) + ": " + to_text(*e.children[3], slots) + "}";
+}
+
 std::string after(const Expr& e, std::string_view suffix, std::span<const SlotInfo> slots) {
   return to_text(*e.children[0], slots) + std::string(suffix);
 }
@@ -147,6 +153,7 @@ std::string to_text(const Expr& e, std::span<const SlotInfo> slots) {
     case ExprKind::kNone:
     case ExprKind::kSingle:
     case ExprKind::kReduce: return local_text(e, slots);
+    case ExprKind::kMapComprehension: return map_comprehension_text(e, slots);
     case ExprKind::kPatternComprehension: return "[pattern | ...]";
     case ExprKind::kPatternExpression: return "exists(pattern)";
     case ExprKind::kExists: return "EXISTS { ... }";

@@ -179,6 +179,7 @@ class AccessReader::Collector {
   }
 
   void expression(const Expr* e);
+  void write_inside(const Expr* target);
   void index(const Expr* e);
   void function(const Expr* e);
   void label_test(const LabelExpr* labels, NameSet* out);
@@ -412,9 +413,23 @@ void AccessReader::Collector::created(const std::vector<CreateNodeItem>& nodes,
   }
 }
 
+// In a target such as row.user.address, each key may name a property that the item reads and changes as a whole.
+void AccessReader::Collector::write_inside(const Expr* target) {
+  for (const Expr* e = target; e->kind == ExprKind::kProperty || e->kind == ExprKind::kIndex; e = e->children[0]) {
+    const bool is_position = e->kind == ExprKind::kIndex && e->children[1]->literal.is_number();
+    if (is_position) continue;
+    const Subject holder = subject(e->children[0]);
+    properties(holder, writes(holder.slot), [&](NameSet& names) {
+      if (e->kind == ExprKind::kProperty) names.add(e->name);
+      else names.add_any();
+    });
+  }
+}
+
 // made: the entity has just been created by this operator, so no other operator has seen it.
 void AccessReader::Collector::set(const std::vector<SetItem>& items, const SlotSet& made) {
   for (const SetItem& item : items) {
+    write_inside(item.target);
     const Subject target = subject(item.target);
     GraphWrites& writes = this->writes(target.slot);
     if (made.contains(target.slot)) {

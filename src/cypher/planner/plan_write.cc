@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "cypher/plan/determinism.h"
+#include "cypher/plan/expression_traits.h"
 #include "cypher/planner/plan_builder.h"
 
 namespace graft::cypher {
@@ -279,7 +280,8 @@ void PlanBuilder::set(const std::vector<SetItem>& items, bool remove, PlanStream
   set->items = lowered(items, s);
   std::vector<Expr**> targets;
   for (SetItem& item : set->items) {
-    if (remove) targets.push_back(&item.target);
+    // The executor has to follow a path itself, because that path may lead into a stored map.
+    if (remove && !is_one_of(item.target, {ExprKind::kProperty, ExprKind::kIndex})) targets.push_back(&item.target);
     if (remove && item.key_expression && has_subquery(item.key_expression)) targets.push_back(&item.key_expression);
   }
   compute_first(targets, &draft_, s);

@@ -18,7 +18,9 @@ class RandomSeekTexts {
   explicit RandomSeekTexts(uint32_t seed) : random_(seed), missing_of_ten_(seed % 3 * 4) {}
 
   std::vector<std::string> graph() {
-    std::vector<std::string> out;
+    std::vector<std::string> out = {"ALTER DATABASE default SET OPTION nestedProperties 'ON'",
+                                    "CREATE FULLTEXT INDEX words FOR (x:N) ON EACH [x.a]",
+                                    "CREATE POINT INDEX FOR (x:N) ON (x.a)"};
     for (const char* on : {"(x:N) ON", "()-[x:R]-() ON"}) {
       out.push_back(std::string("CREATE TEXT INDEX FOR ") + on + " (x.b)");
       for (const char* keys : {" (x.a)", " (x.a, x.b)", " (x.b, x.a, x.id)"}) {
@@ -65,14 +67,34 @@ class RandomSeekTexts {
           "x.b = 1 and [x.a, x.id] C [S, 30]",
           "(x.b > 1 or (x.b = 1 and x.a > 1) or (x.b = 1 and x.a = 1 and x.id C 30))"}},
         {'P',
-         {"K C V", "V C K", "K in L", "K is not null", "K is null", "not (P)", "(P) = true", "K starts with T",
-          "K contains T", "K starts with T and K C T", "[x.a, x.b] C [V, V]", "x['a'] C V", "any(v in L where K = v)",
-          "coalesce(K, S) = V", "(x.a > 1 or (x.a = 1 and P))", "(2 > x.a or (x.a C 2 and P))", "id(x) C 20"}},
+         {"K C V",
+          "V C K",
+          "K in L",
+          "K is not null",
+          "K is null",
+          "not (P)",
+          "(P) = true",
+          "K starts with T",
+          "K contains T",
+          "K starts with T and K C T",
+          "[x.a, x.b] C [V, V]",
+          "x['a'] C V",
+          "any(v in L where K = v)",
+          "coalesce(K, S) = V",
+          "(x.a > 1 or (x.a = 1 and P))",
+          "(2 > x.a or (x.a C 2 and P))",
+          "id(x) C 20",
+          "K = O",
+          "K C O",
+          "case when K is :: map then K.k end C V"}},
         {'K', {"x.a", "x.a", "x.b"}},
         {'C', {"=", "<", "<=", ">", ">=", "<>"}},
         {'S',
          {"0", "1", "1", "1.0", "2", "2.5", "T", "T", "true", "0.0 / 0.0", "[1, 2]", "[1, 2.5]", "date('2020-01-01')",
-          "point({x: 1, y: 2})"}},
+          "point({x: 1, y: 2})", "O", "O", "O"}},
+        {'O',
+         {"{}", "{k: 1}", "{k: 1.0}", "{k: S}", "{k: null}", "{k: 1, j: T}", "{j: T, k: [S]}", "['a', 1]", "[1, null]",
+          "[[1, 2], S]", "[O]"}},
         {'T', {"''", "'a'", "'ab'", "'b'", "'é'"}},
         {'V', {"S", "S", "S", "S", "1", "1", "null", "[1.0, 2]", "[2, 'a']", "[0, null]"}},
         {'L', {"[V, V, V]", "[V, V, V, V] + range(0, 20)", "[T, T]"}},

@@ -190,6 +190,8 @@ void set_database_option(std::string_view key, const Value& value, graph::Databa
     options->expiry.idempotency_window_ms = option_window_ms(key, value);
   } else if (lower == "expiry") {
     options->expiry.paused = option_is_other(key, value, "ON", "PAUSED");
+  } else if (lower == "nestedproperties") {
+    options->nested_properties = option_is_other(key, value, "OFF", "ON");
   } else if (lower == "defaultlanguage") {
     options->cypher25 = option_is_other(key, value, "CYPHER 5", "CYPHER 25");
   } else if (lower == "description") {
@@ -202,12 +204,13 @@ void set_database_option(std::string_view key, const Value& value, graph::Databa
   } else if (lower == "history") {
     options->history = option_history(value);
   } else {
-    throw_error(ErrorCode::kArgument,
-                fmt::format("There is no option '{}': use defaultLanguage, description, expiry, history, "
-                            "idempotencyWindow, "
-                            "maxConcurrentTransactions, maxSize, maxSnapshots, queryMemory, queryThreads, "
-                            "totalQueryMemory, transactionTimeout or txLogEnrichment.",
-                            key));
+    throw_error(
+        ErrorCode::kArgument,
+        fmt::format("There is no option '{}': use defaultLanguage, description, expiry, history, "
+                    "idempotencyWindow, "
+                    "maxConcurrentTransactions, maxSize, maxSnapshots, nestedProperties, queryMemory, queryThreads, "
+                    "totalQueryMemory, transactionTimeout or txLogEnrichment.",
+                    key));
   }
 }
 
@@ -230,6 +233,7 @@ Value shown_database_options(const graph::DatabaseOptions& options) {
   if (const auto window = options.expiry.idempotency_window_ms)
     shown.emplace_back("idempotencyWindow", duration_of_ms(*window));
   if (options.cypher25) shown.emplace_back("defaultLanguage", Value::string("CYPHER 25"));
+  if (options.nested_properties) shown.emplace_back("nestedProperties", Value::string("ON"));
   if (options.expiry.paused) shown.emplace_back("expiry", Value::string("PAUSED"));
   if (options.enrichment)
     shown.emplace_back("txLogEnrichment", Value::string(kEnrichmentNames[static_cast<size_t>(*options.enrichment)]));

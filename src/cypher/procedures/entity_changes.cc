@@ -125,7 +125,7 @@ void set_properties(const ProcedureCall& call, const Value& entity, const graph:
   for (const auto& [name, value] : map) {
     call.query.check();
     const graph::PropertyKeyId key = transaction.property_key(name);
-    const Value stored = value.is_null() ? Value() : stored_value(value, name);
+    const Value stored = stored_value(value);
     unwrap(entity.type() == ValueType::kNode
                ? transaction.set_node_property(entity.as_node(), key, stored)
                : transaction.set_relationship_property(entity.as_relationship(), key, stored));

@@ -10,6 +10,7 @@
 #include "cypher/runtime/query_context.h"
 #include "graph/read/proven_rules.h"
 #include "graph/value/cypher_text.h"
+#include "graph/value/nested_value.h"
 
 namespace graft::cypher {
 namespace {
@@ -29,6 +30,7 @@ std::string stored_type(QueryContext& context, const Value& v) {
   if (v.type() != ValueType::kList) return std::string(scalar_type(v.type()));
   const graph::List& list = v.as_list();
   if (list.empty()) return "StringArray";
+  if (!is_plain(v)) return "List";
   return std::string(scalar_type(list[0].type())) + "Array";
 }
 

@@ -240,6 +240,7 @@ Type Analyzer::expression(Expr* e, const Scope& scope, const Context& context) {
     case ExprKind::kNone:
     case ExprKind::kSingle: return comprehension(e, scope, context);
     case ExprKind::kReduce: return reduce(e, scope, context);
+    case ExprKind::kMapComprehension: return map_comprehension(e, scope, context);
     case ExprKind::kPatternComprehension: return pattern_comprehension(e, scope, context);
     case ExprKind::kPatternExpression: {
       if (!context.wants_boolean) {
@@ -284,7 +285,7 @@ Type Analyzer::property(Expr* e, const Scope& scope, const Context& context) {
   require(subject, kNodeMask | kRelationshipMask | kMapMask | kPointMask | kTemporal, e->children[0],
           subject.mask == kPathMask ? ErrorCode::kSyntax : ErrorCode::kType);
   const bool entity = subject.mask != 0 && (subject.mask & ~(kNodeMask | kRelationshipMask)) == 0;
-  return entity ? type_of(kAnyMask & ~(kNodeMask | kRelationshipMask | kMapMask | kPathMask)) : Type{};
+  return entity ? type_of(kAnyMask & ~(kNodeMask | kRelationshipMask | kPathMask)) : Type{};
 }
 
 Type Analyzer::index(Expr* e, const Scope& scope, const Context& context) {
@@ -305,6 +306,7 @@ Type Analyzer::add(const Type& a, const Type& b) {
     return type_of(kListMask, elements(a) | elements(b));
   }
   const auto only = [](const Type& t, TypeMask m) { return (t.mask & ~m) == 0; };
+  if (a.mask == kMapMask && b.mask == kMapMask) return type_of(kMapMask);
   if (only(a, kIntegerMask) && only(b, kIntegerMask)) return type_of(kIntegerMask);
   if (only(a, kNumberMask) && only(b, kNumberMask))
     return type_of(a.mask == kFloatMask || b.mask == kFloatMask ? kFloatMask : kNumberMask);
@@ -321,6 +323,7 @@ TypeMask partners(ExprKind kind, TypeMask left) {
   constexpr TypeMask kInstant = kDateMask | kLocalTimeMask | kTimeMask | kLocalDateTimeMask | kDateTimeMask;
   TypeMask out = 0;
   if (left & kNumberMask) out |= TypeMask{kNumberMask};
+  if ((left & kMapMask) && kind == ExprKind::kAdd) out |= kMapMask | kListMask;
   if ((left & kNumberMask) && kind == ExprKind::kAdd) out |= TypeMask{kStringMask};
   if ((left & kNumberMask) && kind == ExprKind::kMultiply) out |= TypeMask{kDurationMask};
   if (kind == ExprKind::kAdd || kind == ExprKind::kSubtract) {
@@ -341,7 +344,8 @@ Type Analyzer::arithmetic(Expr* e, const Scope& scope, const Context& context) {
   TypeMask allowed = kNumberMask;
   if (e->kind == ExprKind::kSubtract) allowed |= kTemporal;
   if (e->kind == ExprKind::kMultiply || e->kind == ExprKind::kDivide) allowed |= kDurationMask;
-  if (e->kind == ExprKind::kAdd) allowed |= kTemporal | kStringMask | kListMask;
+  if (e->kind == ExprKind::kAdd)
+    allowed |= kTemporal | kStringMask | kListMask | (only_cypher5_ ? TypeMask{0} : TypeMask{kMapMask});
   if (e->kind == ExprKind::kConcat) allowed = kStringMask | kListMask | kBytesMask;
   std::vector<Type> types;
   for (Expr* child : e->children) types.push_back(expression(child, scope, context.value()));
@@ -352,6 +356,8 @@ Type Analyzer::arithmetic(Expr* e, const Scope& scope, const Context& context) {
     require(types[1], types[0].mask, e->children[1]);
   if (types.size() == 2 && !with_list && e->kind != ExprKind::kConcat)
     require(types[1], partners(e->kind, types[0].mask), e->children[1]);
+  if (e->kind == ExprKind::kAdd && !with_list && types[1].mask == kMapMask)
+    require(types[0], kMapMask | kListMask, e->children[0]);
   if (types.size() == 1) return type_of(types[0].mask & (kNumberMask | kDurationMask));
   const bool integers = types[0].mask == kIntegerMask && types[1].mask == kIntegerMask;
   const bool numbers = ((types[0].mask | types[1].mask) & ~kNumberMask) == 0;
@@ -486,6 +492,21 @@ Type Analyzer::comprehension(Expr* e, const Scope& scope, const Context& context
   if (e->kind != ExprKind::kListComprehension) return type_of(kBooleanMask);
   if (!e->children[2]) return type_of(kListMask, element.mask);
   return type_of(kListMask, expression(e->children[2], inner, context.local()).mask);
+}
+
+Type Analyzer::map_comprehension(Expr* e, const Scope& scope, const Context& context) {
+  const bool over_map = !e->name2.empty();
+  const Type source = expression(e->children[0], scope, context.value());
+  require(source, over_map ? TypeMask{kMapMask} : TypeMask{kListMask}, e->children[0]);
+  const TypeMask element = source.mask == kListMask && source.element != 0 ? source.element : TypeMask{kAnyMask};
+  Scope inner = scope;
+  if (over_map) inner[e->name2] = {e->slot2 = new_slot(e->name2), Type{}};
+  inner[e->name] = {e->slot = new_slot(e->name), type_of(over_map ? TypeMask{kStringMask} : element)};
+  if (e->children[1])
+    require(expression(e->children[1], inner, context.local().boolean()), kBooleanMask, e->children[1]);
+  require(expression(e->children[2], inner, context.local()), kStringMask, e->children[2]);
+  expression(e->children[3], inner, context.local());
+  return type_of(kMapMask);
 }
 
 Type Analyzer::reduce(Expr* e, const Scope& scope, const Context& context) {

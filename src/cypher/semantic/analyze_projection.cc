@@ -85,6 +85,7 @@ void Analyzer::check_grouped(const Expr* e, const std::vector<const Expr*>& keys
     case ExprKind::kNone:
     case ExprKind::kSingle:
     case ExprKind::kReduce:
+    case ExprKind::kMapComprehension:
       locals->insert(e->slot);
       if (e->slot2 != kNoSlot) locals->insert(e->slot2);
       break;
@@ -176,6 +177,7 @@ void Analyzer::page_count(Expr* e, const char* clause, int64_t least) {
   const std::string what =
       std::string("' is not a valid value. Must be a ") + (least > 0 ? "positive integer." : "non-negative integer");
   const bool own_scope = e->kind == ExprKind::kListComprehension || e->kind == ExprKind::kReduce ||
+                         e->kind == ExprKind::kMapComprehension ||
                          (e->kind >= ExprKind::kAll && e->kind <= ExprKind::kSingle);
   if (const Expr* v = own_scope ? nullptr : find_variable(e)) {
     fail("It is not allowed to refer to variables in " + std::string(clause) + ", so that the value for " + clause +

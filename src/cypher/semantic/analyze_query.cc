@@ -282,7 +282,9 @@ void Analyzer::set_items(std::vector<SetItem>* items, const Scope& scope) {
   for (SetItem& item : *items) {
     const Type target = plain(item.target, scope, "SET");
     const bool of_map = item.kind == SetItemKind::kProperty || item.kind == SetItemKind::kDynamicProperty;
-    require(target, item.kind == SetItemKind::kLabels ? kNodeMask : kNodeMask | kRelationshipMask, item.target);
+    const bool may_be_inside = item.target->kind == ExprKind::kProperty || item.target->kind == ExprKind::kIndex;
+    const TypeMask holders = kNodeMask | kRelationshipMask | (may_be_inside ? TypeMask{kMapMask} : TypeMask{0});
+    require(target, item.kind == SetItemKind::kLabels ? TypeMask{kNodeMask} : holders, item.target);
     if (item.key_expression) require(plain(item.key_expression, scope, "SET"), kStringMask, item.key_expression);
     if (item.value) {
       const Type value = plain(item.value, scope, "SET");

@@ -185,6 +185,7 @@ class Analyzer {
   Type aggregation(Expr* e, const Scope& scope, const Context& context);
   Type case_expression(Expr* e, const Scope& scope, const Context& context);
   Type comprehension(Expr* e, const Scope& scope, const Context& context);
+  Type map_comprehension(Expr* e, const Scope& scope, const Context& context);
   Type reduce(Expr* e, const Scope& scope, const Context& context);
   Type pattern_comprehension(Expr* e, const Scope& scope, const Context& context);
   Type subquery(Expr* e, const Scope& scope);

@@ -44,6 +44,9 @@ std::vector<std::string_view> locals_of_child(const Expr& e, size_t child) {
     case ExprKind::kReduce:
       if (child >= 2) names = {e.name, e.name2};
       break;
+    case ExprKind::kMapComprehension:
+      if (child > 0) names = {e.name, e.name2};
+      break;
     case ExprKind::kPatternComprehension:
       names.push_back(e.name);
       add_pattern_variables(*e.pattern, &names);

@@ -56,6 +56,7 @@ struct ExpiryOptions {
 };
 
 inline constexpr uint8_t kFormatWithDefaultLanguage = 6;
+inline constexpr uint8_t kFormatWithNestedProperties = 9;
 
 // The options of CREATE and ALTER DATABASE; nullopt means not set. The comments give the options' names in Cypher.
 struct DatabaseOptions {
@@ -68,6 +69,7 @@ struct DatabaseOptions {
   ExpiryOptions expiry;
   std::optional<uint64_t> max_snapshots;  // maxSnapshots; from kFormatWithKeptGraphs on
   bool cypher25 = false;                  // defaultLanguage; from kFormatWithDefaultLanguage on
+  bool nested_properties = false;         // nestedProperties; from kFormatWithNestedProperties on
   bool operator==(const DatabaseOptions&) const = default;
 };
 

@@ -9,6 +9,7 @@
 #include "base/error_detail.h"
 #include "graph/value/calendar.h"
 #include "graph/value/geometry.h"
+#include "graph/value/nested_value.h"
 #include "graph/value/vector.h"
 
 namespace graft::graph {
@@ -160,6 +161,8 @@ Status fit_field(const SchemaField& field, Value* value) {
   const FieldType* type = find_field_type(field.type);
   if (value->is_null() || type == nullptr) return {};
   std::optional<Value> converted = type->convert(*value);
+  // A list of integers and floats becomes a plain one in a field for vectors.
+  if (converted && (is_nested(*converted) || value->type() == ValueType::kMap)) converted.reset();
   if (!converted) {
     return Error{ErrorCode::kConstraintViolation,
                  "Field `" + field.name + "` is " + field.type + ": " + to_text(*value) + " (" +

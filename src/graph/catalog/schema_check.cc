@@ -4,6 +4,7 @@
 
 #include <fmt/format.h>
 
+#include "graph/value/nested_value.h"
 #include "graph/value/vector.h"
 
 namespace graft::graph {
@@ -107,7 +108,7 @@ class TypeText {
 }  // namespace
 
 bool conforms(std::string_view property_type, const Value& value) {
-  return value.is_null() || TypeText(property_type).matches_any(value);
+  return value.is_null() || (!is_nested(value) && TypeText(property_type).matches_any(value));
 }
 
 }  // namespace graft::graph

@@ -19,6 +19,7 @@
 #include "graph/read/restricted_reads.h"
 #include "graph/read/unrecorded_counts.h"
 #include "graph/read/view.h"
+#include "graph/value/nested_value.h"
 
 namespace graft::graph {
 

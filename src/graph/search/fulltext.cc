@@ -12,6 +12,7 @@
 #include "graph/search/dictionary_words.h"
 #include "graph/search/packed_reader.h"
 #include "graph/search/search_options.h"
+#include "graph/value/nested_value.h"
 
 namespace graft::graph {
 
@@ -119,7 +120,7 @@ std::vector<TextToken> tokens_of(const TextAnalyzer& analyzer, const Value& text
 bool is_text(const Value& value) {
   if (value.type() == ValueType::kString) return true;
   return value.type() == ValueType::kList && !value.as_list().empty() &&
-         value.as_list().front().type() == ValueType::kString;
+         value.as_list().front().type() == ValueType::kString && is_plain(value);
 }
 
 std::string document_key_prefix(uint8_t field) { return {kDocumentTag, static_cast<char>(field)}; }

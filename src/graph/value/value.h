@@ -253,10 +253,6 @@ enum class Comparison : int8_t { kLess = -1, kEqual = 0, kGreater = 1, kUnordere
 // Cypher's `<`, `<=`, `>` and `>=` (comparability).
 Comparison compare(const Value& a, const Value& b);
 
-// True for values that a property may hold: bytes, vectors, scalars, temporals, points, UUIDs, and lists of one of the
-// last four without nulls.
-bool is_storable(const Value& v);
-
 // Self-describing binary form, the same on every machine: for change sets, long values and spill files. Decoding is
 // safe on any input.
 void encode_value(const Value& v, std::string* out);

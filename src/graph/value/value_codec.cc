@@ -220,22 +220,4 @@ bool decode_value(std::string_view* in, Value* out) {
   return true;
 }
 
-bool is_storable(const Value& v) {
-  switch (v.type()) {
-    case ValueType::kNull:
-    case ValueType::kMap:
-    case ValueType::kNode:
-    case ValueType::kRelationship:
-    case ValueType::kPath: return false;
-    case ValueType::kList:
-      for (const Value& item : v.items()) {
-        bool scalar = item.type() != ValueType::kList && item.type() != ValueType::kBytes &&
-                      item.type() != ValueType::kVector && is_storable(item);
-        if (!scalar || item.type() != v.items().front().type()) return false;
-      }
-      return true;
-    default: return true;
-  }
-}
-
 }  // namespace graft::graph

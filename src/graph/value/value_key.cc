@@ -3,6 +3,7 @@
 // nearest double, ordered as bits, then the integer's distance from it (both steps are monotone, so the order is
 // exact).
 
+#include <algorithm>
 #include <cmath>
 #include <cstring>
 
@@ -82,6 +83,17 @@ void put_point(const Point& p, std::string* out) {
   put_double(p.z, out);
 }
 
+// In the order of compare_order(): the size, the sorted keys, and then their values.
+void put_map_key(const Map& map, std::string* out) {
+  std::vector<const Map::value_type*> entries;
+  entries.reserve(map.size());
+  for (const Map::value_type& entry : map) entries.push_back(&entry);
+  std::ranges::sort(entries, {}, [](const Map::value_type* entry) { return std::string_view(entry->first); });
+  put_big_endian(map.size(), 4, out);
+  for (const Map::value_type* entry : entries) put_text(entry->first, out);
+  for (const Map::value_type* entry : entries) encode_index_key(entry->second, out);
+}
+
 }  // namespace
 
 void encode_index_key(const Value& v, std::string* out) {
@@ -118,7 +130,7 @@ void encode_index_key(const Value& v, std::string* out) {
       put_big_endian(v.as_vector().dimension(), 2, out);
       return encode_index_key(vector_as_list(v), out);
     case ValueType::kUuid: out->append(v.as_uuid()); return;
-    case ValueType::kMap:
+    case ValueType::kMap: return put_map_key(v.as_map(), out);
     case ValueType::kNode:
     case ValueType::kRelationship:
     case ValueType::kPath: GRAFT_CHECK(false);  // not storable

@@ -8,6 +8,8 @@
 #include <cmath>
 #include <limits>
 
+#include "graph/value/nested_value.h"
+
 namespace graft::graph {
 namespace {
 
@@ -71,7 +73,19 @@ class Generator {
       default: return Value::point({below(2) ? 7203u : 9157u, floating(), floating(), floating()});
     }
   }
+  Value nested(int depth) {
+    const int64_t kind = below(depth == 0 ? 2 : depth > 2 ? 1 : 4) + (depth > 2 ? 2 : 0);
+    if (kind >= 2) return below(6) == 0 ? Value() : below(2) == 0 ? Value::integer(below(2)) : scalar();
+    Map entries;
+    List items;
+    for (const char* key : {"b", "", "a", "ab"}) {
+      if (below(3) != 0) continue;
+      entries.emplace_back(key, items.emplace_back(nested(depth + 1)));
+    }
+    return kind == 0 ? Value::map(std::move(entries)) : Value::list(std::move(items));
+  }
   Value storable() {
+    if (below(4) == 0) return with_sorted_keys(nested(0));
     if (below(4) != 0) return below(8) == 0 ? Value::local_date_time({below(50), 5}) : scalar();
     if (below(4) == 0) return Value::bytes(text());
     List list;
@@ -255,13 +269,13 @@ TEST(Value, TypesAreOrderedAsCypherSays) {
 }
 
 TEST(Value, WhatMayBeStored) {
-  EXPECT_TRUE(is_storable(Value::list({Value::integer(1), Value::integer(2)})));
-  EXPECT_TRUE(is_storable(Value::list({})));
-  EXPECT_FALSE(is_storable(Value::list({Value::integer(1), Value::string("a")})));
-  EXPECT_FALSE(is_storable(Value::list({Value()})));
-  EXPECT_FALSE(is_storable(Value::list({Value::list({})})));
-  EXPECT_FALSE(is_storable(Value::map({})));
-  EXPECT_FALSE(is_storable(Value()));
+  EXPECT_TRUE(is_plain(Value::list({Value::integer(1), Value::integer(2)})));
+  EXPECT_TRUE(is_plain(Value::list({})));
+  EXPECT_FALSE(is_plain(Value::list({Value::integer(1), Value::string("a")})));
+  EXPECT_FALSE(is_plain(Value::list({Value()})));
+  EXPECT_FALSE(is_plain(Value::list({Value::list({})})));
+  EXPECT_FALSE(is_plain(Value::map({})));
+  EXPECT_FALSE(is_plain(Value()));
 }
 
 TEST(Value, Text) {

@@ -4,6 +4,7 @@
 
 #include "graph/pages/column.h"
 #include "graph/search/analysis_version.h"
+#include "graph/value/nested_value.h"
 #include "graph/write/transaction.h"
 #include "storage/store_flush.h"
 
@@ -130,9 +131,11 @@ Status BulkLoader::store_relationship(RelationshipId id, TypeId type, NodePair n
 
 void BulkLoader::add_properties(EntityKind kind, uint64_t id, Properties properties, OpenPages* open) {
   if (column_page(id) != column_page(open->last_id)) write_columns(kind, open);
-  for (size_t i = 0; i < properties.keys.size(); ++i)
-    if (!properties.values[i].is_null())
-      open->columns[properties.keys[i]].emplace_back(id, std::move(properties.values[i]));
+  for (size_t i = 0; i < properties.keys.size(); ++i) {
+    Value& value = properties.values[i];
+    if (is_nested(value)) value = with_sorted_keys(value);
+    if (!value.is_null()) open->columns[properties.keys[i]].emplace_back(id, std::move(value));
+  }
   open->last_id = id;
 }
 

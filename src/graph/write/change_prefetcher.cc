@@ -13,6 +13,7 @@
 #include "graph/pages/row.h"
 #include "graph/pages/symbol_table.h"
 #include "graph/read/block_sequence.h"
+#include "graph/value/nested_value.h"
 #include "graph/write/indexing/run_merge.h"
 #include "graph/write/maintenance/repack.h"
 #include "graph/write/writer.h"

@@ -91,6 +91,7 @@ class GraphMutations {
   // reserve_ids() before creating anything else.
   Status restore_node(NodeId id, std::vector<LabelId> sorted_labels, const PropertyList& properties);
   Status restore_relationship(RelationshipId id, const RelationshipRecord& record, const PropertyList& properties);
+  Status restore_property(EntityKind kind, uint64_t id, PropertyKeyId key, const Value& value);
   void restore_name(NameKind kind, uint32_t id, std::string_view name);
   void reserve_ids();
 

@@ -5,6 +5,7 @@
 #include "graph/search/fulltext.h"
 #include "graph/search/search_options.h"
 #include "graph/search/vector_pages.h"
+#include "graph/write/databases/database_changes.h"
 #include "graph/write/test_model.h"
 
 namespace graft::graph {
@@ -25,7 +26,10 @@ class RandomOperations {
   uint64_t below(uint64_t n) { return rng_() % n; }
 
   Value random_value() {
-    switch (below(12)) {
+    switch (below(15)) {
+      case 8: return Value::map({{"a", random_value()}, {"b", Value()}});
+      case 9: return Value::list({Value::string("text"), random_value(), Value::boolean(true)});
+      case 10: return Value::list({Value::floating(1), Value::list({random_value()})});
       case 0: return Value::boolean(below(2) == 0);
       case 1: return Value::floating(static_cast<double>(below(100)) / 4);
       case 2: return Value::string("text " + std::to_string(below(30)));
@@ -152,7 +156,7 @@ class RandomOperations {
   void failing(GraphTransaction& t) {
     ASSERT_EQ(t.set_node_property(kMaxEntityId - 5, keys_[0], Value::integer(1)).error().code,
               ErrorCode::kEntityNotFound);
-    ASSERT_FALSE(t.create_node({}, {{keys_[0], Value::map({})}}).ok());
+    ASSERT_FALSE(t.create_node({}, {{keys_[0], Value::map({{"node", Value::node(0)}})}}).ok());
     ASSERT_FALSE(t.create_relationship(types_[0], kMaxEntityId - 5, kMaxEntityId - 5, {}).ok());
   }
 
@@ -282,6 +286,7 @@ TEST(RandomOperations, GraphReplicaAndModelAgree) {
     TestGraph leader, follower;
     auto t = leader.begin();
     RandomOperations random(seed, *t);
+    put_database(*t, {.options = {.nested_properties = true}});
     create_indexes(*t, true);
     ASSERT_TRUE(follower.apply(leader.commit(std::move(t))).ok());
     for (int round = 0; round < 12; ++round) {

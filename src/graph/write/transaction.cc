@@ -220,6 +220,7 @@ Result<NodeId> GraphMutations::create_node(std::span<const LabelId> labels, cons
   sorted.erase(std::unique(sorted.begin(), sorted.end()), sorted.end());
   if (state_->privileges.applies()) [[unlikely]]
     GRAFT_TRY(state_->privileges.may_create(EntityKind::kNode, sorted, properties));
+  for (const auto& [key, value] : properties) GRAFT_TRY(state_->check_nesting_allowed(key, value));
   NodeId id = state_->node_id(sorted);
   GRAFT_TRY(state_->create_node(id, std::move(sorted), properties));
   return id;
@@ -230,6 +231,7 @@ Result<RelationshipId> GraphMutations::create_relationship(TypeId type, NodeId s
   if (state_->privileges.applies()) [[unlikely]]
     GRAFT_TRY(state_->privileges.may_create(EntityKind::kRelationship, {&type, 1}, properties));
   if (!state_->writer.catalog().type_tokens().has(type)) return state_->unknown_token("relationship type", kMaxTokens);
+  for (const auto& [key, value] : properties) GRAFT_TRY(state_->check_nesting_allowed(key, value));
   RelationshipId id = state_->relationship_id(type);
   GRAFT_TRY(state_->create_relationship(id, type, start, end, properties));
   return id;
@@ -248,6 +250,11 @@ Status GraphMutations::restore_relationship(RelationshipId id, const Relationshi
   return state_->create_relationship(id, record.type, record.start, record.end, properties);
 }
 
+Status GraphMutations::restore_property(EntityKind kind, uint64_t id, PropertyKeyId key, const Value& value) {
+  if (state_->privileges.applies()) GRAFT_TRY(state_->privileges.may_set(kind, id, key));
+  return state_->set_property(kind, id, key, value, true);
+}
+
 void GraphMutations::restore_name(NameKind kind, uint32_t id, std::string_view name) {
   const ChangeKind change = kind == NameKind::kLabel  ? ChangeKind::kLabelToken
                             : kind == NameKind::kType ? ChangeKind::kTypeToken
@@ -260,12 +267,14 @@ void GraphMutations::reserve_ids() { state_->ids.advance_past(GraphView(state_->
 Status GraphMutations::set_node_property(NodeId id, PropertyKeyId key, const Value& value) {
   if (state_->privileges.applies()) [[unlikely]]
     GRAFT_TRY(state_->privileges.may_set(EntityKind::kNode, id, key));
+  GRAFT_TRY(state_->check_nesting_allowed(key, value));
   return state_->set_property(EntityKind::kNode, id, key, value, true);
 }
 
 Status GraphMutations::set_relationship_property(RelationshipId id, PropertyKeyId key, const Value& value) {
   if (state_->privileges.applies()) [[unlikely]]
     GRAFT_TRY(state_->privileges.may_set(EntityKind::kRelationship, id, key));
+  GRAFT_TRY(state_->check_nesting_allowed(key, value));
   return state_->set_property(EntityKind::kRelationship, id, key, value, true);
 }
 

@@ -5,6 +5,7 @@
 #include "base/dcheck.h"
 #include "graph/catalog/schema_lookup.h"
 #include "graph/pages/degrees.h"
+#include "graph/value/nested_value.h"
 #include "graph/write/counter_limits.h"
 #include "graph/write/transaction_state.h"
 

@@ -4,10 +4,15 @@
 #include <functional>
 
 #include <absl/algorithm/container.h>
+#include <fmt/format.h>
 
 #include "base/error_detail.h"
+#include "base/work_meter.h"
+#include "graph/access/database_records.h"
 #include "graph/catalog/schema_check.h"
 #include "graph/read/restricted_reads.h"
+#include "graph/value/cypher_text.h"
+#include "graph/value/nested_value.h"
 #include "graph/write/counter_limits.h"
 #include "graph/write/entity_rules.h"
 #include "graph/write/transaction_state.h"
@@ -24,12 +29,18 @@ Status check_key_size(const IndexDefinition& index, const IndexKey& key) {
                                                     " bytes" + remedy};
 }
 
-// Of a storable value. The strings of a list may share their memory, but each is stored in full.
-uint64_t bytes_with_items(const Value& value) {
-  uint64_t bytes = value.heap_bytes();
-  if (value.type() == ValueType::kList && value.list_size() != 0 && value.list_item(0).heap_bytes() != 0)
-    for (const Value& item : value.items()) bytes += item.heap_bytes();
-  return bytes;
+// Clients look for Neo4j's code, and for its words about maps.
+std::string words_for_no_plain_value(const Value& value, const std::string& key) {
+  if (value.type() == ValueType::kList) {
+    return fmt::format("Property `{}`: {}.", key,
+                       std::ranges::any_of(value.items(), &Value::is_null)
+                           ? "lists that hold null cannot be stored in properties"
+                           : "a list in a property must hold values of one simple type");
+  }
+  const char* entries = value.type() != ValueType::kMap ? "" : value.as_map().empty() ? "{}" : "{...}";
+  return fmt::format(
+      "Property values can only be of primitive types or arrays thereof. Encountered: {}{}. The property is `{}`.",
+      type_name(value.type()), entries, key);
 }
 
 }  // namespace
@@ -39,15 +50,30 @@ void GraphMutations::State::touch(EntityKind kind, uint64_t id) {
   add_pending({id, kind == EntityKind::kRelationship, false});
 }
 
+// The option governs only the values that a statement brings. Replays, undos and copies ignore it.
+Status GraphMutations::State::check_nesting_allowed(PropertyKeyId key, const Value& value) {
+  if (value.is_null() || is_plain(value) || !writer.catalog().key_tokens().has(key)) return {};
+  const bool has_parts = value.type() == ValueType::kMap || value.type() == ValueType::kList;
+  if (has_parts && allows_nested_values) return {};
+  const DatabaseRecord database = database_of(view).value_or(DatabaseRecord());
+  allows_nested_values = database.options.nested_properties;
+  if (has_parts && allows_nested_values) return {};
+  std::string message = words_for_no_plain_value(value, writer.catalog().property_key_name(key));
+  if (is_storable(value)) {
+    message += fmt::format(" To store maps and nested lists, run ALTER DATABASE {} SET OPTION nestedProperties 'ON'.",
+                           cypher_name(database.name));
+  }
+  return Error{ErrorCode::kType, std::move(message)};
+}
+
 Status GraphMutations::State::check_value(EntityKind kind, uint64_t id, PropertyKeyId key, Value* value) {
   if (value->is_null()) return {};
-  if (!is_storable(*value))
-    return Error{ErrorCode::kType,
-                 "Property values can only be of primitive types or arrays of one such type without nulls; "
-                 "this is not: " +
-                     std::string(type_name(value->type()))};
-  if (bytes_with_items(*value) > kMaxGrowingPageBytes)
-    return Error{ErrorCode::kTransactionTooLarge, "A property value of more than 2 GiB cannot be stored. Split it."};
+  GRAFT_TRY_ASSIGN(const uint64_t bytes, stored_size(*value));
+  if (is_nested(*value)) {
+    GRAFT_TRY(check_format(kFormatWithNestedProperties, "A map or a nested list in a property"));
+    WorkMeter::room_for(bytes);
+    *value = with_sorted_keys(*value);
+  }
   const CatalogData& catalog = writer.catalog();
   if (!catalog.lookup().checks_values(kind)) return {};
   if (reads() != nullptr && kind == EntityKind::kNode) reads()->read_labels(id);
@@ -64,6 +90,7 @@ Status GraphMutations::State::check_unique(EntityKind kind, uint64_t id, Propert
     const IndexDefinition& index = *covering;
     if (!has_tree(index)) continue;
     bool indexed = writer.index_key_with(index, id, key, value, &found);
+    GRAFT_TRY(uniqueness.check_plain(index, found, id, key, value));
     GRAFT_TRY(check_key_size(index, found));
     GRAFT_TRY(uniqueness.check_pair_unique(index, id, value));
     if (!indexed || !index.unique) continue;
@@ -84,6 +111,7 @@ Status GraphMutations::State::check_new_label(NodeId id, LabelId label) {
     if (reads() != nullptr && index.unique)
       for (PropertyKeyId k : index.keys) reads()->read_property(id, false, k);
     const bool indexed = writer.index_key(index, id, &key);
+    GRAFT_TRY(uniqueness.check_plain(index, key, id));
     GRAFT_TRY(check_key_size(index, key));
     if (!indexed || !index.unique) continue;
     if (reads() != nullptr) reads()->read_index_value(index.id, key.bytes);

@@ -113,6 +113,7 @@ struct GraphMutations::State {  // many methods: each kind of change is checked,
   void label_terms(NodeId id, LabelSetId set);
 
   // Rules (transaction_rules.cc).
+  Status check_nesting_allowed(PropertyKeyId key, const Value& value);
   Status check_value(EntityKind kind, uint64_t id, PropertyKeyId key, Value* value);
   Status check_unique(EntityKind kind, uint64_t id, PropertyKeyId key, const Value& value);
   Status check_new_label(NodeId id, LabelId label);
@@ -213,6 +214,7 @@ struct GraphMutations::State {  // many methods: each kind of change is checked,
   std::unique_ptr<Huge> huge;  // first: the others have memory in it
   env::ScratchMemory::Source scratch_source;
   env::MemoryShare memory{nullptr};
+  bool allows_nested_values = false;                  // the database's option, once it has been found to be on
   bool memory_refused = false;                        // and the transaction could not become huge
   uint64_t max_change_bytes = 0, max_held_bytes = 0;  // beyond either it becomes huge; 0: not set
   size_t next_charge = SIZE_MAX;                      // the size of `changes` at which to charge again

@@ -16,8 +16,7 @@ namespace graft::graph {
 namespace {
 
 Status set_entity_property(GraphMutations& transaction, EntityRef entity, PropertyKeyId key, const Value& value) {
-  return entity.is_node() ? transaction.set_node_property(entity.id(), key, value)
-                          : transaction.set_relationship_property(entity.id(), key, value);
+  return transaction.restore_property(entity.kind(), entity.id(), key, value);
 }
 
 // The first of two passes over updates. Unique values may have moved between entities, so all are removed before

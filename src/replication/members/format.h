@@ -15,7 +15,7 @@
 //   7  divided column pages; compressed texts; short leaves; sorted index builds; repacking; packs named by their pages
 //   8  the history records a rule when it is proven; copies keep the backlogs of triggers; jobs are marked as waiting;
 //      unused symbol tables are freed; open transactions continue on the next leader
-//   9  the history records which statement a batch belongs to
+//   9  the history records which statement a batch belongs to; properties hold maps and nested lists
 
 #include <cstdint>
 

@@ -17,16 +17,10 @@ namespace graft::server {
 // kTransactional is the plain form with bytes, times and points as the transactional API writes them.
 enum class JsonForm : uint8_t { kPlain, kTyped, kTypedWithVectors, kTransactional };
 
-// The coordinatesType of a typed vector, by graph::CoordinateType.
-inline constexpr std::string_view kJsonCoordinateTypes[] = {"INT8", "INT16", "INT32", "INT64", "FLOAT32", "FLOAT64"};
-
 // Appends the next value of `in`, as a RECORD holds it, to *out. JSON can be far longer than PackStream, so this stops
 // soon after *out exceeds max_bytes, which the caller must check. Fails if the value cannot be decoded.
 Status append_json(PackReader* in, JsonForm form, size_t max_bytes, std::string* out);
 
 void skip_value(PackReader* in);
-
-// The value that typed JSON stands for, after graph::read_json. kRequestInvalid.
-Result<graph::Value> value_of_typed(const graph::Value& typed);
 
 }  // namespace graft::server

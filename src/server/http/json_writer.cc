@@ -2,12 +2,11 @@
 #include <fmt/format.h>
 
 #include <cmath>
-#include <concepts>
 #include <cstdlib>
 #include <utility>
 #include <vector>
 
-#include "graph/value/calendar.h"
+#include "cypher/typed_json.h"
 #include "graph/value/json_text.h"
 #include "graph/value/vector.h"
 #include "server/bolt/value_codec.h"
@@ -16,32 +15,17 @@
 namespace graft::server {
 namespace {
 
+using cypher::json_float_text;
 using graph::Value;
 using graph::ValueType;
-
-// The shortest text that reads back as the same float or double.
-std::string float_text(std::floating_point auto number) {
-  if (std::isnan(number)) return "NaN";
-  if (std::isinf(number)) return number > 0 ? "Infinity" : "-Infinity";
-  std::string text = fmt::format("{}", number);
-  if (text.find_first_of(".e") == std::string::npos) text += ".0";
-  return text;
-}
-
-// Well-known text, with the SRID in front.
-std::string point_text(const graph::Point& p) {
-  const bool three = p.srid == 9157 || p.srid == 4979;
-  return three ? fmt::format("SRID={};POINT Z ({} {} {})", p.srid, float_text(p.x), float_text(p.y), float_text(p.z))
-               : fmt::format("SRID={};POINT ({} {})", p.srid, float_text(p.x), float_text(p.y));
-}
 
 std::string geo_json(const graph::Point& p) {
   const bool three = p.srid == 9157 || p.srid == 4979, geographic = p.srid == 4326 || p.srid == 4979;
   return fmt::format(
       R"({{"type":"Point","coordinates":[{0},{1}{2}],"crs":{{"srid":{3},"name":"{4}{5}","type":"link",)"
       R"("properties":{{"href":"https://spatialreference.org/ref/{6}/{3}/ogcwkt/","type":"ogcwkt"}}}}}})",
-      float_text(p.x), float_text(p.y), three ? "," + float_text(p.z) : "", p.srid, geographic ? "wgs-84" : "cartesian",
-      three ? "-3d" : "", geographic ? "epsg" : "sr-org");
+      json_float_text(p.x), json_float_text(p.y), three ? "," + json_float_text(p.z) : "", p.srid,
+      geographic ? "wgs-84" : "cartesian", three ? "-3d" : "", geographic ? "epsg" : "sr-org");
 }
 
 // Java writes the fraction of a second with 3, 6 or 9 digits.
@@ -50,26 +34,6 @@ void pad_fraction(std::string* time) {
   if (point == std::string::npos) return;
   const size_t end = std::min(time->find_first_not_of("0123456789", point + 1), time->size());
   time->insert(end, (9 - (end - point - 1)) % 3, '0');
-}
-
-struct NamedText {
-  const char* type;
-  std::string text;
-};
-
-// For values that are neither entities nor JSON types.
-NamedText named_text(const Value& value, graph::ZeroSeconds seconds) {
-  switch (value.type()) {
-    case ValueType::kDate: return {"Date", graph::iso_text(value.as_date())};
-    case ValueType::kLocalTime: return {"LocalTime", graph::iso_text(value.as_local_time(), seconds)};
-    case ValueType::kTime: return {"Time", graph::iso_text(value.as_time(), seconds)};
-    case ValueType::kLocalDateTime: return {"LocalDateTime", graph::iso_text(value.as_local_date_time(), seconds)};
-    case ValueType::kDateTime:
-      return {value.as_date_time().zone.empty() ? "OffsetDateTime" : "ZonedDateTime",
-              graph::iso_text(value.as_date_time(), seconds)};
-    case ValueType::kDuration: return {"Duration", graph::iso_text(value.as_duration())};
-    default: return {"Point", point_text(value.as_point())};
-  }
 }
 
 class JsonWriter {
@@ -90,7 +54,7 @@ class JsonWriter {
       case PackType::kNull: return typed("Null", "null");
       case PackType::kBoolean: return typed("Boolean", item.boolean ? "true" : "false");
       case PackType::kInteger: return number("Integer", std::to_string(item.integer), true);
-      case PackType::kFloat: return number("Float", float_text(item.floating), std::isfinite(item.floating));
+      case PackType::kFloat: return number("Float", json_float_text(item.floating), std::isfinite(item.floating));
       case PackType::kString: return text("String", item.text);
       case PackType::kBytes: return bytes(item.text);
       case PackType::kList: return list(item.size, in);
@@ -186,7 +150,8 @@ class JsonWriter {
     *in = *whole;
     if (decoded->type() == ValueType::kVector) return vector(decoded->as_vector());
     if (transactional_ && decoded->type() == ValueType::kPoint) return typed("Point", geo_json(decoded->as_point()));
-    NamedText named = named_text(*decoded, transactional_ ? graph::ZeroSeconds::kOmit : graph::ZeroSeconds::kWrite);
+    cypher::TypedText named =
+        cypher::typed_text(*decoded, transactional_ ? graph::ZeroSeconds::kOmit : graph::ZeroSeconds::kWrite);
     if (transactional_ && decoded->type() != ValueType::kDuration) pad_fraction(&named.text);
     text(named.type, named.text);
   }
@@ -194,16 +159,16 @@ class JsonWriter {
   void vector(const graph::Vector& v) {
     open(has_vectors_ ? "Vector" : "List");
     if (has_vectors_)
-      out_ +=
-          fmt::format(R"({{"coordinatesType":"{}","coordinates":)", kJsonCoordinateTypes[static_cast<size_t>(v.type)]);
+      out_ += fmt::format(R"({{"coordinatesType":"{}","coordinates":)",
+                          cypher::kJsonCoordinateTypes[static_cast<size_t>(v.type)]);
     char separator = '[';
     for (const Value& coordinate : v.coordinates()) {
       out_ += std::exchange(separator, ',');
       const bool whole = coordinate.type() == ValueType::kInteger;
       const bool single = has_vectors_ && v.type == graph::CoordinateType::kFloat32;
       const std::string digits = whole    ? std::to_string(coordinate.as_integer())
-                                 : single ? float_text(static_cast<float>(coordinate.as_float()))
-                                          : float_text(coordinate.as_float());
+                                 : single ? json_float_text(static_cast<float>(coordinate.as_float()))
+                                          : json_float_text(coordinate.as_float());
       has_vectors_ ? quoted(digits) : number(whole ? "Integer" : "Float", digits, true);
     }
     out_ += has_vectors_ ? "]}" : "]";

@@ -9,6 +9,7 @@
 #include <utility>
 
 #include "base/user_text.h"
+#include "cypher/typed_json.h"
 #include "graph/value/json_text.h"
 #include "server/bolt/messages.h"
 #include "server/bolt/value_codec.h"
@@ -88,7 +89,7 @@ class BodyReader {
     if (form_ == JsonForm::kPlain) return object.as_map();
     graph::Map map;
     for (const auto& [key, typed] : object.as_map()) {
-      GRAFT_TRY_ASSIGN(Value value, value_of_typed(typed));
+      GRAFT_TRY_ASSIGN(Value value, cypher::value_of_typed(typed));
       map.emplace_back(key, std::move(value));
     }
     return map;

@@ -9,6 +9,7 @@
 #include <set>
 
 #include "base/user_text.h"
+#include "graph/value/nested_value.h"
 #include "tables/progress.h"
 #include "tools/export/exporter.h"
 #include "tools/formats/table_files.h"
@@ -31,10 +32,7 @@ class ExportedTable {
 
   void survey(const ExportedEntity& entity) {
     for (const auto& [key, value] : entity.properties.as_map()) {
-      const bool native = format_ == TableFormat::kJsonLines
-                              ? is_native_to_json(value)
-                              : format_ == TableFormat::kParquet && is_native_to_parquet(value);
-      properties_[key][type_of(value)].native &= native;
+      properties_[key][type_of(value)].native &= is_native(value);
     }
   }
 
@@ -81,12 +79,18 @@ class ExportedTable {
     size_t place = 0;  // 0: none
   };
 
+  bool is_native(const Value& value) const {
+    if (is_nested(value)) return false;
+    if (format_ == TableFormat::kJsonLines) return is_native_to_json(value);
+    return format_ == TableFormat::kParquet && is_native_to_parquet(value);
+  }
+
   ColumnType type_of(const Value& value) const {
     const auto ambiguous = [](const Value& item) {
       return item.type() == ValueType::kString &&
              (item.as_string().empty() || item.as_string().find(kArrayDelimiter) != std::string_view::npos);
     };
-    if (format_ == TableFormat::kCsv && value.type() == ValueType::kList &&
+    if (format_ == TableFormat::kCsv && value.type() == ValueType::kList && is_plain(value) &&
         std::ranges::any_of(value.as_list(), ambiguous))
       return {.form = ColumnType::Form::kJson};
     return column_type_of(value);

@@ -51,9 +51,9 @@ class BulkStatement {
   size_t bytes_ = 0, unanswered_ = 0;
 };
 
-// Stands for a value that the stream has left out. No property can be a map.
-inline graph::Value unchanged_value() { return graph::Value::map({}); }
-inline bool is_unchanged(const graph::Value& value) { return value.type() == graph::ValueType::kMap; }
+// Stands for a value that the stream has left out. No property can be a node.
+inline graph::Value unchanged_value() { return graph::Value::node(0); }
+inline bool is_unchanged(const graph::Value& value) { return value.type() == graph::ValueType::kNode; }
 // Returns the map for SET +=, in which null removes a property.
 graph::Value changed_properties(const FollowedTable& table, const graph::List& values);
 

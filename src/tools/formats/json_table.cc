@@ -8,6 +8,7 @@
 #include <absl/strings/match.h>
 
 #include "graph/value/json_text.h"
+#include "graph/value/nested_value.h"
 #include "tables/bad_input.h"
 #include "tables/json_text.h"
 #include "tables/key_words.h"
@@ -22,15 +23,19 @@ using graph::ValueType;
 
 namespace {
 
-using JsonColumns = std::unordered_multimap<std::string, size_t>;  // a configuration may repeat SKIP
+struct JsonColumns {
+  std::unordered_multimap<std::string, size_t> places;  // in the header; a configuration may repeat SKIP
+  bool keeps_objects = false;
 
-// `flat` holds the result if the row has inner objects.
-const graph::Map& columns_of_json_row(const Value& row, graph::Map* flat) {
-  if (!has_nested_object(row.as_map())) return row.as_map();
-  *flat =
-      flatten_objects(row.as_map(), [](const std::string& name, const Value&) { return name.ends_with(":IGNORE"); });
-  return *flat;
-}
+  // `flat` holds the result if the row's inner objects become columns.
+  const graph::Map& of_row(const Value& row, graph::Map* flat) const {
+    if (keeps_objects || !has_nested_object(row.as_map())) return row.as_map();
+    *flat = flatten_objects(row.as_map(), [](const std::string& name, const Value&) {
+      return name.ends_with(":IGNORE") || name.ends_with(":nested") || name.ends_with(":typed");
+    });
+    return *flat;
+  }
+};
 
 constexpr const char* kJsonBlanks = " \t\r\n";
 
@@ -86,7 +91,7 @@ class JsonBlock final : public TableBlock {
     Value value;
     if (!next_value(row, &value)) return false;
     row->sparse = value.type() == ValueType::kMap;
-    if (graph::Map flat; row->sparse) take_members(columns_of_json_row(value, &flat), row);
+    if (graph::Map flat; row->sparse) take_members(columns_.of_row(value, &flat), row);
     else if (value.type() == ValueType::kList) row->values = value.as_list();
     return true;
   }
@@ -103,7 +108,8 @@ class JsonBlock final : public TableBlock {
   void take_members(const graph::Map& members, TableRow* row) {
     found_.clear();
     for (const auto& [key, item] : members) {
-      if (const auto column = columns_.find(key); column != columns_.end()) found_.emplace_back(column->second, &item);
+      if (const auto column = columns_.places.find(key); column != columns_.places.end())
+        found_.emplace_back(column->second, &item);
       else row->problem = "there is no column for the key " + key;
     }
     std::ranges::sort(found_);
@@ -129,9 +135,12 @@ class JsonBlock final : public TableBlock {
 
 class JsonTableReader final : public TableReader {
  public:
-  JsonTableReader(std::string path, uint64_t skip_lines, std::vector<std::string> keys)
-      : path_(std::move(path)), skip_lines_(skip_lines), header_(std::move(keys)) {
-    for (size_t i = 0; i < header_.size(); ++i) columns_.emplace(header_[i], i);
+  JsonTableReader(std::string path, uint64_t skip_lines, std::vector<std::string> keys, bool keeps_objects)
+      : path_(std::move(path)),
+        skip_lines_(skip_lines),
+        header_(std::move(keys)),
+        columns_{.keeps_objects = keeps_objects} {
+    for (size_t i = 0; i < header_.size(); ++i) columns_.places.emplace(header_[i], i);
   }
 
   // Call this first. It finds the list of rows in a file that is one object.
@@ -183,7 +192,7 @@ class JsonTableReader final : public TableReader {
       if (block == nullptr) return header_.empty() ? first_problem : Status();
       TableRow row;
       for (Value value; block->next_value(&row, &value);) {
-        if (graph::Map flat; value.type() == ValueType::kMap) add_columns(columns_of_json_row(value, &flat), row);
+        if (graph::Map flat; value.type() == ValueType::kMap) add_columns(columns_.of_row(value, &flat), row);
         else if (first_problem.ok() && !row.problem.empty())
           first_problem = bad_input("{}:{}: {}", path_, row.line, row.problem);
       }
@@ -201,7 +210,8 @@ class JsonTableReader final : public TableReader {
  private:
   void add_columns(const graph::Map& members, const TableRow& row) {
     for (const auto& entry : members)
-      if (!columns_.contains(entry.first)) header_.push_back(columns_.emplace(entry.first, header_.size())->first);
+      if (!columns_.places.contains(entry.first))
+        header_.push_back(columns_.places.emplace(entry.first, header_.size())->first);
     if (const auto number = warning_.empty() ? first_rounded_number(row.source) : ""; !number.empty())
       warning_ = fmt::format("{}:{}: {} is rounded to a float; to keep every digit, put such numbers in quotes", path_,
                              row.line, excerpt(number));
@@ -247,7 +257,7 @@ class JsonTableReader final : public TableReader {
   std::string_view unread_list_;
   uint64_t list_line_ = 0;  // where unread_list_ begins
   std::vector<std::string> header_;
-  JsonColumns columns_;  // positions in header_
+  JsonColumns columns_;
   std::string warning_;
 };
 
@@ -263,7 +273,8 @@ class JsonTableWriter final : public TableWriter {
       if (line_.size() > 1) line_ += ',';
       graph::append_json_string(columns_[i].name, &line_);
       line_ += ':';
-      append_json_value(row[i], &line_);
+      if (is_nested(row[i])) line_ += field_text(row[i]);
+      else append_json_value(row[i], &line_);
     }
     return file_.write(line_ += "}\n");
   }
@@ -279,8 +290,9 @@ class JsonTableWriter final : public TableWriter {
 
 Result<std::unique_ptr<TableReader>> read_json_lines(env::FileSystem& files, const std::string& path,
                                                      uint64_t skip_lines, const std::vector<std::string>& keys,
-                                                     const std::vector<std::string>& skipped_columns) {
-  auto reader = std::make_unique<JsonTableReader>(path, skip_lines, keys);
+                                                     const std::vector<std::string>& skipped_columns,
+                                                     bool keeps_objects) {
+  auto reader = std::make_unique<JsonTableReader>(path, skip_lines, keys, keeps_objects);
   GRAFT_TRY(reader->unwrap(files, skipped_columns));
   if (keys.empty()) {
     GRAFT_TRY(reader->rewind(files));

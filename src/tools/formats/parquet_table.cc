@@ -190,7 +190,8 @@ class ParquetTableReader final : public TableReader {
       header_.push_back(text);
       notes_.emplace_back();
     } else if (cell.kind == ParquetKind::kList) {
-      notes_.back().problem = "is nested, which a property cannot be: flatten it";
+      notes_.back().problem =
+          "is nested, which the importer cannot read from Parquet: flatten it, or write JSON and give --nested";
     } else if (cell.kind == ParquetKind::kNull) {
       notes_.back().problem = "has a type that is not supported: cast it";
     } else if (int32_t offset = 0; text.empty() || text == "UTC" || cypher::parse_offset(text, &offset)) {

@@ -34,10 +34,12 @@ void append_csv_field(std::string_view text, std::string* out);
 
 // A line is an object, whose keys name the columns, or an array. Objects may also span lines, and stand in one array.
 // If the file is one object with one list of objects, that list has the rows, unless it is among `skipped_columns`.
-// Without `keys`, opening reads the whole file to find them.
+// Without `keys`, opening reads the whole file to find them. Without `keeps_objects`, each member of an inner object is
+// a column of its own.
 Result<std::unique_ptr<TableReader>> read_json_lines(env::FileSystem& files, const std::string& path,
                                                      uint64_t skip_lines, const std::vector<std::string>& keys,
-                                                     const std::vector<std::string>& skipped_columns);
+                                                     const std::vector<std::string>& skipped_columns,
+                                                     bool keeps_objects);
 Result<std::unique_ptr<TableWriter>> write_json_lines(OutputFile file, std::vector<TableColumn> columns);
 // Whether JSON has the value's type. Otherwise it is written as text, and its column's name has to declare the type.
 bool is_native_to_json(const graph::Value& storable);

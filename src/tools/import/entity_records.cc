@@ -5,6 +5,7 @@
 
 #include <algorithm>
 
+#include "graph/value/nested_value.h"
 #include "server/bolt/value_codec.h"
 #include "tables/answer_parts.h"
 #include "tables/bad_input.h"
@@ -28,6 +29,8 @@ bool skip_packed_value(PackReader* in) {
 
 bool has_named_zone(const graph::Value& value) {
   if (value.type() == graph::ValueType::kDateTime) return !value.as_date_time().zone.empty();
+  if (value.type() == graph::ValueType::kMap)
+    return std::ranges::any_of(value.as_map(), has_named_zone, &graph::Map::value_type::second);
   return std::ranges::any_of(items_of(value), has_named_zone);
 }
 

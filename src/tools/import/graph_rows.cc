@@ -4,6 +4,7 @@
 #include <set>
 #include <utility>
 
+#include "graph/value/nested_value.h"
 #include "tables/bad_input.h"
 #include "tables/progress.h"
 #include "tables/type_warning.h"
@@ -31,7 +32,7 @@ Value with_point_restored(Value value) {
 }
 
 void flatten_properties(const ImportSource& options, GraphRecord* record) {
-  if (!has_nested_object(record->properties)) return;
+  if (options.nested || !has_nested_object(record->properties)) return;
   record->properties = flatten_objects(record->properties, [&](const std::string& name, const Value& object) {
     return options.skips(name) || with_point_restored(object).type() == ValueType::kPoint;
   });
@@ -46,7 +47,7 @@ bool looks_like_a_date(const Value& value) {
 // NetworkX writes a tuple as a list.
 Result<Value> key_of_record(const Value& id, const char* what) {
   if (id.is_null()) return bad_input("it has no {}", what);
-  return is_storable(id) && id.type() != ValueType::kList ? id_key(id) : Value::string(to_text(id));
+  return is_plain(id) && id.type() != ValueType::kList ? id_key(id) : Value::string(to_text(id));
 }
 
 Status add_names(const Value& value, bool node, std::vector<std::string>* names) {
@@ -175,7 +176,9 @@ Status GraphRows::convert(GraphRecord* record) const {
       continue;
     }
     const auto column = i < typed ? texts_.end() : texts_.find({record->entity, key});
-    Result<Value> stored = convert_field(with_point_restored(value), {}, kArrayDelimiter);
+    const Value restored = with_point_restored(value);
+    Result<Value> stored =
+        options_.nested && is_nested(restored) ? nested_field(restored) : convert_field(restored, {}, kArrayDelimiter);
     if (column != texts_.end() && column->second.type != ColumnType{ValueType::kString})
       stored = convert_field(value, column->second.type, kArrayDelimiter);
     if (!stored.ok()) return bad_input("'{}': {}", key, stored.error().message);

@@ -32,7 +32,7 @@ Result<std::unique_ptr<TableReader>> open_typed_table(env::FileSystem& files, co
                                                       const std::string& path) {
   if (source.format == TableFormat::kDatabase) return source.open_rows();
   if (source.format == TableFormat::kJsonLines)
-    return read_json_lines(files, path, source.text.skip_lines, source.header, source.skipped_columns);
+    return read_json_lines(files, path, source.text.skip_lines, source.header, source.skipped_columns, source.nested);
   if (source.format == TableFormat::kNetworkxEdges) return read_networkx_edges(files, path, source.text.skip_lines);
   return read_parquet(files, path);
 }

@@ -122,6 +122,7 @@ void add_options(CLI::App& app, Arguments& a) {
       ->check(refuse_empty);
   app.add_option("--skip-column", a.defaults.skipped_columns, "Leave a column out; may be repeated")
       ->option_text("NAME");
+  app.add_flag("--nested", a.defaults.nested, "Store JSON's objects, and PostgreSQL's json and jsonb, as maps");
   app.add_flag("--create-nodes", a.defaults.create_nodes, "Make a node for each end that no node has")
       ->excludes(from, configuration);
   add_switch(app, "--ignore-empty-strings", a.defaults.ignore_empty_strings, "An empty string is no value");
@@ -258,6 +259,7 @@ TableImport table_import(const Arguments& a, TableOrigin origin) {
                      a.defaults,
                      a.tables};
   import.mapping.skipped_columns = a.defaults.skipped_columns;
+  import.mapping.nested = a.defaults.nested;
   if (origin == TableOrigin::kPostgres) adapt_postgres_uri(&import);
   return import;
 }

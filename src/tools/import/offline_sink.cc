@@ -8,7 +8,9 @@
 #include "graph/access/database_records.h"
 #include "graph/search/analysis_version.h"
 #include "graph/search/search_terms.h"
+#include "graph/value/nested_value.h"
 #include "graph/write/bulk_loader.h"
+#include "graph/write/databases/database_changes.h"
 #include "libraries/libraries.h"
 #include "replication/members/member_records.h"
 #include "replication/recovery/seed.h"
@@ -52,6 +54,7 @@ class OfflineSink final : public DirectorySink {
   Status add(graph::EntityKind entity, ImportBatch* batch, bool) override {
     const bool nodes = entity == graph::EntityKind::kNode;
     BulkLoader& graph = loader();
+    has_nested_values_ = has_nested_values_ || std::ranges::any_of(batch->values, graph::is_nested);
     if (batch->keys != key_names_) {
       key_names_ = batch->keys;
       key_tokens_.clear();
@@ -97,11 +100,22 @@ class OfflineSink final : public DirectorySink {
   Status finish() override {
     GRAFT_TRY(build());
     if (exported_catalog_ != nullptr) GRAFT_TRY(compare_sums());
+    if (has_nested_values_) GRAFT_TRY(allow_nested_values());
     return seed_->finish();
   }
 
  private:
   graph::GraphView view() const { return graph::GraphView(seed_->store().applied()); }
+
+  // Without the option, the application could read the imported values but not change them.
+  Status allow_nested_values() {
+    graph::IdAllocator ids(view());
+    graph::GraphTransaction transaction(seed_->fork(), ids, nullptr);
+    graph::put_database(transaction, {.options = {.nested_properties = true}});
+    GRAFT_TRY(seed_->commit(transaction.release_fork()));
+    fmt::print("The graph has nested values, so its database has the option nestedProperties 'ON'.\n");
+    return {};
+  }
 
   BulkLoader& loader() {
     if (!loader_)
@@ -165,7 +179,7 @@ class OfflineSink final : public DirectorySink {
   std::optional<BulkLoader> loader_;                           // once the schema is complete
   std::shared_ptr<const std::vector<std::string>> key_names_;  // of the last batch
   std::vector<graph::PropertyKeyId> key_tokens_;
-  bool built_ = false;
+  bool built_ = false, has_nested_values_ = false;
 };
 
 }  // namespace

@@ -5,6 +5,7 @@
 
 #include "graph/read/pair_unique.h"
 #include "graph/value/cypher_text.h"
+#include "graph/value/nested_value.h"
 #include "graph/write/entity_rules.h"
 #include "tables/answer_parts.h"
 #include "tables/bad_input.h"
@@ -97,6 +98,9 @@ Status RowCheck::check_unique(const Owner& owner, Rules* rules, const ImportBatc
     graph::List parts;
     for (const std::string& property : properties) parts.push_back(property_of_row(batch, row, property));
     if (std::ranges::any_of(parts, &Value::is_null)) continue;
+    if (std::ranges::any_of(parts, graph::is_nested))
+      return bad_input("'{}' must be unique, and therefore cannot hold a map or a nested list",
+                       absl::StrJoin(properties, "', '"));
     if (!values.is_per_pair) GRAFT_TRY(check_size_of_unique_key(properties, parts));
     if (values.is_covered.value_or(false)) continue;
     if (values.is_per_pair)
@@ -199,7 +203,23 @@ Status RowCheck::reject_stored_keys(const Owner& owner, Rules* rules, ImportBatc
   return {};
 }
 
+// A user who may not see the option learns of it from the server, at the first nested value.
+Status RowCheck::check_nesting_allowed() {
+  has_checked_nesting_ = true;
+  const auto names = database_.rows_with_retries("CALL db.info() YIELD name", {});
+  if (!names.ok() || names->empty()) return {};
+  const std::string name = graph::cypher_name(text_of(names->front()[0]));
+  const auto rows = database_.rows_with_retries(
+      fmt::format("SHOW DATABASE {} YIELD options RETURN options.nestedProperties", name), {});
+  if (!rows.ok() || rows->empty() || text_of(rows->front()[0]) == "ON") return {};
+  return bad_input(
+      "the rows have maps or nested lists, which the database does not accept yet. Run ALTER DATABASE {} SET OPTION "
+      "nestedProperties 'ON', and repeat the command",
+      name);
+}
+
 Status RowCheck::add(EntityKind entity, ImportBatch* batch) {
+  if (!has_checked_nesting_ && std::ranges::any_of(batch->values, graph::is_nested)) GRAFT_TRY(check_nesting_allowed());
   if (entity == EntityKind::kNode) {
     for (ImportBatch::Row& row : batch->rows) {
       row.node = next_node_++;

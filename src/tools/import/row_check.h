@@ -41,6 +41,7 @@ class RowCheck {
   const std::vector<std::string>* shared_labels(const std::vector<std::string>& labels);
   bool has_label(graph::NodeId node, const std::string& label) const;
   Status read_labels_of_ends(const ImportBatch& batch);
+  Status check_nesting_allowed();
   Status check_row(graph::EntityKind entity, const ImportBatch& batch, const ImportBatch::Row& row);
   Status reject_stored_keys(const Owner& owner, Rules* rules, ImportBatch* batch);
 
@@ -49,6 +50,7 @@ class RowCheck {
   std::shared_ptr<const graph::CatalogData> catalog_;
   std::map<Owner, Rules> rules_;
   graph::NodeId next_node_ = kFirstProvisionalNode;
+  bool has_checked_nesting_ = false;
   // The labels of nodes are kept only if a type restricts its ends.
   bool needs_labels_ = false;
   std::set<std::vector<std::string>> label_sets_;

@@ -5,6 +5,7 @@
 #include <absl/strings/str_join.h>
 #include <gtest/gtest.h>
 
+#include "graph/value/nested_value.h"
 #include "tables/bad_input.h"
 #include "tables/in_memory.h"
 #include "testing/memory_file_system.h"

@@ -114,6 +114,8 @@ class MappingChooser {
     if (is_uuid && options_.uuids_as_strings)
       mapped->types.emplace(column.name, ColumnType{graph::ValueType::kString, column.type.form});
     if (!mapped->stores(column.name)) return;
+    if (column.is_json && options_.nested && !includes_columns(mapped->key, {column.name}))
+      mapped->types.emplace(column.name, ColumnType{.form = ColumnType::Form::kNested});
     if (looks_like_secret(column)) secrets_.push_back(title);
     if (mapped->types.contains(column.name)) return;
     if (is_uuid) uuids_.push_back(title);

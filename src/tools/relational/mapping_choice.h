@@ -12,7 +12,7 @@ namespace graft::tools {
 struct MappingOptions {
   std::optional<Mapping> given;  // replaces the proposed mapping
   std::vector<std::string> schemas, tables, skipped_schemas, skipped_tables, skipped_columns;
-  bool accept_proposals = false, uuids_as_strings = false;
+  bool accept_proposals = false, uuids_as_strings = false, nested = false;
 };
 
 struct MappingChoice {

@@ -186,6 +186,7 @@ class PostgresCatalog {
       }
       column.type = {type->type, scalar ? ColumnType::Form::kSingle : ColumnType::Form::kList};
       if (scalar && deterministic != "f") column.equality_class = type->equality_class;
+      column.is_json = scalar && (base_type == "json" || base_type == "jsonb");
       column.money = base_type == "money";
       column.padded = base_type == "bpchar";
     }

@@ -53,7 +53,7 @@ struct RelationalColumn {
   std::string unsupported_type;  // the name of the type, if Graft has no counterpart
   ColumnType proposed_type;      // replaces the text of an unsupported type if the user accepts the proposals
   bool padded = false;           // trailing blanks are not part of a value
-  bool money = false, generated = false;
+  bool money = false, generated = false, is_json = false;
   std::string number;  // identifies a column of PostgreSQL across renamings
 };
 

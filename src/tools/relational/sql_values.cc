@@ -10,7 +10,9 @@
 #include "base/codec.h"
 #include "base/user_text.h"
 #include "graph/value/calendar.h"
+#include "graph/value/nested_value.h"
 #include "tables/column_survey.h"
+#include "tables/json_text.h"
 
 namespace graft::tools {
 
@@ -147,13 +149,19 @@ Value postgres_array(std::string_view text, ValueType element, bool padded, SqlL
       return {};
   }
   const Value list = Value::list(std::move(items));
-  return is_storable(list) ? list : Value();
+  return is_plain(list) ? list : Value();
 }
 
 Value sql_text_value(std::string_view text, const SqlField& field, SqlDialect dialect, SqlLoss* loss) {
   const ColumnType type = field.type;
   if (field.padded) text = without_padding(text);
-  if (type.declared() && type != ColumnType{ValueType::kString}) {
+  if (type.form == ColumnType::Form::kNested) {
+    Result<Value> value = parse_field(text, type, kArrayDelimiter);
+    if (!value.ok()) *loss = SqlLoss::kUnconverted;
+    else if (!first_rounded_number(text).empty()) *loss = SqlLoss::kRounded;
+    // No constraint can hold a nested value, so a key stays text.
+    if (value.ok() && !field.is_key) return std::move(value).value();
+  } else if (type.declared() && type != ColumnType{ValueType::kString}) {
     Value value;
     if (type.form == ColumnType::Form::kSingle) value = sql_scalar(text, type, field.is_key, loss);
     else if (type.form == ColumnType::Form::kList && dialect == SqlDialect::kPostgres)
@@ -172,7 +180,7 @@ Value sql_text_value(std::string_view text, const SqlField& field, SqlDialect di
 // A number never becomes a date, because its unit and its epoch are unknown.
 Value sql_typed_value(Value value, ColumnType type, SqlLoss* loss) {
   using enum ValueType;
-  if (!type.declared() || value.type() == type.element) return value;
+  if (!type.declared() || type.form == ColumnType::Form::kNested || value.type() == type.element) return value;
   constexpr int64_t kExactInFloat = int64_t{1} << 53;
   if (value.type() == kInteger) {
     const int64_t integer = value.as_integer();

@@ -4,6 +4,7 @@
 #include "cypher/expression/data_error.h"
 #include "graph/read/equal_seek.h"
 #include "graph/read/unrecorded_counts.h"
+#include "graph/value/nested_value.h"
 
 namespace graft::cypher {
 
@@ -105,7 +106,7 @@ const graph::IndexDefinition* EntityFinder::best_index() const {
   // An index does not find [1.0, 2.0] by [1, 2.0], nor a list by a byte array.
   const auto has_value = [&](graph::PropertyKeyId key) {
     const auto at = static_cast<size_t>(std::ranges::find(keys_, key) - keys_.begin());
-    return at < keys_.size() && is_storable(values_[at]);
+    return at < keys_.size() && is_plain(values_[at]);
   };
   const graph::IndexDefinition* best = nullptr;
   for (const graph::IndexDefinition* index : context_.view().planning_catalog().indexes_on(entity_, names_)) {

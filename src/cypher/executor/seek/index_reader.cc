@@ -6,11 +6,13 @@
 #include <string>
 #include <utility>
 
+#include "base/work_meter.h"
 #include "cypher/executor/seek/search_area.h"
 #include "cypher/expression/data_error.h"
 #include "cypher/functions/operators.h"
 #include "cypher/functions/unicode.h"
 #include "graph/read/equal_seek.h"
+#include "graph/value/nested_value.h"
 
 namespace graft::cypher {
 
@@ -45,6 +47,21 @@ void sort_if_dense(std::vector<uint64_t>* ids) {
   GRAFT_CHECK(next == ids->end());
 }
 
+// No stored map or list has a byte array inside, but it may have the equal list of numbers.
+Value with_bytes_as_lists(const Value& value) {
+  WorkMeter::steps(1);
+  if (value.type() == ValueType::kBytes) return graph::other_stored_form(value);
+  if (value.type() == ValueType::kList) {
+    List items;
+    for (const Value& item : value.items()) items.push_back(with_bytes_as_lists(item));
+    return Value::list(std::move(items));
+  }
+  if (value.type() != ValueType::kMap) return value;
+  graph::Map entries = value.as_map();
+  for (auto& [key, item] : entries) item = with_bytes_as_lists(item);
+  return Value::map(std::move(entries));
+}
+
 class RelationshipIdCursor final : public graph::NodeCursor {
  public:
   explicit RelationshipIdCursor(std::unique_ptr<graph::RelationshipCursor> scan) : scan_(std::move(scan)) {}
@@ -77,19 +94,12 @@ class ConcatenatedCursor final : public graph::NodeCursor {
 }  // namespace
 
 Value storable_equal(const Value& value) {
-  if (is_storable(value)) return compare_equal(value, value) == 1 ? value : Value();  // NaN equals nothing
-  if (value.type() != ValueType::kList || !std::ranges::all_of(value.items(), &Value::is_number)) return {};
-  List floats, integers;
-  for (const Value& item : value.items()) {
-    const double number = item.as_number();
-    floats.push_back(Value::floating(number));
-    const bool converts = item.type() == ValueType::kFloat && number >= -0x1p63 && number < 0x1p63;
-    integers.push_back(converts ? Value::integer(static_cast<int64_t>(number)) : item);
-  }
-  for (const Value& form : {Value::list(std::move(floats)), Value::list(std::move(integers))}) {
-    if (is_storable(form) && compare_equal(form, value) == 1) return form;
-  }
-  return {};
+  if (value.depth() > graph::kMaxStoredDepth) return {};
+  // A value with null or NaN inside equals nothing.
+  if (is_storable(value)) return compare_equal(value, value) == 1 ? value : Value();
+  if (value.depth() == 0 || compare_equal(value, value) != 1) return {};
+  const Value form = with_bytes_as_lists(value);
+  return is_storable(form) ? form : Value();
 }
 
 IndexReader::IndexReader(QueryContext& context, SubqueryFactory* subqueries, const PlanIndexSeek& seek)
@@ -192,7 +202,7 @@ void IndexReader::evaluate_cursor(const Frame& frame) {
   keyset_.clear();
   for (const EvaluatorPtr& evaluator : keys_.back().cursor) {
     Value value;
-    if (!HeldError().attempt([&] { value = evaluator->eval(frame); }) || value.is_null() || !is_storable(value) ||
+    if (!HeldError().attempt([&] { value = evaluator->eval(frame); }) || value.is_null() || !is_plain(value) ||
         value.type() == ValueType::kList || value.type() == ValueType::kBytes)
       break;
     keyset_.push_back(std::move(value));
@@ -379,8 +389,8 @@ std::unique_ptr<graph::NodeCursor> IndexReader::between(const List& prefix, cons
                                                         const Bound& greatest) const {
   IndexBound lower{prefix, true}, upper{prefix, true};
   for (const auto& [bound, out] : {std::pair(&least, &lower), std::pair(&greatest, &upper)}) {
-    // A list that cannot be stored is still comparable with stored ones. It has no key, so that end stays open.
-    Value value = bound->value.type() == ValueType::kList ? storable_equal(bound->value) : bound->value;
+    // A list or map that equals no stored value is still comparable with some. It has no key, so that end stays open.
+    Value value = bound->value.depth() > 0 ? storable_equal(bound->value) : bound->value;
     if (value.is_null()) continue;
     out->values.push_back(std::move(value));
     out->inclusive = bound->inclusive;

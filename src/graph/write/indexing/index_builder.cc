@@ -69,6 +69,7 @@ Status IndexBuilder::index_existing(const IndexDefinition& index, uint64_t id, u
                      index.name + "`: a key may have " + std::to_string(kMaxTreeKeyBytes - 8) + " bytes, entity " +
                      std::to_string(id) + " has more"};
   }
+  GRAFT_TRY(uniqueness_.check_plain(index, key, id));
   const bool enters_run = run_bytes != nullptr && passes_through_runs(index, key);
   if (enters_run) *run_bytes += key.bytes.size() + kEntryIdBytes;
   uint64_t other = index.unique && !enters_run ? uniqueness_.other_with_equal_key(index, key, id) : kNoId;

@@ -8,6 +8,7 @@
 #include "graph/read/pair_unique.h"
 #include "graph/read/restricted_reads.h"
 #include "graph/read/stored_format.h"
+#include "graph/value/nested_value.h"
 #include "graph/value/value_order.h"
 
 namespace graft::graph {
@@ -43,6 +44,22 @@ uint64_t UniquenessCheck::other_with_equal_key(const IndexDefinition& index, con
   for (uint64_t other = kNoId; equal->next({&other, 1}) > 0;)
     if (other != id) return other;
   return kNoId;
+}
+
+Status UniquenessCheck::check_plain(const IndexDefinition& index, const IndexKey& encoded, uint64_t id,
+                                    PropertyKeyId key, const Value& value) const {
+  if (!index.unique && !is_pair_unique(index)) return {};
+  for (size_t i = 0; i < encoded.lengths.size(); ++i) {
+    const int tag = static_cast<uint8_t>(encoded.bytes[i == 0 ? 0 : encoded.lengths[i - 1]]);
+    if (tag != order_rank(ValueType::kList) && tag != order_rank(ValueType::kMap)) continue;
+    if (!is_nested(index.keys[i] == key ? value : writer_.property(index.entity, id, index.keys[i]))) continue;
+    return Error{ErrorCode::kConstraintViolation,
+                 "Property `" + writer_.catalog().property_key_name(index.keys[i]) +
+                     "` cannot hold a map or a nested list, because `" + index.name +
+                     "` makes its values unique. Copy the identifying value into a property of its own.",
+                 ErrorDetail::kPropertyType};
+  }
+  return {};
 }
 
 // twin: the other entity with the same values, when both exist.

@@ -20,6 +20,9 @@ class UniquenessCheck {
   // `encoded` is the index key of `id`, whose property `key` counts as having `value`.
   uint64_t other_with_equal_key(const IndexDefinition& index, const IndexKey& encoded, uint64_t id,
                                 PropertyKeyId key = kNoToken, const Value& value = {}) const;
+  // Refuses a nested value in a unique index, since a null inside makes its equality unknown. Parameters as above.
+  Status check_plain(const IndexDefinition& index, const IndexKey& encoded, uint64_t id, PropertyKeyId key = kNoToken,
+                     const Value& value = {}) const;
   Error duplicate(const IndexDefinition& index, uint64_t other, uint64_t twin = kNoId) const;
   Status check_pair_unique(const IndexDefinition& index, RelationshipId id, const Value& value) const;
 

@@ -1,0 +1,42 @@
+"""History, streams, triggers, copies and failovers treat a nested value as one property."""
+
+from concurrent.futures import ThreadPoolExecutor
+
+from harness import Cluster, Server
+
+ALLOW_NESTING = "ALTER DATABASE default SET OPTION nestedProperties 'ON'"
+ADDRESS = {"town": "Oslo", "lines": ["Storgata", 1, None], "owner": {}}
+
+
+def test_the_past_keeps_whole_values(tmp_path):
+    with Server.standalone(tmp_path) as server:
+        server.wait_serving().write(ALLOW_NESTING)
+        server.write("ALTER DATABASE default SET OPTION txLogEnrichment 'DIFF'")
+        server.write("CREATE (:User {address: $address})", {"address": ADDRESS})
+        cursor = server.write("CALL db.cdc.current()")[0]["id"]
+        server.write("MATCH (u:User) SET u.address.town = 'Bern'")
+        (change,) = server.write("CALL db.cdc.query($cursor)", {"cursor": cursor})
+        state = change["event"]["state"]
+        assert state["before"]["properties"] == {"address": ADDRESS}
+        assert state["after"]["properties"] == {"address": ADDRESS | {"town": "Bern"}}
+        server.write("ALTER DATABASE default SET OPTION nestedProperties 'OFF'")
+        server.write("CALL db.undo($tx)", {"tx": change["txId"]})
+        server.write("CREATE DATABASE twin AS COPY OF default WAIT")
+        assert server.write("USE twin MATCH (u:User) RETURN u.address AS a") == [{"a": ADDRESS}]
+
+
+def test_concurrent_changes_of_different_keys_all_survive_a_failover(tmp_path):
+    def add_keys(client):
+        for step in range(10):
+            if (client, step) == (0, 5):
+                cluster.leader().kill()
+            driver.execute_query("MATCH (d:Doc) SET d.seen[$client][$step] = true", client=str(client), step=str(step))
+
+    with Cluster(tmp_path) as cluster, cluster.driver() as driver:
+        driver.execute_query(ALLOW_NESTING)
+        driver.execute_query("CREATE INDEX FOR (d:Doc) ON (d.seen)")
+        driver.execute_query("CREATE (:Doc)")
+        with ThreadPoolExecutor(12) as pool:
+            list(pool.map(add_keys, range(12)))
+        expected = {str(client): {str(step): True for step in range(10)} for client in range(12)}
+        assert len(driver.execute_query("MATCH (d:Doc {seen: $seen}) RETURN d", seen=expected).records) == 1

@@ -1,0 +1,74 @@
+"""lgraph_import --nested"""
+
+import json
+
+import pytest
+from following import MARK_TABLE, Follower
+from postgres import PROGRAMS, running_postgres
+from transfer import load, load_online, rows, serving
+
+ALLOW_NESTING = "ALTER DATABASE default SET OPTION nestedProperties 'ON'"
+ANN = {"id": 1, "address": {"town": "Oslo", "flat": None}, "visits": [{"year": 2026}, "often"], "empty": {}}
+FILES = {
+    "people.jsonl": json.dumps(ANN) + "\n",
+    "tables/people.json": json.dumps([ANN]),
+    "graph.json": json.dumps({"nodes": [ANN], "links": []}),
+    "people.csv": 'id,address:json,visits:nested,empty:json\n1,"{""town"": ""Oslo"", ""flat"": null}",'
+    '"[{""year"": 2026}, ""often""]",{}\n',
+}
+COMMANDS = ["--nodes P=people.jsonl", "--from tables", "--from graph.json", "--nodes P=people.csv"]
+
+
+@pytest.mark.parametrize("command", COMMANDS)
+def test_objects_become_maps_in_a_new_directory(tmp_path, command):
+    load(tmp_path, f"--to data --nested {command}", FILES)
+    with serving(tmp_path) as server:
+        assert rows(server, "MATCH (n) RETURN properties(n)") == [(ANN,)]
+        server.write("MATCH (n) SET n.address.town = 'Bern'")
+
+
+def test_an_online_import_names_the_option_before_it_stores_a_row(tmp_path):
+    files = {"people.jsonl": "".join(f'{{"id": {i}}}\n' for i in range(2, 30000)) + FILES["people.jsonl"]}
+    with serving(tmp_path) as server:
+        assert "--nested" in load_online(server, tmp_path, COMMANDS[0], files, code=1)
+        assert ALLOW_NESTING in load_online(server, tmp_path, f"--nested {COMMANDS[0]}", code=1)
+        assert rows(server, "MATCH (n) RETURN count(n)") == [(0,)]
+        server.write(ALLOW_NESTING)
+        load_online(server, tmp_path, f"--nested {COMMANDS[0]}")
+        assert rows(server, "MATCH (n {id: 1}) RETURN properties(n)") == [(ANN,)]
+
+
+def test_a_value_that_is_too_deep_makes_a_bad_row(tmp_path):
+    files = {"deep.jsonl": '{"id": 1, "x": ' + "[" * 65 + "]" * 65 + "}\n"}
+    output = load(tmp_path, "--to data --nested --nodes P=deep.jsonl", files, code=1)
+    assert "deep.jsonl:1" in output and "the limit is 64" in output
+
+
+DOCUMENTS = """
+CREATE TABLE docs (id int PRIMARY KEY, title text, body jsonb, raw json);
+ALTER TABLE docs ALTER body SET STORAGE EXTERNAL;
+INSERT INTO docs VALUES (1, 'a', jsonb_build_object('town', 'Oslo', 'long', repeat('x', 3000)), '{"b": 1, "a": [{}]}'),
+                        (2, 'b', '{"town": "Bern"}', '"text"'), (3, 'c', '{}', 'null'), (4, 'd', '[1, "a", null]', '1.5');
+"""
+
+
+@pytest.mark.skipif(PROGRAMS is None, reason="PostgreSQL is not installed: run `make setup`")
+def test_a_follower_gives_the_answers_of_postgres(tmp_path):
+    def check(script=""):
+        follower.catch_up(script)
+        expected = postgres.run("SELECT json_agg(json_build_array(title, body, raw) ORDER BY id) FROM docs")
+        assert follower.values("MATCH (d:docs) RETURN [d.title, d.body, d.raw] ORDER BY d.id") == json.loads(expected)
+
+    with running_postgres(wal_level="logical") as postgres, serving(tmp_path) as server, server.driver() as driver:
+        postgres.replace(MARK_TABLE + DOCUMENTS)
+        server.write(ALLOW_NESTING)
+        with Follower(postgres, server.bolt_uri, driver, tmp_path).start("--nested") as follower:
+            check()
+            check("UPDATE docs SET title = 'new'")  # the stream leaves the long value out
+            check("UPDATE docs SET body = '{}' WHERE id = 2; INSERT INTO docs VALUES (5, 'e', '{\"town\": \"Oslo\"}')")
+            in_oslo = "MATCH (d:docs) WHERE d.body IS :: MAP AND d.body.town = 'Oslo' RETURN d.id ORDER BY d.id"
+            assert follower.values(in_oslo) == [1, 5]
+            follower.stop()
+            follower.start("--nested --resync")
+            check()
+            assert "to change" not in follower.output()
