@@ -100,11 +100,16 @@ def clause_rows(page: Path) -> Iterator[str]:
             yield f"    {{{literals(kind, name, syntax, summary_of(name, names, text), description, example)}}},\n"
 
 
-def sql_rows(section: str, reference: str) -> Iterator[str]:
-    for words, cypher in re.findall(r"^\| (`.*?) \| (.*) \|$", section, re.MULTILINE):
-        text = without_links(cypher)
+def sql_phrases(text: str) -> Iterator[tuple[str, str]]:
+    table = text.partition("| SQL's word |")[2].partition("\n\n")[0]
+    for words, cypher in re.findall(r"^\| (`.*?) \| (.*) \|$", table, re.MULTILINE):
         for word in re.findall(r"`(.*?)`", words):
-            yield f"    {{{literals('sql', word, f'{word} (SQL)', text, f'{text} {reference}', '')}}},\n"
+            yield word, without_links(cypher)
+
+
+def sql_rows(section: str, reference: str) -> Iterator[str]:
+    for word, text in sql_phrases(section):
+        yield f"    {{{literals('sql', word, f'{word} (SQL)', text, f'{text} {reference}', '')}}},\n"
 
 
 def function_rows(pages: list[Path]) -> Iterator[str]:
@@ -129,11 +134,14 @@ def source(files: list[Path]) -> str:
     guide.sort(key=lambda page: contents.rfind(f"({page.name})"))  # the clauses are listed in the guide's order
     pages = guide + [page for page in pages if page not in guide]
     sections = [each for file in files if file.suffix == ".ini" for each in read_sections(file).items()]
+    phrases = [phrase for page in guide for phrase in sql_phrases(page.read_text(encoding="utf-8"))]
     return (
-        '// Made by cmake/procedure_help.py.\n#include "libraries/help_sections.h"\n\nusing namespace std::literals;\n'
+        '// Made by cmake/procedure_help.py.\n#include "cypher/parser/syntax_hints.h"\n'
+        '#include "libraries/help_sections.h"\n\nusing namespace std::literals;\n'
         + definition("HelpSection", "help_sections", (initializer(*section) for section in sections))
         + definition("ClauseHelp", "clause_helps", (row for page in pages for row in clause_rows(page)))
         + definition("FunctionExample", "function_examples", function_rows(guide))
+        + definition("SqlPhrase", "sql_phrases", (f"    {{{literals(*phrase)}}},\n" for phrase in phrases))
     )
 
 

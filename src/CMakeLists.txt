@@ -45,8 +45,9 @@ target_sources(replication_test PRIVATE
 graft_layer(backup DEPS replication graph raft storage env base LIBS zstd expat argon2 OpenSSL::Crypto absl::strings absl::time
   UNITS "cold **")
 graft_layer(algorithms DEPS env base UNITS "loops embeddings" "core **")
+include(${CMAKE_SOURCE_DIR}/cmake/ProcedureHelp.cmake)
 graft_layer(cypher DEPS algorithms graph storage env base
-  LIBS re2 icuuc icui18n absl::flat_hash_map absl::flat_hash_set absl::btree absl::strings absl::time
+  LIBS graft_procedure_help re2 icuuc icui18n absl::flat_hash_map absl::flat_hash_set absl::btree absl::strings absl::time
   UNITS "loops expression/column expression/kernels executor/aggregate/aggregate_arrays executor/aggregate/node_counts
                executor/group_table executor/op_expand executor/row_order executor/multiway/branch_root
                executor/multiway/counted_branch"
@@ -64,7 +65,6 @@ graft_layer(gds DEPS cypher algorithms TESTS_WITH cypher
               tree_algorithms"
         "core **")
 graft_layer(tugraph DEPS gds cypher UNITS "cold **" TESTS_WITH cypher)
-include(${CMAKE_SOURCE_DIR}/cmake/ProcedureHelp.cmake)
 graft_layer(libraries DEPS apoc gds tugraph cypher LIBS graft_procedure_help UNITS "cold **" TESTS_WITH cypher)
 graft_test_program(cypher_scripts SOURCES ${CMAKE_CURRENT_SOURCE_DIR}/cypher/script_test.cc DEPS libraries)
 graft_layer(tables DEPS cypher graph env base LIBS re2 absl::strings UNITS "core **")

@@ -297,7 +297,7 @@ def test_after_an_error_nothing_runs_until_the_transaction_is_ended(server, shel
     terminal = shell()
     terminal.type(":begin\r").expect("default*> ")
     terminal.type("MATCH (n:Precious) RETRUN n;\r").expect("Type :rollback")
-    for refused in ("MATCH (n:Precious) DELETE n;", ":begin", ":use system"):
+    for refused in ("MATCH (n:Precious) DELETE n;", ":use system"):
         terminal.expect("default!> ")
         terminal.type(f"{refused}\r").expect("not run")
     terminal.expect("default!> ")
@@ -310,13 +310,27 @@ def test_after_an_error_nothing_runs_until_the_transaction_is_ended(server, shel
 def test_nothing_runs_after_a_transaction_has_failed_to_begin(server, shell):
     server.write("MERGE (:Precious)")
     terminal = shell()
-    terminal.type("BEGIN;\r").expect("No transaction has begun")
+    terminal.type("BEGIN READ ONLY;\r").expect("No transaction has begun")
     terminal.expect("default!> ")
     terminal.type("MATCH (n:Precious) DELETE n;\r").expect("not run")
     terminal.expect("default!> ")
-    terminal.type(":rollback\r")
+    terminal.type("BEGIN;\r").expect("default*> ")
+    terminal.type("MATCH (n:Precious) DELETE n;\r").expect("1 node deleted")
+    terminal.type("ROLLBACK;\r").expect("default> ")
     assert leave(terminal) == 0
     assert server.write("MATCH (n:Precious) RETURN count(n) AS n") == [{"n": 1}]
+
+
+@pytest.mark.parametrize("begin", [":begin", "BEGIN;", "start /* a */ transaction;"])
+@pytest.mark.parametrize(
+    ("end", "kept"), [(":commit", 1), ("COMMIT;", 1), ("commit work;", 1), (":rollback", 0), ("ROLLBACK;", 0)]
+)
+def test_sqls_words_for_transactions_are_commands(server, begin, end, kept):
+    server.write("MATCH (n:Worded) DELETE n")
+    failing = f"{begin}\nRETURN 1 / 0;\nCREATE (:Worded);\n{end}\n"
+    done = ask(server, "--fail-at-end", text=f"{failing}{begin}\nCREATE (:Worded);\n{end}\n")
+    assert done.stderr.count("error: ") == 1
+    assert server.write("MATCH (n:Worded) RETURN count(n) AS n") == [{"n": kept}]
 
 
 def test_a_message_of_several_lines_is_printed_as_lines(server):

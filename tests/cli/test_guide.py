@@ -137,7 +137,11 @@ def test_help_lists_each_entry_with_a_sentence_of_its_own(guided):
         ("MATCH (n) WHERE n.a NOT IN [1] RETURN n", "NOT c.id IN [1, 2]"),
         ("MATCH (n)\nWHERE n.a like 'x%' RETURN n", "STARTS WITH"),
         ("MATCH (n) WHERE n.a BETWEEN 1 AND 2 RETURN n", "4 <= p.price"),
-        ("BEGIN", ":begin"),
+        ("MATCH (n:$label) RETURN n", ":$($label)"),
+        ("MATCH (n) RETURN n.$key", "n[$key]"),
+        ("MATCH (n) WHERE n.a IN (1, 2) RETURN n", "square brackets"),
+        ("MATCH (n) WHERE n.a == 1 RETURN n", "single `=`"),
+        ("LOAD CSV WITH HEADER FROM 'file:///a.csv' AS row RETURN row", "did you mean HEADERS?"),
         ("SELECT * FROM customer", "MATCH (c:Customer)"),
         ("DELETE FROM customer", "DETACH DELETE"),
         ("INSERT INTO customer VALUES (1)", "CREATE (:Customer"),
@@ -149,6 +153,12 @@ def test_help_lists_each_entry_with_a_sentence_of_its_own(guided):
 )
 def test_a_habit_from_sql_gets_a_hint(guided, statement, hint):
     assert hint in run_shell(guided, statement).stdout.partition("hint: ")[2]
+
+
+def test_drivers_get_the_hints_and_only_for_parse_errors(guided):
+    with pytest.raises(Exception, match="Hint: BEGIN is SQL"):
+        guided.query("BEGIN")
+    assert "is SQL" not in run_shell(guided, "MATCH (from)-->(to) WITH to RETURN from.name").stdout
 
 
 def test_sorting_by_a_position_gets_a_warning(guided):

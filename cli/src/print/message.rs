@@ -98,16 +98,21 @@ fn hint(failure: &Failure) -> Option<String> {
     Some(text.to_owned())
 }
 
-/// `own_hint` replaces the hint that the failure itself suggests.
-pub fn failure(failure: &Failure, statement: &str, own_hint: Option<String>, look: Look) -> String {
-    let mut text = look.paint(RED, "error: ") + &wrap(&failure.to_string(), "error: ".len(), look);
+/// A hint of the server replaces the shell's own.
+pub fn failure(failure: &Failure, statement: &str, look: Look) -> String {
+    let whole = failure.to_string();
+    let (words, servers_hint) = match whole.split_once("\nHint: ") {
+        Some((words, hint)) => (words, Some(hint.to_owned())),
+        None => (whole.as_str(), None),
+    };
+    let mut text = look.paint(RED, "error: ") + &wrap(words, "error: ".len(), look);
     if let Failure::Server(server) = failure {
         if let Some(position) = server.position {
             text += &picture(statement, position, look);
         }
         text += &format!("\n  {}", look.paint(DIM, &server.code));
     }
-    if let Some(hint) = own_hint.or_else(|| hint(failure)) {
+    if let Some(hint) = servers_hint.or_else(|| hint(failure)) {
         text += &format!("\n  {} {}", look.paint(BOLD, "hint:"), wrap(&hint, "  hint: ".len(), look));
     }
     text
@@ -125,11 +130,6 @@ pub fn place_in_script(failure: &Failure, piece: &Piece, name: &str) -> String {
 pub fn formula(cell: &str, look: Look) -> String {
     let words = format!("a spreadsheet would run formulas such as {cell}; for one, use --spreadsheet");
     look.paint(YELLOW, "warning: ") + &wrap(&words, "warning: ".len(), look)
-}
-
-pub fn constant_sort_key(statement: &str, place: Position, look: Look) -> String {
-    let words = "this key of ORDER BY is a constant, and sorts nothing; write the column's name or its expression";
-    look.paint(YELLOW, "warning: ") + &wrap(words, "warning: ".len(), look) + &picture(statement, place, look)
 }
 
 /// Texts of the notifications. Newer servers send them as GQL statuses, among which are also plain successes.
@@ -214,10 +214,10 @@ mod tests {
 
     #[test]
     fn the_place_is_marked_below_its_line() {
-        let text = failure(&server("No.", 2, 10), "MATCH (n)\nRETURN 'é' x", None, Look::default());
+        let text = failure(&server("No.", 2, 10), "MATCH (n)\nRETURN 'é' x", Look::default());
         assert_eq!(text, "error: No.\n  2 │ RETURN 'é' x\n    │          ^\n  Neo.X");
         let long = format!("RETURN {}, m", "1, ".repeat(100));
-        let text = failure(&server("No.", 1, long.len()), &long, None, Look::default());
+        let text = failure(&server("No.", 1, long.len()), &long, Look::default());
         let lines: Vec<&str> = text.lines().collect();
         assert_eq!(lines[1].chars().position(|c| c == 'm'), lines[2].chars().position(|c| c == '^'));
     }

@@ -21,6 +21,7 @@ The arrow keys recall earlier statements, Ctrl-R searches them.
 Ctrl-C stops the running statement, Ctrl-D leaves the shell.
 
   :begin  :commit  :rollback    a transaction; the prompt shows *, or ! after an error
+  BEGIN;  COMMIT;  ROLLBACK;    the same
   :param NAME => VALUE          sets the parameter $NAME
   :param  :param clear          lists or deletes all parameters
   :source FILE                  runs a script
@@ -44,9 +45,12 @@ fn usage<T>(text: impl Into<String>) -> Result<T, Failure> {
 pub fn run(session: &mut Session, line: &str) -> Result<(), Failure> {
     let (name, rest) = line.split_once(char::is_whitespace).unwrap_or((line, ""));
     match (name, rest.trim()) {
-        ("begin", "") => session.refuse_if_aborted().and_then(|()| session.client.begin()),
+        ("begin", "") => session.begin(),
         ("commit", "") => session.commit(),
         ("rollback", "") => session.rollback(),
+        ("begin" | "commit" | "rollback", _) => {
+            usage(format!("{name} takes no options: every transaction is serializable, and has no savepoints"))
+        }
         ("schema", "") => overview::show(session),
         ("cluster", "") => cluster::show(session),
         ("param" | "params", rest) => parameters(session, rest),

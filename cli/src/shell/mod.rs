@@ -10,7 +10,6 @@ pub mod manual;
 pub mod overview;
 pub mod schema;
 pub mod session;
-pub mod sql;
 pub mod words;
 
 use std::io;

@@ -11,10 +11,10 @@ use crate::bolt::value::Value;
 use crate::print::output::{Format, Printer};
 use crate::print::{message, plan, text};
 use crate::script::Script;
-use crate::statement::{tokens, Piece};
+use crate::statement::{tokens, Kind, Piece};
 use crate::style::{say, Look, DIM};
 
-use super::{commands, database, sql};
+use super::{commands, database};
 
 pub struct Session {
     pub client: Client,
@@ -40,22 +40,27 @@ pub fn remark(words: &str) {
 }
 
 pub fn report(failure: &Failure, statement: &str) {
-    report_with_hint(failure, statement, None);
-}
-
-fn report_with_hint(failure: &Failure, statement: &str, hint: Option<String>) {
     match failure {
         Failure::Io(error) if error.kind() == io::ErrorKind::BrokenPipe => {}
         Failure::Interrupted => say("\ninterrupted"), // the terminal has printed ^C
-        _ => say(&message::failure(failure, statement, hint, Look::of(&io::stderr()))),
+        _ => say(&message::failure(failure, statement, Look::of(&io::stderr()))),
     }
 }
 
-/// Also in SQL's words.
-fn asks_for_transaction(text: &str) -> bool {
-    let upper = text.to_ascii_uppercase();
-    let mut words = upper.split(|c: char| c.is_whitespace() || c == ';').filter(|word| !word.is_empty());
-    matches!((words.next(), words.next()), (Some(":BEGIN" | "BEGIN"), _) | (Some("START"), Some("TRANSACTION")))
+/// The shell's command in a piece, without its colon. SQL's statements for transactions are such commands too.
+fn command_in(text: &str) -> Option<String> {
+    if let Some(command) = text.strip_prefix(':') {
+        return Some(command.to_owned());
+    }
+    let spoken = tokens(text).filter(|token| !matches!(token.kind, Kind::Blank | Kind::Comment));
+    let mut words = spoken.map(|token| token.text.to_ascii_lowercase()).peekable();
+    let name = match words.next()?.as_str() {
+        "start" if words.peek().is_some_and(|word| word == "transaction") => "begin".to_owned(),
+        name @ ("begin" | "commit" | "rollback") => name.to_owned(),
+        _ => return None,
+    };
+    words.next_if(|word| word == "transaction" || word == "work");
+    Some(words.fold(name, |command, word| format!("{command} {word}")))
 }
 
 impl Session {
@@ -100,14 +105,15 @@ impl Session {
         for piece in Script::new(input) {
             let piece = piece.map_err(|reason| Failure::Usage(format!("{name} cannot be read: {reason}")));
             let piece = piece.inspect_err(|failure| report(failure, ""))?;
-            let ends_transaction = matches!(piece.text.as_str(), ":commit" | ":rollback");
-            if self.aborted && self.fail_at_end {
+            let command = command_in(&piece.text);
+            let ends_transaction = matches!(command.as_deref(), Some("commit" | "rollback"));
+            if self.aborted && self.fail_at_end && command.as_deref() != Some("begin") {
                 self.aborted = !ends_transaction;
                 continue;
             }
             match self.run_piece(&piece, Some(name)) {
                 // After any other command, the statements would run with another database or parameter than was meant.
-                Err(Failure::Server(_)) if self.fail_at_end && (ends_transaction || !piece.text.starts_with(':')) => {
+                Err(Failure::Server(_)) if self.fail_at_end && (ends_transaction || command.is_none()) => {
                     self.failed = true;
                 }
                 other => other?,
@@ -125,15 +131,15 @@ impl Session {
             return Ok(());
         }
         let within = self.client.in_transaction();
-        let command = piece.text.strip_prefix(':');
+        let command = command_in(&piece.text);
+        let command = command.as_deref();
         let result = match command {
             Some(command) => commands::run(self, command),
             None => self.refuse_if_aborted().and_then(|()| self.run(&piece.text)),
         };
         let Err(failure) = &result else { return result };
         let has_ended = within && !self.client.in_transaction();
-        let hint = sql::hint(&mut self.client, failure, &piece.text);
-        report_with_hint(failure, &piece.text, hint);
+        report(failure, &piece.text);
         if let (Some(name), Failure::Server(_) | Failure::Usage(_) | Failure::Connection(_) | Failure::Unknown(_)) =
             (script, failure)
         {
@@ -145,7 +151,7 @@ impl Session {
             say(&format!("  The transaction was rolled back.{advice}"));
         } else if has_ended && command == Some("commit") && !failure.is_outcome_unknown() {
             say("  The transaction was rolled back.");
-        } else if self.interactive && !within && !self.aborted && asks_for_transaction(&piece.text) {
+        } else if self.interactive && !within && command.is_some_and(|line| line.split(' ').next() == Some("begin")) {
             self.aborted = true;
             say("  No transaction has begun, so a statement would commit at once. Type :rollback to go on.");
         }
@@ -161,6 +167,12 @@ impl Session {
                 "not run, because an error has rolled back the transaction; end it with :rollback".to_owned(),
             ));
         }
+        Ok(())
+    }
+
+    pub fn begin(&mut self) -> Result<(), Failure> {
+        self.client.begin()?;
+        self.aborted = false;
         Ok(())
     }
 
@@ -199,11 +211,6 @@ impl Session {
         }
         for text in message::notifications(&summary, statement, look, &mut self.notified) {
             say(&text);
-        }
-        if let Some(place) = sql::constant_sort_keys(statement).first() {
-            if self.notified.insert("constant sort key".to_owned()) {
-                say(&message::constant_sort_key(statement, *place, look));
-            }
         }
         if let Some(cell) = &printer.formula {
             say(&message::formula(cell, look));

@@ -1,3 +1,4 @@
+#include "cypher/executor/csv_line.h"
 #include "cypher/executor/entity_writer.h"
 #include "cypher/executor/executor.h"
 #include "cypher/executor/operators.h"
@@ -21,7 +22,7 @@ class Create final : public Operator {
     if (batch == nullptr) return nullptr;
     for (uint32_t row : batch->rows()) {
       context().tick();
-      creator_.create(batch, row);
+      write_row(executor_, plan_node_, *batch, row, [&] { creator_.create(batch, row); });
     }
     return batch;
   }

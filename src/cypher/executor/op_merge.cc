@@ -4,6 +4,7 @@
 #include <numeric>
 #include <utility>
 
+#include "cypher/executor/csv_line.h"
 #include "cypher/executor/entity_writer.h"
 #include "cypher/executor/executor.h"
 #include "cypher/executor/operators.h"
@@ -77,8 +78,11 @@ class Merge final : public Operator {
       }
       context().tick();
       const uint32_t row = in_->rows()[position_];
-      if (const auto found = sought_matches(row)) merge_sought(row, *found);
-      else merge_row(row);
+      const auto found = sought_matches(row);
+      write_row(executor_, plan_node_, *in_, row, [&] {
+        if (found) merge_sought(row, *found);
+        else merge_row(row);
+      });
       ++position_;
     }
     return out_.size > 0 ? &out_ : nullptr;

@@ -1,5 +1,6 @@
 // SET and REMOVE.
 
+#include "cypher/executor/csv_line.h"
 #include "cypher/executor/entity_writer.h"
 #include "cypher/executor/executor.h"
 #include "cypher/executor/operators.h"
@@ -23,7 +24,7 @@ class Set final : public Operator {
     writer_.prefetch(*batch);
     for (uint32_t row : batch->rows()) {
       context().tick();
-      writer_.apply(*batch, row);
+      write_row(executor_, plan_node_, *batch, row, [&] { writer_.apply(*batch, row); });
     }
     return batch;
   }

@@ -1,6 +1,7 @@
 // Keywords that are also names: `distinct - 1`, `not AND x`, `count {.key}`, `(where:Label)`.
 
 #include "cypher/parser/parser_impl.h"
+#include "cypher/parser/syntax_hints.h"
 
 namespace graft::cypher {
 
@@ -19,7 +20,10 @@ Statement Parser::run() {
       }
     }
     read_again += next_ + 1;
-    if (read_again > kMaxRepeated || !next_reading()) throw QueryError(furthest);
+    if (read_again > kMaxRepeated || !next_reading()) {
+      if (furthest.position) furthest.message += hint_for_parse_error(tokens_, furthest.position->offset);
+      throw QueryError(furthest);
+    }
     next_ = repeated_ = expected_at_ = 0;
     tallest_ = 0;
     no_bar_ = false;

@@ -440,7 +440,8 @@ CallSubqueryClause* Parser::call_subquery(bool optional, Position) {
 
 LoadCsvClause* Parser::load_csv_clause() {
   LoadCsvClause* load = arena_->make<LoadCsvClause>();
-  load->with_headers = words("WITH", "HEADERS");
+  load->with_headers = word("WITH");
+  if (load->with_headers) expect_word("HEADERS");
   expect_word("FROM");
   load->url = expression();
   expect_word("AS");

@@ -2,6 +2,7 @@
 #include <algorithm>
 
 #include "base/check.h"
+#include "cypher/parser/syntax_hints.h"
 #include "cypher/procedures/registry.h"
 
 namespace graft::cypher {
@@ -51,6 +52,7 @@ std::string ProcedureRegistry::explain_unknown(const UnknownName& unknown) const
   for (const Library& library : libraries_) {
     if (text.empty() && library.explain_unknown != nullptr) text = library.explain_unknown(unknown, *this);
   }
+  if (text.empty() && unknown.called_as == CalledAs::kFunction) return hint_for_unknown_function(unknown.name);
   return text;
 }
 

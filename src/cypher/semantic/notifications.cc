@@ -164,8 +164,21 @@ class Notifier {
 
   void projection(const ProjectionClause& c) {
     for (const ProjectionItem& item : c.items) expression(item.expression);
-    for (const SortItem& item : c.order) expression(item.expression);
+    for (const SortItem& item : c.order) sort_key(item.expression);
     expression(c.where);
+  }
+
+  // SQL would read a literal as a column's position or name.
+  void sort_key(const Expr* key) {
+    expression(key);
+    if (key->kind != ExprKind::kLiteral) return;
+    add({.code = "Neo.ClientNotification.Statement.ConstantSortKeyWarning",
+         .title = "A sort key is a constant.",
+         .description =
+             "This key of ORDER BY is a constant, and sorts nothing. Write the column's name or its expression.",
+         .severity = "WARNING",
+         .category = "GENERIC",
+         .position = key->position});
   }
 
   void items(const std::vector<SetItem>& list) {

@@ -108,17 +108,13 @@ constexpr ProblemTraits kProblemKinds[] = {
      .stops_writes = true,
      .cluster_wide = true,
      .remedy = "Unless an election ends this within seconds, start a majority of the voters or repair their network"},
-    {.kind = ProblemKind::kAway,
-     .name = "away",
-     .remedy = "Unless the cause names a remedy, start the member, or repair its machine or the network"},
+    {.kind = ProblemKind::kAway, .name = "away", .remedy = "Start the member, or check its machine and network"},
     {.kind = ProblemKind::kFailed,
      .name = "failed",
      .critical = true,
      .remedy = "Remove the cause and restart the member, or replace the member"},
     {.kind = ProblemKind::kHealing, .name = "healing", .remedy = "Wait, unless the cause asks for your help"},
-    {.kind = ProblemKind::kDegraded,
-     .name = "degraded",
-     .remedy = "Unless the cause names a remedy, check the member's disk, network and load"},
+    {.kind = ProblemKind::kDegraded, .name = "degraded", .remedy = "Check the member's disk, network and load"},
 };
 
 }  // namespace

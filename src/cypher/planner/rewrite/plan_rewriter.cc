@@ -9,6 +9,7 @@
 #include "cypher/plan/expression_traits.h"
 #include "cypher/plan/operator_traits.h"
 #include "cypher/plan/plan_slots.h"
+#include "cypher/plan/plan_writes.h"
 #include "cypher/planner/rewrite/index_extremes.h"
 #include "cypher/planner/rewrite/proved_labels.h"
 
@@ -16,6 +17,15 @@ namespace graft::cypher {
 namespace {
 
 SlotSet set_of(const std::vector<Slot>& slots) { return {slots.begin(), slots.end()}; }
+
+// The lines of LOAD CSV, which the error of a write names.
+SlotSet csv_lines_below(const PlanNode* top) {
+  SlotSet lines;
+  for (const PlanNode* n = top; n != nullptr; n = n->left) {
+    if (n->op == PlanOp::kLoadCsv) lines.insert(static_cast<const PlanLoadCsv*>(n)->line_slot);
+  }
+  return lines;
+}
 
 // Stops at a volatile one, which has to see each row.
 PlanLink* skip_projections(PlanLink* link, SlotSet* reads) {
@@ -56,6 +66,7 @@ void PlanRewriter::run() {
 }
 
 void PlanRewriter::rewrite(PlanLink* link, SlotSet needed, Demand demand) {
+  const SlotSet csv_lines = csv_lines_below(*link);
   bool in_chain = false;
   for (PlanLink* n = link; *n && draft_.uses(Optimisation::kSubqueries); n = &(*n)->left) {
     while (unnest(n)) {
@@ -114,6 +125,7 @@ void PlanRewriter::rewrite(PlanLink* link, SlotSet needed, Demand demand) {
     if (n->op == PlanOp::kPathSearch) batch_paths(static_cast<PlanPathSearch*>(n));
     if (n->op == PlanOp::kEagerAggregation || n->op == PlanOp::kUnion) needed.clear();
     add_reads(*n, &needed);
+    if (has_own_side_effects(*n)) needed.insert(csv_lines.begin(), csv_lines.end());
     if (!n->right) continue;
     // A Merge takes the slots of its left side from there.
     SlotSet right = semi                      ? on_right.observed
