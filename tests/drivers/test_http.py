@@ -57,6 +57,7 @@ def test_discovery(standalone):
     assert json.loads(body) == {
         "bolt_direct": f"bolt://{address}",
         "bolt_routing": f"neo4j://{address}",
+        "bolt_members": [address],
         "query": f"http://127.0.0.1:{standalone.config['port']}/db/{{databaseName}}/query/v2",
         "transaction": f"http://127.0.0.1:{standalone.config['port']}/db/{{databaseName}}/tx",
         "neo4j_version": "5.26.0",

@@ -39,6 +39,18 @@ std::string bolt_address_for(const BaseUrl& base, const Config& config) {
   return advertised.to_string();
 }
 
+// The Bolt addresses of all members, or of the founders while there is no cluster yet. This member comes first.
+std::vector<std::string> member_addresses(const Site::Sources& sources) {
+  const replication::ReplicaStatus status = sources.replica.status();
+  std::vector<std::string> addresses;
+  for (const replication::Member& member :
+       status.members.empty() ? sources.config.bolt_raft_init_peers : status.members) {
+    addresses.insert(member.id == status.raft.id ? addresses.begin() : addresses.end(),
+                     advertised_address(member, status.advertised));
+  }
+  return addresses;
+}
+
 HttpAnswer file_answer(const env::HttpReader& request, const Page::File& file, std::string_view caching,
                        std::string_view policy) {
   const bool decompresses = file.compressed && !accepts_gzip(request.header("Accept-Encoding"));
@@ -88,6 +100,7 @@ HttpAnswer Site::answer(const env::HttpReader& request, const BaseUrl& base) con
 HttpAnswer Site::discovery(const std::string& bolt, const std::string& http) const {
   ordered_json document = {{"bolt_routing", "neo4j://" + bolt},
                            {"bolt_direct", "bolt://" + bolt},
+                           {"bolt_members", member_addresses(sources_)},
                            {"query", http + "/db/{databaseName}/query/v2"},
                            {"transaction", http + "/db/{databaseName}/tx"},
                            {"neo4j_version", kNeo4jVersion},
@@ -137,10 +150,7 @@ HttpAnswer Site::manual_file(const env::HttpReader& request, std::string_view na
 // the identity providers that it offers.
 std::string Site::policy(const std::string& bolt) const {
   std::string members = fmt::format("ws://{0} wss://{0}", bolt);
-  const replication::ReplicaStatus status = sources_.replica.status();
-  const auto& known = status.members.empty() ? sources_.config.bolt_raft_init_peers : status.members;
-  for (const replication::Member& member : known)
-    members += fmt::format(" ws://{0} wss://{0}", advertised_address(member, status.advertised));
+  for (const std::string& address : member_addresses(sources_)) members += fmt::format(" ws://{0} wss://{0}", address);
   for (const OidcProvider& provider : sources_.config.oidc) {
     for (const std::string& url : {provider.issuer, provider.discovery_uri, provider.token_endpoint}) {
       const std::string origin = secure_origin(url);

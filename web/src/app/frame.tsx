@@ -93,6 +93,7 @@ const Top = () => {
           <span>Commands</span>
           <Keys>{`${modifier} K`}</Keys>
         </button>
+        <IconButton icon="book" class="quiet" label="Manual" onClick={openManual} />
         <IconButton icon="theme" class="quiet" label="Light or dark" onClick={switchTheme} />
         <button
           type="button"

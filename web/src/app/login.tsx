@@ -37,7 +37,9 @@ const reasonOf = (error: unknown, address: string): string => {
   if (/RateLimit/.test(failure.code)) return 'Too many wrong passwords. Wait some seconds, then try again.';
   if (/Unauthorized/.test(failure.code)) return 'User or password is wrong. Capital letters count.';
   if (/ServiceUnavailable|SessionExpired/.test(failure.code))
-    return `Nobody answers at ${address}. Is the Bolt port open to this computer? If it is mapped to another number, set advertised_bolt_address on the server.`;
+    return location.protocol === 'https:'
+      ? `Nobody answers with TLS at ${address}. After HTTPS, the browser demands TLS with a trusted certificate for Bolt too. Give the server such a certificate, or let the proxy pass WebSockets to the Bolt port. Then reload.`
+      : `Nobody answers at ${address}. Is the Bolt port open to this computer? If it is mapped to another number, set advertised_bolt_address on the server. Then reload.`;
   return failure.message;
 };
 

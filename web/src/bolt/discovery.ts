@@ -1,8 +1,9 @@
-// Where the member that served this page speaks Bolt. Its discovery document names the advertised address, or else the
-// host that this browser has asked for.
+// Finds the address at which this browser reaches Bolt. The server cannot know that address, because a tunnel or a
+// proxy may lie in between, so the candidates are tried.
 export interface Discovery {
   bolt_direct?: string;
   bolt_routing?: string;
+  bolt_members?: string[]; // "host:port"
   neo4j_version?: string;
   neo4j_edition?: string;
   auth_disabled?: boolean;
@@ -23,19 +24,47 @@ const defaultPort = 7687;
 
 export const addressIn = (uri: string | undefined): string | undefined => /:\/\/(.+:\d+)\/?$/.exec(uri ?? '')?.[1];
 
+const patience = 2500; // ms
+
+// The probe carries no credentials.
+const answers = (address: string): Promise<boolean> =>
+  new Promise<boolean>((resolve) => {
+    const socket = new WebSocket(`${location.protocol === 'https:' ? 'wss' : 'ws'}://${address}`);
+    const end = (opened: boolean) => {
+      clearTimeout(timer);
+      resolve(opened);
+      socket.close();
+    };
+    const timer = setTimeout(() => end(false), patience);
+    socket.onopen = () => end(true);
+    socket.onerror = () => end(false);
+  }).catch(() => false);
+
+// Prefers earlier candidates. If none answers, the sign-in reports the failure of the first.
+const firstThatAnswers = async ([first, ...others]: string[]): Promise<string> => {
+  if (await answers(first)) return first;
+  const probes = others.map(answers);
+  for (const [i, probe] of probes.entries()) if (await probe) return others[i];
+  return first;
+};
+
+const readDocument = (): Promise<Discovery> =>
+  fetch('./', { headers: { Accept: 'application/json' } })
+    .then((answer) => answer.json() as Promise<Discovery>)
+    .catch(() => ({})); // an older server, or a file server in front
+
 // address: "host:port"; brackets around an IPv6 host stay.
 export const discover = async (): Promise<{ address: string; authDisabled: boolean; providers: Provider[] }> => {
-  const fallback = `${location.hostname || 'localhost'}:${defaultPort}`; // an older server, or a file server in front
-  try {
-    const answer = await fetch('./', { headers: { Accept: 'application/json' } });
-    const document = (await answer.json()) as Discovery;
-    const address = addressIn(document.bolt_direct ?? document.bolt_routing) ?? fallback;
-    return {
-      address,
-      authDisabled: document.auth_disabled === true,
-      providers: document.auth_config?.oidc_providers ?? [],
-    };
-  } catch {
-    return { address: fallback, authDisabled: false, providers: [] };
-  }
+  const document = await readDocument();
+  const host = location.hostname || 'localhost';
+  const candidates = new Set([
+    addressIn(document.bolt_direct ?? document.bolt_routing) ?? `${host}:${defaultPort}`,
+    `${host}:${location.port || (location.protocol === 'https:' ? 443 : 80)}`, // a proxy that passes WebSockets to Bolt
+    ...(document.bolt_members ?? []),
+  ]);
+  return {
+    address: await firstThatAnswers([...candidates]),
+    authDisabled: document.auth_disabled === true,
+    providers: document.auth_config?.oidc_providers ?? [],
+  };
 };

@@ -3,6 +3,7 @@ import type { ResultSummary } from 'neo4j-driver-lite';
 
 export interface Failure {
   message: string; // the first sentence, without position
+  hint?: string; // the server's advice for a parse error
   code: string;
   status: string; // GQLSTATUS, may be empty
   detail?: string; // tells apart the failures of one code
@@ -46,10 +47,11 @@ const read = (error: unknown): Failure => {
     diagnosticRecord,
   } = error as { message?: string; code?: string; gqlStatus?: string; diagnosticRecord?: { _detail?: string } };
   const at = place.exec(message);
-  const text = (at ? message.slice(0, at.index) : message).trim();
+  const [text, hint] = (at ? message.slice(0, at.index) : message).trim().split('\nHint: ');
   const near = /[`'"]([^`'"]+)[`'"](?: not defined| registered [^:]*)?: did you mean [`'"]([^`'"]+)[`'"]\?/.exec(text);
   return {
     message: plain(text),
+    ...(hint && { hint }),
     code,
     status: gqlStatus,
     ...(diagnosticRecord?._detail && { detail: diagnosticRecord._detail }),
@@ -98,8 +100,9 @@ const missing: [RegExp, string][] = [
   [/UnknownPropertyKey/, 'Nothing has a property called'],
 ];
 
-// A notice about a name that the database does not have; other notices give null.
+// A notice about a name that the database does not have, or about a constant sort key; other notices give null.
 export const readNotice = ({ code, description }: { code: string; description: string }): Failure | null => {
+  if (code.endsWith('ConstantSortKeyWarning')) return { message: description, code, status: '' };
   const words = missing.find(([kind]) => kind.test(code))?.[1];
   const wrong = /name is: ([^)]+)\)/.exec(description)?.[1];
   if (!words || !wrong) return null;

@@ -143,7 +143,8 @@ export class GraphRenderer {
     const [from, to] = graph.extremities(id);
     const centre = graph.degree(from) >= graph.degree(to) ? from : to;
     const caption = graph.getEdgeAttribute(id, 'name');
-    return graph.everyEdge(centre, (_id, { name }) => name === caption) ? centre : null;
+    const branches = graph.degree(centre) > 2; // two relationships are a link of a chain
+    return branches && graph.everyEdge(centre, (_id, { name }) => name === caption) ? centre : null;
   }
 
   // The relationships in the view, once the user has zoomed in so far that all of them can have captions.

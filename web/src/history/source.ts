@@ -1,6 +1,7 @@
 // Reads a database's commits, and previews the changes of an undo.
 import { connections } from '../app/session';
 import type { Parameters } from '../bolt/connections';
+import { readFailure } from '../bolt/errors';
 import type { Node } from '../bolt/values';
 import { standingUndos, undoProcedure, type Target } from './undos';
 
@@ -62,12 +63,23 @@ export const readWindow = async (database: string): Promise<Window> => {
 
 const countsOf = (row: Parameters) => Object.fromEntries(counters.map((name) => [name, Number(row[name])]));
 
+// Runs `rest` on the commits before $before. Members of 0.9.0 lack the column `newer`, which is null there.
+const askHistory = (database: string, columns: string, newer: string, rest: string, parameters: Parameters) => {
+  const ask = (ending: string) =>
+    connections().ask(database, `CALL db.history($before) YIELD ${columns}${ending} ${rest}`, parameters);
+  return ask(`, ${newer} WITH *`).catch((error) => {
+    if (!readFailure(error).message.includes(newer)) throw error;
+    return ask(` WITH *, null AS ${newer}`);
+  });
+};
+
 // Reads the next commits, up to and including the first batch of a statement that is not listed yet.
 const readUpToBatch = async (database: string, { before, listed }: Start, onlyDeletions: boolean) => {
-  const rows = await connections().ask(
+  const rows = await askHistory(
     database,
-    `CALL db.history($before) YIELD txId, time, user, metadata, schemaChanged, statementId, ${counters.join(', ')}
-     WHERE (statementId IS NULL OR NOT statementId IN $listed)
+    `txId, time, user, metadata, schemaChanged, ${counters.join(', ')}`,
+    'statementId',
+    `WHERE (statementId IS NULL OR NOT statementId IN $listed)
      ${onlyDeletions ? 'AND nodesDeleted + relationshipsDeleted > 0' : ''} RETURN * LIMIT ${pageSize + 1}`,
     { before: BigInt(before), listed: listed.map(BigInt) },
   );
@@ -129,10 +141,11 @@ export const readCommits = async (
 
 // Maps each undone commit between `oldest` and `last` to the commit that undid it.
 export const readUndos = async (database: string, oldest: number, last: number): Promise<Map<number, number>> => {
-  const rows = await connections().ask(
+  const rows = await askHistory(
     database,
-    `CALL db.history($before) YIELD txId, metadata, undoneTxId WITH * LIMIT $count
-     WITH * WHERE coalesce(undoneTxId, metadata.undoes) IS NOT NULL RETURN txId, metadata, undoneTxId`,
+    'txId, metadata',
+    'undoneTxId',
+    `LIMIT $count WITH * WHERE coalesce(undoneTxId, metadata.undoes) IS NOT NULL RETURN txId, metadata, undoneTxId`,
     { before: BigInt(last + 1), count: BigInt(last - oldest) },
   );
   return standingUndos(

@@ -76,6 +76,11 @@ export const FailureView = ({ script, range, failure, wrote, part }: Props) => {
       <p>
         <Sentence text={failure.message} />
       </p>
+      {failure.hint && (
+        <p>
+          <b>Hint:</b> <Sentence text={failure.hint} />
+        </p>
+      )}
       <div class="row">
         {suggestion && wrong && (
           <Button class="primary" onClick={fix}>

@@ -7,19 +7,27 @@ import type { Result } from './run';
 
 const rowHeight = 32;
 const letter = 7.6; // px
-const width = (value: unknown): number => {
-  if (isNode(value) || isRelationship(value)) return entityText(value).length + 3;
-  if (isPath(value)) return (value.length + 1) * 16;
-  return toDisplayText(value).length;
+const padding = 24; // px
+
+// In px. The system's font may be wider than the estimate, so plain text is measured too.
+const width = (value: unknown, ruler: CanvasRenderingContext2D): number => {
+  if (isNode(value) || isRelationship(value)) return (entityText(value).length + 3) * letter;
+  if (isPath(value)) return (value.length + 1) * 16 * letter;
+  const text = toDisplayText(value).slice(0, 100);
+  return Math.max(text.length * letter, ruler.measureText(text).width);
 };
 
 // Based on the first and last rows: columns must not jump during scrolling.
-const widths = ({ columns, rows }: Result): number[] =>
-  columns.map((name, i) => {
-    const some = [...rows.slice(0, 100), ...rows.slice(-100)];
-    const longest = some.reduce((most, row) => Math.max(most, width(row[i])), name.length);
-    return Math.round(Math.min(420, Math.max(64, longest * letter + 24)));
+const widths = ({ columns, rows }: Result): number[] => {
+  const ruler = document.createElement('canvas').getContext('2d')!;
+  const { fontSize, fontFamily } = getComputedStyle(document.body);
+  ruler.font = `${fontSize} ${fontFamily}`;
+  const some = [...rows.slice(0, 100), ...rows.slice(-100)];
+  return columns.map((name, i) => {
+    const widest = some.reduce((most, row) => Math.max(most, width(row[i], ruler)), width(name, ruler));
+    return Math.round(Math.min(420, Math.max(64, widest + padding)));
   });
+};
 
 export const Table = ({ result, count }: { result: Result; count: number }) => {
   const { scroller, items, height } = useVirtualRows({ count, estimate: () => rowHeight });

@@ -27,6 +27,7 @@ const paths = {
   side: 'M2.5 3h11v10h-11zM6.5 3v10',
   alert: 'M8 2.5 14 13H2zM8 6.5v3M8 11.4v.01',
   edit: 'M3 13l.7-3L11 2.7 13.3 5 6 12.3z',
+  book: 'M8 4.5C6.5 3.3 4.5 3 2 3v9c2.5 0 4.5.3 6 1.5 1.5-1.2 3.5-1.5 6-1.5V3c-2.5 0-4.5.3-6 1.5v9',
   copy: 'M5.5 5.5h8v8h-8zM2.5 10.5v-8h8',
 };
 export type IconName = keyof typeof paths;
