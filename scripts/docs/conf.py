@@ -11,6 +11,27 @@ from collections.abc import Iterator
 from pathlib import Path
 from typing import Any
 
+WEB = Path(__file__).parents[2] / "web/src"
+# Furo's variables, and the tokens of Graft Browser that give them their values.
+TOKENS = {
+    "brand-primary": "accent",
+    "brand-content": "accent",
+    "brand-visited": "accent",
+    "foreground-primary": "ink",
+    "foreground-secondary": "ink-2",
+    "background-primary": "surface",
+    "background-secondary": "bg",
+    "background-hover": "hover",
+    "background-border": "line",
+}
+
+
+def colours(theme: str) -> dict[str, str]:
+    block = (WEB / "styles/tokens.css").read_text().partition(f"[data-theme='{theme}']")[2].partition("}")[0]
+    values = dict(re.findall(r"--([\w-]+): (.*);", block))
+    return {f"color-{variable}": values[token] for variable, token in TOKENS.items()}
+
+
 project = "Graft"
 release = runpy.run_path(str(Path(__file__).parents[1] / "version.py"))["read_version"]()
 extensions = ["myst_parser"]
@@ -26,8 +47,11 @@ suppress_warnings = ["misc.highlighting_failure"]  # Pygments knows only a part 
 
 html_theme = "furo"
 html_title = f"The Graft {release} manual"
-html_css_files = ["tables.css"]
-html_static_path = [*html_css_files, "search.js", "theme.js"]
+html_css_files = ["tables.css", "copy.css"]
+html_js_files = [("copy.js", {"defer": "defer"})]
+html_static_path = [*html_css_files, "copy.js", "search.js", "theme.js"]
+html_logo = html_favicon = str(WEB / "logo.svg")
+html_theme_options = {f"{theme}_css_variables": colours(theme) for theme in ("light", "dark")}
 templates_path = ["templates"]
 html_copy_source = False
 html_show_copyright = False

@@ -9,8 +9,8 @@ const search = (query) => {
   const options = {
     prefix: true,
     boost: { title: 3 },
-    // Pages for contributors and generated lists come after the pages that explain a subject to users.
-    boostDocument: (id) => (/^(project|internals|reference\/procedures)\//.test(manualSections[id].url) ? 0.3 : 1),
+    // Pages for contributors, generated lists and rare cases come after the pages that explain a subject to users.
+    boostDocument: (id) => (/^(project|internals|reference\/(procedures|details))\//.test(manualSections[id].url) ? 0.3 : 1),
   };
   const withAllWords = index.search(query, { ...options, combineWith: 'AND' });
   return withAllWords.length ? withAllWords : index.search(query, { ...options, fuzzy: 0.2 });
