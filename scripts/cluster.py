@@ -42,9 +42,15 @@ def passes(server: Server, check: str) -> bool:
     return True
 
 
+def has_listened(server: Server) -> bool:
+    """Until a member has its own ports, another cluster on the same ports would answer in its place."""
+    return "[bolt] listening" in server.console()[server.console_before_start :]
+
+
 def wait_for_members(cluster: Cluster) -> list[Server]:
     """Returns the members that serve, the leader first, and says why the others do not."""
     with contextlib.suppress(AssertionError):  # the status of each member says more than a timeout would
+        wait_for(lambda: all(map(has_listened, cluster.alive())), "the members listen", 60, 0.1)
         wait_for(lambda: not cluster.alive() or any(passes(s, "leader") for s in cluster.alive()), "a leader", 60, 0.1)
         wait_for(lambda: all(passes(s, "current") for s in cluster.alive()), "all members serve", 5, 0.1)
     serving = [server for server in cluster.alive() if passes(server, "ready")]
@@ -236,7 +242,7 @@ def main():
         for server in cluster.servers.values():
             if server.running():
                 server.stop()
-            elif server.process:  # it was killed, and may have been started again by hand
+            elif server.process and has_listened(server):  # it was killed, and may have been started again by hand
                 server.command("-d", "stop")
     return 0
 

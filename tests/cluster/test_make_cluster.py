@@ -55,3 +55,15 @@ def test_a_port_that_is_in_use_is_named(script, capsys):
         assert script.main() == 1
     output = capsys.readouterr().out
     assert f":{script.PORTS[0]}" in output and "No member serves" in output
+
+
+def test_a_second_run_leaves_the_running_cluster_alone(script, capsys):
+    def start_again():
+        script.signal.pause = None  # the second run must end before it waits for Ctrl-C
+        assert script.main() == 1
+        with Cluster(script.HOME / "addresses", 3, *script.PORTS).driver() as driver:
+            driver.execute_query("CREATE ()")
+
+    script.signal.pause = start_again
+    assert script.main() == 0
+    assert "No member serves" in capsys.readouterr().out

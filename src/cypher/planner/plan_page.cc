@@ -93,7 +93,9 @@ bool MatchBuilder::try_match_page(QueryGraph* g, const std::vector<Hint>* hints,
   // Rows with one bound share a page, so their matches are sorted together, unless the rows have an order of their own.
   const bool shares_page = may_repeat(s->top, arguments, estimates_);
   const bool sorts_together = shares_page && !has_given_order(s->top) && first_endless == INT_MAX;
-  if (keys.size() > 1) advise_order(keys[1], "The page has the order of another key with a bound");
+  if (keys.size() > 1)
+    advise_order(keys[1], fmt::format("The page has the order of `{}`, which suits a loop that continues by that key",
+                                      to_text(*key.order[0].access)));
   else if ((shares_page && !sorts_together) || may_repeat(builder_.rows_of_page_outside(), arguments, estimates_))
     advise_order(key, "The pattern may be matched for several rows, one after another");
   const std::string too_dear = "The pattern has too many matches to sort";

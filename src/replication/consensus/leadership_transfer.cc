@@ -114,12 +114,12 @@ void LeadershipTransfer::on_raft_state() {
 
 // A member that does not begin to move its transactions within an election timeout counts as failed. A transaction that
 // has begun to arrive gets more time to run its statements again, but not to wait for a holder that is held back.
-// Either holds up its database for no longer than a silent client may.
+// Either holds up its database for no longer than a silent client may hold up a writer or a stop.
 void LeadershipTransfer::end_late_arrivals() {
   const RunningWork::Arrivals arrivals = work_->arrivals();
   if (arrivals.awaited == 0) return;
   const env::Duration waited = clock_.monotonic() - awaits_arrivals_since_;
-  const bool has_time = waited < lane_.reservations()->timeout();
+  const bool has_time = waited < std::min(lane_.reservations()->timeout(), kLongestSilenceAtStop);
   if (has_time && waited < driver_.election_timeout() + board_.latency().failover()) return;
   const auto waiting = std::ranges::count_if(lane_.reservations()->waits(),
                                              [](const WriteWait& wait) { return wait.blocked_by.has_value(); });

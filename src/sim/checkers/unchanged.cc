@@ -20,7 +20,7 @@ namespace {
 constexpr std::string_view kOtherRecords[] = {"database-dropped/", "database-snapshot/", "database-shadow/",
                                               "database-kept/",    "database-origin/",   "database-counts",
                                               "cluster/handover",  "cluster/lessons",    "cluster/member/",
-                                              "cluster/removed/",  "cluster/repack/"};
+                                              "cluster/removed/",  "cluster/repack/",    "cluster/holders"};
 
 std::string graph_summary(const graph::GraphView& view) {
   const graph::CatalogData& catalog = view.catalog_data();
