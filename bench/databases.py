@@ -10,6 +10,7 @@ of the page file for each database; and the p99 of one tenant's writes, alone an
 
 import argparse
 import concurrent.futures
+import contextlib
 import itertools
 import json
 import multiprocessing
@@ -19,6 +20,7 @@ import socket
 import subprocess
 import tempfile
 import time
+from collections.abc import Iterator
 
 import neo4j
 
@@ -56,6 +58,23 @@ def start(program: str, config: pathlib.Path, uri: str) -> tuple[subprocess.Pope
             time.sleep(0.01)
     server.kill()
     raise SystemExit("the server does not start")
+
+
+@contextlib.contextmanager
+def own_server(program: str) -> Iterator[tuple[neo4j.Driver, int]]:
+    """A driver for a temporary server without authentication, and the server's process id."""
+    with tempfile.TemporaryDirectory(prefix="graft-") as folder:
+        port = free_port()
+        config, uri = pathlib.Path(folder) / "lgraph.json", f"bolt://127.0.0.1:{port}"
+        keys = {"directory": f"{folder}/data", "host": "127.0.0.1", "port": free_port(), "bolt_port": port}
+        config.write_text(json.dumps(keys | {"bolt_raft_port": free_port(), "disable_auth": True}))
+        server, _ = start(program, config, uri)
+        try:
+            with neo4j.GraphDatabase.driver(uri) as driver:
+                yield driver, server.pid
+        finally:
+            server.terminate()
+            server.wait()
 
 
 def processor_seconds(pid: int) -> float:

@@ -8,12 +8,9 @@ filter on a plain text property and that for parsing the same map from JSON text
 """
 
 import argparse
-import json
-import pathlib
-import tempfile
 
 import neo4j
-from databases import free_port, processor_seconds, run, start
+from databases import own_server, processor_seconds, run
 
 DOCUMENT = """{id: i, name: 'customer ' + i, town: 'town ' + i % 1000, zip: toString(10000 + i * 7 % 90000),
                street: 'street ' + i * 31 % 5000, floor: i % 12, score: i % 997 / 10.0, active: i % 3 = 0,
@@ -57,18 +54,8 @@ def main() -> None:
     parser.add_argument("program")
     parser.add_argument("--nodes", type=int, default=1_000_000)
     arguments = parser.parse_args()
-    with tempfile.TemporaryDirectory(prefix="graft-") as folder:
-        port = free_port()
-        config, uri = pathlib.Path(folder) / "lgraph.json", f"bolt://127.0.0.1:{port}"
-        keys = {"directory": f"{folder}/data", "host": "127.0.0.1", "port": free_port(), "bolt_port": port}
-        config.write_text(json.dumps(keys | {"bolt_raft_port": free_port(), "disable_auth": True}))
-        server, _ = start(arguments.program, config, uri)
-        try:
-            with neo4j.GraphDatabase.driver(uri) as driver:
-                measure(driver, server.pid, arguments.nodes)
-        finally:
-            server.terminate()
-            server.wait()
+    with own_server(arguments.program) as (driver, pid):
+        measure(driver, pid, arguments.nodes)
 
 
 if __name__ == "__main__":

@@ -134,6 +134,7 @@ Result<std::string> PinnedVersion::dispatch(ByteReader* in, const Selection& sel
         const std::optional<graph::DatabaseRecord> only = graph::find_database(graph::GraphView(state_.version), name);
         if (!only) return graph::no_such_database(name);
         GRAFT_TRY(graph::check_complete(*only));
+        GRAFT_TRY(graph::check_has_graph(*only));
         const storage::VersionRef separated = without_history(only->number);
         return dispatch(in, Selection(separated, *only));
       }

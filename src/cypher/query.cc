@@ -4,6 +4,7 @@
 #include "cypher/executor/nested_execution.h"
 #include "cypher/executor/parallel/morsels.h"
 #include "cypher/executor/plan_execution.h"
+#include "cypher/functions/foreign_entities.h"
 #include "cypher/parser/database_command.h"
 #include "cypher/parser/parser.h"
 #include "cypher/plan/describe.h"
@@ -14,11 +15,11 @@
 #include "cypher/planner/planner.h"
 #include "cypher/procedures/registry.h"
 #include "cypher/procedures/stored_routines.h"
+#include "cypher/procedures/used_database.h"
 #include "cypher/runtime/quarantine_check.h"
 #include "cypher/semantic/analyzer.h"
 #include "cypher/semantic/notifications.h"
 #include "cypher/server_command.h"
-#include "cypher/used_database.h"
 #include "env/crash/running_statement.h"
 #include "env/heap.h"
 #include "graph/read/read_access.h"
@@ -67,6 +68,8 @@ class Prepared final : public PreparedQuery {
         begins_with_batches_(begins_with_batches(*planned_.plan->root)),
         depends_on_call_(std::ranges::any_of(planned_.samples_used, &SampleUsed::each_call)),
         effects_(analysis.effects),
+        effects_outside_use_(analysis.effects_outside_use),
+        parts_(std::move(analysis.parts)),
         searched_indexes_(std::move(analysis.searched_indexes)),
         used_databases_(statement.used_databases),
         copy_source_(copy_source_of(statement)),
@@ -108,8 +111,15 @@ class Prepared final : public PreparedQuery {
     }
     return names;
   }
+  Effects effects_outside_use() const override { return effects_outside_use_; }
+  Result<PartGraphs> part_graphs(const graph::Map& parameters, const graph::GraphView& view,
+                                 std::string_view moment) const override {
+    return graphs_of_parts(parts_, parameters, view, moment);
+  }
+  // A subquery that writes chooses the database too, unless the clauses around it need that of the session.
   Result<std::string> used_database(const graph::Map& parameters) const override {
-    if (used_databases_.empty() || !used_databases_.front().leading) return std::string();
+    if (used_databases_.empty() || (!used_databases_.front().leading && effects_outside_use_.uses_graph()))
+      return std::string();
     return used_name(used_databases_.front(), parameters);
   }
   Result<std::string> copied_database(const graph::Map& parameters) const override {
@@ -170,7 +180,8 @@ class Prepared final : public PreparedQuery {
   uint64_t bytes_;
   bool restricted_, begins_with_batches_, depends_on_call_;
   mutable std::atomic<uint32_t> uses_{0};  // since all samples were last checked
-  Effects effects_;
+  Effects effects_, effects_outside_use_;
+  std::vector<UsedDatabase> parts_;
   std::vector<GivenName> searched_indexes_;
   std::vector<UsedDatabase> used_databases_;
   std::optional<UsedDatabase> copy_source_;
@@ -201,20 +212,6 @@ void check_may_be_nested(const PreparedQuery& query, QueryType allowed, const Pr
     refuse("Schema operations are not allowed here", &Library::nested_schema_advice);
   if (allowed == QueryType::kRead)
     refuse("Writing is not allowed in a statement that may only read", &Library::nested_write_advice);
-}
-
-bool holds_entity(const graph::Value& value) {
-  QueryContext::tick();
-  switch (value.type()) {
-    case graph::ValueType::kNode:
-    case graph::ValueType::kRelationship:
-    case graph::ValueType::kPath: return true;
-    case graph::ValueType::kList:
-      return value.as_range() == nullptr && std::ranges::any_of(value.items(), holds_entity);
-    case graph::ValueType::kMap:
-      return std::ranges::any_of(value.as_map(), holds_entity, &graph::Map::value_type::second);
-    default: return false;
-  }
 }
 
 env::StatementIdentity identify_statement(std::string_view text, uint64_t fingerprint,
@@ -316,7 +313,7 @@ class Engine final : public QueryEngine, public NestedStatements {
   std::unique_ptr<NestedStatement> start_nested(QueryContext& context, std::string_view text, graph::Map parameters,
                                                 QueryType allowed) override {
     if (for_entities_ != nullptr && allowed != QueryType::kRead &&
-        std::ranges::any_of(parameters, holds_entity, &graph::Map::value_type::second))
+        std::ranges::any_of(parameters, [](const auto& parameter) { return holds_entity(parameter.second); }))
       return for_entities_->start_nested(context, text, std::move(parameters), allowed);
     const std::shared_ptr<const PreparedQuery> query = prepare_nested(context, text);
     check_may_be_nested(*query, allowed, *procedures_);
@@ -341,6 +338,22 @@ class Engine final : public QueryEngine, public NestedStatements {
       query = std::get<std::shared_ptr<const PreparedQuery>>(std::move(made));
     }
     return query;
+  }
+
+  Part start_part(QueryContext& caller, std::string_view text, const graph::GraphView& view,
+                  ExecutionOptions options) override {
+    std::shared_ptr<const PreparedQuery> query = find_prepared(text, view);
+    if (query == nullptr) {
+      caller.refuse_briefly();
+      const NestedMark mark(caller.options(), statement_fingerprint(text));
+      Planning limits(options);
+      std::variant<std::shared_ptr<const PreparedQuery>, QueryError> made;
+      caller.run_stoppable([&] { made = prepare(text, view, &limits); }, [&] { limits.cancel(ErrorCode::kCancelled); });
+      if (const auto* error = std::get_if<QueryError>(&made)) throw_error(error->error());
+      query = std::get<std::shared_ptr<const PreparedQuery>>(std::move(made));
+    }
+    check_may_be_nested(*query, QueryType::kRead, *procedures_);
+    return {query, start(query, view, nullptr, std::move(options)), query->columns(), query->notifications()};
   }
 
   size_t clear_plans() override {

@@ -13,9 +13,9 @@
 #include <variant>
 #include <vector>
 
+#include "cypher/functions/moment_text.h"
 #include "cypher/functions/temporal_text.h"
 #include "cypher/functions/zone_ids.h"
-#include "cypher/moment_text.h"
 #include "cypher/parser/fingerprint.h"
 #include "cypher/plan/planner_options.h"
 #include "cypher/planning.h"
@@ -25,6 +25,7 @@
 #include "cypher/runtime/execution.h"
 #include "cypher/runtime/import_hosts.h"
 #include "cypher/runtime/internal_error.h"
+#include "cypher/runtime/other_graphs.h"
 #include "cypher/runtime/other_members.h"
 #include "cypher/runtime/scan_tallies.h"
 #include "cypher/search/vector_index.h"
@@ -81,7 +82,13 @@ class PreparedQuery {
   bool asks_member_only() const { return effects().only({Effect::kAsksMember}) && !calls_server(); }
   // The full-text indexes that it searches, as far as literals and parameters name them.
   virtual std::vector<std::string> searched_indexes(const graph::Map& /*parameters*/) const { return {}; }
-  // The database that a leading USE names; empty: there is none. Errors: its parameter is missing, or no string.
+  virtual Effects effects_outside_use() const { return effects(); }  // without the queries that have their own USE
+  // The graphs that the parts read, if the statement runs in the database of `view`, at `moment`.
+  virtual Result<PartGraphs> part_graphs(const graph::Map& /*parameters*/, const graph::GraphView& /*view*/,
+                                         std::string_view /*moment*/) const {
+    return PartGraphs();
+  }
+  // The database that USE chooses for the statement; empty: none. Errors: its parameter is missing, or no string.
   virtual Result<std::string> used_database(const graph::Map& /*parameters*/) const { return std::string(); }
   // The same for the source of CREATE DATABASE ... AS COPY OF.
   virtual Result<std::string> copied_database(const graph::Map& /*parameters*/) const { return std::string(); }

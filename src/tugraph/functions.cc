@@ -10,6 +10,7 @@
 #include "cypher/functions/temporal.h"
 #include "cypher/functions/unicode.h"
 #include "graph/value/calendar.h"
+#include "graph/value/made_entities.h"
 #include "tugraph/geometry_functions.h"
 
 namespace graft::cypher {
@@ -45,7 +46,7 @@ Value id_of_end(QueryContext& context, Arguments args) {
 Value id_or_number(QueryContext&, Arguments args) {
   if (args[0].type() == ValueType::kInteger) return args[0];
   const bool node = args[0].type() == ValueType::kNode;
-  return Value::integer(static_cast<int64_t>(node ? args[0].as_node() : args[0].as_relationship()));
+  return Value::integer(static_cast<int64_t>(graph::untagged(node ? args[0].as_node() : args[0].as_relationship())));
 }
 
 // ---- Strings
@@ -242,10 +243,10 @@ void add_tugraph_functions(FunctionTable& t) {
   add_geometry_functions(t);
 }
 
-template <void (*add)(FunctionTable&)>
+template <void (*add)(FunctionTable&), bool built_in = false>
 const FunctionTable& table_of() {
   static const FunctionTable* const table = [] {
-    auto* t = new FunctionTable();
+    auto* t = new FunctionTable(built_in);
     t->family(add, kPure);
     return t;
   }();
@@ -255,7 +256,8 @@ const FunctionTable& table_of() {
 }  // namespace
 
 const FunctionTable& tugraph_functions() { return table_of<add_tugraph_functions>(); }
-const FunctionTable& wider_functions() { return table_of<add_wider_functions>(); }
+// These stand for Cypher's own functions in every statement, so they keep the promises of those.
+const FunctionTable& wider_functions() { return table_of<add_wider_functions, true>(); }
 const FunctionTable& dialect_functions() { return table_of<add_dialect_functions>(); }
 
 std::string relationship_uid(QueryContext& context, graph::RelationshipId id) {

@@ -31,6 +31,11 @@ EXCUSED = {
 DELETES_ALL = "cypher/recipes.md#delete-all-data"  # also the other client's data, as its title says
 # Statements that bring about the situation that a recipe is for. Their last row gives the recipe's parameters.
 SITUATIONS = {
+    "develop/several-graphs.md#bring-back-a-deleted-customer": [
+        "MATCH (o:Order {id: 101}) CREATE (:Customer {id: 777, name: 'Gus', city: 'Bern'})-[:PLACED]->(o)",
+        "CALL db.snapshot.create('monday')",
+        "MATCH (c:Customer {id: 777}) DETACH DELETE c",
+    ],
     "develop/history.md#undo-a-statement-in-batches": [
         "MATCH (s:Spare) CALL (s) { DETACH DELETE s } IN TRANSACTIONS OF 1 ROW RETURN apoc.text.repeat('x', 70000)"
     ],

@@ -87,9 +87,7 @@ describe.skipIf(!ready)('databases in the page', () => {
   });
 
   it('names the commit in the way of an undo, and pages through the commits', async () => {
-    await elsewhere(
-      "UNWIND range(1, 30) AS i CALL (i) { MATCH (a {name: 'Gala'}) SET a.picked = i } IN TRANSACTIONS OF 1 ROW",
-    );
+    for (let i = 1; i <= 30; i++) await elsewhere(`MATCH (a {name: 'Gala'}) SET a.picked = ${i}`);
     await click('Show 30 newer commits');
     await click('Undo commit 32…');
     await see('Commit 33 is in the way.');

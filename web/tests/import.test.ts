@@ -52,7 +52,8 @@ describe.skipIf(!ready)('a CSV file', () => {
       return rows.map(String).sort();
     };
     const cwd = new URL('csv/', import.meta.url);
-    const options = `--online --uri bolt://${at.servers.host(1)} --create-nodes ${option}${name}`.split(' ');
+    const ends = option.startsWith('--relationships') ? '--create-nodes ' : '';
+    const options = `--online --uri bolt://${at.servers.host(1)} ${ends}${option}${name}`.split(' ');
     const { stderr, status } = spawnSync(program.replace(/server$/, 'import'), options, {
       cwd,
       env: { GRAFT_PASSWORD: '73@TuGraph' },

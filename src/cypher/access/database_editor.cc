@@ -12,6 +12,7 @@
 #include "graph/erasure/erasure_records.h"
 #include "graph/read/stored_format.h"
 #include "graph/read/stored_size.h"
+#include "graph/value/nested_value.h"
 #include "graph/write/databases/database_changes.h"
 
 namespace graft::cypher {
@@ -142,10 +143,12 @@ graph::GraphMutations& DatabaseEditor::writer() {
 }
 
 // `before` is the database that has the name now, if any. Returns false if IF NOT EXISTS makes the command a no-op.
-bool DatabaseEditor::may_create(const std::optional<DatabaseRecord>& before, const std::string& name,
-                                IfThere if_there) const {
+bool DatabaseEditor::may_create(const std::optional<DatabaseRecord>& before, const std::string& name, IfThere if_there,
+                                bool composite) const {
   require_privilege(context_, PrivilegeAction::kCreateDatabase, "CREATE DATABASE");
   if (if_there == IfThere::kReplace) require_privilege(context_, PrivilegeAction::kDropDatabase, "DROP DATABASE");
+  if (before && if_there == IfThere::kReplace && before->composite != composite)
+    refuse_taken_name(name, " A composite database and a standard one cannot replace each other: drop it first.");
   if (!before || if_there == IfThere::kReplace) return true;
   const bool is_default_alias = name == graph::kDefaultAlias && before->name == graph::kDefaultDatabase;
   if (if_there == IfThere::kFail) refuse_taken_name(name, is_default_alias ? kDefaultAliasAdvice : "");
@@ -154,7 +157,16 @@ bool DatabaseEditor::may_create(const std::optional<DatabaseRecord>& before, con
   return false;
 }
 
+void DatabaseEditor::require_outside_composites(const std::string& name) const {
+  if (const std::optional<DatabaseRecord> composite = graph::composite_around(view(), name)) {
+    refuse_database_name(name, fmt::format("names that begin with '{0}.' belong to the aliases of the composite "
+                                           "database '{0}'",
+                                           composite->name));
+  }
+}
+
 graph::DatabaseNo DatabaseEditor::add(DatabaseRecord database) {
+  require_outside_composites(database.name);
   require_format_for(context_, database.options);
   graph::DatabaseCounts counts = graph::database_counts(view());
   if (counts.last_number == std::numeric_limits<graph::DatabaseNo>::max() - 1)
@@ -181,6 +193,16 @@ void DatabaseEditor::create(const std::string& name, graph::DatabaseOptions opti
     graph::erase_database(writer(), *before, &dropping, [this] { context_.check(); });
   }
   add({.name = before ? before->name : name, .options = std::move(options)});
+}
+
+void DatabaseEditor::create_composite(const std::string& name, graph::DatabaseOptions options, IfThere if_there) {
+  const std::optional<DatabaseRecord> before = graph::find_database(view(), name);
+  if (!may_create(before, name, if_there, true)) return;
+  require_format(context_, graph::kFormatWithComposites, "A composite database");
+  if (before) drop(name, false, false);
+  if (!graph::aliases_within(view(), name).empty() || !view().system_records(graph::database_key(name) + ".").empty())
+    refuse_database_name(name, fmt::format("the name of a database or alias already begins with '{}.'", name));
+  add({.name = name, .read_only = true, .options = std::move(options), .composite = true});
 }
 
 graph::DatabaseNo DatabaseEditor::create_unfinished(const std::string& name, graph::DatabaseOptions options) {
@@ -262,6 +284,7 @@ void DatabaseEditor::undrop(const std::string& name, const std::optional<std::st
                             "UNDROP DATABASE `{}` AS name.",
                             wanted, dropped->name));
   }
+  require_outside_composites(wanted);
   graph::undrop_database(writer(), *dropped, wanted);
 }
 
@@ -277,8 +300,9 @@ void DatabaseEditor::drop(const std::string& name, bool if_exists, bool with_ali
   require_privilege(context_, PrivilegeAction::kDropDatabase, "DROP DATABASE");
   const std::optional<DatabaseRecord> database = find(name, if_exists);
   if (!database) return;
-  for (const auto& [alias, target] : graph::all_aliases(view())) {
-    if (target != database->name) continue;
+  for (const auto& [alias, target] :
+       database->composite ? graph::aliases_within(view(), database->name) : graph::all_aliases(view())) {
+    if (!database->composite && target != database->name) continue;
     if (!with_aliases) {
       throw_error(ErrorCode::kArgument, fmt::format("The database '{}' has the alias '{}': drop that first, or add "
                                                     "CASCADE ALIASES.",
@@ -287,7 +311,14 @@ void DatabaseEditor::drop(const std::string& name, bool if_exists, bool with_ali
     require_privilege(context_, PrivilegeAction::kDropAlias, "DROP ALIAS");
     graph::erase_alias(writer(), alias);
   }
-  erase(*database, destroy);
+  erase(*database, destroy || database->composite);
+}
+
+void DatabaseEditor::drop_composite(const std::string& name, bool if_exists, bool with_aliases) {
+  require_privilege(context_, PrivilegeAction::kDropDatabase, "DROP DATABASE");
+  if (const std::optional<DatabaseRecord> database = find(name, if_exists); database && !database->composite)
+    throw_error(ErrorCode::kArgument, fmt::format("'{}' is no composite database: use DROP DATABASE.", name));
+  drop(name, if_exists, with_aliases);
 }
 
 void DatabaseEditor::set_stopped(const std::string& name, bool stopped) {
@@ -308,6 +339,7 @@ void DatabaseEditor::alter(const std::string& name, bool if_exists, std::optiona
   if (change_options) require_privilege(context_, PrivilegeAction::kAlterDatabase, "ALTER DATABASE");
   const std::optional<DatabaseRecord> before = find(name, if_exists);
   if (!before) return;
+  if (read_only) unwrap(graph::check_has_graph(*before));
   DatabaseRecord database = *before;
   database.read_only = read_only.value_or(database.read_only);
   if (change_options) change_options(&database.options);
@@ -324,19 +356,44 @@ bool DatabaseEditor::has_alias(const std::string& alias, bool if_exists) const {
               fmt::format("There is no alias '{}': SHOW ALIASES FOR DATABASE lists those that exist.", alias));
 }
 
-void DatabaseEditor::create_alias(const std::string& alias, const std::string& target, IfThere if_there) {
+void DatabaseEditor::put_alias(const std::string& alias, const std::string& target) {
+  const DatabaseRecord database = known(target);
+  if (database.composite)
+    throw_error(ErrorCode::kArgument, fmt::format("An alias cannot stand for the composite database '{}'.", target));
+  writer().set_system_record(graph::alias_key(alias), database.name);
+}
+
+void DatabaseEditor::put_alias_properties(const std::string& alias, const graph::Value& properties) {
+  constexpr size_t kMaxBytes = 16 << 10;
+  if (properties.is_null()) return;
+  if (properties.type() != graph::ValueType::kMap) throw_type("Map", properties);
+  require_format(context_, graph::kFormatWithComposites, "An alias with properties");
+  std::string record;
+  if (graph::is_storable(properties)) graph::encode_value(properties, &record);
+  if (record.empty() || record.size() > kMaxBytes)
+    throw_error(ErrorCode::kArgument, "The properties of an alias must be storable values of at most 16 KiB in all.");
+  writer().set_system_record(graph::alias_properties_key(alias), record);
+}
+
+void DatabaseEditor::create_alias(const std::string& alias, const std::string& target, const graph::Value& properties,
+                                  IfThere if_there) {
   require_privilege(context_, PrivilegeAction::kCreateAlias, "CREATE ALIAS");
   if (if_there == IfThere::kReplace) require_privilege(context_, PrivilegeAction::kDropAlias, "DROP ALIAS");
   if (graph::find_database(view(), alias)) {
     if (if_there == IfThere::kKeep) return;
     if (if_there == IfThere::kFail || !has_alias(alias, true)) refuse_taken_name(alias);
   }
-  writer().set_system_record(graph::alias_key(alias), known(target).name);
+  put_alias(alias, target);
+  const bool has_former = !graph::alias_properties(view(), alias).as_map().empty();
+  put_alias_properties(alias, properties.is_null() && has_former ? graph::Value::map({}) : properties);
 }
 
-void DatabaseEditor::alter_alias(const std::string& alias, const std::string& target, bool if_exists) {
+void DatabaseEditor::alter_alias(const std::string& alias, const std::optional<std::string>& target,
+                                 const graph::Value& properties, bool if_exists) {
   require_privilege(context_, PrivilegeAction::kAlterAlias, "ALTER ALIAS");
-  if (has_alias(alias, if_exists)) writer().set_system_record(graph::alias_key(alias), known(target).name);
+  if (!has_alias(alias, if_exists)) return;
+  if (target) put_alias(alias, *target);
+  put_alias_properties(alias, properties);
 }
 
 void DatabaseEditor::drop_alias(const std::string& alias, bool if_exists) {

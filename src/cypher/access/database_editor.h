@@ -34,6 +34,7 @@ class DatabaseEditor {
 
   // `name` must come from checked_database_name() or checked_graph_name(). A replaced database keeps its aliases.
   void create(const std::string& name, graph::DatabaseOptions options, IfThere if_there = IfThere::kFail);
+  void create_composite(const std::string& name, graph::DatabaseOptions options, IfThere if_there);
   // CREATE DATABASE ... AS COPY OF. Copies at once if the source's pages can be shared. Otherwise creates an unfinished
   // database for the server to fill (see DatabaseCopy).
   void create_copy(const std::string& name, const std::function<void(graph::DatabaseOptions*)>& set_options,
@@ -41,6 +42,7 @@ class DatabaseEditor {
   // An empty database that refuses clients (graph/write/databases/database_changes.h). The caller checks the rights.
   graph::DatabaseNo create_unfinished(const std::string& name, graph::DatabaseOptions options);
   void drop(const std::string& name, bool if_exists, bool with_aliases, bool destroy = false);
+  void drop_composite(const std::string& name, bool if_exists, bool with_aliases);
   // Without `id`, restores the most recently dropped database called `name`. `new_name` must be validated, or empty to
   // keep the old name.
   void undrop(const std::string& name, const std::optional<std::string>& id, const std::string& new_name);
@@ -50,8 +52,11 @@ class DatabaseEditor {
   void alter(const std::string& name, bool if_exists, std::optional<bool> read_only,
              const std::function<void(graph::DatabaseOptions*)>& change_options);
 
-  void create_alias(const std::string& alias, const std::string& target, IfThere if_there);
-  void alter_alias(const std::string& alias, const std::string& target, bool if_exists);
+  // `properties` is a map or null. alter_alias() leaves a missing target and null properties as they are.
+  void create_alias(const std::string& alias, const std::string& target, const graph::Value& properties,
+                    IfThere if_there);
+  void alter_alias(const std::string& alias, const std::optional<std::string>& target, const graph::Value& properties,
+                   bool if_exists);
   void drop_alias(const std::string& alias, bool if_exists);
 
  private:
@@ -61,7 +66,11 @@ class DatabaseEditor {
   bool has_alias(const std::string& alias, bool if_exists) const;
   uint64_t now_ms() const;
   graph::GraphMutations& writer();
-  bool may_create(const std::optional<graph::DatabaseRecord>& before, const std::string& name, IfThere if_there) const;
+  bool may_create(const std::optional<graph::DatabaseRecord>& before, const std::string& name, IfThere if_there,
+                  bool composite = false) const;
+  void require_outside_composites(const std::string& name) const;
+  void put_alias(const std::string& alias, const std::string& target);
+  void put_alias_properties(const std::string& alias, const graph::Value& properties);
   graph::DatabaseNo add(graph::DatabaseRecord database);
   void erase(const graph::DatabaseRecord& database, bool destroy = false);
   void copy_at_once(graph::DatabaseNo source, graph::DatabaseRecord copy, bool replaces);

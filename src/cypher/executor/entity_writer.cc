@@ -6,6 +6,7 @@
 #include <absl/container/inlined_vector.h>
 
 #include "cypher/executor/executor.h"
+#include "cypher/functions/foreign_entities.h"
 #include "cypher/plan/graph_access.h"
 #include "graph/read/restricted_reads.h"
 #include "graph/value/nested_value.h"
@@ -233,6 +234,7 @@ void SetWriter::apply(const Batch& batch, uint32_t row) {
     if (entity.is_null()) continue;
     if (entity.type() != ValueType::kNode && entity.type() != ValueType::kRelationship)
       throw_type("Node or Relationship", entity);
+    require_own(entity.word());
     if (item.item->kind == SetItemKind::kLabels && entity.type() == ValueType::kNode)
       require_node(context_, entity.as_node());
     if (is_deleted_meanwhile(context_, entity)) continue;

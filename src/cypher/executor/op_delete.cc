@@ -4,6 +4,7 @@
 
 #include "cypher/executor/executor.h"
 #include "cypher/executor/operators.h"
+#include "cypher/functions/foreign_entities.h"
 #include "cypher/search/neighbours.h"
 #include "graph/write/change_prefetcher.h"
 
@@ -57,6 +58,7 @@ class Delete final : public Operator {
   }
 
   void gather_node(graph::NodeId id) {
+    require_own(id);
     if (!context().view().node_exists(id)) return;
     if (!nodes_.insert(id).second || !delete_.detach) return;
     neighbours_.open(id, all_types_);
@@ -92,6 +94,7 @@ class Delete final : public Operator {
   }
 
   void remove_relationship(graph::RelationshipId id) {
+    require_own(id);
     graph::TypeId type = context().view().relationship(id).type;
     if (type == graph::kNoToken) return;  // deleted already
     unwrap(context().writer().delete_relationship(id));

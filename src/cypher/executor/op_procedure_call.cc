@@ -2,6 +2,7 @@
 #include "cypher/executor/operators.h"
 #include "cypher/executor/procedure_batches.h"
 #include "cypher/functions/entities.h"
+#include "cypher/functions/foreign_entities.h"
 #include "cypher/procedures/registry.h"
 #include "cypher/procedures/server_calls.h"
 
@@ -94,6 +95,7 @@ class ProcedureCallOperator final : public Operator {
     for (const Value& value : values) context().reads(value.heap_bytes());
     hit();
     entities_to_maps(&values);
+    if (call_.part == nullptr) refuse_foreign_arguments(context(), values, procedure.name);
     values = check_arguments(procedure, std::move(values));
     const auto batches = procedure.runs_batches ? make_procedure_batches(executor_, commits_) : nullptr;
     caller_.view = &context().view();

@@ -4,9 +4,11 @@
 
 #include "base/check.h"
 #include "cypher/executor/executor.h"
+#include "cypher/functions/foreign_entities.h"
 #include "cypher/plan/describe.h"
 #include "cypher/plan/failure.h"
 #include "cypher/plan/plan_slots.h"
+#include "cypher/procedures/graph_part.h"
 #include "cypher/runtime/internal_error.h"
 #include "env/crash/running_statement.h"
 #include "env/fiber.h"
@@ -83,6 +85,7 @@ class PlanExecution final : public Execution {
     const QueryContext::Stretch stretch(context);
     const size_t before = context.memory().heap_held();
     Status status = guarded(work);
+    if (status.ok()) status = check_foreign_pins(context);
     if (const size_t now = context.memory().heap_held(); now > before) context.memory().hand_over(now - before);
     return status;
   }
@@ -105,14 +108,19 @@ class PlanExecution final : public Execution {
     auto& executor = const_cast<Executor&>(executor_);  // counters are only read
     const bool restricted = executor.context().view().access() != nullptr;
     SubqueryWork subqueries(executor);
+    int64_t next_id = 2 * static_cast<int64_t>(executor.plan().node_count);  // behind those of groups of subqueries
     return describe_plan(executor.plan(), !restricted, [&](const PlanNode& node, PlanDescription* description) {
       if (&node == executor.plan().root && review_.corrected) {
         description->arguments.emplace_back(kCorrectedArgument, Value::boolean(true));
         if (abandoned_work_ > 0)
           description->arguments.emplace_back("AbandonedDbHits", Value::integer(abandoned_work_));
       }
+      const GraphPart* const part = part_of(node);
+      const uint64_t hidden_hits =
+          part == nullptr ? 0 : describe_part(executor.context(), *part, &next_id, description);
       if (!executor.profiling()) return;
       OperatorCounters counters = executor.counters(node);
+      counters.hits += hidden_hits;
       subqueries.add(node, &counters);
       description->arguments.emplace_back("Rows", Value::integer(static_cast<int64_t>(counters.rows)));
       description->arguments.emplace_back("DbHits", Value::integer(static_cast<int64_t>(counters.hits)));

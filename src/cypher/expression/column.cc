@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "cypher/functions/foreign_entities.h"
 #include "cypher/runtime/query_context.h"
 
 namespace graft::cypher {
@@ -11,8 +12,11 @@ using graph::ValueType;
 
 namespace {
 
+// Foreign entities stay boxed, so that no column of ids leads to the pages of the wrong graph.
+bool can_be_unboxed(const Value& value) { return value.fits_word() && !graph::is_foreign(value); }
+
 Column::Form form_for(const Value& value) {
-  return value.fits_word() ? Column::form_of(value.type()) : Column::Form::kValues;
+  return can_be_unboxed(value) ? Column::form_of(value.type()) : Column::Form::kValues;
 }
 
 }  // namespace
@@ -46,6 +50,7 @@ uint64_t Column::unboxed_id(uint32_t row, ValueType type) const {
   const Value value = get(row);
   if (value.is_null()) return graph::kNoId;
   if (value.type() != type) throw_type(type == ValueType::kNode ? "Node" : "Relationship", value);
+  require_own(value.word());
   return value.word();
 }
 
@@ -101,7 +106,7 @@ void Column::unbox() {
   Form form = Form::kUnset;
   for (const Value& value : values_) {
     if (value.is_null()) continue;
-    if (!value.fits_word() || (form != Form::kUnset && form != form_for(value))) return;
+    if (!can_be_unboxed(value) || (form != Form::kUnset && form != form_for(value))) return;
     form = form_for(value);
   }
   if (form == Form::kUnset) return;

@@ -12,6 +12,7 @@
 #include "cypher/functions/operators.h"
 #include "cypher/functions/temporal.h"
 #include "graph/value/date_time_word.h"
+#include "graph/value/made_entities.h"
 
 namespace graft::cypher {
 
@@ -82,6 +83,7 @@ class Property final : public Evaluator {
   }
 
   Value read(const Frame& frame, const Value& subject) {
+    if (graph::is_foreign(subject)) return property_of(frame.context, subject, key_.name());
     if (subject.type() == ValueType::kNode)
       return node_property(frame.context, subject.as_node(), key_.find(frame.context));
     if (subject.type() == ValueType::kRelationship) {

@@ -9,6 +9,7 @@
 #include "cypher/expression/evaluators.h"
 #include "cypher/expression/kernels.h"
 #include "cypher/functions/entities.h"
+#include "cypher/functions/foreign_entities.h"
 #include "cypher/functions/operators.h"
 #include "cypher/functions/registry.h"
 
@@ -131,6 +132,9 @@ class Call final : public Evaluator {
       check(values[i], i);
       checked_[i] = values[i].type();
     }
+    // Only Cypher's own functions read entities through entities.h, which knows the other graphs.
+    if (!function_.built_in && function_.effects.reads != GraphReach::kNothing)
+      refuse_foreign_arguments(frame.context, values, function_.name);
     Value result = function_.call != nullptr ? function_.call(frame.context, values)
                                              : function_.stored_call(frame.context, values);
     remember(values, result);

@@ -2,6 +2,7 @@
 
 #include "cypher/expression/evaluators.h"
 #include "cypher/functions/entities.h"
+#include "graph/value/made_entities.h"
 
 namespace graft::cypher {
 
@@ -107,7 +108,26 @@ int LabelTest::type_holds(const Frame& frame, Node& test, graph::TypeId type) {
   }
 }
 
+// Another graph has other tokens, so its entities are tested by name.
+int LabelTest::names_hold(const Frame& frame, Node& test, const graph::List& names) {
+  const auto has = [&](const std::string& name) { return std::ranges::count(names, name, &Value::as_string) != 0; };
+  switch (test.kind) {
+    case LabelExprKind::kName: return has(test.label.name()) ? 1 : 0;
+    case LabelExprKind::kWildcard: return names.empty() ? 0 : 1;
+    case LabelExprKind::kDynamicAll:
+    case LabelExprKind::kDynamicAny: return dynamic_holds(test.kind, test.dynamic->eval(frame), has);
+    default:
+      return combine(test.kind, test.children.size(),
+                     [&](size_t i) { return names_hold(frame, *test.children[i], names); });
+  }
+}
+
 int LabelTest::holds(const Frame& frame, const Value& entity) const {
+  if (graph::is_foreign(entity)) {
+    return entity.type() == ValueType::kNode
+               ? names_hold(frame, *root_, label_names(frame.context, entity.word()).as_list())
+               : names_hold(frame, *root_, {relationship_type_name(frame.context, entity.word())});
+  }
   switch (entity.type()) {
     case ValueType::kNull: return -1;
     case ValueType::kNode: return node_holds(frame, *root_, entity.as_node());

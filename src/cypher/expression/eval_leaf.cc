@@ -1,6 +1,7 @@
 #include <algorithm>
 
 #include "cypher/expression/evaluators.h"
+#include "graph/value/made_entities.h"
 
 namespace graft::cypher {
 
@@ -16,7 +17,8 @@ class Constant final : public Evaluator {
   void eval_rows(const Frame&, std::span<const uint32_t> rows, Column* out) override {
     const bool short_text = lasting_ && value_.type() == graph::ValueType::kString &&
                             value_.as_string().size() <= graph::kMaxWordStringBytes;
-    if (!short_text && (!value_.fits_word() || value_.is_null())) return out->set_values().resize(rows.size(), value_);
+    if (!short_text && (!value_.fits_word() || value_.is_null() || graph::is_foreign(value_)))
+      return out->set_values().resize(rows.size(), value_);
     std::fill_n(out->set_words(Column::form_of(value_.type()), rows.size()), rows.size(),
                 short_text ? graph::string_word(value_.as_string()) : value_.word());
   }

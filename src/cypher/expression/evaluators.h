@@ -148,6 +148,7 @@ class LabelTest {
   static bool is_dynamic(const Node& test);
   static std::unique_ptr<Node> build(Compiler& compiler, const LabelExpr& labels);
   static int node_holds(const Frame& frame, Node& test, graph::NodeId id);
+  static int names_hold(const Frame& frame, Node& test, const graph::List& names);
   static int type_holds(const Frame& frame, Node& test, graph::TypeId type);
   std::unique_ptr<Node> root_;
 };

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "cypher/functions/foreign_entities.h"
 #include "cypher/functions/made_entities.h"
 #include "cypher/functions/spatial.h"
 #include "cypher/functions/temporal.h"
@@ -21,12 +22,30 @@ namespace {
               std::string(what) + " with id " + std::to_string(id) + " has been deleted in this transaction");
 }
 
-Value to_map(const QueryContext& context, const graph::PropertyList& properties) {
+Value to_map(const graph::GraphView& view, const graph::PropertyList& properties) {
   Map map;
   map.reserve(properties.size());
-  for (const auto& [key, value] : properties) map.emplace_back(context.view().catalog().property_key_name(key), value);
+  for (const auto& [key, value] : properties) map.emplace_back(view.catalog().property_key_name(key), value);
   std::sort(map.begin(), map.end(), [](const auto& a, const auto& b) { return a.first < b.first; });
   return Value::map(std::move(map));
+}
+
+Value stored_map(const graph::GraphView& view, graph::EntityKind entity, uint64_t id) {
+  return to_map(view, entity == graph::EntityKind::kNode ? view.node_properties(id) : view.relationship_properties(id));
+}
+
+Value names_of(const graph::GraphView& view, const std::vector<graph::LabelId>& labels) {
+  graph::List names;
+  for (const graph::LabelId label : labels) names.push_back(Value::string(view.catalog().label_name(label)));
+  return Value::list(std::move(names));
+}
+
+Value foreign_property(const ForeignEntity& entity, ValueType type, std::string_view name) {
+  return entity.read([&](const graph::GraphView& view, uint64_t id) {
+    const std::optional<graph::PropertyKeyId> key = view.catalog().property_key(name);
+    if (!key) return Value();
+    return type == ValueType::kNode ? view.node_property(id, *key) : view.relationship_property(id, *key);
+  });
 }
 
 Value list_element(const Value& list, const Value& index) {
@@ -46,12 +65,12 @@ Value read_property(QueryContext& context, graph::EntityKind entity, uint64_t id
 
 Value property_map(QueryContext& context, graph::EntityKind entity, uint64_t id) {
   if (const graph::DeletedEntity* deleted = context.last_state_of(entity, id))
-    return to_map(context, deleted->properties);
+    return to_map(context.view(), deleted->properties);
+  if (const auto foreign = find_foreign(context, id))
+    return foreign->read([&](const graph::GraphView& view, uint64_t own) { return stored_map(view, entity, own); });
   Value map = context.property_cache().find_map(entity, id);
   if (!map.is_null()) return map;
-  const graph::GraphView& view = context.view();
-  map =
-      to_map(context, entity == graph::EntityKind::kNode ? view.node_properties(id) : view.relationship_properties(id));
+  map = stored_map(context.view(), entity, id);
   context.property_cache().keep_map(entity, id, map);
   return map;
 }
@@ -129,16 +148,19 @@ graph::RelationshipRecord stored_relationship(const QueryContext& context, graph
 
 Value label_names(QueryContext& context, graph::NodeId id) {
   if (const graph::MadeEntity* made = find_made(context, id)) return made->labels;
+  if (const auto foreign = find_foreign(context, id))
+    return foreign->read([](const graph::GraphView& view, uint64_t own) { return names_of(view, view.labels(own)); });
   require_node(context, id);
-  graph::List names;
-  for (graph::LabelId label : node_labels(context, id)) {
-    names.push_back(Value::string(context.view().catalog().label_name(label)));
-  }
-  return Value::list(std::move(names));
+  return names_of(context.view(), node_labels(context, id));
 }
 
 Value relationship_type_name(QueryContext& context, graph::RelationshipId id) {
   if (const graph::MadeEntity* made = find_made(context, id)) return made->type;
+  if (const auto foreign = find_foreign(context, id)) {
+    return foreign->read([](const graph::GraphView& view, uint64_t own) {
+      return Value::string(view.catalog().type_name(view.relationship(own).type));
+    });
+  }
   graph::TypeId type = context.deleted_relationship_type(id);
   if (type == graph::kNoToken) type = stored_relationship(context, id).type;
   const std::string& name = context.view().catalog().type_name(type);
@@ -147,6 +169,11 @@ Value relationship_type_name(QueryContext& context, graph::RelationshipId id) {
 
 graph::RelationshipRecord relationship_record(QueryContext& context, graph::RelationshipId id) {
   if (const graph::MadeEntity* made = find_made(context, id)) return {graph::kNoToken, made->start, made->end};
+  if (const auto foreign = find_foreign(context, id)) {
+    const auto record =
+        foreign->read([](const graph::GraphView& view, uint64_t own) { return view.relationship(own); });
+    return {graph::kNoToken, record.start | foreign->graph.tag, record.end | foreign->graph.tag};
+  }
   require_relationship(context, id);
   return stored_relationship(context, id);
 }
@@ -162,6 +189,7 @@ Value path_elements(const graph::Path& path) {
 }
 
 Value property_of(QueryContext& context, const Value& subject, std::string_view key) {
+  if (const auto foreign = find_foreign(context, subject)) return foreign_property(*foreign, subject.type(), key);
   switch (subject.type()) {
     case ValueType::kNull: return {};
     case ValueType::kMap: {

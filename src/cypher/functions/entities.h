@@ -29,7 +29,7 @@ class LateToken {
   uint64_t version_ = ~uint64_t{0};
 };
 
-// key: kNoToken gives null.
+// key: kNoToken gives null. These two take a token, so only property_of() reads the properties of a foreign entity.
 graph::Value node_property(QueryContext& context, graph::NodeId id, graph::PropertyKeyId key);
 graph::Value relationship_property(QueryContext& context, graph::RelationshipId id, graph::PropertyKeyId key);
 // As maps, sorted by property name.

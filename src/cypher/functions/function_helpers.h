@@ -62,6 +62,7 @@ void add_aggregation_functions(FunctionTable& table);
 void add_temporal_functions(FunctionTable& table);
 void add_spatial_functions(FunctionTable& table);
 void add_vector_functions(FunctionTable& table);
+void add_graph_name_functions(FunctionTable& table);
 void add_regex_functions(FunctionTable& table);     // in regex/
 void add_cypher25_functions(FunctionTable& table);  // after all that it has other names for
 

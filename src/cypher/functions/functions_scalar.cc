@@ -8,6 +8,7 @@
 
 #include "base/work_meter.h"
 #include "cypher/functions/entities.h"
+#include "cypher/functions/foreign_entities.h"
 #include "cypher/functions/function_helpers.h"
 #include "cypher/functions/made_entities.h"
 #include "cypher/functions/operators.h"
@@ -31,19 +32,19 @@ Value null_if(QueryContext&, Arguments args) { return graph::compare_equal(args[
 
 Value entity_id(QueryContext&, Arguments args) {
   if (args[0].is_null()) return Value();
-  if (args[0].type() == ValueType::kNode) return Value::integer(static_cast<int64_t>(args[0].as_node()));
-  if (args[0].type() == ValueType::kRelationship)
-    return Value::integer(static_cast<int64_t>(args[0].as_relationship()));
+  if (args[0].type() == ValueType::kNode || args[0].type() == ValueType::kRelationship)
+    return Value::integer(static_cast<int64_t>(graph::untagged(args[0].word())));
   throw_type("Node or Relationship", args[0]);
 }
 
 Value element_id(QueryContext& context, Arguments args) {
   if (args[0].is_null()) return Value();
   if (const graph::MadeEntity* made = find_made(context, args[0])) return Value::string(made->element_id());
-  if (args[0].type() == ValueType::kNode)
-    return Value::string(graph::node_element_id(context.view().database(), args[0].as_node()));
-  if (args[0].type() == ValueType::kRelationship)
-    return Value::string(graph::relationship_element_id(context.view().database(), args[0].as_relationship()));
+  const auto foreign = find_foreign(context, args[0]);
+  const graph::DatabaseNo database = foreign ? foreign->graph.view->database() : context.view().database();
+  const uint64_t id = graph::untagged(args[0].word());
+  if (args[0].type() == ValueType::kNode) return Value::string(graph::node_element_id(database, id));
+  if (args[0].type() == ValueType::kRelationship) return Value::string(graph::relationship_element_id(database, id));
   throw_type("Node or Relationship", args[0]);
 }
 

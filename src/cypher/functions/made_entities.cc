@@ -31,12 +31,16 @@ uint64_t add_made(QueryContext& context, graph::MadeEntity entity, const Value& 
   graph::Map kept = given.as_map();
   std::erase_if(kept, [](const auto& entry) { return entry.second.is_null(); });
   entity.properties = Value::map(std::move(kept));
-  std::shared_ptr<graph::MadeEntities>& made = context.made_entities();
-  if (made == nullptr) made = std::make_shared<graph::MadeEntities>(context.random());
-  return made->add(std::move(entity));
+  return made_entities_of(context).add(std::move(entity));
 }
 
 }  // namespace
+
+graph::MadeEntities& made_entities_of(QueryContext& context) {
+  std::shared_ptr<graph::MadeEntities>& made = context.made_entities();
+  if (made == nullptr) made = std::make_shared<graph::MadeEntities>(context.random());
+  return *made;
+}
 
 Value make_virtual_node(QueryContext& context, const Value& labels, const Value& properties) {
   graph::List names;

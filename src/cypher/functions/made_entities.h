@@ -8,6 +8,8 @@
 
 namespace graft::cypher {
 
+graph::MadeEntities& made_entities_of(QueryContext& context);  // created at the first call
+
 // Both functions accept null for "no labels" or "no properties", and throw QueryError.
 graph::Value make_virtual_node(QueryContext& context, const graph::Value& labels, const graph::Value& properties);
 graph::Value make_virtual_relationship(QueryContext& context, const graph::Value& start, const graph::Value& type,

@@ -79,9 +79,10 @@ void add_parameter(std::string_view text, FunctionInfo* function) {
 const FunctionTable& builtin_functions() {
   static const FunctionTable* instance = [] {
     auto* t = new FunctionTable(true);
-    for (const auto add : {add_scalar_functions, add_list_functions, add_string_functions, add_numeric_functions,
-                           add_conversion_functions, add_aggregation_functions, add_temporal_functions,
-                           add_spatial_functions, add_vector_functions, add_regex_functions, add_cypher25_functions})
+    for (const auto add :
+         {add_scalar_functions, add_list_functions, add_string_functions, add_numeric_functions,
+          add_conversion_functions, add_aggregation_functions, add_temporal_functions, add_spatial_functions,
+          add_vector_functions, add_regex_functions, add_cypher25_functions, add_graph_name_functions})
       t->family(add, kPure);
     return t;
   }();

@@ -8,6 +8,7 @@
 #include <optional>
 #include <span>
 #include <string>
+#include <string_view>
 #include <utility>
 #include <vector>
 
@@ -42,6 +43,7 @@ struct Token {
 
 struct PlanNode;      // plan/plan.h
 struct FunctionInfo;  // functions/registry.h
+struct GraphPart;     // procedures/graph_part.h
 struct PathPattern;
 struct Query;
 struct ShowCommand;
@@ -308,16 +310,24 @@ struct Clause {
   virtual ~Clause() = default;
 };
 
-struct UseClause : Clause {  // its name is in Statement::used_databases
-  UseClause() : Clause(ClauseKind::kUse) {}
-};
-
-struct UsedDatabase {  // USE name, USE graph.byName('name'), USE graph.byName($name)
+struct UsedDatabase {  // USE name, USE graph.byName(name), USE graph.byElementId(id)
   std::string name;
   bool is_parameter = false;
-  std::string moment;  // after AT (moment_text.h); empty: none
+  bool is_computed = false;  // the name is neither a literal nor a parameter, and `name` is empty
+  std::string moment;        // after AT (moment_text.h); empty: none
   bool moment_is_parameter = false;
   bool leading = false;  // it begins the statement, and so chooses its database
+  uint32_t offset = 0;   // in the statement's text
+};
+
+struct UseClause : Clause {  // `graph` is also in Statement::used_databases
+  UseClause() : Clause(ClauseKind::kUse) {}
+  UsedDatabase graph;
+  Expr* name = nullptr;   // if that is computed
+  std::string reference;  // the text behind USE
+  // The other clauses of its query, and the end of that query. The views last only until the end of the analysis.
+  std::string_view text_before, text_after;
+  uint32_t end_offset = 0;
 };
 
 struct Hint {  // USING INDEX n:L(p) | USING SCAN n:L | USING JOIN ON n: checked for known variables
@@ -446,6 +456,7 @@ struct CallProcedureClause : Clause {
   std::vector<YieldItem> yields;
   bool has_yield = false, yield_star = false;
   Expr* where = nullptr;
+  const GraphPart* part = nullptr;  // if the analysis has made this call for a part; `name` is then empty
 };
 
 struct InTransactions {

@@ -32,11 +32,13 @@ struct DatabaseCommand : Command {
   Expr* name = nullptr;
   Expr* target = nullptr;  // an alias's target, or the new name in UNDROP
   Expr* id = nullptr;      // the ID clause of UNDROP and PURGE
+  bool composite = false;  // COMPOSITE DATABASE
   bool replace = false;    // CREATE OR REPLACE
   bool tolerant = false;   // IF EXISTS, IF NOT EXISTS
   bool cascade = false;    // CASCADE ALIASES
   bool destroy = false;    // DESTROY DATA
   Expr* options = nullptr;
+  Expr* properties = nullptr;                                  // of an alias
   std::optional<UsedDatabase> source;                          // AS COPY OF
   std::optional<bool> read_only;                               // SET ACCESS
   std::vector<std::pair<std::string, Expr*>> changed_options;  // SET OPTION; null: REMOVE OPTION

@@ -61,9 +61,28 @@ SingleQuery* Parser::single_query() {
     part->steps.push_back(inner);
     return part;
   }
-  while (Clause* c = clause()) part->clauses.push_back(c);
-  if (part->clauses.empty()) unexpected();
+  clauses(part);
   return part;
+}
+
+// A USE that follows an importing WITH moves in front of that WITH.
+void Parser::clauses(SingleQuery* part) {
+  std::vector<Clause*>& all = part->clauses;
+  const size_t first = next_;
+  size_t use_begin = 0, use_end = 0;
+  for (size_t begin = next_; Clause* c = clause(); begin = next_) {
+    all.push_back(c);
+    if (c->kind != ClauseKind::kUse || all.size() > (all[0]->kind == ClauseKind::kWith ? 2 : 1)) continue;
+    std::swap(all.front(), all.back());
+    use_begin = begin;
+    use_end = next_;
+  }
+  if (all.empty()) unexpected();
+  if (all[0]->kind != ClauseKind::kUse) return;
+  auto* use = static_cast<UseClause*>(all[0]);
+  use->text_before = text_of_tokens(first, use_begin);
+  use->text_after = text_of_tokens(use_end, next_);
+  use->end_offset = here().offset;
 }
 
 }  // namespace graft::cypher

@@ -7,9 +7,8 @@ namespace graft::cypher {
 Command* Parser::database_command() {
   const size_t replace = is_word("CREATE") && is_word("OR", 1) && is_word("REPLACE", 2) ? 2 : 0;
   const bool alias = is_word("ALIAS", 1 + replace);
-  if (is_word("COMPOSITE", 1 + replace) && is_word("DATABASE", 2 + replace))
-    fail("Composite databases are not supported: a statement works in one database", here());
-  if ((!alias && !is_word("DATABASE", 1 + replace)) || is_symbol("=", 2)) return nullptr;
+  const size_t composite = (is_word("CREATE") || is_word("DROP")) && is_word("COMPOSITE", 1 + replace) ? 1 : 0;
+  if ((!alias && !is_word("DATABASE", 1 + replace + composite)) || is_symbol("=", 2)) return nullptr;
   DatabaseVerb verb = DatabaseVerb::kCreate;
   if (is_word("CREATE")) verb = alias ? DatabaseVerb::kCreateAlias : DatabaseVerb::kCreate;
   else if (is_word("DROP")) verb = alias ? DatabaseVerb::kDropAlias : DatabaseVerb::kDrop;
@@ -23,7 +22,8 @@ Command* Parser::database_command() {
   out->verb = verb;
   out->replace = replace != 0;
   const bool creates = is_word("CREATE");
-  next_ += 2 + replace;
+  out->composite = composite != 0;
+  next_ += 2 + replace + composite;
   out->name = database_name();
   if (verb != DatabaseVerb::kStart && verb != DatabaseVerb::kStop && verb != DatabaseVerb::kUndrop)
     out->tolerant = creates ? if_not_exists() : if_exists();
@@ -53,9 +53,17 @@ void Parser::alias_clauses(DatabaseCommand* out) {
   const bool alters = out->verb == DatabaseVerb::kAlterAlias;
   expect_word(alters ? "SET" : "FOR");
   expect_word("DATABASE");
-  if (alters) expect_word("TARGET");
-  if (out->verb != DatabaseVerb::kDropAlias) out->target = database_name();
-  if (is_word("AT")) fail("Remote aliases are not supported: an alias names a database of this cluster", here());
+  if (out->verb == DatabaseVerb::kDropAlias) return;
+  if (alters && word("PROPERTIES")) out->properties = atom();
+  if (!alters || word("TARGET")) out->target = database_name();
+  if (is_word("AT")) {
+    fail(
+        "Remote aliases are not supported: a statement reads all its graphs at one moment, which only the databases "
+        "of one cluster have in common",
+        here());
+  }
+  if (out->properties == nullptr && word("PROPERTIES")) out->properties = atom();
+  if (out->target == nullptr && out->properties == nullptr) unexpected();
 }
 
 void Parser::refuse_topology() {
@@ -64,7 +72,7 @@ void Parser::refuse_topology() {
 
 void Parser::database_clauses(DatabaseCommand* out) {
   if (out->verb == DatabaseVerb::kCreate) {
-    if (word("AS")) {
+    if (!out->composite && word("AS")) {
       expect_word("COPY");
       expect_word("OF");
       UsedDatabase& source = out->source.emplace();
@@ -160,29 +168,54 @@ void Parser::at_moment(UsedDatabase* out) {
 
 // After USE.
 UseClause* Parser::use_clause() {
-  UsedDatabase used{.leading = next_ == first_clause_token_ + 1};
+  auto* use = arena_->make<UseClause>();
+  const size_t first = next_;
+  UsedDatabase& used = use->graph;
+  used.offset = here().offset;
   if (is_word("GRAPH") && is_name(1)) ++next_;
   if (is_word("GRAPH") && is_symbol(".", 1) && is_symbol("(", 3)) {
     next_ += 2;
-    expect_word("BYNAME");
-    expect_symbol("(");
-    used.is_parameter = token().kind == TokenKind::kParameter;
-    used.name = used.is_parameter ? tokens_[next_++].value : expect_string("a name in quotes, or a parameter");
-    expect_symbol(")");
+    graph_reference(use);
   } else {
     used.name = dotted_database_name();
   }
   at_moment(&used);
-  used_databases_.push_back(std::move(used));
-  return arena_->make<UseClause>();
+  used.leading = first == first_clause_token_ + 1 && !used.is_computed;
+  use->reference = text_since(first);
+  used_databases_.push_back(used);
+  return use;
 }
 
-// A leading USE belongs to the statement, not to its first clause: a command or a standalone CALL may follow.
+// After `graph.`: byName(...) or byElementId(...).
+void Parser::graph_reference(UseClause* use) {
+  const bool by_id = word("BYELEMENTID");
+  if (!by_id) expect_word("BYNAME");
+  expect_symbol("(");
+  UsedDatabase& used = use->graph;
+  const TokenKind kind = token().kind;
+  used.is_computed = by_id || (kind != TokenKind::kParameter && kind != TokenKind::kString) || !is_symbol(")", 1);
+  if (used.is_computed) {
+    use->name = expression();
+  } else {
+    used.is_parameter = kind == TokenKind::kParameter;
+    used.name = tokens_[next_++].value;
+  }
+  if (by_id) {
+    use->name = make(ExprKind::kFunction, use->name->position, {use->name});
+    use->name->name = "db.nameFromElementId";
+  }
+  expect_symbol(")");
+}
+
+// A leading USE belongs to the statement, not to its first clause: a command or a standalone CALL may follow. The
+// server cannot compute a name before it chooses the database, so such a USE begins a part instead.
 Command* Parser::command_after_use() {
   first_clause_token_ = next_;
   used_databases_.clear();
-  if (word("USE")) use_clause();
-  return command();
+  if (!word("USE") || use_clause()->graph.leading) return command();
+  next_ = first_clause_token_;
+  used_databases_.clear();
+  return nullptr;
 }
 
 }  // namespace graft::cypher

@@ -154,10 +154,10 @@ void Parser::unexpected() {
   fail(std::move(message), t.position, ErrorDetail::kInvalidInput);
 }
 
-std::string Parser::text_since(size_t first_token) const {
-  if (next_ == first_token) return "";
-  const uint32_t from = tokens_[first_token].begin_byte;
-  return std::string(text_.substr(from, tokens_[next_ - 1].end_byte - from));
+std::string_view Parser::text_of_tokens(size_t first, size_t end) const {
+  if (end == first) return "";
+  const uint32_t from = tokens_[first].begin_byte;
+  return text_.substr(from, tokens_[end - 1].end_byte - from);
 }
 
 Parser::Depth::Depth(Parser* p) : parser(p) {

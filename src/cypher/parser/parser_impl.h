@@ -50,7 +50,8 @@ class Parser {
   [[noreturn]] void fail(std::string message, Position position, ErrorDetail detail = {}) const;
   Position here() const { return token().position; }
   bool expected(std::string_view what) const;  // remembers it for unexpected(); returns false
-  std::string text_since(size_t first_token) const;
+  std::string text_since(size_t first_token) const { return std::string(text_of_tokens(first_token, next_)); }
+  std::string_view text_of_tokens(size_t first, size_t end) const;
 
   // ---- Keywords that are also names (parse_keyword.cc)
   // No word is reserved, so a text may have several readings. At each such word the parser takes the preferred reading,
@@ -106,6 +107,7 @@ class Parser {
   Query* union_query();
   Query* conditional_query();
   SingleQuery* single_query();
+  void clauses(SingleQuery* part);
   Query* query_of(SingleQuery* part, Position position);
 
   // ---- Options of batches (parse_batches.cc)
@@ -256,6 +258,7 @@ class Parser {
   void alias_clauses(DatabaseCommand* out);
   bool show_aliases(ShowCommand* out);  // false: it is another SHOW
   UseClause* use_clause();
+  void graph_reference(UseClause* use);
   Command* command_after_use();  // takes a leading USE; null: a query follows
 
   static constexpr size_t kMaxRepeated = 200'000;  // tokens

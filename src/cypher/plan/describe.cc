@@ -36,7 +36,7 @@ class Describer {
     }
     if (add_runtime_) add_runtime_(node, &d);
     shown_.insert(&node);
-    if (node.left != nullptr) d.children.push_back(describe(*node.left));
+    if (node.left != nullptr) d.children.insert(d.children.begin(), describe(*node.left));  // before a part's plan
     std::vector<const PlanNode*> others = shown_subqueries(node);
     std::erase_if(others, [&](const PlanNode* plan) { return !shown_.insert(plan).second; });
     if (node.right != nullptr) others.insert(others.begin(), node.right);
@@ -146,6 +146,7 @@ std::string Describer::index_operator(const PlanIndexSeek& n) {
 }
 
 std::string Describer::operator_name(const PlanNode& node) {
+  if (part_of(node) != nullptr) return "Use";
   switch (node.op) {
     case PlanOp::kNodeByIdSeek:
       return static_cast<const PlanIdSeek&>(node).element_id ? "NodeByElementIdSeek" : "NodeByIdSeek";
@@ -380,6 +381,7 @@ std::string Describer::details(const PlanNode& node) const {
              (n.many ? ") IN " : ") = ") + text_of(*n.ids);
     }
     case PlanOp::kProcedureCall:
+      if (part_of(node) != nullptr) return static_cast<const PlanProcedureCall&>(node).name;
       return static_cast<const PlanProcedureCall&>(node).name + "(" +
              texts(static_cast<const PlanProcedureCall&>(node).arguments, ", ") + ")";
     case PlanOp::kProduceResults: {

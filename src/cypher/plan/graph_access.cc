@@ -9,6 +9,7 @@
 #include "cypher/plan/multiway_join.h"
 #include "cypher/plan/path_search.h"
 #include "cypher/plan/plan_slots.h"
+#include "cypher/procedures/graph_part.h"
 #include "cypher/procedures/registry.h"
 
 namespace graft::cypher {
@@ -383,6 +384,7 @@ void AccessReader::Collector::read_anything() { out_.other.reads.add(any_access(
 
 // A procedure may touch any labels and keys.
 void AccessReader::Collector::procedure(const PlanProcedureCall& call) {
+  if (call.part != nullptr && !call.part->graph.moment.empty()) return;  // no write changes the past
   if (is_row_procedure(call)) out_.other.calls_procedure = true;
   else if (call.procedure->mode == ProcedureMode::kRead || call.procedure->mode == ProcedureMode::kDbms)
     read_anything();

@@ -348,10 +348,14 @@ struct PlanProcedureCall : PlanNode {
   PlanProcedureCall() : PlanNode(PlanOp::kProcedureCall) {}
   std::string name;
   const ProcedureInfo* procedure = nullptr;
+  const GraphPart* part = nullptr;  // null for an ordinary procedure
   std::vector<Expr*> arguments;
   std::vector<std::pair<uint32_t, Slot>> yields;  // index of the output field -> slot
   bool is_void = false;                           // no output fields: input rows pass through
 };
+inline const GraphPart* part_of(const PlanNode& node) {
+  return node.op == PlanOp::kProcedureCall ? static_cast<const PlanProcedureCall&>(node).part : nullptr;
+}
 // kProduceResults: the statement's columns, in order. kEmptyResult: runs the child to its end and returns no rows.
 struct PlanResults : PlanNode {
   explicit PlanResults(PlanOp o) : PlanNode(o) {}

@@ -12,6 +12,7 @@
 #include "cypher/planner/plan_builder.h"
 #include "cypher/planner/rewrite/merge_matches.h"
 #include "cypher/planner/rewrite/predicate_pushdown.h"
+#include "cypher/procedures/graph_part.h"
 #include "cypher/procedures/registry.h"
 
 namespace graft::cypher {
@@ -19,7 +20,8 @@ namespace {
 
 const ProcedureInfo* procedure_called_by(const Clause& clause, const ProcedureRegistry& procedures) {
   if (clause.kind != ClauseKind::kCallProcedure) return nullptr;
-  return procedures.find(static_cast<const CallProcedureClause&>(clause).name);
+  const auto& call = static_cast<const CallProcedureClause&>(clause);
+  return call.part != nullptr ? &call.part->procedure : procedures.find(call.name);
 }
 
 bool contains_row_procedure(const Clause& clause, const ProcedureRegistry& procedures) {

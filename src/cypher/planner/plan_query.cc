@@ -7,6 +7,7 @@
 #include "cypher/planner/rewrite/deferred_errors.h"
 #include "cypher/planner/rewrite/merge_matches.h"
 #include "cypher/planner/rewrite/predicate_pushdown.h"
+#include "cypher/procedures/graph_part.h"
 #include "cypher/procedures/registry.h"
 
 namespace graft::cypher {
@@ -217,8 +218,9 @@ void PlanBuilder::load_csv(const LoadCsvClause& c, PlanStream* s) {
 }
 
 void PlanBuilder::call_procedure(const CallProcedureClause& c, PlanStream* s) {
-  const ProcedureInfo* info = procedures_.find(c.name);
+  const ProcedureInfo* info = c.part != nullptr ? &c.part->procedure : procedures_.find(c.name);
   PlanProcedureCall* call = draft_.node<PlanProcedureCall>();
+  call->part = c.part;
   call->name = info->name;
   call->procedure = info;
   call->is_void = info->outputs.empty();

@@ -281,7 +281,12 @@ void PlanBuilder::set(const std::vector<SetItem>& items, bool remove, PlanStream
   std::vector<Expr**> targets;
   for (SetItem& item : set->items) {
     // The executor has to follow a path itself, because that path may lead into a stored map.
-    if (remove && !is_one_of(item.target, {ExprKind::kProperty, ExprKind::kIndex})) targets.push_back(&item.target);
+    Expr** base = &item.target;
+    for (; remove && is_one_of(*base, {ExprKind::kProperty, ExprKind::kIndex}); base = &(*base)->children[0]) {
+      if ((*base)->kind == ExprKind::kIndex && (*base)->children[1]->kind != ExprKind::kLiteral)
+        targets.push_back(&(*base)->children[1]);
+    }
+    if (remove) targets.push_back(base);
     if (remove && item.key_expression && has_subquery(item.key_expression)) targets.push_back(&item.key_expression);
   }
   compute_first(targets, &draft_, s);

@@ -33,6 +33,7 @@ enum class Effect : uint8_t {
   kLoadsFiles,
   kWritesFiles,
   kCommitsBatches,  // CALL { } IN TRANSACTIONS
+  kHasParts,        // may read other graphs: see procedures/graph_part.h
   kFreesSpace,      // the procedure only drops stored data: see only_frees_space()
 };
 
@@ -50,11 +51,15 @@ class Effects {
   // Whether this set is a non-empty subset of `these`.
   constexpr bool only(Effects these) const { return bits_ != 0 && (bits_ & ~these.bits_) == 0; }
 
+  // Whether the statement reads or changes anything that a composite database lacks.
+  constexpr bool uses_graph() const {
+    return has_any({Effect::kReadsGraph, Effect::kWritesGraph, Effect::kChangesSchema, Effect::kErasesHistory});
+  }
   // False if the statement is only about the server. Such a statement sees an empty graph, and runs in any database,
   // even a stopped one. A statement without effects, such as RETURN 1, counts as needing the graph.
   constexpr bool needs_graph() const {
     using enum Effect;
-    return has_any({kReadsGraph, kListsSchema, kWritesGraph, kChangesSchema, kErasesHistory}) ||
+    return uses_graph() || has_any({kListsSchema, kHasParts}) ||
            !(changes_records() || has_any({kAsksMember, kReadsRecords, kTransfersPages}));
   }
   // In the `system` database, the only graph access allowed is listing the (empty) schema.

@@ -40,6 +40,7 @@ using env::MemoryPool;
 using env::MemoryShare;
 
 class NestedStatements;
+class OtherGraphs;
 class OtherMembers;
 class ProcedureRegistry;
 class ScanTallies;
@@ -191,6 +192,7 @@ struct StateBetweenRuns {
   std::shared_ptr<ChangeWait> change_wait;    // null where the statement cannot be restarted
   std::shared_ptr<ServerCalls> server_calls;  // the same
   std::shared_ptr<DatabaseCopy> copy;         // null where no server would fill the copy
+  std::shared_ptr<OtherGraphs> other_graphs;  // null: parts can read only the statement's own graph
   std::shared_ptr<RunReport> report;          // null: it is not measured
 };
 
@@ -200,8 +202,10 @@ struct ExecutionOptions : ExecutionLimits, ExecutionServices, StateBetweenRuns {
   // The first time that a statement of an explicit transaction has read from the clock, and 0 before that. Null: the
   // statement is a transaction of its own.
   std::shared_ptr<env::Duration> transaction_time;
+  env::Duration statement_time{0};  // of the statement around a part; 0: read from the clock
   std::string database = "neo4j";
-  std::string moment;  // of the database's past that the view shows (moment_text.h); empty: the present
+  std::string composite;  // that database if it is a composite one, or the one through which it was reached
+  std::string moment;     // of the database's past that the view shows (moment_text.h); empty: the present
   ProcedureContext procedure_context;
   uint64_t transaction_number = 0;                       // the server's, as in SHOW TRANSACTIONS
   LanguageVersion language = LanguageVersion::kCypher5;  // set by QueryEngine::start

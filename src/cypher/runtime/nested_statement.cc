@@ -22,8 +22,7 @@ void NestedStatement::run_to_end() {
   for (std::vector<graph::Value> row; next(&row);) row.clear();
 }
 
-std::unique_ptr<NestedStatement> start_nested(QueryContext& context, std::string_view text, graph::Map parameters,
-                                              QueryType allowed) {
+void require_room_for_nested(QueryContext& context, std::string_view text) {
   // The limits of the parser and the planner assume that a statement has nearly all of the stack.
   constexpr int kMaxNestedStatements = 64;
   constexpr size_t kMaxStackBytes = size_t{512} << 10;
@@ -35,6 +34,11 @@ std::unique_ptr<NestedStatement> start_nested(QueryContext& context, std::string
   }
   if (context.options().nested == nullptr) throw_error(ErrorCode::kSemantic, "A statement cannot be run here");
   context.reads(text.size());
+}
+
+std::unique_ptr<NestedStatement> start_nested(QueryContext& context, std::string_view text, graph::Map parameters,
+                                              QueryType allowed) {
+  require_room_for_nested(context, text);
   return context.options().nested->start_nested(context, text, std::move(parameters), allowed);
 }
 

@@ -33,8 +33,20 @@ class NestedStatements {
   virtual std::unique_ptr<NestedStatement> start_nested(QueryContext& context, std::string_view text,
                                                         graph::Map parameters, QueryType allowed) = 0;
   virtual std::shared_ptr<const PreparedQuery> prepare_nested(QueryContext& context, std::string_view text) = 0;
+  // Plans and starts a read with a context of its own, on any graph. `view` must outlive the execution.
+  struct Part {
+    std::shared_ptr<const PreparedQuery> query;
+    std::unique_ptr<Execution> execution;
+    const std::vector<std::string>& columns;
+    const std::vector<Notification>& notifications;
+  };
+  virtual Part start_part(QueryContext& caller, std::string_view text, const graph::GraphView& view,
+                          ExecutionOptions options) = 0;
   virtual size_t clear_plans() = 0;  // empties the plan cache, and returns the number of plans dropped
 };
+
+// Throws unless there is room for another statement within the running ones.
+void require_room_for_nested(QueryContext& context, std::string_view text);
 
 // allowed: kRead, kWrite (reads too) or kSchema (all). A statement that needs more fails with kForbidden.
 std::unique_ptr<NestedStatement> start_nested(QueryContext& context, std::string_view text, graph::Map parameters,

@@ -57,6 +57,7 @@ QueryContext::QueryContext(const graph::GraphView* view, graph::GraphMutations* 
       view_(view),
       transaction_(transaction),
       options_(std::move(options)),
+      statement_time_(options_.statement_time),
       stoppable_(std::make_shared<Stoppable>()) {
   if (options_.timeout > env::Duration{0} && options_.clock != nullptr) {
     deadline_ = options_.clock->monotonic() + options_.timeout;

@@ -176,7 +176,9 @@ void Analyzer::call_subquery(CallSubqueryClause* c, Scope* scope) {
     if (const auto found = scope->find(hidden); found != scope->end()) imported.insert(*found);
   }
   inside_transactions_ |= c->in_transactions != nullptr;
+  const Scope* const around = std::exchange(around_call_, scope);
   query(c->query, imported, QueryRole::kCall, c->has_scope ? nullptr : scope);
+  around_call_ = around;
   if (c->in_transactions) inside_transactions_ = false;
   check_subquery_result(*c->query->parts[0], *scope);
   for (size_t i = 0; i < c->query->columns.size(); ++i) {
@@ -226,7 +228,8 @@ void Analyzer::command(Command* c) {
     }
     case CommandKind::kDatabase: {
       const auto* database = static_cast<DatabaseCommand*>(c);
-      for (Expr* e : {database->name, database->target, database->id, database->options}) check(e);
+      for (Expr* e : {database->name, database->target, database->id, database->options, database->properties})
+        check(e);
       for (const auto& [key, value] : database->changed_options) check(value);
       return;
     }

@@ -79,8 +79,12 @@ void Analyzer::append_part(SingleQuery* part, QueryRole end, Chain* chain) {
   if (!part->steps.empty()) return;
   check_order(*part, chain->role);
   check_end(*part, end);
+  part->clauses[0]->kind == ClauseKind::kUse ? append_used(*part, chain) : append_clauses(*part, chain);
+}
+
+void Analyzer::append_clauses(const SingleQuery& part, Chain* chain) {
   const bool standalone = out_.standalone_call && chain->role == QueryRole::kStatement;
-  for (Clause* c : part->clauses) {
+  for (Clause* c : part.clauses) {
     if (c->kind == ClauseKind::kMatch && static_cast<MatchClause*>(c)->search != nullptr) {
       append_search(static_cast<MatchClause*>(c), chain);
       continue;

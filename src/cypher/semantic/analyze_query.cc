@@ -13,6 +13,7 @@ Analysis analyze(Statement* statement, Arena* arena, const ProcedureRegistry& pr
 }
 
 Analysis Analyzer::run(Statement* statement) {
+  statement_ = statement;
   language_ = statement->language;
   only_cypher5_ = statement->only_cypher5;
   if (statement->command) {
@@ -23,8 +24,11 @@ Analysis Analyzer::run(Statement* statement) {
         parts.size() == 1 && parts[0]->clauses.size() == 1 && parts[0]->clauses[0]->kind == ClauseKind::kCallProcedure;
     query(statement->query, Scope{}, QueryRole::kStatement);
   }
-  if (out_.addressed_database && out_.effects.empty()) statement->used_databases = {*out_.addressed_database};
+  if (out_.addressed_database && out_.effects.empty() && effects_under_use_.empty())
+    statement->used_databases = {*out_.addressed_database};
   out_.effects.add(out_.addressed_effects);
+  out_.effects_outside_use = out_.effects;
+  out_.effects.add(effects_under_use_);
   return std::move(out_);
 }
 

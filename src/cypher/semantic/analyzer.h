@@ -25,6 +25,8 @@ struct Analysis {
   bool standalone_call = false;  // the statement is one CALL procedure
   bool calls_server = false;     // the statement calls a server_side procedure
   Effects effects;
+  Effects effects_outside_use;              // of the clauses for which only a leading USE chooses the graph
+  std::vector<UsedDatabase> parts;          // the graphs of the parts; Statement::used_databases no longer has these
   std::vector<GivenName> searched_indexes;  // see Effect::kSearchesText; without names that are computed
   // The calls of procedures with a database_input: their effects, and the database that the first call names.
   Effects addressed_effects;

@@ -88,12 +88,18 @@ class Analyzer {
   };
   // end: the role whose rules say how this piece may end
   void append_part(SingleQuery* part, QueryRole end, Chain* chain);
+  void append_clauses(const SingleQuery& part, Chain* chain);
   void append_step(Query* step, QueryRole end, Chain* chain);
   void pass_to_next(Chain* chain);
   void append_conditional(const SingleQuery& part, QueryRole end, Chain* chain);
   void append_call(Query* q, QueryRole end, Chain* chain);
   Slot collect_rows(Chain* chain);
   void unwind_rows(Slot rows, const Scope& columns, Chain* chain);
+
+  // ---- Queries that begin with USE (analyze_use.cc)
+  void append_used(const SingleQuery& query, Chain* chain);
+  bool append_apart(const SingleQuery& query, Chain* chain);
+  void append_part_call(const UseClause& use, const Scope& imported, const ProjectionClause& result, Chain* chain);
 
   // ---- SEARCH (analyze_search.cc)
   void append_search(MatchClause* c, Chain* chain);
@@ -195,6 +201,9 @@ class Analyzer {
   Arena* arena_;
   const ProcedureRegistry& procedures_;
   Analysis out_;
+  Statement* statement_ = nullptr;
+  Effects effects_under_use_;           // out_.effects lacks these until the end
+  const Scope* around_call_ = nullptr;  // the variables outside the innermost CALL { }, which its USE may read
   LanguageVersion language_ = LanguageVersion::kCypher5;
   bool only_cypher5_ = false;
   bool inside_transactions_ = false;  // in the query of a CALL { } IN TRANSACTIONS

@@ -18,7 +18,8 @@ constexpr std::string_view kDatabasePrefix = "database/", kNumberPrefix = "datab
                            kAliasPrefix = "database-alias/";
 // Each form adds fields at the end, and is written only if one of them is set.
 constexpr uint8_t kDatabaseForm = 1, kDatabaseFormWithLimits = 2, kDatabaseFormWithExpiry = 3,
-                  kDatabaseFormWithKeptGraphs = 4, kDatabaseFormWithLanguage = 5, kDatabaseFormWithNesting = 6;
+                  kDatabaseFormWithKeptGraphs = 4, kDatabaseFormWithLanguage = 5, kDatabaseFormWithNesting = 6,
+                  kDatabaseFormWithComposite = 7;
 constexpr size_t kLongestShownName = 80;  // bytes
 
 std::string folded_name(std::string_view name) { return absl::AsciiStrToLower(std::string(name)); }
@@ -86,6 +87,29 @@ std::map<std::string, std::string> all_aliases(const GraphView& view) {
   return all;
 }
 
+Value alias_properties(const GraphView& view, std::string_view alias) {
+  const std::string record = view.system_record(alias_properties_key(alias));
+  std::string_view rest = record;
+  Value properties;
+  return decode_value(&rest, &properties) && properties.type() == ValueType::kMap ? properties : Value::map({});
+}
+
+std::optional<DatabaseRecord> composite_around(const GraphView& view, std::string_view name) {
+  name = name.substr(0, kLongestShownName);  // longer than any database's name
+  for (size_t dot = name.find('.'); dot != std::string_view::npos; dot = name.find('.', dot + 1)) {
+    std::optional<DatabaseRecord> database = database_named(view, name.substr(0, dot));
+    if (database && database->composite) return database;
+  }
+  return std::nullopt;
+}
+
+std::map<std::string, std::string> aliases_within(const GraphView& view, std::string_view name) {
+  std::map<std::string, std::string> aliases;
+  for (const auto& [key, target] : view.system_records(alias_key(name) + "."))
+    aliases[key.substr(kAliasPrefix.size())] = target;
+  return aliases;
+}
+
 DatabaseCounts database_counts(const GraphView& view) {
   const std::string record = view.system_record(kDatabaseCountsKey);
   if (record.empty()) return {};
@@ -130,8 +154,17 @@ Status check_complete(const DatabaseRecord& database) {
                ErrorDetail::kDatabaseIncomplete};
 }
 
+Status check_has_graph(const DatabaseRecord& database) {
+  if (!database.composite) return {};
+  return Error{ErrorCode::kSemantic,
+               fmt::format("The composite database '{0}' has no graph of its own. Choose a constituent, as in "
+                           "USE {0}.name; RETURN graph.names() lists them.",
+                           database.name)};
+}
+
 Status check_writable(const DatabaseRecord& database) {
   GRAFT_TRY(check_online(database));
+  GRAFT_TRY(check_has_graph(database));
   if (!database.read_only) return {};
   return Error{ErrorCode::kDatabaseReadOnly,
                fmt::format("No write operations are allowed: the database '{0}' is read-only. ALTER DATABASE `{0}` SET "
@@ -142,6 +175,7 @@ Status check_writable(const DatabaseRecord& database) {
 std::string database_key(std::string_view name) { return std::string(kDatabasePrefix) + folded_name(name); }
 std::string database_number_key(DatabaseNo number) { return std::string(kNumberPrefix) + std::to_string(number); }
 std::string alias_key(std::string_view alias) { return std::string(kAliasPrefix) + folded_name(alias); }
+std::string alias_properties_key(std::string_view alias) { return "database-alias-properties/" + folded_name(alias); }
 
 std::optional<DatabaseNo> number_in_database_key(std::string_view key) {
   if (!key.starts_with(kNumberPrefix)) return std::nullopt;
@@ -167,7 +201,7 @@ std::optional<DatabaseRecord> decode_database(std::string_view record) {
   const uint8_t enrichment = in.u8();
   if (enrichment != 0) options.enrichment = static_cast<Enrichment>(enrichment - 1);
   options.description = in.bytes();
-  if (form < kDatabaseForm || form > kDatabaseFormWithNesting) return std::nullopt;
+  if (form < kDatabaseForm || form > kDatabaseFormWithComposite) return std::nullopt;
   if (form >= kDatabaseFormWithLimits) {
     TenantLimits& limits = options.limits;
     for (auto* number : {&limits.memory_bytes, &limits.transactions, &limits.timeout_ms, &limits.threads})
@@ -180,6 +214,7 @@ std::optional<DatabaseRecord> decode_database(std::string_view record) {
   }
   if (form >= kDatabaseFormWithLanguage) options.cypher25 = in.u8() != 0;
   if (form >= kDatabaseFormWithNesting) options.nested_properties = in.u8() != 0;
+  if (form >= kDatabaseFormWithComposite) database.composite = in.u8() != 0;
   if (!in.ok() || !in.done() || enrichment > 3) return std::nullopt;
   return database;
 }
@@ -188,7 +223,8 @@ std::string encode_database(const DatabaseRecord& database) {
   std::string record;
   ByteWriter out(&record);
   const TenantLimits& limits = database.options.limits;
-  const uint8_t form = database.options.nested_properties                        ? kDatabaseFormWithNesting
+  const uint8_t form = database.composite                                        ? kDatabaseFormWithComposite
+                       : database.options.nested_properties                      ? kDatabaseFormWithNesting
                        : database.options.cypher25                               ? kDatabaseFormWithLanguage
                        : database.options.max_snapshots || database.undrops != 0 ? kDatabaseFormWithKeptGraphs
                        : database.options.expiry != ExpiryOptions()              ? kDatabaseFormWithExpiry
@@ -218,6 +254,7 @@ std::string encode_database(const DatabaseRecord& database) {
   out.varint(database.undrops);
   if (form >= kDatabaseFormWithLanguage) out.u8(options.cypher25 ? 1 : 0);
   if (form >= kDatabaseFormWithNesting) out.u8(options.nested_properties ? 1 : 0);
+  if (form >= kDatabaseFormWithComposite) out.u8(database.composite ? 1 : 0);
   return record;
 }
 

@@ -5,7 +5,11 @@
 //   database/NAME      a DatabaseRecord; NAME is in lower case
 //   database-number/N  the name of database N
 //   database-alias/A   the name of the database for which A stands
+//   database-alias-properties/A  a map, if A has properties
 //   database-counts    DatabaseCounts
+//
+// A composite database has a record and an empty graph. Its name is a namespace: all names that begin with that name
+// and a dot are aliases, its constituents.
 //
 // kept_graphs.h describes the records of dropped databases, snapshots and shadows.
 //
@@ -57,6 +61,7 @@ struct ExpiryOptions {
 
 inline constexpr uint8_t kFormatWithDefaultLanguage = 6;
 inline constexpr uint8_t kFormatWithNestedProperties = 9;
+inline constexpr uint8_t kFormatWithComposites = 9;  // and with the properties of aliases
 
 // The options of CREATE and ALTER DATABASE; nullopt means not set. The comments give the options' names in Cypher.
 struct DatabaseOptions {
@@ -80,7 +85,8 @@ struct DatabaseRecord {
   bool copying = false;                                     // CREATE DATABASE ... AS COPY OF has not finished
   uint64_t created_ms = 0, started_ms = 0, stopped_ms = 0;  // since 1970; 0: never, or not known
   DatabaseOptions options;
-  uint64_t undrops = 0;  // lets an open transaction detect a drop and undrop, which leave `number` unchanged
+  bool composite = false;  // then also read_only
+  uint64_t undrops = 0;    // lets an open transaction detect a drop and undrop, which leave `number` unchanged
   bool operator==(const DatabaseRecord&) const = default;
 };
 
@@ -101,6 +107,11 @@ std::optional<DatabaseRecord> database_of(const GraphView& view);
 std::vector<DatabaseRecord> all_databases(const GraphView& view);  // sorted by name
 std::optional<std::string> alias_target(const GraphView& view, std::string_view alias);
 std::map<std::string, std::string> all_aliases(const GraphView& view);  // maps each alias to its target
+Value alias_properties(const GraphView& view, std::string_view alias);  // a map
+// The composite database in whose namespace a name lies. The name itself need not exist.
+std::optional<DatabaseRecord> composite_around(const GraphView& view, std::string_view name);
+// The aliases that begin with this name and a dot, with their targets.
+std::map<std::string, std::string> aliases_within(const GraphView& view, std::string_view name);
 DatabaseCounts database_counts(const GraphView& view);
 
 struct EntityCounts {
@@ -112,7 +123,8 @@ Error no_such_database(std::string_view name);
 Error dropped_database();
 Status check_online(const DatabaseRecord& database);
 Status check_complete(const DatabaseRecord& database);
-Status check_writable(const DatabaseRecord& database);  // includes check_online()
+Status check_has_graph(const DatabaseRecord& database);  // fails for a composite database
+Status check_writable(const DatabaseRecord& database);   // includes check_online()
 
 // ---- encoding of keys and values
 
@@ -125,6 +137,7 @@ std::string database_number_key(DatabaseNo number);
 std::optional<DatabaseNo> number_in_database_key(std::string_view key);
 std::optional<DatabaseRecord> decode_database(std::string_view record);
 std::string alias_key(std::string_view alias);
+std::string alias_properties_key(std::string_view alias);
 std::string encode_database(const DatabaseRecord& database);
 std::string encode_database_counts(const DatabaseCounts& counts);
 

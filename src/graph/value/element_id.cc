@@ -31,4 +31,12 @@ std::optional<uint64_t> parse_element_id(DatabaseNo database, std::string_view t
   return id;
 }
 
+std::optional<DatabaseNo> database_in_element_id(std::string_view text) {
+  DatabaseNo database = 0;
+  if (const size_t dash = text.find('-'); dash != std::string_view::npos)
+    std::from_chars(text.data() + dash + 1, text.data() + text.size(), database);
+  const bool is_valid = parse_element_id(database, text, false) || parse_element_id(database, text, true);
+  return is_valid ? std::optional(database) : std::nullopt;
+}
+
 }  // namespace graft::graph

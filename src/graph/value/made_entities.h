@@ -1,13 +1,35 @@
 #pragma once
 
-// The virtual nodes and relationships that one statement has made for display (apoc.create.vNode). No store holds them.
+// The entities of one statement that its own graph does not hold. Virtual entities are made for display
+// (apoc.create.vNode), and no store has them. Foreign entities have come out of a part that has read another graph.
 
 #include <deque>
+#include <map>
+#include <memory>
+#include <optional>
 #include <string>
 
 #include "graph/value/value.h"
 
 namespace graft::graph {
+
+class GraphView;
+
+// The id of a foreign entity is the id in its own graph, with a tag for that graph in the upper bits. A statement
+// therefore keeps nothing for each foreign entity, and reads the entity from its graph when needed.
+inline constexpr uint32_t kGraphTagShift = 48;
+inline constexpr uint64_t kMaxForeignGraphs = 0xff00;  // virtual entities and kNoId have higher tags
+constexpr bool is_foreign(uint64_t id) { return (id >> kGraphTagShift) - 1 < kMaxForeignGraphs; }
+constexpr uint64_t untagged(uint64_t id) { return is_foreign(id) ? id & ((uint64_t{1} << kGraphTagShift) - 1) : id; }
+inline bool is_foreign(const Value& value) {
+  return (value.type() == ValueType::kNode || value.type() == ValueType::kRelationship) && is_foreign(value.word());
+}
+
+struct ForeignGraph {
+  std::shared_ptr<const GraphView> view;  // a version, as the user may see it
+  std::string moment;                     // empty: the present
+  uint64_t tag = 0;                       // already shifted
+};
 
 struct MadeEntity {
   uint64_t id = kNoId;
@@ -33,8 +55,24 @@ class MadeEntities {
     return first_ - id < entities_.size() ? &entities_[first_ - id] : nullptr;
   }
 
+  // Returns the graph's tag, which is the same for each call with that name, or nullopt if there are too many graphs.
+  std::optional<uint64_t> add_graph(const std::string& name, ForeignGraph graph) {
+    if (const auto known = tags_.find(name); known != tags_.end()) return known->second;
+    if (graphs_.size() == kMaxForeignGraphs) return std::nullopt;
+    graph.tag = (graphs_.size() + 1) << kGraphTagShift;
+    return tags_[name] = graphs_.emplace_back(std::move(graph)).tag;
+  }
+  // Returns null unless the id is that of a foreign entity.
+  const ForeignGraph* graph_of(uint64_t id) const {
+    const uint64_t place = (id >> kGraphTagShift) - 1;
+    return place < graphs_.size() ? &graphs_[place] : nullptr;
+  }
+  const std::deque<ForeignGraph>& graphs() const { return graphs_; }
+
  private:
   const uint64_t first_;
+  std::deque<ForeignGraph> graphs_;
+  std::map<std::string, uint64_t> tags_;
   std::deque<MadeEntity> entities_;
 };
 

@@ -97,6 +97,28 @@ class Encoder {
 
   const graph::MadeEntity* find_made(uint64_t id) const { return made_ == nullptr ? nullptr : made_->find(id); }
 
+  const graph::ForeignGraph* graph_of(uint64_t id) const { return made_ == nullptr ? nullptr : made_->graph_of(id); }
+
+  // Drivers merge the entities of a result that have one element id, so an entity of the past gets its moment too.
+  std::string element_id(graph::EntityKind kind, uint64_t id) const {
+    if (const graph::MadeEntity* made = find_made(id)) return made->element_id();
+    const graph::ForeignGraph* foreign = graph_of(id);
+    const auto text = kind == graph::EntityKind::kNode ? graph::node_element_id : graph::relationship_element_id;
+    if (foreign == nullptr) return text(database(), id);
+    return text(foreign->view->database(), graph::untagged(id)) + (foreign->moment.empty() ? "" : "@") +
+           foreign->moment;
+  }
+
+  // Returns true if the entity belongs to a graph that this encoder does not read, and another encoder has written it.
+  template <class Write, class... More>
+  bool write_foreign(uint64_t id, Write write_entity, const More&... more) {
+    const graph::ForeignGraph* foreign = graph_of(id);
+    if (foreign == nullptr || foreign->view.get() == view_) return false;
+    graph::EntityReader entities(*foreign->view);
+    (Encoder(format_, &entities, made_, &out_).*write_entity)(id, more...);
+    return true;
+  }
+
   void made_node(const graph::MadeEntity& node) {
     out_.structure_header(format_.element_ids ? 4 : 3, 'N');
     out_.integer(static_cast<int64_t>(node.id));
@@ -120,32 +142,35 @@ class Encoder {
     write(r.properties);
     if (!format_.element_ids) return;
     out_.string(r.element_id());
-    for (const graph::NodeId end : {r.start, r.end})
-      out_.string(find_made(end) != nullptr ? std::to_string(static_cast<int64_t>(end))
-                                            : graph::node_element_id(database(), end));
+    for (const graph::NodeId end : {r.start, r.end}) out_.string(element_id(graph::EntityKind::kNode, end));
     if (format_.whole_entities) end_nodes(r.start, r.end);
   }
 
   void node(graph::NodeId id) {
     if (const graph::MadeEntity* made = find_made(id)) return made_node(*made);
-    const bool exists = view_ != nullptr && view_->node_exists(id), marked = format_.whole_entities && !exists;
+    if (write_foreign(id, &Encoder::node)) return;
+    const graph::NodeId own = graph::untagged(id);
+    const bool exists = view_ != nullptr && view_->node_exists(own), marked = format_.whole_entities && !exists;
     out_.structure_header(marked ? 5 : format_.element_ids ? 4 : 3, 'N');
     out_.integer(static_cast<int64_t>(id));
     if (exists) {
-      const std::span<const graph::LabelId> labels = entities_->labels(id);
+      const std::span<const graph::LabelId> labels = entities_->labels(own);
       out_.list_header(labels.size());
       for (graph::LabelId label : labels) out_.string(view_->catalog().label_name(label));
-      properties(graph::EntityKind::kNode, id);
+      properties(graph::EntityKind::kNode, own);
     } else {
       out_.list_header(0);
       out_.map_header(0);
     }
-    if (format_.element_ids) out_.string(graph::node_element_id(database(), id));
+    if (format_.element_ids) out_.string(element_id(graph::EntityKind::kNode, id));
     if (marked) out_.boolean(true);
   }
 
   graph::RelationshipRecord record(graph::RelationshipId id) const {
-    return view_ == nullptr ? graph::RelationshipRecord{} : view_->relationship(id);
+    const graph::ForeignGraph* foreign = graph_of(id);
+    if (foreign == nullptr) return view_ == nullptr ? graph::RelationshipRecord{} : view_->relationship(id);
+    const graph::RelationshipRecord r = foreign->view->relationship(graph::untagged(id));
+    return {r.type, r.start | foreign->tag, r.end | foreign->tag};
   }
 
   void type_and_properties(graph::RelationshipId id, const graph::RelationshipRecord& r) {
@@ -154,12 +179,13 @@ class Encoder {
       out_.map_header(0);
     } else {
       out_.string(view_->catalog().type_name(r.type));
-      properties(graph::EntityKind::kRelationship, id);
+      properties(graph::EntityKind::kRelationship, graph::untagged(id));
     }
   }
 
   void relationship(graph::RelationshipId id) {
     if (const graph::MadeEntity* made = find_made(id)) return made_relationship(*made);
+    if (write_foreign(id, &Encoder::relationship)) return;
     const graph::RelationshipRecord r = record(id);
     const bool with_ends = format_.whole_entities && r.type != graph::kNoToken;
     relationship_header(with_ends);
@@ -168,18 +194,20 @@ class Encoder {
     out_.integer(static_cast<int64_t>(r.end));
     type_and_properties(id, r);
     if (format_.element_ids) {
-      out_.string(graph::relationship_element_id(database(), id));
-      out_.string(graph::node_element_id(database(), r.start));
-      out_.string(graph::node_element_id(database(), r.end));
+      out_.string(element_id(graph::EntityKind::kRelationship, id));
+      out_.string(element_id(graph::EntityKind::kNode, r.start));
+      out_.string(element_id(graph::EntityKind::kNode, r.end));
     }
     if (with_ends) end_nodes(r.start, r.end);
   }
 
   void unbound_relationship(graph::RelationshipId id, const graph::RelationshipRecord& r) {
+    if (const graph::MadeEntity* made = find_made(id)) return made_unbound_relationship(*made);
+    if (write_foreign(id, &Encoder::unbound_relationship, r)) return;
     out_.structure_header(format_.element_ids ? 4 : 3, 'r');
     out_.integer(static_cast<int64_t>(id));
     type_and_properties(id, r);
-    if (format_.element_ids) out_.string(graph::relationship_element_id(database(), id));
+    if (format_.element_ids) out_.string(element_id(graph::EntityKind::kRelationship, id));
   }
 
   // Distinct nodes, distinct relationships, then the walk as indices into them: relationships from 1, negative when
@@ -208,10 +236,7 @@ class Encoder {
     out_.list_header(nodes.size());
     for (graph::NodeId id : nodes) node(id);
     out_.list_header(relationships.size());
-    for (size_t i = 0; i < relationships.size(); ++i) {
-      const graph::MadeEntity* made = find_made(relationships[i]);
-      made != nullptr ? made_unbound_relationship(*made) : unbound_relationship(relationships[i], records[i]);
-    }
+    for (size_t i = 0; i < relationships.size(); ++i) unbound_relationship(relationships[i], records[i]);
     out_.list_header(walk.size());
     for (int64_t i : walk) out_.integer(i);
   }

@@ -16,6 +16,7 @@ Status check_runs_in(const DatabaseChoice& database, const Statement& statement,
   if (database.system) return effects.runs_on_system() ? Status() : not_on_system_error(statement.text);
   const bool writes = effects.has(cypher::Effect::kWritesGraph) && query.mode() != cypher::QueryMode::kExplain;
   GRAFT_TRY(graph::check_complete(database.record));
+  if (query.effects_outside_use().uses_graph()) GRAFT_TRY(graph::check_has_graph(database.record));
   if (writes && database.is_past()) {
     return Error{ErrorCode::kDatabaseReadOnly,
                  "No write operations are allowed: '" + database.full_name() +
@@ -61,27 +62,31 @@ Status admit(const StatementSetting& setting, const Statement& statement, const 
   return event && is_change(*event) ? audit->check_writable(cypher::only_frees_space(query)) : Status();
 }
 
+Error too_many_transactions(const graph::DatabaseRecord& database) {
+  return {ErrorCode::kOverloaded,
+          fmt::format("The database '{0}' has reached its limit of {1} transactions on this member. Try again when one "
+                      "has ended, or raise it with ALTER DATABASE `{0}` SET OPTION maxConcurrentTransactions.",
+                      database.name, database.options.limits.transactions.value_or(UINT64_MAX))};
+}
+
+void apply_time_limit(const graph::DatabaseRecord& database, Statement* statement) {
+  const env::Duration timeout = std::chrono::milliseconds(database.options.limits.timeout_ms.value_or(0));
+  if (timeout == env::Duration(0) || (statement->timeout != env::Duration(0) && statement->timeout <= timeout)) return;
+  statement->timeout = timeout;
+  statement->timeout_code = ErrorCode::kTimeout;
+  statement->timeout_setting = "the database's option transactionTimeout";
+}
+
 Status admit_to_tenant(const StatementSetting& setting, Statement* statement) {
   Tenant& tenant = setting.tenant();
   if (setting.about_server == nullptr) {
     const graph::DatabaseRecord& database = setting.database->record;
-    const graph::TenantLimits& limits = database.options.limits;
     const std::shared_ptr<RunningTransaction> entry = statement->entry.lock();
-    const uint64_t most = limits.transactions.value_or(UINT64_MAX);
+    const uint64_t most = database.options.limits.transactions.value_or(UINT64_MAX);
     // Background runs wait for each other instead (BackgroundStatements), so that they take no client's place.
-    if (entry != nullptr && !setting.is_stored && !entry->join_tenant(tenant, most)) {
-      return Error{ErrorCode::kOverloaded,
-                   fmt::format("The database '{0}' has reached its limit of {1} transactions on this member. Try again "
-                               "when one has ended, or raise it with ALTER DATABASE `{0}` SET OPTION "
-                               "maxConcurrentTransactions.",
-                               database.name, most)};
-    }
-    const env::Duration timeout = std::chrono::milliseconds(limits.timeout_ms.value_or(0));
-    if (timeout > env::Duration(0) && (statement->timeout == env::Duration(0) || timeout < statement->timeout)) {
-      statement->timeout = timeout;
-      statement->timeout_code = ErrorCode::kTimeout;
-      statement->timeout_setting = "the database's option transactionTimeout";
-    }
+    if (entry != nullptr && !setting.is_stored && !entry->join_tenant(tenant, most))
+      return too_many_transactions(database);
+    apply_time_limit(database, statement);
   }
   if (statement->memory == nullptr || statement->memory->move_to(setting.charged_pool())) return {};
   return statement->memory->refusal("parameters of this size, which can be sent in smaller batches");

@@ -13,6 +13,9 @@ Status admit(const StatementSetting& setting, const Statement& statement, const 
 // Applies the tenant's limits to an admitted statement. Fails with a retryable error if the tenant has too many
 // transactions, or no memory for the parameters.
 Status admit_to_tenant(const StatementSetting& setting, Statement* statement);
+// Two of those limits.
+Error too_many_transactions(const graph::DatabaseRecord& database);
+void apply_time_limit(const graph::DatabaseRecord& database, Statement* statement);
 
 // For a statement that commits several times. Call before each further commit, to refresh *setting and repeat admit().
 Status admit_again(StatementSetting* setting, const Statement& statement, const cypher::PreparedQuery& query);

@@ -79,10 +79,16 @@ Status choose_database(const graph::GraphView& newest, std::string_view name, St
   const bool home = name.empty();
   if (home) name = setting->rights == nullptr ? graph::kDefaultDatabase : setting->rights->home_database();
   auto choice = std::make_shared<DatabaseChoice>();
+  if (const std::optional<graph::DatabaseRecord> composite = graph::composite_around(newest, name)) {
+    if (setting->rights != nullptr) GRAFT_TRY(setting->rights_in(composite->name, newest)->check_access());
+    GRAFT_TRY(graph::check_online(*composite));
+    choice->composite = composite->name;
+  }
   if (graph::is_system_database(name)) {
     choice->system = true;
   } else if (std::optional<graph::DatabaseRecord> record = graph::find_database(newest, name)) {
     choice->record = std::move(*record);
+    if (choice->record.composite) choice->composite = choice->record.name;
   } else if (home) {
     choice->system = true;
     choice->homeless = graph::no_such_database(name);
@@ -95,6 +101,7 @@ Status choose_database(const graph::GraphView& newest, std::string_view name, St
   if (moment.empty()) return {};
   if (choice->system)
     return choice->homeless.value_or(Error{ErrorCode::kArgument, "The database 'system' has no history."});
+  GRAFT_TRY(graph::check_has_graph(choice->record));
   if (graph::find_snapshot(newest, choice->number(), moment)) {
     choice->moment = graph::Value::string(moment);
   } else {

@@ -20,6 +20,7 @@ struct DatabaseChoice {
   bool system = false;
   // Set if the user's home database does not exist. Statements about the server still run, as they do in `system`.
   std::optional<Error> homeless;
+  std::string composite;  // the database itself if it is a composite one, or the one whose constituent was named
   // The part after the @ in "name@moment", as text and parsed. Empty and null when the present is read.
   std::string moment_text;
   graph::Value moment;  // a txId, datetime or duration, or a snapshot's name as a string

@@ -134,7 +134,7 @@ class PastVersion {
 };
 
 Result<PastVersions::View> PastVersions::at(const StatementSetting& setting, const Statement& statement,
-                                            const storage::VersionRef& present) {
+                                            const storage::VersionRef& present, env::Duration now) {
   const env::Clock& clock = setting.services->clock;
   const auto view = std::make_shared<const graph::GraphView>(present);
   if (!graph::may_write_format(*view, graph::kFormatWithHistory)) {
@@ -142,7 +142,7 @@ Result<PastVersions::View> PastVersions::at(const StatementSetting& setting, con
                                                       "db.bolt.releaseFormat() if it is held",
                                                       graph::kFormatWithHistory)};
   }
-  const auto now_us = static_cast<uint64_t>(clock.wall() / std::chrono::microseconds(1));
+  const auto now_us = static_cast<uint64_t>(now / std::chrono::microseconds(1));
   const bool snapshot = setting.database->is_snapshot();
   graph::TxId tx = 0;
   if (snapshot) {
@@ -227,7 +227,7 @@ Result<PastVersions::View> past_for_copy(const StatementSetting& setting, const 
   const StatementServices& services = *setting.services;
   const graph::GraphView view(present);
   if (services.spill == nullptr || !graph::has_history(view.reader()))
-    return services.past->at(setting, statement, present);
+    return services.past->at(setting, statement, present, services.clock.wall());
   const auto now_us = static_cast<uint64_t>(services.clock.wall() / std::chrono::microseconds(1));
   GRAFT_TRY_ASSIGN(const graph::TxId tx, graph::commit_at(view, setting.database->moment, now_us));
   const PastBudget budget(setting, statement, tx);

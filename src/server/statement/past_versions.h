@@ -21,8 +21,9 @@ class PastVersions {
   using View = std::shared_ptr<const graph::GraphView>;  // unrestricted
 
   // Returns setting.database as of the chosen moment. `present` must be bound to that database. Call on a worker; the
-  // statement's limits apply.
-  Result<View> at(const StatementSetting& setting, const Statement& statement, const storage::VersionRef& present);
+  // statement's limits apply. A relative moment counts from `now`.
+  Result<View> at(const StatementSetting& setting, const Statement& statement, const storage::VersionRef& present,
+                  env::Duration now);
 
   // Evicts states that have been idle for kKeptFor, or whose memory pool is more than half full. Returns the evicted
   // states, because freeing them may take long.

@@ -136,11 +136,13 @@ cypher::ExecutionOptions execution_options(const StatementSetting& setting, cons
     options.random = statement.sources.get();
   }
   options.database = setting.database->name();
+  options.composite = setting.database->composite;
   options.client = reported_client(setting);
   options.moment = setting.database->moment_text;
   options.change_wait = statement.change_wait;
   options.server_calls = statement.server_calls;
   options.copy = statement.copy;
+  options.other_graphs = statement.other_graphs;
   if (statement.run != nullptr) options.report = {statement.run, &statement.run->report};
   if (services.statistics != nullptr) options.scans = &services.statistics->scans();
   options.procedure_context = {&view, transaction, setting.user, setting.rights.get(), setting.database->number()};

@@ -176,8 +176,9 @@ struct Statement {
   std::shared_ptr<cypher::ChangeWait> change_wait;          // see ExecutionOptions for these three
   std::shared_ptr<cypher::ServerCalls> server_calls;
   std::shared_ptr<cypher::DatabaseCopy> copy;
-  std::shared_ptr<StatementRun> run;       // null: it is not measured
-  mutable std::optional<uint64_t> digest;  // of text and parameters, once a KeyedTransaction has needed it
+  std::shared_ptr<cypher::OtherGraphs> other_graphs;  // likewise; only for a statement with parts
+  std::shared_ptr<StatementRun> run;                  // null: it is not measured
+  mutable std::optional<uint64_t> digest;             // of text and parameters, once a KeyedTransaction has needed it
   const graph::DeletedEntities* deleted_entities = nullptr;  // see ExecutionOptions
   // If set, runs first in the transaction of each batch, on any thread. An error refuses the batch.
   using BatchCheck = std::function<Status(graph::GraphTransaction&)>;

@@ -7,6 +7,7 @@
 #include "server/statement/index_wait.h"
 #include "server/statement/keyed_transaction.h"
 #include "server/statement/server_call.h"
+#include "server/statement/statement_graphs.h"
 
 namespace graft::server {
 
@@ -108,8 +109,19 @@ Status StatementStart::plan_and_admit(const StartVersion& version, StartFacts* f
   const bool closed = database.record.stopped || database.record.read_only || database.record.copying;
   GRAFT_TRY(refuse_if(closed || database.homeless, Refusal::kByRecords, runner_.admit(request_.mode)));
   if (!request_.idempotency_key.empty()) GRAFT_TRY(admit_with_key(*prepared_, !version.writes_in_place));
+  if (effects.has(Effect::kHasParts) && prepared_->mode() != cypher::QueryMode::kExplain)
+    GRAFT_TRY(admit_parts(*seen, facts));
   *view = std::move(seen);
   return {};
+}
+
+Status StatementStart::admit_parts(const graph::GraphView& view, StartFacts* facts) {
+  GRAFT_TRY_ASSIGN(cypher::PartGraphs graphs,
+                   prepared_->part_graphs(started_.parameters, view, setting_.database->moment_text));
+  if (graphs.has_moment) facts->needed = Freshness::kLinearizable;
+  if (!graphs.other_present) return {};
+  if (prepared_->effects().writes()) return write_beside_other_graph(*graphs.other_present);
+  return read_other_database(*std::move(graphs.other_present));
 }
 
 void StatementStart::describe(const StartVersion& version, const graph::GraphView& view, StartFacts* facts) {
@@ -142,8 +154,8 @@ void StatementStart::describe(const StartVersion& version, const graph::GraphVie
 
 Result<PastVersions::View> StatementStart::past(const StartVersion& version) {
   if (version.kept_past != nullptr && *version.kept_past != nullptr) return *version.kept_past;
-  GRAFT_TRY_ASSIGN(PastVersions::View view,
-                   services_.past->at(setting_, started_, setting_.bound(present()->version())));
+  GRAFT_TRY_ASSIGN(PastVersions::View view, services_.past->at(setting_, started_, setting_.bound(present()->version()),
+                                                               services_.clock.wall()));
   if (version.kept_past != nullptr) *version.kept_past = view;
   return view;
 }
@@ -158,7 +170,17 @@ Result<bool> StatementStart::run(const StartVersion& version, PastVersions::View
     GRAFT_TRY_ASSIGN(const bool planned, runner_.plan(*view, facts.role));
     GRAFT_CHECK(planned);
   }
-  if (prepared_->mode() == cypher::QueryMode::kExplain) {
+  const bool explains = prepared_->mode() == cypher::QueryMode::kExplain;
+  const bool has_parts = prepared_->effects().has(Effect::kHasParts);
+  if (has_parts && !setting_.is_stored) {
+    started_.other_graphs = std::make_shared<StatementGraphs>(setting_, started_, present()->version(),
+                                                              !explains && prepared_->effects().writes());
+  }
+  if (explains && has_parts) {  // only an execution plans the parts
+    GRAFT_TRY_ASSIGN(result_, runner_.run(std::move(view), nullptr, facts.role));
+    return result_ != nullptr;
+  }
+  if (explains) {
     result_ = std::make_shared<StatementResult>(setting_, prepared_, started_.canceller);
     result_->explain();
     return true;
@@ -236,6 +258,7 @@ void StatementStart::proceed(const Result<StartAction>& action) {
 
   started_.canceller->detach();  // a run that has failed or not ended still holds its version
   result_ = nullptr;
+  started_.other_graphs = nullptr;
   release_version(*action);
   const std::shared_ptr<StatementStart> self = shared_from_this();
   const Done again = [self](const Status& status) { status.ok() ? self->start() : self->started(status); };

@@ -73,6 +73,8 @@ class StatementStart : public std::enable_shared_from_this<StatementStart> {
   virtual Status follow_use(const std::string& used, cypher::Effects effects) = 0;
   // Fails if the chosen database is not usable in the transaction's own version.
   virtual Status check_own_version(std::string_view /*used*/) const { return {}; }
+  // The statement is about to read the present of a database other than the transaction's, which `graph` describes.
+  virtual Status read_other_database(std::string /*graph*/) { return {}; }
   // An unrestricted view of the chosen database in that version.
   virtual PastVersions::View present() const = 0;
   // The view on which a read runs: the view used for planning, or another view of the same graph.
@@ -105,6 +107,7 @@ class StatementStart : public std::enable_shared_from_this<StatementStart> {
  private:
   // Sets *view to the user's view of the current graph, or leaves it null if planning is not possible on this role.
   Status plan_and_admit(const StartVersion& version, StartFacts* facts, PastVersions::View* view);
+  Status admit_parts(const graph::GraphView& view, StartFacts* facts);
   void describe(const StartVersion& version, const graph::GraphView& view, StartFacts* facts);
   Result<PastVersions::View> past(const StartVersion& version);
   Result<bool> run(const StartVersion& version, PastVersions::View view, const StartFacts& facts);

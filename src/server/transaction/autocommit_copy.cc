@@ -91,6 +91,7 @@ static Result<std::shared_ptr<RunningCopy>> begin_copy(StatementSetting setting,
   if (source.system) return Error{ErrorCode::kArgument, "The database 'system' has no graph to copy."};
   GRAFT_TRY(check_may_copy(setting.rights.get()));
   GRAFT_TRY(graph::check_complete(source.record));
+  GRAFT_TRY(graph::check_has_graph(source.record));
   auto copy = std::make_shared<RunningCopy>();
   if (source.is_snapshot()) {
     GRAFT_TRY_ASSIGN(copy->root, snapshot_root(graph::GraphView(version), source));

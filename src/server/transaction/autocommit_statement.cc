@@ -272,7 +272,8 @@ void AutocommitStatement::end(Error why) {
   over_ = abort_error(std::move(why));
   leader_work_.end();
   // Freeing them may take long.
-  services_.worker.post([result = std::exchange(result_, nullptr), parameters = std::move(statement_.parameters)] {});
+  services_.worker.post([result = std::exchange(result_, nullptr), parameters = std::move(statement_.parameters),
+                         graphs = std::move(statement_.other_graphs)] {});
 }
 
 }  // namespace graft::server

@@ -137,9 +137,11 @@ class ClientTransaction : public std::enable_shared_from_this<ClientTransaction>
   replication::Position confirmed_position_;  // the bookmark of a writer that ends without changes
   std::map<int64_t, std::shared_ptr<StatementResult>> results_;
   int64_t next_result_ = 0;
-  Freshness freshness_;                          // that the transaction's version must have
-  std::weak_ptr<RunningTransaction> entry_;      // in the registry
-  bool is_bound_by_use_ = false;                 // USE has chosen the database
+  Freshness freshness_;                      // that the transaction's version must have
+  std::weak_ptr<RunningTransaction> entry_;  // in the registry
+  bool is_bound_by_use_ = false;             // USE has chosen the database
+  // Describes another database whose present the transaction has read. It then keeps its version, and cannot write.
+  std::optional<std::string> other_database_;
   std::shared_ptr<TransactionHistory> history_;  // with a writer
   std::optional<KeyedTransaction> keyed_;        // with a writer and an idempotency key
   std::shared_ptr<Canceller> commit_canceller_;  // set once the writer has its requester

@@ -10,6 +10,7 @@
 #include "replication/commit/write_limits.h"
 #include "server/statement/refusals.h"
 #include "server/statement/requester.h"
+#include "server/statement/statement_graphs.h"
 
 namespace graft::server {
 namespace {
@@ -77,9 +78,13 @@ Status ClientTransaction::Step::enter_database() {
   return renewed;
 }
 
-// The first statement may choose the transaction's database. A statement that needs no graph may name any database.
+// The first statement may choose the transaction's database. A later one may name another database to read its present,
+// and so may a statement that needs no graph.
 Status ClientTransaction::Step::follow_use(const std::string& used, cypher::Effects effects) {
   ClientTransaction& tx = *transaction_;
+  is_elsewhere_ = false;
+  if (tx.other_database_ && effects.writes() && prepared_->mode() != cypher::QueryMode::kExplain)
+    return write_beside_other_graph(*tx.other_database_);
   if (used.empty() && (!tx.is_bound_by_use_ || !effects.needs_graph())) return {};
   StatementSetting wanted = setting_;
   const replication::ReadVersion newest = services_.replica.applied();
@@ -93,11 +98,22 @@ Status ClientTransaction::Step::follow_use(const std::string& used, cypher::Effe
     tx.is_bound_by_use_ = true;
   } else if (effects.needs_graph()) {
     GRAFT_TRY(renew_setting(&tx.setting_));  // the name may have gone to a database that replaced this one
-    return Error{ErrorCode::kSemantic,
-                 fmt::format("This transaction works in the database '{}', so it cannot use '{}': begin another one.",
-                             tx.database().full_name(), wanted.database->full_name())};
+    if (effects.writes() || wanted.database->is_past() || wanted.database->system) {
+      return Error{ErrorCode::kSemantic,
+                   fmt::format("This transaction works in the database '{}', so it cannot use '{}': begin another one.",
+                               tx.database().full_name(), wanted.database->full_name())};
+    }
+    GRAFT_TRY(read_other_database(fmt::format("'{}'", wanted.database->name())));
+    is_elsewhere_ = true;
   }
   setting_ = std::move(wanted);
+  return {};
+}
+
+Status ClientTransaction::Step::read_other_database(std::string graph) {
+  ClientTransaction& tx = *transaction_;
+  if (tx.may_write() && tx.graph_->writer->has_written()) return write_beside_other_graph(graph);
+  tx.other_database_ = std::move(graph);
   return {};
 }
 
@@ -105,7 +121,7 @@ Status ClientTransaction::Step::follow_use(const std::string& used, cypher::Effe
 // stood for another database or for none, or the database may still have been being copied.
 Status ClientTransaction::Step::check_own_version(std::string_view used) const {
   const DatabaseChoice& chosen = *setting_.database;
-  if (!is_first()) used = {};
+  if (!is_first() && !is_elsewhere_) used = {};
   if (chosen.system || (used.empty() && chosen.number() == 0)) return {};
   const graph::GraphView& own = transaction_->graph_->present();
   const std::optional<graph::DatabaseRecord> record =
@@ -115,6 +131,8 @@ Status ClientTransaction::Step::check_own_version(std::string_view used) const {
 }
 
 PastVersions::View ClientTransaction::Step::present() const {
+  if (is_elsewhere_)
+    return std::make_shared<graph::GraphView>(setting_.bound(transaction_->graph_->present().version()));
   return {transaction_->graph_, &transaction_->graph_->present().everything()};
 }
 
@@ -166,7 +184,7 @@ void ClientTransaction::Step::await_leadership(Done done) {
 
 PastVersions::View ClientTransaction::Step::view_for_read(PastVersions::View planned) {
   const Graph& graph = *transaction_->graph_;
-  const bool is_unrecorded = graph.writer != nullptr && !setting_.database->is_past() &&
+  const bool is_unrecorded = graph.writer != nullptr && !setting_.database->is_past() && !is_elsewhere_ &&
                              !graph.writer->graph().has_changes() && prepared_->is_large_pure_read(*planned) &&
                              !graph.writer->holds_reads() &&
                              transaction_->history_->has_room_for_unrecorded(*statement_, *prepared_);
@@ -274,7 +292,7 @@ void ClientTransaction::Step::opened() {
   result_->keep_charge(std::move(statement_->memory));
   runner_.is_audited_change() ? runner_.audit_with_commit(tx.entries_) : runner_.audit({});
   if (tx.history_ != nullptr && prepared_->mode() != cypher::QueryMode::kExplain && !only_calls_server() &&
-      source_ != Source::kReceipt)
+      source_ != Source::kReceipt && !is_elsewhere_)
     tx.history_->add(statement_, *result_, took_, source_ == Source::kUnrecordedRead ? &setting_ : nullptr);
   if (is_keyed()) {
     if (tx.keyed_->wants_rows()) result_->keep_told_rows(KeyedTransaction::kKeptBytes);
@@ -307,7 +325,7 @@ void ClientTransaction::Step::reply(Result<int64_t> result) {
 
 bool ClientTransaction::Step::takes_part_in_reservations() const {
   return transaction_->may_write() && !transaction_->graph_->writer->outlived_term() &&
-         prepared_->mode() != cypher::QueryMode::kExplain && !only_calls_server();
+         !transaction_->other_database_ && prepared_->mode() != cypher::QueryMode::kExplain && !only_calls_server();
 }
 
 bool ClientTransaction::Step::before_run(RunOn role) {

@@ -40,6 +40,7 @@ class ClientTransaction::Step final : public StatementStart {
   Status enter_database() override;
   Status follow_use(const std::string& used, cypher::Effects effects) override;
   Status check_own_version(std::string_view used) const override;
+  Status read_other_database(std::string graph) override;
   PastVersions::View present() const override;
   PastVersions::View view_for_read(PastVersions::View planned) override;
   Status repeat_answer() override;
@@ -79,6 +80,7 @@ class ClientTransaction::Step final : public StatementStart {
   const std::function<void(Result<int64_t>)> done_;
   env::Duration attempted_at_{0}, took_{0};
   State state_ = State::kStarting;
+  bool is_elsewhere_ = false;  // the whole statement reads a database other than the transaction's
   Source source_ = Source::kRun;
   std::unique_ptr<replication::ForkTransaction> renewed_;  // on the newest version; set in kRenewed
   Status stale_failure_;                                   // of the last run, which stands if there is no other

@@ -40,6 +40,9 @@ INCREMENTS = [
     "SET @ = coalesce(@, 0) + $x RETURN @",
     "UNWIND [1, $x] AS i SET @ = coalesce(@, 0) + i",
 ]
+# These read the snapshot of their own database, whose name is $database.
+START = "CALL (a) { WITH a.id AS id CALL (id) { USE graph.byName($database) AT 'start' MATCH (old:Account {id: id}) RETURN old } RETURN old } "
+FROM_THE_PAST = [START + "SET @ = old.id + old.n", START + "SET @ = coalesce(@, 0) + old.id RETURN old.secret"]
 # Every transaction changes something, so that the history has its place in the order.
 MARK = "CREATE (:Done) WITH 1 AS one "
 # More random numbers than a server keeps, so the server cannot correct the transaction by running it again.
@@ -54,14 +57,15 @@ class Transaction:
     statements: list
     answers: list = dataclasses.field(default_factory=list)
 
-    def run(self, session, pause=lambda: None):
+    def run(self, session, database, pause=lambda: None):
         metadata = {"name": self.name}
         if len(self.statements) == 1:
-            return [session.run(neo4j.Query(text, metadata), values).values() for text, values in self.statements]
+            text, values = self.statements[0]
+            return [session.run(neo4j.Query(text, metadata), values, database=database).values()]
         answers = []
         with session.begin_transaction(metadata, timeout=120) as transaction:
             for text, values in self.statements:
-                answers.append(transaction.run(text, values).values())
+                answers.append(transaction.run(text, values, database=database).values())
                 pause()
         return answers
 
@@ -69,7 +73,7 @@ class Transaction:
 def generate(rng, name, user):
     statements = []
     for _ in range(rng.randint(1, 3)):
-        action = rng.choice(rng.choices([READS, STORES, INCREMENTS], [1, 2, 3])[0])
+        action = rng.choice(rng.choices([READS, STORES, INCREMENTS, FROM_THE_PAST], [2, 4, 6, 1])[0])
         text = "MATCH (a:Account {id: $id}) " + action.replace("@", rng.choice(["a.n", "a.secret"]))
         statements.append([text, {"id": rng.randrange(ACCOUNTS), "x": rng.choice([0, 1, 2])}])
     marked = rng.choice(statements)
@@ -87,7 +91,7 @@ def run_client(driver, database, number, rng):
             transaction = generate(rng, f"{number}.{i}", number % len(LOGINS))
             pause = rng.choice([0, 0.002, 0.01])  # the application's own work, during which others commit
             with contextlib.suppress(neo4j.exceptions.TransientError):
-                transaction.answers = transaction.run(session, lambda seconds=pause: time.sleep(seconds))
+                transaction.answers = transaction.run(session, database, lambda seconds=pause: time.sleep(seconds))
                 committed.append(transaction)
     return committed
 
@@ -112,6 +116,7 @@ def create_accounts(admin, database, is_indexed):
         "CREATE CONSTRAINT FOR (a:Account) REQUIRE a.id IS UNIQUE",
         *(["CREATE INDEX FOR (a:Account) ON (a.n)"] if is_indexed else []),
         f"UNWIND range(0, {ACCOUNTS - 1}) AS id CREATE (:Account {{id: id, n: 0, secret: 0}}), (:Done)",
+        "CALL db.snapshot.create('start')",
     ]:
         admin.execute_query(text, database_=database)
 
@@ -139,6 +144,6 @@ def test_a_serial_replay_gives_the_same_answers_and_graph(drivers, seed):
         for name, tx_id in order:
             transaction = committed[name]
             about = f"GRAFT_REPLAY_SEED={seed}, as {LOGINS[transaction.user][0]}: {transaction.statements}"
-            assert transaction.answers == transaction.run(sessions[transaction.user]), about
+            assert transaction.answers == transaction.run(sessions[transaction.user], serial), about
             then = past.run(f"USE {live} AT $moment {CONTENT}", moment=tx_id).values()
             assert then == sessions[0].run(CONTENT).values(), about

@@ -62,12 +62,15 @@ class DatabaseCommandOperator final : public Operator {
     const std::string name = text(command_.name);
     switch (command_.verb) {
       case DatabaseVerb::kCreate:
+        if (command_.composite) return editor.create_composite(checked_database_name(name), new_options(), if_there);
         if (command_.source)
           return editor.create_copy(
               checked_database_name(name), [this](graph::DatabaseOptions* kept) { *kept = new_options(*kept); },
               if_there);
         return editor.create(checked_database_name(name), new_options(), if_there);
-      case DatabaseVerb::kDrop: return editor.drop(name, command_.tolerant, command_.cascade, command_.destroy);
+      case DatabaseVerb::kDrop:
+        if (command_.composite) return editor.drop_composite(name, command_.tolerant, command_.cascade);
+        return editor.drop(name, command_.tolerant, command_.cascade, command_.destroy);
       case DatabaseVerb::kUndrop:
         return editor.undrop(name, dropped_id(),
                              command_.target == nullptr ? "" : checked_database_name(text(command_.target)));
@@ -76,8 +79,12 @@ class DatabaseCommandOperator final : public Operator {
       case DatabaseVerb::kStop: return editor.set_stopped(name, true);
       case DatabaseVerb::kAlter: return alter(editor, name);
       case DatabaseVerb::kCreateAlias:
-        return editor.create_alias(checked_database_name(name), text(command_.target), if_there);
-      case DatabaseVerb::kAlterAlias: return editor.alter_alias(name, text(command_.target), command_.tolerant);
+        return editor.create_alias(checked_database_name(name), text(command_.target), value_of(command_.properties),
+                                   if_there);
+      case DatabaseVerb::kAlterAlias:
+        return editor.alter_alias(name,
+                                  command_.target == nullptr ? std::nullopt : std::optional(text(command_.target)),
+                                  value_of(command_.properties), command_.tolerant);
       case DatabaseVerb::kDropAlias: return editor.drop_alias(name, command_.tolerant);
     }
   }

@@ -5,6 +5,7 @@
 
 #include "cypher/access/access_editor.h"
 #include "cypher/executor/commands/show_rows.h"
+#include "cypher/functions/graph_names.h"
 #include "cypher/procedures/database_options.h"
 #include "graph/access/kept_graphs.h"
 #include "graph/history/history_table.h"
@@ -24,13 +25,16 @@ Value database_time(uint64_t ms) {
   return Value::date_time({static_cast<int64_t>(ms / 1000), static_cast<int32_t>(ms % 1000) * 1'000'000, 0, ""});
 }
 
-Map database_row(const graph::GraphView& view, const DatabaseRecord& database, List aliases, bool home) {
+Map database_row(QueryContext& context, const DatabaseRecord& database, List aliases, bool home) {
+  const graph::GraphView& view = context.view();
   const graph::TxId last_tx = graph::read_history_state(view.version().reader_of(database.number)).last_tx;
   const bool system = database.name == graph::kSystemDatabase;
   const Value status = Value::string(database.stopped ? "offline" : "online");
   return {
       {"name", Value::string(database.name)},
-      {"type", Value::string(system ? "system" : "standard")},
+      {"type", Value::string(system               ? "system"
+                             : database.composite ? "composite"
+                                                  : "standard")},
       {"aliases", Value::list(std::move(aliases))},
       {"access", Value::string(database.read_only ? "read-only" : "read-write")},
       {"databaseID", system ? Value() : Value::string(std::to_string(database.number))},
@@ -46,7 +50,7 @@ Map database_row(const graph::GraphView& view, const DatabaseRecord& database, L
       {"creationTime", database_time(database.created_ms)},
       {"lastStartTime", database_time(database.started_ms)},
       {"lastStopTime", database_time(database.stopped_ms)},
-      {"constituents", Value::list({})},
+      {"constituents", database.composite ? accessible_graphs(context, database.name) : Value::list({})},
       {"defaultLanguage", Value::string(database.options.cypher25 ? "CYPHER 25" : "CYPHER 5")},
       {"options", shown_database_options(database.options)},
   };
@@ -105,7 +109,7 @@ std::vector<Map> show_databases(QueryContext& context, const ShowCommand& comman
     context.tick();
     const bool system = database.name == graph::kSystemDatabase;
     if (rights != nullptr && !system && !rights->may_know_of(database.name)) continue;
-    rows.push_back(database_row(context.view(), database, aliases[database.name], database.name == home));
+    rows.push_back(database_row(context, database, aliases[database.name], database.name == home));
     if (!system) add_usage(context, database.number, with_sizes, &rows.back());
   }
   return rows;
@@ -143,10 +147,12 @@ std::vector<Map> show_aliases(QueryContext& context, const std::vector<std::stri
   std::vector<Map> rows;
   for (const auto& [alias, target] : graph::all_aliases(context.view())) {
     if (names.empty() || graph::alias_key(names.front()) == graph::alias_key(alias)) {
+      const std::optional<DatabaseRecord> composite = graph::composite_around(context.view(), alias);
       rows.push_back({{"name", Value::string(alias)},
+                      {"composite", composite ? Value::string(composite->name) : Value()},
                       {"database", Value::string(target)},
                       {"location", Value::string("local")},
-                      {"properties", Value::map({})}});
+                      {"properties", graph::alias_properties(context.view(), alias)}});
     }
   }
   return rows;

@@ -89,6 +89,8 @@ Status open_with_content(GraphMutations& transaction, DatabaseRecord database, c
 void erase_alias(GraphMutations& transaction, std::string_view alias) {
   const std::string key = alias_key(alias);
   transaction.set_system_record(key, key == alias_key(kDefaultAlias) ? kDroppedRecord : "");
+  if (const std::string properties = alias_properties_key(alias); !transaction.view().system_record(properties).empty())
+    transaction.set_system_record(properties, "");
 }
 
 bool holds_anything(const GraphView& graph) {

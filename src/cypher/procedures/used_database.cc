@@ -1,8 +1,8 @@
-#include "cypher/used_database.h"
+#include "cypher/procedures/used_database.h"
 
 #include <algorithm>
 
-#include "cypher/moment_text.h"
+#include "cypher/functions/moment_text.h"
 #include "graph/access/database_records.h"
 
 namespace graft::cypher {
@@ -38,19 +38,38 @@ Result<std::string> used_name(const UsedDatabase& used, const graph::Map& parame
   return std::string(name.as_string()) + "@" + text;
 }
 
+bool names_graph(const graph::GraphView& view, std::string_view name, graph::DatabaseNo own, std::string_view moment) {
+  const NameAndMoment named = split_moment(name);
+  const std::optional<graph::DatabaseRecord> database = graph::find_database(view.unrecorded(), named.name);
+  return database && database->number == own && named.moment == moment;
+}
+
 // A different database and a missing database get the same error, so that the error does not reveal which names exist.
+Error not_own_graph(std::string_view name) {
+  return {ErrorCode::kDatabaseNotFound,
+          "Graph not found: " + std::string(name) +
+              " is not the database of this query. Only a subquery or an arm of a UNION that reads and returns rows "
+              "can use another graph, and not within a procedure, a trigger, a job or another such subquery."};
+}
+
+Result<PartGraphs> graphs_of_parts(std::span<const UsedDatabase> parts, const graph::Map& parameters,
+                                   const graph::GraphView& view, std::string_view moment) {
+  PartGraphs graphs;
+  for (const UsedDatabase& part : parts) {
+    GRAFT_TRY_ASSIGN(const std::string name, used_name(part, parameters));
+    if (!split_moment(name).moment.empty()) graphs.has_moment = true;
+    else if (part.is_computed) graphs.other_present = "one whose name is computed";
+    else if (!names_graph(view, name, view.database(), moment)) graphs.other_present = "'" + name + "'";
+  }
+  return graphs;
+}
+
 Status check_used_databases(std::span<const UsedDatabase> all, const graph::Map& parameters,
                             const graph::GraphView& view, graph::DatabaseNo own, std::string_view moment, bool nested) {
   for (const UsedDatabase& used : all) {
     GRAFT_TRY_ASSIGN(const std::string name, used_name(used, parameters));
     if (used.leading && !nested && graph::is_system_database(name)) continue;
-    const NameAndMoment named = split_moment(name);
-    const std::optional<graph::DatabaseRecord> database = graph::find_database(view.unrecorded(), named.name);
-    if (database && database->number == own && named.moment == moment) continue;
-    return Error{ErrorCode::kDatabaseNotFound,
-                 "Graph not found: " + name +
-                     " is not the database of this transaction. A transaction works in one "
-                     "database: that of its session, or of the USE with which it begins."};
+    if (!names_graph(view, name, own, moment)) return not_own_graph(name);
   }
   return {};
 }

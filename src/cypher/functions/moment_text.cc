@@ -1,4 +1,4 @@
-#include "cypher/moment_text.h"
+#include "cypher/functions/moment_text.h"
 
 #include <charconv>
 

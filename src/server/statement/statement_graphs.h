@@ -1,0 +1,41 @@
+#pragma once
+
+// Opens the graphs that the parts of one statement read: other databases, and past states and snapshots. All of them
+// come from the version on which the statement began, so every later run of the statement reads the same states.
+
+#include <map>
+#include <memory>
+#include <optional>
+
+#include "server/statement/statement.h"
+
+namespace graft::server {
+
+class StatementGraphs final : public cypher::OtherGraphs {
+ public:
+  // A statement that `writes` cannot open the present of another database, because its commit does not validate that.
+  StatementGraphs(StatementSetting setting, const Statement& statement, storage::VersionRef version, bool writes)
+      : setting_(std::move(setting)),
+        limits_{.timeout = statement.timeout, .canceller = statement.canceller, .timeout_code = statement.timeout_code},
+        version_(std::move(version)),
+        writes_(writes) {}
+
+  Result<cypher::OpenedGraph> open(std::string_view name, env::Duration now) override;
+
+ private:
+  class TenantPlace;
+  Result<std::shared_ptr<const TenantPlace>> take_place(const StatementSetting& setting);
+
+  const StatementSetting setting_;
+  const Statement limits_;  // for rebuilding the past
+  const storage::VersionRef version_;
+  const bool writes_;
+  std::optional<env::Duration> now_;
+  std::map<const Tenant*, std::weak_ptr<const TenantPlace>> places_;  // the parts of one database share a place
+};
+
+// The error for a transaction that would both write and read the present of another database. `graph` describes that
+// database.
+Error write_beside_other_graph(std::string_view graph);
+
+}  // namespace graft::server
