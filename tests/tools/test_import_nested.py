@@ -72,3 +72,19 @@ def test_a_follower_gives_the_answers_of_postgres(tmp_path):
             follower.start("--nested --resync")
             check()
             assert "to change" not in follower.output()
+
+
+@pytest.mark.skipif(PROGRAMS is None, reason="PostgreSQL is not installed: run `make setup`")
+def test_a_follower_never_mixes_texts_and_maps(tmp_path):
+    bern = "MATCH (d:docs {id: 2}) RETURN d.body"
+    with running_postgres(wal_level="logical") as postgres, serving(tmp_path) as server, server.driver() as driver:
+        postgres.replace(MARK_TABLE + DOCUMENTS)
+        server.write(ALLOW_NESTING)
+        with Follower(postgres, server.bolt_uri, driver, tmp_path).start() as follower:
+            follower.catch_up()
+            follower.stop()
+            for options, body in [("--nested", {"town": "Bern"}), ("", '{"town": "Bern"}')]:
+                assert "--resync" in follower.start(options).ends_with(1)
+                follower.start(f"{options} --resync").catch_up()
+                assert follower.values(bern) == [body]
+                follower.stop()

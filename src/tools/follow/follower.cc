@@ -38,6 +38,7 @@ std::string options_checksum(const MappingOptions& options) {
   for (const auto* names :
        {&options.schemas, &options.tables, &options.skipped_schemas, &options.skipped_tables, &options.skipped_columns})
     text += '\n' + absl::StrJoin(std::set(names->begin(), names->end()), "\t");
+  if (options.nested) text += "\nnested";  // the checksums that earlier releases have stored stay valid
   return fmt::format("{:016x}", checksum64(text));
 }
 
