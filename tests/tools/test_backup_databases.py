@@ -197,6 +197,17 @@ def test_a_backup_of_one_database_has_nothing_of_the_others(tmp_path):
         assert "does not exist" in create(server, tmp_path / "x", "--only", "absent", fails=True).stderr
 
 
+def test_nested_values_are_restored_into_a_running_cluster(tmp_path):
+    with Server.standalone(tmp_path / "server") as server:
+        server.wait_serving().write("ALTER DATABASE default SET OPTION nestedProperties 'ON'")
+        server.write("CREATE INDEX FOR (n:Item) ON (n.m)")
+        server.write("CREATE (:Item {m: {b: [1, null], a: date('2026-01-02')}})-[:HAS {l: [[1], 'a']}]->(:Item)")
+        create(server, tmp_path / "backups")
+        restore(server, tmp_path / "backups", "--database", "default", "--as", "twin")
+        assert state(server, "twin") == state(server, "default")
+        assert server.write("USE twin MATCH (n:Item)-->() SET n.m.c = 1 RETURN n.m.b AS b") == [{"b": [1, None]}]
+
+
 def test_backups_of_single_databases_are_series_of_their_own(source, tmp_path):
     for name in "one", "two":
         source.write(f"CREATE DATABASE {name}")

@@ -8,10 +8,10 @@ import random
 
 import pytest
 from test_export import VALUES, export, graph_sums, meaning
-from transfer import load, run, serving
+from transfer import AUTH, load, run, serving
 
-FIRST = int(os.environ.get("GRAFT_ROUND_TRIP_SEED", 0))
-SEEDS = range(FIRST, FIRST + int(os.environ.get("GRAFT_ROUND_TRIP_ROUNDS", 1)))
+FIRST = int(os.environ.get("GRAFT_ROUND_TRIP_SEED", "0"))
+SEEDS = range(FIRST, FIRST + int(os.environ.get("GRAFT_ROUND_TRIP_ROUNDS", "1")))
 ALLOW_NESTING = "ALTER DATABASE default SET OPTION nestedProperties 'ON'"
 KEYS = ["a", "b", "a.b", "x:typed", "$type", "_value", "crs", " ", 'é"\n']
 WHOLE_VALUES = ["vector([0.1, 2], 2, FLOAT32)", "vector([-1], 1, INT8)", "[1, 2.5]", "[]"]
@@ -81,7 +81,11 @@ def test_a_script_gives_the_same_graph(original, tmp_path):
         assert meaning(copy, tmp_path / "a") == meaning(original, tmp_path / "b")
 
 
-def test_a_copy_of_the_server_gives_the_same_graph(original, tmp_path):
+def test_a_copy_of_the_server_gives_the_same_graph(original, tmp_path, monkeypatch):
+    monkeypatch.setenv("GRAFT_FROM_PASSWORD", AUTH[1])
     load(tmp_path, f"--from {original.bolt_uri} --to data")
     with serving(tmp_path) as copy:
         assert meaning(copy, tmp_path / "a") == meaning(original, tmp_path / "b")
+        copy.write("CALL db.dropDB()")
+        load(tmp_path, f"--from {original.bolt_uri} --online --uri {copy.bolt_uri}")
+        assert meaning(copy, tmp_path / "c") == meaning(original, tmp_path / "d")

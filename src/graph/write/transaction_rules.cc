@@ -70,7 +70,6 @@ Status GraphMutations::State::check_value(EntityKind kind, uint64_t id, Property
   if (value->is_null()) return {};
   GRAFT_TRY_ASSIGN(const uint64_t bytes, stored_size(*value));
   if (is_nested(*value)) {
-    GRAFT_TRY(check_format(kFormatWithNestedProperties, "A map or a nested list in a property"));
     WorkMeter::room_for(bytes);
     *value = with_sorted_keys(*value);
   }
