@@ -11,6 +11,7 @@
 #include "base/user_text.h"
 #include "base/utf8.h"
 #include "cypher/functions/unicode.h"
+#include "graph/access/database_records.h"
 #include "graph/value/cypher_text.h"
 
 namespace graft::cypher::apoc {
@@ -238,7 +239,8 @@ class JsonImport : GraphImport {
     if (node && !config_.flag("cleanup", false)) properties.set(id_key_, entity.value("id"));
     for (const auto& [key, value] : entity.map("properties"))
       properties.set(key, property(node ? "node" : "rel", names, key, value));
-    const Value flat = call_function(context_, "apoc.map.flatten", {properties.build()});
+    const Value flat =
+        keeps_maps_ ? properties.build() : call_function(context_, "apoc.map.flatten", {properties.build()});
     if (node) ids_[java_text(context_, entity.value("id"))] = add_node({names.begin(), names.end()}, flat);
     else add_relationship(end_node(entity.value("start")), entity.text("label"), end_node(entity.value("end")), flat);
   }
@@ -261,6 +263,8 @@ class JsonImport : GraphImport {
   }
 
   const std::string id_key_ = config_.text("importIdName", "neo4jImportId");
+  const bool keeps_maps_ =
+      graph::database_of(context_.view()).value_or(graph::DatabaseRecord()).options.nested_properties;
 };
 
 class GraphmlImport : GraphImport {

@@ -86,7 +86,7 @@ class RandomSeekTexts {
           "id(x) C 20",
           "K = O",
           "K C O",
-          "case when K is :: map then K.k end C V"}},
+          "[m in [K] where m is :: map | m.k][0] C V"}},
         {'K', {"x.a", "x.a", "x.b"}},
         {'C', {"=", "<", "<=", ">", ">=", "<>"}},
         {'S',

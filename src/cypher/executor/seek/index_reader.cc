@@ -51,15 +51,22 @@ void sort_if_dense(std::vector<uint64_t>* ids) {
 Value with_bytes_as_lists(const Value& value) {
   WorkMeter::steps(1);
   if (value.type() == ValueType::kBytes) return graph::other_stored_form(value);
+  // Unchanged parts stay shared, because a value of shared parts can be exponentially large.
+  bool changed = false;
+  const auto convert = [&](Value& item) {
+    const void* const before = item.address();
+    item = with_bytes_as_lists(item);
+    changed |= item.address() != before;
+  };
   if (value.type() == ValueType::kList) {
-    List items;
-    for (const Value& item : value.items()) items.push_back(with_bytes_as_lists(item));
-    return Value::list(std::move(items));
+    List items(value.items().begin(), value.items().end());
+    std::ranges::for_each(items, convert);
+    return changed ? Value::list(std::move(items)) : value;
   }
   if (value.type() != ValueType::kMap) return value;
   graph::Map entries = value.as_map();
-  for (auto& [key, item] : entries) item = with_bytes_as_lists(item);
-  return Value::map(std::move(entries));
+  std::ranges::for_each(entries, convert, &graph::Map::value_type::second);
+  return changed ? Value::map(std::move(entries)) : value;
 }
 
 class RelationshipIdCursor final : public graph::NodeCursor {
