@@ -25,6 +25,7 @@ HOME = ROOT / "cluster"
 PORTS = 7687, 7688, 7070  # Bolt, Raft, HTTP
 DATABASE = "demo"  # the typed labels of the demonstration would get in the way of first steps in the default database
 
+STOP_SIGNALS = signal.SIGINT, signal.SIGTERM, signal.SIGHUP  # members that stayed would block the next run's ports
 DRIVER_ERRORS = neo4j.exceptions.DriverError, neo4j.exceptions.Neo4jError
 
 
@@ -199,7 +200,7 @@ def say_how_to_go_on(serving: list[Server], password: str | None) -> None:
     first = min(serving, key=lambda server: server.node_id)
     is_first_password = password == AUTH[1]
     login = f"user {AUTH[0]}   password {AUTH[1]}" if is_first_password else "with the login that you have set"
-    say("\nConnect with any Neo4j driver, or open a member's page in a browser:")
+    say("\nConnect with any Neo4j driver, or open Graft Browser on any member:")
     for server in sorted(serving, key=lambda server: server.node_id):
         say(
             f"  neo4j://{server.host}:{server.config['bolt_port']}   http://{server.host}:{server.config['port']}/   {login}"
@@ -210,15 +211,30 @@ def say_how_to_go_on(serving: list[Server], password: str | None) -> None:
     say(f"The tutorial goes on from here: http://{first.host}:{first.config['port']}/docs/start/tutorial.html")
 
 
+def ignore_stop_signals() -> None:
+    for number in STOP_SIGNALS:
+        signal.signal(number, signal.SIG_IGN)
+
+
+def interrupt_once(*_: object) -> None:
+    """A second Ctrl-C, or the second SIGHUP of a closing terminal, must not interrupt the stopping of the members."""
+    ignore_stop_signals()
+    raise KeyboardInterrupt
+
+
 def main():
     logging.getLogger("neo4j").setLevel(logging.CRITICAL)  # the driver's retries are not of interest here
     kept = (HOME / "node1" / "data" / "identity").exists()
     cluster = Cluster(HOME, 3, *PORTS, import_directory=str(ROOT / "examples/import"))  # for the guide's LOAD CSV
     say(f"Starting three members; configuration, data and logs are in {HOME}/node1, node2, node3.")
+    for number in STOP_SIGNALS:
+        if signal.getsignal(number) != signal.SIG_IGN:  # as under nohup
+            signal.signal(number, interrupt_once)
     try:
         serving = wait_for_members(cluster.start())
         if not serving:
-            say(f"No member serves. Their logs are in {HOME}. `make clean-cluster` deletes the cluster and its data.")
+            say(f"No member serves. Their logs are in {HOME}. Is `make cluster` running in another terminal?")
+            say("If not, `make clean-cluster` deletes the cluster and its data.")
             return 1
         password = find_password(serving[0])
         if password is not None:
@@ -230,14 +246,12 @@ def main():
         else:
             demonstrate(cluster)
         say_how_to_go_on(serving, password)
-        signal.signal(signal.SIGTERM, signal.default_int_handler)
         signal.pause()
     except KeyboardInterrupt:
         pass
     finally:
-        for number in (signal.SIGINT, signal.SIGTERM):  # a second Ctrl-C must not leave the members running
-            signal.signal(number, signal.SIG_IGN)
-        with contextlib.suppress(BrokenPipeError):  # Ctrl-C also ends the `tee` behind it
+        ignore_stop_signals()
+        with contextlib.suppress(OSError):  # the terminal may be closed, and Ctrl-C also ends a `tee`
             say("Stopping the members.")
         for server in cluster.servers.values():
             if server.running():

@@ -2,7 +2,12 @@
 
 import contextlib
 import importlib.util
+import os
+import pty
+import signal
 import socket
+import subprocess
+import sys
 from unittest import mock
 
 import pytest
@@ -67,3 +72,19 @@ def test_a_second_run_leaves_the_running_cluster_alone(script, capsys):
     script.signal.pause = start_again
     assert script.main() == 0
     assert "No member serves" in capsys.readouterr().out
+
+
+@pytest.mark.parametrize("last_line", ["The client example", "The tutorial goes on"])
+def test_closing_the_terminal_stops_the_members(script, last_line):
+    program = (
+        "import cluster, pathlib, signal; signal.signal(signal.SIGHUP, signal.SIG_DFL);"
+        f"cluster.HOME, cluster.PORTS = pathlib.Path('{script.HOME}'), {script.PORTS}; cluster.main()"
+    )
+    screen, device = pty.openpty()
+    with subprocess.Popen([sys.executable, "-c", program], cwd=ROOT / "scripts", stdout=device) as process:
+        os.close(device)
+        with open(screen) as lines:
+            assert any(last_line in line for line in lines)
+        process.send_signal(signal.SIGHUP)
+    script.signal.pause = lambda: None
+    assert script.main() == 0
