@@ -1,10 +1,13 @@
 // Gives each example a button that copies it.
 
+// A command follows a prompt, and goes on after a backslash or to the end of its here-document.
+const command = /^\w*\$ (.*<<'?EOF'?\n[^]*?\nEOF$|(?:.*\\\n)*.*)/gm;
+
 // Of a terminal session, only the commands are copied, without their prompts.
 const textToCopy = (block) => {
   const text = block.querySelector('pre').textContent.trimEnd();
   if (!block.closest('.highlight-console')) return text;
-  const commands = [...text.matchAll(/^\S*[$#] ((?:.*\\\n)*.*)/gm)].map((found) => found[1]);
+  const commands = [...text.matchAll(command)].map((found) => found[1]);
   return commands.length ? commands.join('\n') : text;
 };
 

@@ -3,6 +3,7 @@
 import re
 import shutil
 import subprocess
+from html import escape
 from pathlib import Path
 from urllib.parse import quote, unquote, urlsplit
 
@@ -51,15 +52,31 @@ def check_site(source: Path, site: Path) -> None:
         assert f'href="{address}"' in navigation
 
 
-def best_match(site: Path, query: str) -> tuple[str, str]:
-    """The address and the excerpt."""
+def render(site: Path, page: str) -> str:
+    """The page's HTML after its scripts have run."""
     browser = next(filter(shutil.which, ("chromium", "chromium-browser", "google-chrome")), None)
     if browser is None:
-        pytest.skip("the search was not tried, because Chromium is not installed")
+        pytest.skip("the site's scripts were not tried, because Chromium is not installed")
     options = ["--headless", "--no-sandbox", "--disable-background-networking", f"--user-data-dir={site}/profile"]
-    command = [browser, *options, "--dump-dom", f"{site.as_uri()}/search.html?q={quote(query)}"]
-    html = subprocess.run(command, capture_output=True, text=True, check=True).stdout
+    command = [browser, *options, "--dump-dom", f"{site.as_uri()}/{page}"]
+    return subprocess.run(command, capture_output=True, text=True, check=True).stdout
+
+
+def best_match(site: Path, query: str) -> tuple[str, str]:
+    """The address and the excerpt."""
+    html = render(site, f"search.html?q={quote(query)}")
     return re.findall(r'<dt><a href="(.*?)".*?<dd>(.*?)</dd>', html)[0]
+
+
+def test_the_button_copies_whole_commands_without_their_output(tmp_path: Path) -> None:
+    commands = ["cat <<'EOF'\none\n$ two\nEOF", "ls \\\n  -l", "true"]
+    session = f"$ {commands[0]}\n# output\nnode1$ {commands[1]}\n$ {commands[2]}\nmore output"
+    (tmp_path / "page.html").write_text(
+        f'<div class="highlight-console"><div class="highlight"><pre>{escape(session)}</pre></div></div>'
+        f'<script src="{ROOT.as_uri()}/scripts/docs/copy.js"></script>'
+        "<script>document.body.textContent = textToCopy(document.querySelector('.highlight'))</script>"
+    )
+    assert "<body>{}</body>".format(escape("\n".join(commands), quote=False)) in render(tmp_path, "page.html")
 
 
 def test_a_small_manual(tmp_path: Path) -> None:
