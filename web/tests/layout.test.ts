@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import { boundsOf, frameOf, nodeScale, roomIn, zoomOf, type Size } from '../src/graph/frame';
-import { grow, layout, type Places } from '../src/graph/layout';
+import { grow, layout, type Places, type Point } from '../src/graph/layout';
 import { shapes } from './graphs';
 
 const desktop = { width: 1016, height: 540 };
@@ -35,6 +35,15 @@ describe.each(Object.entries(shapes))('a graph of the shape %s', (_, shape) => {
     expect(width).toBeGreaterThan(0.85 * desktop.width);
     expect(height).toBeGreaterThan(0.7 * desktop.height);
   });
+});
+
+it.each([4, 5, 6, 7, 8])('draws a chain of %i nodes without a crossing, which would hide a caption', (count) => {
+  const pairs = Array.from({ length: count - 1 }, (_, i): [number, number] => [i, i + 1]);
+  const places = laidOut(count, pairs, desktop);
+  const lines = linesOf(pairs).map(({ from, to }) => [places[from], places[to]]);
+  const side = ([a, b]: Point[], c: Point) => (b.x - a.x) * (c.y - a.y) - (b.y - a.y) * (c.x - a.x);
+  const parts = (line: Point[], [c, d]: Point[]) => side(line, c) * side(line, d) < 0;
+  expect(lines.filter((one) => lines.some((other) => parts(one, other) && parts(other, one)))).toEqual([]);
 });
 
 it('fills an upright view too', () => {

@@ -84,7 +84,7 @@ const simulate = (boxes: Box[], lines: Pairs, aspect: number, turn: number): Bod
   const steps = 420;
   const all = boxes.map((box, i) => {
     const r = 26 * Math.sqrt(((i * 7 + turn * 5) % boxes.length) + 0.5);
-    const angle = i * 2.4 + turn;
+    const angle = (i * 2.4) / (1 + (turn % 4)) + turn; // a mere rotation would repeat the same crossings
     return { x: r * Math.cos(angle) * aspect, y: r * Math.sin(angle), vx: 0, vy: 0, width: box.width };
   });
   for (let step = 0; step < steps; step++) {
