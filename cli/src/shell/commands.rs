@@ -49,7 +49,7 @@ pub fn run(session: &mut Session, line: &str) -> Result<(), Failure> {
         ("commit", "") => session.commit(),
         ("rollback", "") => session.rollback(),
         ("begin" | "commit" | "rollback", _) => {
-            usage(format!("{name} takes no options: every transaction is serializable, and has no savepoints"))
+            usage(format!("nothing may follow {name}: is a ; missing? Transactions have no options or savepoints"))
         }
         ("schema", "") => overview::show(session),
         ("cluster", "") => cluster::show(session),
