@@ -37,7 +37,7 @@ server: configure
 programs: configure
 	cmake --build build -j $(JOBS) --target programs
 	@[ ! -e build/page.cc.failed ] || [ -n "$(WITHOUT_PAGE)" ] || \
-	  { echo "The browser page could not be built: see above. WITHOUT_PAGE=1 accepts a server without it." >&2; exit 1; }
+	  { echo "Graft Browser could not be built: see above. WITHOUT_PAGE=1 accepts a server without it." >&2; exit 1; }
 	@[ -e build/share/graft/manual.tar ] || [ -n "$(WITHOUT_PAGE)" ] || \
 	  { echo "The manual could not be built: see above. WITHOUT_PAGE=1 accepts a server without it." >&2; exit 1; }
 	@python3 packaging/notices.py build/THIRD-PARTY-NOTICES

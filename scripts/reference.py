@@ -29,7 +29,7 @@ INDEX = """\
 | [Graph algorithms and projections](gds.md) | `gds.*` |
 | [Functions](functions.md) | the functions of Cypher and of all libraries |
 
-In the shell and on the browser page, `:help NAME` shows one entry with all its keys, and `:help apoc.path` lists the names
+In the shell and in Graft Browser, `:help NAME` shows one entry with all its keys, and `:help apoc.path` lists the names
 that contain that text. Other clients can run `CALL dbms.help('NAME')`, `SHOW PROCEDURES` and `SHOW FUNCTIONS`.
 
 ## Notation

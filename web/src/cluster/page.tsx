@@ -57,7 +57,7 @@ export const ClusterPage = () => {
     ? {
         tone: 'bad' as const,
         title: 'No member answers',
-        text: 'This page goes on asking. What you see below is the last answer.',
+        text: 'Graft Browser goes on asking. What you see below is the last answer.',
       }
     : verdictOf(state);
   const away = factsOf(state.members).away[0];

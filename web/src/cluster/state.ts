@@ -21,7 +21,7 @@ export const nameOfMember = (address: string): string => {
 const take = (now: ClusterState) => {
   const before = cluster.value;
   if (before && before.here !== now.here)
-    toast(`This page talks to member ${now.here} now, in place of member ${before.here}.`);
+    toast(`Graft Browser talks to member ${now.here} now, in place of member ${before.here}.`);
   cluster.value = now;
   lost.value = false;
 };

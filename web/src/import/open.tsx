@@ -13,7 +13,7 @@ const refusal = (files: File[]): string | undefined => {
     return `Nothing can be imported into “${database.value}”. Choose another database.`;
   if (files.length > 1) return 'Drop one file at a time: first the nodes, then the relationships.';
   if (files[0].size > mostMegabytes * 1e6)
-    return `The page takes files of up to ${mostMegabytes} MB. Use lgraph_import.`;
+    return `Graft Browser takes files of up to ${mostMegabytes} MB. Use lgraph_import.`;
 };
 
 const openImport = async (files: File[]): Promise<void> => {

@@ -169,7 +169,7 @@ const Figures = ({ database }: { database: string }) => {
           <section aria-labelledby="costs">
             <h2 id="costs">Costliest statements</h2>
             {listed.length ? <Costs costs={listed} /> : <p class="note">None has been counted yet.</p>}
-            {listed.length < costs.length && <p class="note">This page’s own statements are left out.</p>}
+            {listed.length < costs.length && <p class="note">Graft Browser’s own statements are left out.</p>}
             {!admin && <p class="note">Other users’ statements are listed only if you have SHOW TRANSACTION.</p>}
           </section>
         </>

@@ -132,6 +132,6 @@ export const runCommand = async (database: string, line: string): Promise<Answer
     case 'rollback':
       throw new CommandError(`Here each statement is a transaction. \`:${name}\` works in the shell, \`lgraph_cli\`.`);
     default:
-      throw new CommandError(`The page has no command \`:${name}\`. \`:help\` lists those that it has.`);
+      throw new CommandError(`Graft Browser has no command \`:${name}\`. \`:help\` lists those that it has.`);
   }
 };
