@@ -132,6 +132,14 @@ def test_a_wrong_mapping_is_explained(sqlite, tmp_path, old, new, message):
     assert not (tmp_path / "data").exists()
 
 
+def test_the_summary_shows_how_to_compare_a_timestamp(sqlite, bring, online_server):
+    output = bring(
+        sqlite.replace("CREATE TABLE trip (began TIMESTAMP); INSERT INTO trip VALUES ('2026-06-01 10:00:00')")
+    )
+    (condition,) = re.findall(r"n\.began > localdatetime\(.*\)", output)
+    assert online_server.query(f"MATCH (n:trip) WHERE {condition} RETURN count(n) AS n") == [{"n": 1}]
+
+
 def test_sqlite_compares_keys_by_the_parents_affinity_and_collation(sqlite, bring, online_server):
     script = """
     CREATE TABLE word (n, k TEXT COLLATE NOCASE PRIMARY KEY) WITHOUT ROWID;

@@ -26,6 +26,16 @@ bool has_chosen_ends(const ImportSource& source) {
          std::ranges::any_of(source.mapping.references, is_by_property);
 }
 
+// A comparison with date() or datetime() would find nothing, and give no error. Empty if the batch has no such value.
+std::string advice_on_local_timestamps(const ImportBatch& batch) {
+  for (size_t i = 0; i < batch.values.size(); ++i) {
+    if (batch.values[i].type() != graph::ValueType::kLocalDateTime) continue;
+    return fmt::format("Timestamps without a zone compare only with their own type: n.{} > localdatetime('{}').",
+                       graph::cypher_name((*batch.keys)[batch.value_keys[i]]), "2026-01-31T12:00");
+  }
+  return {};
+}
+
 }  // namespace
 
 Result<std::unique_ptr<TableReader>> open_typed_table(env::FileSystem& files, const ImportSource& source,
@@ -47,6 +57,7 @@ Result<Importer::Counts> Importer::run(ImportPlan plan) {
   linker_.reset();  // frees the memory for the sink
   plan = {};        // ends the snapshot of a source database
   GRAFT_TRY(sink_.finish());
+  if (!timestamp_advice_.empty()) print_line(options_.reports, timestamp_advice_);
   return counts_;
 }
 
@@ -209,6 +220,7 @@ Status Importer::store(graph::EntityKind entity, ImportBatch* batch) {
 }
 
 Status Importer::add(const ImportSource& source, const std::string& path, ImportBatch batch) {
+  if (timestamp_advice_.empty()) timestamp_advice_ = advice_on_local_timestamps(batch);
   if (source.nodes()) GRAFT_TRY(reject_repeated_keys(source, path, &batch));
   else linker_->drop_dangling(source, &batch);
   if (!options_.continue_on_error && !batch.bad.empty())

@@ -65,6 +65,7 @@ class Importer {
   std::set<std::string> warned_;     // a file may be read several times
   std::optional<OutputFile> bad_rows_;
   Counts counts_;
+  std::string timestamp_advice_;
   const ImportSource* doubted_key_ = nullptr;  // the last source whose repeated key has been reported
 };
 
