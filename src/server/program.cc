@@ -77,7 +77,7 @@ Status leave_root(const Config& config) {
 bool announce(const Config& config) {
   const std::string host = own_member(config).ip;
   const bool tls = config.ssl_auth == "required";
-  std::fprintf(stderr, "The browser page is at %s://%s\n", tls ? "https" : "http",
+  std::fprintf(stderr, "Graft Browser is at %s://%s\n", tls ? "https" : "http",
                env::Address{host, config.port}.to_string().c_str());
   std::printf("%s://%s\n", tls ? "bolt+s" : "bolt", env::Address{host, config.bolt_port}.to_string().c_str());
   return std::fflush(stdout) == 0;

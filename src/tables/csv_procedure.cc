@@ -247,7 +247,7 @@ void add_csv_procedure(cypher::ProcedureRegistry& registry) {
                 .null_is_empty = true,
                 .outputs = {{"summary", "MAP"}, {"rows", "LIST<ANY>"}},
                 .takes_long = true,
-                .description = "Reads a CSV text by the rules of lgraph_import, for the browser page.",
+                .description = "Reads a CSV text by the rules of lgraph_import, for Graft Browser.",
                 .call = [](const cypher::ProcedureCall& call) {
                   const std::string_view text = text_of(call.arguments[0]);
                   WorkMeter::room_for(text.size());

@@ -224,10 +224,10 @@ class ClientStream final : public Connection, public std::enable_shared_from_thi
 
   void explain(bool understood) {
     const std::string host = understood ? host_of_header(parser_->get()[beast::http::field::host]) : std::string();
-    const std::string text =
-        host.empty() ? fmt::format("This port speaks Bolt. The page of this server is on port {}.\n", page_port_)
-                     : fmt::format("This port speaks Bolt. The page of this server: {}://{}:{}/\n",
-                                   connection_->is_tls() ? "https" : "http", host, page_port_);
+    const std::string text = host.empty()
+                                 ? fmt::format("This port speaks Bolt. Graft Browser is on port {}.\n", page_port_)
+                                 : fmt::format("This port speaks Bolt. Graft Browser is at {}://{}:{}/\n",
+                                               connection_->is_tls() ? "https" : "http", host, page_port_);
     answer(understood ? "200 OK" : "400 Bad Request", text);
   }
 

@@ -35,7 +35,7 @@ const std::vector<KeyGroup>& key_groups() {
             .low = 1,
             .high = 65535,
             .fallback = "7070",
-            .help = "The HTTP port, which serves the browser page, the HTTP APIs, health checks and metrics.",
+            .help = "The HTTP port, which serves Graft Browser, the HTTP APIs, health checks and metrics.",
             .small = &Config::port},
            {.name = "bolt_port",
             .type = KeyType::kInteger,
@@ -49,7 +49,7 @@ const std::vector<KeyGroup>& key_groups() {
             .fallback = "",
             .help = "The address at which clients reach bolt_port through a port mapping or a proxy: HOST:PORT, HOST "
                     "or :PORT. A part that you omit is taken from the node's own address. Routing tables, error "
-                    "messages and the browser page use the advertised address.",
+                    "messages and Graft Browser use the advertised address.",
             .text = &Config::advertised_bolt_address},
            {.name = "advertised_http_address",
             .type = KeyType::kText,
@@ -60,8 +60,8 @@ const std::vector<KeyGroup>& key_groups() {
            {.name = "web",
             .type = KeyType::kText,
             .fallback = "",
-            .help = "A folder with another build of Graft's browser page. If the folder holds no such build, the "
-                    "server uses the built-in page.",
+            .help = "A folder with another build of Graft Browser. If the folder holds no such build, the "
+                    "server uses the built-in one.",
             .text = &Config::web},
        }},
       {"The cluster",
