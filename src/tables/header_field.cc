@@ -10,7 +10,8 @@ std::string_view take_enclosed(std::string_view* text, char open, char close) {
   const size_t at = text->rfind(open);
   if (!text->ends_with(close) || at == std::string_view::npos) return "";
   const std::string_view inner = text->substr(at + 1, text->size() - at - 2);
-  *text = without_blanks(text->substr(0, at));
+  *text = text->substr(0, at);
+  *text = text->substr(0, text->find_last_not_of(" \t") + 1);  // leading blanks may belong to the name
   return inner;
 }
 

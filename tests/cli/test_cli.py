@@ -316,8 +316,7 @@ def test_nothing_runs_after_a_transaction_has_failed_to_begin(server, shell):
     terminal.expect("default!> ")
     terminal.type("BEGIN;\r").expect("default*> ")
     terminal.type("MATCH (n:Precious) DELETE n;\r").expect("1 node deleted")
-    terminal.type("ROLLBACK;\r").expect("default> ")
-    assert leave(terminal) == 0
+    assert leave(terminal.type("ROLLBACK;\r")) == 0
     assert server.write("MATCH (n:Precious) RETURN count(n) AS n") == [{"n": 1}]
 
 

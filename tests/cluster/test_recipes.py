@@ -21,6 +21,7 @@ FIRST_DENY = re.compile(r"first\s+run\s+`(DENY [^`]*) TO role`")
 REPLACES = "its purpose is to replace a whole database with an earlier state"
 EXCUSED = {
     "cypher/README.md#the-shop": "it creates the graph on which all recipes run here",
+    "cypher/types.md#nested-values": "it changes only the node that it has just created, in the guide's database",
     "develop/copies.md#undrop": REPLACES,
     "develop/copies.md#copies": REPLACES,
     "develop/copies.md#snapshots": REPLACES,

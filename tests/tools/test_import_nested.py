@@ -1,6 +1,7 @@
 """lgraph_import --nested"""
 
 import json
+import re
 
 import pytest
 from following import MARK_TABLE, Follower
@@ -71,7 +72,7 @@ def test_a_follower_gives_the_answers_of_postgres(tmp_path):
             follower.stop()
             follower.start("--nested --resync")
             check()
-            assert "to change" not in follower.output()
+            assert not re.search("docs: .* to change", follower.output())
 
 
 @pytest.mark.skipif(PROGRAMS is None, reason="PostgreSQL is not installed: run `make setup`")

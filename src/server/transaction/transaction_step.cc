@@ -98,9 +98,10 @@ Status ClientTransaction::Step::follow_use(const std::string& used, cypher::Effe
     tx.is_bound_by_use_ = true;
   } else if (effects.needs_graph()) {
     GRAFT_TRY(renew_setting(&tx.setting_));  // the name may have gone to a database that replaced this one
-    if (effects.writes() || wanted.database->is_past() || wanted.database->system) {
+    if (effects.writes() || has_written() || wanted.database->is_past() || wanted.database->system) {
       return Error{ErrorCode::kSemantic,
-                   fmt::format("This transaction works in the database '{}', so it cannot use '{}': begin another one.",
+                   fmt::format("This transaction works in the database '{}', so it cannot use '{}': begin another one. "
+                               "Only a transaction that does not write can read the present of another database.",
                                tx.database().full_name(), wanted.database->full_name())};
     }
     GRAFT_TRY(read_other_database(fmt::format("'{}'", wanted.database->name())));
@@ -111,9 +112,8 @@ Status ClientTransaction::Step::follow_use(const std::string& used, cypher::Effe
 }
 
 Status ClientTransaction::Step::read_other_database(std::string graph) {
-  ClientTransaction& tx = *transaction_;
-  if (tx.may_write() && tx.graph_->writer->has_written()) return write_beside_other_graph(graph);
-  tx.other_database_ = std::move(graph);
+  if (has_written()) return write_beside_other_graph(graph);
+  transaction_->other_database_ = std::move(graph);
   return {};
 }
 

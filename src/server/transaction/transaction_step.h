@@ -53,6 +53,7 @@ class ClientTransaction::Step final : public StatementStart {
   void started(Status status) override;
 
   bool is_first() const { return transaction_->next_result_ == 0; }
+  bool has_written() const { return transaction_->may_write() && transaction_->graph_->writer->has_written(); }
   bool is_keyed() const { return transaction_->keyed_ && KeyedTransaction::covers(*prepared_); }
   bool only_calls_server() const {
     return prepared_->is_server_call() && prepared_->type() == cypher::QueryType::kRead;

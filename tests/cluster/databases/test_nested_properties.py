@@ -1,8 +1,10 @@
 """History, streams, triggers, copies and failovers treat a nested value as one property."""
 
+import contextlib
 from concurrent.futures import ThreadPoolExecutor
 
-from harness import Cluster, Server
+import neo4j
+from harness import Cluster, Server, wait_for
 
 ALLOW_NESTING = "ALTER DATABASE default SET OPTION nestedProperties 'ON'"
 ADDRESS = {"town": "Oslo", "lines": ["Storgata", 1, None], "owner": {}}
@@ -26,11 +28,15 @@ def test_the_past_keeps_whole_values(tmp_path):
 
 
 def test_concurrent_changes_of_different_keys_all_survive_a_failover(tmp_path):
+    def add_key(client, step):
+        with contextlib.suppress(neo4j.exceptions.IncompleteCommit):
+            return driver.execute_query("MATCH (d:Doc) SET d.seen[$client][$step] = true", client=client, step=step)
+
     def add_keys(client):
         for step in range(10):
             if (client, step) == (0, 5):
                 cluster.leader().kill()
-            driver.execute_query("MATCH (d:Doc) SET d.seen[$client][$step] = true", client=str(client), step=str(step))
+            wait_for(lambda step=step: add_key(str(client), str(step)), "a commit with a known outcome")
 
     with Cluster(tmp_path) as cluster, cluster.driver() as driver:
         driver.execute_query(ALLOW_NESTING)
