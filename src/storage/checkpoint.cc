@@ -14,6 +14,11 @@ namespace {
 constexpr uint64_t kStepsPerBatchOfRuns = 16;
 constexpr size_t kRebuildNodesPerStep = 4096;  // 16 MB of map nodes
 
+uint64_t allocated_bytes(uint64_t file_slot, uint64_t length) {
+  return ExtentAllocator::extent_bytes_at(slot_address(file_slot) - sizeof(ExtentHeader),
+                                          sizeof(ExtentHeader) + length);
+}
+
 }  // namespace
 
 VersionCheckpoint::VersionCheckpoint(PageFile& file, PageHeap& heap, VersionSet& versions, VersionRef version,
@@ -112,7 +117,7 @@ void VersionCheckpoint::collect_batch(uint64_t step_bytes) {
   walk(placement_ == Placement::kRuns ? kStepsPerBatchOfRuns * step_bytes : step_bytes);
   std::ranges::sort(pending_, {}, [](const Pending& p) { return slot_address(p.slot); });
   uint64_t allocated = 0;
-  for (const Pending& p : pending_) allocated += ExtentAllocator::extent_bytes(sizeof(ExtentHeader) + p.length);
+  for (const Pending& p : pending_) allocated += allocated_bytes(p.slot, p.length);
   file_.set_unpublished_bytes(allocated);
 }
 
@@ -166,7 +171,7 @@ Status VersionCheckpoint::write_run() {
     const Pending& p = pending_[next++];
     const uint64_t offset = slot_address(p.slot);
     size_t at = run.size();
-    run.resize(at + ExtentAllocator::extent_bytes(sizeof(ExtentHeader) + p.length));
+    run.resize(at + allocated_bytes(p.slot, p.length));
     ExtentHeader header;
     header.born = p.page->born;
     header.length = static_cast<uint32_t>(p.length);

@@ -31,6 +31,27 @@ TEST(Checkpoint, EmptyStoreReopens) {
   EXPECT_EQ(open_store(fs)->durable_meta().applied_index, 3u);
 }
 
+TEST(Checkpoint, TightExtentsLieBesideOthersAndRaiseTheFilesFormat) {
+  std::mt19937_64 rng(1);
+  MemoryFileSystem fs;
+  for (uint64_t index = 1; index <= 12; ++index) {
+    auto store = open_store(fs);
+    if (index > 3 && index % 3 != 0) store->allow_tight_extents();
+    for (int i = 0; i < 400; ++i)
+      put_and_apply(*store, rng() % 1000, std::string(1536 * (1 + rng() % 2) + 1, static_cast<char>(rng())));
+    const Model model = read_all(store->applied().reader());
+    ASSERT_TRUE(checkpoint(*store, index).ok());
+    for (uint64_t segment = 0; store->wipe_free_space(&segment).value();) {
+    }
+    store.reset();
+    store = open_store(fs);
+    ASSERT_TRUE(store->verify().ok());
+    ASSERT_EQ(read_all(store->applied().reader()), model);
+    const std::string file = fs.read_file(kPath).value();
+    EXPECT_EQ(std::max(file[7], file[kSuperblockBytes + 7]), index > 3 ? '4' : '1');
+  }
+}
+
 TEST(Checkpoint, WhatWasDurableComesBack) {
   for (uint64_t seed = 1; seed <= 6; ++seed) {
     std::mt19937_64 rng(seed);

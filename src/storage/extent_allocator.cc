@@ -13,6 +13,8 @@ namespace {
 constexpr uint32_t kStepsLog2 = 3;
 constexpr uint64_t kLargestClass = kSegmentBytes / 2;
 constexpr uint64_t kLeastHoleBytes = 64 << 10;
+constexpr uint16_t kUsualClasses = 72;  // a tight class has the number of its twin plus this
+constexpr uint64_t kSmallestTwin = 1 << 10, kLargestTwin = 32 << 10, kMaxTagBytes = 8;
 
 }  // namespace
 
@@ -26,7 +28,24 @@ uint16_t ExtentAllocator::class_of(uint64_t bytes) {
   return static_cast<uint16_t>(7 + ((exponent - kStepsLog2) << kStepsLog2) + steps);
 }
 
+std::optional<uint16_t> ExtentAllocator::tight_class_of(uint64_t bytes) {
+  const uint64_t content = bytes - std::min(bytes, sizeof(ExtentHeader));
+  if (content <= kSmallestTwin || content > kLargestTwin + kMaxTagBytes) return std::nullopt;
+  const uint16_t twin = class_of(content - kMaxTagBytes);
+  return class_bytes(twin) < content ? std::optional<uint16_t>(kUsualClasses + twin) : std::nullopt;
+}
+
+// A tight offset with any other size is damage, which mark() notices because the usual class has no such offset.
+uint16_t ExtentAllocator::class_at(uint64_t offset, uint64_t bytes) {
+  return is_tight_offset(offset) ? tight_class_of(bytes).value_or(class_of(bytes)) : class_of(bytes);
+}
+
+uint64_t ExtentAllocator::offset_in_segment(uint16_t size_class, uint64_t extent) {
+  return (size_class >= kUsualClasses ? kFirstTightOffset : 0) + extent * class_bytes(size_class);
+}
+
 uint64_t ExtentAllocator::class_bytes(uint16_t size_class) {
+  if (size_class >= kUsualClasses) return class_bytes(size_class - kUsualClasses) + kTightStepBytes;
   if (size_class < 8) return (size_class + uint64_t{1}) * kGranuleBytes;
   uint32_t n = size_class - 8;
   uint32_t exponent = (n >> kStepsLog2) + kStepsLog2;
@@ -35,7 +54,7 @@ uint64_t ExtentAllocator::class_bytes(uint16_t size_class) {
 }
 
 uint32_t ExtentAllocator::class_capacity(uint16_t size_class) {
-  return static_cast<uint32_t>(kSegmentBytes / class_bytes(size_class));
+  return static_cast<uint32_t>((kSegmentBytes - offset_in_segment(size_class, 0)) / class_bytes(size_class));
 }
 
 uint64_t ExtentAllocator::extent_bytes(uint64_t bytes) {
@@ -43,7 +62,12 @@ uint64_t ExtentAllocator::extent_bytes(uint64_t bytes) {
   return class_bytes(class_of(bytes));
 }
 
-ExtentAllocator::ExtentAllocator() : with_room_(class_of(kLargestClass) + 1, kNone) {
+uint64_t ExtentAllocator::extent_bytes_at(uint64_t offset, uint64_t bytes) {
+  return bytes > kLargestClass ? extent_bytes(bytes) : class_bytes(class_at(offset, bytes));
+}
+
+ExtentAllocator::ExtentAllocator() : with_room_(kUsualClasses + class_of(kLargestTwin) + 1, kNone) {
+  GRAFT_CHECK(class_of(kLargestClass) + 1 == kUsualClasses);
   begin_rebuild(1);
   end_rebuild();
 }
@@ -72,7 +96,7 @@ void ExtentAllocator::assign(uint32_t segment, uint16_t size_class) {
 
 bool ExtentAllocator::mark(uint64_t offset, uint64_t bytes) {
   uint64_t first = offset / kSegmentBytes;
-  used_bytes_ += extent_bytes(bytes);
+  used_bytes_ += extent_bytes_at(offset, bytes);
   if (bytes > kLargestClass) {
     uint64_t n = extent_bytes(bytes) / kSegmentBytes;
     if (offset % kSegmentBytes != 0 || first + n > segments_.size()) return false;
@@ -83,10 +107,10 @@ bool ExtentAllocator::mark(uint64_t offset, uint64_t bytes) {
     }
     return true;
   }
-  uint16_t size_class = class_of(bytes);
+  uint16_t size_class = class_at(offset, bytes);
   uint64_t in_segment = offset % kSegmentBytes;
   uint64_t i = in_segment / class_bytes(size_class);
-  if (first >= segments_.size() || in_segment % class_bytes(size_class) != 0 || i >= class_capacity(size_class))
+  if (first >= segments_.size() || in_segment != offset_in_segment(size_class, i) || i >= class_capacity(size_class))
     return false;
   Segment& s = segments_[first];
   if (s.size_class == kFree) assign(static_cast<uint32_t>(first), size_class);
@@ -192,23 +216,26 @@ ExtentAllocator::Position ExtentAllocator::next_in_run(uint16_t size_class) {
 }
 
 uint64_t ExtentAllocator::allocate(uint64_t bytes, Placement placement) {
-  used_bytes_ += extent_bytes(bytes);
-  if (bytes > kLargestClass) return allocate_large(extent_bytes(bytes));
-  const uint16_t size_class = class_of(bytes);
+  if (bytes > kLargestClass) {
+    used_bytes_ += extent_bytes(bytes);
+    return allocate_large(extent_bytes(bytes));
+  }
+  const uint16_t size_class = allows_tight_ ? tight_class_of(bytes).value_or(class_of(bytes)) : class_of(bytes);
+  used_bytes_ += class_bytes(size_class);
   const auto [segment, extent] = placement == Placement::kRuns ? next_in_run(size_class) : next_gap(size_class);
   Segment& s = segments_[segment];
   const uint64_t bit = uint64_t{1} << extent % 64;
   GRAFT_CHECK(s.size_class == size_class && (s.bits[extent / 64] & bit) == 0);
   s.bits[extent / 64] |= bit;
   if (++s.used == class_capacity(size_class)) unlist(segment);
-  const uint64_t in_segment = extent * class_bytes(size_class);
+  const uint64_t in_segment = offset_in_segment(size_class, extent);
   set_backed(s, std::max<uint64_t>(s.backed, in_segment + class_bytes(size_class)));
   return segment * kSegmentBytes + in_segment;
 }
 
 void ExtentAllocator::free(uint64_t offset, uint64_t bytes) {
   uint32_t segment = static_cast<uint32_t>(offset / kSegmentBytes);
-  used_bytes_ -= extent_bytes(bytes);
+  used_bytes_ -= extent_bytes_at(offset, bytes);
   if (bytes > kLargestClass) {
     for (uint64_t n = extent_bytes(bytes) / kSegmentBytes; n-- > 0; ++segment) {
       GRAFT_CHECK(segments_[segment].size_class == kLarge);
@@ -220,7 +247,7 @@ void ExtentAllocator::free(uint64_t offset, uint64_t bytes) {
   }
   note_freed(segment);
   Segment& s = segments_[segment];
-  GRAFT_CHECK(s.size_class == class_of(bytes));
+  GRAFT_CHECK(s.size_class == class_at(offset, bytes));
   uint64_t i = offset % kSegmentBytes / class_bytes(s.size_class);
   uint64_t bit = uint64_t{1} << (i % 64);
   GRAFT_CHECK(s.bits[i / 64] & bit);
@@ -244,7 +271,7 @@ std::vector<uint64_t> ExtentAllocator::extents_in(uint64_t segment) const {
   std::vector<uint64_t> offsets;
   for (uint32_t i = 0; i < class_capacity(s.size_class); ++i)
     if ((s.bits[i / 64] >> (i % 64) & 1) != 0)
-      offsets.push_back(segment * kSegmentBytes + i * class_bytes(s.size_class));
+      offsets.push_back(segment * kSegmentBytes + offset_in_segment(s.size_class, i));
   return offsets;
 }
 
@@ -252,7 +279,7 @@ bool ExtentAllocator::in_use(uint64_t offset, uint64_t bytes) const {
   if (offset / kSegmentBytes >= segments_.size()) return false;
   const Segment& s = segments_[offset / kSegmentBytes];
   if (bytes > kLargestClass) return s.size_class == kLarge;
-  if (s.size_class != class_of(bytes)) return false;
+  if (s.size_class != class_at(offset, bytes)) return false;
   const uint64_t i = offset % kSegmentBytes / class_bytes(s.size_class);
   return (s.bits[i / 64] >> (i % 64) & 1) != 0;
 }
@@ -270,7 +297,7 @@ void ExtentAllocator::note_freed(uint32_t segment) {
 uint64_t ExtentAllocator::used_end(const Segment& s) {
   uint32_t end = class_capacity(s.size_class);
   while ((s.bits[(end - 1) / 64] >> ((end - 1) % 64) & 1) == 0) --end;
-  return end * class_bytes(s.size_class);
+  return offset_in_segment(s.size_class, end);
 }
 
 ExtentAllocator::Hole ExtentAllocator::hole_of(uint32_t segment) const {

@@ -5,7 +5,11 @@
 // Allocating and freeing are O(1), whatever the number of holes. None of this is on disk: after opening, it is rebuilt
 // from the map nodes (mark()), which make up a five-hundredth of the file. Not thread-safe.
 //
-// For compaction it also knows how far each segment takes disk space, and which segments are to be vacated.
+// An embedding of a common dimension fills a size class exactly, so its tag and the extent's header would push it into
+// the next one. Each class from 1 to 32 KiB therefore has a *tight* twin that is 64 bytes larger, for contents that
+// exceed the class by up to 8 bytes.
+//
+// For compaction the allocator also knows how far each segment takes disk space, and which segments are to be vacated.
 
 #include <cstdint>
 #include <optional>
@@ -20,8 +24,10 @@ class ExtentAllocator {
  public:
   ExtentAllocator();
 
-  // Size that an extent for `bytes` (header included) takes.
+  // Size that an extent for `bytes` (header included) takes, unless it is tight.
   static uint64_t extent_bytes(uint64_t bytes);
+  static uint64_t extent_bytes_at(uint64_t offset, uint64_t bytes);  // of any extent
+  void allow_tight_extents() { allows_tight_ = true; }
 
   // Rebuilding: begin with the number of segments in the file, then mark the extents in use; false if one overlaps
   // another.
@@ -92,6 +98,9 @@ class ExtentAllocator {
   Position next_in_run(uint16_t size_class);
   uint32_t open_segment(uint16_t size_class);
   static uint16_t class_of(uint64_t bytes);
+  static std::optional<uint16_t> tight_class_of(uint64_t bytes);
+  static uint16_t class_at(uint64_t offset, uint64_t bytes);
+  static uint64_t offset_in_segment(uint16_t size_class, uint64_t extent);
   static uint64_t class_bytes(uint16_t size_class);
   static uint32_t class_capacity(uint16_t size_class);
   void assign(uint32_t segment, uint16_t size_class);
@@ -111,6 +120,7 @@ class ExtentAllocator {
   uint64_t used_bytes_ = 0;
   uint64_t backed_bytes_ = 0;
   uint32_t round_ = 1;
+  bool allows_tight_ = false;
   std::set<uint32_t> shrunk_;  // segments that may have a hole to take
 };
 

@@ -26,7 +26,7 @@ void expect_disjoint(const std::map<uint64_t, uint64_t>& extents) {
   uint64_t end = kSegmentBytes;
   for (auto [offset, n] : extents) {
     ASSERT_GE(offset, end);
-    end = offset + ExtentAllocator::extent_bytes(n);
+    end = offset + ExtentAllocator::extent_bytes_at(offset, n);
   }
 }
 
@@ -37,6 +37,8 @@ TEST(ExtentAllocator, NeverGivesTheSameBytesTwiceAlsoAfterARebuild) {
   for (int i = 0; i < 30'000; ++i) {
     if (live.empty() || rng() % 100 < (i % 6000 < 3000 ? 70u : 30u)) {
       uint64_t n = rng() % 200 == 0 ? rng() % 5'000'000 + 1 : rng() % 20'000 + 1;
+      if (rng() % 4 == 0) n = 512 * (1 + rng() % 8) + sizeof(ExtentHeader) + rng() % 10;
+      if (i >= 10'000) allocator.allow_tight_extents();
       uint64_t offset = allocator.allocate(n);
       ASSERT_TRUE(live.emplace(offset, n).second);
     } else {
@@ -51,7 +53,7 @@ TEST(ExtentAllocator, NeverGivesTheSameBytesTwiceAlsoAfterARebuild) {
       uint64_t used = kSegmentBytes;
       for (auto [offset, n] : live) {
         ASSERT_TRUE(allocator.mark(offset, n));
-        used += ExtentAllocator::extent_bytes(n);
+        used += ExtentAllocator::extent_bytes_at(offset, n);
       }
       allocator.end_rebuild();
       EXPECT_EQ(allocator.used_bytes(), used);
@@ -62,6 +64,20 @@ TEST(ExtentAllocator, NeverGivesTheSameBytesTwiceAlsoAfterARebuild) {
   uint64_t segments = allocator.segments();
   for (int i = 0; i < 100; ++i) allocator.allocate(4000);
   EXPECT_EQ(allocator.segments(), segments);  // the holes are used
+}
+
+TEST(ExtentAllocator, CommonEmbeddingsLoseAtMostThreePercent) {
+  for (const uint64_t dimensions : {384, 512, 768, 1024, 1536, 2048, 3072}) {
+    for (const uint64_t width : {4, 8}) {
+      const uint64_t bytes = sizeof(ExtentHeader) + 1 + dimensions * width;
+      ExtentAllocator allocator;
+      allocator.allow_tight_extents();
+      const uint64_t segment = allocator.allocate(bytes) / kSegmentBytes;
+      uint64_t in_segment = 1;
+      while (allocator.allocate(bytes) / kSegmentBytes == segment) ++in_segment;
+      EXPECT_LE(kSegmentBytes, in_segment * bytes * 103 / 100) << dimensions << " " << width;
+    }
+  }
 }
 
 TEST(ExtentAllocator, RebuildRefusesOverlaps) {

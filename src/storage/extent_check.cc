@@ -47,7 +47,7 @@ Status PageFile::check_extents(const std::set<uint64_t>& seen, std::set<uint64_t
     const uint64_t offset = slot_address(slot), n = sizeof(ExtentHeader) + length(slot);
     if (std::exchange(last, offset) == offset) return damaged(offset, "an extent is used twice");
     if (!allocator_.in_use(offset - sizeof(ExtentHeader), n)) return damaged(offset, "an extent is reachable and free");
-    bytes += ExtentAllocator::extent_bytes(n);
+    bytes += ExtentAllocator::extent_bytes_at(offset - sizeof(ExtentHeader), n);
   }
   if (bytes == allocator_.used_bytes()) return {};
   return damaged(0, fmt::format("{} bytes are neither reachable nor free", allocator_.used_bytes() - bytes));

@@ -76,8 +76,8 @@ Status PageFile::load() {
   for (uint64_t i = 0; i < 2; ++i) {
     Superblock s;
     GRAFT_TRY(file_->read_at(i * kSuperblockBytes, reinterpret_cast<char*>(&s), sizeof(s)));
-    if (s.checksum == superblock_checksum(s) && page_file_format(s) > kPageFileWithFamilies)
-      return newer_format(path_, page_file_format(s), kPageFileWithFamilies);
+    if (s.checksum == superblock_checksum(s) && page_file_format(s) > kPageFileWithTightExtents)
+      return newer_format(path_, page_file_format(s), kPageFileWithTightExtents);
     if (!valid(s)) {
       other_damaged |= s.magic[0] != 0 || s.sequence != 0;
     } else if (!found || s.sequence > best.sequence) {
@@ -191,7 +191,7 @@ Status PageFile::health() const {
 Status PageFile::check(uint64_t slot) const {
   uint64_t offset = slot_address(slot);
   uint64_t end = written_end_.load(std::memory_order_acquire);
-  if (!slot_in_file(slot) || offset < kSegmentBytes || offset % kGranuleBytes != sizeof(ExtentHeader) || offset > end)
+  if (!slot_in_file(slot) || offset < kSegmentBytes || !is_extent_offset(offset - sizeof(ExtentHeader)) || offset > end)
     return damaged(offset, "a page map points here, where no page can be");
   report_if_poisoned(offset);
   const char* data = base_ + offset;
@@ -270,7 +270,7 @@ Result<bool> PageFile::mark(uint64_t slot, bool may_be_shared) {
     n = extent_header(base_ + offset)->length;
   }
   std::lock_guard lock(mutex_);
-  if (offset % kGranuleBytes == sizeof(ExtentHeader)) {
+  if (is_extent_offset(offset - sizeof(ExtentHeader))) {
     if (may_be_shared && allocator_.in_use(offset - sizeof(ExtentHeader), sizeof(ExtentHeader) + n)) return false;
     if (allocator_.mark(offset - sizeof(ExtentHeader), sizeof(ExtentHeader) + n)) return true;
   }

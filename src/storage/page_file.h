@@ -87,6 +87,7 @@ class PageFile final : public FileMap, public ExtentSink {
   Result<bool> rebuild_step(size_t max_nodes);
   bool begin_runs();                                                           // see ExtentAllocator
   uint64_t allocate(uint64_t length, Placement placement = Placement::kGaps);  // the offset behind the header
+  void allow_tight_extents();                                                  // any thread
   void give_back_unwritten(uint64_t file_slot, uint64_t length);
   Status write(uint64_t offset, std::string_view bytes);
   Status write_back();  // starts writing to the disk, without a sync
@@ -201,6 +202,7 @@ class PageFile final : public FileMap, public ExtentSink {
 
   // Checkpoint thread.
   uint64_t unpublished_bytes_ = 0;
+  bool has_tight_extents_ = false;  // one has been allocated since the file was opened
   bool rebuilt_ = false;
   bool rebuilding_ = false;
   TableList rebuild_tables_;     // still to mark

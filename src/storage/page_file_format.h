@@ -15,10 +15,15 @@ inline constexpr uint64_t kBlockBytes = 4096;       // of common file systems
 inline constexpr uint64_t kGranuleBytes = uint64_t{1} << FileMap::kGranuleShift;
 inline constexpr TableId kRootTable = ~TableId{0};  // ExtentHeader::table of a root record
 // The last character of a superblock's magic: 2 if the file has, or has had, roots other than 0; 3 if roots have shared
-// extents.
-inline constexpr uint64_t kPageFileWithRoots = 2, kPageFileWithFamilies = 3;
+// extents; 4 if it has had tight extents.
+inline constexpr uint64_t kPageFileWithRoots = 2, kPageFileWithFamilies = 3, kPageFileWithTightExtents = 4;
 
-// Directly before an extent's bytes, at a multiple of 256. Little-endian, like everything in the file.
+// An extent begins at a multiple of 256, unless it is tight (extent_allocator.h). Its offset thus tells its size class.
+inline constexpr uint64_t kTightStepBytes = 64, kFirstTightOffset = 32;
+constexpr bool is_tight_offset(uint64_t offset) { return offset % kTightStepBytes == kFirstTightOffset; }
+constexpr bool is_extent_offset(uint64_t offset) { return offset % kGranuleBytes == 0 || is_tight_offset(offset); }
+
+// Directly before an extent's bytes. Little-endian, like everything in the file.
 struct ExtentHeader {
   uint64_t checksum = 0;  // of the rest of this header and the bytes, seeded with the bytes' file offset
   VersionNo born = 0;     // stamp of its contents

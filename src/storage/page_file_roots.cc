@@ -143,6 +143,7 @@ Result<Superblock> PageFile::write_roots(const RootTables& changed, const Famili
   ++next.sequence;
   next.version = version;
   GRAFT_TRY_ASSIGN(next.root_slot, write_record(0, version, record, written));
+  if (has_tight_extents_) need_format(kPageFileWithTightExtents);
   next.file_bytes = cut_tail();
   next.applied_index = meta.applied_index;
   next.applied_term = meta.applied_term;

@@ -37,7 +37,13 @@ uint64_t PageFile::allocate(uint64_t length, Placement placement) {
   std::lock_guard lock(mutex_);
   const uint64_t offset = allocator_.allocate(sizeof(ExtentHeader) + length, placement) + sizeof(ExtentHeader);
   if (offset < options_.map_reserve_bytes) forget_verified(offset);  // else write() will refuse it
+  has_tight_extents_ |= is_tight_offset(offset - sizeof(ExtentHeader));
   return offset;
+}
+
+void PageFile::allow_tight_extents() {
+  std::lock_guard lock(mutex_);
+  allocator_.allow_tight_extents();
 }
 
 void PageFile::give_back_unwritten(uint64_t file_slot, uint64_t length) {

@@ -16,7 +16,7 @@ namespace graft::storage {
 // The page file as readers see it: its map, and which extents have passed their checksum since the store was opened.
 class FileMap {
  public:
-  static constexpr uint32_t kGranuleShift = 8;  // extents begin at multiples of 256 bytes
+  static constexpr uint32_t kGranuleShift = 8;  // extents are at least 256 bytes apart
 
   virtual ~FileMap() = default;
 

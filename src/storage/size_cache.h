@@ -46,7 +46,8 @@ class SizeCache {
   std::unordered_map<uint64_t, TreeSize> of_extents_;
 };
 
-// The disk space of a page or map node of this length, with its header and the rest of its size class.
+// The disk space of a page or map node of this length, with its header and the rest of its size class. A tight
+// extent takes a little less.
 uint64_t disk_bytes_for(uint64_t length);
 
 }  // namespace graft::storage

@@ -248,6 +248,9 @@ class Store {
 
   // Reads all page maps to find the free space, which the first checkpoint would otherwise do.
   virtual Status prepare_checkpoints() = 0;
+  // From now on checkpoints may store embeddings in tight extents (extent_allocator.h), which a program from before
+  // kPageFileWithTightExtents cannot read. Any thread.
+  virtual void allow_tight_extents() = 0;
   // `version` must be applied (not only head). A file that has too many gaps gets kGaps in any case.
   virtual Result<std::unique_ptr<Checkpoint>> begin_checkpoint(const VersionRef& version, CheckpointMeta meta,
                                                                Placement placement = Placement::kGaps) = 0;

@@ -28,6 +28,7 @@ class StoreImpl final : public Store {
   void advance_applied() override;
   void drop_head() override;
   bool collect_garbage(size_t max_pages) override;
+  void allow_tight_extents() override { file_->allow_tight_extents(); }
   Result<std::unique_ptr<Checkpoint>> begin_checkpoint(const VersionRef& version, CheckpointMeta meta,
                                                        Placement placement) override;
   bool is_cold() const override { return file_->is_cold(); }

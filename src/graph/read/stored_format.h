@@ -50,6 +50,7 @@ inline constexpr uint8_t kFormatWithKeptBacklogs = 8;
 inline constexpr uint8_t kFormatWithWaitingJobs = 8;
 inline constexpr uint8_t kFormatWithSymbolCensus = 8;
 inline constexpr uint8_t kFormatWithBatchOrigins = 9;
+inline constexpr uint8_t kFormatWithTightExtents = 9;
 
 // A graph that has never belonged to a cluster, such as one being imported, has no older programs to wait for.
 inline uint8_t writable_format(const GraphView& view) {

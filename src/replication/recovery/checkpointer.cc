@@ -3,8 +3,17 @@
 #include <algorithm>
 
 #include "env/trace.h"
+#include "graph/read/stored_format.h"
 
 namespace graft::replication {
+namespace {
+
+// Until the cluster's format has risen, the member may still return to a program that cannot read tight extents.
+void follow_format(storage::Store& store, const storage::VersionRef& version) {
+  if (graph::may_write_format(graph::GraphView(version), graph::kFormatWithTightExtents)) store.allow_tight_extents();
+}
+
+}  // namespace
 
 Checkpointer::Checkpointer(CheckpointOptions options, Chain& chain, raft::LogFile& log, DiskRoom& room,
                            env::RoleHandle role, const env::Clock& clock, std::function<void(raft::LogIndex)> durable,
@@ -73,6 +82,7 @@ storage::Placement Checkpointer::placement() const {
 void Checkpointer::begin(Chain::Standing now) {
   const AppliedPoint& point = now.applied;
   store_ = std::move(now.store);
+  follow_format(*store_, point.version);
   auto checkpoint = store_->begin_checkpoint(point.version, chain_.checkpoint_meta(point), placement());
   last_at_ = clock_.monotonic();
   log_bytes_at_last_ = log_.bytes();
@@ -200,6 +210,7 @@ void Checkpointer::stop(uint64_t finish_within_bytes, std::function<void()> done
                   !room_.would_exhaust_reserve(store->stats().dirty_bytes);
     failed_once_ = true;  // none after this one
     if (wanted) {
+      follow_format(*store, point.version);
       auto checkpoint = store->begin_checkpoint(point.version, chain_.checkpoint_meta(point));
       while (checkpoint.ok()) {
         Result<bool> finished = (*checkpoint)->step(kStepBytes);
