@@ -4,6 +4,7 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <vector>
 
 namespace graft::cypher {
 
@@ -15,7 +16,7 @@ using DotProduct = int64_t (*)(const char* a, const char* b, size_t bytes);
 struct DotProducts {
   DotProduct of_int8, of_int16;
 };
-DotProducts portable_dot_products();
-DotProducts fastest_dot_products();  // for this processor
+// The kernels that this processor can run, from the portable ones to the fastest.
+std::vector<DotProducts> supported_dot_products();
 
 }  // namespace graft::cypher

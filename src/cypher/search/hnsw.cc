@@ -24,6 +24,8 @@ constexpr size_t kMinHnswLinks = 2;  // the library divides by their logarithm
 constexpr size_t kMinBuildEffort = 100;
 constexpr int kMaxHnswLevel = 32;
 constexpr double kWellBeyond = 1.3;  // times a squared distance
+// Of the codes that will be compared next. With more, the requests wait for one another.
+constexpr size_t kPrefetchedCodeBytes = 4096;
 
 struct HnswCandidate {
   double distance;
@@ -33,10 +35,9 @@ struct HnswCandidate {
 
 // Inlined by force: GCC drops the call of a function that only prefetches.
 [[gnu::always_inline]] inline void prefetch_bytes(std::string_view bytes) {
-  constexpr size_t kCacheLine = 64, kMost = 8 * kCacheLine;  // the processor notices a longer run by itself
-  const size_t size = std::min(bytes.size(), kMost);
-  for (size_t at = 0; at < size; at += kCacheLine) __builtin_prefetch(&bytes[at]);
-  __builtin_prefetch(&bytes[size - 1]);
+  constexpr size_t kCacheLine = 64;
+  for (size_t at = 0; at < bytes.size(); at += kCacheLine) __builtin_prefetch(&bytes[at]);
+  __builtin_prefetch(&bytes.back());
 }
 
 std::vector<HnswGraph::Neighbour> nearest_first(HnswQueue queue) {
@@ -183,8 +184,8 @@ HnswGraph::Point HnswGraph::descend(const char* code, int to_layer) const {
   return best.second;
 }
 
-// The library's search of a layer waits for memory once for each code, and cannot end early. This one first asks for
-// the codes of all of a point's new neighbours.
+// The library's search of a layer waits for memory once for each code, and cannot end early. This one asks for the
+// whole codes of the next few neighbours while it compares one.
 std::vector<HnswGraph::Neighbour> HnswGraph::search_layer(const char* code, Point entry, int layer,
                                                           const Effort& effort) const {
   const Hnswlib& graph = library_->graph;
@@ -195,6 +196,7 @@ std::vector<HnswGraph::Neighbour> HnswGraph::search_layer(const char* code, Poin
   std::vector<HnswCandidate> found{{quantizer_.distance(code, graph.getDataByInternalId(entry)), entry, false}};
   found.reserve(effort.most + 1);
   std::vector<Point> fresh(graph.maxM0_);
+  const size_t ahead = 1 + kPrefetchedCodeBytes / quantizer_.code_bytes();
   for (size_t next = 0; next < found.size();) {
     if (next >= effort.least && found[next].distance > kWellBeyond * found[effort.wanted - 1].distance) {
       found.resize(next);
@@ -207,8 +209,10 @@ std::vector<HnswGraph::Neighbour> HnswGraph::search_layer(const char* code, Poin
       fresh[fresh_count] = to;
       fresh_count += std::exchange(visited->mass[to], visited->curV) != visited->curV ? 1 : 0;
     }
-    for (const Point to : std::span(fresh).first(fresh_count)) prefetch_bytes(this->code(to));
-    for (const Point to : std::span(fresh).first(fresh_count)) {
+    for (const Point to : std::span(fresh).first(std::min(ahead, fresh_count))) prefetch_bytes(this->code(to));
+    for (size_t i = 0; i < fresh_count; ++i) {
+      if (i + ahead < fresh_count) prefetch_bytes(this->code(fresh[i + ahead]));
+      const Point to = fresh[i];
       const double distance = quantizer_.distance(code, graph.getDataByInternalId(to));
       if (found.size() == effort.most && distance >= found.back().distance) continue;
       prefetch_bytes({reinterpret_cast<const char*>(graph.get_linklist0(to)), graph.size_links_level0_});

@@ -390,7 +390,7 @@ TEST(DotProducts, AllKernelsAreExactAtTheExtremes) {
                      a.size() * sizeof(Number)),
               expected);
   };
-  for (const DotProducts& kernels : {portable_dot_products(), fastest_dot_products()}) {
+  for (const DotProducts& kernels : supported_dot_products()) {
     check(kernels.of_int8, int8_t{127});
     check(kernels.of_int16, int16_t{32767});
   }

@@ -59,7 +59,7 @@ VectorQuantizer::VectorQuantizer(const graph::VectorOptions& options, std::vecto
       centre_(std::move(centre)),
       wide_(!options.quantized || centre_.size() < kMinDimensionsFor8Bits),
       number_bytes_((centre_.size() * (wide_ ? 2 : 1) + kDotProductStep - 1) / kDotProductStep * kDotProductStep),
-      dot_product_(wide_ ? fastest_dot_products().of_int16 : fastest_dot_products().of_int8) {}
+      dot_product_(wide_ ? supported_dot_products().back().of_int16 : supported_dot_products().back().of_int8) {}
 
 std::string VectorQuantizer::encode(std::span<const float> vector) const {
   std::vector<double> coordinates = compared_coordinates(similarity_, vector);
