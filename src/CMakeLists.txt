@@ -59,6 +59,9 @@ graft_layer(cypher DEPS algorithms graph storage env base
         "core executor/* executor/*/* paths/* *"
         "core **"
   EXCEPT_TESTS script_test.cc)
+# With AVX-512 the compiler could fuse multiplications and additions, and members would compute different scores.
+set_source_files_properties(cypher/functions/vector_sums.cc
+  PROPERTIES COMPILE_OPTIONS -ffp-contract=off SKIP_UNITY_BUILD_INCLUSION ON SKIP_PRECOMPILE_HEADERS ON)
 graft_layer(apoc DEPS cypher LIBS expat UNITS "warm functions/* procedures/path*" "cold **" TESTS_WITH cypher)
 graft_layer(gds DEPS cypher algorithms TESTS_WITH cypher
   UNITS "cold catalog* config library older_names operation projection_spec centrality_algorithms structure_algorithms

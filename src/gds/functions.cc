@@ -9,6 +9,7 @@
 #include "algorithms/similarity.h"
 #include "base/user_text.h"
 #include "cypher/functions/function_helpers.h"
+#include "cypher/functions/vector_kernel.h"
 #include "cypher/runtime/nested_statement.h"
 #include "gds/operation.h"
 #include "gds/row_projection.h"
@@ -17,6 +18,7 @@ namespace graft::cypher::gds {
 namespace {
 
 using algorithms::Metric;
+using graph::NumberArray;
 
 auto as_function(std::string_view name, const auto& work) {
   try {
@@ -128,19 +130,71 @@ Value projected_property(QueryContext& query, Arguments args) {
   return rows.empty() || rows[0].empty() ? Value() : rows[0][0];
 }
 
-// Divides last, as GDS does, so that parallel vectors give exactly 1. A vector of zeros gives NaN.
-double cosine_of(const std::vector<double>& a, const std::vector<double>& b) {
-  const auto dot = [](const auto& x, const auto& y) { return std::inner_product(x.begin(), x.end(), y.begin(), 0.0); };
-  return dot(a, b) / std::sqrt(dot(a, a) * dot(b, b));
+std::string similarity_signature(std::string_view name) {
+  return fmt::format("gds.similarity.{}(vector1 :: LIST<NUMBER> | VECTOR, vector2 :: LIST<NUMBER> | VECTOR) :: FLOAT",
+                     name);
 }
 
-double correlation_of(std::vector<double> a, std::vector<double> b) {
-  for (std::vector<double>* list : {&a, &b}) {
-    const double mean = std::accumulate(list->begin(), list->end(), 0.0) / static_cast<double>(list->size());
-    for (double& value : *list) value -= mean;
+// Divides last, as GDS does, so that parallel vectors give exactly 1. A vector of zeros gives NaN.
+double cosine_of(const PreparedVector& a, const NumberArray& b, const char* next) {
+  const VectorSums sums = a.sums(VectorTerm::kProduct, b, next);
+  return sums.terms / std::sqrt(a.squares() * sums.squares);
+}
+
+double distance_of(const PreparedVector& a, const NumberArray& b, const char* next) {
+  return std::sqrt(a.sums(VectorTerm::kSquaredDifference, b, next).terms);
+}
+
+double closeness_of(const PreparedVector& a, const NumberArray& b, const char* next) {
+  return 1 / (1 + distance_of(a, b, next));
+}
+
+template <auto kFormula>
+bool formula_kernel(const VectorRows& rows) {
+  return map_vector_pairs(rows, VectorPrecision::kFloat64, kFormula);
+}
+
+NumberArray centre(const NumberArray& numbers, std::vector<double>* centred) {
+  centred->resize(numbers.size);
+  numbers.for_each([out = centred->data()](size_t i, double number) { out[i] = number; });
+  const double mean = std::accumulate(centred->begin(), centred->end(), 0.0) / static_cast<double>(numbers.size);
+  for (double& number : *centred) number -= mean;
+  return NumberArray::of(centred->data(), centred->size());
+}
+
+bool correlation_kernel(const VectorRows& rows) {
+  PreparedVector prepared(VectorPrecision::kFloat64);
+  std::vector<double> centred;
+  for (size_t i = 0; i < rows.results.size(); ++i) {
+    const NumberArray &a = rows.a[i], &b = rows.b[i];
+    if (!b.empty() && (i == 0 || b.data != rows.b[i - 1].data || b.size != prepared.size()))
+      prepared.assign(centre(b, &centred));
+    if (a.empty() || b.empty()) continue;
+    if (a.size != b.size) return false;
+    const double correlation = cosine_of(prepared, centre(a, &centred), nullptr);
+    rows.results[i] = std::bit_cast<uint64_t>(std::isnan(correlation) ? 0 : correlation);
   }
-  const double correlation = cosine_of(a, b);
-  return std::isnan(correlation) ? 0 : correlation;
+  return true;
+}
+
+// Null counts as 0 in a vector.
+Value with_zeros_for_nulls(const Value& vector) {
+  if (!numbers_in(vector).empty()) return vector;
+  const graph::List& items = list_argument(vector);
+  WorkMeter::steps(items.size());
+  if (items.empty()) return vector;
+  return graph::make_packed_list<double>(items.size(),
+                                         [&](size_t i) { return items[i].is_null() ? 0 : number_argument(items[i]); });
+}
+
+template <VectorKernel kKernel>
+void add_vector_function(FunctionTable& t, std::string_view name, std::string_view description) {
+  const ScalarFunction call = [](QueryContext&, Arguments args) {
+    const Value a = with_zeros_for_nulls(args[0]), b = with_zeros_for_nulls(args[1]);
+    if (const std::optional<double> result = apply_vector_kernel(kKernel, a, b)) return Value::floating(*result);
+    refuse("Vectors must be non-empty and of the same size");
+  };
+  t.scalar(similarity_signature(name), "Numeric", call, description, kPure).vector_kernel = kKernel;
 }
 
 // As in GDS, a repeated value counts once in the intersection, but each time in the length of its list.
@@ -153,46 +207,29 @@ double overlap_of(const std::vector<double>& a, const std::vector<double>& b) {
   return common == 0 ? 0 : static_cast<double>(common) / static_cast<double>(std::min(a.size(), b.size()));
 }
 
-// Null counts as 0 in a vector, and is left out of a set.
+// Null is left out of a set.
 template <Metric kMetric>
-double similarity_of(Arguments args) {
-  constexpr bool kSets = kMetric == Metric::kJaccard || kMetric == Metric::kOverlap;
+double set_similarity(Arguments args) {
   if (args[0].is_null() || args[1].is_null()) return 0;  // only jaccard is called with null
   std::vector<double> lists[2];
   for (size_t i = 0; i < 2; ++i) {
     const Value list = graph::vector_as_list(args[i]);
     for (const Value& item : list_argument(list)) {
       WorkMeter::steps(1);
-      if (!item.is_null() || !kSets) lists[i].push_back(item.is_null() ? 0 : number_argument(item));
+      if (!item.is_null()) lists[i].push_back(number_argument(item));
     }
   }
-  if (!kSets && (lists[0].size() != lists[1].size() || lists[0].empty()))
-    refuse("Vectors must be non-empty and of the same size");
-  if (kMetric == Metric::kCosine) return cosine_of(lists[0], lists[1]);
-  if (kMetric == Metric::kPearson) return correlation_of(std::move(lists[0]), std::move(lists[1]));
   if (kMetric == Metric::kOverlap) return overlap_of(lists[0], lists[1]);
   if (lists[0].empty() && lists[1].empty()) return 1;
   return algorithms::similarity(kMetric, std::move(lists[0]), std::move(lists[1]));
 }
 
 template <Metric kMetric>
-void add_similarity(FunctionTable& t, std::string_view name, std::string_view description) {
+void add_set_function(FunctionTable& t, std::string_view name, std::string_view description) {
   t.scalar(
-      fmt::format("gds.similarity.{}(vector1 :: LIST<NUMBER> | VECTOR, vector2 :: LIST<NUMBER> | VECTOR) :: FLOAT",
-                  name),
-      "Numeric", [](QueryContext&, Arguments args) { return Value::floating(similarity_of<kMetric>(args)); },
-      description, kPure, kMetric == Metric::kJaccard);
-}
-
-Value euclidean_distance(QueryContext&, Arguments args) {
-  const Value a = graph::vector_as_list(args[0]), b = graph::vector_as_list(args[1]);
-  const graph::List &left = list_argument(a), &right = list_argument(b);
-  if (left.size() != right.size() || left.empty()) refuse("Vectors must be non-empty and of the same size");
-  const auto number = [](const Value& item) { return item.is_null() ? 0 : number_argument(item); };
-  double squares = 0;
-  WorkMeter::steps(left.size());
-  for (size_t i = 0; i < left.size(); ++i) squares += std::pow(number(left[i]) - number(right[i]), 2);
-  return Value::floating(std::sqrt(squares));
+      similarity_signature(name), "Numeric",
+      [](QueryContext&, Arguments args) { return Value::floating(set_similarity<kMetric>(args)); }, description, kPure,
+      kMetric == Metric::kJaccard);
 }
 
 Value one_hot_encoding(QueryContext&, Arguments args) {
@@ -261,14 +298,14 @@ void add_other_functions(FunctionTable& t) {
   t.scalar("gds.alpha.ml.oneHotEncoding(availableValues :: LIST<ANY>, selectedValues :: LIST<ANY>) :: LIST<ANY>",
            "List", one_hot_encoding, "For each available value, 1 if it is selected, else 0.", kPure, true);
   add_utility_functions(t);
-  add_similarity<Metric::kJaccard>(t, "jaccard", "The size of the intersection of two lists over that of their union.");
-  add_similarity<Metric::kOverlap>(t, "overlap", "The size of the intersection of two lists over that of the shorter.");
-  add_similarity<Metric::kCosine>(t, "cosine", "The cosine of the angle between two vectors.");
-  add_similarity<Metric::kPearson>(t, "pearson", "The correlation of two vectors.");
-  add_similarity<Metric::kEuclidean>(t, "euclidean", "1 / (1 + the distance between two vectors).");
-  t.scalar(
-      "gds.similarity.euclideanDistance(vector1 :: LIST<NUMBER> | VECTOR, vector2 :: LIST<NUMBER> | VECTOR) :: FLOAT",
-      "Numeric", euclidean_distance, "The distance between two vectors.");
+  add_set_function<Metric::kJaccard>(t, "jaccard",
+                                     "The size of the intersection of two lists over that of their union.");
+  add_set_function<Metric::kOverlap>(t, "overlap",
+                                     "The size of the intersection of two lists over that of the shorter.");
+  add_vector_function<formula_kernel<cosine_of>>(t, "cosine", "The cosine of the angle between two vectors.");
+  add_vector_function<correlation_kernel>(t, "pearson", "The correlation of two vectors.");
+  add_vector_function<formula_kernel<closeness_of>>(t, "euclidean", "1 / (1 + the distance between two vectors).");
+  add_vector_function<formula_kernel<distance_of>>(t, "euclideanDistance", "The distance between two vectors.");
 }
 
 }  // namespace

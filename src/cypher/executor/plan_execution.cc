@@ -246,7 +246,8 @@ class PlanExecution final : public Execution {
         for (const auto& column : *columns_) {
           out->values.push_back(batch_->column(column.second).get(rows[position_]));
           const Value& value = out->values.back();
-          if (value.type() == graph::ValueType::kList) value.items();  // a range is built within the statement's limits
+          // A range is built within the statement's limits.
+          if (value.type() == graph::ValueType::kList && value.as_range() != nullptr) value.items();
           *bytes += value.heap_bytes();
         }
       }

@@ -11,6 +11,7 @@
 #include "cypher/functions/entities.h"
 #include "cypher/functions/operators.h"
 #include "cypher/functions/temporal.h"
+#include "graph/read/number_reader.h"
 #include "graph/value/date_time_word.h"
 #include "graph/value/made_entities.h"
 
@@ -75,6 +76,14 @@ class Property final : public Evaluator {
     const Column& subjects = frame.batch->column(slot);
     return graph::PropertyReader(frame.context.view(), entity_kind(subjects), key_.find(frame.context), false)
         .read_presence(subjects.ids_at(rows, &ids_), present);
+  }
+
+  bool eval_numbers(const Frame& frame, std::span<const uint32_t> rows, std::vector<graph::NumberArray>* out) override {
+    const Slot slot = subject_->plain_slot();
+    if (slot == kNoSlot || !frame.batch->column(slot).has_ids() || frame.context.has_deleted()) return false;
+    const Column& subjects = frame.batch->column(slot);
+    return graph::read_numbers(frame.context.view(), entity_kind(subjects), key_.find(frame.context),
+                               subjects.ids_at(rows, &ids_), out);
   }
 
  private:

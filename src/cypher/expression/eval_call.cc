@@ -8,6 +8,7 @@
 #include "base/error_detail.h"
 #include "cypher/expression/evaluators.h"
 #include "cypher/expression/kernels.h"
+#include "cypher/expression/vector_call.h"
 #include "cypher/functions/entities.h"
 #include "cypher/functions/foreign_entities.h"
 #include "cypher/functions/operators.h"
@@ -63,13 +64,17 @@ class Call final : public Evaluator {
   void eval_rows(const Frame& frame, std::span<const uint32_t> rows, Column* out) override {
     if (invariant_ || arguments_.empty()) return Evaluator::eval_rows(frame, rows, out);
     columns_.resize(arguments_.size() + (item_.is_null() ? 0 : 1));
+    if (function_.vector_kernel != nullptr) {
+      if (vectors_ == nullptr) vectors_ = std::make_unique<VectorCall>(function_, arguments_);
+      if (vectors_->run(frame, rows, columns_, out)) return;
+    }
     Values values(arguments_.size());
     absl::InlinedVector<size_t, 4> varying;
     for (size_t i = 0; i < arguments_.size(); ++i) {
       if (const Value* constant = arguments_[i]->constant()) {
         values[i] = *constant;
       } else {
-        arguments_[i]->eval_rows(frame, rows, &columns_[i]);
+        if (vectors_ == nullptr) arguments_[i]->eval_rows(frame, rows, &columns_[i]);
         varying.push_back(i);
       }
     }
@@ -191,8 +196,9 @@ class Call final : public Evaluator {
 
   const FunctionInfo& function_;
   std::vector<EvaluatorPtr> arguments_;
-  std::vector<Column> columns_;  // of the arguments, and then of item_
-  Value item_;                   // the index of the result's item that is wanted; null: the whole result
+  std::vector<Column> columns_;          // of the arguments, and then of item_
+  Value item_;                           // the index of the result's item that is wanted; null: the whole result
+  std::unique_ptr<VectorCall> vectors_;  // evaluates the arguments, if the function has a vector kernel
   Position position_;
   absl::InlinedVector<ValueType, 4> checked_;  // for each argument, the last type that was accepted
   bool invariant_ = false;  // the same for every row: called when the first row needs it, and again after a write

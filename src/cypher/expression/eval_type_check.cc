@@ -21,6 +21,7 @@ bool is_list_of(const Value& v, const TypeExpr& type) {
     return type.members.empty() || is_of_type(Value::integer(0), *type.members[0]);  // an array of integers
   if (v.type() != ValueType::kList) return false;
   if (type.members.empty()) return true;
+  if (v.is_packed()) return is_of_type(v.list_item(0), *type.members[0]);
   const std::span<const graph::Value> items = v.items();
   WorkMeter::steps(items.size());
   return std::all_of(items.begin(), items.end(), [&](const Value& item) { return is_of_type(item, *type.members[0]); });

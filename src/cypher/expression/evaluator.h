@@ -4,6 +4,7 @@
 // have loops of their own for that. Evaluators keep caches (looked-up names, constants), so each execution compiles its
 // own.
 
+#include <map>
 #include <memory>
 #include <span>
 #include <vector>
@@ -14,11 +15,14 @@
 namespace graft::cypher {
 
 class Compiler;
+class SharedResults;  // eval_shared.cc
 
 // Makes evaluators for subqueries and patterns. These run plans, which only the executor can do.
 class SubqueryFactory {
  public:
   virtual std::unique_ptr<class Evaluator> make_subquery(Compiler& compiler, const Expr& expression) = 0;
+
+  std::map<const Expr*, std::weak_ptr<SharedResults>> shared_results;  // of this execution, by Expr::shared_with
 
  protected:
   ~SubqueryFactory() = default;
@@ -40,6 +44,12 @@ class Evaluator {
   virtual void eval_rows(const Frame& frame, std::span<const uint32_t> rows, Column* out);
   // Sets present[i] to whether the value at rows[i] is not null. Returns false if that takes eval_rows().
   virtual bool eval_presence(const Frame&, std::span<const uint32_t> /*rows*/, uint64_t* /*present*/) { return false; }
+  // Sets (*out)[i] to the numbers at rows[i], in their page, or to an empty array for null. They are valid until the
+  // transaction's next read or write. Returns false if that takes eval_rows().
+  virtual bool eval_numbers(const Frame&, std::span<const uint32_t> /*rows*/,
+                            std::vector<graph::NumberArray>* /*out*/) {
+    return false;
+  }
   // The slot, if the expression is just a column of the row.
   virtual Slot plain_slot() const { return kNoSlot; }
   // The value, if it is the same for every row and already known; else null.

@@ -42,7 +42,8 @@ bool holds_entity(const graph::Value& value, bool (*test)(uint64_t id)) {
     case graph::ValueType::kPath:
       return test == nullptr || std::ranges::any_of(value.as_path().nodes, test) ||
              std::ranges::any_of(value.as_path().relationships, test);
-    case graph::ValueType::kList: return value.as_range() == nullptr && std::ranges::any_of(value.items(), is_inside);
+    case graph::ValueType::kList:
+      return value.as_range() == nullptr && !value.is_packed() && std::ranges::any_of(value.items(), is_inside);
     case graph::ValueType::kMap: return std::ranges::any_of(value.as_map(), is_inside, &graph::Map::value_type::second);
     default: return false;
   }

@@ -5,6 +5,7 @@
 #include "cypher/functions/function_helpers.h"
 #include "cypher/functions/string_kernels.h"
 #include "cypher/functions/unicode.h"
+#include "cypher/functions/vector_kernel.h"
 
 namespace graft::cypher {
 namespace {
@@ -113,9 +114,10 @@ void add_list_functions(FunctionTable& t) {
   t.scalar("last(list :: LIST<ANY>) :: ANY", "Scalar", last, "The last element of a list.");
   t.scalar("tail(input :: LIST<ANY>) :: LIST<ANY>", "List", tail, "A list without its first element.").returns_view =
       true;
-  t.scalar("size(input :: STRING | LIST<ANY> | VECTOR) :: INTEGER", "Scalar", size,
-           "Elements of a list or vector, or characters of a string.")
-      .kernel = length_kernel;
+  FunctionInfo& size_info = t.scalar("size(input :: STRING | LIST<ANY> | VECTOR) :: INTEGER", "Scalar", size,
+                                     "Elements of a list or vector, or characters of a string.");
+  size_info.kernel = length_kernel;
+  size_info.vector_kernel = dimension_kernel;
   t.scalar("isEmpty(input :: STRING | LIST<ANY> | MAP) :: BOOLEAN", "Predicate", is_empty,
            "True if there are no elements.");
   t.scalar("reverse(input :: STRING | LIST<ANY>) :: STRING | LIST<ANY>", "List", reverse,

@@ -1,12 +1,17 @@
 // vector(), vector_*() and vector.similarity.*
+#include <algorithm>
+#include <cfloat>
 #include <cmath>
+#include <functional>
 
 #include "cypher/functions/function_helpers.h"
+#include "cypher/functions/vector_kernel.h"
 #include "cypher/functions/vector_score.h"
 
 namespace graft::cypher {
 namespace {
 
+using graph::NumberArray;
 using graph::Value;
 using graph::ValueType;
 
@@ -32,10 +37,25 @@ void require_same_dimension(const char* function, size_t a, size_t b) {
                                           std::to_string(a) + " and " + std::to_string(b));
 }
 
+// A sum is finite exactly if all rounded coordinates are. The length of a tiny vector is left to similarity_of().
+template <graph::VectorSimilarity similarity>
+bool similarity_kernel(const VectorRows& rows) {
+  return map_vector_pairs(
+      rows, VectorPrecision::kFloat32, [](const PreparedVector& a, const NumberArray& b, const char* next) {
+        const VectorSums sums = a.sums(term_of(similarity), b, next);
+        const bool has_lengths =
+            similarity != graph::VectorSimilarity::kCosine || std::min(a.squares(), sums.squares) >= FLT_MIN;
+        return std::isfinite(sums.terms) && has_lengths ? std::optional<double>(vector_score(similarity, a, sums))
+                                                        : std::nullopt;
+      });
+}
+
 template <graph::VectorSimilarity similarity>
 Value similarity_of(QueryContext&, Arguments args) {
   constexpr bool cosine = similarity == graph::VectorSimilarity::kCosine;
   constexpr const char* name = cosine ? "vector.similarity.cosine()" : "vector.similarity.euclidean()";
+  if (const std::optional<double> score = apply_vector_kernel(similarity_kernel<similarity>, args[0], args[1]))
+    return Value::floating(*score);
   std::vector<float> a = similarity_vector(args[0], name), b = similarity_vector(args[1], name);
   require_same_dimension(name, a.size(), b.size());
   for (const std::vector<float>* v : {&a, &b}) {
@@ -64,35 +84,56 @@ Value vector_dimension_count(QueryContext&, Arguments args) {
   return Value::integer(static_cast<int64_t>(args[0].as_vector().dimension()));
 }
 
-double metric_distance(const graph::List& a, const graph::List& b, std::string_view metric) {
-  const auto sum = [&](double (*term)(double, double)) {
-    double total = 0;
-    for (size_t i = 0; i < a.size(); ++i) total += term(a[i].as_number(), b[i].as_number());
-    return total;
-  };
-  if (metric == "EUCLIDEAN_SQUARED") return sum([](double x, double y) { return (x - y) * (x - y); });
-  if (metric == "EUCLIDEAN") return std::sqrt(metric_distance(a, b, "EUCLIDEAN_SQUARED"));
-  if (metric == "MANHATTAN") return sum([](double x, double y) { return std::abs(x - y); });
-  if (metric == "HAMMING") return sum([](double x, double y) { return x == y ? 0.0 : 1.0; });
-  if (metric == "DOT") return sum([](double x, double y) { return -x * y; });
-  if (metric == "COSINE")
-    return 1 + metric_distance(a, b, "DOT") / std::sqrt(metric_distance(a, a, "DOT") * metric_distance(b, b, "DOT"));
+enum class DistanceMetric : uint8_t { kCosine, kDot, kEuclidean, kEuclideanSquared, kHamming, kManhattan, kUnknown };
+
+DistanceMetric metric_named(std::string_view name) {
+  constexpr std::string_view kNames[] = {"COSINE", "DOT", "EUCLIDEAN", "EUCLIDEAN_SQUARED", "HAMMING", "MANHATTAN"};
+  return static_cast<DistanceMetric>(std::ranges::find(kNames, name) - std::begin(kNames));
+}
+
+std::optional<double> metric_distance(DistanceMetric metric, const PreparedVector& a, const NumberArray& b,
+                                      const char* next) {
+  switch (metric) {
+    case DistanceMetric::kCosine: {
+      const VectorSums sums = a.sums(VectorTerm::kProduct, b, next);
+      return 1 - sums.terms / std::sqrt(a.squares() * sums.squares);
+    }
+    case DistanceMetric::kDot: return 0 - a.sums(VectorTerm::kProduct, b, next).terms;  // never -0
+    case DistanceMetric::kEuclidean: return std::sqrt(a.sums(VectorTerm::kSquaredDifference, b, next).terms);
+    case DistanceMetric::kEuclideanSquared: return a.sums(VectorTerm::kSquaredDifference, b, next).terms;
+    case DistanceMetric::kHamming: return a.sums(VectorTerm::kMismatch, b, next).terms;
+    case DistanceMetric::kManhattan: return a.sums(VectorTerm::kAbsoluteDifference, b, next).terms;
+    case DistanceMetric::kUnknown: break;
+  }
+  return std::nullopt;
+}
+
+bool distance_kernel(const VectorRows& rows) {
+  return map_vector_pairs(rows, VectorPrecision::kFloat64, std::bind_front(metric_distance, metric_named(rows.metric)));
+}
+
+bool norm_kernel(const VectorRows& rows) {
+  static const std::vector<float> zeros(graph::kMaxVectorDimensions);
+  if (rows.metric != "EUCLIDEAN" && rows.metric != "MANHATTAN") return false;
+  std::vector<NumberArray> origins;
+  origins.reserve(rows.a.size());
+  for (const NumberArray& vector : rows.a) origins.push_back(NumberArray::of(zeros.data(), vector.size));
+  return distance_kernel({rows.a, origins, rows.metric, rows.results});
+}
+
+Value vector_distance(QueryContext&, Arguments args) {
+  require_same_dimension("vector_distance()", args[0].as_vector().dimension(), args[1].as_vector().dimension());
+  if (const std::optional<double> distance =
+          apply_vector_kernel(distance_kernel, args[0], args[1], args[2].as_string()))
+    return Value::floating(*distance);
   throw_error(ErrorCode::kArgument,
               "The metric must be COSINE, DOT, EUCLIDEAN, EUCLIDEAN_SQUARED, HAMMING or MANHATTAN");
 }
 
-Value vector_distance(QueryContext&, Arguments args) {
-  const graph::List a = args[0].as_vector().coordinates(), b = args[1].as_vector().coordinates();
-  require_same_dimension("vector_distance()", a.size(), b.size());
-  return Value::floating(metric_distance(a, b, args[2].as_string()));
-}
-
 Value vector_norm(QueryContext&, Arguments args) {
-  const std::string_view metric = args[1].as_string();
-  if (metric != "EUCLIDEAN" && metric != "MANHATTAN")
-    throw_error(ErrorCode::kArgument, "The metric must be EUCLIDEAN or MANHATTAN");
-  const graph::List a = args[0].as_vector().coordinates();
-  return Value::floating(metric_distance(a, graph::List(a.size(), Value::integer(0)), metric));
+  if (const std::optional<double> norm = apply_vector_kernel(norm_kernel, args[0], args[0], args[1].as_string()))
+    return Value::floating(*norm);
+  throw_error(ErrorCode::kArgument, "The metric must be EUCLIDEAN or MANHATTAN");
 }
 
 }  // namespace
@@ -101,16 +142,21 @@ void add_vector_functions(FunctionTable& t) {
   t.scalar("vector(vectorValue :: STRING | LIST<NUMBER>, dimension :: INTEGER, coordinateType :: STRING) :: VECTOR",
            "Scalar", construct_vector, "A vector with these coordinates: vector([1, 2], 2, FLOAT32).");
   t.scalar("vector_dimension_count(vector :: VECTOR) :: INTEGER", "Vector", vector_dimension_count,
-           "The number of coordinates.");
+           "The number of coordinates.")
+      .vector_kernel = dimension_kernel;
   t.scalar("vector_distance(a :: VECTOR, b :: VECTOR, metric :: STRING) :: FLOAT", "Vector", vector_distance,
-           "The distance by COSINE, DOT, EUCLIDEAN, EUCLIDEAN_SQUARED, HAMMING or MANHATTAN.");
+           "The distance by COSINE, DOT, EUCLIDEAN, EUCLIDEAN_SQUARED, HAMMING or MANHATTAN.")
+      .vector_kernel = distance_kernel;
   t.scalar("vector_norm(vector :: VECTOR, metric :: STRING) :: FLOAT", "Vector", vector_norm,
-           "The EUCLIDEAN or MANHATTAN distance from the origin.");
+           "The EUCLIDEAN or MANHATTAN distance from the origin.")
+      .vector_kernel = norm_kernel;
   t.scalar("vector.similarity.cosine(a :: VECTOR | LIST<FLOAT>, b :: VECTOR | LIST<FLOAT>) :: FLOAT", "Vector",
            similarity_of<graph::VectorSimilarity::kCosine>,
-           "How similar two directions are: 0 for opposite ones, 1 for equal ones.");
+           "How similar two directions are: 0 for opposite ones, 1 for equal ones.")
+      .vector_kernel = similarity_kernel<graph::VectorSimilarity::kCosine>;
   t.scalar("vector.similarity.euclidean(a :: VECTOR | LIST<FLOAT>, b :: VECTOR | LIST<FLOAT>) :: FLOAT", "Vector",
-           similarity_of<graph::VectorSimilarity::kEuclidean>, "How close two points are: 1 / (1 + squared distance).");
+           similarity_of<graph::VectorSimilarity::kEuclidean>, "How close two points are: 1 / (1 + squared distance).")
+      .vector_kernel = similarity_kernel<graph::VectorSimilarity::kEuclidean>;
 }
 
 }  // namespace graft::cypher

@@ -19,6 +19,7 @@ namespace graft::cypher {
 
 class QueryContext;
 struct KernelCall;  // kernel.h
+struct VectorRows;  // vector_kernel.h
 
 // A set of types, one bit each.
 using TypeMask = uint32_t;
@@ -105,6 +106,7 @@ enum class AggregateKind : uint8_t {
 
 using ScalarFunction = graph::Value (*)(QueryContext& context, std::span<const graph::Value> arguments);
 using Kernel = bool (*)(KernelCall& call);  // false: it declines
+using VectorKernel = bool (*)(const VectorRows& rows);
 
 struct FunctionInfo {
   std::string name;  // as documented: "toUpper", "duration.between"
@@ -128,6 +130,7 @@ struct FunctionInfo {
   const FunctionInfo* twin = nullptr;      // this is another name of that function
   Kernel kernel = nullptr;                 // the same as `call`, for columns; only without sees_null
   Kernel item_kernel = nullptr;            // the same for one item of its list, whose index is a further argument
+  VectorKernel vector_kernel = nullptr;    // the same for one or two vectors, and perhaps the name of a metric
   bool takes_first_not_null = false;       // that argument is the result, and later ones are not evaluated
   bool returns_view = false;               // its list costs nothing to make, however long it is
 

@@ -24,15 +24,16 @@ class NeighbourSearch {
         options_(graph::vector_options_of(index)),
         query_(query),
         filter_(filter),
-        nearest_(k) {}
+        nearest_(k) {
+    prepared_.assign(graph::NumberArray::of(query.data(), query.size()));
+  }
 
   // The index's pages are not complete yet.
   std::vector<VectorHit> without_index() {
     graph::IndexDefinition vectors_only = index_;
     vectors_only.keys.resize(1);
     scan_indexed_properties(context_, vectors_only, [&](uint64_t id, size_t, const graph::Value& value) {
-      if (const std::optional<float> score = passes(id) ? score_of(graph::vector_of(value, options_)) : std::nullopt)
-        nearest_.add({id, *score});
+      if (const std::optional<float> score = passes(id) ? score_of(value) : std::nullopt) nearest_.add({id, *score});
     });
     return nearest_.take();
   }
@@ -62,14 +63,26 @@ class NeighbourSearch {
            (restriction == nullptr || restriction->sees_property(index_.entity, id, index_.keys[0]));
   }
 
-  std::optional<float> score_of(const std::optional<std::vector<float>>& vector) const {
-    if (!vector || vector->size() != query_.size()) return std::nullopt;
-    return vector_score(options_.similarity, query_, *vector);
+  // Scores exactly the vectors that graph::vector_of() accepts, given that it accepts the query.
+  std::optional<float> score_of(const graph::NumberArray& vector) const {
+    if (vector.size != query_.size()) return std::nullopt;
+    const VectorSums products = prepared_.sums(VectorTerm::kProduct, vector);
+    if (!graph::has_indexable_length(products.squares, options_)) return std::nullopt;
+    const VectorTerm term = term_of(options_.similarity);
+    return vector_score(options_.similarity, prepared_,
+                        term == VectorTerm::kProduct ? products : prepared_.sums(term, vector));
+  }
+
+  std::optional<float> score_of(const graph::Value& value) const {
+    graph::Value converted;
+    return score_of(numbers_in(value, &converted));
   }
 
   std::optional<float> stored_score(uint64_t id) const {
     WorkMeter::steps(query_.size());
-    return score_of(graph::stored_vector(view_, index_, id, options_));
+    const graph::StoredValue value = graph::stored_vector(view_, index_, id);
+    const graph::NumberArray in_place = value.numbers();
+    return in_place.empty() ? score_of(value.decode()) : score_of(in_place);
   }
 
   void compare_block(uint64_t block) {
@@ -86,6 +99,7 @@ class NeighbourSearch {
   const graph::VectorOptions options_;
   const std::span<const float> query_;
   const SearchFilter* const filter_;
+  PreparedVector prepared_{VectorPrecision::kFloat32};
   NearestVectors nearest_;
 };
 

@@ -52,6 +52,7 @@ std::optional<Value> to_float_field(const Value& value) {
 
 std::optional<Value> to_vector_field(const Value& value) {
   if (value.type() == ValueType::kVector) return to_vector_field(vector_as_list(value));
+  if (value.is_packed()) return value;
   if (value.type() != ValueType::kList) return std::nullopt;
   List floats;
   for (const Value& item : value.as_list()) {

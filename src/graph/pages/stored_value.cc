@@ -8,6 +8,7 @@
 #include "base/codec.h"
 #include "graph/pages/column_format.h"
 #include "graph/pages/symbol_table.h"
+#include "graph/value/number_array.h"
 
 namespace graft::graph {
 namespace {
@@ -16,30 +17,26 @@ namespace {
 constexpr char kListOfFloat32 = '\xf4', kListOfFloat64 = '\xf8';
 
 // Never a NaN, whose bits the state sums cover.
-bool is_exact_as_float32(const Value& item) { return static_cast<float>(item.as_float()) == item.as_float(); }
-
-template <class Float>
-void append_float_list(char tag, std::span<const Value> items, std::string* out) {
-  out->push_back(tag);
-  size_t at = out->size();
-  out->resize(at + items.size() * sizeof(Float));
-  for (const Value& item : items) {
-    const auto number = static_cast<Float>(item.as_float());
-    std::memcpy(out->data() + at, &number, sizeof(number));
-    at += sizeof(number);
+bool are_exact_as_float32(const NumberArray& floats) {
+  for (size_t i = 0; i < floats.size; ++i) {
+    if (const double number = floats[i]; static_cast<float>(number) != number) return false;
   }
+  return true;
 }
 
 template <class Float>
-Value read_float_list(std::string_view numbers) {
-  List items;
-  items.reserve(numbers.size() / sizeof(Float));
-  for (; numbers.size() >= sizeof(Float); numbers.remove_prefix(sizeof(Float))) {
-    Float number = 0;
-    numbers.copy(reinterpret_cast<char*>(&number), sizeof(number));
-    items.push_back(Value::floating(number));
+void append_float_list(char tag, const NumberArray& floats, std::string* out) {
+  out->push_back(tag);
+  if (floats.type == NumberArray::kTypeOf<Float>) {
+    out->append(floats.data, floats.bytes());
+    return;
   }
-  return Value::list(std::move(items));
+  const size_t at = out->size();
+  out->resize(at + floats.size * sizeof(Float));
+  floats.for_each([bytes = out->data() + at](size_t i, double exact) {
+    const auto number = static_cast<Float>(exact);
+    std::memcpy(bytes + i * sizeof(Float), &number, sizeof(number));
+  });
 }
 
 // Faster than decode_value(), which has to expect every type, and malformed input. Returns null unless all items are
@@ -71,26 +68,31 @@ Value decode_compressed(const CompressedValue& value, const SymbolTable* symbols
 
 void encode_stored(const Value& value, bool may_pack, std::string* out) {
   if (!may_pack || value.type() != ValueType::kList) return encode_value(value, out);
-  const std::span<const Value> items = value.items();
   const auto is_float = [](const Value& item) { return item.type() == ValueType::kFloat; };
-  if (items.empty() || !std::ranges::all_of(items, is_float)) encode_value(value, out);
-  else if (std::ranges::all_of(items, is_exact_as_float32)) append_float_list<float>(kListOfFloat32, items, out);
-  else append_float_list<double>(kListOfFloat64, items, out);
+  Value converted;
+  const bool has_floats = value.is_packed() || std::ranges::all_of(value.items(), is_float);
+  const NumberArray floats = has_floats ? numbers_in(value, &converted) : NumberArray();
+  if (floats.empty()) encode_value(value, out);
+  else if (are_exact_as_float32(floats)) append_float_list<float>(kListOfFloat32, floats, out);
+  else append_float_list<double>(kListOfFloat64, floats, out);
 }
 
-std::vector<float> StoredValue::packed_floats() const {
-  if (encoded.empty() || encoded[0] != kListOfFloat32) return {};
-  std::vector<float> numbers((encoded.size() - 1) / sizeof(float));
-  encoded.copy(reinterpret_cast<char*>(numbers.data()), numbers.size() * sizeof(float), 1);
-  return numbers;
+NumberArray StoredValue::numbers() const {
+  if (encoded.empty()) return {};
+  const std::string_view rest = encoded.substr(1);
+  if (encoded[0] == kListOfFloat32) return {rest.data(), rest.size() / sizeof(float), CoordinateType::kFloat32};
+  if (encoded[0] == kListOfFloat64) return {rest.data(), rest.size() / sizeof(double), CoordinateType::kFloat64};
+  if (encoded[0] != static_cast<char>(ValueType::kVector)) return {};
+  ByteReader in(rest);
+  return NumberArray::of(Vector{static_cast<CoordinateType>(in.u8()), in.bytes()});
 }
 
 Value StoredValue::decode() const {
   if (encoded.empty()) return Value::from_word(type, bits);
   if (const std::optional<std::string_view> string = text()) return Value::string(*string);
   if (CompressedValue::is_one(encoded)) return decode_compressed(CompressedValue(encoded), symbols);
-  if (encoded[0] == kListOfFloat32) return read_float_list<float>(encoded.substr(1));
-  if (encoded[0] == kListOfFloat64) return read_float_list<double>(encoded.substr(1));
+  if (const NumberArray array = numbers(); !array.empty())
+    return array.is_vector ? Value::vector({array.type, {array.data, array.bytes()}}) : packed_list(array);
   std::string_view bytes = encoded;
   Value value;
   GRAFT_CHECK(decode_value(&bytes, &value));

@@ -5,7 +5,6 @@
 #include <optional>
 #include <string>
 #include <string_view>
-#include <vector>
 
 #include "graph/value/value.h"
 
@@ -22,8 +21,8 @@ struct StoredValue {
 
   bool empty() const { return encoded.empty() && type == ValueType::kNull; }
   Value decode() const;  // null if empty
-  // The numbers of a list that is packed as 32-bit floats, as embeddings are. Empty for all other values.
-  std::vector<float> packed_floats() const;
+  // The numbers of a packed list of floats or of a VECTOR, in place. Empty for all other values.
+  NumberArray numbers() const;
   // The text if the value is a plain string, which is encoded as its type, its length as a varint, and the text.
   std::optional<std::string_view> text() const {
     if (encoded.empty() || encoded[0] != static_cast<char>(ValueType::kString)) return std::nullopt;

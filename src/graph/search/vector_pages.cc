@@ -8,6 +8,7 @@
 #include "graph/pages/column.h"
 #include "graph/pages/layout.h"
 #include "graph/read/restricted_reads.h"
+#include "graph/value/number_array.h"
 
 namespace graft::graph {
 
@@ -21,33 +22,31 @@ std::optional<std::vector<float>> indexable_vector(std::vector<float> vector, co
     norm += double{number} * double{number};
     if (number == 0) number = 0;  // -0 and 0 are the same
   }
-  const auto length = static_cast<float>(std::sqrt(norm));
-  if (!std::isfinite(length) || (length == 0 && options.similarity == VectorSimilarity::kCosine)) return std::nullopt;
+  if (!has_indexable_length(norm, options)) return std::nullopt;
   return vector;
 }
 
 }  // namespace
 
-std::optional<std::vector<float>> vector_of(const Value& value, const VectorOptions& options) {
-  if (value.type() == ValueType::kVector) return vector_of(vector_as_list(value), options);
-  if (value.type() != ValueType::kList || value.as_list().size() > kMaxVectorDimensions) return std::nullopt;
-  std::vector<float> numbers;
-  numbers.reserve(value.as_list().size());
-  for (const Value& item : value.as_list()) {
-    if (!item.is_number()) return std::nullopt;
-    numbers.push_back(static_cast<float>(item.as_number()));
-  }
-  return indexable_vector(std::move(numbers), options);
+bool has_indexable_length(double squares, const VectorOptions& options) {
+  const auto length = static_cast<float>(std::sqrt(squares));
+  return std::isfinite(length) && (length != 0 || options.similarity != VectorSimilarity::kCosine);
 }
 
-std::optional<std::vector<float>> stored_vector(const GraphView& view, const IndexDefinition& index, uint64_t id,
-                                                const VectorOptions& options) {
+std::optional<std::vector<float>> vector_of(const Value& value, const VectorOptions& options) {
+  if (value.type() == ValueType::kList && value.list_size() > kMaxVectorDimensions) return std::nullopt;
+  Value converted;
+  const NumberArray numbers = numbers_in(value, &converted);
+  std::vector<float> vector(numbers.size);
+  numbers.for_each([out = vector.data()](size_t i, double number) { out[i] = static_cast<float>(number); });
+  return indexable_vector(std::move(vector), options);
+}
+
+StoredValue stored_vector(const GraphView& view, const IndexDefinition& index, uint64_t id) {
   const PropertyKeyId key = index.keys[0];
-  if (view.restriction() != nullptr && !view.restriction()->sees_property(index.entity, id, key)) return std::nullopt;
+  if (view.restriction() != nullptr && !view.restriction()->sees_property(index.entity, id, key)) return {};
   view.record_property_reads(index.entity, {&id, 1}, key);
-  const StoredValue value = ColumnReader(view.reader(), view.meta().generation, index.entity, key).stored(id);
-  std::vector<float> numbers = value.packed_floats();
-  return numbers.empty() ? vector_of(value.decode(), options) : indexable_vector(std::move(numbers), options);
+  return ColumnReader(view.reader(), view.meta().generation, index.entity, key).stored(id);
 }
 
 Sum128 vector_item(IndexId index, uint64_t id, const std::vector<float>& vector) {

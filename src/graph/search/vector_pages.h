@@ -14,6 +14,7 @@
 #include <vector>
 
 #include "base/checksum.h"
+#include "graph/pages/stored_value.h"
 #include "graph/read/view.h"
 #include "graph/search/search_options.h"
 
@@ -33,10 +34,10 @@ constexpr storage::PageNo vector_page_of(uint64_t block) { return 1 + block / kV
 // The vector in a property, for an index; nullopt if it cannot be indexed (not a list of the right number of finite
 // numbers, or of length 0 where directions are compared).
 std::optional<std::vector<float>> vector_of(const Value& value, const VectorOptions& options);
-// The same for the property of an entity of the index, without making a Value of each number. `options` are the
-// index's.
-std::optional<std::vector<float>> stored_vector(const GraphView& view, const IndexDefinition& index, uint64_t id,
-                                                const VectorOptions& options);
+// The part of that test that concerns the sum of the squared coordinates.
+bool has_indexable_length(double squares, const VectorOptions& options);
+// The property of an entity of the index, as it lies in its page. Empty if the reader may not see the property.
+StoredValue stored_vector(const GraphView& view, const IndexDefinition& index, uint64_t id);
 Sum128 vector_item(IndexId index, uint64_t id, const std::vector<float>& vector);
 
 // The sum and count of all blocks.

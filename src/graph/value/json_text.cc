@@ -10,6 +10,7 @@
 #include <vector>
 
 #include "base/work_meter.h"
+#include "graph/value/number_array.h"
 
 namespace graft::graph {
 namespace {
@@ -92,7 +93,7 @@ class JsonValueBuilder final : public nlohmann::json_sax<nlohmann::json> {
     Open done = std::move(open_.back());
     open_.pop_back();
     drop_repeated_keys(&done.map);
-    return add(done.is_map ? Value::map(std::move(done.map)) : Value::list(std::move(done.list)));
+    return add(done.is_map ? Value::map(std::move(done.map)) : packed_if_floats(std::move(done.list)));
   }
   bool add(Value value) {
     WorkMeter::steps(8);

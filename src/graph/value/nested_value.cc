@@ -33,7 +33,9 @@ Status add_inner_size(const Value& value, uint64_t* bytes) {
   if (value.type() == ValueType::kList) {
     WorkMeter::steps(1 + value.list_size());
     if (value.list_size() > kMaxStoredValueBytes / sizeof(Value)) return too_large_to_store();
-    for (const Value& item : value.items()) GRAFT_TRY(add_inner_size(item, bytes));
+    if (value.is_packed()) *bytes += value.list_size() * sizeof(Value);
+    else
+      for (const Value& item : value.items()) GRAFT_TRY(add_inner_size(item, bytes));
   } else if (value.type() == ValueType::kMap) {
     WorkMeter::steps(1 + value.as_map().size());
     for (const auto& [key, item] : value.as_map()) {
@@ -65,6 +67,7 @@ Value list_with_sorted_keys(const Value& list) {
 bool is_plain(const Value& value) {
   if (value.type() != ValueType::kList)
     return is_plain_item(value.type()) || value.type() == ValueType::kBytes || value.type() == ValueType::kVector;
+  if (value.is_packed()) return true;
   const std::span<const Value> items = value.items();
   if (items.empty()) return true;
   const ValueType type = items.front().type();

@@ -22,7 +22,7 @@ uint64_t to_bits(T* p) {
 
 // Builds the items of a range, so that only a whole value can be one that is not built yet.
 uint32_t depth_as_item(const Value& v) {
-  if (v.type() == ValueType::kList) v.items();
+  if (v.type() == ValueType::kList && v.as_range() != nullptr) v.items();
   return v.depth();
 }
 
@@ -63,7 +63,7 @@ void Value::release() {
       break;
     case ValueType::kList:
       if (heap->is_list_view) {
-        delete static_cast<ListView*>(heap);
+        ListView::destroy(static_cast<ListView*>(heap));
       } else {
         delete static_cast<HeapOf<List>*>(heap);
       }

@@ -16,7 +16,9 @@
 namespace graft::graph {
 
 class Value;
-struct Vector;  // vector.h
+struct NumberArray;                   // number_array.h
+struct Vector;                        // vector.h
+enum class CoordinateType : uint8_t;  // vector.h
 using List = std::vector<Value>;
 // Keys in insertion order; keys are unique. Small maps dominate: lookup is linear up to 16 entries.
 using Map = std::vector<std::pair<std::string, Value>>;
@@ -127,6 +129,9 @@ class Value {  // many methods: a constructor and an accessor for each type
   // A list whose items are not built until items() or as_list() asks for them, or it is put into a list or map. That
   // may throw (base/work_meter.h), so call items() before the value leaves its statement.
   static Value range(const IntegerRange& r);
+  // A packed list: `size` floats side by side, which the caller writes to *numbers. See number_array.h. A packed list
+  // behaves like any other, but items() and as_list() first have to make a Value of each number.
+  static Value packed(size_t size, CoordinateType type, char** numbers);
   static Value map(Map m);
   static Value node(NodeId id) { return Value(ValueType::kNode, id); }
   static Value relationship(RelationshipId id) { return Value(ValueType::kRelationship, id); }
@@ -179,6 +184,10 @@ class Value {  // many methods: a constructor and an accessor for each type
   Value slice(size_t begin, size_t end) const;  // begin <= end <= list_size(); a long one shares the list's items
   const IntegerRange* as_range() const;         // null: the list was not made as a range
 
+  // Of any value. A list of floats need not be packed.
+  bool is_packed() const;
+  NumberArray packed_floats() const;  // empty unless is_packed()
+
   // The same for all copies of a value that is on the heap; null for other values.
   const void* address() const { return on_heap() ? reinterpret_cast<const void*>(bits_) : nullptr; }
 
@@ -194,8 +203,8 @@ class Value {  // many methods: a constructor and an accessor for each type
   // Nesting of lists and maps: 0 for anything else, 1 for [1], 2 for [[1]]. Functions here recurse this deep, so code
   // that builds values from outside input (a query, a client) must refuse more than kMaxValueDepth. O(1).
   uint32_t depth() const;
-  // Approximate memory beyond the value's own 16 bytes; shared parts, and the items of a range, count fully. Looks one
-  // level into lists and maps.
+  // Approximate memory beyond the value's own 16 bytes; shared parts, and the items of a range or a packed list, count
+  // fully. Looks one level into lists and maps.
   size_t heap_bytes() const;
 
  private:

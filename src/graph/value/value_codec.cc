@@ -1,4 +1,5 @@
 #include "base/codec.h"
+#include "graph/value/number_array.h"
 #include "graph/value/value.h"
 #include "graph/value/vector.h"
 
@@ -6,9 +7,39 @@ namespace graft::graph {
 
 namespace {
 
-void put(const Value& v, ByteWriter& w);
+constexpr size_t kEncodedFloatBytes = 1 + sizeof(double);
+constexpr char kFloatTag = static_cast<char>(ValueType::kFloat);
 
-void put_path(const Path& path, ByteWriter& w) {
+class ValueWriter : public ByteWriter {
+ public:
+  explicit ValueWriter(std::string* out) : ByteWriter(out), buffer_(*out) {}
+  // Appends bytes for the caller to fill.
+  char* extend(size_t bytes) {
+    buffer_.resize(buffer_.size() + bytes);
+    return buffer_.data() + buffer_.size() - bytes;
+  }
+
+ private:
+  std::string& buffer_;
+};
+
+void put(const Value& v, ValueWriter& w);
+
+// A packed list gets the same bytes as any other.
+void put_list(const Value& list, ValueWriter& w) {
+  w.varint(list.list_size());
+  const NumberArray floats = list.packed_floats();
+  if (floats.empty()) {
+    for (const Value& item : list.items()) put(item, w);
+    return;
+  }
+  floats.for_each([out = w.extend(floats.size * kEncodedFloatBytes)](size_t i, double number) {
+    out[i * kEncodedFloatBytes] = kFloatTag;
+    std::memcpy(out + i * kEncodedFloatBytes + 1, &number, sizeof(number));
+  });
+}
+
+void put_path(const Path& path, ValueWriter& w) {
   w.varint(path.relationships.size());
   for (size_t i = 0; i < path.nodes.size(); ++i) {
     w.varint(path.nodes[i]);
@@ -16,7 +47,7 @@ void put_path(const Path& path, ByteWriter& w) {
   }
 }
 
-void put_map(const Map& map, ByteWriter& w) {
+void put_map(const Map& map, ValueWriter& w) {
   w.varint(map.size());
   for (const auto& [key, value] : map) {
     w.bytes(key);
@@ -24,28 +55,28 @@ void put_map(const Map& map, ByteWriter& w) {
   }
 }
 
-void put_date_time(const DateTime& t, ByteWriter& w) {
+void put_date_time(const DateTime& t, ValueWriter& w) {
   w.zigzag(t.seconds);
   w.zigzag(t.nanos);
   w.zigzag(t.offset_seconds);
   w.bytes(t.zone);
 }
 
-void put_duration(const Duration& d, ByteWriter& w) {
+void put_duration(const Duration& d, ValueWriter& w) {
   w.zigzag(d.months);
   w.zigzag(d.days);
   w.zigzag(d.seconds);
   w.zigzag(d.nanos);
 }
 
-void put_point(const Point& p, ByteWriter& w) {
+void put_point(const Point& p, ValueWriter& w) {
   w.varint(p.srid);
   w.f64(p.x);
   w.f64(p.y);
   w.f64(p.z);
 }
 
-void put_content(const Value& v, ByteWriter& w) {
+void put_content(const Value& v, ValueWriter& w) {
   switch (v.type()) {
     case ValueType::kNull: return;
     case ValueType::kBoolean: return w.u8(v.as_boolean() ? 1 : 0);
@@ -53,10 +84,7 @@ void put_content(const Value& v, ByteWriter& w) {
     case ValueType::kFloat: return w.f64(v.as_float());
     case ValueType::kString: return w.bytes(v.as_string());
     case ValueType::kBytes: return w.bytes(v.as_bytes());
-    case ValueType::kList:
-      w.varint(v.items().size());
-      for (const Value& item : v.items()) put(item, w);
-      return;
+    case ValueType::kList: return put_list(v, w);
     case ValueType::kMap: return put_map(v.as_map(), w);
     case ValueType::kNode: return w.varint(v.as_node());
     case ValueType::kRelationship: return w.varint(v.as_relationship());
@@ -75,7 +103,7 @@ void put_content(const Value& v, ByteWriter& w) {
   }
 }
 
-void put(const Value& v, ByteWriter& w) {
+void put(const Value& v, ValueWriter& w) {
   w.u8(static_cast<uint8_t>(v.type()));
   put_content(v, w);
 }
@@ -132,9 +160,23 @@ class Decoder {
     if (n > r_.remaining() || depth > kMaxValueDepth) r_.fail();
     return r_.ok() ? n : 0;
   }
+  bool are_floats_next(size_t n) const {
+    const std::string_view bytes = ByteReader(r_).raw(n * kEncodedFloatBytes);
+    size_t at = 0;
+    while (at < bytes.size() && bytes[at] == kFloatTag) at += kEncodedFloatBytes;
+    return !bytes.empty() && at == bytes.size();
+  }
+  Value floats(size_t n) {
+    return make_packed_list<double>(n, [bytes = r_.raw(n * kEncodedFloatBytes)](size_t i) {
+      double number = 0;
+      std::memcpy(&number, bytes.data() + i * kEncodedFloatBytes + 1, sizeof(number));
+      return number;
+    });
+  }
   Value list(uint32_t depth) {
-    List items;
     size_t n = count(depth);
+    if (are_floats_next(n)) return floats(n);
+    List items;
     items.reserve(n);
     for (size_t i = 0; i < n && r_.ok(); ++i) items.push_back(value(depth));
     return Value::list(std::move(items));
@@ -207,7 +249,7 @@ class Decoder {
 }  // namespace
 
 void encode_value(const Value& v, std::string* out) {
-  ByteWriter w(out);
+  ValueWriter w(out);
   put(v, w);
 }
 

@@ -6,6 +6,7 @@
 
 #include "base/checksum.h"
 #include "base/work_meter.h"
+#include "graph/value/number_array.h"
 #include "graph/value/value.h"
 #include "graph/value/value_heap.h"
 #include "graph/value/value_order.h"
@@ -15,7 +16,19 @@ namespace graft::graph {
 
 namespace {
 
-using Items = std::span<const Value>;
+// Gives the numbers of a packed list like the items of any other, without building that list.
+struct PackedItems {
+  NumberArray floats;
+  size_t size() const { return floats.size; }
+  Value operator[](size_t i) const { return Value::floating(floats[i]); }
+};
+
+auto with_items(const Value& a, const Value& b, const auto& function) {
+  const auto with_left = [&](const auto& left) {
+    return b.is_packed() ? function(left, PackedItems{b.packed_floats()}) : function(left, b.items());
+  };
+  return a.is_packed() ? with_left(PackedItems{a.packed_floats()}) : with_left(a.items());
+}
 
 // Whether one is a copy of the other. That makes them equivalent but not equal: they may hold null or NaN.
 bool are_copies(const Value& a, const Value& b) { return a.address() != nullptr && a.address() == b.address(); }
@@ -84,13 +97,15 @@ int order_points(const Point& a, const Point& b) {
   return order_floats(a.z, b.z);
 }
 
-int order_lists(Items a, Items b) {
-  size_t n = std::min(a.size(), b.size());
-  WorkMeter::steps(n);
-  for (size_t i = 0; i < n; ++i) {
-    if (int c = compare_order(a[i], b[i])) return c;
-  }
-  return three_way(a.size(), b.size());
+int order_lists(const Value& left, const Value& right) {
+  return with_items(left, right, [](const auto& a, const auto& b) {
+    size_t n = std::min(a.size(), b.size());
+    WorkMeter::steps(n);
+    for (size_t i = 0; i < n; ++i) {
+      if (int c = compare_order(a[i], b[i])) return c;
+    }
+    return three_way(a.size(), b.size());
+  });
 }
 
 std::vector<const std::pair<std::string, Value>*> sorted_entries(const Map& map) {
@@ -129,7 +144,7 @@ int order_paths(const Path& a, const Path& b) {
 int order_vectors(const Vector& a, const Vector& b) {
   if (int c = three_way(a.type, b.type)) return c;
   if (int c = three_way(a.dimension(), b.dimension())) return c;
-  return order_lists(a.coordinates(), b.coordinates());
+  return order_lists(Value::list(a.coordinates()), Value::list(b.coordinates()));
 }
 
 int order_same_rank(const Value& a, const Value& b) {
@@ -140,7 +155,7 @@ int order_same_rank(const Value& a, const Value& b) {
     case ValueType::kFloat: return order_numbers(a, b);
     case ValueType::kString: return three_way(a.as_string(), b.as_string());
     case ValueType::kBytes: return three_way(a.as_bytes(), b.as_bytes());
-    case ValueType::kList: return order_lists(a.items(), b.items());
+    case ValueType::kList: return order_lists(a, b);
     case ValueType::kMap: return order_maps(a.as_map(), b.as_map());
     case ValueType::kNode: return three_way(a.as_node(), b.as_node());
     case ValueType::kRelationship: return three_way(a.as_relationship(), b.as_relationship());
@@ -166,16 +181,18 @@ int order_same_rank(const Value& a, const Value& b) {
 }
 
 // `=` of lists and maps: false wins over unknown.
-int equal_lists(Items a, Items b) {
-  if (a.size() != b.size()) return 0;
-  WorkMeter::steps(a.size());
-  int result = 1;
-  for (size_t i = 0; i < a.size(); ++i) {
-    int c = compare_equal(a[i], b[i]);
-    if (c == 0) return 0;
-    if (c < 0) result = -1;
-  }
-  return result;
+int equal_lists(const Value& left, const Value& right) {
+  return with_items(left, right, [](const auto& a, const auto& b) {
+    if (a.size() != b.size()) return 0;
+    WorkMeter::steps(a.size());
+    int result = 1;
+    for (size_t i = 0; i < a.size(); ++i) {
+      int c = compare_equal(a[i], b[i]);
+      if (c == 0) return 0;
+      if (c < 0) result = -1;
+    }
+    return result;
+  });
 }
 
 Value byte_number(char byte) { return Value::integer(static_cast<signed char>(byte)); }
@@ -211,13 +228,15 @@ bool equal_points(const Point& a, const Point& b) {
   return a.srid == b.srid && a.x == b.x && a.y == b.y && (is_flat(a.srid) || a.z == b.z);
 }
 
-bool same_lists(Items a, Items b, bool (*same)(const Value&, const Value&)) {
-  if (a.size() != b.size()) return false;
-  WorkMeter::steps(a.size());
-  for (size_t i = 0; i < a.size(); ++i) {
-    if (!same(a[i], b[i])) return false;
-  }
-  return true;
+bool same_lists(const Value& left, const Value& right, bool (*same)(const Value&, const Value&)) {
+  return with_items(left, right, [same](const auto& a, const auto& b) {
+    if (a.size() != b.size()) return false;
+    WorkMeter::steps(a.size());
+    for (size_t i = 0; i < a.size(); ++i) {
+      if (!same(a[i], b[i])) return false;
+    }
+    return true;
+  });
 }
 
 bool same_maps(const Map& a, const Map& b, bool (*same)(const Value&, const Value&)) {
@@ -246,16 +265,18 @@ Comparison compare_maps(const Map& a, const Map& b) {
   return Comparison::kEqual;
 }
 
-Comparison compare_lists(Items a, Items b) {
-  size_t n = std::min(a.size(), b.size());
-  WorkMeter::steps(n);
-  for (size_t i = 0; i < n; ++i) {
-    if (a[i].is_null() && b[i].is_null()) return Comparison::kNull;
-    Comparison c = compare(a[i], b[i]);
-    if (c == Comparison::kNull && compare_equal(a[i], b[i]) == 1) continue;
-    if (c != Comparison::kEqual) return c;
-  }
-  return to_comparison(three_way(a.size(), b.size()));
+Comparison compare_lists(const Value& left, const Value& right) {
+  return with_items(left, right, [](const auto& a, const auto& b) {
+    size_t n = std::min(a.size(), b.size());
+    WorkMeter::steps(n);
+    for (size_t i = 0; i < n; ++i) {
+      if (a[i].is_null() && b[i].is_null()) return Comparison::kNull;
+      Comparison c = compare(a[i], b[i]);
+      if (c == Comparison::kNull && compare_equal(a[i], b[i]) == 1) continue;
+      if (c != Comparison::kEqual) return c;
+    }
+    return to_comparison(three_way(a.size(), b.size()));
+  });
 }
 
 uint64_t mix(uint64_t h, uint64_t v) { return (h ^ v) * 0x9E3779B97F4A7C15ull + (h >> 29); }
@@ -325,7 +346,7 @@ bool identical(const Value& a, const Value& b) {
   if (are_copies(a, b)) return true;
   switch (a.type()) {
     case ValueType::kFloat: return same_bits(a.as_float(), b.as_float()) || (is_nan(a) && is_nan(b));
-    case ValueType::kList: return same_lists(a.items(), b.items(), identical);
+    case ValueType::kList: return same_lists(a, b, identical);
     case ValueType::kMap: return same_maps(a.as_map(), b.as_map(), identical);
     case ValueType::kDuration: return a.as_duration() == b.as_duration();
     case ValueType::kVector:
@@ -343,7 +364,7 @@ bool equivalent(const Value& a, const Value& b) {
   if (a.type() != b.type()) return equal_across_types(a, b) == 1;
   if (are_copies(a, b)) return true;
   switch (a.type()) {
-    case ValueType::kList: return same_lists(a.items(), b.items(), equivalent);
+    case ValueType::kList: return same_lists(a, b, equivalent);
     case ValueType::kMap: return same_maps(a.as_map(), b.as_map(), equivalent);
     default: return order_same_rank(a, b) == 0;
   }
@@ -367,9 +388,11 @@ uint64_t compute_hash(const Value& v) {
     case ValueType::kUuid: return checksum64(v.as_uuid(), 2);
     case ValueType::kVector: return hash_equivalent(vector_as_list(v));
     case ValueType::kList: {
-      WorkMeter::steps(v.items().size());
+      WorkMeter::steps(v.list_size());
       uint64_t h = 7;
-      for (const Value& item : v.items()) h = mix(h, hash_equivalent(item));
+      if (v.is_packed()) v.packed_floats().for_each([&h](size_t, double number) { h = mix(h, hash_float(number)); });
+      else
+        for (const Value& item : v.items()) h = mix(h, hash_equivalent(item));
       return h;
     }
     case ValueType::kMap: return hash_map(v.as_map());
@@ -426,7 +449,7 @@ int compare_equal(const Value& a, const Value& b) {
   }
   if (a.type() != b.type()) return equal_across_types(a, b);
   switch (a.type()) {
-    case ValueType::kList: return equal_lists(a.items(), b.items());
+    case ValueType::kList: return equal_lists(a, b);
     case ValueType::kMap: return equal_maps(a.as_map(), b.as_map());
     case ValueType::kPoint: return equal_points(a.as_point(), b.as_point()) ? 1 : 0;
     case ValueType::kString: return are_copies(a, b) || a.as_string() == b.as_string() ? 1 : 0;
@@ -442,7 +465,7 @@ Comparison compare(const Value& a, const Value& b) {
   }
   if (a.type() != b.type()) return Comparison::kNull;
   switch (a.type()) {
-    case ValueType::kList: return compare_lists(a.items(), b.items());
+    case ValueType::kList: return compare_lists(a, b);
     case ValueType::kMap: return compare_maps(a.as_map(), b.as_map());
     case ValueType::kPoint:
     case ValueType::kDuration: return compare_equal(a, b) == 1 ? Comparison::kEqual : Comparison::kNull;

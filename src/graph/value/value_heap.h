@@ -6,6 +6,7 @@
 #include <cstdint>
 #include <utility>
 
+#include "graph/value/number_array.h"
 #include "graph/value/value.h"
 
 namespace graft::graph {
@@ -34,20 +35,28 @@ struct Value::TextHeap : Value::Heap {
   char* data() { return reinterpret_cast<char*>(this + 1); }
 };
 
-// A list that holds no items of its own: a slice of another list, or a range of integers.
+// A list that holds no Values of its own: a slice of another list, a range of integers, or packed floats.
 struct Value::ListView : Value::Heap {
+  // The memory has room for `number_bytes` behind the view.
+  static ListView* create(size_t number_bytes = 0);
+  static void destroy(ListView* view);
   ListView() { is_list_view = 1; }
   ~ListView() { delete built.load(std::memory_order_acquire); }
   ListView(const ListView&) = delete;
   ListView& operator=(const ListView&) = delete;
 
-  bool is_range() const { return whole.is_null(); }
+  bool is_slice() const { return !whole.is_null(); }
+  bool is_packed() const { return numbers != nullptr; }  // also a slice of a packed list
+  bool is_range() const { return !is_slice() && !is_packed(); }
+  NumberArray floats() const { return {numbers, size, number_type}; }
   // The items as a list, built by the first call.
   const List& as_list();
 
-  Value whole;  // for a slice: the underlying list, which is never a view itself
+  Value whole;  // for a slice: the underlying list, which is neither a slice nor a range
   size_t offset = 0, size = 0;
   IntegerRange range;
+  const char* numbers = nullptr;
+  CoordinateType number_type = CoordinateType::kFloat64;
   std::atomic<const List*> built{nullptr};
 };
 

@@ -109,7 +109,7 @@ void encode_index_key(const Value& v, std::string* out) {
     case ValueType::kString: return put_text(v.as_string(), out);
     case ValueType::kBytes: return put_text(v.as_bytes(), out);
     case ValueType::kList:
-      for (const Value& item : v.as_list()) encode_index_key(item, out);
+      for (size_t i = 0, size = v.list_size(); i < size; ++i) encode_index_key(v.list_item(i), out);
       out->push_back(kListEnd);
       return;
     case ValueType::kDate: return put_signed(v.as_date().days, out);

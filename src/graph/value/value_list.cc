@@ -1,10 +1,14 @@
-// The three forms of a list: its own items, a slice that shares those of another list, and a range of integers.
+// The forms of a list: its own items, a slice that shares those of another list, a range of integers, and packed
+// floats.
 
 #include <algorithm>
+#include <cstdlib>
 #include <memory>
+#include <new>
 
 #include "base/check.h"
 #include "base/work_meter.h"
+#include "env/memory_shortage.h"
 #include "graph/value/value.h"
 #include "graph/value/value_heap.h"
 
@@ -29,12 +33,24 @@ List items_of_range(const IntegerRange& range) {
 
 }  // namespace
 
+Value::ListView* Value::ListView::create(size_t number_bytes) {
+  return new (env::allocate(sizeof(ListView) + number_bytes)) ListView();
+}
+
+void Value::ListView::destroy(ListView* view) {
+  view->~ListView();
+  std::free(view);
+}
+
 const List& Value::ListView::as_list() {
   const List* known = built.load(std::memory_order_acquire);
   if (known != nullptr) return *known;
   auto items = std::make_unique<List>();
   if (is_range()) {
     *items = items_of_range(range);
+  } else if (is_packed()) {
+    items->reserve(size);
+    floats().for_each([&](size_t, double number) { items->push_back(floating(number)); });
   } else {
     const std::span<const Value> part = whole.items().subspan(offset, size);
     items->assign(part.begin(), part.end());
@@ -44,12 +60,28 @@ const List& Value::ListView::as_list() {
 }
 
 Value Value::range(const IntegerRange& r) {
-  auto* view = new ListView();
+  auto* view = ListView::create();
   view->set_depth(1);
   view->size = r.count;
   view->range = r;
   return {ValueType::kList, reinterpret_cast<uintptr_t>(static_cast<Heap*>(view))};
 }
+
+Value Value::packed(size_t size, CoordinateType type, char** numbers) {
+  GRAFT_CHECK(size != 0 && type >= CoordinateType::kFloat32);
+  auto* view = ListView::create(size * coordinate_bytes(type));
+  view->set_depth(1);
+  view->size = size;
+  view->numbers = *numbers = reinterpret_cast<char*>(view + 1);
+  view->number_type = type;
+  return {ValueType::kList, reinterpret_cast<uintptr_t>(static_cast<Heap*>(view))};
+}
+
+bool Value::is_packed() const {
+  return type_ == ValueType::kList && header()->is_list_view && static_cast<ListView*>(header())->is_packed();
+}
+
+NumberArray Value::packed_floats() const { return is_packed() ? list_view()->floats() : NumberArray(); }
 
 Value::ListView* Value::list_view() const {
   GRAFT_CHECK(type_ == ValueType::kList);
@@ -63,7 +95,7 @@ const List& Value::as_list() const {
 
 std::span<const Value> Value::items() const {
   const ListView* view = list_view();
-  if (view == nullptr || view->is_range()) return as_list();
+  if (view == nullptr || !view->is_slice()) return as_list();
   return std::span(view->whole.as_list()).subspan(view->offset, view->size);
 }
 
@@ -78,22 +110,34 @@ const IntegerRange* Value::as_range() const {
 }
 
 Value Value::list_item(size_t i) const {
-  const IntegerRange* integers = as_range();
-  return integers != nullptr ? integer(integers->at(i)) : items()[i];
+  const ListView* view = list_view();
+  if (view == nullptr) return as_list()[i];
+  if (view->is_packed()) return floating(view->floats()[i]);
+  return view->is_range() ? integer(view->range.at(i)) : items()[i];
 }
 
 Value Value::slice(size_t begin, size_t end) const {
   GRAFT_CHECK(begin <= end && end <= list_size());
   if (end - begin == list_size()) return *this;
   if (const IntegerRange* integers = as_range()) return range({integers->at(begin), integers->step, end - begin});
-  const std::span<const Value> part = items().subspan(begin, end - begin);
-  if (part.size() < kMinSharedItems) return list(List(part.begin(), part.end()));
+  const size_t size = end - begin;
+  if (size == 0) return list({});
+  NumberArray floats = packed_floats();
+  if (!floats.empty()) floats = {floats.data + begin * coordinate_bytes(floats.type), size, floats.type};
+  if (size < kMinSharedItems) {
+    if (!floats.empty()) return packed_list(floats);
+    const std::span<const Value> part = items().subspan(begin, size);
+    return list(List(part.begin(), part.end()));
+  }
   const ListView* outer = list_view();
-  auto* view = new ListView();
+  const bool is_slice = outer != nullptr && outer->is_slice();
+  auto* view = ListView::create();
   view->set_depth(depth());
-  view->whole = outer != nullptr ? outer->whole : *this;
-  view->offset = begin + (outer != nullptr ? outer->offset : 0);
-  view->size = part.size();
+  view->whole = is_slice ? outer->whole : *this;
+  view->offset = begin + (is_slice ? outer->offset : 0);
+  view->size = size;
+  view->numbers = floats.data;
+  view->number_type = floats.type;
   return {ValueType::kList, reinterpret_cast<uintptr_t>(static_cast<Heap*>(view))};
 }
 
@@ -104,7 +148,7 @@ bool Value::take_over_items() {
   ListView* view = list_view();
   if (!alone()) return false;
   if (view == nullptr) return true;
-  if (view->is_range() || !view->whole.alone()) return false;
+  if (view->is_range() || view->is_packed() || !view->whole.alone()) return false;
   delete view->built.exchange(nullptr, std::memory_order_acq_rel);
   List& all = static_cast<HeapOf<List>*>(view->whole.header())->content;
   all.resize(view->offset + view->size);

@@ -3,41 +3,32 @@
 #include <bit>
 #include <charconv>
 #include <cmath>
+#include <cstring>
 #include <limits>
 
 #include <fmt/format.h>
 
+#include "graph/value/number_array.h"
+
 namespace graft::graph {
 namespace {
 
-struct CoordinateKind {
-  size_t bytes;
-  std::string_view names[4];  // the first is the normal one
+// The first name of each type is the normal one.
+constexpr std::string_view kCoordinateNames[][4] = {
+    {"INTEGER8", "INT8"}, {"INTEGER16", "INT16"}, {"INTEGER32", "INT32"}, {"INTEGER", "INT", "INTEGER64", "INT64"},
+    {"FLOAT32"},          {"FLOAT", "FLOAT64"},
 };
-constexpr CoordinateKind kCoordinateKinds[] = {
-    {1, {"INTEGER8", "INT8"}},
-    {2, {"INTEGER16", "INT16"}},
-    {4, {"INTEGER32", "INT32"}},
-    {8, {"INTEGER", "INT", "INTEGER64", "INT64"}},
-    {4, {"FLOAT32"}},
-    {8, {"FLOAT", "FLOAT64"}},
-};
-
-size_t coordinate_bytes(CoordinateType type) { return kCoordinateKinds[static_cast<size_t>(type)].bytes; }
 
 int64_t sign_extended(uint64_t bits, size_t bytes) {
   const size_t unused = 64 - 8 * bytes;
   return static_cast<int64_t>(bits << unused) >> unused;
 }
 
-Value coordinate_at(const Vector& vector, size_t index) {
-  const size_t width = coordinate_bytes(vector.type);
-  uint64_t bits = 0;
-  for (const char byte : vector.bytes.substr(index * width, width)) bits = bits << 8 | static_cast<uint8_t>(byte);
-  if (vector.type == CoordinateType::kFloat64) return Value::floating(std::bit_cast<double>(bits));
-  if (vector.type == CoordinateType::kFloat32)
-    return Value::floating(std::bit_cast<float>(static_cast<uint32_t>(bits)));
-  return Value::integer(sign_extended(bits, width));
+template <class Word>
+Word word_at(std::string_view bytes, size_t i) {
+  Word word = 0;
+  std::memcpy(&word, bytes.data() + i * sizeof(Word), sizeof(Word));
+  return static_cast<Word>(__builtin_bswap64(word) >> (64 - 8 * sizeof(Word)));
 }
 
 std::optional<uint64_t> coordinate_bits(const Value& item, CoordinateType type) {
@@ -67,13 +58,11 @@ Value coordinate_of_text(std::string_view text) {
 
 }  // namespace
 
-std::string_view coordinate_type_name(CoordinateType type) {
-  return kCoordinateKinds[static_cast<size_t>(type)].names[0];
-}
+std::string_view coordinate_type_name(CoordinateType type) { return kCoordinateNames[static_cast<size_t>(type)][0]; }
 
 std::optional<CoordinateType> coordinate_type_named(std::string_view name) {
-  for (size_t i = 0; i < std::size(kCoordinateKinds) && !name.empty(); ++i) {
-    for (const std::string_view known : kCoordinateKinds[i].names)
+  for (size_t i = 0; i < std::size(kCoordinateNames) && !name.empty(); ++i) {
+    for (const std::string_view known : kCoordinateNames[i])
       if (known == name) return static_cast<CoordinateType>(i);
   }
   return std::nullopt;
@@ -84,15 +73,27 @@ bool Vector::is_valid() const {
   const size_t count = dimension();
   if (count > kMaxVectorDimensions) return false;
   for (size_t i = 0; type >= CoordinateType::kFloat32 && i < count; ++i)
-    if (!std::isfinite(coordinate_at(*this, i).as_float())) return false;
+    if (!std::isfinite(coordinate(i).as_float())) return false;
   return true;
 }
 
 size_t Vector::dimension() const { return bytes.size() / coordinate_bytes(type); }
 
+Value Vector::coordinate(size_t i) const {
+  switch (type) {
+    case CoordinateType::kInteger8: return Value::integer(sign_extended(word_at<uint8_t>(bytes, i), 1));
+    case CoordinateType::kInteger16: return Value::integer(sign_extended(word_at<uint16_t>(bytes, i), 2));
+    case CoordinateType::kInteger32: return Value::integer(sign_extended(word_at<uint32_t>(bytes, i), 4));
+    case CoordinateType::kInteger64: return Value::integer(static_cast<int64_t>(word_at<uint64_t>(bytes, i)));
+    case CoordinateType::kFloat32: return Value::floating(std::bit_cast<float>(word_at<uint32_t>(bytes, i)));
+    case CoordinateType::kFloat64: break;
+  }
+  return Value::floating(std::bit_cast<double>(word_at<uint64_t>(bytes, i)));
+}
+
 List Vector::coordinates() const {
   List all(dimension());
-  for (size_t i = 0; i < all.size(); ++i) all[i] = coordinate_at(*this, i);
+  for (size_t i = 0; i < all.size(); ++i) all[i] = coordinate(i);
   return all;
 }
 
@@ -128,7 +129,9 @@ Result<Value> parse_vector(std::string_view text, CoordinateType type) {
 }
 
 Value vector_as_list(const Value& value) {
-  return value.type() == ValueType::kVector ? Value::list(value.as_vector().coordinates()) : value;
+  if (value.type() != ValueType::kVector) return value;
+  const NumberArray numbers = numbers_in(value);
+  return numbers.has_floats() ? packed_list(numbers) : Value::list(value.as_vector().coordinates());
 }
 
 }  // namespace graft::graph

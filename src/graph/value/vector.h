@@ -17,6 +17,9 @@ inline constexpr int64_t kMaxVectorDimensions = 4096;
 // The numbers are stored.
 enum class CoordinateType : uint8_t { kInteger8, kInteger16, kInteger32, kInteger64, kFloat32, kFloat64 };
 
+constexpr size_t coordinate_bytes(CoordinateType type) {
+  return type == CoordinateType::kFloat32 ? 4 : type == CoordinateType::kFloat64 ? 8 : 1u << static_cast<int>(type);
+}
 std::string_view coordinate_type_name(CoordinateType type);                  // "FLOAT32"
 std::optional<CoordinateType> coordinate_type_named(std::string_view name);  // upper case; synonyms too
 
@@ -27,7 +30,8 @@ struct Vector {
 
   bool is_valid() const;  // safe on any content; the rest needs a valid vector
   size_t dimension() const;
-  List coordinates() const;       // integers or floats
+  Value coordinate(size_t i) const;  // an integer or a float
+  List coordinates() const;
   std::string type_text() const;  // "VECTOR<FLOAT32 NOT NULL>(3)"
 };
 

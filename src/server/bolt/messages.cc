@@ -332,6 +332,7 @@ uint64_t decoded_bytes(std::string_view message) {
     bytes += is_inline ? 0 : kAllocationBytes;
     // By the size that it announces, for which decoding makes room.
     if (item.type == PackType::kList) bytes += item.size * sizeof(Value);
+    if (item.type == PackType::kList) in.skip_floats(item.size);
     if (item.type == PackType::kMap) bytes += item.size * sizeof(graph::Map::value_type);
   }
   return bytes;

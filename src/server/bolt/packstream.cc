@@ -1,10 +1,18 @@
 #include "server/bolt/packstream.h"
 
+#include <bit>
 #include <cstring>
 
 #include "base/user_text.h"
+#include "graph/value/number_array.h"
 
 namespace graft::server {
+namespace {
+
+constexpr char kFloatMarker = '\xC1';
+constexpr size_t kPackedFloatBytes = 1 + sizeof(double);
+
+}  // namespace
 
 void PackWriter::big_endian(uint64_t v, int bytes) {
   char buffer[8];
@@ -35,6 +43,16 @@ void PackWriter::floating(double d) {
   std::memcpy(&bits, &d, sizeof bits);
   byte(0xC1);
   big_endian(bits, 8);
+}
+
+void PackWriter::floats(const graph::NumberArray& numbers) {
+  const size_t begin = out_->size();
+  out_->resize(begin + numbers.size * kPackedFloatBytes);
+  numbers.for_each([out = out_->data() + begin](size_t i, double number) {
+    const uint64_t bits = __builtin_bswap64(std::bit_cast<uint64_t>(number));
+    out[i * kPackedFloatBytes] = kFloatMarker;
+    std::memcpy(out + i * kPackedFloatBytes + 1, &bits, sizeof(bits));
+  });
 }
 
 void PackWriter::header(uint64_t count, uint8_t tiny, uint8_t base) {
@@ -68,6 +86,27 @@ bool PackReader::unsigned_big_endian(int bytes, uint64_t* out) {
   for (int i = 0; i < bytes; ++i) v = (v << 8) | static_cast<uint8_t>(in_[static_cast<size_t>(i)]);
   in_.remove_prefix(static_cast<size_t>(bytes));
   *out = v;
+  return true;
+}
+
+bool PackReader::skip_floats(size_t count) {
+  if (count == 0 || count > in_.size() / kPackedFloatBytes) return false;
+  const char* const items = in_.data();
+  for (size_t i = 0; i < count; ++i) {
+    if (items[i * kPackedFloatBytes] != kFloatMarker) return false;
+  }
+  in_.remove_prefix(count * kPackedFloatBytes);
+  return true;
+}
+
+bool PackReader::read_floats(size_t count, graph::Value* list) {
+  const char* const items = in_.data();
+  if (!skip_floats(count)) return false;
+  *list = graph::make_packed_list<double>(count, [items](size_t i) {
+    uint64_t bits = 0;
+    std::memcpy(&bits, items + i * kPackedFloatBytes + 1, sizeof(bits));
+    return std::bit_cast<double>(__builtin_bswap64(bits));
+  });
   return true;
 }
 

@@ -7,6 +7,11 @@
 #include <string>
 #include <string_view>
 
+namespace graft::graph {
+struct NumberArray;
+class Value;
+}  // namespace graft::graph
+
 namespace graft::server {
 
 // Appends to a buffer; always the shortest form.
@@ -18,6 +23,7 @@ class PackWriter {
   void boolean(bool b) { byte(b ? 0xC3 : 0xC2); }
   void integer(int64_t i);
   void floating(double d);
+  void floats(const graph::NumberArray& numbers);  // the items of a list
   void string(std::string_view s);
   void bytes(std::string_view b);
   void uuid(std::string_view bytes) {
@@ -90,6 +96,9 @@ class PackReader {
  public:
   explicit PackReader(std::string_view in) : in_(in) {}
   PackItem next();
+  // Reads the next `count` items into a packed list. Returns false, and reads nothing, unless they are all floats.
+  bool read_floats(size_t count, graph::Value* list);
+  bool skip_floats(size_t count);  // likewise, without making a list
   bool done() const { return in_.empty(); }
   size_t remaining() const { return in_.size(); }
 

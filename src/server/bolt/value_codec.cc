@@ -14,6 +14,7 @@
 #include "graph/read/entity_reader.h"
 #include "graph/value/calendar.h"
 #include "graph/value/element_id.h"
+#include "graph/value/number_array.h"
 #include "graph/value/vector.h"
 
 namespace graft::server {
@@ -50,8 +51,9 @@ class Encoder {
       case ValueType::kString: return text(v.as_string());
       case ValueType::kBytes: return out_.bytes(v.as_bytes());
       case ValueType::kList:
-        WorkMeter::steps(v.items().size());
-        out_.list_header(v.items().size());
+        WorkMeter::steps(v.list_size());
+        out_.list_header(v.list_size());
+        if (v.is_packed()) return out_.floats(v.packed_floats());
         for (const Value& item : v.items()) write(item);
         return;
       case ValueType::kMap:
@@ -340,6 +342,7 @@ class Decoder {
 
  private:
   Result<Value> list(uint32_t size) {
+    if (Value floats; in_.read_floats(size, &floats)) return floats;
     graph::List items;
     items.reserve(std::min<size_t>(size, in_.remaining()));
     for (uint32_t i = 0; i < size; ++i) {

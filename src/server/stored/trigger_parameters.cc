@@ -17,7 +17,7 @@ constexpr std::string_view kTriggerParameterNames[] = {
 
 uint64_t bytes_with_parts(const graph::Value& value) {
   uint64_t bytes = value.heap_bytes();
-  if (value.type() == graph::ValueType::kList) {
+  if (value.type() == graph::ValueType::kList && !value.is_packed()) {
     for (const graph::Value& item : value.items()) bytes += bytes_with_parts(item);
   } else if (value.type() == graph::ValueType::kMap) {
     for (const auto& entry : value.as_map()) bytes += bytes_with_parts(entry.second);

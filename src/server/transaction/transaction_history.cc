@@ -20,7 +20,7 @@ Error told_otherwise() {
 void count_bytes(const graph::Value& value, size_t* bytes) {
   *bytes += value.heap_bytes();
   if (*bytes > TransactionHistory::kMaxBytes) return;
-  if (value.type() == graph::ValueType::kList)
+  if (value.type() == graph::ValueType::kList && !value.is_packed())
     for (const graph::Value& item : value.items()) count_bytes(item, bytes);
   if (value.type() == graph::ValueType::kMap)
     for (const auto& [key, item] : value.as_map()) count_bytes(item, bytes);

@@ -4,6 +4,7 @@
 #include <optional>
 
 #include "cypher/executor/executor.h"
+#include "cypher/functions/registry.h"
 #include "cypher/plan/determinism.h"
 #include "cypher/plan/key_lookup.h"
 #include "cypher/plan/operator_traits.h"
@@ -18,6 +19,7 @@ constexpr uint64_t kMaxMorsels = 256;  // more would only add to the work of mer
 constexpr double kNeighbourWork = 8;   // the work for a row that is read by random access, relative to a scanned row
 // The work for a row that starts a search or a subquery, whose rows are not estimated.
 constexpr double kSearchWork = 64;
+constexpr double kVectorWork = 16;  // the work for a row in which two vectors are compared
 
 // The child through which the scan's rows reach the operator; null if the operator needs to see all of them.
 const PlanNode* streamed_input(const PlanNode& node) {
@@ -30,13 +32,23 @@ bool runs_subquery(const Expr* e) {
   return e != nullptr && (e->plan != nullptr || std::ranges::any_of(e->children, runs_subquery));
 }
 
+bool compares_vectors(const Expr* e) {
+  if (e == nullptr) return false;
+  return (e->function != nullptr && e->function->vector_kernel != nullptr && e->children.size() > 1) ||
+         std::ranges::any_of(e->children, compares_vectors);
+}
+
 double work_of(const PlanNode& node, const PlanNode& input) {
   bool searches = node.op == PlanOp::kPathSearch || node.op == PlanOp::kMultiwayJoin || node.op == PlanOp::kApply ||
                   node.op == PlanOp::kSemiApply || node.op == PlanOp::kAntiSemiApply;
-  each_expression(node, [&](const Expr* e) { searches |= runs_subquery(e); });
+  double input_work = 0;
+  each_expression(node, [&](const Expr* e) {
+    searches |= runs_subquery(e);
+    if (compares_vectors(e)) input_work = kVectorWork;
+  });
   const bool expands = node.op == PlanOp::kExpandAll || node.op == PlanOp::kOptionalExpandAll;
   return std::max(node.estimated_rows * (expands ? kNeighbourWork : 1),
-                  searches ? input.estimated_rows * kSearchWork : 0);
+                  input.estimated_rows * (searches ? kSearchWork : input_work));
 }
 
 struct PipelineScan {

@@ -52,7 +52,7 @@ void SpillEncoder::value(const Value& value, bool keeps_long) {
 }
 
 void SpillEncoder::content(const Value& value, bool keeps_long) {
-  if (value.type() == graph::ValueType::kList) {
+  if (value.type() == graph::ValueType::kList && !value.is_packed()) {
     put(SpillTag::kList);
     put(value.list_size());
     for (const Value& item : value.items()) this->value(item, keeps_long);
