@@ -1,6 +1,7 @@
 // db.index.fulltext.*, db.index.vector.* and related procedures.
 
 #include <algorithm>
+#include <cmath>
 
 #include "cypher/procedures/builtin.h"
 #include "cypher/procedures/search_clause.h"
@@ -8,6 +9,7 @@
 #include "cypher/runtime/query_context.h"
 #include "cypher/search/text_search.h"
 #include "cypher/search/vector_search.h"
+#include "graph/value/number_array.h"
 
 namespace graft::cypher {
 namespace {
@@ -111,17 +113,30 @@ ProcedureFunction query_vectors(std::shared_ptr<VectorIndexes> indexes) {
   };
 }
 
+// As in Neo4j. The pages then take four bytes for each number.
+Value rounded_to_float32(const Value& list) {
+  if (list.list_size() == 0) throw_error(ErrorCode::kArgument, "A vector must have at least one dimension");
+  Value converted;
+  const graph::NumberArray numbers = numbers_in(list, &converted);
+  if (numbers.empty()) throw_type("List<Float>", list);
+  char* bytes = nullptr;
+  Value rounded = Value::packed(numbers.size, graph::CoordinateType::kFloat32, &bytes);
+  numbers.for_each([bytes](size_t i, double exact) {
+    const auto number = static_cast<float>(exact);
+    if (std::isinf(number) && !std::isinf(exact))
+      throw_error(ErrorCode::kArgument, "A vector is stored as 32-bit floats, and " +
+                                            graph::to_text(Value::floating(exact)) +
+                                            " is too large for that. SET stores 64-bit floats.");
+    std::memcpy(bytes + i * sizeof(number), &number, sizeof(number));
+  });
+  return rounded;
+}
+
 template <EntityKind entity>
 std::unique_ptr<ProcedureRows> set_vector(const ProcedureCall& call) {
-  graph::List floats;
-  for (const Value& item : call.arguments[2].as_list()) {
-    if (!item.is_number()) throw_type("List<Float>", call.arguments[2]);
-    floats.push_back(Value::floating(item.as_number()));
-  }
-  if (floats.empty()) throw_error(ErrorCode::kArgument, "A vector must have at least one dimension");
+  const Value vector = rounded_to_float32(call.arguments[2]);
   graph::GraphMutations& writer = writer_of(call);
   graph::PropertyKeyId key = writer.property_key(call.arguments[1].as_string());
-  Value vector = Value::list(std::move(floats));
   unwrap(entity == EntityKind::kNode
              ? writer.set_node_property(call.arguments[0].as_node(), key, vector)
              : writer.set_relationship_property(call.arguments[0].as_relationship(), key, vector));
@@ -198,14 +213,17 @@ void add_search_procedures(ProcedureRegistry& registry, std::shared_ptr<VectorIn
                  query_vectors<EntityKind::kRelationship>(indexes));
   procedures.add("db.create.setNodeVectorProperty",
                  {{"node", "NODE", {}}, {"key", "STRING", {}}, {"vector", "LIST<FLOAT>", {}}}, {},
-                 ProcedureMode::kWrite, "Sets a property to a list of floats.", set_vector<EntityKind::kNode>);
+                 ProcedureMode::kWrite, "Sets a property to a list of floats, rounded to 32 bits.",
+                 set_vector<EntityKind::kNode>);
   procedures.add("db.create.setRelationshipVectorProperty",
                  {{"relationship", "RELATIONSHIP", {}}, {"key", "STRING", {}}, {"vector", "LIST<FLOAT>", {}}}, {},
-                 ProcedureMode::kWrite, "Sets a property to a list of floats.", set_vector<EntityKind::kRelationship>);
+                 ProcedureMode::kWrite, "Sets a property to a list of floats, rounded to 32 bits.",
+                 set_vector<EntityKind::kRelationship>);
   procedures.add(
       "db.create.setVectorProperty", {{"node", "NODE", {}}, {"key", "STRING", {}}, {"vector", "LIST<FLOAT>", {}}},
       {{"node", "NODE"}}, ProcedureMode::kWrite,
-      "Sets a property to a list of floats. The older form of db.create.setNodeVectorProperty.", set_vector_and_give);
+      "Sets a property to a list of floats, rounded to 32 bits. The older form of db.create.setNodeVectorProperty.",
+      set_vector_and_give);
   procedures.add("db.index.vector.createNodeIndex",
                  {{"indexName", "STRING", {}},
                   {"label", "STRING", {}},
