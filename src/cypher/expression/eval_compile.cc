@@ -73,6 +73,7 @@ EvaluatorPtr Compiler::compile(const Expr& expression) {
   }
   const uint64_t varying_before = varying_parts_;
   EvaluatorPtr evaluator = dispatch(expression);
+  if (expression.shared_with != nullptr) evaluator = with_shared_results(expression, std::move(evaluator));
   --depth_;
   varying_parts_ += may_vary_by_row(expression, *evaluator) ? 1 : 0;
   // The transaction's clock changes between the batches of a statement.

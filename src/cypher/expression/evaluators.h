@@ -40,6 +40,7 @@ class Compiler {
 
  private:
   EvaluatorPtr dispatch(const Expr& expression);
+  EvaluatorPtr with_shared_results(const Expr& expression, EvaluatorPtr call);
   SubqueryFactory* subqueries_;
   QueryContext& context_;
   std::vector<Slot> locals_;

@@ -190,6 +190,7 @@ struct Expr {
   bool wants_list = false;      // kPatternExpression, kShortestPath (allShortestPaths)
   bool parenthesised = false;
   bool defers_errors = false;  // as a conjunct of a filter: a row on which it fails passes, until a kRecheck
+  bool keeps_results = false;  // with shared_with: this copy is expected to be evaluated first
   Position position;
   uint32_t height = 1;  // of the tree below
   std::string name, name2;
@@ -208,6 +209,8 @@ struct Expr {
   const FunctionInfo* function = nullptr;
   PlanLink plan;                // runs with the row as its argument
   std::vector<Slot> arguments;  // with plan: slots of the outer row that it reads
+  // The same for all copies of a call on one node that may use each other's results (expression/eval_shared.cc).
+  const Expr* shared_with = nullptr;
 };
 
 // ---- Patterns -----------------------------------------------------------------------------------------------------

@@ -3,6 +3,9 @@
 // path. An operand that may fail moves if it is known before the MATCH and nothing on the way has filtered by its
 // variables, or if no row has been dropped since the MATCH: then the deferred errors of the MATCH (deferred_errors.h)
 // are those of the predicate.
+//
+// A moved predicate has copies of the expressions behind its aliases. Costly calls share their results with the
+// originals (expression/eval_shared.cc).
 
 #include "cypher/planner/rewrite/predicate_pushdown.h"
 
@@ -35,6 +38,22 @@ bool is_volatile_in_filter_only(const Clause& clause) {
   ProjectionClause unfiltered = static_cast<const ProjectionClause&>(clause);
   unfiltered.where = nullptr;
   return !has_volatile_call(&unfiltered);
+}
+
+// A function with a kernel costs no more than looking up its result.
+bool has_costly_call(const Expr* e) {
+  if (e == nullptr) return false;
+  const FunctionInfo* const function = e->kind == ExprKind::kFunction ? e->function : nullptr;
+  return e->kind == ExprKind::kRegexMatch || std::ranges::any_of(e->children, has_costly_call) ||
+         (function != nullptr && function->kernel == nullptr && !function->takes_first_not_null &&
+          function->effects.reads != GraphReach::kIdentity);
+}
+
+// Lists and maps are not kept.
+bool is_worth_sharing(const Expr* e) {
+  const bool is_call = e->kind == ExprKind::kFunction && e->function != nullptr &&
+                       (e->function->result_type & ~(kListMask | kMapMask)) != 0;
+  return (is_call || e->kind == ExprKind::kRegexMatch) && has_costly_call(e);
 }
 
 class PredicatePushdown {
@@ -180,6 +199,7 @@ class PredicatePushdown {
       const bool about_match = moved != nullptr && !slots_of(moved, own_).empty();
       if (moved != nullptr && (all_move || may_move(moved, about_match))) {
         predicates_.push_back(moved);
+        share_calls(e, moved, false);
         if (about_match) guards.push_back(e);
       } else {
         staying.push_back(e);
@@ -231,6 +251,27 @@ class PredicatePushdown {
     Expr* copy = draft_.arena()->make<Expr>(*without_alias(e));
     for (Expr*& child : copy->children) child = child ? translate(child) : nullptr;
     return copy;
+  }
+
+  // copy: the translation of e. in_alias: e is a part of a projection.
+  void share_calls(Expr* e, Expr* copy, bool in_alias) const {
+    if (e == nullptr) return;
+    if (e->kind == ExprKind::kVariable && aliases_.contains(e->slot))
+      return share_calls(aliases_.at(e->slot), copy, true);
+    if (in_alias && is_worth_sharing(e) && reads_one_own_node(e)) {
+      copy->keeps_results = true;
+      copy->shared_with = e->shared_with = e;
+      return;
+    }
+    for (size_t i = 0; i < e->children.size(); ++i) share_calls(e->children[i], copy->children[i], in_alias);
+  }
+  bool reads_one_own_node(const Expr* e) const {
+    SlotSet slots;
+    collect_slots(e, &slots);
+    if (slots.size() != 1) return false;
+    const Expr* const variable = without_alias(variable_of(*slots.begin(), draft_.arena()));
+    return variable->kind == ExprKind::kVariable && own_.contains(variable->slot) &&
+           draft_.plan().slots[static_cast<size_t>(variable->slot)].kind == SlotKind::kNode;
   }
 
   bool is_entity(const Expr* e) const {
@@ -288,8 +329,8 @@ class PredicatePushdown {
   SlotSet entity_lists_;  // the variables of own_ that are lists of nodes or relationships
   SlotSet locals_;        // the variables that all(), any(), none() and single() declare
   bool has_selector_ = false, rows_dropped_ = false;
-  std::vector<Expr*> predicates_;        // of the MATCH
-  std::map<Slot, const Expr*> aliases_;  // the aliases that the projections so far have defined
+  std::vector<Expr*> predicates_;  // of the MATCH
+  std::map<Slot, Expr*> aliases_;  // the aliases that the projections so far have defined
   SlotSet guarded_;
   bool grouped_ = false;  // DISTINCT or an aggregation was passed
   int nodes_left_ = 0;
