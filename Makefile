@@ -188,6 +188,7 @@ bench: programs bench-venv
 bench-standard: programs bench-venv
 	@bench/standard/install-falkordb build/bench-venv/bin/pip build/falkordb || echo "FalkorDB could not be installed."
 	build/bench-venv/bin/python bench/standard/standard.py $(STANDARD)
+	build/bench-venv/bin/python bench/standard/retrieval.py $(RETRIEVAL)
 
 bench-venv:
 	@[ -x build/bench-venv/bin/pip ] || python3 -m venv build/bench-venv
