@@ -70,6 +70,7 @@ class Prepared final : public PreparedQuery {
         effects_(analysis.effects),
         effects_outside_use_(analysis.effects_outside_use),
         parts_(std::move(analysis.parts)),
+        graph_names_(std::move(analysis.graph_names)),
         searched_indexes_(std::move(analysis.searched_indexes)),
         used_databases_(statement.used_databases),
         copy_source_(copy_source_of(statement)),
@@ -147,6 +148,9 @@ class Prepared final : public PreparedQuery {
     return planned_.plan.get();
   }
   bool holds_in(const graph::GraphView& view) const {
+    for (const auto& [name, is_own] : graph_names_) {
+      if (is_own_graph(view, name) != is_own) return false;
+    }
     return still_hold(planned_.counts_used, view.everything()) && proofs_hold(planned_, view);
   }
   bool depends_on_call() const { return depends_on_call_; }
@@ -182,6 +186,7 @@ class Prepared final : public PreparedQuery {
   mutable std::atomic<uint32_t> uses_{0};  // since all samples were last checked
   Effects effects_, effects_outside_use_;
   std::vector<UsedDatabase> parts_;
+  std::vector<std::pair<std::string, bool>> graph_names_;
   std::vector<GivenName> searched_indexes_;
   std::vector<UsedDatabase> used_databases_;
   std::optional<UsedDatabase> copy_source_;
@@ -450,7 +455,7 @@ class Engine final : public QueryEngine, public NestedStatements {
     if (corrects && options.shake != 0) options.shake = ~options.shake;  // other random costs give another plan
     auto arena = std::make_shared<Arena>();
     Statement statement = parse(text, arena.get(), nullptr, default_language(view));
-    Analysis analysis = analyze(&statement, arena.get(), registry);
+    Analysis analysis = analyze(&statement, arena.get(), registry, std::bind_front(is_own_graph, std::cref(view)));
     return plan_statement(statement, std::move(analysis), arena, registry, view, options, knowledge);
   }
 
@@ -490,7 +495,7 @@ class Engine final : public QueryEngine, public NestedStatements {
     auto arena = std::make_shared<Arena>();
     std::string shape;
     Statement statement = parse(text, arena.get(), &shape, default_language(view));
-    Analysis analysis = analyze(&statement, arena.get(), registry);
+    Analysis analysis = analyze(&statement, arena.get(), registry, std::bind_front(is_own_graph, std::cref(view)));
     std::vector<Notification> notifications =
         notifications_of(statement, analysis.slots, view.planning_catalog(), text);
     PlannedStatement planned =

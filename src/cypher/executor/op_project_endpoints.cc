@@ -2,6 +2,7 @@
 
 #include "cypher/executor/executor.h"
 #include "cypher/executor/operators.h"
+#include "cypher/functions/foreign_entities.h"
 #include "cypher/search/neighbours.h"
 
 namespace graft::cypher {
@@ -88,6 +89,7 @@ class ProjectEndpoints final : public Operator {
     for (const Value& item : items) {
       if (item.is_null()) return;
       if (item.type() != ValueType::kRelationship) throw_type("Relationship", item);
+      require_own(item.word());
       records.push_back(context().view().relationship(item.as_relationship()));
       if (records.back().type == graph::kNoToken || !has_type(records.back().type)) return;
     }

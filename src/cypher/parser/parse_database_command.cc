@@ -180,7 +180,7 @@ UseClause* Parser::use_clause() {
     used.name = dotted_database_name();
   }
   at_moment(&used);
-  used.leading = first == first_clause_token_ + 1 && !used.is_computed;
+  used.leading = first == first_clause_token_ + 1;
   use->reference = text_since(first);
   used_databases_.push_back(used);
   return use;
@@ -212,7 +212,7 @@ void Parser::graph_reference(UseClause* use) {
 Command* Parser::command_after_use() {
   first_clause_token_ = next_;
   used_databases_.clear();
-  if (!word("USE") || use_clause()->graph.leading) return command();
+  if (!word("USE") || !use_clause()->graph.is_computed) return command();
   next_ = first_clause_token_;
   used_databases_.clear();
   return nullptr;

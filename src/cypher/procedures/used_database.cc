@@ -44,6 +44,11 @@ bool names_graph(const graph::GraphView& view, std::string_view name, graph::Dat
   return database && database->number == own && named.moment == moment;
 }
 
+bool is_own_graph(const graph::GraphView& view, std::string_view name) {
+  const std::optional<graph::DatabaseRecord> database = graph::find_database(view.unrecorded(), name);
+  return database && database->number == view.database() && !database->composite;
+}
+
 // A different database and a missing database get the same error, so that the error does not reveal which names exist.
 Error not_own_graph(std::string_view name) {
   return {ErrorCode::kDatabaseNotFound,

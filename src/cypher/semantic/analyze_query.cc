@@ -8,8 +8,8 @@
 
 namespace graft::cypher {
 
-Analysis analyze(Statement* statement, Arena* arena, const ProcedureRegistry& procedures) {
-  return Analyzer(arena, procedures).run(statement);
+Analysis analyze(Statement* statement, Arena* arena, const ProcedureRegistry& procedures, IsOwnGraph is_own) {
+  return Analyzer(arena, procedures, std::move(is_own)).run(statement);
 }
 
 Analysis Analyzer::run(Statement* statement) {
@@ -28,6 +28,10 @@ Analysis Analyzer::run(Statement* statement) {
     statement->used_databases = {*out_.addressed_database};
   out_.effects.add(out_.addressed_effects);
   out_.effects_outside_use = out_.effects;
+  if (!out_.parts.empty() && out_.parts.front().leading && out_.effects.uses_graph()) {
+    fail("A USE that computes its graph covers only its own query. Give each step and each arm of a UNION a USE",
+         statement->query->position);
+  }
   out_.effects.add(effects_under_use_);
   return std::move(out_);
 }

@@ -1,4 +1,5 @@
-// Queries that begin with USE. One that only reads becomes a part (procedures/graph_part.h):
+// Queries that begin with USE. One that only reads, and may name another graph, becomes a part
+// (procedures/graph_part.h):
 //
 //   CALL (x) { USE g MATCH ... RETURN a }    CALL (x) { CALL part(x) YIELD a RETURN a }
 //
@@ -17,14 +18,6 @@
 
 namespace graft::cypher {
 namespace {
-
-bool repeats_leading_use(const UsedDatabase& used, const Statement& statement) {
-  const auto spelling = [](const UsedDatabase& u) {
-    return std::tie(u.name, u.is_parameter, u.moment, u.moment_is_parameter);
-  };
-  const UsedDatabase& first = statement.used_databases.front();
-  return first.leading && !used.is_computed && spelling(first) == spelling(used);
-}
 
 std::set<std::string, std::less<>> words_of_query(std::string_view text) {
   std::set<std::string, std::less<>> words;
@@ -52,6 +45,17 @@ std::string with_imports(const std::vector<std::string>& variables, const std::s
   return text.empty() ? query : text + " " + query;
 }
 
+constexpr const char* kTableAfterNext = "the table before NEXT";
+
+// The reverse of Analyzer::collect_rows().
+std::string with_table(const std::vector<std::string>& columns, const std::string& query) {
+  const std::string table = graph::quoted_name(parameter_for_import(kTableAfterNext));
+  std::string text = fmt::format("UNWIND ${0} AS {0}", table);
+  for (size_t i = 0; i < columns.size(); ++i)
+    text += fmt::format("{} {}[{}] AS {}", i == 0 ? " WITH" : ",", table, i, graph::quoted_name(columns[i]));
+  return text + " " + query;
+}
+
 std::string options_of_statement(const Statement& statement) {
   const QueryMode mode = statement.mode;
   return std::string(mode == QueryMode::kExplain   ? "EXPLAIN "
@@ -63,6 +67,17 @@ std::string options_of_statement(const Statement& statement) {
 }
 
 }  // namespace
+
+bool Analyzer::names_own_graph(const UsedDatabase& used) {
+  if (used.is_computed) return false;
+  const auto spelling = [](const UsedDatabase& u) {
+    return std::tie(u.name, u.is_parameter, u.moment, u.moment_is_parameter);
+  };
+  const UsedDatabase& first = statement_->used_databases.front();
+  if (first.leading && spelling(first) == spelling(used)) return true;
+  if (!is_own_ || used.is_parameter || !used.moment.empty() || (first.leading && !first.moment.empty())) return false;
+  return out_.graph_names.emplace_back(used.name, is_own_(used.name)).second;
+}
 
 void Analyzer::append_used(const SingleQuery& query, Chain* chain) {
   const auto& use = static_cast<const UseClause&>(*query.clauses[0]);
@@ -76,7 +91,7 @@ void Analyzer::append_used(const SingleQuery& query, Chain* chain) {
   const bool can_be_part = append_apart(query, chain);
   const ProjectionClause* const result = result_of(chain->clauses);
   const bool is_query = chain->role == QueryRole::kStatement || chain->role == QueryRole::kCall;
-  if (can_be_part && is_query && result != nullptr && !repeats_leading_use(use.graph, *statement_)) {
+  if (can_be_part && is_query && result != nullptr && !names_own_graph(use.graph)) {
     if (chain->role == QueryRole::kCall || !chain->fixed.empty()) check_subquery_result(query, {});
     chain->clauses.resize(first);
     return append_part_call(use, imported, *result, chain);
@@ -111,15 +126,24 @@ void Analyzer::append_part_call(const UseClause& use, const Scope& imported, con
   call->has_arguments = call->has_yield = true;
   if (use.name != nullptr) call->arguments.push_back(use.name);
 
-  const std::string query = fmt::format("{} {}", use.text_before, use.text_after);
+  std::string query = fmt::format("{} {}", use.text_before, use.text_after);
   const auto words = words_of_query(query);
   std::vector<std::string> fixed, others, columns;
   for (const auto& [name, variable] : imported) {
     const bool is_fixed = chain->fixed.contains(name);
     if (is_fixed && !words.contains(name) && name != kLineVariable && name != kFileVariable) continue;
     (is_fixed ? fixed : others).push_back(name);
+    if (!is_fixed && !chain->one_row) continue;
     part->imports.push_back(parameter_for_import(name));
     call->arguments.push_back(reference(variable.slot, use.position));
+  }
+  if (chain->one_row) {
+    query = with_imports(others, query);
+  } else {  // a step after NEXT runs once, for the whole table
+    chain->scope = imported;
+    part->imports.push_back(parameter_for_import(kTableAfterNext));
+    call->arguments.push_back(reference(collect_rows(chain), use.position));
+    query = with_table(others, query);
   }
 
   auto* returned = arena_->make<ProjectionClause>(ClauseKind::kReturn);
@@ -137,7 +161,7 @@ void Analyzer::append_part_call(const UseClause& use, const Scope& imported, con
 
   part->graph = use.graph;
   part->mode = statement_->mode;
-  part->text = with_imports(others, query);
+  part->text = query;
   if (!fixed.empty()) {
     part->text = with_imports(fixed, fmt::format("CALL ({}) {{ {} }} RETURN {}", quoted_name_list(fixed), part->text,
                                                  quoted_name_list(columns)));

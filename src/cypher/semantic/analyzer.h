@@ -3,7 +3,10 @@
 // Semantic analysis: resolves names to slots and functions, infers types where they are certain, and raises
 // openCypher's compile-time errors. Works in place on the syntax tree.
 
+#include <functional>
 #include <string>
+#include <string_view>
+#include <utility>
 #include <vector>
 
 #include "cypher/parser/arena.h"
@@ -25,16 +28,20 @@ struct Analysis {
   bool standalone_call = false;  // the statement is one CALL procedure
   bool calls_server = false;     // the statement calls a server_side procedure
   Effects effects;
-  Effects effects_outside_use;              // of the clauses for which only a leading USE chooses the graph
-  std::vector<UsedDatabase> parts;          // the graphs of the parts; Statement::used_databases no longer has these
-  std::vector<GivenName> searched_indexes;  // see Effect::kSearchesText; without names that are computed
+  Effects effects_outside_use;      // of the clauses for which only a leading USE chooses the graph
+  std::vector<UsedDatabase> parts;  // the graphs of the parts; Statement::used_databases no longer has these
+  std::vector<std::pair<std::string, bool>> graph_names;  // the answers of IsOwnGraph, on which the plan depends
+  std::vector<GivenName> searched_indexes;                // see Effect::kSearchesText; without names that are computed
   // The calls of procedures with a database_input: their effects, and the database that the first call names.
   Effects addressed_effects;
   std::optional<UsedDatabase> addressed_database;
 };
 
+// Whether a name stands for the database that the statement is planned in.
+using IsOwnGraph = std::function<bool(std::string_view name)>;
+
 // Throws QueryError: kSyntax with the position, or kProcedureNotFound.
-Analysis analyze(Statement* statement, Arena* arena, const ProcedureRegistry& procedures);
+Analysis analyze(Statement* statement, Arena* arena, const ProcedureRegistry& procedures, IsOwnGraph is_own = {});
 
 // Whether the expression has an aggregation of its own, outside subqueries.
 bool contains_aggregation(const Expr* e);

@@ -37,7 +37,8 @@ inline constexpr std::string_view kGroupPrefix = " group";
 // One class with a method per construct of the language, like Parser, spread over analyze_*.cc by part of the grammar.
 class Analyzer {
  public:
-  Analyzer(Arena* arena, const ProcedureRegistry& procedures) : arena_(arena), procedures_(procedures) {}
+  Analyzer(Arena* arena, const ProcedureRegistry& procedures, IsOwnGraph is_own)
+      : arena_(arena), procedures_(procedures), is_own_(std::move(is_own)) {}
   Analysis run(Statement* statement);
 
  private:
@@ -98,6 +99,7 @@ class Analyzer {
 
   // ---- Queries that begin with USE (analyze_use.cc)
   void append_used(const SingleQuery& query, Chain* chain);
+  bool names_own_graph(const UsedDatabase& used);
   bool append_apart(const SingleQuery& query, Chain* chain);
   void append_part_call(const UseClause& use, const Scope& imported, const ProjectionClause& result, Chain* chain);
 
@@ -200,6 +202,7 @@ class Analyzer {
 
   Arena* arena_;
   const ProcedureRegistry& procedures_;
+  const IsOwnGraph is_own_;
   Analysis out_;
   Statement* statement_ = nullptr;
   Effects effects_under_use_;           // out_.effects lacks these until the end

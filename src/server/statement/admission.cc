@@ -16,7 +16,7 @@ Status check_runs_in(const DatabaseChoice& database, const Statement& statement,
   if (database.system) return effects.runs_on_system() ? Status() : not_on_system_error(statement.text);
   const bool writes = effects.has(cypher::Effect::kWritesGraph) && query.mode() != cypher::QueryMode::kExplain;
   GRAFT_TRY(graph::check_complete(database.record));
-  if (query.effects_outside_use().uses_graph()) GRAFT_TRY(graph::check_has_graph(database.record));
+  if (writes || query.effects_outside_use().uses_graph()) GRAFT_TRY(graph::check_has_graph(database.record));
   if (writes && database.is_past()) {
     return Error{ErrorCode::kDatabaseReadOnly,
                  "No write operations are allowed: '" + database.full_name() +

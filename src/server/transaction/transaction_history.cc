@@ -72,6 +72,9 @@ Result<replication::ClientWrite::Outcome> TransactionHistory::run(graph::GraphTr
   if (receipt_ && transaction.receipt(receipt_->id)) return graph::receipt_conflict();
   const bool with_budget = budget == Budget::kLane;  // else it has a limit of its own
   if (with_budget && !changes_records_ && took_ > replication::kFirstRunForLane) return Outcome::kOverBudget;
+  // A part may have to rebuild a past state, however short its first run was.
+  const auto has_parts = [](const Entry& entry) { return entry.statement->other_graphs != nullptr; };
+  if (with_budget && std::ranges::any_of(entries_, has_parts)) return Outcome::kOverBudget;
   const env::Duration on_lane = changes_records_ ? replication::kLaneTimeOfRecords : replication::kLaneTime;
   const env::Duration begun = setting_.services->clock.monotonic(), limit = with_budget ? on_lane : 2 * kLongest;
   StatementSetting setting = setting_;

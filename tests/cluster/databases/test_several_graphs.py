@@ -67,6 +67,7 @@ def test_a_composite_database_lists_its_constituents(admin):
         ("shops", "MATCH (n) RETURN n", "no graph of its own"),
         ("shops", "CREATE ()", "no graph of its own"),
         ("shops", "CREATE INDEX FOR (n:A) ON (n.x)", "no graph of its own"),
+        ("shops", "CALL () { USE shops CREATE () }", "no graph of its own"),
         ("shops", "CALL db.history()", "no graph of its own"),
         ("shops", "CALL () { USE shops MATCH (n) RETURN n } RETURN n", "no graph of its own"),
         ("north", "CALL () { USE shops MATCH (n) RETURN n } RETURN n", "no graph of its own"),
@@ -242,3 +243,38 @@ def test_the_recipes_work_across_a_failover(tmp_path):
         for _ in range(2):
             query(bring_back)
             assert query(links) == before[:3]
+
+
+@pytest.mark.parametrize("graph", ["north", "south", "north AT 'monday'", "graph.byName($own)"])
+@pytest.mark.parametrize(
+    "text",
+    [
+        "UNWIND [1, 2, 2] AS x RETURN x NEXT {use} RETURN count(x), count(DISTINCT x)",
+        "UNWIND [] AS x RETURN x NEXT {use} RETURN count(*)",
+        "UNWIND [2, 3, 1] AS k RETURN k, -k AS m NEXT {use} MATCH (p {{sku: k}}) RETURN p.sku, m ORDER BY m LIMIT 2",
+        "UNWIND [1, 1] AS x RETURN x NEXT {use} RETURN DISTINCT x AS n UNION ALL {use} RETURN sum(x) AS n",
+        "UNWIND [1, 2] AS a CALL (a) {{ UNWIND [a, 5] AS x RETURN x NEXT {use} RETURN a + sum(x) AS n }} RETURN a, n",
+    ],
+)
+def test_a_step_after_next_gets_the_whole_table(admin, graph, text):
+    assert run(admin, "north", text.format(use=f"USE {graph}"), own="north") == run(admin, "north", text.format(use=""))
+
+
+def test_the_name_of_the_own_database_makes_no_part(admin):
+    deleted = "CREATE (n)-[r:X]->(n) DELETE r WITH r CALL (r) { USE north RETURN type(r) AS t } RETURN t"
+    assert run(admin, "north", deleted) == [["X"]]
+    prices = "MATCH (a {sku: 1}) CALL () { USE shops.north MATCH (b {sku: 1}) RETURN b.price AS b } RETURN a.price, b"
+    for _ in range(2):  # the two databases have equal catalogs, but cannot share this plan
+        assert [run(admin, name, prices) for name in ("north", "south")] == [[[1, 1]], [[2, 1]]]
+    run(admin, "system", "ALTER ALIAS shops.north SET DATABASE TARGET south")
+    assert [run(admin, name, prices) for name in ("north", "south")] == [[[1, 2]], [[2, 2]]]
+    with admin.session(database="shops") as session, session.begin_transaction() as tx:
+        tx.run("USE shops.south CREATE (:Z)")
+        assert tx.run("CALL () { USE shops.south MATCH (n:Z) RETURN count(n) AS c } RETURN c").value() == [1]
+
+
+def test_a_computed_first_use_and_foreign_relationships_are_not_silently_misread(admin):
+    steps = "USE graph.byName('sou' + 'th') MATCH (n) RETURN count(n) AS c NEXT MATCH (n) RETURN c, count(n)"
+    assert "covers only its own query" in refusal(admin, "north", steps).message
+    walk = "CALL () { USE south MATCH ()-[r]->() RETURN r } WITH [r] AS rs MATCH (x)-[rs*]->(y) RETURN x"
+    assert "another graph" in refusal(admin, "north", walk).message

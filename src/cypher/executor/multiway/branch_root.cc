@@ -8,6 +8,7 @@
 #include "cypher/executor/multiway/counted_branch.h"
 #include "cypher/executor/multiway/multiway_level.h"
 #include "cypher/executor/walked.h"
+#include "cypher/functions/foreign_entities.h"
 
 namespace graft::cypher {
 
@@ -64,6 +65,7 @@ void BranchRoot::collect_walked(const MultiwayEdge& edge, const MultiwayBindings
   for (int other : edge.unique_with) add(bindings.walked[static_cast<size_t>(other)]);
   const auto add_value = [&](const graph::Value& v) {
     if (v.type() != graph::ValueType::kRelationship) return;
+    require_own(v.word());
     const graph::RelationshipRecord record = context_.view().relationship(v.as_relationship());
     add({v.as_relationship(), record.type, record.start, record.end});
   };
