@@ -533,3 +533,9 @@ def test_deep_results(server):
         with pytest.raises(Failure, match="ArgumentError"):
             bolt.run(nested, {"depth": 5_000})
         assert bolt.run("RETURN 1")[0] == [[1]]
+
+
+def test_a_vector_function_keeps_no_copy_of_each_rows_list(driver):
+    text = "UNWIND range(1, 1000) AS i UNWIND $vs AS v RETURN max(vector.similarity.cosine(v, $vs[0])) AS best"
+    rows, _ = autocommit(driver, text, vs=[[1] * 10_000, [2] * 10_000])
+    assert rows[0]["best"] == 1.0

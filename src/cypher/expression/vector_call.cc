@@ -34,7 +34,7 @@ bool VectorCall::run(const Frame& frame, std::span<const uint32_t> rows, std::sp
   }
   const bool is_done = run_kernel_on(frame.context, columns, rows.size(), out);
   for (size_t i = 0; i < vector_count_; ++i) {
-    vectors_[i].converted.clear();
+    vectors_[i].converted = {};
     if (is_done) columns[i].clear();
     else if (vectors_[i].is_in_place) arguments_[i]->eval_rows(frame, rows, &columns[i]);
   }
@@ -68,8 +68,9 @@ bool VectorCall::collect_numbers(size_t index, const Column& column, size_t rows
     vector.numbers[row] = numbers_in(value, &converted);
     if (vector.numbers[row].empty()) return false;
     if (converted.is_null()) continue;
+    if (!vector.converted.is_null()) return false;  // a copy for each row of a batch would take too much memory
     WorkMeter::steps(converted.list_size());
-    vector.converted.push_back(std::move(converted));
+    vector.converted = std::move(converted);
   }
   return true;
 }

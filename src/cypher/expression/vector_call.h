@@ -26,7 +26,7 @@ class VectorCall {
   struct Argument {
     bool is_in_place = true;  // until a batch has held another kind of value
     std::vector<graph::NumberArray> numbers;
-    std::vector<graph::Value> converted;  // owns the numbers of lists that were not packed
+    graph::Value converted;  // owns the numbers of the one list that was not packed
   };
   bool may_read_in_place(const QueryContext& context, size_t index) const;
   bool collect_numbers(size_t index, const Column& column, size_t rows);
