@@ -4,13 +4,14 @@
 
 #include "env/trace.h"
 #include "graph/read/stored_format.h"
+#include "replication/members/member_records.h"
 
 namespace graft::replication {
 namespace {
 
 // Until the cluster's format has risen, the member may still return to a program that cannot read tight extents.
 void follow_format(storage::Store& store, const storage::VersionRef& version) {
-  if (graph::may_write_format(graph::GraphView(version), graph::kFormatWithTightExtents)) store.allow_tight_extents();
+  if (cluster_format(version) >= graph::kFormatWithTightExtents) store.allow_tight_extents();
 }
 
 }  // namespace
