@@ -310,7 +310,6 @@ class Engine final : public QueryEngine, public NestedStatements {
     // Nobody has checked whether the user may read this graph now, so the statement sees an empty one.
     const auto both = std::make_shared<std::pair<std::shared_ptr<const Plan>, graph::GraphView>>(
         std::move(plan), view.everything().restricted(sees_nothing_));
-    options.procedure_context.view = &both->second;
     return start_execution({both, both->first.get()}, prepared.text(), prepared.mode(), both->second, transaction,
                            std::move(options));
   }

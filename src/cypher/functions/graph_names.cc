@@ -11,6 +11,13 @@
 namespace graft::cypher {
 namespace {
 
+// The records of databases belong to no graph, so these functions also work in a session that has none.
+const graph::GraphView& records_of(const QueryContext& context) {
+  const graph::GraphView* const view = context.options().procedure_context.view;
+  if (view == nullptr) throw_error(ErrorCode::kSemantic, "This expression lists databases and cannot be used here");
+  return *view;
+}
+
 bool has_access_to(const QueryContext& context, std::string_view database) {
   const graph::AccessRights* rights = context.options().procedure_context.rights;
   return rights == nullptr || rights->allows_in(database, graph::PrivilegeAction::kAccess);
@@ -31,11 +38,11 @@ graph::Value names_of_graphs(QueryContext& context, Arguments) {
 
 graph::Value properties_of_graph(QueryContext& context, Arguments args) {
   const std::string_view name = string_argument(args[0]);
-  const std::optional<graph::DatabaseRecord> database = graph::find_database(context.view(), name);
-  const std::optional<graph::DatabaseRecord> composite = graph::composite_around(context.view(), name);
+  const std::optional<graph::DatabaseRecord> database = graph::find_database(records_of(context), name);
+  const std::optional<graph::DatabaseRecord> composite = graph::composite_around(records_of(context), name);
   if (!database || !has_access_to(context, database->name) || (composite && !has_access_to(context, composite->name)))
     refuse_unknown_graph(name);
-  return graph::alias_properties(context.view(), name);
+  return graph::alias_properties(records_of(context), name);
 }
 
 // Clients get the element id of an entity from a part in the past with "@moment" at its end.
@@ -43,7 +50,7 @@ graph::Value database_of_element(QueryContext& context, Arguments args) {
   const std::string_view text = string_argument(args[0]), id = split_moment(text).name;
   const std::optional<graph::DatabaseNo> number = graph::database_in_element_id(id);
   if (!number) throw_error(ErrorCode::kArgument, "db.nameFromElementId() takes a result of elementId().");
-  const std::optional<graph::DatabaseRecord> database = graph::database_by_number(context.view(), *number);
+  const std::optional<graph::DatabaseRecord> database = graph::database_by_number(records_of(context), *number);
   if (!database || !has_access_to(context, database->name)) refuse_unknown_graph(text);
   return graph::Value::string(database->name + std::string(text.substr(id.size())));
 }
@@ -58,11 +65,11 @@ graph::Value accessible_graphs(QueryContext& context, std::string_view composite
     if (has_access_to(context, database)) names.push_back(graph::Value::string(name));
   };
   if (composite.empty()) {
-    for (const graph::DatabaseRecord& database : graph::all_databases(context.view())) {
+    for (const graph::DatabaseRecord& database : graph::all_databases(records_of(context))) {
       if (!database.composite && !database.copying) add(database.name, database.name);
     }
   } else {
-    for (const auto& [alias, target] : graph::aliases_within(context.view(), composite)) add(alias, target);
+    for (const auto& [alias, target] : graph::aliases_within(records_of(context), composite)) add(alias, target);
   }
   return graph::Value::list(std::move(names));
 }

@@ -62,6 +62,7 @@ QueryContext::QueryContext(const graph::GraphView* view, graph::GraphMutations* 
   if (options_.timeout > env::Duration{0} && options_.clock != nullptr) {
     deadline_ = options_.clock->monotonic() + options_.timeout;
   }
+  options_.procedure_context.view = view;
   memory_.attach(transaction_);
 }
 
