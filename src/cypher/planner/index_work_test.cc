@@ -278,6 +278,16 @@ TEST_F(IndexWork, AnExtremeStartsFromTheIndexOfItsValue) {
   expect("MATCH (u:User)-[:WROTE]->(m:Msg) WHERE u.id < 50 RETURN max(m.at)", "[999]", 4000);
 }
 
+TEST_F(IndexWork, LongPathsWithoutAKeyStartAtTheSortKey) {
+  run("CREATE CONSTRAINT FOR (p:Person) REQUIRE p.id IS UNIQUE");
+  run("CREATE INDEX FOR (p:Person) ON (p.age)");
+  run("UNWIND range(0, 2999) AS i CREATE (:Person {id: i, age: i % 70})");
+  run("UNWIND range(0, 14999) AS i MATCH (p:Person {id: i % 3000}), (q:Person {id: (i * i + i / 7) % 3000}) "
+      "CREATE (p)-[:KNOWS]->(q)");
+  expect("MATCH (p:Person)-[:KNOWS*1..5]->(q:Person) WHERE q.age < 30 RETURN p.id ORDER BY p.id LIMIT 2", "[0, 0]",
+         100'000);
+}
+
 TEST_F(IndexWork, AnExtremeKeepsItsStartAtAKey) {
   add_messages("INDEX FOR (m:Msg) ON (m.at)");
   run("MATCH (m:Msg) MERGE (r:Room {id: m.room}) CREATE (r)<-[:IN]-(m)");

@@ -64,6 +64,7 @@ class FilterSampler {
   std::optional<double> share(const SampledFilter& filter);
   // Until the next call, share() reports this value for the variable's filters that have parameters. kNoSlot ends that.
   void assume(Slot variable, double share) { assumed_ = {variable, share}; }
+  const ExecutionOptions* call() const { return call_; }
   GraphSampler& graph() {
     if (graph_ == nullptr) graph_ = std::make_unique<GraphSampler>(view_);
     return *graph_;

@@ -46,6 +46,8 @@ class JoinOrder {
   void consider_apart(const QueryGraph& g, const MatchState& before, const JoinPart& part, MatchState* after);
 
   // ---- ordered_start.cc
+  std::optional<OrderedStart> start_at_sort_key(const QueryGraph& g, const MatchState& start, const WantedOrder& wanted,
+                                                const MatchState& unordered);
   double apply_steps(const QueryGraph& g, const std::vector<MatchStep>& steps, const SlotSet& slots, MatchState* state);
 
   // ---- greedy_order.cc

@@ -34,6 +34,19 @@ bool only_expands_from(const LeafChoice& leaf, const std::vector<MatchStep>& ste
          std::all_of(steps.begin() + 1, steps.end(), [](const MatchStep& s) { return s.kind == MatchStep::kExpand; });
 }
 
+bool binds_before_long_paths(const QueryGraph& g, const std::vector<MatchStep>& steps, Slot node) {
+  for (const MatchStep& step : steps) {
+    const int edge = step.kind == MatchStep::kLeaf ? step.leaf.edge : step.edge;
+    if (step.kind == MatchStep::kJoin) return false;
+    if (edge < 0 && step.leaf.node == node) return true;
+    if (edge < 0) continue;
+    const GraphEdge& e = g.edges[static_cast<size_t>(edge)];
+    if (is_long_path(e)) return false;
+    if (e.from == node || e.to == node) return true;
+  }
+  return false;
+}
+
 // Whether the plan begins at an incoming row, or at the entities with a given value.
 bool starts_at_key(const QueryGraph& g, const MatchState& plan) {
   if (plan.steps.empty() || plan.steps[0].kind != MatchStep::kLeaf) return true;
@@ -108,7 +121,34 @@ std::optional<OrderedStart> JoinOrder::choose_ordered(const QueryGraph& g, Match
     best->budget = options_.shake != 0 ? options_.shake % 50 : static_cast<uint64_t>(entries);
     best->steps[0].leaf.may_fail = false;  // this fallback serves a key that fails too
   }
-  return best;
+  const bool has_order = least < sorted_cost;
+  return has_order ? best : start_at_sort_key(g, start, wanted, unordered);
+}
+
+// Long paths rule out a fallback, and with it most starts in order. But a plan that binds the first sort key before it
+// searches can still drop the rows that cannot be among the first (PlanTopBound). Of n rows in a random order, about
+// ln(n) times the wanted number pass that test.
+std::optional<OrderedStart> JoinOrder::start_at_sort_key(const QueryGraph& g, const MatchState& start,
+                                                         const WantedOrder& wanted, const MatchState& unordered) {
+  const Slot node = wanted.keys[0].slot;
+  if (wanted.grouped || wanted.of_page || wanted.keys[0].access == nullptr || !g.introduced.contains(node) ||
+      std::ranges::count(g.nodes, node) == 0 || std::ranges::none_of(g.edges, is_long_path) ||
+      !options_.uses(Optimisation::kTopBound) || starts_at_key(g, unordered) ||
+      binds_before_long_paths(g, unordered.steps, node))
+    return std::nullopt;
+  std::vector<LeafChoice> leaves;
+  paths_.node_leaves(g, node, start, &leaves);
+  const LeafChoice& leaf = *std::ranges::min_element(leaves, {}, &LeafChoice::cost);
+  MatchState state = start;
+  apply_step(g, {.leaf = leaf}, &state);
+  const double rows = std::max(1.0, state.rows);
+  greedy(g, &state);
+  const double share = (wanted.rows / std::max(1.0, unordered.rows) + kFirstEntries / rows) * std::log(2 + rows);
+  const double more_conflicts = std::max(0.0, leaf.conflict_cost - unordered.conflict_cost) / start.runs;
+  const double cost = inputs_.shaken(leaf.cost + share * state.cost * kMaxRegret + more_conflicts, state.steps.size());
+  if (!only_expands_from(leaf, state.steps) || state.cost > kMaxRegret * unordered.cost || cost >= unordered.cost)
+    return std::nullopt;
+  return OrderedStart{std::move(state.steps), std::nullopt};
 }
 
 // Returns the fewest rows that any step leaves once the slots are bound. Later steps only repeat the values of those.
