@@ -49,6 +49,10 @@ bool is_dropping_command(const Statement& statement) {
   return verb == DatabaseVerb::kDrop || verb == DatabaseVerb::kPurge;
 }
 
+IsOwnGraph own_graph_of(const graph::GraphView& view, const FilterSampler* sampler) {
+  return std::bind_front(is_own_graph, std::cref(view), sampler == nullptr ? nullptr : sampler->call());
+}
+
 class Prepared final : public PreparedQuery {
  public:
   // unproved: the plan for versions in which a proof of `planned` fails; null if it has none.
@@ -147,9 +151,10 @@ class Prepared final : public PreparedQuery {
     }
     return planned_.plan.get();
   }
-  bool holds_in(const graph::GraphView& view) const {
-    for (const auto& [name, is_own] : graph_names_) {
-      if (is_own_graph(view, name) != is_own) return false;
+  // sampler: null if the parameters are not known yet.
+  bool holds_in(const graph::GraphView& view, const FilterSampler* sampler) const {
+    for (const auto& [used, is_own] : graph_names_) {
+      if ((used.is_parameter && sampler == nullptr) || own_graph_of(view, sampler)(used) != is_own) return false;
     }
     return still_hold(planned_.counts_used, view.everything()) && proofs_hold(planned_, view);
   }
@@ -186,7 +191,7 @@ class Prepared final : public PreparedQuery {
   mutable std::atomic<uint32_t> uses_{0};  // since all samples were last checked
   Effects effects_, effects_outside_use_;
   std::vector<UsedDatabase> parts_;
-  std::vector<std::pair<std::string, bool>> graph_names_;
+  std::vector<std::pair<UsedDatabase, bool>> graph_names_;
   std::vector<GivenName> searched_indexes_;
   std::vector<UsedDatabase> used_databases_;
   std::optional<UsedDatabase> copy_source_;
@@ -260,7 +265,7 @@ class Engine final : public QueryEngine, public NestedStatements {
     auto cached = cache_.find(text, basis);
     if (cached == nullptr && view.database() != 0) cached = cache_.find(text, basis.shared());
     const auto* prepared = static_cast<const Prepared*>(cached.get());
-    if (prepared == nullptr || !prepared->holds_in(view) || !prepared->use(nullptr)) return nullptr;
+    if (prepared == nullptr || !prepared->holds_in(view, nullptr) || !prepared->use(nullptr)) return nullptr;
     cached_.fetch_add(1, std::memory_order_relaxed);
     return cached;
   }
@@ -429,7 +434,7 @@ class Engine final : public QueryEngine, public NestedStatements {
     if (known.empty() && view.database() != 0) known = cache_.variants(text, basis.shared());
     for (const auto& cached : known) {
       const auto& prepared = static_cast<const Prepared&>(*cached);
-      if (&prepared == refuted || !prepared.holds_in(view)) continue;
+      if (&prepared == refuted || !prepared.holds_in(view, sampler)) continue;
       corrects |= prepared.planned().corrected;
       if (prepared.use(sampler)) {
         cached_.fetch_add(1, std::memory_order_relaxed);
@@ -454,7 +459,7 @@ class Engine final : public QueryEngine, public NestedStatements {
     if (corrects && options.shake != 0) options.shake = ~options.shake;  // other random costs give another plan
     auto arena = std::make_shared<Arena>();
     Statement statement = parse(text, arena.get(), nullptr, default_language(view));
-    Analysis analysis = analyze(&statement, arena.get(), registry, std::bind_front(is_own_graph, std::cref(view)));
+    Analysis analysis = analyze(&statement, arena.get(), registry, own_graph_of(view, knowledge.sampler));
     return plan_statement(statement, std::move(analysis), arena, registry, view, options, knowledge);
   }
 
@@ -494,7 +499,7 @@ class Engine final : public QueryEngine, public NestedStatements {
     auto arena = std::make_shared<Arena>();
     std::string shape;
     Statement statement = parse(text, arena.get(), &shape, default_language(view));
-    Analysis analysis = analyze(&statement, arena.get(), registry, std::bind_front(is_own_graph, std::cref(view)));
+    Analysis analysis = analyze(&statement, arena.get(), registry, own_graph_of(view, sampler));
     std::vector<Notification> notifications =
         notifications_of(statement, analysis.slots, view.planning_catalog(), text);
     PlannedStatement planned =

@@ -44,8 +44,10 @@ bool names_graph(const graph::GraphView& view, std::string_view name, graph::Dat
   return database && database->number == own && named.moment == moment;
 }
 
-bool is_own_graph(const graph::GraphView& view, std::string_view name) {
-  const std::optional<graph::DatabaseRecord> database = graph::find_database(view.unrecorded(), name);
+bool is_own_graph(const graph::GraphView& view, const ExecutionOptions* call, const UsedDatabase& used) {
+  const Result<std::string> name = call != nullptr ? used_name(used, call->parameters) : used_name(used, {});
+  if (!name.ok()) return false;
+  const std::optional<graph::DatabaseRecord> database = graph::find_database(view.unrecorded(), *name);
   return database && database->number == view.database() && !database->composite;
 }
 

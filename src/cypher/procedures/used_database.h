@@ -16,8 +16,8 @@ namespace graft::cypher {
 Result<std::string> used_name(const UsedDatabase& used, const graph::Map& parameters);
 // Whether a resolved name stands for database `own` at `moment`.
 bool names_graph(const graph::GraphView& view, std::string_view name, graph::DatabaseNo own, std::string_view moment);
-// Whether the name stands for the database of `view`, and that database has a graph.
-bool is_own_graph(const graph::GraphView& view, std::string_view name);
+// Whether `used` names the database of `view`, and that database has a graph. call: has the parameters, or is null.
+bool is_own_graph(const graph::GraphView& view, const ExecutionOptions* call, const UsedDatabase& used);
 Error not_own_graph(std::string_view name);
 // For a statement that runs in the database of `view`, at `moment`.
 Result<PartGraphs> graphs_of_parts(std::span<const UsedDatabase> parts, const graph::Map& parameters,

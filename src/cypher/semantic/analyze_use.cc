@@ -75,16 +75,22 @@ bool Analyzer::names_own_graph(const UsedDatabase& used) {
   };
   const UsedDatabase& first = statement_->used_databases.front();
   if (first.leading && spelling(first) == spelling(used)) return true;
-  if (!is_own_ || used.is_parameter || !used.moment.empty() || (first.leading && !first.moment.empty())) return false;
-  return out_.graph_names.emplace_back(used.name, is_own_(used.name)).second;
+  if (!is_own_ || !used.moment.empty() || (first.leading && !first.moment.empty())) return false;
+  return out_.graph_names.emplace_back(used, is_own_(used)).second;
 }
 
 void Analyzer::append_used(const SingleQuery& query, Chain* chain) {
   const auto& use = static_cast<const UseClause&>(*query.clauses[0]);
   if (use.name != nullptr) {
-    Scope visible = chain->scope;
+    // A step after NEXT reads one graph for the whole table, so no column can choose that graph.
+    Scope visible = chain->one_row ? chain->scope : chain->fixed;
     if (around_call_ != nullptr) visible.insert(around_call_->begin(), around_call_->end());
-    require(plain(use.name, visible, "USE"), kStringMask, use.name);
+    try {
+      require(plain(use.name, visible, "USE"), kStringMask, use.name);
+    } catch (QueryError& error) {
+      if (!chain->one_row) error.message += ". To choose a graph for each row, write CALL (x) { USE ... } after NEXT";
+      throw;
+    }
   }
   const Scope imported = chain->scope;
   const size_t first = chain->clauses.size();

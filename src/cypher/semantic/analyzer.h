@@ -30,15 +30,15 @@ struct Analysis {
   Effects effects;
   Effects effects_outside_use;      // of the clauses for which only a leading USE chooses the graph
   std::vector<UsedDatabase> parts;  // the graphs of the parts; Statement::used_databases no longer has these
-  std::vector<std::pair<std::string, bool>> graph_names;  // the answers of IsOwnGraph, on which the plan depends
-  std::vector<GivenName> searched_indexes;                // see Effect::kSearchesText; without names that are computed
+  std::vector<std::pair<UsedDatabase, bool>> graph_names;  // the answers of IsOwnGraph, on which the plan depends
+  std::vector<GivenName> searched_indexes;                 // see Effect::kSearchesText; without names that are computed
   // The calls of procedures with a database_input: their effects, and the database that the first call names.
   Effects addressed_effects;
   std::optional<UsedDatabase> addressed_database;
 };
 
-// Whether a name stands for the database that the statement is planned in.
-using IsOwnGraph = std::function<bool(std::string_view name)>;
+// Whether a USE names the database that the statement is planned in.
+using IsOwnGraph = std::function<bool(const UsedDatabase&)>;
 
 // Throws QueryError: kSyntax with the position, or kProcedureNotFound.
 Analysis analyze(Statement* statement, Arena* arena, const ProcedureRegistry& procedures, IsOwnGraph is_own = {});

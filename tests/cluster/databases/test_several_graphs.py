@@ -245,7 +245,9 @@ def test_the_recipes_work_across_a_failover(tmp_path):
             assert query(links) == before[:3]
 
 
-@pytest.mark.parametrize("graph", ["north", "south", "north AT 'monday'", "graph.byName($own)"])
+@pytest.mark.parametrize(
+    "graph", ["north", "south", "north AT 'monday'", "graph.byName($own)", "graph.byName($own + '')"]
+)
 @pytest.mark.parametrize(
     "text",
     [
@@ -263,6 +265,10 @@ def test_a_step_after_next_gets_the_whole_table(admin, graph, text):
 def test_the_name_of_the_own_database_makes_no_part(admin):
     deleted = "CREATE (n)-[r:X]->(n) DELETE r WITH r CALL (r) { USE north RETURN type(r) AS t } RETURN t"
     assert run(admin, "north", deleted) == [["X"]]
+    by_parameter = deleted.replace("USE north", "USE graph.byName($db)")
+    assert run(admin, "north", by_parameter, db="north") == [["X"]]
+    price = "MATCH (a {sku: 1}) CALL () { USE graph.byName($db) MATCH (b {sku: 1}) RETURN b.price AS b } RETURN b"
+    assert [run(admin, "north", price, db=name) for name in ["north", "south"] * 2] == [[[1]], [[2]]] * 2
     prices = "MATCH (a {sku: 1}) CALL () { USE shops.north MATCH (b {sku: 1}) RETURN b.price AS b } RETURN a.price, b"
     for _ in range(2):  # the two databases have equal catalogs, but cannot share this plan
         assert [run(admin, name, prices) for name in ("north", "south")] == [[[1, 1]], [[2, 1]]]
@@ -276,5 +282,10 @@ def test_the_name_of_the_own_database_makes_no_part(admin):
 def test_a_computed_first_use_and_foreign_relationships_are_not_silently_misread(admin):
     steps = "USE graph.byName('sou' + 'th') MATCH (n) RETURN count(n) AS c NEXT MATCH (n) RETURN c, count(n)"
     assert "covers only its own query" in refusal(admin, "north", steps).message
+    by_column = "RETURN 'south' AS g NEXT USE graph.byName(coalesce(g, 'north')) MATCH (p {sku: 1}) RETURN p.price"
+    assert "for each row" in refusal(admin, "north", by_column).message
+    inner = "RETURN 1 AS k NEXT USE graph.byName(coalesce(g, 'north')) MATCH (p {sku: k}) RETURN p.price AS price"
+    for imports in "g", "":
+        assert run(admin, "north", f"WITH 'south' AS g CALL ({imports}) {{ {inner} }} RETURN price") == [[2]]
     walk = "CALL () { USE south MATCH ()-[r]->() RETURN r } WITH [r] AS rs MATCH (x)-[rs*]->(y) RETURN x"
     assert "another graph" in refusal(admin, "north", walk).message
