@@ -10,6 +10,7 @@
 #include "cypher/functions/function_helpers.h"
 #include "cypher/functions/temporal.h"
 #include "cypher/functions/unicode.h"
+#include "graph/value/number_array.h"
 
 namespace graft::cypher {
 
@@ -43,12 +44,18 @@ bool both_integers(const Value& a, const Value& b) {
 bool both_numbers(const Value& a, const Value& b) { return a.is_number() && b.is_number(); }
 bool either_null(const Value& a, const Value& b) { return a.is_null() || b.is_null(); }
 
-// The items of a list, or else the value as the only one.
-std::span<const Value> as_items(const Value& v) { return v.type() == ValueType::kList ? v.items() : std::span(&v, 1); }
+// The items of a list, or else the value as the only one. A packed list would keep the Values that items() builds, so
+// those go to *unpacked.
+std::span<const Value> as_items(const Value& v, List* unpacked) {
+  if (!v.is_packed()) return v.type() == ValueType::kList ? v.items() : std::span(&v, 1);
+  unpacked->reserve(v.list_size());
+  v.packed_floats().for_each([&](size_t, double number) { unpacked->push_back(Value::floating(number)); });
+  return *unpacked;
+}
 
 Value add_lists(const Value& a, const Value& b) {
-  const std::span<const Value> left = as_items(a), right = as_items(b);
-  List out;
+  List of_a, of_b, out;
+  const std::span<const Value> left = as_items(a, &of_a), right = as_items(b, &of_b);
   out.reserve(left.size() + right.size());
   out.insert(out.end(), left.begin(), left.end());
   out.insert(out.end(), right.begin(), right.end());
@@ -105,8 +112,8 @@ Value make_map(graph::Map entries) {
 }
 
 Value join_lists(QueryContext& context, const Value& a, const Value& b) {
-  const std::span<const Value> left = as_items(a), right = as_items(b);
-  List out;
+  List of_a, of_b, out;
+  const std::span<const Value> left = as_items(a, &of_a), right = as_items(b, &of_b);
   out.reserve(left.size() + right.size());
   for (const std::span<const Value> items : {left, right}) append_items(context, &out, items.begin(), items.end());
   return make_list(std::move(out));
@@ -143,7 +150,7 @@ bool add_in_place(QueryContext& context, Value* a, const Value& b) {
   const size_t size = a->list_size(), added = b.type() == ValueType::kList ? b.list_size() : 1;
   if (added > kStretch || a->as_range() != nullptr) return false;  // join_lists() can be interrupted
   if (std::bit_width(size) != std::bit_width(size + added)) context.room_for(2 * (size + added) * sizeof(Value));
-  if (!a->append(as_items(b).data(), added)) return false;
+  if (List unpacked; !a->append(as_items(b, &unpacked).data(), added)) return false;
   if (a->depth() > graph::kMaxValueDepth) throw_too_deep();
   return true;
 }
@@ -230,7 +237,8 @@ Value in_list(QueryContext& context, const Value& item, const Value& list) {
   if (list.is_null()) return {};
   if (list.type() != ValueType::kList) return in_list(context, item, coerce_to_list(context, list));
   if (const graph::IntegerRange* range = list.as_range()) return in_range(item, *range);
-  return in_items(context, item, list.items());
+  List unpacked;
+  return in_items(context, item, as_items(list, &unpacked));
 }
 
 Value in_items(QueryContext& context, const Value& item, std::span<const Value> items) {
