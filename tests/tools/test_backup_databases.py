@@ -208,6 +208,14 @@ def test_nested_values_are_restored_into_a_running_cluster(tmp_path):
         assert server.write("USE twin MATCH (n:Item)-->() SET n.m.c = 1 RETURN n.m.b AS b") == [{"b": [1, None]}]
 
 
+def test_a_composite_database_is_not_restored_as_an_empty_graph(tmp_path):
+    with Server.standalone(tmp_path / "server") as server:
+        server.wait_serving().write("CREATE COMPOSITE DATABASE shops")
+        create(server, tmp_path / "backups")
+        refused = restore(server, tmp_path / "backups", "--database", "shops", "--as", "twin", fails=True)
+        assert "no graph of its own" in refused.stderr
+
+
 def test_backups_of_single_databases_are_series_of_their_own(source, tmp_path):
     for name in "one", "two":
         source.write(f"CREATE DATABASE {name}")

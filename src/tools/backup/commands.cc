@@ -106,6 +106,7 @@ Result<graph::DatabaseRecord> database_in_backup(const backup::Manifest& base, c
   else if (base.find_database(name) != nullptr) database = graph::database_by_number(view, 0);
   if (database && database->copying)
     return Error{ErrorCode::kNotFound, "at that moment '" + name + "' was an unfinished copy: give another as --at"};
+  if (database) GRAFT_TRY(graph::check_has_graph(*database));
   if (database) return *database;
   if (base.one_database != 0) return not_in_backup(name, {base.databases.front().name});
   std::vector<std::string> names;
