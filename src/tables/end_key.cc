@@ -69,9 +69,15 @@ std::string id_among(const std::vector<std::string>& properties, const std::stri
 }
 
 void KeyValues::add(const graph::Value& key, graph::NodeId node) {
-  if (key.is_null()) has_null = true;
-  else if (const graph::NodeId other = nodes.find(key); other == graph::kNoId) nodes.set(key, node);
-  else if (other != node) repeated = key;
+  if (key.is_null()) {
+    has_null = true;
+  } else if (const graph::NodeId other = nodes.find(key); other == graph::kNoId) {
+    nodes.set(key, node);
+    ++distinct;
+  } else if (other != node) {
+    repeated = key;
+    ++repetitions;
+  }
 }
 
 void KeyChoice::add_id(const std::string& key, const IdSpace& ids) {
@@ -122,8 +128,10 @@ std::vector<std::string> KeyChoice::best_keys(bool creates_nodes) const {
   for (const Candidate* key : keys) {
     const bool differs = key->digest != best->digest || (creates_nodes && best->found < ends_);
     // Dense ids also find the ends that dangle under the true key, so a named key with values of its own stays in.
-    // For the same reason, a property that no column names never replaces the id.
-    const bool is_rival = key->found == best->found || best->repeats() || (key->ids != nullptr && !best->is_named) ||
+    // For the same reason, a property that no column names never replaces the id. Nor does one with gaps,
+    // since that may be a reference with some dangling values.
+    const bool keeps_id = key->ids != nullptr && (!best->is_named || (best->values.has_null && key->found != 0));
+    const bool is_rival = key->found == best->found || best->repeats() || keeps_id ||
                           (key->found != 0 && key->is_named && key->has_own_values && !key->repeats());
     if (key == best || (differs && is_rival)) names.push_back(key->key);
   }

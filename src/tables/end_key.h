@@ -27,6 +27,7 @@ struct KeyValues {
   IdSpace nodes;
   graph::Value repeated;  // an example, or null
   bool has_null = false;
+  uint64_t distinct = 0, repetitions = 0;
 
   void add(const graph::Value& key, graph::NodeId node);
 };
@@ -68,7 +69,9 @@ class KeyChoice {
     }
     bool repeats() const { return !values.repeated.is_null(); }
     // A key with a few duplicates must not silently give way to the id.
-    bool may_be_key() const { return !repeats() || (is_named && has_own_values); }
+    bool may_be_key() const {
+      return !repeats() || (is_named && has_own_values && values.repetitions < values.distinct);
+    }
   };
 
   const std::string column_;  // the name of the ends' column

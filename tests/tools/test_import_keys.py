@@ -239,18 +239,29 @@ def test_an_import_that_ends_halfway_says_how_to_go_on(step, online_server, tmp_
     assert links(online_server) == ["Ann Bo"]
 
 
-@pytest.mark.parametrize(
-    "values, expected", [(",1,1", ["s2 s1", "s3 s1"]), ("2,3,1", []), ("7,,1", []), (",1,2", None)]
-)
+@pytest.mark.parametrize("values, expected", [(",1,1", ["s2 s1", "s3 s1"]), ("2,3,1", []), ("7,,1", []), (",1,2", [])])
 def test_a_name_that_fits_its_own_table_refers_to_no_other(online_server, tmp_path, values, expected):
     sales = "".join(f"{i},s{i},{value}\n" for i, value in enumerate(values.split(","), 1))
     files = {
         "f/sales_orders.csv": "id,name,previous_sales_order_id\n" + sales,
         "f/purchase_orders.csv": "id,name\n1,p\n",
     }
-    output = load_online(online_server, tmp_path, "--from f", files, code=int(expected is None))
-    assert ("may refer to sales_orders.id, or be a second key" in output) == (expected is None)
-    assert links(online_server) == (expected or [])
+    output = load_online(online_server, tmp_path, "--from f", files)
+    assert f"previous_sales_order_id is {'' if expected else 'not '}taken to refer to sales_orders.id" in output
+    assert links(online_server) == expected
+
+
+def test_a_dangling_reference_does_not_make_its_column_the_key(step):
+    people, teams = "id,name,manager_id\n1,Ann,2\n2,Bob,3\n3,Cy,9\n4,Di,\n", "id,manager_id\n10,2\n11,3\n12,9\n"
+    arguments = "--nodes P=p.csv --nodes T=t.csv --relationships LED_BY:T:P=t.csv --ends id,manager_id"
+    assert "may refer to P.id or to P.manager_id" in step(arguments, 1, p=people, t=teams)
+
+
+def test_a_column_with_few_values_is_no_rival_of_the_id(step, online_server):
+    users = "id,name,created_by\n" + "".join(f"{i},u{i},{999 if i == 1 else 1 + i % 2}\n" for i in range(1, 11))
+    arguments = "--nodes U=u.csv --nodes P=p.csv --relationships BY:P:U=p.csv --ends id,created_by"
+    step(arguments, u=users, p="id,name,created_by\n20,a,1\n21,b,2\n")
+    assert links(online_server) == ["a u1", "b u2"]
 
 
 def test_an_outer_object_with_an_id_is_a_row(online_server, tmp_path):

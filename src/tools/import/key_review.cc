@@ -137,8 +137,8 @@ class KeyReview {
     return {};
   }
 
-  // In the table orders, previous_order_id is a reference, but legacy_order_id is a second key. A reference has only
-  // values of the key, and either repeats one or is empty somewhere. A second key may be empty somewhere too.
+  // In the table orders, previous_order_id is a reference, but legacy_order_id is a second key. Only a column that has
+  // nothing but values of the key, and repeats one, is certainly no second key.
   Status review_self_reference(RelationalTable* table, const ForeignKey& guess) {
     KeyValues keys, values;
     graph::NodeId row = 0;
@@ -149,21 +149,22 @@ class KeyReview {
       values.add(own[0], row++);
       dangles = dangles || (!own[0].is_null() && keys.nodes.find(own[0]) == graph::kNoId);
     }));
-    if (!dangles && !values.repeated.is_null()) return {};
-    std::erase(table->foreign_keys, guess);
     const std::string title = qualified_columns(table->name, guess.columns),
                       key = qualified_columns(table->name, guess.parent_columns);
+    if (!dangles && !values.repeated.is_null()) {
+      schema_.warnings.push_back(
+          fmt::format("{} is taken to refer to {}. If that is wrong, edit the file of --write-mapping.", title, key));
+      return {};
+    }
+    std::erase(table->foreign_keys, guess);
     const auto refers_to_column = [&](const RelationalTable& other) {
       return std::ranges::any_of(other.foreign_keys, [&](const ForeignKey& reference) {
         return reference.parent == table->name && reference.parent_columns == guess.columns;
       });
     };
     if (values.nodes.empty() || std::ranges::any_of(schema_.tables, refers_to_column)) return {};
-    if (!dangles && values.has_null)
-      schema_.ambiguities.push_back(fmt::format("{} may refer to {}, or be a second key", title, key));
-    else
-      withdraw(fmt::format("{} is not taken to refer to {}", title, key),
-               dangles ? "that column lacks some of its values" : "each row has a value of its own");
+    withdraw(fmt::format("{} is not taken to refer to {}", title, key),
+             dangles ? "that column lacks some of its values" : "no value repeats, so it may be a second key");
     return {};
   }
 
