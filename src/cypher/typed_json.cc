@@ -26,12 +26,14 @@ std::optional<Value> point_of_typed_text(const std::string& text) {
   int end = 0;
   const char* in = text.c_str();
   const auto whole = [&] { return end > 0 && static_cast<size_t>(end) == text.size(); };
+  // NOLINTBEGIN(bugprone-unchecked-string-to-number-conversion): the SRID is checked, and coordinates have no range
   if (std::sscanf(in, "SRID=%u;POINT (%lf %lf)%n", &p.srid, &p.x, &p.y, &end) == 3 && whole() &&
       (p.srid == 7203 || p.srid == 4326))
     return Value::point(p);
   if (std::sscanf(in, "SRID=%u;POINT Z (%lf %lf %lf)%n", &p.srid, &p.x, &p.y, &p.z, &end) == 4 && whole() &&
       (p.srid == 9157 || p.srid == 4979))
     return Value::point(p);
+  // NOLINTEND(bugprone-unchecked-string-to-number-conversion)
   return std::nullopt;
 }
 

@@ -51,7 +51,10 @@ void RunningWork::count(const Work& work, int change) {
   open_[static_cast<size_t>(work.kind)] += add;
   if (work.has_written) writers_ += add;
   if (work.intents != Intents::kNone) holders_of_intents_ += add;
-  if (work.holds_data() && (holders_[work.database] += add) == 0) holders_.erase(work.database);
+  if (!work.holds_data()) return;
+  auto& holders = holders_[work.database];
+  holders += add;
+  if (holders == 0) holders_.erase(work.database);
 }
 
 void RunningWork::amend(WorkTicket& ticket, const Work& work) {

@@ -51,8 +51,12 @@ READS = [
     (PATHS, ["e", "length(e)", "[n IN nodes(e) | n.name]", "[r IN relationships(e) | [type(r), startNode(r).id]]"]),
 ]
 # What the statement does with all rows. The first form of each is for `e`, before the expression is evaluated.
-OUTSIDE = ["", "WITH e, x ORDER BY e", "WITH x, collect(e) AS all, count(*) - count(e) AS nulls "
-           "UNWIND all + [i IN range(1, nulls) | null] AS e", "WITH x, e, count(*) AS times UNWIND range(1, times) AS i"]  # fmt: skip
+OUTSIDE = [
+    "",
+    "WITH e, x ORDER BY e",
+    "WITH x, collect(e) AS all, count(*) - count(e) AS nulls UNWIND all + [i IN range(1, nulls) | null] AS e",
+    "WITH x, e, count(*) AS times UNWIND range(1, times) AS i",
+]
 
 
 def plain(value):
