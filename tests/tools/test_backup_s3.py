@@ -60,6 +60,7 @@ def bucket(monkeypatch):
 def test_server_and_program_share_a_repository(bucket, tmp_path):
     repository = bucket + "/some/prefix/"
     with Server.standalone(tmp_path, backup_to=repository, backup_keep=0) as server:
+        server.wait_serving()
         wait_for(lambda: "backed up" in server.console(), "the scheduled backup")
         fill(server, 80000)
         for _ in range(3):
@@ -109,6 +110,7 @@ def test_a_backup_fails_if_the_repository_is_emptied_meanwhile(s3, source):
 
 def test_the_schedule_archives_no_log_without_its_backup(s3, tmp_path):
     with Server.standalone(tmp_path, backup_to=REPOSITORY, backup_archive=True, backup_keep=0) as server:
+        server.wait_serving()
         wait_for(lambda: "backed up" in server.console(), "the scheduled backup")
         s3.objects.clear()
         server.write("CREATE ()")
@@ -232,6 +234,7 @@ def test_a_running_server_reads_renewed_credentials(s3, tmp_path, monkeypatch):
     s3.keys = {"key": ("first", "first")}
     renew("first")
     with Server.standalone(tmp_path, backup_to=REPOSITORY, backup_interval_s=1) as server:
+        server.wait_serving()
         wait_for(lambda: "backed up" in server.console(), "a backup")
         s3.keys = {"key": ("second/+=", "second/+=")}
         wait_for(lambda: "ExpiredToken (renew" in server.command("-d", "status").stdout, "the failure", interval=0.2)
@@ -268,6 +271,7 @@ def test_a_web_identity_is_exchanged_as_by_amazons_library(sts, source, tmp_path
 def test_the_schedule_renews_a_role_with_the_current_token(s3, sts, tmp_path):
     sts.lifetime_s = 2
     with Server.standalone(tmp_path / "server", backup_to=REPOSITORY, backup_interval_s=1) as server:
+        server.wait_serving()
         wait_for(lambda: "backed up" in server.console(), "the first backup")
         (tmp_path / "next").write_text("second\n")
         (tmp_path / "next").rename(tmp_path / "token")

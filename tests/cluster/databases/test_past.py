@@ -89,8 +89,9 @@ def test_each_member_shows_each_state_as_it_was(shared, driver):
     assert "is no moment" in refusal(driver, name, f"USE {name} AT 'noon' {COUNT}").message
     assert "There is no commit 99" in refusal(driver, f"{name}@99", COUNT).message
     assert "must be negative" in refusal(driver, f"{name}@PT1M", COUNT).message
-    mixed = f"USE {name} AT 1 {COUNT} UNION USE {name} {COUNT}"
-    assert refusal(driver, name, mixed).code.endswith("DatabaseNotFound")
+    mixed = f"USE {name} AT 1 {COUNT} UNION ALL USE {name} {COUNT}"
+    apart = [run(driver, database, COUNT)[0] for database in (f"{name}@1", name)]
+    assert run(driver, name, mixed) == apart and apart[0] != apart[1]
 
     run(driver, "system", f"ALTER DATABASE {name} SET OPTION history 0")
     assert "earliest state that can be read is AT 4" in refusal(driver, f"{name}@1", COUNT).message
