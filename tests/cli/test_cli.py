@@ -332,6 +332,18 @@ def test_sqls_words_for_transactions_are_commands(server, begin, end, kept):
     assert server.write("MATCH (n:Worded) RETURN count(n) AS n") == [{"n": kept}]
 
 
+def test_a_rollback_without_its_semicolon_discards_the_work(server):
+    server.write("MATCH (n:Discarded) DELETE n")
+    done = ask(server, "--fail-at-end", text=":begin\nCREATE (:Discarded);\nROLLBACK\nRETURN 1;\n:commit\n")
+    assert "The transaction was rolled back" in done.stderr
+    assert server.write("MATCH (n:Discarded) RETURN count(n) AS n") == [{"n": 0}]
+
+
+def test_a_stray_commit_does_not_end_a_script_that_fails_at_its_end(server):
+    done = ask(server, "--fail-at-end", text="COMMIT;\nRETURN 'reached' AS x;\n")
+    assert done.returncode == 1 and "reached" in done.stdout
+
+
 def test_a_message_of_several_lines_is_printed_as_lines(server):
     done = ask(server, "CREATE (:Twin {k: 1}), (:Twin {k: 1}); CREATE CONSTRAINT FOR (t:Twin) REQUIRE t.k IS UNIQUE")
     assert "):\n  Both Node(" in done.stderr

@@ -60,6 +60,10 @@ fn command_in(text: &str) -> Option<String> {
         _ => return None,
     };
     words.next_if(|word| word == "transaction" || word == "work");
+    // After a forgotten semicolon, the server's syntax error rolls back, so that no later commit stores discarded work.
+    if name != "begin" && words.peek().is_some() {
+        return None;
+    }
     Some(words.fold(name, |command, word| format!("{command} {word}")))
 }
 
@@ -116,6 +120,7 @@ impl Session {
                 Err(Failure::Server(_)) if self.fail_at_end && (ends_transaction || command.is_none()) => {
                     self.failed = true;
                 }
+                Err(Failure::Usage(_)) if self.fail_at_end && ends_transaction => self.failed = true,
                 other => other?,
             }
             if self.over {
