@@ -257,6 +257,12 @@ def test_a_dangling_reference_does_not_make_its_column_the_key(step):
     assert "may refer to P.id or to P.manager_id" in step(arguments, 1, p=people, t=teams)
 
 
+def test_a_named_key_with_gaps_wins_if_the_id_finds_few_ends(step, online_server):
+    customers, orders = "id,name,cust_no\n1,Ann,3\n2,Bo,8\n3,Cy,9\n4,Di,\n", "id,name,cust_no\n10,a,3\n11,b,8\n12,c,9\n"
+    step("--nodes C=c.csv --nodes O=o.csv --relationships BY:O:C=o.csv --ends id,cust_no", c=customers, o=orders)
+    assert links(online_server) == ["a Ann", "b Bo", "c Cy"]
+
+
 def test_a_column_with_few_values_is_no_rival_of_the_id(step, online_server):
     users = "id,name,created_by\n" + "".join(f"{i},u{i},{999 if i == 1 else 1 + i % 2}\n" for i in range(1, 11))
     arguments = "--nodes U=u.csv --nodes P=p.csv --relationships BY:P:U=p.csv --ends id,created_by"
