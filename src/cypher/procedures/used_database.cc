@@ -45,6 +45,7 @@ bool names_graph(const graph::GraphView& view, std::string_view name, graph::Dat
 }
 
 bool is_own_graph(const graph::GraphView& view, const ExecutionOptions* call, const UsedDatabase& used) {
+  if (call == nullptr && used.is_parameter) return true;  // a nested statement, which can use no other graph
   const Result<std::string> name = call != nullptr ? used_name(used, call->parameters) : used_name(used, {});
   if (!name.ok()) return false;
   const std::optional<graph::DatabaseRecord> database = graph::find_database(view.unrecorded(), *name);

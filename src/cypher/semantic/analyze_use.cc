@@ -85,6 +85,10 @@ void Analyzer::append_used(const SingleQuery& query, Chain* chain) {
     // A step after NEXT reads one graph for the whole table, so no column can choose that graph.
     Scope visible = chain->one_row ? chain->scope : chain->fixed;
     if (around_call_ != nullptr) visible.insert(around_call_->begin(), around_call_->end());
+    if (!chain->one_row) {  // a column hides an outer variable of the same name
+      std::erase_if(visible,
+                    [&](const auto& v) { return chain->scope.contains(v.first) && !chain->fixed.contains(v.first); });
+    }
     try {
       require(plain(use.name, visible, "USE"), kStringMask, use.name);
     } catch (QueryError& error) {

@@ -267,6 +267,8 @@ def test_the_name_of_the_own_database_makes_no_part(admin):
     assert run(admin, "north", deleted) == [["X"]]
     by_parameter = deleted.replace("USE north", "USE graph.byName($db)")
     assert run(admin, "north", by_parameter, db="north") == [["X"]]
+    nested = "CALL apoc.cypher.doIt($inner, {db: 'north'}) YIELD value RETURN value.t"
+    assert run(admin, "north", nested, inner=by_parameter) == [["X"]]
     price = "MATCH (a {sku: 1}) CALL () { USE graph.byName($db) MATCH (b {sku: 1}) RETURN b.price AS b } RETURN b"
     assert [run(admin, "north", price, db=name) for name in ["north", "south"] * 2] == [[[1]], [[2]]] * 2
     prices = "MATCH (a {sku: 1}) CALL () { USE shops.north MATCH (b {sku: 1}) RETURN b.price AS b } RETURN a.price, b"
@@ -284,6 +286,8 @@ def test_a_computed_first_use_and_foreign_relationships_are_not_silently_misread
     assert "covers only its own query" in refusal(admin, "north", steps).message
     by_column = "RETURN 'south' AS g NEXT USE graph.byName(coalesce(g, 'north')) MATCH (p {sku: 1}) RETURN p.price"
     assert "for each row" in refusal(admin, "north", by_column).message
+    hiding = f"WITH 'north' AS g CALL () {{ {by_column} AS price }} RETURN price"
+    assert "for each row" in refusal(admin, "north", hiding).message
     inner = "RETURN 1 AS k NEXT USE graph.byName(coalesce(g, 'north')) MATCH (p {sku: k}) RETURN p.price AS price"
     for imports in "g", "":
         assert run(admin, "north", f"WITH 'south' AS g CALL ({imports}) {{ {inner} }} RETURN price") == [[2]]
