@@ -131,13 +131,13 @@ def test_another_nodes_directory(tmp_path):
 def test_flags_win(tmp_path, base):
     server = Server(tmp_path / "n", base)
     bolt = free_ports("127.0.0.1", 1)[0]
-    process = subprocess.Popen(
-        [PROGRAM, "-c", server.config_path, "-d", "run", "--bolt_port", str(bolt)],
-        stdout=subprocess.DEVNULL,
-        stderr=subprocess.DEVNULL,
-    )
+    console = tmp_path / "console.txt"
+    with console.open("w") as output:
+        process = subprocess.Popen(
+            [PROGRAM, "-c", server.config_path, "-d", "run", "--bolt_port", str(bolt)], stdout=output, stderr=output
+        )
     try:
-        wait_for(lambda: socket.create_connection(("127.0.0.1", bolt), timeout=1), "the flag's port is open")
+        wait_for(lambda: f"[bolt] listening on 127.0.0.1:{bolt}" in console.read_text(), "the flag's port is open")
     finally:
         process.terminate()
         assert process.wait(30) == 0

@@ -236,6 +236,19 @@ def test_one_full_disk_of_three_and_then_all(tmp_path, small_disk):
         wait_for(lambda: all(written(server) == set(range(21)) for server in cluster.alive()), "all are up to date", 60)
 
 
+def fill_until_reported(leader, disks, free_mb):
+    """Leaves free_mb on each follower's disk, and waits until the leader knows that."""
+
+    def all_are_reported():  # a member may also measure its disk while the filler is being written
+        health = str(leader.query("CALL db.bolt.listRaftHealth()"))
+        reported = re.findall(r"the disk has (\d+) MB free", health)
+        return health.count("disk_nearly_full") == len(disks) and max(map(int, reported)) <= free_mb
+
+    for disk in disks:
+        (disk / "filler").write_bytes(bytes(shutil.disk_usage(disk).free - (free_mb << 20)))
+    wait_for(all_are_reported, "the leader knows how full the disks are")
+
+
 @pytest.mark.parametrize("kind", ["new values", "old values in the history"])
 def test_a_huge_commit_that_the_followers_cannot_store_is_refused_alone(tmp_path, small_disk, kind):
     cluster = Cluster(tmp_path, disable_auth=True, query_memory_mb=8)
@@ -252,16 +265,7 @@ def test_a_huge_commit_that_the_followers_cannot_store_is_refused_alone(tmp_path
                 leader.write(create, {"n": 20, "value": os.urandom(100_000)})
             cluster.wait_applied()
             huge = {"text": "MATCH (n:Big) SET n.value = 0"}
-        free_mb = 25 + (30 if kind == "old values in the history" else 0)
-        for disk in disks:
-            (disk / "filler").write_bytes(bytes(shutil.disk_usage(disk).free - (free_mb << 20)))
-
-        def both_are_reported():  # a member may also measure its disk while the filler is being written
-            health = str(leader.query("CALL db.bolt.listRaftHealth()"))
-            reported = re.findall(r"the disk has (\d+) MB free", health)
-            return health.count("disk_nearly_full") == 2 and max(map(int, reported)) <= free_mb
-
-        wait_for(both_are_reported, "the leader knows how full both disks are")
+        fill_until_reported(leader, disks, 25 + (30 if kind == "old values in the history" else 0))
         entries = leader.raft_status()["commit"]
         with pytest.raises(neo4j.exceptions.TransientError, match="this commit needs"):
             leader.write(**huge)
@@ -277,10 +281,7 @@ def test_the_pages_of_an_open_transaction_do_not_count_against_the_followers(tmp
     with cluster:
         wait_for(lambda: cluster.leader().node_id == 1, "the member with the large disk leads")
         leader = wait_format(cluster.leader())
-        for disk in disks:
-            (disk / "filler").write_bytes(bytes(shutil.disk_usage(disk).free - (28 << 20)))
-        health = "CALL db.bolt.listRaftHealth()"
-        wait_for(lambda: len(re.findall(r"the disk has [23]\d MB", str(leader.query(health)))) == 2, "the reports")
+        fill_until_reported(leader, disks, 28)
         with leader.driver() as driver, driver.session() as large, driver.session() as small:
             for _ in range(5):  # the leader measures its pages only now and then
                 with large.begin_transaction() as tx:

@@ -67,7 +67,7 @@ def test_the_log_says_why_a_certificate_was_refused(tmp_path, certificate, port,
 
     keys = {**certificate, "ssl_auth": "required", "client_ca": certificate["server_cert"]}
     with Server.standalone(tmp_path / "server", **keys) as server:
-        wait_for(refused, "the port is open")
+        wait_for(lambda: "[http] listening" in server.console(), "both ports are open")
         for line in (refused() + "it has shown none", refused(tls_keys(tmp_path)) + "self-signed certificate"):
             wait_for(lambda line=line: line in server.console(), line)
         for _ in range(30):
