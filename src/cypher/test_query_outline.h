@@ -224,6 +224,9 @@ class QueryOutline {
         break;
       case ExprKind::kList:
       case ExprKind::kMap: operands[i] = closing(i); break;
+      case ExprKind::kMapComprehension:
+        if (!e.name2.empty()) variables.insert(i + 3);
+        [[fallthrough]];
       case ExprKind::kListComprehension: variables.insert(i + 1); break;
       case ExprKind::kPatternComprehension:
         if (!e.name.empty()) variables.insert(i + 1);

@@ -134,7 +134,8 @@ def test_there_and_back_and_there_under_load(tmp_path, old):
                     text=True,
                     check=False,
                 )
-                assert refused.returncode != 0 and f"has format {after}" in refused.stderr, refused.stderr
+                # The message names the format of the directory or of its page file.
+                assert refused.returncode != 0 and "this program reads formats up to" in refused.stderr, refused.stderr
                 last.start().wait_serving(60)
                 application.wait_progress()
                 application.check_members()
