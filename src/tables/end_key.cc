@@ -128,10 +128,9 @@ std::vector<std::string> KeyChoice::best_keys(bool creates_nodes) const {
   for (const Candidate* key : keys) {
     const bool differs = key->digest != best->digest || (creates_nodes && best->found < ends_);
     // Dense ids also find the ends that dangle under the true key, so a named key with values of its own stays in.
-    // For the same reason, a property that no column names never replaces the id. Nor does one with gaps
-    // whose ends are mostly ids too, since that may be a reference with some dangling values.
-    const bool keeps_id =
-        key->ids != nullptr && (!best->is_named || (best->values.has_null && 2 * key->found > best->found));
+    // For the same reason, a property that no column names never replaces the id. A named one does only if the id finds
+    // nothing, since no count can tell a second key from a reference with some dangling values.
+    const bool keeps_id = key->ids != nullptr && (!best->is_named || key->found != 0);
     const bool is_rival = key->found == best->found || best->repeats() || keeps_id ||
                           (key->found != 0 && key->is_named && key->has_own_values && !key->repeats());
     if (key == best || (differs && is_rival)) names.push_back(key->key);

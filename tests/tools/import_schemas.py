@@ -42,14 +42,17 @@ class End:
         return names[0] if names else None
 
     def has_two_readings(self, rows, is_stored):
-        """Whether another key than the true one is in question, and finds some of the ends in `rows` differently."""
+        """Whether another key is in question that finds some of the ends in `rows`, and gives another graph.
+
+        A key that finds only some of the same nodes counts too, since the remaining ends could dangle.
+        """
         table = self.table
         named = [key for key in table.rows[0] if self.column.endswith(key)] if table.has_header else []
         rivals = table.rows[0] if is_stored and table.id != "id" else [table.id, *named]
         if rows is table.rows:
             rivals = [key for key in rivals if key != self.column]
-        others = [End(self.column, table, key) for key in rivals]
-        return any(other.node(row) not in (None, self.node(row)) for other in others for row in rows)
+        readings = [list(map(End(self.column, table, key).node, rows)) for key in rivals]
+        return any(any(nodes) and nodes != list(map(self.node, rows)) for nodes in readings)
 
 
 @dataclasses.dataclass

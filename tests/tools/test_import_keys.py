@@ -251,16 +251,28 @@ def test_a_name_that_fits_its_own_table_refers_to_no_other(online_server, tmp_pa
     assert links(online_server) == expected
 
 
-def test_a_dangling_reference_does_not_make_its_column_the_key(step):
-    people, teams = "id,name,manager_id\n1,Ann,2\n2,Bob,3\n3,Cy,9\n4,Di,\n", "id,manager_id\n10,2\n11,3\n12,9\n"
+@pytest.mark.parametrize("last_manager", ["", "1"])
+@pytest.mark.parametrize("ends", ["2 3 9", "2 9", "8 9 2", "8 9 4"])
+def test_a_dangling_reference_does_not_make_its_column_the_key(step, online_server, ends, last_manager):
+    people = f"id,name,manager_id\n1,Ann,2\n2,Bob,3\n3,Cy,9\n4,Di,8\n5,Ed,{last_manager}\n"
+    teams = "id,name,manager_id\n" + "".join(f"{i},t{end},{end}\n" for i, end in enumerate(ends.split(), 10))
+    command = "--nodes P=p.csv --nodes T=t.csv --ends id,manager_id --continue-on-error --relationships "
+    refusal = step(command + "LED_BY:T:P=t.csv", 1, p=people, t=teams)
+    assert "may refer to P.id or to P.manager_id: give --relationships LED_BY:T.id:P.id=t.csv" in refusal
+    step(command + "LED_BY:T.id:P.id=t.csv")
+    assert links(online_server) == [link for link in ("t2 Bob", "t3 Cy", "t4 Di") if link[1] in ends]
+
+
+def test_a_reference_to_its_own_row_does_not_make_its_column_the_key(step):
+    people, teams = "id,name,manager_id\n1,Ann,1\n2,Bob,9\n", "id,manager_id\n10,1\n11,9\n"
     arguments = "--nodes P=p.csv --nodes T=t.csv --relationships LED_BY:T:P=t.csv --ends id,manager_id"
     assert "may refer to P.id or to P.manager_id" in step(arguments, 1, p=people, t=teams)
 
 
-def test_a_named_key_with_gaps_wins_if_the_id_finds_few_ends(step, online_server):
-    customers, orders = "id,name,cust_no\n1,Ann,3\n2,Bo,8\n3,Cy,9\n4,Di,\n", "id,name,cust_no\n10,a,3\n11,b,8\n12,c,9\n"
-    step("--nodes C=c.csv --nodes O=o.csv --relationships BY:O:C=o.csv --ends id,cust_no", c=customers, o=orders)
-    assert links(online_server) == ["a Ann", "b Bo", "c Cy"]
+def test_a_dangling_end_does_not_replace_the_named_key_of_stored_nodes(step, online_server):
+    online_server.write("CREATE (:B {code: 1, seq: 1}), (:B {code: 2, seq: 2}), (:B {code: 4, seq: 3})")
+    refusal = step("--relationships S:B:B=r.csv", 1, r="from_code,to_code\n1,2\n2,3\n3,1\n")
+    assert "may refer to B.code or to B.seq" in refusal
 
 
 def test_a_column_with_few_values_is_no_rival_of_the_id(step, online_server):
