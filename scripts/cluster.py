@@ -222,6 +222,12 @@ def interrupt_once(*_: object) -> None:
     raise KeyboardInterrupt
 
 
+def wait_for_interrupt() -> None:
+    """signal.pause() would miss a signal that reaches another thread, or arrives just before its system call."""
+    while True:
+        time.sleep(1)
+
+
 def main():
     logging.getLogger("neo4j").setLevel(logging.CRITICAL)  # the driver's retries are not of interest here
     kept = (HOME / "node1" / "data" / "identity").exists()
@@ -246,7 +252,7 @@ def main():
         else:
             demonstrate(cluster)
         say_how_to_go_on(serving, password)
-        signal.pause()
+        wait_for_interrupt()
     except KeyboardInterrupt:
         pass
     finally:

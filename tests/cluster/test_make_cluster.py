@@ -34,7 +34,7 @@ def test_later_runs_start_whatever_the_user_has_done(script, capsys):
                     with driver.session(database="system") as session:
                         session.run(text).consume()
 
-        script.signal.pause = send
+        script.wait_for_interrupt = send
         assert script.main() == 0
         output = capsys.readouterr().out
         assert "lgraph_cli" in output and "does not serve" not in output
@@ -64,12 +64,12 @@ def test_a_port_that_is_in_use_is_named(script, capsys):
 
 def test_a_second_run_leaves_the_running_cluster_alone(script, capsys):
     def start_again():
-        script.signal.pause = None  # the second run must end before it waits for Ctrl-C
+        script.wait_for_interrupt = None  # the second run must end before it waits for Ctrl-C
         assert script.main() == 1
         with Cluster(script.HOME / "addresses", 3, *script.PORTS).driver() as driver:
             driver.execute_query("CREATE ()")
 
-    script.signal.pause = start_again
+    script.wait_for_interrupt = start_again
     assert script.main() == 0
     assert "No member serves" in capsys.readouterr().out
 
@@ -86,5 +86,5 @@ def test_closing_the_terminal_stops_the_members(script, last_line):
         with open(screen) as lines:
             assert any(last_line in line for line in lines)
         process.send_signal(signal.SIGHUP)
-    script.signal.pause = lambda: None
+    script.wait_for_interrupt = lambda: None
     assert script.main() == 0
