@@ -7,6 +7,6 @@
 
 namespace graft::replication {
 
-const FormatVersion kNewestFormat = 9 + GRAFT_FORMATS_AHEAD;
+const FormatVersion kNewestFormat = 10 + GRAFT_FORMATS_AHEAD;
 
 }  // namespace graft::replication
