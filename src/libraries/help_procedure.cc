@@ -4,6 +4,7 @@
 #include <fnmatch.h>
 
 #include <algorithm>
+#include <cstring>
 
 #include "cypher/procedures/builtin.h"
 #include "cypher/procedures/stored_routines.h"
@@ -28,7 +29,11 @@ bool describes(const HelpSection& section, const std::string& name) {
   bool included = false;
   for (const char* pattern : section.patterns) {
     const bool excludes = pattern[0] == '!';
-    if (::fnmatch(excludes ? pattern + 1 : pattern, name.c_str(), 0) == 0) included = !excludes;
+    if (excludes) ++pattern;
+    // The prefix keeps a server's start short, which matches every procedure with every pattern.
+    if (name.starts_with(std::string_view(pattern, std::strcspn(pattern, "*"))) &&
+        ::fnmatch(pattern, name.c_str(), 0) == 0)
+      included = !excludes;
   }
   return included;
 }
@@ -124,6 +129,27 @@ std::unique_ptr<ProcedureRows> find_help(const ProcedureCall& call) {
 }
 
 }  // namespace
+
+void declare_options(ProcedureRegistry& registry) {
+  // These check their maps themselves, by rules that a list of keys cannot express.
+  constexpr std::string_view kSelfChecking[] = {"gds.", "algo.", "db.cdc.", "db.index.fulltext.", "db.snapshot."};
+  for (const ProcedureInfo* procedure : registry.all()) {
+    const auto is_map = [](const ProcedureInput& input) { return input.type.find("MAP") != std::string::npos; };
+    const auto is_prefix = [&](std::string_view prefix) { return procedure->name.starts_with(prefix); };
+    if (std::ranges::none_of(procedure->inputs, is_map) || std::ranges::any_of(kSelfChecking, is_prefix)) continue;
+    registry.amend(procedure->name, [](ProcedureInfo& amended) {
+      for (const HelpSection& section : help_sections()) {
+        if (section.keys.size() == 0 || !describes(section, amended.name)) continue;
+        for (const HelpKey& key : section.keys) {
+          if (const ProcedureInput* argument = argument_with(key, amended))
+            amended.inputs[static_cast<size_t>(argument - amended.inputs.data())].options.emplace_back(key.key);
+        }
+      }
+      for (ProcedureInput& input : amended.inputs)
+        if (std::ranges::count(input.options, "*") != 0) input.options.clear();
+    });
+  }
+}
 
 void add_help_procedure(ProcedureRegistry& registry) {
   registry.add({.name = "dbms.help",

@@ -18,6 +18,7 @@ std::shared_ptr<ProcedureRegistry> make_procedure_registry(const std::shared_ptr
   add_tugraph_library(*registry, vector_indexes);
   add_help_procedure(*registry);
   add_model_procedure(*registry);
+  declare_options(*registry);
   return registry;
 }
 

@@ -43,7 +43,6 @@ void modify_graph(const ProcedureCall& call) {
     for (const auto& [key, value] : call.arguments[1].as_map()) {
       if (key == "description") set_database_option(key, value, options);
       else if (key == "max_size_GB") set_graph_size(value, options);
-      else throw_error(ErrorCode::kArgument, "A graph has no setting '" + key + "': use description or max_size_GB.");
     }
   });
 }

@@ -109,3 +109,21 @@ def test_help_finds_functions_and_suggests_names(standalone):
     assert found("db.cdc") == [(f"db.cdc.{n}", "procedure", False) for n in ("current", "earliest", "query", "wait")]
     assert found("db.lables") == [("db.labels", "procedure", False)]
     assert found("z" * 100_000) == []
+
+
+def test_no_procedure_ignores_an_unknown_option(standalone, procedures):
+    """The other procedures check their maps while they read them, and need valid arguments for that."""
+    tried = 0
+    for name, entry in procedures.items():
+        arguments = entry["argumentDescription"]
+        closed = {key["argument"] for key in entry["keys"]} - {
+            key["argument"] for key in entry["keys"] if key["key"] == "*"
+        }
+        for option in closed if name.startswith(("apoc.", "db.vertexVector", "dbms.graph.modGraph")) else ():
+            values = ", ".join("$options" if argument["name"] == option else "$none" for argument in arguments)
+            if "databaseName" in (argument["name"] for argument in arguments):
+                values = values.replace("$none", "'default'", 1)
+            with pytest.raises(neo4j.exceptions.ClientError, match=f"{name} has no option `cron`"):
+                standalone.write(f"CALL {name}({values})", {"options": {"cron": "0 2 * * *"}, "none": None})
+            tried += 1
+    assert tried > 60

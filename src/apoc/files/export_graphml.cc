@@ -3,6 +3,7 @@
 #include <fmt/format.h>
 
 #include "apoc/files/export.h"
+#include "base/utf8.h"
 #include "cypher/functions/entities.h"
 #include "cypher/functions/unicode.h"
 
@@ -41,8 +42,11 @@ class GraphmlExport {
   std::string xml_escaped(const std::string& text) {
     std::string kept = absl::StrReplaceAll(text, {{"\ufffe", ""}, {"\uffff", ""}});
     std::erase_if(kept, [](unsigned char c) { return c < ' ' && c != '\t' && c != '\n' && c != '\r'; });
-    if (kept.size() != text.size())
-      out_.warn("Control characters were left out, because XML cannot hold them. JSON keeps them.", kept);
+    if (kept.size() != text.size()) {
+      throw_error(ErrorCode::kArgument, "XML cannot hold the control characters in the text '" +
+                                            abbreviated(kept, 100) +
+                                            "'. Remove them, or export as JSON, which keeps them.");
+    }
     return absl::StrReplaceAll(kept, {{"&", "&amp;"}, {"<", "&lt;"}, {">", "&gt;"}, {"\r", "&#xd;"}});
   }
 

@@ -25,7 +25,7 @@ void add_apoc_value_procedures(ProcedureRegistry& registry);     // apoc.coll.pa
 void add_apoc_ttl_procedures(ProcedureRegistry& registry);       // apoc.ttl.*
 void add_apoc_tree_procedures(ProcedureRegistry& registry);      // apoc.convert.toTree
 
-// A procedure's map of options. Null stands for the default, and unknown keys are ignored. Throws kArgument.
+// A procedure's map of options. Null stands for the default, and help.ini lists the keys. Throws kArgument.
 class ApocConfig {
  public:
   explicit ApocConfig(graph::Value map) : map_(std::move(map)) {}

@@ -1,5 +1,6 @@
 #include "apoc/stored/definitions.h"
 
+#include "cypher/query.h"
 #include "cypher/runtime/nested_statement.h"
 #include "graph/access/access_records.h"
 #include "graph/access/access_rights.h"
@@ -65,7 +66,20 @@ StoredStatement new_definition(const ProcedureCall& call, StoredStatement::Kind 
           .owner_name = call.caller.user};
 }
 
+std::shared_ptr<const PreparedQuery> prepare_stored_text(const ProcedureCall& call, const std::string& text) {
+  NestedStatements* engine = call.query.options().nested;
+  if (engine == nullptr) throw_error(ErrorCode::kSemantic, "A statement cannot be stored here");
+  std::shared_ptr<const PreparedQuery> query = engine->prepare_nested(call.query, text);
+  if (query->effects().has(Effect::kHasParts)) {
+    throw_error(ErrorCode::kArgument,
+                "A job, a trigger or a named procedure can use only the present of its own database, so this statement "
+                "could never run. Send a statement that reads other graphs from your application.");
+  }
+  return query;
+}
+
 std::vector<std::string> check_stored_text(const ProcedureCall& call, const std::string& text, QueryType allowed) {
+  prepare_stored_text(call, text);
   return start_nested(call.query, text, {}, allowed)->columns();
 }
 

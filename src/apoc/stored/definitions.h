@@ -6,6 +6,7 @@
 #include <vector>
 
 #include "apoc/procedures/definition.h"
+#include "cypher/query.h"
 #include "graph/write/stored_progress.h"
 
 namespace graft::cypher::apoc {
@@ -28,6 +29,8 @@ void require_database_administrator(const ProcedureCall& call);
 // A definition that belongs to the caller, and is not stored yet.
 StoredStatement new_definition(const ProcedureCall& call, StoredStatement::Kind kind, std::string_view name,
                                std::string_view text);
+// Refuses a text that reads other graphs, which no stored statement can.
+std::shared_ptr<const PreparedQuery> prepare_stored_text(const ProcedureCall& call, const std::string& text);
 // Plans the text without running it, and returns its columns. Refuses a text that no procedure may run.
 std::vector<std::string> check_stored_text(const ProcedureCall& call, const std::string& text, QueryType allowed);
 // Stores a trigger or job as active, with this progress but without an error.

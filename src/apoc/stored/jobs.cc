@@ -90,9 +90,7 @@ void drop_oldest_finished_jobs(const ProcedureCall& call) {
 
 // Checks the job's text, and returns whether a run commits in batches.
 bool check_job_text(const ProcedureCall& call, const std::string& text, const ApocConfig& config) {
-  NestedStatements* engine = call.query.options().nested;
-  if (engine == nullptr) throw_error(ErrorCode::kSemantic, "A job cannot be scheduled here");
-  const std::shared_ptr<const PreparedQuery> query = engine->prepare_nested(call.query, text);
+  const std::shared_ptr<const PreparedQuery> query = prepare_stored_text(call, text);
   if (query->effects().has(Effect::kCommitsBatches)) {
     if (query->effects().changes_records() || query->calls_server() || query->type() == QueryType::kSchema)
       throw_error(ErrorCode::kForbidden, "A job can change only nodes and relationships.");

@@ -67,7 +67,8 @@ class ProcedureCallOperator final : public Operator {
     sources_.clear();
     auto rows = in_->rows();
     uint32_t capacity = growth_.next();
-    while (position_ < rows.size() && sources_.size() < capacity) {
+    constexpr size_t kMaxBytes = size_t{8} << 20;
+    for (size_t bytes = 0; position_ < rows.size() && sources_.size() < capacity && bytes < kMaxBytes;) {
       if (rows_ == nullptr) rows_ = call(*in_, rows[position_]);
       context().tick();
       if (rows_ == nullptr || !rows_->next(&values_)) {
@@ -77,7 +78,10 @@ class ProcedureCallOperator final : public Operator {
       }
       GRAFT_CHECK(values_.size() >= call_.procedure->outputs.size());
       auto at = static_cast<uint32_t>(sources_.size());
-      for (const auto& [field, slot] : call_.yields) out_.column(slot).set(at, values_[field]);
+      for (const auto& [field, slot] : call_.yields) {
+        if (!values_[field].fits_word()) bytes += values_[field].heap_bytes();
+        out_.column(slot).set(at, values_[field]);
+      }
       sources_.push_back(rows[position_]);
     }
     out_.append(*in_, sources_, keep_);
@@ -96,6 +100,7 @@ class ProcedureCallOperator final : public Operator {
     hit();
     entities_to_maps(&values);
     if (call_.part == nullptr) refuse_foreign_arguments(context(), values, procedure.name);
+    check_options(procedure, values);
     values = check_arguments(procedure, std::move(values));
     const auto batches = procedure.runs_batches ? make_procedure_batches(executor_, commits_) : nullptr;
     caller_.view = &context().view();

@@ -1,5 +1,8 @@
 #include "cypher/procedures/registry.h"
 
+#include <fmt/format.h>
+#include <fmt/ranges.h>
+
 #include <algorithm>
 
 #include "base/check.h"
@@ -214,6 +217,23 @@ std::vector<Value> check_arguments(const ProcedureInfo& p, std::vector<Value> ar
     arguments[i] = check_argument(p, p.inputs[std::min(i, most - 1)], std::move(arguments[i]));
   }
   return arguments;
+}
+
+void check_options(const ProcedureInfo& procedure, std::span<const Value> arguments) {
+  for (size_t i = 0; i < std::min(arguments.size(), procedure.inputs.size()); ++i) {
+    const std::vector<std::string>& known = procedure.inputs[i].options;
+    if (known.empty()) continue;
+    for (const Value& map :
+         arguments[i].type() == graph::ValueType::kList ? arguments[i].items() : arguments.subspan(i, 1)) {
+      if (map.type() != graph::ValueType::kMap) continue;
+      for (const auto& [key, value] : map.as_map()) {
+        if (value.is_null() || std::ranges::find(known, key) != known.end()) continue;
+        throw_error(ErrorCode::kArgument,
+                    fmt::format("{} has no option `{}`. The keys of `{}` are: {}.", procedure.name, key,
+                                procedure.inputs[i].name, fmt::join(known, ", ")));
+      }
+    }
+  }
 }
 
 graph::GraphMutations& writer_of(const ProcedureCall& call) {

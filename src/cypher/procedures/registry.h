@@ -34,6 +34,7 @@ struct ProcedureInput {
   std::string name;
   std::string type;                           // "STRING", "INTEGER", "LIST<STRING>", "ANY" ...
   std::optional<graph::Value> default_value;  // may be left out, or null
+  std::vector<std::string> options = {};      // of a map, or of the maps in a list: the only keys; empty: any keys
 };
 struct ProcedureOutput {
   std::string name;
@@ -181,5 +182,7 @@ void require_executable(const ProcedureInfo& procedure, const ProcedureContext& 
 // Checks number and types, fills in defaults, and converts integers where a float is expected. Throws QueryError with
 // the signature.
 std::vector<graph::Value> check_arguments(const ProcedureInfo& procedure, std::vector<graph::Value> arguments);
+// Throws kArgument if a map has a key that is not among its input's options.
+void check_options(const ProcedureInfo& procedure, std::span<const graph::Value> arguments);
 
 }  // namespace graft::cypher

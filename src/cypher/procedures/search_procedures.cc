@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <cmath>
 
+#include "base/error_detail.h"
 #include "cypher/procedures/builtin.h"
 #include "cypher/procedures/search_clause.h"
 #include "cypher/procedures/text_rows.h"
@@ -10,6 +11,7 @@
 #include "cypher/search/text_search.h"
 #include "cypher/search/vector_search.h"
 #include "graph/value/number_array.h"
+#include "graph/value/vector.h"
 
 namespace graft::cypher {
 namespace {
@@ -137,9 +139,18 @@ std::unique_ptr<ProcedureRows> set_vector(const ProcedureCall& call) {
   const Value vector = rounded_to_float32(call.arguments[2]);
   graph::GraphMutations& writer = writer_of(call);
   graph::PropertyKeyId key = writer.property_key(call.arguments[1].as_string());
-  unwrap(entity == EntityKind::kNode
-             ? writer.set_node_property(call.arguments[0].as_node(), key, vector)
-             : writer.set_relationship_property(call.arguments[0].as_relationship(), key, vector));
+  const auto set = [&](const Value& value) {
+    return entity == EntityKind::kNode
+               ? writer.set_node_property(call.arguments[0].as_node(), key, value)
+               : writer.set_relationship_property(call.arguments[0].as_relationship(), key, value);
+  };
+  Status stored = set(vector);
+  // A constraint may demand the type VECTOR, which holds the same numbers.
+  if (!stored.ok() && stored.error().detail == ErrorDetail::kPropertyType) {
+    if (const Result<Value> typed = graph::make_vector(vector.as_list(), graph::CoordinateType::kFloat32); typed.ok())
+      stored = set(*typed);
+  }
+  unwrap(stored);
   return nullptr;
 }
 

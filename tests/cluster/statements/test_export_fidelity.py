@@ -85,7 +85,8 @@ def test_an_export_tells_of_data_that_would_be_misread(run):
 
     run("CREATE (:A {a: -1, f: '=1+1', list: ['a;b', 'c'], bell: $bell})", bell="\a")
     assert "'=1+1'" in warnings("CALL apoc.export.csv.all(null)")
-    assert "Control characters" in warnings("CALL apoc.export.graphml.all(null)")
+    with pytest.raises(neo4j.exceptions.ClientError, match="XML cannot hold the control characters"):
+        warnings("CALL apoc.export.graphml.all(null)")
     assert "formula" not in warnings("CALL apoc.export.csv.query('RETURN -1.5 AS x', null)")
     with pytest.raises(neo4j.exceptions.ClientError, match="set arrayDelim"):
         run("CALL apoc.export.csv.all('lists.csv', {bulkImport: true})").consume()
