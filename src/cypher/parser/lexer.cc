@@ -284,28 +284,25 @@ class Lexer {
     interpolations_.pop_back();
   }
 
+  // Neo4j replaces Unicode escapes first, so the backslash of an escape and its letter may be such escapes too. Unlike
+  // there, they never change where a string ends, or quoting by Unicode escapes would be open to injection.
   void scan_escape(std::string* out) {
+    constexpr std::string_view kLetters = "bfnrt\\'\"", kMeanings = "\b\f\n\r\t\\'\"";
+    constexpr size_t kUnicodeEscapeBytes = 6;
     const Position start = at_;
-    advance();
-    const char c = peek();
-    switch (c) {
-      case 'b': *out += '\b'; break;
-      case 'f': *out += '\f'; break;
-      case 'n': *out += '\n'; break;
-      case 'r': *out += '\r'; break;
-      case 't': *out += '\t'; break;
-      case 's': *out += ' '; break;
-      case '0': *out += '\0'; break;
-      case '\\':
-      case '\'':
-      case '"':
-      case '`': *out += c; break;
-      case 'u': return scan_unicode_escape(out, start);
-      default:  // not an escape: both characters stand for themselves
-        *out += '\\';
-        return;
+    const bool is_encoded = escaped_unit(0) == '\\';
+    advance_by(is_encoded ? kUnicodeEscapeBytes : 1);
+    if (!is_encoded && peek() == 'u') return scan_unicode_escape(out, start);
+    const int32_t unit = is_encoded ? escaped_unit(0) : -1;
+    const bool is_letter_encoded = unit >= 0 && unit < 0x80;
+    const size_t found = kLetters.find(is_letter_encoded ? static_cast<char>(unit) : peek());
+    const bool could_move_end = is_encoded && !is_letter_encoded && found >= kLetters.find('\\');
+    if (found == std::string_view::npos || could_move_end) {  // not an escape: the backslash stands for itself
+      *out += '\\';
+      return;
     }
-    advance();
+    *out += kMeanings[found];
+    advance_by(is_letter_encoded ? kUnicodeEscapeBytes : 1);
   }
 
   uint32_t hex_digits(size_t n, Position start) {

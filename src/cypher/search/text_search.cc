@@ -1,5 +1,6 @@
 #include "cypher/search/text_search.h"
 
+#include <absl/container/flat_hash_map.h>
 #include <absl/container/flat_hash_set.h>
 #include <algorithm>
 #include <map>
@@ -82,7 +83,12 @@ class TextSearch {
  public:
   TextSearch(QueryContext& context, const graph::IndexDefinition& index, const graph::PostingSource& reader,
              const graph::TextAnalyzer& analyzer)
-      : context_(context), memory_(context), reader_(reader), analyzer_(analyzer), statistics_(index.keys.size()) {
+      : context_(context),
+        memory_(context),
+        index_(index),
+        reader_(reader),
+        analyzer_(analyzer),
+        statistics_(index.keys.size()) {
     for (graph::PropertyKeyId key : index.keys) names_.push_back(context.view().catalog().property_key_name(key));
   }
 
@@ -252,6 +258,7 @@ class TextSearch {
     struct Candidate {
       uint32_t length = 0;
       std::vector<std::vector<uint32_t>> positions;  // of each token
+      bool is_cut = false;                           // the index has only the first positions of a token
     };
     Occurrences found;
     const std::vector<uint64_t> ids = having_all(tokens, field, &found.idf);
@@ -263,14 +270,41 @@ class TextSearch {
         held.charge(64 + p.positions.size() * 4);
         candidates[place].length = p.length;
         candidates[place].positions.push_back(p.positions);
+        candidates[place].is_cut |= p.positions.size() < p.frequency;
       });
     }
     for (size_t i = 0; i < ids.size(); ++i) {
       if (candidates[i].positions.size() != tokens.size()) continue;  // a page is damaged
+      if (candidates[i].is_cut) candidates[i].positions = positions_in_text(tokens, field, ids[i]);
       const float frequency = phrase_frequency(tokens, candidates[i].positions, slop);
       if (frequency > 0) found.documents.push_back({ids[i], frequency, candidates[i].length});
     }
     return found;
+  }
+
+  void for_each_stored_token(uint8_t field, uint64_t id, graph::TokenVisitor visit) const {
+    const graph::GraphView& view = context_.view();
+    const graph::PropertyKeyId key = index_.keys[field];
+    const graph::Value text =
+        index_.entity == graph::EntityKind::kNode ? view.node_property(id, key) : view.relationship_property(id, key);
+    context_.reads(text.heap_bytes());
+    if (graph::is_text(text)) graph::for_each_token(graph::analyzer_of(index_), text, visit);
+  }
+
+  std::vector<std::vector<uint32_t>> positions_in_text(const std::vector<TextToken>& tokens, uint8_t field,
+                                                       uint64_t id) const {
+    absl::flat_hash_map<std::string, std::vector<uint32_t>> by_term;
+    for (const TextToken& token : tokens) by_term.try_emplace(token.term);
+    for_each_stored_token(field, id, [&](std::string_view term, uint32_t position) {
+      if (const auto found = by_term.find(absl::string_view(term.data(), term.size())); found != by_term.end())
+        found->second.push_back(position);
+    });
+    std::vector<std::vector<uint32_t>> positions;
+    for (const TextToken& token : tokens) {
+      positions.push_back(by_term[token.term]);
+      WorkMeter::steps(positions.back().size());
+    }
+    return positions;
   }
 
   // The terms of the field that the query stands for, with their weights.
@@ -279,7 +313,7 @@ class TextSearch {
     for (const TermPattern& pattern : term_patterns(context_, query, analyzer_)) {
       reader_.terms(field, pattern.from, [&](std::string_view term) {
         context_.tick();
-        if (pattern.passed(term)) return false;
+        if (term == graph::kLongTermMark || pattern.passed(term)) return false;
         if (const float weight = pattern.weight(term); weight >= 0) {
           const auto [at, fresh] = found.try_emplace(std::string(term), weight);
           if (fresh) held->charge(kBytesPerTerm + term.size());
@@ -295,11 +329,18 @@ class TextSearch {
   void constant(const TextQuery& query, uint8_t field, TextClause* sum) {
     using enum graph::PostingSource::Choice;
     ConstantScores scores(context_);
+    const std::vector<uint64_t> with_long_terms = ids_of(reader_.term_postings(field, graph::kLongTermMark));
     for (const TermPattern& pattern : term_patterns(context_, query, analyzer_)) {
       const auto choose = [&](std::string_view term) {
         context_.tick();
-        return pattern.passed(term) ? kStop : pattern.weight(term) >= 0 ? kTake : kSkip;
+        if (term == graph::kLongTermMark || pattern.passed(term)) return kStop;
+        return pattern.weight(term) >= 0 ? kTake : kSkip;
       };
+      for (const uint64_t id : with_long_terms) {
+        for_each_stored_token(field, id, [&](std::string_view term, uint32_t) {
+          if (term >= pattern.from && choose(term) == kTake) scores.add(id);
+        });
+      }
       reader_.documents_with(field, pattern.from, choose, [&](uint64_t id) { scores.add(id); });
     }
     add(ScoreList(scores.take()), sum);
@@ -317,6 +358,7 @@ class TextSearch {
 
   QueryContext& context_;
   MemoryAccount memory_;
+  const graph::IndexDefinition& index_;
   const graph::PostingSource& reader_;
   const graph::TextAnalyzer& analyzer_;
   std::vector<std::string> names_;
@@ -329,9 +371,18 @@ void for_each_leaf(TextQuery& query, const F& visit) {
   for (TextQuery::Clause& clause : query.clauses) for_each_leaf(*clause.query, visit);
 }
 
+// The margin covers the edits of a fuzzy search, and the rest of a posting's key in the older B+tree layout.
+bool asks_for_long_term(TextQuery& query, const graph::TextAnalyzer& analyzer) {
+  constexpr size_t kMarginBytes = 64;
+  bool found = false;
+  for_each_leaf(query, [&](const TextQuery& leaf) { found |= leaf.text.size() + kMarginBytes > graph::kMaxTermBytes; });
+  return found && analyzer.takes_whole_texts();
+}
+
 std::unique_ptr<graph::PostingSource> postings_for(QueryContext& context, const graph::IndexDefinition& index,
                                                    TextQuery& query, const graph::TextAnalyzer& analyzer) {
-  if (index.state == graph::IndexState::kOnline) return graph::FulltextReader::open(context.view(), index);
+  if (index.state == graph::IndexState::kOnline && !asks_for_long_term(query, analyzer))
+    return graph::FulltextReader::open(context.view(), index);
   std::vector<TextToken> tokens;
   std::vector<TermPattern> patterns;
   for_each_leaf(query, [&](const TextQuery& leaf) {

@@ -9,8 +9,8 @@
 //
 // field: one byte, the property's position in the definition; id: 8 bytes, big-endian; the rest are varints at the end
 // of the key, positions as differences. A zero byte in a term is 00 FF. Positions beyond kMaxPositionBytes are omitted,
-// so a phrase is found only among the first ones. Page kStatisticsPage of the index's table has one FulltextStatistics
-// per field.
+// and a search for a phrase reads them from the text. Page kStatisticsPage of the index's table has one
+// FulltextStatistics per field.
 //
 // Members may have different libraries, and so derive different terms from a text. Therefore the keys 03 say what has
 // to be erased with a document, and the state sums only cover which documents there are. An index of the first revision
@@ -34,6 +34,10 @@ namespace graft::graph {
 
 inline constexpr size_t kMaxFulltextFields = 255;
 inline constexpr size_t kMaxPositionBytes = 4096;
+// Only the keyword analyzer makes longer terms than this. They have no postings, so searches read the texts instead.
+inline constexpr size_t kMaxTermBytes = 8177;
+// A packed index gives this term to each text that has such a term. It is not UTF-8, and sorts behind all other terms.
+inline constexpr std::string_view kLongTermMark = "\xff";
 inline constexpr storage::PageNo kStatisticsPage = storage::PageNo{1} << 40;
 
 struct FulltextStatistics {  // of one field

@@ -14,8 +14,6 @@ namespace graft::graph {
 
 namespace {
 
-// The longest term that fits into a key of the older B+tree layout. Only the keyword analyzer makes longer terms.
-constexpr size_t kMaxTermBytes = 8177;
 constexpr size_t kMaxPositionVarintBytes = 5;
 
 bool takes_more_positions(size_t bytes) { return bytes < kMaxPositionBytes - kMaxPositionVarintBytes; }
@@ -128,7 +126,7 @@ std::string TailText::encode(uint64_t id, const IndexDefinition& index, const Va
   terms.reserve(std::min(text.heap_bytes(), kUsualBytes));
   words.reserve(terms.capacity() / kBytesPerWord);
   const auto add = [&](std::string_view term, uint32_t position) {
-    if (term.size() > kMaxTermBytes) return;
+    if (term.size() > kMaxTermBytes) term = kLongTermMark;
     terms.append(term);
     words.push_back({hash_of(term), position, static_cast<uint32_t>(terms.size())});
   };
