@@ -10,6 +10,18 @@ from harness import AUTH, Cluster, Server, wait_for
 TIMEOUT = "connection.recv_timeout_seconds"
 
 
+@pytest.fixture(scope="module")
+def single(tmp_path_factory):
+    with Server.standalone(tmp_path_factory.mktemp("single")) as server:
+        yield server.wait_serving()
+
+
+@pytest.fixture(scope="module")
+def member(tmp_path_factory):
+    with Cluster(tmp_path_factory.mktemp("pair"), size=2) as cluster:
+        yield cluster.leader()
+
+
 @pytest.mark.parametrize(
     "version, user_agent, product, timeout, ttl",
     [
@@ -23,17 +35,20 @@ TIMEOUT = "connection.recv_timeout_seconds"
         ((4, 4), "shop/1.0", None, 120, 0),
     ],
 )
-def test_drivers_are_told_apart_by_bolt_agent(standalone, version, user_agent, product, timeout, ttl):
-    with Bolt(standalone.address, version, AUTH, user_agent=user_agent, product=product) as bolt:
+def test_drivers_are_told_apart_by_bolt_agent(single, member, version, user_agent, product, timeout, ttl):
+    with Bolt(member.address, version, AUTH, user_agent=user_agent, product=product) as bolt:
         assert bolt.hello["hints"][TIMEOUT] == timeout
+    # A driver that gives up on the only voter would repeat a transaction that may have committed.
+    with Bolt(single.address, version, AUTH, user_agent=user_agent, product=product) as bolt:
+        assert bolt.hello["hints"][TIMEOUT] == 120
         assert bolt.ask(ROUTE, {}, [], {})["rt"]["ttl"] == ttl
 
 
 def test_configured_timeouts_and_expired_passwords(tmp_path):
-    keys = {"receive_timeout_s": 10, "javascript_receive_timeout_s": 20, "require_password_change": True}
+    keys = {"receive_timeout_s": 30, "javascript_receive_timeout_s": 20, "require_password_change": True}
     with Server.standalone(tmp_path, **keys) as server:
         bolt = wait_for(lambda: logged_in(server), "a login")
-        assert bolt.hello["hints"][TIMEOUT] == 10 and bolt.login["credentials_expired"] is True
+        assert bolt.hello["hints"][TIMEOUT] == 30 and bolt.login["credentials_expired"] is True
         assert status_of(bolt, "RETURN 1") == "42NFD"
         with Bolt(server.address, (4, 4), AUTH, user_agent="neo4j-javascript/4.4.11") as old:
             assert old.hello["hints"][TIMEOUT] == 20 and old.hello["credentials_expired"] is True

@@ -21,8 +21,11 @@ graph::Map Session::hello_metadata() const {
   graph::Map hints, metadata;
   // Drivers drop a connection that is silent for this long, so they survive a machine that fails without closing it.
   // sweep() sends a keep-alive well before that.
-  const uint32_t timeout_s =
-      driver_.needs_long_timeout ? services_.javascript_receive_timeout_s : services_.receive_timeout_s;
+  // They may then repeat a transaction that has committed. That risk buys nothing if no other member could take over.
+  uint32_t timeout_s = services_.receive_timeout_s;
+  if (driver_.needs_long_timeout) timeout_s = services_.javascript_receive_timeout_s;
+  else if (std::ranges::count_if(services_.replica.status().members, &replication::Member::has_vote) == 1)
+    timeout_s = std::max(timeout_s, services_.javascript_receive_timeout_s);
   if (version.has_keep_alives()) hints.emplace_back("connection.recv_timeout_seconds", Value::integer(timeout_s));
   // With this hint, a session that names no database routes by the previous session's home database, and learns its own
   // from the first answer. That saves a round trip; all databases have one routing table, so the guess does no harm.
