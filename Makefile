@@ -91,7 +91,7 @@ test:
 
 check-programs: setup
 	@$(MAKE) programs
-	cmake --build build -j $(JOBS) --target next_lgraph_server faulty_lgraph_server cheap_hashes call_counter
+	cmake --build build -j $(JOBS) --target next_lgraph_server faulty_lgraph_server cheap_hashes shifted_clock call_counter
 
 # The linters and the type checkers, which need no build.
 lint: setup

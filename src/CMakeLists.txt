@@ -109,6 +109,8 @@ if(NOT GRAFT_SANITIZER)  # a sanitizer's runtime has to be loaded first
   add_library(cheap_hashes MODULE EXCLUDE_FROM_ALL ${CMAKE_SOURCE_DIR}/tests/cluster/cheap_hashes.cc)
   set_target_properties(cheap_hashes PROPERTIES LIBRARY_OUTPUT_DIRECTORY ${CMAKE_BINARY_DIR})
   target_link_libraries(cheap_hashes PRIVATE argon2)
+  add_library(shifted_clock MODULE EXCLUDE_FROM_ALL ${CMAKE_SOURCE_DIR}/tests/cluster/shifted_clock.cc)
+  set_target_properties(shifted_clock PROPERTIES LIBRARY_OUTPUT_DIRECTORY ${CMAKE_BINARY_DIR})
 endif()
 
 graft_program(lgraph_backup tools/backup/lgraph_backup_main.cc DEPS tools LIBS CLI11::CLI11)

@@ -501,7 +501,7 @@ class Engine final : public QueryEngine, public NestedStatements {
     Statement statement = parse(text, arena.get(), &shape, default_language(view));
     Analysis analysis = analyze(&statement, arena.get(), registry, own_graph_of(view, sampler));
     std::vector<Notification> notifications =
-        notifications_of(statement, analysis.slots, view.planning_catalog(), text);
+        notifications_of(statement, analysis.slots, view.planning_catalog(), text, registry.dialect());
     PlannedStatement planned =
         plan_statement(statement, analysis, arena, registry, view, options_, {.hub_probe = sampler});
     std::shared_ptr<const Plan> unproved;

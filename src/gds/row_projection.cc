@@ -2,11 +2,16 @@
 
 #include <fmt/format.h>
 
+#include "cypher/functions/foreign_entities.h"
+
 namespace graft::cypher::gds {
 namespace {
 
 uint64_t projected_id(const Value& node) {
-  if (node.type() == ValueType::kNode) return node.as_node();
+  if (node.type() == ValueType::kNode) {
+    require_own(node.as_node());
+    return node.as_node();
+  }
   if (node.type() != ValueType::kInteger || node.as_integer() < 0)
     refuse(fmt::format("A projected node must be a node or an integer that is not negative, but was {}.",
                        graph::to_text(node)));

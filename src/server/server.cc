@@ -164,7 +164,8 @@ Status Server::start(replication::ReplicaOptions options) {
   const bool has_old_exports = may_have_exported(doors_.files, config_);
   GRAFT_TRY_ASSIGN(replica_, replication::Replica::start(options, roles_, doors_.clock, doors_.random, doors_.files,
                                                          doors_.members));
-  const auto dialect = config_.dialect == "tugraph" ? cypher::Dialect::kTuGraph : cypher::Dialect::kCypher;
+  auto dialect = config_.dialect == "tugraph" ? cypher::Dialect::kTuGraph : cypher::Dialect::kCypher;
+  if (std::ranges::count(config_.given, "dialect") == 0) dialect = cypher::Dialect::kUnset;
   auto registry = cypher::make_procedure_registry(make_vector_indexes(), dialect);
   if (!config_.log_dir.empty()) cypher::allow_log_reading(*registry, doors_.files, config_.log_dir);
   add_server_procedures(*registry, *replica_, config_, doors_.clock);

@@ -97,7 +97,7 @@ std::unique_ptr<ProcedureRows> pagerank(const ProcedureCall& call) {
 // |A and B| / |A or B| of two lists as sets.
 std::unique_ptr<ProcedureRows> jaccard(const ProcedureCall& call) {
   auto set_of = [&](const Value& list) {
-    call.query.room_for(list.heap_bytes());
+    call.query.room_for(bytes_to_copy(list));
     graph::List values = list.as_list();
     std::sort(values.begin(), values.end(),
               [&](const Value& a, const Value& b) { return call.query.tick(), graph::compare_order(a, b) < 0; });

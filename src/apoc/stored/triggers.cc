@@ -3,7 +3,6 @@
 #include <fmt/format.h>
 
 #include "apoc/stored/definitions.h"
-#include "cypher/procedures/warnings.h"
 #include "graph/access/owner.h"
 #include "graph/history/change_stream.h"
 #include "graph/write/databases/database_changes.h"
@@ -51,9 +50,9 @@ uint64_t statement_time_us(const ProcedureCall& call) {
 struct TriggerPosition {
   graph::StoredProgress progress;
   graph::StreamCursor cursor;  // valid, unlike the one in `progress`
-  // The commits that the trigger had to process, and that are gone. Unknown for a graph that an older format has
-  // separated from its history.
-  std::optional<uint64_t> lost_commits;
+  // The commits that the trigger had to process, and that are gone. A graph that an older format has separated from its
+  // history has no record of them.
+  uint64_t lost_commits = 0;
 };
 
 TriggerPosition position_of_trigger(const ProcedureCall& call, const StoredStatement& trigger) {
@@ -72,37 +71,43 @@ TriggerPosition position_of_trigger(const ProcedureCall& call, const StoredState
     return {progress, graph::current_cursor(view), lost};
   if (is_valid) return {progress, *stored, lost};
   const graph::StreamCursor earliest = graph::earliest_cursor(view, statement_time_us(call));
-  return {progress, earliest,
-          passed ? std::optional(lost + progress.commits_between(*passed, earliest.tx)) : std::nullopt};
+  return {progress, earliest, lost + (passed ? progress.commits_between(*passed, earliest.tx) : 0)};
 }
 
 // Returns the progress with a valid cursor, for a transaction that stops or starts the trigger.
 graph::StoredProgress repaired_progress(const ProcedureCall& call, const StoredStatement& trigger) {
   graph::read_progress(writer_of(call), trigger);  // conflicts with a concurrent run
   TriggerPosition at = position_of_trigger(call, trigger);
-  if (at.lost_commits != 0U) {
-    const std::string lost = !at.lost_commits        ? "Any commits that are"
-                             : at.lost_commits == 1U ? "1 commit that is"
-                                                     : fmt::format("{} commits that are", *at.lost_commits);
-    warn_client(
-        call.query,
-        fmt::format("{} unprocessed and no longer in the history will be skipped. The {} goes on after commit {}.",
-                    lost, trigger.title(), at.cursor.tx));
-  }
+  at.progress.lost_commits = at.lost_commits;
   at.progress.cursor = at.cursor.text();
   return std::move(at.progress);
 }
 
-Value trigger_backlog(const ProcedureCall& call, const StoredStatement& trigger) {
-  if (!trigger.runs_in_background()) return {};
+void require_whole_backlog(const StoredStatement& trigger, uint64_t lost_commits) {
+  if (lost_commits == 0) return;
+  throw_error(ErrorCode::kArgument,
+              fmt::format("The {} has not processed {} commit{} that the history no longer has, so it was not started. "
+                          "Do its work for that data with a query of your own. Then let it go on with the remaining "
+                          "commits: CALL apoc.trigger.skip({}).",
+                          trigger.title(), lost_commits, lost_commits == 1 ? "" : "s",
+                          graph::to_text(Value::string(trigger.name))));
+}
+
+// The columns `backlog` and `lostCommits`.
+Row trigger_backlog(const ProcedureCall& call, const StoredStatement& trigger) {
+  if (!trigger.runs_in_background()) return Row(2);
   const TriggerPosition at = position_of_trigger(call, trigger);
   const uint64_t last = graph::current_cursor(call.query.view()).tx;
-  return count_value(at.progress.kept.commits + at.progress.commits_between(at.cursor.passed_tx(), last));
+  return {count_value(at.progress.kept.commits + at.progress.commits_between(at.cursor.passed_tx(), last)),
+          count_value(at.lost_commits)};
 }
+
+enum class LostCommits : uint8_t { kRefuse, kSkip };
 
 // A trigger that is mended or started goes on where its predecessor was. As in APOC, the commits between a stop and a
 // start are skipped.
-void activate_trigger(const ProcedureCall& call, StoredStatement* trigger, const StoredStatementPtr& predecessor) {
+void activate_trigger(const ProcedureCall& call, StoredStatement* trigger, const StoredStatementPtr& predecessor,
+                      LostCommits lost = LostCommits::kRefuse) {
   constexpr size_t kMaxPausesInBacklog = 1000;
   if (trigger->occasion == StoredStatement::Occasion::kBeforeCommit) return activate(call, trigger, {});
   enable_change_stream(call);
@@ -111,6 +116,8 @@ void activate_trigger(const ProcedureCall& call, StoredStatement* trigger, const
   if (predecessor == nullptr || !predecessor->runs_in_background())
     return activate(call, trigger, {.cursor = now.text()});
   graph::StoredProgress progress = repaired_progress(call, *predecessor);
+  if (lost == LostCommits::kRefuse) require_whole_backlog(*trigger, progress.lost_commits);
+  progress.lost_commits = 0;
   for (TriggerPause& pause : progress.pauses) pause.last_tx = std::min(pause.last_tx, now.tx);
   std::erase_if(progress.pauses, [](const TriggerPause& pause) { return pause.last_tx <= pause.after_tx; });
   if (progress.pauses.size() > kMaxPausesInBacklog) {
@@ -224,7 +231,13 @@ std::vector<Row> skip_commit_rows(const ProcedureCall& call) {
                 "The trigger cannot run for any commit, so nothing was skipped. " + fit.error().message);
   graph::StoredProgress progress = graph::read_progress(writer_of(call), *old);
   const Result<graph::StreamCursor> from = graph::parse_cursor(progress.cursor, view, statement_time_us(call));
-  if (from.ok() && !progress.error.empty() && graph::is_scheduled(view, *old, progress)) {
+  const bool is_running = graph::is_scheduled(view, *old, progress);
+  if (old->runs_in_background() && ((is_running && !from.ok()) || position_of_trigger(call, *old).lost_commits != 0)) {
+    StoredStatement trigger = *old;
+    activate_trigger(call, &trigger, old, LostCommits::kSkip);
+    return {{Value::string(trigger.name), Value()}};
+  }
+  if (from.ok() && !progress.error.empty() && is_running) {
     if (const std::optional<graph::TxId> tx = pass_over_commit(view, *old, *from, &progress)) {
       StoredStatement trigger = *old;
       activate(call, &trigger, std::move(progress));
@@ -250,7 +263,7 @@ std::vector<Row> list_trigger_rows(const ProcedureCall& call) {
                           ? graph::is_scheduled(view, *trigger, graph::read_progress(view, *trigger))
                           : trigger->state == StoredStatement::State::kActive;
     rows.push_back(with_status(call, *trigger, trigger_row(*trigger, true, !runs)));
-    rows.back().push_back(trigger_backlog(call, *trigger));
+    std::ranges::move(trigger_backlog(call, *trigger), std::back_inserter(rows.back()));
   }
   return rows;
 }
@@ -274,7 +287,8 @@ void add_trigger_procedures(ProcedureRegistry& registry) {
                        int traits = kAdministers) {
     const std::string rest =
         inputs + ") :: (name :: STRING, query :: STRING, selector :: MAP, params :: MAP, installed :: BOOLEAN, " +
-        "paused :: BOOLEAN" + (traits == 0 ? std::string(", ") + kStatusColumns + ", backlog :: INTEGER" : "") + ")";
+        "paused :: BOOLEAN" +
+        (traits == 0 ? std::string(", ") + kStatusColumns + ", backlog :: INTEGER, lostCommits :: INTEGER" : "") + ")";
     add_procedures(registry, {{"trigger." + named.name + "(databaseName :: STRING, " + rest,
                                in_named_database(0, for_database_administrators(named.rows)),
                                description + " the named database.", traits, 0},
@@ -289,12 +303,15 @@ void add_trigger_procedures(ProcedureRegistry& registry) {
   add({"stop", stop_trigger_rows}, {"pause", stop_trigger_rows}, "name :: STRING", "Stops a trigger of");
   add({"start", start_trigger_rows}, {"resume", start_trigger_rows}, "name :: STRING", "Starts a trigger of");
   add({"show", list_trigger_rows}, {"list", list_trigger_rows}, "", "Lists the triggers of", 0);
-  add_procedures(registry, {{"trigger.skip(name :: STRING) :: (name :: STRING, txId :: INTEGER)",
-                             for_database_administrators(skip_commit_rows),
-                             "Lets a failing `after` trigger skip the one commit at which it fails.", kAdministers},
-                            {"trigger.setOwner(name :: STRING, user :: STRING) :: (name :: STRING, owner :: STRING)",
-                             for_database_administrators(change_trigger_owner_rows),
-                             "Lets a trigger run with the rights of another user.", kAdministers}});
+  add_procedures(
+      registry,
+      {{"trigger.skip(name :: STRING) :: (name :: STRING, txId :: INTEGER)",
+        for_database_administrators(skip_commit_rows),
+        "Lets a failing `after` trigger skip the one commit at which it fails, or the commits that it has lost.",
+        kAdministers},
+       {"trigger.setOwner(name :: STRING, user :: STRING) :: (name :: STRING, owner :: STRING)",
+        for_database_administrators(change_trigger_owner_rows), "Lets a trigger run with the rights of another user.",
+        kAdministers}});
 }
 
 }  // namespace graft::cypher::apoc

@@ -8,6 +8,7 @@
 #include "cypher/executor/executor.h"
 #include "cypher/functions/foreign_entities.h"
 #include "cypher/plan/graph_access.h"
+#include "cypher/procedures/registry.h"
 #include "graph/read/restricted_reads.h"
 #include "graph/value/nested_value.h"
 #include "graph/write/change_prefetcher.h"
@@ -34,6 +35,28 @@ bool is_deleted_meanwhile(const QueryContext& context, const Value& entity) {
   const graph::GraphView& all = context.view().everything();
   return entity.type() == ValueType::kNode ? !all.node_exists(entity.as_node())
                                            : all.relationship(entity.as_relationship()).type == graph::kNoToken;
+}
+
+bool is_dialect_unset(const QueryContext& context) {
+  const ProcedureRegistry* const procedures = context.options().procedures;
+  return procedures != nullptr && procedures->dialect() == Dialect::kUnset;
+}
+
+// An application that was moved from TuGraph expects SET n = map to keep the other fields.
+void refuse_clearing_field(const graph::GraphView& view, const Value& entity, const std::string& key) {
+  const bool is_node = entity.type() == ValueType::kNode;
+  const graph::GraphView unrecorded = view.unrecorded();
+  for (const uint32_t token : is_node ? unrecorded.labels(entity.as_node())
+                                      : std::vector{unrecorded.relationship(entity.as_relationship()).type}) {
+    const graph::LabelSchema* schema =
+        unrecorded.catalog().schema(is_node ? graph::EntityKind::kNode : graph::EntityKind::kRelationship, token);
+    if (schema == nullptr || std::ranges::count(schema->fields, key, &graph::SchemaField::name) == 0) continue;
+    throw_error(
+        ErrorCode::kArgument,
+        "SET with = and a map would clear the field `" + key +
+            "` of a typed label, which TuGraph keeps. To keep it, write += or set \"dialect\" to \"tugraph\" in "
+            "the configuration. To clear it, give it as null in the map, or set \"dialect\" to \"cypher\".");
+  }
 }
 
 }  // namespace
@@ -353,7 +376,9 @@ void SetWriter::set_properties(const Value& entity, const Value& source, bool re
   if (replace) {
     Value old = properties_of(context_, entity);
     for (const auto& [key, value] : old.as_map()) {
-      if (map.find(key) == nullptr) write(entity, context_.writer().property_key(key), Value());
+      if (map.find(key) != nullptr) continue;
+      if (is_dialect_unset(context_)) refuse_clearing_field(context_.view(), entity, key);
+      write(entity, context_.writer().property_key(key), Value());
     }
   }
   for (const auto& [key, value] : map.as_map()) set_property(entity, keys_.token(key), value);

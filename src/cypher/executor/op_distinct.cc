@@ -35,7 +35,9 @@ class Distinct final : public Operator {
     while (Batch* batch = input_ended_ ? nullptr : left().pull()) {
       kept_.clear();
       const auto add = [&](std::span<const uint32_t> rows) {
-        portions_.run(rows.size(), [&](size_t first, size_t count) { keep_new(batch, rows.subspan(first, count)); });
+        portions_.run(
+            rows.size(), [&](size_t first, size_t count) { keep_new(batch, rows.subspan(first, count)); },
+            overflow_ == nullptr ? batch : nullptr);
       };
       gauge_.fill(batch->rows(), add, [this] { begin_overflow(); });
       if (kept_.empty()) continue;

@@ -21,13 +21,16 @@ class Filter final : public Operator {
   Batch* next() override {
     while (Batch* batch = left().pull()) {
       const auto rows = batch->rows();
-      portions_.run(rows.size(), [&](size_t first, size_t count) {
-        portion_.assign(rows.begin() + static_cast<ptrdiff_t>(first),
-                        rows.begin() + static_cast<ptrdiff_t>(first + count));
-        predicate_.filter(frame(*batch), &portion_);
-        if (first == 0) rows_.swap(portion_);
-        else rows_.insert(rows_.end(), portion_.begin(), portion_.end());
-      });
+      portions_.run(
+          rows.size(),
+          [&](size_t first, size_t count) {
+            portion_.assign(rows.begin() + static_cast<ptrdiff_t>(first),
+                            rows.begin() + static_cast<ptrdiff_t>(first + count));
+            predicate_.filter(frame(*batch), &portion_);
+            if (first == 0) rows_.swap(portion_);
+            else rows_.insert(rows_.end(), portion_.begin(), portion_.end());
+          },
+          batch);
       if (rows_.empty()) continue;
       if (rows_.size() < batch->count()) batch->select(rows_);
       return batch;

@@ -31,10 +31,13 @@ class Projection final : public Operator {
     }
     Batch* batch = batch_;
     const size_t rows = all_.empty() ? batch->count() : all_.size();
-    given_ += portions_.run_one(given_, rows - given_, [&](size_t first, size_t count) {
-      if (count < rows) choose(batch, first, count);
-      project(batch);
-    });
+    given_ += portions_.run_one(
+        given_, rows - given_,
+        [&](size_t first, size_t count) {
+          if (count < rows) choose(batch, first, count);
+          project(batch);
+        },
+        batch);
     if (given_ == rows) batch_ = nullptr;
     return batch;
   }

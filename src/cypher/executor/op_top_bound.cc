@@ -23,8 +23,9 @@ class TopBound final : public Operator {
     while (Batch* batch = left().pull()) {
       if (bound_.form == Column::Form::kUnset) return batch;
       kept_.clear();
-      portions_.run(batch->count(),
-                    [&](size_t first, size_t count) { filter(*batch, batch->rows().subspan(first, count)); });
+      portions_.run(
+          batch->count(), [&](size_t first, size_t count) { filter(*batch, batch->rows().subspan(first, count)); },
+          batch);
       if (kept_.empty()) continue;
       if (kept_.size() < batch->count()) batch->select(kept_);
       return batch;

@@ -3,6 +3,8 @@
 // Physical operators, one per plan node, created when their parent first asks for rows. They are pull-based: open()
 // sets the argument row (once per left row on the right side of an Apply), pull() returns batches until the end.
 
+#include <absl/cleanup/cleanup.h>
+
 #include <algorithm>
 #include <memory>
 #include <vector>
@@ -75,17 +77,26 @@ class Portions {
  public:
   explicit Portions(QueryContext& context) : context_(context) {}
 
-  // Calls each(first, count) until all rows are done.
+  // Calls each(first, count) until all rows are done. If `each` evaluates its expressions on `batch` before it changes
+  // anything, pass that batch: a portion in which long values follow short ones then starts over with fewer rows.
   template <class F>
-  void run(size_t rows, F&& each) {
-    for (size_t at = 0; at < rows;) at += run_one(at, rows - at, each);
+  void run(size_t rows, F&& each, const Batch* batch = nullptr) {
+    for (size_t at = 0; at < rows;) at += run_one(at, rows - at, each, batch);
   }
   // One portion of the remaining rows. Returns its size.
   template <class F>
-  size_t run_one(size_t first, size_t left, F&& each) {
+  size_t run_one(size_t first, size_t left, F&& each, const Batch* batch = nullptr) {
     const size_t count = std::min(size_, left);
     const uint64_t before = context_.long_bytes();
-    each(first, count);
+    const QueryContext::Portion outer =
+        std::exchange(context_.portion(), {count > 1 ? batch : nullptr, before + 2 * kMaxBytes});
+    const absl::Cleanup over = [&] { context_.portion() = outer; };
+    try {
+      each(first, count);
+    } catch (const QueryContext::Portion::TooLarge&) {
+      size_ = 1;
+      return run_one(first, left, each, batch);
+    }
     const uint64_t made = context_.long_bytes() - before;
     const size_t fit = made == 0 ? kMaxBatchRows : kMaxBytes * count / made;
     size_ = std::clamp<size_t>(fit, 1, std::min<size_t>(size_ * 2, kMaxBatchRows));

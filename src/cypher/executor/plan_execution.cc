@@ -5,6 +5,7 @@
 #include "base/check.h"
 #include "cypher/executor/executor.h"
 #include "cypher/functions/foreign_entities.h"
+#include "cypher/functions/made_entities.h"
 #include "cypher/plan/describe.h"
 #include "cypher/plan/failure.h"
 #include "cypher/plan/plan_slots.h"
@@ -67,6 +68,9 @@ class PlanExecution final : public Execution {
         review_(std::move(review)),
         executor_(std::move(plan), mode, &view, transaction, std::move(options)) {
     find_columns();
+    if (QueryContext& context = executor_.context();
+        context.options().other_graphs && !context.options().moment.empty())
+      made_entities_of(context).own_moment = context.options().moment;
     executor_.limit_work(review_.work_limit, [this] { return review_plan(); });
   }
 
@@ -224,6 +228,8 @@ class PlanExecution final : public Execution {
         position_ = 0;
         if (batch_ == nullptr) {
           executor_.batches().settle();
+          if (graph::GraphMutations* transaction = executor_.context().transaction())
+            unwrap(transaction->precheck_new_rules());
           *done = ended_ = true;
           return out;
         }

@@ -57,7 +57,7 @@ class Property final : public Evaluator {
       const graph::EntityKind entity = entity_kind(subjects);
       const std::span<const uint64_t> ids = subjects.ids_at(rows, &ids_);
       if (read_words(frame.context, entity, ids, key, out)) return;
-      read_boxed(frame.context, entity, ids, key, &out->set_values());
+      read_boxed(frame, entity, ids, key, &out->set_values());
     } else {
       if (read_inner_rows(frame, rows, out)) return;
       subject_->eval_rows(frame, rows, out);
@@ -117,8 +117,8 @@ class Property final : public Evaluator {
     if (slot == kNoSlot || !frame.batch->column(slot).has_ids()) return false;
     const graph::PropertyKeyId key = first_key(frame);
     const Column& subjects = frame.batch->column(slot);
-    return key != graph::kNoToken &&
-           InnerReader(frame.context, entity_kind(subjects), key, inner_path_).read(subjects.ids_at(rows, &ids_), out);
+    return key != graph::kNoToken && InnerReader(frame.context, entity_kind(subjects), key, inner_path_)
+                                         .read(subjects.ids_at(rows, &ids_), frame.batch, out);
   }
 
   bool read_date_components(Column* dates) const {
@@ -154,8 +154,9 @@ class Property final : public Evaluator {
     return type != ValueType::kNull;
   }
 
-  void read_boxed(QueryContext& context, graph::EntityKind entity, std::span<const uint64_t> ids,
-                  graph::PropertyKeyId key, std::vector<Value>* all) {
+  void read_boxed(const Frame& frame, graph::EntityKind entity, std::span<const uint64_t> ids, graph::PropertyKeyId key,
+                  std::vector<Value>* all) {
+    QueryContext& context = frame.context;
     all->resize(ids.size());
     Value* const out = all->data();
     // Rows of the same entity follow one another: it is read once for all of them
@@ -166,12 +167,11 @@ class Property final : public Evaluator {
     const std::span<Value> values(out, read.size());
     if (repeat && read.size() == 1 && read[0] != graph::kNoId) {  // its rows may go on for many batches
       values[0] = context.property_cache().read(entity, read[0], key);
-    } else if (entity == graph::EntityKind::kNode) {
-      context.view().node_property_batch(read, key, values);
+      context.note_long(values[0]);
     } else {
-      context.view().relationship_property_batch(read, key, values);
+      context.view().property_batch(entity, read, key, values,
+                                    [&](const Value& value) { context.note_long_in_column(value, frame.batch); });
     }
-    for (const Value& v : values) context.note_long(v);
     if (!repeat) return;
     for (size_t i = ids.size(), first = firsts_.size() - 1;
          i-- > 0;) {  // backwards, since values only move to the right

@@ -85,6 +85,7 @@ class Call final : public Evaluator {
       frame.context.tick();
       for (const size_t i : varying) values[i] = columns_[i].take(row);
       results[row] = item_of(frame, call_with(frame, values));
+      if (results[row].type() == ValueType::kMap) frame.context.note_long_in_column(results[row], frame.batch);
     }
     out->unbox();
   }

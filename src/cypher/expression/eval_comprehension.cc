@@ -28,7 +28,7 @@ class ListComprehension final : public Evaluator {
     if (list.is_null()) return {};
     List out;
     if (predicate_ == nullptr) {
-      frame.context.room_for(list.heap_bytes());
+      frame.context.room_for(bytes_to_copy(list));
       out.reserve(list.list_size());
     }
     for (size_t i = 0, size = list.list_size(); i < size; ++i) {

@@ -110,7 +110,9 @@ class MapProjection final : public Evaluator {
     }
     size_t shift = children_.size() - names_.size();  // `names` may have an entry for the subject or not
     for (size_t i = 1 - shift; i < names_.size(); ++i) map.put(names_[i], children_[i + shift]->eval(frame));
-    return make_map(map.take());
+    Value made = make_map(map.take());
+    frame.context.note_long_in_column(made, frame.batch);
+    return made;
   }
 
  private:

@@ -34,7 +34,6 @@ graph::StoredValue InnerReader::descend(graph::StoredValue value, size_t* steps)
 // The rest of the path may name a part of a date or a point, or be an error.
 graph::Value InnerReader::finish(const graph::StoredValue& value, size_t steps) const {
   graph::Value result = value.decode();
-  context_.note_long(result);
   for (const std::string& key : path_.subspan(steps)) result = property_of(context_, result, key);
   return result;
 }
@@ -43,10 +42,12 @@ graph::Value InnerReader::read(uint64_t id) {
   context_.view().record_property_reads(entity_, {&id, 1}, key_);
   size_t steps = 0;
   const graph::StoredValue value = descend(stored(id), &steps);
-  return finish(value, steps);
+  graph::Value result = finish(value, steps);
+  context_.note_long(result);
+  return result;
 }
 
-bool InnerReader::read(std::span<const uint64_t> ids, Column* out) {
+bool InnerReader::read(std::span<const uint64_t> ids, const void* batch, Column* out) {
   const auto first = std::ranges::find_if(ids, [this](uint64_t id) { return !stored(id).empty(); });
   if (first == ids.end() || !graph::is_encoded_map(stored(*first).encoded)) return false;
   context_.view().record_property_reads(entity_, ids, key_);
@@ -61,6 +62,7 @@ bool InnerReader::read(std::span<const uint64_t> ids, Column* out) {
     }
     const graph::StoredValue value = descend(stored(ids[i]), &steps);
     values[i] = finish(value, steps);
+    context_.note_long_in_column(values[i], batch);
   }
   out->unbox();
   return true;

@@ -21,7 +21,7 @@ class InnerReader {
 
   graph::Value read(uint64_t id);
   // Returns false if the first property that it meets is no map. Dates, for example, have a faster way to their parts.
-  bool read(std::span<const uint64_t> ids, Column* out);
+  bool read(std::span<const uint64_t> ids, const void* batch, Column* out);
 
  private:
   graph::StoredValue stored(uint64_t id);

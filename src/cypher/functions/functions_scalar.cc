@@ -30,11 +30,14 @@ Value coalesce(QueryContext&, Arguments args) {
 
 Value null_if(QueryContext&, Arguments args) { return graph::compare_equal(args[0], args[1]) == 1 ? Value() : args[0]; }
 
-Value entity_id(QueryContext&, Arguments args) {
+// An entity of another database keeps its tag, or it would share its id with an unrelated entity.
+Value entity_id(QueryContext& context, Arguments args) {
   if (args[0].is_null()) return Value();
-  if (args[0].type() == ValueType::kNode || args[0].type() == ValueType::kRelationship)
-    return Value::integer(static_cast<int64_t>(graph::untagged(args[0].word())));
-  throw_type("Node or Relationship", args[0]);
+  if (args[0].type() != ValueType::kNode && args[0].type() != ValueType::kRelationship)
+    throw_type("Node or Relationship", args[0]);
+  const auto foreign = find_foreign(context, args[0]);
+  const bool is_own_past = foreign && foreign->graph.view->database() == context.view().database();
+  return Value::integer(static_cast<int64_t>(is_own_past ? foreign->id : args[0].word()));
 }
 
 Value element_id(QueryContext& context, Arguments args) {

@@ -30,6 +30,9 @@ uint64_t entity_id_in(const ProcedureCall& call, const Value& value, ValueType t
     id = graph::parse_element_id(call.query.view().database(), value.as_string(), !node);
   else throw_type(node ? "Node or List<Node>" : "Relationship or List<Relationship>", value);
   if (!id) throw_error(ErrorCode::kArgument, graph::to_text(value) + " is not the element id of a " + what);
+  // A trigger's writes to an entity that has been deleted since are left out.
+  if (call.query.last_state_of(node ? graph::EntityKind::kNode : graph::EntityKind::kRelationship, *id) != nullptr)
+    return *id;
   node ? require_node(call.query, *id) : require_relationship(call.query, *id);
   if (!(node ? call.caller.view->node_exists(*id) : call.caller.view->relationship_exists(*id)))
     throw_error(ErrorCode::kEntityNotFound, "There is no " + what + " with the id " + std::to_string(*id));

@@ -77,6 +77,8 @@ class StatementUndoRun {
 
   Row run() {
     try {
+      // The first batch may fail too, and the commit that removes the cause must not end the window.
+      if (undo_.pending_batches() != 0) unwrap(call_.batches->run([&] { call_.query.writer().protect_history(); }));
       while (const graph::TxId tx = undo_.next_batch()) undo_batch(tx);
     } catch (const QueryError& error) {
       fail(error.error(), fmt::format(" To continue, call db.undo.statement({}) again.", undo_.statement_id()));

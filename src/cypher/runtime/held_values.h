@@ -2,13 +2,14 @@
 
 #include <absl/container/flat_hash_set.h>
 
+#include <algorithm>
 #include <memory>
 
 #include "graph/value/value.h"
 
 namespace graft::cypher {
 
-// Estimates the memory of the values that an operator retains. A large value that many rows share counts only once.
+// Estimates the memory of the values that an operator retains. A large value or part that many rows share counts once.
 class HeldValues {
  public:
   // Returns the additional heap bytes needed to retain `value`.
@@ -19,7 +20,16 @@ class HeldValues {
     if (bytes < kLongBytes) return bytes;
     if (long_ == nullptr) long_ = std::make_unique<absl::flat_hash_set<const void*>>();
     long_->insert(value.address());
-    return bytes;
+    size_t own = bytes;
+    const auto count_once = [&](const graph::Value& part) {
+      if (const size_t whole = part.heap_bytes(); whole >= kLongBytes) own = own - std::min(own, whole) + add(part);
+    };
+    if (value.type() == graph::ValueType::kMap) {
+      for (const auto& entry : value.as_map()) count_once(entry.second);
+    } else if (value.type() == graph::ValueType::kList && !value.is_packed() && value.as_range() == nullptr) {
+      for (const graph::Value& item : value.items()) count_once(item);
+    }
+    return own;
   }
   void clear() { long_ = nullptr; }
 

@@ -198,6 +198,12 @@ void QueryContext::run_stoppable(const std::function<void()>& call, std::functio
   if (stopped) throw_timeout();
 }
 
+void QueryContext::add_to_portion(size_t bytes, const void* batch) {
+  long_bytes_ += bytes;
+  if (batch == portion_.batch && long_bytes_ > portion_.max_long_bytes) throw Portion::TooLarge();
+  WorkMeter::steps(bytes / kBytesPerStep);
+}
+
 void QueryContext::make_room(size_t bytes) {
   long_bytes_ += bytes;
   memory_.require_room(bytes);

@@ -116,10 +116,22 @@ class QueryContext {
   // Notes that a long value was created or read. Their sum limits the number of rows for which an expression is
   // evaluated at once: see Portions.
   void note_long(const graph::Value& value) {
-    if (value.type() != graph::ValueType::kList && value.type() != graph::ValueType::kString) return;
+    if (value.fits_word()) return;
     if (const size_t bytes = value.heap_bytes(); bytes >= kLongValue) long_bytes_ += bytes;
   }
   uint64_t long_bytes() const { return long_bytes_; }
+  // The rows of `batch` for which an operator is evaluating expressions, if it can start over with fewer rows.
+  struct Portion {
+    const void* batch = nullptr;
+    uint64_t max_long_bytes = 0;
+    struct TooLarge {};  // not a QueryError, so that only Portions catches it
+  };
+  Portion& portion() { return portion_; }
+  // Like note_long(), for a value that is one of a column for the rows of `batch`. May throw Portion::TooLarge.
+  void note_long_in_column(const graph::Value& value, const void* batch) {
+    if (const size_t bytes = value.fits_word() ? 0 : value.heap_bytes(); bytes >= kLongValue)
+      add_to_portion(bytes, batch);
+  }
   // Exists while the statement runs on a thread. Measures its heap, and lets check() also stop loops below Cypher.
   class Stretch {
    public:
@@ -175,6 +187,7 @@ class QueryContext {
   [[noreturn]] void throw_timeout() const;
   [[noreturn]] static const graph::GraphView& no_view();
   [[noreturn]] static graph::GraphMutations& no_writer();
+  void add_to_portion(size_t bytes, const void* batch);
   void make_room(size_t bytes);
   void report_disk_use() {
     if (options_.report != nullptr) options_.report->note_disk_use(disk_use_ - reported_disk_use_);
@@ -191,6 +204,7 @@ class QueryContext {
   std::atomic<int> cancelled_{kNotCancelled};
   std::atomic<bool> deferred_error_{false};
   uint64_t long_bytes_ = 0, spilled_bytes_ = 0;
+  Portion portion_;
   env::DiskUse disk_use_, reported_disk_use_;
   std::unique_ptr<Deleted> deleted_;
   TextPositions text_positions_;
@@ -237,6 +251,11 @@ T unwrap(Result<T> result) {
 }
 inline void unwrap(const Status& status) {
   if (!status.ok()) throw_error(status.error());
+}
+
+// The memory of a new list with the same items, whose parts are shared. A range may have nearly 2^64 items.
+inline size_t bytes_to_copy(const graph::Value& list) {
+  return std::min(list.list_size(), size_t{1} << 40) * sizeof(graph::Value);
 }
 
 }  // namespace graft::cypher

@@ -42,8 +42,8 @@ std::string joined(const std::vector<std::string>& parts, std::string_view separ
 
 class Notifier {
  public:
-  Notifier(const std::vector<SlotInfo>& slots, const graph::Catalog& catalog, std::string_view text)
-      : slots_(slots), catalog_(catalog), text_(text) {}
+  Notifier(const std::vector<SlotInfo>& slots, const graph::Catalog& catalog, std::string_view text, Dialect dialect)
+      : slots_(slots), catalog_(catalog), text_(text), dialect_(dialect) {}
 
   std::vector<Notification> run(const Query& q) {
     writes_ = writes(q);
@@ -387,7 +387,11 @@ class Notifier {
           "The query used a deprecated function: `id`.", e->position, "01N02",
           "warn: feature deprecated without replacement. id is deprecated and will be removed without a replacement.");
     }
-    if (auto warning = zoned_comparison_warning(*e, catalog_)) add(std::move(*warning));
+    if (auto warning = zoned_comparison_warning(*e, catalog_)) {
+      if (dialect_ == Dialect::kUnset)
+        throw_error(ErrorCode::kSemantic, warning->description + " If all values have a zone, set it to \"cypher\".");
+      add(std::move(*warning));
+    }
     for (const Expr* child : e->children) expression(child);
     if (e->pattern) pattern(*e->pattern);
     if (e->query) query(*e->query);
@@ -396,6 +400,7 @@ class Notifier {
   const std::vector<SlotInfo>& slots_;
   const graph::Catalog& catalog_;
   std::string_view text_;
+  Dialect dialect_;
   bool writes_ = false;
   std::vector<Notification> out_;
 };
@@ -403,9 +408,9 @@ class Notifier {
 }  // namespace
 
 std::vector<Notification> notifications_of(const Statement& statement, const std::vector<SlotInfo>& slots,
-                                           const graph::Catalog& catalog, std::string_view text) {
+                                           const graph::Catalog& catalog, std::string_view text, Dialect dialect) {
   if (!statement.query) return {};
-  return Notifier(slots, catalog, text).run(*statement.query);
+  return Notifier(slots, catalog, text, dialect).run(*statement.query);
 }
 
 }  // namespace graft::cypher

@@ -76,6 +76,7 @@ struct SchemaTask {
     bool operator==(const Joined&) const = default;
   };
   std::optional<Joined> joined = std::nullopt;
+  bool is_prechecked = false;  // see GraphMutations::precheck_new_rules
   bool operator==(const SchemaTask&) const = default;
 };
 

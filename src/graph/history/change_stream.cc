@@ -98,8 +98,8 @@ Result<StreamCursor> parse_cursor(std::string_view text, const GraphView& view, 
   }
   const TxId earliest = std::max(state.base_tx, state.uncaptured_tx);
   if (std::pair(cursor->tx, cursor->seq) < std::pair(earliest, StreamCursor::kEndOfCommit)) {
-    if (text.substr(kSeqOffset).starts_with(kMovingSeq) || was_current_at_erasure(*cursor, view, state))
-      return earliest_cursor(view, now_us);
+    const bool moves = text.substr(kSeqOffset).starts_with(kMovingSeq) && cursor->tx >= state.erased_tx;
+    if (moves || was_current_at_erasure(*cursor, view, state)) return earliest_cursor(view, now_us);
     return outdated_cursor(fmt::format(
         "it names commit {}, and the stream begins after commit {} (see the option `history`)", cursor->tx, earliest));
   }

@@ -31,7 +31,8 @@ std::optional<StreamCursor> decode_cursor(std::string_view text);  // does not c
 StreamCursor current_cursor(const GraphView& view);
 StreamCursor earliest_cursor(const GraphView& view, uint64_t now_us);
 // The id that db.cdc.earliest() returns. Once commits leave the window, a busy database would outdate the text of
-// earliest_cursor() before a client could use it. The id then stands for the earliest position at the time of its use.
+// earliest_cursor() before a client could use it. The id then stands for the earliest position at the time of its use,
+// unless an erasure or a purge has removed commits meanwhile.
 std::string earliest_id(const GraphView& view, uint64_t now_us);
 // Fails with kInvalidChangeIdentifier if the cursor is malformed, from another database, too old, or in the future.
 // The result may be a later position for an earliest_id(), and after an erasure if no event lies in between.

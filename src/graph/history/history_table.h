@@ -58,8 +58,13 @@ struct HistoryState {
   // format 4 on, and are stored only once there has been such a record.
   TxId spared_tx = 0;
   uint64_t spared_bytes = 0;
+  // The last two fields exist from format 10 on, and are stored only once one of them is set.
+  uint64_t undo_time_us = 0;  // the time of the newest undo, from which the age of all older records is counted
+  TxId erased_tx = 0;         // the newest commit that left the window by an erasure or a purge, and not by trimming
 };
 inline constexpr size_t kShortHistoryStateBytes = offsetof(HistoryState, spared_tx);
+inline constexpr size_t kMediumHistoryStateBytes = offsetof(HistoryState, undo_time_us);
+inline constexpr uint8_t kFormatWithProtectedHistory = 10;
 HistoryState read_history_state(const storage::PageReader& reader);
 bool has_history(const storage::PageReader& reader);
 // The history's state sum: the hash of the stored HistoryState plus `fragments`. Zero if there is no history.

@@ -23,6 +23,11 @@ bool is_expired(uint64_t time_us, const HistoryOptions& options, uint64_t now_us
   return (now_us - std::min(time_us, now_us)) / kMicrosPerSecond >= options.keep_seconds;
 }
 
+// A repair may take several undos, so each undo keeps the records for one further retention time.
+bool is_protected(const HistoryState& state, const HistoryOptions& options, uint64_t now_us) {
+  return state.undo_time_us != 0 && !is_expired(state.undo_time_us, options, now_us);
+}
+
 // Returns the oldest fragment if that fragment is beyond the retention limits.
 std::optional<Fragment> surplus_fragment(const storage::PageReader& reader, const HistoryState& state,
                                          const HistoryOptions& options, uint64_t now_us) {
@@ -30,8 +35,9 @@ std::optional<Fragment> surplus_fragment(const storage::PageReader& reader, cons
   Fragment oldest;
   if (state.first_offset >= page.size() || !read_fragment(page.substr(state.first_offset), &oldest))
     return std::nullopt;
-  if (oldest.tx <= state.base_tx || is_expired(oldest.time_us, options, now_us)) return oldest;
-  const bool recent = now_us - std::min(oldest.time_us, now_us) < kSparedMicros;
+  const bool is_needed = is_protected(state, options, now_us);
+  if (oldest.tx <= state.base_tx || (!is_needed && is_expired(oldest.time_us, options, now_us))) return oldest;
+  const bool recent = is_needed || now_us - std::min(oldest.time_us, now_us) < kSparedMicros;
   if (recent && oldest.tx == state.last_tx) return std::nullopt;
   const uint64_t spared = recent && state.spared_tx > state.base_tx ? state.spared_bytes : 0;
   if ((state.bytes - spared) / (recent ? kSparedFactor : 1) > options.keep_bytes) return oldest;
@@ -53,7 +59,8 @@ void erase_history_pages(storage::Fork& fork, uint64_t from, uint64_t to, bool a
 }
 
 void write_history_state(storage::Fork& fork, const HistoryState& state) {
-  const size_t size = state.spared_tx != 0 ? sizeof(state) : kShortHistoryStateBytes;
+  size_t size = state.spared_tx != 0 ? kMediumHistoryStateBytes : kShortHistoryStateBytes;
+  if (state.undo_time_us != 0 || state.erased_tx != 0) size = sizeof(state);
   std::memcpy(fork.put(kMetaTable, kHistoryStatePage, size), &state, size);
 }
 
@@ -85,14 +92,16 @@ class HistoryWriter {
   explicit HistoryWriter(storage::Fork& fork) : state(read_history_state(fork.reader())), fork_(fork) {}
 
   // Returns the commit's time. was_empty: the database had no node before it, and the commit gets a record.
-  uint64_t begin_commit(uint64_t time_us, const HistoryOptions& options, absl::FunctionRef<bool()> was_empty) {
+  uint64_t begin_commit(uint64_t time_us, const HistoryOptions& options, bool is_undo,
+                        absl::FunctionRef<bool()> was_empty) {
     const uint64_t now_us = std::max(time_us, state.last_time_us);  // the last leader's clock may be ahead
     if (state.since_us == kUnknownTime)
       state.since_us = state.last_tx == 0 && was_empty() ? 0 : now_us - std::min<uint64_t>(now_us, 1);
     const bool capturing = options.capture != Enrichment::kOff;
     if (state.capturing != 0 && !capturing) ++state.stream_generation;
     state.capturing = capturing ? 1 : 0;
-    if (is_expired(state.last_time_us, options, now_us)) clear();
+    if (is_undo) state.undo_time_us = now_us;
+    if (is_expired(std::max(state.last_time_us, state.undo_time_us), options, now_us)) clear();
     return now_us;
   }
 
@@ -228,9 +237,15 @@ void record_commit(storage::Fork& fork, const DecodedHeader& header, const Commi
   HistoryWriter writer(fork);
   if (effects.erases_through) writer.erase_through(*effects.erases_through);  // reads the stored state, so it is first
   const HistoryOptions& options = header.options;
+  // No change stream may pass over the records that a user has removed.
+  const auto note_erased = [&] {
+    if (options.capture != Enrichment::kOff && may_write_format(records, kFormatWithProtectedHistory))
+      writer.state.erased_tx = writer.state.base_tx;
+  };
+  if (effects.erases_through) note_erased();
   const bool recorded = effects.needs_events(options);
-  const uint64_t now_us =
-      writer.begin_commit(header.time_us, options, [&] { return recorded && was_empty_before(events, after); });
+  const uint64_t now_us = writer.begin_commit(header.time_us, options, effects.is_undo,
+                                              [&] { return recorded && was_empty_before(events, after); });
   if (recorded ? !events.empty() || !effects.schema_changes.empty() : effects.changed || effects.irreversible) {
     writer.take_tx_id(now_us);
     if (recorded) {
@@ -241,8 +256,12 @@ void record_commit(storage::Fork& fork, const DecodedHeader& header, const Commi
                    [&] { return may_write_format(records, kFormatWithSparedRecords); });
     }
   }
-  if (recorded) writer.trim(options, now_us);
-  else writer.clear();
+  if (recorded) {
+    writer.trim(options, now_us);
+  } else {
+    writer.clear();
+    note_erased();
+  }
   write_history_state(fork, writer.state);
 }
 
@@ -250,7 +269,7 @@ void for_each_record_part(const DecodedHeader& header, const CommitEffects& effe
                           absl::FunctionRef<void(const RecordPart&)> visit) {
   if (events.empty() && effects.schema_changes.empty()) return;
   for_each_fragment(header, effects, events, [&](uint64_t first_seq, std::string_view content) {
-    visit({header.time_us, header.options, events.bytes(), first_seq, content});
+    visit({header.time_us, header.options, events.bytes(), first_seq, content, effects.is_undo});
   });
 }
 
@@ -258,7 +277,8 @@ Status append_record_part(storage::Fork& fork, const RecordPart& part) {
   HistoryWriter writer(fork);
   if (!part.options.keeps_records() || (part.first_seq != 0 && writer.state.bytes == 0))
     return Error{ErrorCode::kCorruption, "change set: a part of a record that has not begun"};
-  if (part.first_seq == 0) writer.take_tx_id(writer.begin_commit(part.time_us, part.options, [] { return false; }));
+  if (part.first_seq == 0)
+    writer.take_tx_id(writer.begin_commit(part.time_us, part.options, part.is_undo, [] { return false; }));
   writer.append_fragment(part.first_seq, part.content);
   writer.spare(part.record_bytes, part.options, [] { return true; });
   writer.trim(part.options, writer.state.last_time_us);  // trimming as of the record's own time never drops that record

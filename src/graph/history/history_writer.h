@@ -10,12 +10,16 @@
 
 namespace graft::graph {
 
+// What a commit asks of the history, besides its own record. The numbers are part of change sets.
+enum class HistoryRequest : uint8_t { kTrim, kPurge, kProtect };
+
 // The effects of a change set that matter to the history.
 struct CommitEffects {
   bool changed = false;                // an entity or the schema was written, possibly without a net effect
   bool irreversible = false;           // the whole graph was dropped or replaced, which produces no events
   bool trims = false;                  // the commit asks to trim the history to its retention limits
   bool purges = false;                 // the commit asks to drop all records, including its own
+  bool is_undo = false;                // the commit belongs to a repair, which needs the older records
   std::string schema_changes;          // the result of encode_schema_changes()
   std::optional<TxId> erases_through;  // the commit asks to leave no trace of the records up to this one
   bool concerns_history() const { return changed || irreversible || trims || erases_through; }
@@ -35,7 +39,9 @@ struct RecordPart {
   uint64_t record_bytes = 0;  // the total size of the record's events
   uint64_t first_seq = 0;     // 0: the first part
   std::string_view content;
+  bool is_undo = false;
 };
+inline constexpr uint64_t kRecordPartOfUndo = 3;  // added to the part's Enrichment in a change set
 void for_each_record_part(const DecodedHeader& header, const CommitEffects& effects, const EventDraft& events,
                           absl::FunctionRef<void(const RecordPart&)> visit);
 Status append_record_part(storage::Fork& fork, const RecordPart& part);  // kCorruption if the part is out of order

@@ -85,9 +85,8 @@ PropertyList RestrictedReads::properties(EntityKind kind, uint64_t id) const {
 }
 
 void RestrictedReads::property_batch(EntityKind kind, std::span<const uint64_t> ids, PropertyKeyId key,
-                                     std::span<Value> out) const {
-  if (kind == EntityKind::kNode) all_.node_property_batch(ids, key, out);
-  else all_.relationship_property_batch(ids, key, out);
+                                     std::span<Value> out, const std::function<void(const Value&)>& on_boxed) const {
+  all_.property_batch(kind, ids, key, out, on_boxed);
   for (size_t i = 0; i < ids.size(); ++i)
     if (!out[i].is_null() && !sees_property(kind, ids[i], key)) out[i] = Value();
 }

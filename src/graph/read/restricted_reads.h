@@ -37,7 +37,8 @@ class RestrictedReads {
 
   Value property(EntityKind kind, uint64_t id, PropertyKeyId key) const;
   PropertyList properties(EntityKind kind, uint64_t id) const;
-  void property_batch(EntityKind kind, std::span<const uint64_t> ids, PropertyKeyId key, std::span<Value> out) const;
+  void property_batch(EntityKind kind, std::span<const uint64_t> ids, PropertyKeyId key, std::span<Value> out,
+                      const std::function<void(const Value&)>& on_boxed) const;
 
   std::unique_ptr<NodeCursor> visible_nodes(std::unique_ptr<NodeCursor> all) const;
   std::unique_ptr<RelationshipCursor> visible_relationships(std::unique_ptr<RelationshipCursor> all) const;

@@ -189,24 +189,15 @@ void prefetch_next(const ColumnReader& column, std::span<const uint64_t> ids, si
 
 }  // namespace
 
-void GraphView::node_property_batch(std::span<const NodeId> ids, PropertyKeyId key, std::span<Value> out) const {
-  if (restriction_ != nullptr) return restriction_->property_batch(EntityKind::kNode, ids, key, out);
-  record_property_reads(EntityKind::kNode, ids, key);
-  ColumnReader column(reader_, meta_->generation, EntityKind::kNode, std::min(key, kMaxPropertyKeys));
+void GraphView::property_batch(EntityKind kind, std::span<const uint64_t> ids, PropertyKeyId key, std::span<Value> out,
+                               const std::function<void(const Value&)>& on_boxed) const {
+  if (restriction_ != nullptr) return restriction_->property_batch(kind, ids, key, out, on_boxed);
+  record_property_reads(kind, ids, key);
+  ColumnReader column(reader_, meta_->generation, kind, std::min(key, kMaxPropertyKeys));
   for (size_t i = 0; i < ids.size(); ++i) {
     prefetch_next(column, ids, i);
     out[i] = ids[i] > kMaxEntityId || key >= kMaxPropertyKeys ? Value() : column.get(ids[i]);
-  }
-}
-
-void GraphView::relationship_property_batch(std::span<const RelationshipId> ids, PropertyKeyId key,
-                                            std::span<Value> out) const {
-  if (restriction_ != nullptr) return restriction_->property_batch(EntityKind::kRelationship, ids, key, out);
-  record_property_reads(EntityKind::kRelationship, ids, key);
-  ColumnReader column(reader_, meta_->generation, EntityKind::kRelationship, std::min(key, kMaxPropertyKeys));
-  for (size_t i = 0; i < ids.size(); ++i) {
-    prefetch_next(column, ids, i);
-    out[i] = ids[i] > kMaxEntityId || key >= kMaxPropertyKeys ? Value() : column.get(ids[i]);
+    if (!out[i].fits_word() && on_boxed) on_boxed(out[i]);
   }
 }
 

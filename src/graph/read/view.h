@@ -3,6 +3,7 @@
 // Reading a graph: one version, or a transaction's own fork. Cypher reads through nothing else.
 
 #include <cstdint>
+#include <functional>
 #include <memory>
 #include <span>
 #include <string>
@@ -184,9 +185,10 @@ class GraphView {  // many methods: every read passes here, so that read sets an
   Value relationship_property(RelationshipId id, PropertyKeyId key) const;
   PropertyList node_properties(NodeId id) const;
   PropertyList relationship_properties(RelationshipId id) const;
-  // One key of many nodes: columns are looked up once per block. out.size() == ids.size(); kNoId yields null.
-  void node_property_batch(std::span<const NodeId> ids, PropertyKeyId key, std::span<Value> out) const;
-  void relationship_property_batch(std::span<const RelationshipId> ids, PropertyKeyId key, std::span<Value> out) const;
+  // One key of many entities: columns are looked up once per block. out.size() == ids.size(); kNoId yields null.
+  // `on_boxed` gets each value that takes memory as soon as it is decoded, and may throw.
+  void property_batch(EntityKind kind, std::span<const uint64_t> ids, PropertyKeyId key, std::span<Value> out,
+                      const std::function<void(const Value&)>& on_boxed = nullptr) const;
   // Asks the disk for one key of the first few dozen entities, without waiting. Not recorded in the read set.
   void prefetch_property(EntityKind kind, std::span<const uint64_t> ids, PropertyKeyId key) const;
 

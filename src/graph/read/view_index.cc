@@ -209,14 +209,15 @@ std::optional<KeyRange> range_between(const IndexBound* lower, const IndexBound*
     low = std::max(low, from);
     if (high.empty() || (!to.empty() && to < high)) high = to;
   };
-  for (const IndexBound* bound : {lower, upper}) {
+  for (const bool is_lower : {true, false}) {
+    const IndexBound* const bound = is_lower ? lower : upper;
     if (bound == nullptr) continue;
     if (incomparable(bound->values)) return std::nullopt;
     std::string from, to;
     comparable_range(*bound, &from, &to);
     narrow(from, to);
     std::string key = encode_values(bound->values);
-    if (bound == lower) narrow(bound->inclusive ? key : after_prefix(key), {});
+    if (is_lower) narrow(bound->inclusive ? key : after_prefix(key), {});
     else narrow({}, bound->inclusive ? after_prefix(key) : key);
   }
   if (!high.empty() && high <= low) return std::nullopt;

@@ -83,14 +83,12 @@ void for_each_vector_block(const GraphView& view, const IndexDefinition& index,
 void read_vectors(const GraphView& view, const IndexDefinition& index, uint64_t block,
                   const std::function<void(uint64_t, std::vector<float>)>& visit) {
   VectorOptions options = vector_options_of(index);
-  bool nodes = index.entity == EntityKind::kNode;
   std::vector<uint64_t> ids;
   for (uint64_t id = block << kVectorBlockBits; id >> kVectorBlockBits == block; ++id) {
     if (is_in_vector_index(view, index, id)) ids.push_back(id);
   }
   std::vector<Value> values(ids.size());
-  if (nodes) view.node_property_batch(ids, index.keys[0], values);
-  else view.relationship_property_batch(ids, index.keys[0], values);
+  view.property_batch(index.entity, ids, index.keys[0], values);
   for (size_t i = 0; i < ids.size(); ++i)
     if (auto vector = vector_of(values[i], options)) visit(ids[i], std::move(*vector));
 }

@@ -69,6 +69,9 @@ class MadeEntities {
   }
   const std::deque<ForeignGraph>& graphs() const { return graphs_; }
 
+  // The moment of the statement's own graph, if that is a past state and the result may hold other graphs too.
+  std::string own_moment;
+
  private:
   const uint64_t first_;
   std::deque<ForeignGraph> graphs_;

@@ -26,18 +26,6 @@ uint32_t depth_as_item(const Value& v) {
   return v.depth();
 }
 
-uint32_t depth_of(const List& list) {
-  uint32_t depth = 0;
-  for (const Value& v : list) depth = std::max(depth, depth_as_item(v));
-  return depth + 1;
-}
-
-uint32_t depth_of(const Map& map) {
-  uint32_t depth = 0;
-  for (const auto& entry : map) depth = std::max(depth, depth_as_item(entry.second));
-  return depth + 1;
-}
-
 }  // namespace
 
 void Value::retain() const { header()->references.fetch_add(1, std::memory_order_relaxed); }
@@ -80,10 +68,8 @@ void Value::release() {
 }
 
 template <class T>
-Value Value::make(ValueType t, T v, uint32_t depth) {
-  auto* heap = new HeapOf<T>(std::move(v));
-  heap->set_depth(depth);
-  return Value(t, to_bits<Heap>(heap));
+Value Value::make(ValueType t, T v) {
+  return Value(t, to_bits<Heap>(new HeapOf<T>(std::move(v))));
 }
 
 template <class T>
@@ -108,12 +94,27 @@ std::string_view Value::text() const {
 Value Value::string(std::string_view s) { return text(ValueType::kString, s); }
 Value Value::bytes(std::string_view b) { return text(ValueType::kBytes, b); }
 Value Value::list(List l) {
-  uint32_t depth = depth_of(l);
-  return make(ValueType::kList, std::move(l), depth);
+  Value made = make(ValueType::kList, std::move(l));
+  auto* heap = static_cast<HeapOf<List>*>(made.header());
+  uint32_t depth = 0;
+  for (const Value& item : heap->content) {
+    if (!item.on_heap()) continue;
+    depth = std::max(depth, depth_as_item(item));
+    heap->add_bytes(item.heap_bytes());
+  }
+  heap->set_depth(depth + 1);
+  return made;
 }
 Value Value::map(Map m) {
-  uint32_t depth = depth_of(m);
-  return make(ValueType::kMap, std::move(m), depth);
+  Value made = make(ValueType::kMap, std::move(m));
+  auto* heap = static_cast<HeapOf<Map>*>(made.header());
+  uint32_t depth = 0;
+  for (const auto& [key, item] : heap->content) {
+    depth = std::max(depth, depth_as_item(item));
+    heap->add_bytes(key.size() + item.heap_bytes());
+  }
+  heap->set_depth(depth + 1);
+  return made;
 }
 Value Value::path(Path p) { return make(ValueType::kPath, std::move(p)); }
 Value Value::time(Time t) { return make(ValueType::kTime, t); }
@@ -217,6 +218,7 @@ bool Value::append(const Value* items, size_t count) {
     return view->whole.append(items, count);
   }
   auto* heap = static_cast<HeapOf<List>*>(header());
+  for (const Value& item : std::span(items, count)) heap->add_bytes(item.heap_bytes());
   heap->content.insert(heap->content.end(), items, items + count);
   return true;
 }
@@ -226,6 +228,7 @@ Value Value::take(std::string_view key) {
   if (found == nullptr) return {};
   if (!alone()) return *found;
   header()->forget_hash();
+  static_cast<HeapOf<Map>*>(header())->drop_bytes(found->heap_bytes());
   return std::move(const_cast<Value&>(*found));
 }
 
@@ -240,14 +243,21 @@ size_t Value::heap_bytes() const {
     case ValueType::kVector:
     case ValueType::kBytes: return sizeof(TextHeap) + text().size();
     case ValueType::kList: {
-      constexpr size_t kMaxCounted = size_t{1} << 40;  // sums of sizes must not overflow
       const ListView* view = list_view();
-      return sizeof(HeapOf<List>) + (view ? std::min(view->size, kMaxCounted) : as_list().capacity()) * sizeof(Value);
+      if (view == nullptr) {
+        const auto* heap = static_cast<const HeapOf<List>*>(header());
+        return sizeof(*heap) + heap->content.capacity() * sizeof(Value) + heap->inner_bytes;
+      }
+      size_t item_bytes = sizeof(Value);
+      if (view->is_slice() && !view->is_packed()) {  // its items count as the average of the whole list
+        const auto* whole = static_cast<const HeapOf<List>*>(view->whole.header());
+        item_bytes += whole->inner_bytes / whole->content.size();
+      }
+      return sizeof(HeapOf<List>) + std::min(view->size, HeapOf<List>::kMaxInnerBytes / sizeof(Value)) * item_bytes;
     }
     case ValueType::kMap: {
-      size_t n = sizeof(HeapOf<Map>);
-      for (const auto& entry : as_map()) n += sizeof(entry) + entry.first.size();
-      return n;
+      const auto* heap = static_cast<const HeapOf<Map>*>(header());
+      return sizeof(*heap) + heap->content.size() * sizeof(Map::value_type) + heap->inner_bytes;
     }
     case ValueType::kPath: return sizeof(HeapOf<Path>) + as_path().nodes.size() * 16;
     default: return on_heap() ? 64 : 0;

@@ -203,8 +203,8 @@ class Value {  // many methods: a constructor and an accessor for each type
   // Nesting of lists and maps: 0 for anything else, 1 for [1], 2 for [[1]]. Functions here recurse this deep, so code
   // that builds values from outside input (a query, a client) must refuse more than kMaxValueDepth. O(1).
   uint32_t depth() const;
-  // Approximate memory beyond the value's own 16 bytes; shared parts, and the items of a range or a packed list, count
-  // fully. Looks one level into lists and maps.
+  // Approximate memory beyond the value's own 16 bytes, with all levels of lists and maps. Shared parts, and the items
+  // of a range or a packed list, count fully. Takes constant time.
   size_t heap_bytes() const;
 
  private:
@@ -237,7 +237,7 @@ class Value {  // many methods: a constructor and an accessor for each type
   ListView* list_view() const;  // null: the list holds its own items
   bool take_over_items();
   template <class T>
-  static Value make(ValueType t, T v, uint32_t depth = 0);
+  static Value make(ValueType t, T v);
   template <class T>
   const T& heap(ValueType t) const;
 

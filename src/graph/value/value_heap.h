@@ -2,6 +2,7 @@
 
 // The heap parts of values. For the files of this folder only.
 
+#include <algorithm>
 #include <atomic>
 #include <cstdint>
 #include <utility>
@@ -27,6 +28,12 @@ template <class T>
 struct Value::HeapOf : Value::Heap {
   explicit HeapOf(T v) : content(std::move(v)) {}
   T content;
+  size_t inner_bytes = 0;  // of a list or map: the sum of its values' heap_bytes(), and the sizes of its keys
+
+  // Parts that are shared many times could otherwise make the sums overflow.
+  static constexpr size_t kMaxInnerBytes = size_t{1} << 44;
+  void add_bytes(size_t bytes) { inner_bytes = std::min(inner_bytes + bytes, kMaxInnerBytes); }
+  void drop_bytes(size_t bytes) { inner_bytes -= std::min(inner_bytes, bytes); }
 };
 
 // Strings, bytes, vectors and UUIDs: one allocation, with the characters after the header.

@@ -150,10 +150,15 @@ bool Value::take_over_items() {
   if (view == nullptr) return true;
   if (view->is_range() || view->is_packed() || !view->whole.alone()) return false;
   delete view->built.exchange(nullptr, std::memory_order_acq_rel);
-  List& all = static_cast<HeapOf<List>*>(view->whole.header())->content;
-  all.resize(view->offset + view->size);
+  auto* whole = static_cast<HeapOf<List>*>(view->whole.header());
+  const auto erase = [whole](size_t from, size_t to) {
+    List& all = whole->content;
+    for (size_t i = from; i < to; ++i) whole->drop_bytes(all[i].heap_bytes());
+    all.erase(all.begin() + static_cast<ptrdiff_t>(from), all.begin() + static_cast<ptrdiff_t>(to));
+  };
+  erase(view->offset + view->size, whole->content.size());
   if (view->offset > view->size) {
-    all.erase(all.begin(), all.begin() + static_cast<ptrdiff_t>(view->offset));
+    erase(0, view->offset);
     view->offset = 0;
   }
   return true;

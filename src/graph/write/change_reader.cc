@@ -82,7 +82,7 @@ Change ChangeReader::read(ChangeKind kind) {
       if (record.key.size() > kMaxTreeKeyBytes) in_.fail();
       return record;
     }
-    case ChangeKind::kTrimHistory: return change::TrimHistory{below(2) == 1};
+    case ChangeKind::kTrimHistory: return change::TrimHistory{static_cast<HistoryRequest>(below(3))};
     case ChangeKind::kEraseHistory: return change::EraseHistory{in_.varint()};
     case ChangeKind::kRepackSlice:
       return change::RepackSlice{in_.varint(), token(), below(storage::kMaxPageNo), in_.varint(), in_.bytes()};
@@ -178,12 +178,12 @@ Change ChangeReader::read_graph_change(ChangeKind kind) {
     case ChangeKind::kExchangeGraph: return change::ExchangeGraph{root(), static_cast<GraphExchange>(below(4))};
     case ChangeKind::kKeepGraph: return change::KeepGraph{in_.bytes(), in_.varint(), in_.varint()};
     case ChangeKind::kInShadow: return change::InShadow{};
-    default:
-      return RecordPart{in_.varint(),
-                        {static_cast<Enrichment>(below(3)), in_.varint(), in_.varint()},
-                        in_.varint(),
-                        in_.varint(),
-                        in_.bytes()};
+    default: {
+      const uint64_t time_us = in_.varint(), mode = below(2 * kRecordPartOfUndo);
+      return RecordPart{time_us,      {static_cast<Enrichment>(mode % kRecordPartOfUndo), in_.varint(), in_.varint()},
+                        in_.varint(), in_.varint(),
+                        in_.bytes(),  mode >= kRecordPartOfUndo};
+    }
   }
 }
 

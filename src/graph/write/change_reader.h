@@ -92,7 +92,7 @@ struct DropSchema { EntityKind entity; uint32_t label_or_type; };
 struct RuleChecked { SchemaTask task; };
 struct DropAll { bool with_schema; };
 struct SystemRecord { std::string_view key, value; };
-struct TrimHistory { bool purge; };
+struct TrimHistory { HistoryRequest request; };
 struct EraseHistory { TxId last; };
 struct AddReceipt { ReceiptId id; uint64_t time_ms; std::string_view content; };
 struct DropReceipt { ReceiptId id; };

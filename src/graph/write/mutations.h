@@ -19,6 +19,7 @@ namespace graft::graph {
 
 class ReadAccess;
 class WriteSet;
+struct DeletedEntities;
 struct Dropping;
 struct StoredStatement;
 enum class NameKind : uint8_t;
@@ -107,6 +108,9 @@ class GraphMutations {
   // For a statement that finds its constraint in the catalog, and therefore ends with `answer`. Returns `answer` if the
   // constraint is proven. Otherwise the commit waits for the build, and gives `answer` or the build's error.
   Status join_build(const ConstraintDefinition& constraint, const Status& answer = {});
+  // A rule that fails in the background takes only itself away. So if the transaction has other changes, which would
+  // stay, this checks the existing data beforehand. The work is charged to the WorkMeter.
+  Status precheck_new_rules();
   Status drop_constraint(std::string_view name);
   Status create_label_schema(LabelSchema schema);
   Status drop_label_schema(EntityKind entity, uint32_t label_or_type);
@@ -136,10 +140,15 @@ class GraphMutations {
   bool awaits_triggers() const;  // whether triggers have to run before these changes may commit
   // Declares that the changes since this change_position() undo a commit, so that no trigger alters their result.
   void mark_as_undo(size_t position);
+  // For an `after` trigger, whose entities may have been deleted since their commit. Until a call with null, writes to
+  // these entities are left out. A relationship to such a node gets an id and joins the set, but is not stored.
+  void leave_out_writes_to(DeletedEntities* deleted);
 
   void set_system_record(std::string_view key, std::string_view value);  // empty value removes
   // Makes the commit trim the history to its retention limits, even without other changes. `purge` drops all records.
   void trim_history(bool purge);
+  // Makes the commit keep the history's records for one further retention time, as every undo does.
+  void protect_history();
 
   // End of a statement / transaction: deferred checks (dangling relationships, existence constraints).
   Status check_constraints();

@@ -34,7 +34,7 @@ struct StoredProgress {
     bool operator==(const Kept&) const = default;
   };
   Kept kept = {};
-  uint64_t lost_commits = 0;  // reported when the trigger is resumed
+  uint64_t lost_commits = 0;  // the trigger cannot resume until a user gives them up
   std::optional<uint64_t> separated_at =
       std::nullopt;  // the commit of the graph's new history that stands for `cursor`
 

@@ -7,6 +7,8 @@
 #include "base/check.h"
 #include "base/dcheck.h"
 #include "base/utf8.h"
+#include "graph/history/deleted_entities.h"
+#include "graph/write/maintenance/expiry.h"
 #include "graph/write/transaction_state.h"
 
 namespace graft::graph {
@@ -220,7 +222,7 @@ Result<NodeId> GraphMutations::create_node(std::span<const LabelId> labels, cons
   sorted.erase(std::unique(sorted.begin(), sorted.end()), sorted.end());
   if (state_->privileges.applies()) [[unlikely]]
     GRAFT_TRY(state_->privileges.may_create(EntityKind::kNode, sorted, properties));
-  for (const auto& [key, value] : properties) GRAFT_TRY(state_->check_nesting_allowed(key, value));
+  GRAFT_TRY(state_->check_new_values(EntityKind::kNode, sorted, properties));
   NodeId id = state_->node_id(sorted);
   GRAFT_TRY(state_->create_node(id, std::move(sorted), properties));
   return id;
@@ -231,8 +233,14 @@ Result<RelationshipId> GraphMutations::create_relationship(TypeId type, NodeId s
   if (state_->privileges.applies()) [[unlikely]]
     GRAFT_TRY(state_->privileges.may_create(EntityKind::kRelationship, {&type, 1}, properties));
   if (!state_->writer.catalog().type_tokens().has(type)) return state_->unknown_token("relationship type", kMaxTokens);
-  for (const auto& [key, value] : properties) GRAFT_TRY(state_->check_nesting_allowed(key, value));
+  GRAFT_TRY(state_->check_new_values(EntityKind::kRelationship, {&type, 1}, properties));
   RelationshipId id = state_->relationship_id(type);
+  if (state_->is_left_out(EntityKind::kNode, start) || state_->is_left_out(EntityKind::kNode, end)) [[unlikely]] {
+    DeletedEntity& unstored = state_->left_out->by_id[EntityRef::relationship(id)];
+    unstored = {.properties = properties, .relationship = {type, start, end}};
+    std::ranges::sort(unstored.properties, {}, &PropertyList::value_type::first);
+    return id;
+  }
   GRAFT_TRY(state_->create_relationship(id, type, start, end, properties));
   return id;
 }
@@ -264,45 +272,67 @@ void GraphMutations::restore_name(NameKind kind, uint32_t id, std::string_view n
 
 void GraphMutations::reserve_ids() { state_->ids.advance_past(GraphView(state_->writer.graph(), nullptr)); }
 
+void GraphMutations::leave_out_writes_to(DeletedEntities* deleted) { state_->left_out = deleted; }
+
+bool GraphMutations::State::is_left_out(EntityKind kind, uint64_t id) const {
+  return left_out != nullptr && left_out->by_id.contains({kind, id});
+}
+
+Status GraphMutations::State::set_new_value(EntityKind kind, uint64_t id, PropertyKeyId key, const Value& value) {
+  if (is_left_out(kind, id)) return {};
+  GRAFT_TRY(check_nesting_allowed(key, value));
+  if (writer.catalog().lookup().is_indexed(kind, key) && is_mistaken_timestamp(value) &&
+      exists(view.unrecorded(), {kind, id}))
+    GRAFT_TRY(check_timestamp(kind, writer.labels_or_type(kind, id), key, value));
+  return set_property(kind, id, key, value, true);
+}
+
 Status GraphMutations::set_node_property(NodeId id, PropertyKeyId key, const Value& value) {
   if (state_->privileges.applies()) [[unlikely]]
     GRAFT_TRY(state_->privileges.may_set(EntityKind::kNode, id, key));
-  GRAFT_TRY(state_->check_nesting_allowed(key, value));
-  return state_->set_property(EntityKind::kNode, id, key, value, true);
+  return state_->set_new_value(EntityKind::kNode, id, key, value);
 }
 
 Status GraphMutations::set_relationship_property(RelationshipId id, PropertyKeyId key, const Value& value) {
   if (state_->privileges.applies()) [[unlikely]]
     GRAFT_TRY(state_->privileges.may_set(EntityKind::kRelationship, id, key));
-  GRAFT_TRY(state_->check_nesting_allowed(key, value));
-  return state_->set_property(EntityKind::kRelationship, id, key, value, true);
+  return state_->set_new_value(EntityKind::kRelationship, id, key, value);
 }
 
 Status GraphMutations::add_label(NodeId id, LabelId label) {
   if (state_->privileges.applies()) [[unlikely]]
     GRAFT_TRY(state_->privileges.may_label(label, true));
+  if (state_->is_left_out(EntityKind::kNode, id)) return {};
+  for (const IndexDefinition* index : state_->writer.catalog().lookup().indexes_on(EntityKind::kNode, label)) {
+    if (expire_after_ms(*index) && is_mistaken_timestamp(state_->view.node_property(id, index->keys[0])))
+      return mistaken_timestamp_error(state_->writer.catalog(), *index, "a node");
+  }
   return state_->change_label(id, label, true);
 }
 
 Status GraphMutations::remove_label(NodeId id, LabelId label) {
   if (state_->privileges.applies()) [[unlikely]]
     GRAFT_TRY(state_->privileges.may_label(label, false));
+  if (state_->is_left_out(EntityKind::kNode, id)) return {};
   return state_->change_label(id, label, false);
 }
 
 Status GraphMutations::delete_node(NodeId id) {
   if (state_->privileges.applies()) [[unlikely]]
     GRAFT_TRY(state_->privileges.may_delete(EntityKind::kNode, id));
+  if (state_->is_left_out(EntityKind::kNode, id)) return {};
   return state_->delete_node(id);
 }
 
 Status GraphMutations::delete_relationship(RelationshipId id) {
   if (state_->privileges.applies()) [[unlikely]]
     GRAFT_TRY(state_->privileges.may_delete(EntityKind::kRelationship, id));
+  if (state_->is_left_out(EntityKind::kRelationship, id)) return {};
   return state_->delete_relationship(id);
 }
 
 Status GraphMutations::detach_delete_node(NodeId id) {
+  if (state_->is_left_out(EntityKind::kNode, id)) return {};
   if (!state_->writer.node_exists(id)) return state_->missing(EntityKind::kNode, id);
   constexpr size_t kListedAtOnce = 1 << 16;
   std::vector<RelationshipId> relationships;

@@ -21,14 +21,19 @@ void GraphMutations::State::forget_changes() {
   additions.clear();
 }
 
-void GraphMutations::State::trim_history(bool purge) {
-  if (is_checked() && purge) terms.write_history();  // a shadow that is being filled has the old history
-  remember({.kind = UndoRecord::Kind::kTrimHistory, .token = purge ? 1u : 0u});
-  record(ChangeKind::kTrimHistory, [&](ByteWriter& w) { w.varint(purge ? 1 : 0); });
+void GraphMutations::State::ask_history(HistoryRequest request) {
+  // A shadow that is being filled has the old history.
+  if (is_checked() && request == HistoryRequest::kPurge) terms.write_history();
+  remember({.kind = UndoRecord::Kind::kTrimHistory, .token = static_cast<uint32_t>(request)});
+  record(ChangeKind::kTrimHistory, [&](ByteWriter& w) { w.varint(static_cast<uint64_t>(request)); });
 }
 
 void GraphMutations::trim_history(bool purge) {
-  if (has_history(state_->writer.reader())) state_->trim_history(purge);
+  if (has_history(state_->writer.reader())) state_->ask_history(purge ? HistoryRequest::kPurge : HistoryRequest::kTrim);
+}
+
+void GraphMutations::protect_history() {
+  if (state_->writer.may_write(kFormatWithProtectedHistory)) state_->ask_history(HistoryRequest::kProtect);
 }
 
 ChangeSetBytes GraphTransaction::change_set(size_t until) const {
@@ -63,9 +68,9 @@ GraphTransaction::HugeCommit GraphTransaction::take_huge_commit(const CommitHead
   GRAFT_CHECK(is_huge());
   const bool recorded = s.history.end_huge_commit(header, [&](const RecordPart& part) {
     s.record(ChangeKind::kRecordPart, [&](ByteWriter& w) {
+      const uint64_t mode = static_cast<uint64_t>(part.options.capture) + (part.is_undo ? kRecordPartOfUndo : 0);
       for (const uint64_t number :
-           {part.time_us, static_cast<uint64_t>(part.options.capture), part.options.keep_seconds,
-            part.options.keep_bytes, part.record_bytes, part.first_seq})
+           {part.time_us, mode, part.options.keep_seconds, part.options.keep_bytes, part.record_bytes, part.first_seq})
         w.varint(number);
       w.bytes(part.content);
     });

@@ -37,10 +37,11 @@ Status GraphMutations::increment_property(EntityKind kind, uint64_t id, Property
   if (s.privileges.applies()) GRAFT_TRY(s.privileges.may_set(kind, id, key));
   const std::optional<Value> own_sum = s.add_to_present(kind, id, key, addends);
   const bool is_sum = own_sum && identical(*own_sum, sum);
-  Status stored = is_sum ? s.store_sum(kind, id, key, sum, addends) : Status();
+  Status stored = is_sum ? s.check_timestamp(kind, s.writer.labels_or_type(kind, id), key, sum) : Status();
+  if (is_sum && stored.ok()) stored = s.store_sum(kind, id, key, sum, addends);
   if (is_sum && stored.ok()) return {};
   s.reads()->read_property(id, kind == EntityKind::kRelationship, key);  // a refusal of the sum depends on the counter
-  return is_sum ? stored : s.set_property(kind, id, key, sum, true);
+  return is_sum ? stored : s.set_new_value(kind, id, key, sum);
 }
 
 std::optional<Value> GraphMutations::State::add_to_present(EntityKind kind, uint64_t id, PropertyKeyId key,

@@ -92,7 +92,7 @@ struct GraphMutations::State::Replayer {
     return {};
   }
   Status operator()(const change::TrimHistory& c) const {
-    s.trim_history(c.purge);
+    s.ask_history(c.request);
     return {};
   }
   Status operator()(const change::EraseHistory& c) const {

@@ -15,19 +15,11 @@
 #include "graph/value/nested_value.h"
 #include "graph/write/counter_limits.h"
 #include "graph/write/entity_rules.h"
+#include "graph/write/maintenance/expiry.h"
 #include "graph/write/transaction_state.h"
 
 namespace graft::graph {
 namespace {
-
-Status check_key_size(const IndexDefinition& index, const IndexKey& key) {
-  if (key.bytes.size() <= kMaxIndexKeyBytes || key.lengths.size() < index.keys.size())
-    return {};  // a value is missing: no entry
-  const char* remedy = index.unique ? "" : " until all members are upgraded and the format is released";
-  return Error{ErrorCode::kConstraintViolation, "Property value is too large for index `" + index.name +
-                                                    "`: a key may have " + std::to_string(kMaxIndexKeyBytes) +
-                                                    " bytes" + remedy};
-}
 
 // Clients look for Neo4j's code, and for its words about maps.
 std::string words_for_no_plain_value(const Value& value, const std::string& key) {
@@ -44,6 +36,15 @@ std::string words_for_no_plain_value(const Value& value, const std::string& key)
 }
 
 }  // namespace
+
+Status GraphMutations::State::check_key_size(const IndexDefinition& index, const IndexKey& key) {
+  if (key.bytes.size() <= kMaxIndexKeyBytes || key.lengths.size() < index.keys.size())
+    return {};  // a value is missing: no entry
+  const char* remedy = index.unique ? "" : " until all members are upgraded and the format is released";
+  return Error{ErrorCode::kConstraintViolation, "Property value is too large for index `" + index.name +
+                                                    "`: a key may have " + std::to_string(kMaxIndexKeyBytes) +
+                                                    " bytes" + remedy};
+}
 
 void GraphMutations::State::touch(EntityKind kind, uint64_t id) {
   if (!is_checked() || !writer.catalog().lookup().checks_presence(kind)) return;
@@ -64,6 +65,29 @@ Status GraphMutations::State::check_nesting_allowed(PropertyKeyId key, const Val
                            cypher_name(database.name));
   }
   return Error{ErrorCode::kType, std::move(message)};
+}
+
+// Like the nesting, this is checked only in the values that a statement brings, so that older data can be copied.
+Status GraphMutations::State::check_timestamp(EntityKind kind, std::span<const uint32_t> tokens, PropertyKeyId key,
+                                              const Value& value) const {
+  const CatalogData& catalog = writer.catalog();
+  if (!catalog.lookup().is_indexed(kind, key) || !is_mistaken_timestamp(value)) return {};
+  for (const uint32_t token : tokens) {
+    for (const IndexDefinition* index : catalog.lookup().indexes_on(kind, token, key)) {
+      if (expire_after_ms(*index))
+        return mistaken_timestamp_error(catalog, *index, kind == EntityKind::kNode ? "a node" : "a relationship");
+    }
+  }
+  return {};
+}
+
+Status GraphMutations::State::check_new_values(EntityKind kind, std::span<const uint32_t> tokens,
+                                               const PropertyList& properties) {
+  for (const auto& [key, value] : properties) {
+    GRAFT_TRY(check_nesting_allowed(key, value));
+    GRAFT_TRY(check_timestamp(kind, tokens, key, value));
+  }
+  return {};
 }
 
 Status GraphMutations::State::check_value(EntityKind kind, uint64_t id, PropertyKeyId key, Value* value) {

@@ -300,7 +300,8 @@ Result<IndexId> GraphMutations::create_index(IndexDefinition definition) {
     GRAFT_TRY(state_->check_format(kFormatWithInnerProduct, "A vector index by inner product"));
   if (definition.kind == IndexKind::kVector && (definition.keys.size() > 1 || definition.labels_or_types.size() > 1))
     GRAFT_TRY(state_->check_format(kFormatWithVectorFilters, "A vector index with filter keys or several labels"));
-  if (expire_after_ms(definition)) {
+  const bool expires = expire_after_ms(definition).has_value();
+  if (expires) {
     GRAFT_TRY(state_->check_format(kFormatWithExpiry, "An index with expireAfter"));
     if (state_->privileges.applies()) GRAFT_TRY(state_->privileges.may_expire(definition));
   }
@@ -320,7 +321,13 @@ Result<IndexId> GraphMutations::create_index(IndexDefinition definition) {
     definition.state = IndexState::kPopulating;
   IndexId id = definition.id;
   const bool checks_later = pair_unique && definition.state == IndexState::kPopulating;
+  const State::Mark mark = state_->here();
   GRAFT_TRY(state_->apply_create_index(std::move(definition)));
+  if (Status fit = expires ? state_->check_stored_timestamps(*state_->writer.catalog().index(id)) : Status();
+      !fit.ok()) {
+    state_->back_to(mark);
+    return fit.error();
+  }
   if (checks_later) state_->counters.unfinished.push_back({SchemaTask::Kind::kBuildIndex, id});
   return id;
 }
@@ -399,7 +406,7 @@ Status GraphMutations::join_build(const ConstraintDefinition& constraint, const 
     s.counters.unfinished.push_back(std::move(task));
   }
   // Only a transaction with a change takes the routes of a commit, which end in the wait. Every commit trims anyway.
-  s.trim_history(false);
+  s.ask_history(HistoryRequest::kTrim);
   return {};
 }
 

@@ -113,7 +113,15 @@ struct GraphMutations::State {  // many methods: each kind of change is checked,
   void label_terms(NodeId id, LabelSetId set);
 
   // Rules (transaction_rules.cc).
+  static Status check_key_size(const IndexDefinition& index, const IndexKey& key);
   Status check_nesting_allowed(PropertyKeyId key, const Value& value);
+  Status check_timestamp(EntityKind kind, std::span<const uint32_t> tokens, PropertyKeyId key,
+                         const Value& value) const;
+  Status check_new_values(EntityKind kind, std::span<const uint32_t> tokens, const PropertyList& properties);
+  Status set_new_value(EntityKind kind, uint64_t id, PropertyKeyId key, const Value& value);
+  Status check_stored_timestamps(const IndexDefinition& index);
+  Status check_stored_duplicates(const IndexDefinition& index);
+  bool is_left_out(EntityKind kind, uint64_t id) const;
   Status check_value(EntityKind kind, uint64_t id, PropertyKeyId key, Value* value);
   Status check_unique(EntityKind kind, uint64_t id, PropertyKeyId key, const Value& value);
   Status check_new_label(NodeId id, LabelId label);
@@ -199,7 +207,7 @@ struct GraphMutations::State {  // many methods: each kind of change is checked,
   // The history (transaction_capture.cc, transaction_rewind.cc).
   void forget_undo_log();
   void forget_changes();
-  void trim_history(bool purge);
+  void ask_history(HistoryRequest request);
   Status rewind_event(const Event& event);
   Status rewind_schema(SchemaChanges reverted);
 
@@ -228,6 +236,7 @@ struct GraphMutations::State {  // many methods: each kind of change is checked,
   std::vector<Addition> additions;  // of `changes`, in their order
   WriteCounters counters;
   UndoLog undo;
+  DeletedEntities* left_out = nullptr;                   // see leave_out_writes_to()
   std::vector<std::pair<size_t, size_t>> undone_ranges;  // of `undo`, ascending; see mark_as_undo()
   std::vector<Mark> marks;
   ChunkedBytes pending;             // of Pending

@@ -173,7 +173,9 @@ Status GraphMutations::check_before_triggers() {
 const std::shared_ptr<const AccessRights>& GraphTransaction::rights() const { return state_->privileges.rights(); }
 
 void GraphMutations::mark_as_undo(size_t position) {
-  if (position < change_position()) state_->undone_ranges.emplace_back(position, change_position());
+  if (position == change_position()) return;
+  state_->undone_ranges.emplace_back(position, change_position());
+  protect_history();
 }
 
 bool GraphTransaction::has_undo() const { return !state_->undone_ranges.empty(); }

@@ -35,7 +35,7 @@ struct UndoRecord {
     kStagedPart,
     kForgottenParts,
     kCopiedGraph,   // `id` is the root of the copy
-    kTrimHistory,   // token: 1 for a purge. Takes effect at the commit
+    kTrimHistory,   // token: a HistoryRequest. Takes effect at the commit
     kEraseHistory,  // id: the last txId to erase. Takes effect at the commit
     kCatalog,       // this and the following kinds carry an object (UndoLog::object_of), indexed by `id`
     kSortedBuild,

@@ -132,7 +132,7 @@ class WideEntities : public testing::Test {
     for (size_t begin = 0; begin < ids.size(); begin += 50) {
       const std::span<const NodeId> some = std::span(ids).subspan(begin, std::min<size_t>(50, ids.size() - begin));
       List boxed(some.size());
-      view.node_property_batch(some, key, boxed);
+      view.property_batch(EntityKind::kNode, some, key, boxed);
       std::vector<uint64_t> words(some.size());
       std::vector<uint8_t> nulls;
       const ValueType type = reader.read(some, words.data(), &nulls);

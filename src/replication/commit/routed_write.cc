@@ -323,9 +323,19 @@ class ClientWork::RoutedWrite : public std::enable_shared_from_this<RoutedWrite>
     work_.schema_builder_.await(std::move(tasks), SchemaBuilder::kForever,
                                 write_ != nullptr ? write_->requester().interruption : interruption_,
                                 [&work = work_, done = done_, counters](const Status& status) {
-                                  if (!status.ok()) return done(status.error());
+                                  if (!status.ok()) return done(after_commit(status.error(), counters));
                                   done(CommitOutcome{work.position_at(work.chain_.applied().index), counters});
                                 });
+  }
+
+  // Another client can write a duplicate until the index of a uniqueness constraint is complete.
+  static Error after_commit(Error error, const graph::WriteCounters& counters) {
+    if (error.code != ErrorCode::kConstraintCreationFailed ||
+        std::ranges::none_of(counters.unfinished, &graph::SchemaTask::is_prechecked))
+      return error;
+    error.message +=
+        "\nThat data was written after this transaction had committed, so its other changes have taken effect.";
+    return error;
   }
 
   ClientWork& work_;

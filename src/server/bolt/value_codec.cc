@@ -106,9 +106,10 @@ class Encoder {
     if (const graph::MadeEntity* made = find_made(id)) return made->element_id();
     const graph::ForeignGraph* foreign = graph_of(id);
     const auto text = kind == graph::EntityKind::kNode ? graph::node_element_id : graph::relationship_element_id;
-    if (foreign == nullptr) return text(database(), id);
-    return text(foreign->view->database(), graph::untagged(id)) + (foreign->moment.empty() ? "" : "@") +
-           foreign->moment;
+    std::string own = text(foreign != nullptr ? foreign->view->database() : database(), graph::untagged(id));
+    if (made_ == nullptr) return own;
+    const std::string& moment = foreign != nullptr ? foreign->moment : made_->own_moment;
+    return moment.empty() ? own : own + "@" + moment;
   }
 
   // Returns true if the entity belongs to a graph that this encoder does not read, and another encoder has written it.

@@ -373,8 +373,9 @@ const std::vector<KeyGroup>& key_groups() {
             .low = 3,
             .high = 86'400,
             .fallback = "120",
-            .help = "Replaces receive_timeout_s for the JavaScript driver, and for clients that do not name their "
-                    "driver. Keep the value above the longest time for which your application blocks its event loop. "
+            .help = "Replaces receive_timeout_s for the JavaScript driver, for clients that do not name their "
+                    "driver, and for all drivers while the cluster has a single voter. Keep the value above the "
+                    "longest time for which your application blocks its event loop. "
                     "Otherwise the driver may repeat a committed transaction.",
             .medium = &Config::javascript_receive_timeout_s},
        }},
@@ -465,7 +466,8 @@ const std::vector<KeyGroup>& key_groups() {
             .type = KeyType::kText,
             .fallback = "cypher",
             .help = "The meaning of statements where TuGraph differs from Cypher: cypher or tugraph. Give all members "
-                    "the same value.",
+                    "the same value. Until the key is given, a statement on a typed label is refused if Cypher's "
+                    "meaning would silently lose fields or rows.",
             .text = &Config::dialect},
            {.name = "test_procedures",
             .type = KeyType::kBoolean,

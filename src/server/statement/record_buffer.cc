@@ -15,12 +15,13 @@ constexpr size_t kMaxRowsInMemoryBytes = size_t{256} << 20;
 
 }  // namespace
 
-void RecordBuffer::append(const cypher::RowBatch& batch, const ValueFormat& format, const graph::GraphView& view,
-                          RowDigest* digest) {
+size_t RecordBuffer::append(const cypher::RowBatch& batch, const ValueFormat& format, const graph::GraphView& view,
+                            RowDigest* digest, size_t first, size_t max_bytes) {
   std::string message;
   graph::EntityReader entities(view);
-  const size_t rows = batch.rows();
-  for (size_t row = 0; row < rows; ++row) {
+  const size_t rows = batch.rows(), bytes_before = bytes_.size();
+  for (size_t row = first; row < rows; ++row) {
+    if (bytes_.size() - bytes_before >= max_bytes) return row;
     message.clear();
     PackWriter writer(&message);
     writer.structure_header(1, static_cast<uint8_t>(ReplyTag::kRecord));
@@ -32,6 +33,7 @@ void RecordBuffer::append(const cypher::RowBatch& batch, const ValueFormat& form
     append_message(message, &bytes_);
     ends_.push_back(bytes_.size());
   }
+  return rows;
 }
 
 Status RecordBuffer::append_messages(std::string_view rows) {

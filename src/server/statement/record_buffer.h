@@ -33,8 +33,9 @@ class RecordBuffer {
   explicit RecordBuffer(cypher::MemoryShare share = cypher::MemoryShare(nullptr)) : share_(std::move(share)) {}
 
   // Encodes the rows; entities are read from `view` now. Call charge() or charge_or_spill() afterwards.
-  void append(const cypher::RowBatch& batch, const ValueFormat& format, const graph::GraphView& view,
-              RowDigest* digest = nullptr);
+  // Begins with row `first`, stops once `max_bytes` are added, and returns the number of the next row.
+  size_t append(const cypher::RowBatch& batch, const ValueFormat& format, const graph::GraphView& view,
+                RowDigest* digest = nullptr, size_t first = 0, size_t max_bytes = SIZE_MAX);
   Status append_messages(std::string_view rows);  // as take() gives them
   Status charge();                                // kOutOfMemory
 

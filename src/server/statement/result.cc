@@ -87,22 +87,39 @@ size_t StatementResult::tell_rows(size_t max_rows, size_t max_bytes, std::string
 
 Status StatementResult::produce_batch(size_t max_rows) {
   if (view_->pin_cancelled()) return graph::lost_pin(*view_);
-  const auto buffer = [&](cypher::Execution& execution, const cypher::RowBatch& batch, bool) {
+  // The entities of a write have to be read before the next batch changes them.
+  constexpr size_t kBytesEncodedAtOnce = size_t{4} << 20;
+  const size_t max_bytes = prepared_->type() == cypher::QueryType::kRead ? kBytesEncodedAtOnce : SIZE_MAX;
+  const auto encode = [&](const cypher::RowBatch& batch, size_t first) {
+    const graph::GraphView& view = execution_->view() != nullptr ? *execution_->view() : *view_;
+    return rows_.append(batch, setting_.format, view, &told_->produced, first, max_bytes);
+  };
+  const auto buffer = [&](cypher::Execution& execution, const cypher::RowBatch& batch, bool is_last) {
     if (view_->pin_cancelled()) return Status(graph::lost_pin(*view_));
     batch_ = execution.batch_to_commit();
     if (setting_.is_stored && !had_rows_ && !batch.values.empty()) first_value_ = batch.values.front();
     had_rows_ |= batch.rows() > 0;
     return execution.run_within([&] {
-      rows_.append(batch, setting_.format, execution.view() != nullptr ? *execution.view() : *view_, &told_->produced);
+      if (const size_t next = encode(batch, 0); next < batch.rows()) unencoded_ = UnencodedRows{batch, next, is_last};
       return Status();
     });
   };
-  const Result<bool> ended = pass_rows(*execution_, *prepared_, max_rows, buffer, &plan_);
+  const auto encode_rest = [&](UnencodedRows& rest) -> Result<bool> {
+    const bool is_last = rest.is_last;
+    GRAFT_TRY(execution_->run_within([&] {
+      rest.next = encode(rest.batch, rest.next);
+      if (rest.next == rest.batch.rows()) unencoded_.reset();
+      return Status();
+    }));
+    return is_last;
+  };
+  const Result<bool> ended =
+      unencoded_ ? encode_rest(*unencoded_) : pass_rows(*execution_, *prepared_, max_rows, buffer, &plan_);
   if (view_->pin_cancelled())
     return graph::lost_pin(*view_);  // damaged pages read as absent, which may cause any error
   if (!ended.ok()) return ended.error();
-  told_->all_produced = *ended;
-  if (*ended) abandon();
+  told_->all_produced = *ended && !unencoded_;
+  if (told_->all_produced) abandon();
   return {};
 }
 
@@ -139,6 +156,7 @@ Status StatementResult::abandon_on_error(Status status) {
 
 void StatementResult::abandon() {
   lacks_rest_ = false;
+  unencoded_.reset();
   canceller_->detach();
   execution_ = nullptr;
   view_ = nullptr;

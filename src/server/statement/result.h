@@ -117,6 +117,13 @@ class StatementResult {
   std::unique_ptr<cypher::BatchTransaction> batch_;
   std::optional<replication::Position> committed_;
   std::shared_ptr<cypher::Execution> execution_;  // null: ended
+  // The size of an entity shows only when it is encoded, so a read may leave the rest of a batch for the next turn.
+  struct UnencodedRows {
+    cypher::RowBatch batch;
+    size_t next = 0;
+    bool is_last = false;
+  };
+  std::optional<UnencodedRows> unencoded_;
   std::shared_ptr<Canceller> canceller_;
   std::shared_ptr<StatementSources> sources_;  // of the statement
   std::shared_ptr<const cypher::MemoryShare> statement_memory_;

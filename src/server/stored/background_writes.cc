@@ -1,5 +1,7 @@
 #include "server/stored/background_writes.h"
 
+#include <absl/cleanup/cleanup.h>
+
 #include "graph/history/deletion_finder.h"
 #include "graph/write/databases/kept_backlog.h"
 #include "server/statement/statement_runner.h"
@@ -56,12 +58,13 @@ class BackgroundRun : public replication::ClientWrite, public std::enable_shared
   virtual Status advance(graph::GraphTransaction& transaction, graph::StoredProgress* progress) = 0;
 
   Result<graph::Value> execute(graph::GraphTransaction& transaction, Parameters parameters,
-                               const graph::DeletedEntities* deleted = nullptr) {
+                               graph::DeletedEntities* deleted = nullptr) {
+    transaction.leave_out_writes_to(deleted);
+    const absl::Cleanup over = [&] { transaction.leave_out_writes_to(nullptr); };
     Statement statement = task_.sessions->statement_of(stored_, std::move(parameters), task_.canceller);
     statement.entry = entry_;
     statement.deleted_entities = deleted;
     auto run = StatementRunner::run_whole(setting_, std::move(statement), *entry_, transaction, {});
-    failure_cause_ = run.cause;
     if (!run.outcome.ok()) return run.outcome.error();
     GRAFT_CHECK(*run.outcome == Outcome::kDone);
     return std::move(run.first_value);
@@ -72,8 +75,7 @@ class BackgroundRun : public replication::ClientWrite, public std::enable_shared
   const StatementServices& services_ = task_.sessions->services();
   StatementSetting setting_;
   const std::shared_ptr<RunningTransaction> entry_ = task_.enter_registry(setting_);
-  std::optional<ErrorCode> failure_cause_;  // of the last execute()
-  graph::StoredProgress found_;             // before the run
+  graph::StoredProgress found_;  // before the run
 
  private:
   std::optional<graph::StoredProgress> unstored_;  // of a run that changed nothing
@@ -112,29 +114,21 @@ class AfterTriggerRun final : public BackgroundRun {
     if (!cursor.ok()) {
       return Error{ErrorCode::kTriggerFailed,
                    "The trigger has missed commits, because they have left the history or txLogEnrichment was OFF. "
-                   "apoc.trigger.start lets the trigger go on with the commits that remain."};
+                   "apoc.trigger.skip lets the trigger go on with the commits that remain."};
     }
     const std::string last = graph::current_cursor(transaction.view()).text();
     graph::DeletionFinder deletions(transaction.view());
     graph::KeptBacklog kept(transaction.view(), stored_);
-    // Without `with_deleted`, the changes that involve deleted entities are left out.
-    const auto fire_next = [&](bool with_deleted) -> Status {
-      if (progress->kept.commits != 0) return fire_kept(transaction, kept, with_deleted, &progress->kept);
-      GRAFT_TRY_ASSIGN(cursor, fire_recorded(transaction, *progress, *cursor, with_deleted ? &deletions : nullptr));
+    const auto fire_next = [&]() -> Status {
+      if (progress->kept.commits != 0) return fire_kept(transaction, kept, &progress->kept);
+      GRAFT_TRY_ASSIGN(cursor, fire_recorded(transaction, *progress, *cursor, deletions));
       progress->cursor = cursor->text();
       return {};
     };
     deadline_ = services_.clock.monotonic() + kTimeOfTriggerRun;
     while ((progress->cursor != last || progress->kept.commits != 0) && commits_ < max_commits_) {
       const graph::GraphTransaction::Savepoint savepoint = transaction.savepoint();
-      failure_cause_.reset();
-      Status fired = fire_next(true);
-      // A trigger cannot link to a node that has been deleted since, and no later attempt would fare better.
-      if (failure_cause_ == ErrorCode::kEntityNotFound) {
-        transaction.rollback_to(savepoint);
-        fired = fire_next(false);
-      }
-      if (!fired.ok()) {
+      if (Status fired = fire_next(); !fired.ok()) {
         if (commits_ == 0 || fired.error().code == ErrorCode::kInternal) return fired;
         transaction.rollback_to(savepoint);  // the next run begins with this commit, and reports the error
         break;
@@ -147,24 +141,23 @@ class AfterTriggerRun final : public BackgroundRun {
     return {};
   }
 
-  Status fire_kept(graph::GraphTransaction& transaction, graph::KeptBacklog& kept, bool with_deleted,
-                   graph::StoredProgress::Kept* at) {
+  Status fire_kept(graph::GraphTransaction& transaction, graph::KeptBacklog& kept, graph::StoredProgress::Kept* at) {
     GRAFT_TRY(kept.open(*at));
     GRAFT_TRY_ASSIGN(const bool has_event, kept.next());
     if (!has_event) return graph::damaged_history();
-    const LastState last_state = [&](graph::EntityRef entity) {
-      auto state = kept.last_state(entity);
-      if (state.ok() && !*state && commits_ == 0) failure_cause_ = ErrorCode::kEntityNotFound;  // the deletion is lost
-      return state;
+    const LastState last_state = [&](graph::EntityRef entity) -> Result<std::optional<graph::DeletedEntity>> {
+      GRAFT_TRY_ASSIGN(std::optional<graph::DeletedEntity> state, kept.last_state(entity));
+      if (!state && commits_ != 0) return lacks_last_state();
+      return state;  // without one, the deletion was among the commits that a user has let the trigger skip
     };
-    GRAFT_TRY_ASSIGN(const graph::StreamCursor reached, fire(transaction, kept, with_deleted ? last_state : nullptr));
+    GRAFT_TRY_ASSIGN(const graph::StreamCursor reached, fire(transaction, kept, last_state));
     *at = kept.progress_at(reached.seq);
     return {};
   }
 
   // Fires for the history's commit after `from`, and returns the new cursor.
   Result<graph::StreamCursor> fire_recorded(graph::GraphTransaction& transaction, const graph::StoredProgress& progress,
-                                            const graph::StreamCursor& from, graph::DeletionFinder* deletions) {
+                                            const graph::StreamCursor& from, graph::DeletionFinder& deletions) {
     const graph::GraphView& view = transaction.view();
     graph::ChangeStream stream(view, from, {});
     GRAFT_TRY_ASSIGN(const bool has_event, stream.next());
@@ -174,8 +167,17 @@ class AfterTriggerRun final : public BackgroundRun {
       reached.seq = graph::StreamCursor::kEndOfCommit;
       return reached;
     }
-    const LastState last_state = [&](graph::EntityRef entity) { return deletions->last_state(entity, stream); };
-    return fire(transaction, stream, deletions != nullptr ? last_state : nullptr);
+    const LastState last_state = [&](graph::EntityRef entity) -> Result<std::optional<graph::DeletedEntity>> {
+      GRAFT_TRY_ASSIGN(std::optional<graph::DeletedEntity> state, deletions.last_state(entity, stream));
+      if (!state) return lacks_last_state();
+      return state;
+    };
+    return fire(transaction, stream, last_state);
+  }
+
+  // This run has deleted the entity for an earlier commit. The next run finds that deletion in the history.
+  static Error lacks_last_state() {
+    return {ErrorCode::kTriggerFailed, "The history lacks the last state of a deleted entity."};
   }
 
   // Fires for the commit of the stream's current event, or for as much of that commit as fits into memory.
@@ -200,13 +202,11 @@ class AfterTriggerRun final : public BackgroundRun {
   Status add_event(const graph::GraphView& view, const graph::Event& event, const LastState& last_state,
                    TriggerParameters* out) {
     for (const graph::EntityRef entity : graph::missing_entities(view, event)) {
-      if (last_state == nullptr) return {};
       if (out->has_deleted(entity)) continue;
       const env::Duration begun = services_.clock.monotonic();
       GRAFT_TRY_ASSIGN(std::optional<graph::DeletedEntity> state, last_state(entity));
       deadline_ += services_.clock.monotonic() - begun;  // or a long backlog would be searched again for each commit
-      // This run has deleted the entity for an earlier commit. The next run finds that deletion in the history.
-      if (!state) return Error{ErrorCode::kTriggerFailed, "The history lacks the last state of a deleted entity."};
+      if (!state) return {};
       out->add_deleted(entity, *std::move(state));
     }
     return out->add(event);

@@ -15,16 +15,6 @@ constexpr std::string_view kTriggerParameterNames[] = {
     "removedLabels",
 };
 
-uint64_t bytes_with_parts(const graph::Value& value) {
-  uint64_t bytes = value.heap_bytes();
-  if (value.type() == graph::ValueType::kList && !value.is_packed()) {
-    for (const graph::Value& item : value.items()) bytes += bytes_with_parts(item);
-  } else if (value.type() == graph::ValueType::kMap) {
-    for (const auto& entry : value.as_map()) bytes += bytes_with_parts(entry.second);
-  }
-  return bytes;
-}
-
 }  // namespace
 
 void TriggerParameters::build_for(const graph::StoredStatement& trigger) {
@@ -38,13 +28,13 @@ void TriggerParameters::build_for(const graph::StoredStatement& trigger) {
 void TriggerParameters::append(size_t name, const std::string& key, const graph::Value& item) {
   if (!wanted_[name]) return;
   GRAFT_CHECK(finished_[name].is_null());
-  bytes_ += 2 * sizeof(item) + bytes_with_parts(item);
+  bytes_ += 2 * sizeof(item) + item.heap_bytes();
   items_[name][key].push_back(item);
 }
 
 void TriggerParameters::add_deleted(graph::EntityRef entity, graph::DeletedEntity state) {
   bytes_ += 2 * sizeof(state);
-  for (const auto& property : state.properties) bytes_ += sizeof(property) + bytes_with_parts(property.second);
+  for (const auto& property : state.properties) bytes_ += sizeof(property) + property.second.heap_bytes();
   deleted_.by_id.emplace(entity, std::move(state));
 }
 

@@ -34,7 +34,7 @@ class TriggerParameters {
   };
   // Call after the last event.
   Parameters finish(const graph::StoredStatement& trigger, const Commit& commit);
-  const graph::DeletedEntities* deleted() const { return deleted_.by_id.empty() ? nullptr : &deleted_; }
+  graph::DeletedEntities* deleted() { return deleted_.by_id.empty() ? nullptr : &deleted_; }
 
  private:
   // Where a parameter exists for nodes and for relationships, the one for nodes comes first.

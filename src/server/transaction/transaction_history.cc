@@ -16,20 +16,10 @@ Error told_otherwise() {
   return {ErrorCode::kConflict, "a statement whose answer the client had got has other results now"};
 }
 
-// Stops descending once nothing more could be kept.
-void count_bytes(const graph::Value& value, size_t* bytes) {
-  *bytes += value.heap_bytes();
-  if (*bytes > TransactionHistory::kMaxBytes) return;
-  if (value.type() == graph::ValueType::kList && !value.is_packed())
-    for (const graph::Value& item : value.items()) count_bytes(item, bytes);
-  if (value.type() == graph::ValueType::kMap)
-    for (const auto& [key, item] : value.as_map()) count_bytes(item, bytes);
-}
-
 // About the memory that it takes to keep a statement, which has its sources, for another run.
 size_t kept_bytes(const Statement& statement) {
   size_t bytes = kEntryBytes + statement.text.size() + statement.sources->bytes();
-  for (const auto& [name, value] : statement.parameters) count_bytes(value, &(bytes += name.size() + sizeof(value)));
+  for (const auto& [name, value] : statement.parameters) bytes += name.size() + sizeof(value) + value.heap_bytes();
   return bytes;
 }
 

@@ -33,8 +33,10 @@ constexpr const char* kModelUndo =
     "nodesRestored RETURN nodesRestored";
 // A trigger owes nothing for the commits that a restore, an erasure or the time limit has taken from the history.
 constexpr const char* kModelResume =
-    "CALL db.history.window() YIELD earliestTxId CALL apoc.trigger.list() YIELD name AS listed, state WHERE listed = "
-    "'log' AND state <> 'active' CALL apoc.trigger.resume('log') YIELD name MATCH (d:Due) WHERE d.after < earliestTxId "
+    "CALL db.history.window() YIELD earliestTxId CALL apoc.trigger.list() YIELD name AS listed, state, lostCommits "
+    "WHERE listed = 'log' AND state <> 'active' "
+    "CALL (lostCommits) { WITH * WHERE lostCommits > 0 CALL apoc.trigger.skip('log') YIELD name FINISH } "
+    "CALL apoc.trigger.resume('log') YIELD name MATCH (d:Due) WHERE d.after < earliestTxId "
     "AND NOT EXISTS { (:Log {number: d.number}) } SET d.excused = true";
 constexpr const char* kModelResumeJobs = "CALL apoc.periodic.resume('job')";
 

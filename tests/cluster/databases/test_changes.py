@@ -300,3 +300,14 @@ def test_selectors_take_whole_keys_and_the_labels_of_one_state(driver):
         for selector in ({"select": "n", **node}, {"select": "r", "start": node}, {"select": "r", "end": node}):
             assert len(changes(driver, name, cursor, [selector])) == expected, selector
     assert changes(driver, name, cursor)[0]["metadata"]["connectionServer"].startswith("127.")
+
+
+@pytest.mark.parametrize("removal", ["db.erasure.run()", "db.history.purge()", "db.dropAllVertex()"])
+def test_the_earliest_cursor_does_not_move_over_removed_commits(driver, removal):
+    name = create(driver)
+    for _ in range(2):  # the first purge makes the stream incomplete, so that its earliest cursor may move
+        run(driver, name, "CALL db.history.purge()")
+        run(driver, name, "CREATE ()")
+    cursor = run(driver, name, "CALL db.cdc.earliest()")[0]["id"]
+    run(driver, name, f"CALL {removal}")
+    assert refusal(driver, name, "CALL db.cdc.query($cursor)", cursor=cursor).gql_status == "52N29"

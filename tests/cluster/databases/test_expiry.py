@@ -88,9 +88,9 @@ def test_nothing_goes_before_its_time(session):
 
 
 def test_existing_data_and_a_hub_go_in_short_commits(session):
-    session.run("UNWIND range(1, 10000) AS i CREATE (:Session {seen: i})").consume()
+    session.run("UNWIND range(1, 10000) AS i CREATE (:Session {seen: 10^12 + i})").consume()
     session.run(
-        "CREATE (s:Session {seen: 1})-[:SELF]->(s) WITH s UNWIND range(1, 3000) AS i CREATE (s)-[:A]->(u:U)-[:B]->(s)"
+        "CREATE (s:Session {seen: 10^12 + 1})-[:SELF]->(s) WITH s UNWIND range(1, 3000) AS i CREATE (s)-[:A]->(u:U)-[:B]->(s)"
     ).consume()
     session.run(SESSIONS).consume()
     wait_for(lambda: value(session, "RETURN COUNT { (:Session) }") == 0, "all go", 240)  # sanitizers are slow
@@ -163,7 +163,7 @@ def test_the_index_needs_the_right_to_delete(server, database):
 
 def test_a_pause_lets_an_undo_stay_and_a_copy_begins_paused(server, database, session):
     session.run(SESSIONS).consume()
-    session.run("CREATE (:Session {name: 'old', seen: 1})").consume()
+    session.run("CREATE (:Session {name: 'old', seen: 10^12 + 1})").consume()
     wait_for(lambda: names(session) == [], "it goes")
     server.write(f"ALTER DATABASE {database} SET OPTION expiry 'PAUSED'")
     session.run("CALL db.undo($tx)", tx=value(session, "CALL db.history() YIELD txId RETURN max(txId)")).consume()
@@ -212,3 +212,43 @@ def test_a_new_leader_goes_on_and_change_streams_follow(cluster):
         wait_for(lambda: value(session, "RETURN COUNT { (:Session) }") == 0, "all go")
         deleted = "CALL db.cdc.query($from) YIELD event WHERE event.operation = 'd' RETURN count(*)"
         assert session.run(deleted, {"from": cursor}).single()[0] == 3000
+
+
+@pytest.mark.parametrize(
+    "write",
+    [
+        "CREATE (:Session {seen: $seen})",
+        "MATCH (s:Session) SET s.seen = $seen",
+        "MATCH (s:Session) SET s += {seen: $seen}",
+        "MATCH (s:Session) SET s.seen = s.seen + ($seen - timestamp() - 60000)",
+        "CREATE (s {seen: $seen}) SET s:Session",
+        "CREATE ()-[:LEASE {seen: $seen}]->()",
+    ],
+)
+def test_a_number_of_seconds_is_refused(session, write):
+    session.run(SESSIONS).consume()
+    session.run("CREATE INDEX FOR ()-[l:LEASE]-() ON (l.seen) OPTIONS {expireAfter: '30d'}").consume()
+    session.run("CREATE (:Session {seen: timestamp()})").consume()
+    for seen in (1_800_000_000, 1_800_000_000.5, -1):
+        with pytest.raises(neo4j.exceptions.ClientError, match="Multiply seconds by 1000"):
+            session.run(write, seen=seen).consume()
+        with pytest.raises(neo4j.exceptions.ClientError, match="Multiply seconds by 1000"):
+            session.execute_write(lambda tx, seen=seen: tx.run(write, seen=seen).consume())
+
+
+@pytest.mark.parametrize("nodes", [10, 5000])
+def test_an_index_over_numbers_of_seconds_is_refused(session, nodes):
+    session.run("UNWIND range(1, $n) AS i CREATE (:Session {seen: timestamp()})", n=nodes).consume()
+    wrong = value(session, "CREATE (s:Session {seen: timestamp() / 1000}) RETURN id(s)")
+    with pytest.raises(neo4j.exceptions.ClientError, match=rf"Node\({wrong}\) means a time before 1973"):
+        session.run(SESSIONS).consume()
+    assert session.run("SHOW INDEXES").data() == []
+
+
+def test_a_number_of_seconds_that_an_undo_brings_back_never_expires(server, session):
+    session.run("CREATE (:Session {name: 'seconds', seen: timestamp() / 1000})").consume()
+    session.run("MATCH (s:Session) DELETE s").consume()
+    session.run(SESSIONS).consume()
+    session.run("CALL db.undo(2)").consume()
+    session.run("CREATE (:Session {name: 'zero', seen: 0})").consume()
+    wait_for(lambda: names(session) == ["seconds"], "only the entity with 0 has expired")

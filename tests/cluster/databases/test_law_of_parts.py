@@ -1,4 +1,5 @@
-"""The law of parts: a statement over several graphs gives the rows of its parts, run separately at one moment.
+"""The law of parts: a statement over several graphs gives the rows of its parts, run separately at one moment, and
+no two of its entities share an id.
 
 The databases of a round have different tokens, a snapshot and a history. A writer changes them while the statements run.
 GRAFT_PARTS_SEED and GRAFT_PARTS_ROUNDS choose the rounds."""
@@ -39,7 +40,7 @@ OF_ENTITIES = [
     "e['n']",
     "e.name = 'name 1'",
     "e.secret IS NULL",
-    "e{.*, id: id(e)}",
+    "e{.*, id: id(e) % toInteger(2 ^ 48)}",
     "e{.name}",
     "[elementId(e), size(keys(e))]",
     "coalesce(e, 0)",
@@ -142,6 +143,26 @@ def generate(rng, graphs):
     return f"{numbers} {call} {outside} RETURN x, {expression} AS v", alone
 
 
+def generate_entities(rng, graphs):
+    """Returns a statement whose rows have a graph's name, and an entity of that graph with its properties and its id."""
+    query = rng.choice(NODES[:1] + RELATIONSHIPS[:1])
+    arms = [f'USE {graph} {query} RETURN "{graph}" AS graph, e' for graph in rng.sample(graphs, 3)]
+    if rng.random() < 0.5:
+        return " UNION ALL ".join(f"{arm}, properties(e) AS has, null AS id" for arm in arms)
+    return f"CALL () {{ {' UNION ALL '.join(arms)} }} RETURN graph, e, properties(e) AS has, id(e) AS id"
+
+
+def check_identities(rows, about):
+    """Drivers merge the entities that share an id, and users group by id()."""
+    assert [dict(row["e"]) for row in rows] == [row["has"] for row in rows], about
+    for key in (lambda row: row["e"].element_id, lambda row: row["e"]._id):
+        assert len(set(map(key, rows))) == len(rows), about
+    databases = {}
+    for row in rows:
+        database = row["graph"].split()[0]
+        assert row["id"] is None or databases.setdefault(row["id"], database) == database, about
+
+
 def count_in_turn(admin, databases, stop):
     while not stop.is_set():
         for database in databases:
@@ -172,6 +193,8 @@ def test_a_statement_gives_the_rows_of_its_parts(drivers, seed):
                 with session.begin_transaction() if rng.random() < 0.5 else contextlib.nullcontext(session) as runner:
                     assert rows_of(runner, text) == expected, about
                     seen = dict(runner.run(counts, names=rng.sample(databases, 3)).values())
+                text = generate_entities(rng, graphs[:9])
+                check_identities(list(session.run(text)), f"GRAFT_PARTS_SEED={seed}, in {own}: {text}")
             first, second, third = (seen[database] for database in databases)
             assert first >= second >= third >= first - 1, about
     writer.result()

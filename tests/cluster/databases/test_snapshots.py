@@ -532,7 +532,11 @@ def test_an_open_writer_conflicts_with_a_restore_and_a_reader_keeps_its_version(
 
 def test_copies_and_restores_pause_expiry(db):
     db.admin("ALTER DATABASE DB SET OPTION expiry 'PAUSED'")
-    db.each("CREATE INDEX FOR (s:Session) ON (s.seen) OPTIONS {expireAfter: 0}", "CREATE (:Session {seen: 1})", CREATE)
+    db.each(
+        "CREATE INDEX FOR (s:Session) ON (s.seen) OPTIONS {expireAfter: 0}",
+        "CREATE (:Session {seen: 10^12 + 1})",
+        CREATE,
+    )
     db.admin("ALTER DATABASE DB SET OPTION expiry 'ON'")
     wait_for(lambda: db.nodes() == 0, "it expires")
     copy = copy_of(db, "AT 'one'")

@@ -6,14 +6,16 @@ import contextlib
 import os
 import random
 import re
+import struct
 from concurrent.futures import ThreadPoolExecutor
 
 import neo4j
 import pytest
-from harness import AUTH, Cluster, Server, wait_for
+from harness import AUTH, BUILD, Cluster, Server, wait_for
 
 FIRST_SEED = int(os.environ.get("GRAFT_UNDO_SEED", "1"))
 ROUNDS = int(os.environ.get("GRAFT_UNDO_ROUNDS", "25"))
+SHIFTED_CLOCK = BUILD / "libshifted_clock.so"
 MOST_STEPS = 30  # more than the other commits of a round
 INTERRUPTIONS = (neo4j.exceptions.DriverError, neo4j.exceptions.TransientError, neo4j.exceptions.DatabaseError)
 UNDO = "CALL db.undo.statement($id)"
@@ -59,10 +61,35 @@ class Database:
         return self.value("RETURN COUNT { (:Bike) }")
 
 
+class ServerWithClock(Server):
+    """Its time of day can jump ahead: see shifted_clock.cc."""
+
+    hours = 0
+
+    def environment(self):
+        self.let_pass(0)
+        usual = super().environment() or os.environ
+        preloaded = f"{usual.get('LD_PRELOAD', '')} {SHIFTED_CLOCK}"
+        return usual | {"LD_PRELOAD": preloaded, "GRAFT_CLOCK_SHIFT": str(self.directory / "shift")}
+
+    def let_pass(self, hours):
+        self.hours += hours
+        with open(os.open(self.directory / "shift", os.O_WRONLY | os.O_CREAT), "wb") as file:
+            file.write(struct.pack("=q", int(3600 * self.hours)))
+
+
 @pytest.fixture(scope="module")
 def driver():
     with Server.standalone() as server, server.wait_serving().driver() as connected:
         yield connected
+
+
+@pytest.fixture(scope="module")
+def timed():
+    if not SHIFTED_CLOCK.exists():
+        pytest.skip("`make check` builds libshifted_clock.so")
+    with ServerWithClock.standalone() as server, server.wait_serving().driver() as connected:
+        yield server, connected
 
 
 @pytest.fixture
@@ -130,7 +157,7 @@ def undo_as_previewed(db, statement):
     return undone
 
 
-def play_round(driver, dice, seen):
+def play_round(server, driver, dice, seen):
     db = Database(driver, options="OPTIONS {queryMemory: '4MB'}")
     db.run("UNWIND range(1, 5) AS i CREATE (:N {id: i, v: 0})-[:R {v: 0}]->(:N {id: i + 5})")
     db.run("UNWIND range(1, 600) AS i CREATE (:Ballast)")
@@ -156,6 +183,7 @@ def play_round(driver, dice, seen):
     assert min(batches) == statement
     seen["interleaved"] += max(batches) - statement >= len(batches)
     mistaken = db.content()
+    server.let_pass(dice.choice([0, 2]))  # the default window is one hour, and an idle database keeps its history
 
     undone = {history[tx]["metadata"]["value"] for tx in undo_as_previewed(db, dice.choice(batches))}
     for key, value, touched in others:
@@ -170,12 +198,59 @@ def play_round(driver, dice, seen):
         assert undo_as_previewed(db, statement) == [] and db.content() == expected
 
 
-def test_an_undo_leaves_the_old_graph_with_the_other_commits_as_its_preview_says(driver):
+def test_an_undo_leaves_the_old_graph_with_the_other_commits_as_its_preview_says(timed):
     seen = collections.Counter()
     for seed in range(FIRST_SEED, FIRST_SEED + ROUNDS):
         print("seed", seed)
-        play_round(driver, random.Random(seed), seen)
+        play_round(*timed, random.Random(seed), seen)
     assert ROUNDS < 25 or min(seen[kind] for kind in ("interleaved", "conflicts", "redone")) > 0, seen
+
+
+@pytest.mark.parametrize("blocked_id", [1, 10])
+def test_a_repair_on_the_next_morning_keeps_its_history_for_one_further_hour(timed, blocked_id):
+    server, db = timed[0], Database(timed[1])
+    db.run("UNWIND range(1, 10) AS i CREATE (:Bike {id: i})-[:AT]->(:Station)")
+    db.run("CREATE CONSTRAINT FOR (b:Bike) REQUIRE b.id IS UNIQUE")
+    before = db.content()
+    db.run("MATCH ()-[r]->() CALL (r) { DELETE r } IN TRANSACTIONS OF 2 ROWS")
+    first = db.last_statement()
+    db.run(DELETE_BIKES, rows=2)
+    second = db.last_statement()
+    db.run("CREATE (:Bike {id: $id, new: true})", id=blocked_id)
+    server.let_pass(10)
+    assert "again" in db.refusal(UNDO, id=second)
+    server.let_pass(0.9)
+    db.run("MATCH (b:Bike {new: true}) DELETE b")
+    db.run(UNDO, id=second)
+    server.let_pass(0.9)
+    db.run("CREATE (n) DELETE n")
+    db.run(UNDO, id=first)
+    assert db.content() == before
+    server.let_pass(1.1)
+    db.run("CREATE ()")
+    assert len(db.run("CALL db.history()")) == 1
+
+
+def test_the_undo_of_a_huge_commit_keeps_the_history_too(timed):
+    server, db = timed[0], Database(timed[1], options="OPTIONS {queryMemory: '4MB'}")
+    db.run("CREATE (:Station)")
+    db.run("UNWIND range(1, 30000) AS i CREATE (:Bike {id: i, name: 'bike ' + i, text: apoc.text.random(100)})")
+    db.run("MATCH (b:Bike) DELETE b")
+    server.let_pass(10)
+    db.run("CALL db.undo(3)")
+    assert db.bikes() == 30000 and len(db.run("CALL db.history()")) == 4
+
+
+def test_a_protected_history_stays_within_four_times_its_size(timed):
+    server, db = timed[0], Database(timed[1], options="OPTIONS {history: {size: '100KB'}}")
+    db.run("CREATE (:Bike {text: ''})")
+    db.run("CREATE (:Station)")
+    db.run("CALL db.undo(2)")
+    for commits, keeps_all in ((30, True), (20, False)):
+        server.let_pass(0.25)
+        for _ in range(commits):
+            db.run("MATCH (b:Bike) SET b.text = apoc.text.random(10000)")
+        assert (db.value("CALL db.history.window()") == 0) == keeps_all
 
 
 @pytest.mark.parametrize(

@@ -109,3 +109,24 @@ def test_a_repeated_rule_without_a_name_is_equivalent(db, rule):
     db.plain(f"CREATE {rule}")
     with db.refused("EquivalentSchemaRuleAlreadyExists"):
         db.plain(f"CREATE {rule}")
+
+
+@pytest.mark.parametrize(
+    "rule", ["n.other IS NOT NULL", "n.other IS :: INTEGER", "n.other IS UNIQUE", "n.other IS KEY"]
+)
+@pytest.mark.parametrize(
+    "change", ["DROP CONSTRAINT old", "CREATE (:V)", "CREATE CONSTRAINT FOR (n:U) REQUIRE n.mail IS UNIQUE"]
+)
+def test_a_transaction_whose_constraint_fails_changes_nothing(db, rule, change):
+    db.plain("UNWIND range(1, 3000) AS i CREATE (:U {mail: i, other: i})")
+    db.plain("CREATE (:U {mail: -1}), (:U {mail: -2, other: 'twice'}), (:U {mail: -3, other: 'twice'})")
+    db.plain("CREATE CONSTRAINT old FOR (n:U) REQUIRE n.mail IS NOT NULL")
+    create = f"CREATE CONSTRAINT new FOR (n:U) REQUIRE {rule}"
+    for statements in itertools.permutations([change, create]):
+        with db.refused("ConstraintCreationFailed"), db.begun():
+            db.each(*statements)
+        assert db.column(LISTED) == ["old"] and db.nodes() == 3003
+    db.plain("MATCH (n:U) WHERE n.mail < 0 DELETE n")
+    with db.begun():
+        db.each(change, create)
+    assert "new" in db.column(LISTED)

@@ -12,6 +12,7 @@ from test_stored_crossings import PAUSE, RESUME, STUCK, warnings
 from test_stored_statements import COUNT, install, wait_column, wait_count, wait_state
 
 BACKLOG = "CALL apoc.trigger.list() YIELD backlog"
+SKIP = "CALL apoc.trigger.skip('t')"
 SNAPSHOT, RESTORE = "CALL db.snapshot.create('s')", "CALL db.snapshot.restore('s')"
 LOG = "UNWIND $createdNodes AS n MERGE (l:Log) SET l.all = coalesce(l.all, []) + n.v"
 
@@ -60,7 +61,7 @@ def test_a_backlog_goes_with_its_graph(shared, db, tmp_path, way):
         restore(shared.leader(), tmp_path, "--database", db.database, "--as", other.database)
     assert other.value(BACKLOG) == 3
     other.each("CREATE ({v: 3})", "MATCH (n {v: 2}) DELETE n")
-    assert "skipped" not in mend(other, LOG)
+    mend(other, LOG)
     wait_column(other, BACKLOG, [0])
     assert other.value("MATCH (l:Log) RETURN l.all") == [1, 2, 3]
 
@@ -85,7 +86,7 @@ def test_snapshots_beside_writers(shared, db):
         writer.result()
     for i in range(1, 7):
         db.plain(f"CALL db.snapshot.restore('s{i}')")
-        assert "skipped" not in warnings(db, RESUME)
+        db.plain(RESUME)
         wait_column(db, BACKLOG, [0])
         wait_count(db, db.value("MATCH (n:Item) RETURN count(n)"))
 
@@ -94,13 +95,15 @@ def test_a_kept_commit_can_be_skipped_or_erased(db):
     install(db, STUCK, "after")
     db.each(*["CREATE (:Item)"] * 3, SNAPSHOT, RESTORE, RESUME)
     wait_state(db, "trigger", "failing")
-    assert db.plain("CALL apoc.trigger.skip('t')") == [["t", 1]]
+    assert db.plain(SKIP) == [["t", 1]]
     db.each(PAUSE, "CALL db.erasure.run()")
-    assert "2 commits" in warnings(db, RESUME)
+    with db.refused("", "has not processed 2 commits"):
+        db.plain(RESUME)
+    assert db.plain(SKIP) == [["t", None]]
     assert db.value(BACKLOG) == 0
 
 
-def test_each_command_that_cuts_a_backlog_succeeds_and_warns(shared, db, tmp_path):
+def test_a_trigger_with_a_cut_backlog_resumes_only_on_request(shared, db, tmp_path):
     install(db, STUCK, "after")
     db.plain("UNWIND range(1, 5000) AS i CREATE (:Item {i: i})")
     db.plain(BULK, n=4200)
@@ -118,5 +121,12 @@ def test_each_command_that_cuts_a_backlog_succeeds_and_warns(shared, db, tmp_pat
     assert {
         way for way, text in told.items() if "lacks 1 commit of the backlog of the trigger 't'" not in text
     } == set()
-    assert "1 commit that" in mend(db, COUNT)
+    for cut in (db, *(db.at(name + letter) for letter in "abcd")):
+        cut.each(PAUSE)
+        assert cut.value("CALL apoc.trigger.list() YIELD lostCommits") == 1
+        for start in (RESUME, "CALL apoc.trigger.add('t', 'RETURN 1', {phase: 'after'})"):
+            with cut.refused("", "CALL apoc.trigger.skip('t')"):
+                cut.plain(start)
+    db.plain(SKIP)
+    mend(db, COUNT)
     wait_count(db, 5000)

@@ -237,13 +237,21 @@ def test_a_failing_after_trigger_keeps_its_commits_until_it_is_mended(shared, db
 
 @pytest.mark.parametrize(
     "link",
-    ["CREATE (n)-[:HAS]->(:Log)", "CALL apoc.do.when(true, 'MERGE (n)-[:HAS]->(:Log)', '', {n: n}) YIELD value FINISH"],
+    [
+        "CREATE (n)-[:HAS]->(:Log)",
+        "CREATE p = (n)-[r:HAS {v: 1}]->(l:Log) SET r.w = 2, l.v = [type(r), toString(r.v), toString(length(p))]",
+        "MERGE (n)-[:HAS]->(:Log)",
+        "CALL apoc.do.when(true, 'MERGE (n)-[:HAS]->(:Log)', '', {n: n}) YIELD value FINISH",
+        "CREATE (l:Log) WITH * CALL apoc.merge.relationship(n, 'HAS', {}, {}, l) YIELD rel FINISH",
+        "CALL apoc.create.setProperty(n, 'v', 1) YIELD node SET n:Seen CREATE (node)-[:HAS]->(:Log)",
+    ],
 )
-def test_an_after_trigger_passes_a_node_that_it_can_no_longer_link(db, link):
+def test_an_after_trigger_leaves_out_only_its_writes_to_deleted_nodes(db, link):
     install(db, "RETURN 1 / size($deletedRelationships)", "after")
     db.each("CREATE (:Gone), (:Kept)", "MATCH (n:Gone) DELETE n")
     install(db, f"UNWIND $createdNodes AS n {link}", "after")
-    wait_column(db, "MATCH (n)-->(:Log) RETURN labels(n)", [["Kept"]])
+    wait_column(db, "MATCH (l:Log) RETURN COUNT { (:Kept)-->(l) } AS links ORDER BY links", [0, 1])
+    assert db.value("RETURN COUNT { ()-->() }") == 1 and db.nodes() == 3
 
 
 def test_missed_commits_are_reported(db):
@@ -251,7 +259,9 @@ def test_missed_commits_are_reported(db):
     db.admin("ALTER DATABASE DB SET OPTION txLogEnrichment 'OFF'")
     db.plain("CREATE (:Item)")
     assert "missed commits" in wait_state(db, "trigger", "failing")
-    db.each("CALL apoc.trigger.resume('t')", "CREATE (:Item), (:Item)")
+    with db.refused("", "has not processed 1 commit"):
+        db.plain("CALL apoc.trigger.resume('t')")
+    db.each("CALL apoc.trigger.skip('t')", "CREATE (:Item), (:Item)")
     wait_count(db, 2)
 
 
@@ -440,3 +450,16 @@ def test_a_statement_that_crashes_a_member_stays_paused(tmp_path, kind):
             driver.execute_query("CALL apoc.trigger.pause('t')")
         driver.execute_query("CREATE ()")
         assert crashes(*cluster.servers.values()) == 1
+
+
+@pytest.mark.parametrize(
+    "call",
+    [
+        "apoc.periodic.submit('j', $code)",
+        "apoc.periodic.repeat('j', replace($code, 'CREATE', 'CALL (n) { CREATE') + '} IN TRANSACTIONS', 60)",
+        "apoc.trigger.add('t', $code, {phase: 'after'})",
+    ],
+)
+def test_a_statement_that_reads_another_graph_cannot_be_stored(db, call):
+    with db.refused("", "could never run"):
+        db.plain(f"CALL {call}", code="CALL () { USE default RETURN COUNT { () } AS n } CREATE (:Total {n: n})")

@@ -216,3 +216,20 @@ def test_a_removed_member_is_not_unreachable(cluster):
     cluster.leader().write(f"CALL db.bolt.removeRaftNode({lost.node_id})")
     wait_for(lambda: not any(map(unreachable, cluster.alive())), "neither misses it")
     assert "2, all reachable" in cluster.leader().command("-d", "status").stdout
+
+
+@pytest.mark.parametrize("dialect, name", [(None, "Ann"), ("cypher", None), ("tugraph", "Ann")])
+def test_a_typed_label_gets_no_meaning_that_nobody_has_chosen(tmp_path, dialect, name):
+    with Server.standalone(tmp_path, **({"dialect": dialect} if dialect else {})) as server:
+        server.wait_serving().write(
+            "CALL db.createVertexLabel('p', 'id', 'id', 'INT64', false, 'name', 'STRING', true, 'at', 'DATETIME', true)"
+        )
+        server.write("CREATE (:p {id: 1, name: 'Ann'}), (:Other {name: 'Bob'})")
+        server.write("MATCH (n:Other) SET n = {id: 1}")
+        for text in ("MATCH (n:p) SET n = {id: 1}", "MATCH (n:p) WHERE n.at < datetime() RETURN n"):
+            if dialect:
+                server.write(text)
+                continue
+            with pytest.raises(neo4j.exceptions.ClientError, match='"tugraph".*"cypher"'):
+                server.write(text)
+        assert server.write("MATCH (n:p) RETURN n.name AS name")[0]["name"] == name

@@ -138,7 +138,7 @@ def test_waiting_background_jobs_do_not_hold_up_other_databases(tmp_path):
         wait_format(server.wait_serving())
         free, *held = (new_database(stack.enter_context(Graph(server)), "OPTIONS {expiry: 'PAUSED'}") for _ in range(6))
         for db in free, *held:
-            db.each(EXPIRY, "CREATE (:Session {seen: 1})")
+            db.each(EXPIRY, "CREATE (:Session {seen: 10^12 + 1})")
         for db in held:
             db.ask(BEGIN, db.extra), db.run("MATCH (s:Session) SET s.touched = true")
             free.at(db.database).admin("ALTER DATABASE DB SET OPTION expiry 'ON'")
@@ -151,12 +151,13 @@ def test_waiting_background_jobs_do_not_hold_up_other_databases(tmp_path):
 
 
 def test_an_entity_that_cannot_expire_is_reported_and_skipped(server, db):
-    db.plain("CREATE (:Session {seen: 1, t: $t})", t="x" * 1_200_000)
+    db.plain("CREATE (:Session {seen: 10^12 + 1, t: $t})", t="x" * 1_200_000)
     db.plain(
-        "CREATE (s:Session {seen: 2}) FOREACH (i IN range(1, 300) | CREATE (s)-[:R {t: $t + i}]->(s))", t="x" * 5000
+        "CREATE (s:Session {seen: 10^12 + 2}) FOREACH (i IN range(1, 300) | CREATE (s)-[:R {t: $t + i}]->(s))",
+        t="x" * 5000,
     )
-    db.plain("CREATE (:Session {seen: 3})")
+    db.plain("CREATE (:Session {seen: 10^12 + 3})")
     db.admin("ALTER DATABASE DB SET OPTION txLogEnrichment 'DIFF' SET OPTION queryMemory '1MB'")
     db.plain(EXPIRY)
-    wait_for(lambda: db.column("MATCH (s:Session) RETURN s.seen") == [1], "all other nodes expire")
+    wait_for(lambda: db.column("MATCH (s:Session) RETURN s.seen") == [10**12 + 1], "all other nodes expire")
     assert metric(server, "graft_expiry_failures_total") >= 1

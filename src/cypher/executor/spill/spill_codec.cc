@@ -15,6 +15,7 @@ enum class SpillTag : uint8_t { kList = 0x80, kMap, kRange, kKept, kNumbered, kA
 
 constexpr size_t kLongSpilledValue = 512;  // bytes
 constexpr size_t kMaxKeptValues = 64;
+constexpr size_t kBytesOfContainer = 48;  // a list or map without its items, which may be shared and count only once
 
 }  // namespace
 
@@ -46,7 +47,6 @@ void SpillEncoder::value(const Value& value, bool keeps_long) {
     return put(known->second);
   }
   if (is_numbered) put(SpillTag::kNumbered);
-  memory_ += heap_bytes;
   content(value, keeps_long);
   if (is_numbered) numbers_.emplace(value.address(), static_cast<uint32_t>(numbers_.size()));
 }
@@ -55,15 +55,18 @@ void SpillEncoder::content(const Value& value, bool keeps_long) {
   if (value.type() == graph::ValueType::kList && !value.is_packed()) {
     put(SpillTag::kList);
     put(value.list_size());
+    memory_ += kBytesOfContainer + value.list_size() * sizeof(Value);
     for (const Value& item : value.items()) this->value(item, keeps_long);
   } else if (value.type() == graph::ValueType::kMap) {
     put(SpillTag::kMap);
     put(value.as_map().size());
+    memory_ += kBytesOfContainer + value.as_map().size() * sizeof(graph::Map::value_type);
     for (const auto& [key, item] : value.as_map()) {
       text(key);
       this->value(item, keeps_long);
     }
   } else {
+    memory_ += value.heap_bytes();
     graph::encode_value(value, &bytes_);
   }
 }

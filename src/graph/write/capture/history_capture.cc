@@ -34,8 +34,12 @@ CommitEffects effects_of(const UndoLog& undo, const GraphWriter& writer,
     effects.irreversible = effects.irreversible || r.kind == Kind::kDropAll;
     if (r.kind == Kind::kExchangedGraph && ends_history_window(undo.object_of<ExchangedGraph>(r)->change.how))
       effects.irreversible = true;
-    effects.trims = effects.trims || r.kind == Kind::kTrimHistory;
-    effects.purges = effects.purges || (r.kind == Kind::kTrimHistory && r.token != 0);
+    if (r.kind == Kind::kTrimHistory) {
+      const auto request = static_cast<HistoryRequest>(r.token);
+      effects.trims = true;
+      effects.purges = effects.purges || request == HistoryRequest::kPurge;
+      effects.is_undo = effects.is_undo || request == HistoryRequest::kProtect;
+    }
     if (r.kind == Kind::kEraseHistory) effects.erases_through = r.id;
     if (r.kind == Kind::kCatalog && before == nullptr) before = undo.object_of<CatalogData>(r);
   }

@@ -172,7 +172,8 @@ std::vector<std::string> backlog_warnings(const GraphView& present, std::string_
     const uint64_t lost = backlog.progress.lost_commits;
     if (lost == 0) continue;
     warnings.push_back(fmt::format(
-        "{} lacks {} commit{} of the backlog of the {}, so the trigger will never fire for {} there. The data is "
+        "{} lacks {} commit{} of the backlog of the {}, so the trigger can resume there only after "
+        "apoc.trigger.skip has given {} up. The data is "
         "complete. A graph keeps at most {} MiB of unprocessed commits, and only those that are still in the history. "
         "apoc.trigger.list() shows how far a trigger is behind, and why.",
         separated, lost, lost == 1 ? "" : "s", trigger->title(), lost == 1 ? "it" : "them",
@@ -241,7 +242,7 @@ Status KeptBacklog::open(const StoredProgress::Kept& at) {
     return {};
   }
   return Error{ErrorCode::kTriggerFailed,
-               "The commits that came with this copy of the graph have been erased. apoc.trigger.start lets the "
+               "The commits that came with this copy of the graph have been erased. apoc.trigger.skip lets the "
                "trigger go on without them."};
 }
 

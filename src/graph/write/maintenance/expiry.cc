@@ -1,5 +1,7 @@
 #include "graph/write/maintenance/expiry.h"
 
+#include <fmt/format.h>
+
 #include "graph/catalog/catalog_data.h"
 #include "graph/search/search_options.h"
 
@@ -37,7 +39,7 @@ const IndexDefinition* index_of_rule(const GraphView& view, const ExpiryRule& ru
   return usable ? index : nullptr;
 }
 
-// Returns a limited number of entities whose indexed value is a number or datetime before the cutoff.
+// Returns a limited number of entities whose indexed value is a timestamp or a datetime before the cutoff.
 std::vector<uint64_t> expired_entities(const GraphView& view, const ExpiryRule& rule, int64_t now_ms, size_t most) {
   const int64_t cutoff_ms = now_ms - static_cast<int64_t>(rule.after_ms);
   const int64_t rest_ms = (cutoff_ms % 1000 + 1000) % 1000;
@@ -45,11 +47,14 @@ std::vector<uint64_t> expired_entities(const GraphView& view, const ExpiryRule& 
   most += rule.skipped.size();
   std::vector<uint64_t> ids(most);
   size_t found = 0;
-  for (const Value& bound : {Value::integer(cutoff_ms), Value::date_time(cutoff)}) {
-    const IndexBound upper{{bound}, false};
-    const std::unique_ptr<NodeCursor> cursor = view.index_range(rule.index, nullptr, &upper, false);
+  const auto add_range = [&](const IndexBound* lower, const IndexBound& upper) {
+    const std::unique_ptr<NodeCursor> cursor = view.index_range(rule.index, lower, &upper, false);
     for (size_t more = 1; more != 0 && found < most; found += more) more = cursor->next(std::span(ids).subspan(found));
-  }
+  };
+  const IndexBound zero{{Value::integer(0)}}, earliest{{Value::integer(kEarliestTimestampMs)}};
+  if (cutoff_ms > 0) add_range(&zero, zero);
+  if (cutoff_ms > kEarliestTimestampMs) add_range(&earliest, {{Value::integer(cutoff_ms)}, false});
+  add_range(nullptr, {{Value::date_time(cutoff)}, false});
   ids.resize(found);
   std::erase_if(ids, [&](uint64_t id) { return rule.skipped.contains(id); });
   return ids;
@@ -116,6 +121,14 @@ std::optional<uint64_t> expire_after_ms(const IndexDefinition& index) {
   if (after == nullptr || after->type() != ValueType::kDuration) return std::nullopt;
   const Duration duration = after->as_duration();
   return static_cast<uint64_t>(duration.seconds) * 1000 + static_cast<uint64_t>(duration.nanos) / 1'000'000;
+}
+
+Error mistaken_timestamp_error(const CatalogData& catalog, const IndexDefinition& index, std::string_view holder) {
+  return {ErrorCode::kConstraintViolation,
+          fmt::format("The number in the property `{}` of {} means a time before 1973, because the index `{}` with "
+                      "expireAfter reads numbers as milliseconds since 1970. Multiply seconds by 1000, or store a "
+                      "datetime().",
+                      catalog.property_key_name(index.keys[0]), holder, index.name)};
 }
 
 std::vector<ExpiryRule> expiry_rules(const CatalogData& catalog) {

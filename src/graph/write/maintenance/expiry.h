@@ -20,6 +20,14 @@ inline constexpr std::string_view kExpireAfterOption = "expireAfter";  // a dura
 
 std::optional<uint64_t> expire_after_ms(const IndexDefinition& index);  // nullopt if the index has no expireAfter
 
+// The start of 1973. A smaller number is most likely seconds, and would expire at once. Only 0 means that on purpose.
+inline constexpr int64_t kEarliestTimestampMs = 94'694'400'000;
+inline bool is_mistaken_timestamp(const Value& value) {
+  return value.is_number() && value.as_number() < kEarliestTimestampMs && value.as_number() != 0;
+}
+// `holder` names the entity. The message quotes no value, since the user may not be allowed to read it.
+Error mistaken_timestamp_error(const CatalogData& catalog, const IndexDefinition& index, std::string_view holder);
+
 struct ExpiryRule {
   IndexId index = kNoToken;
   uint64_t after_ms = 0;
