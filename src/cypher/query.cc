@@ -22,8 +22,10 @@
 #include "cypher/server_command.h"
 #include "env/crash/running_statement.h"
 #include "env/heap.h"
+#include "graph/access/database_records.h"
 #include "graph/read/read_access.h"
 #include "graph/read/relabelling.h"
+#include "graph/value/cypher_text.h"
 
 namespace graft::cypher {
 namespace {
@@ -51,6 +53,19 @@ bool is_dropping_command(const Statement& statement) {
 
 IsOwnGraph own_graph_of(const graph::GraphView& view, const FilterSampler* sampler) {
   return std::bind_front(is_own_graph, std::cref(view), sampler == nullptr ? nullptr : sampler->call());
+}
+
+// Without the option such an item is a mistake, even if no row reaches it. A plan may serve several databases, so each
+// run checks this.
+Status check_change_inside(const std::string& property, const graph::GraphView& view) {
+  if (property.empty()) return {};
+  const graph::DatabaseRecord database = graph::database_of(view.everything()).value_or(graph::DatabaseRecord());
+  if (database.options.nested_properties) return {};
+  return Error{ErrorCode::kSyntax,
+               fmt::format("SET or REMOVE would change entries inside `{0}`, but this database stores no maps. Change "
+                           "that property as a whole, as in SET {0} = {0} + 1, or run ALTER DATABASE {1} SET OPTION "
+                           "nestedProperties 'ON'.",
+                           property, graph::cypher_name(database.name))};
 }
 
 class Prepared final : public PreparedQuery {
@@ -171,6 +186,7 @@ class Prepared final : public PreparedQuery {
   }
 
   std::shared_ptr<const ProcedureRegistry> registry;  // owns the stored procedures and functions that the plan calls
+  std::string changed_inside;                         // see Analysis
   std::optional<Error> deferred_error;                // see Engine::make_placeholder
   bool only_frees_space = false;
   mutable std::atomic<uint64_t> work_limit{UINT64_MAX};  // see PlanReview
@@ -284,6 +300,8 @@ class Engine final : public QueryEngine, public NestedStatements {
                                    graph::GraphMutations* transaction, ExecutionOptions options) override {
     const auto& prepared = static_cast<const Prepared&>(*query);
     if (prepared.deferred_error) return refused_execution(*prepared.deferred_error);
+    if (Status allowed = check_change_inside(prepared.changed_inside, view); !allowed.ok())
+      return refused_execution(std::move(allowed).error());
     const bool needs_graph = prepared.effects().needs_graph();
     const graph::DatabaseNo database = needs_graph ? view.database() : options.procedure_context.database;
     if (Status used =
@@ -514,9 +532,11 @@ class Engine final : public QueryEngine, public NestedStatements {
     }
     notifications.insert(notifications.end(), planned.notifications.begin(), planned.notifications.end());
     const auto bytes = static_cast<uint64_t>(std::max<int64_t>(env::thread_heap_bytes() - heap_before, 0));
+    std::string changed_inside = std::move(analysis.changed_inside);
     auto prepared =
         std::make_shared<Prepared>(text, std::move(planned), std::move(unproved), std::move(notifications), statement,
                                    std::move(analysis), view.access() != nullptr, bytes, std::move(shape));
+    prepared->changed_inside = std::move(changed_inside);
     if (text.size() <= PlanCache::kMaxTextBytes) prepared->work_limit = work_limit_of(prepared->planned(), options_);
     return prepared;
   }

@@ -2,6 +2,7 @@
 #include "apoc/functions/helpers.h"
 #include "base/utf8.h"
 #include "cypher/functions/unicode.h"
+#include "cypher/runtime/distinct_values.h"
 
 namespace graft::cypher::apoc {
 namespace {
@@ -104,17 +105,21 @@ Value map_values(QueryContext& context, Arguments args) {
 }
 
 Value map_clean(QueryContext& context, Arguments args) {
-  const auto listed = [&](const Value& list, const Value& v) {
-    return std::ranges::any_of(list.items(), [&](const Value& item) {
+  const auto set_of = [&](const Value& list) {
+    DistinctValues set;
+    for (const Value& item : list.items()) {
       context.tick();
-      return equivalent(item, v);
-    });
+      set.insert(item);
+    }
+    return set;
   };
+  const DistinctValues keys = set_of(args[1]), values = set_of(args[2]);
   const Value map = map_of(context, args[0]);
   Map out;
-  for (const auto& [key, value] : map.as_map())
-    if (!value.is_null() && !listed(args[1], Value::string(key)) && !listed(args[2], value))
-      out.emplace_back(key, value);
+  for (const auto& [key, value] : map.as_map()) {
+    context.tick();
+    if (!value.is_null() && !keys.contains(Value::string(key)) && !values.contains(value)) out.emplace_back(key, value);
+  }
   return Value::map(std::move(out));
 }
 

@@ -75,13 +75,16 @@ std::unique_ptr<ProcedureRows> edit_labels(const ProcedureCall& call) {
   } else {
     labels = make_labels(call, names);
   }
+  std::ranges::sort(labels);
   std::vector<Row> rows;
   for (graph::NodeId id : nodes_in(call, call.arguments[0])) {
     call.query.tick();
-    for (graph::LabelId label : edit == LabelEdit::kAdd ? std::vector<graph::LabelId>{} : view.labels(id)) {
-      WorkMeter::steps(labels.size());
-      const bool named = std::ranges::find(labels, label) != labels.end();
-      if (named == (edit == LabelEdit::kRemove)) unwrap(writer_of(call).remove_label(id, label));
+    if (edit != LabelEdit::kAdd) {
+      std::vector<graph::LabelId> removed = view.labels(id);
+      std::erase_if(removed, [&](graph::LabelId label) {
+        return std::ranges::binary_search(labels, label) != (edit == LabelEdit::kRemove);
+      });
+      unwrap(writer_of(call).change_labels(id, std::move(removed), false));
     }
     if (edit != LabelEdit::kRemove) set_labels(call, id, labels);
     rows.push_back({Value::node(id)});

@@ -2,11 +2,14 @@
 
 #include <algorithm>
 
+#include <absl/cleanup/cleanup.h>
 #include <absl/container/flat_hash_set.h>
 #include <absl/container/inlined_vector.h>
 
 #include "cypher/executor/executor.h"
 #include "cypher/functions/foreign_entities.h"
+#include "cypher/functions/registry.h"
+#include "cypher/plan/expression_traits.h"
 #include "cypher/plan/graph_access.h"
 #include "graph/read/restricted_reads.h"
 #include "graph/value/nested_value.h"
@@ -36,6 +39,14 @@ bool is_deleted_meanwhile(const QueryContext& context, const Value& entity) {
                                            : all.relationship(entity.as_relationship()).type == graph::kNoToken;
 }
 
+bool ignores_labels(const Expr* e) {
+  using enum ExprKind;
+  const bool is_plain = e->function != nullptr
+                            ? e->function->name == "toString"
+                            : is_arithmetic(e) || is_one_of(e, {kLiteral, kParameter, kVariable, kProperty, kIndex});
+  return is_plain && std::ranges::all_of(e->children, ignores_labels);
+}
+
 }  // namespace
 
 LateToken& PropertyKeys::token(std::string_view name) {
@@ -61,11 +72,11 @@ std::vector<graph::LabelId> LabelNames::collect(const Frame& frame, F&& id) {
   std::vector<graph::LabelId> labels;
   labels.reserve(names_.size());
   auto add = [&](graph::LabelId label) {
-    if (label != graph::kNoToken && std::find(labels.begin(), labels.end(), label) == labels.end())
-      labels.push_back(label);
+    if (label != graph::kNoToken) labels.push_back(label);
   };
   for (LateToken& name : names_) add(id(name));
   auto add_dynamic = [&](const Value& v) {
+    frame.context.tick();
     if (v.type() != ValueType::kString) throw_type("String or List<String>", v);
     if (v.as_string().empty()) throw_error(ErrorCode::kArgument, "A label cannot be an empty string");
     LateToken token(LateToken::kLabel, std::string(v.as_string()));
@@ -225,6 +236,18 @@ void SetWriter::prefetch(const Batch& batch) {
   prefetcher.finish();
 }
 
+// Each combination of labels that a node has ever had is stored, so neighbouring rows change a node's labels at once.
+void SetWriter::apply_before(const Batch& batch, uint32_t row, uint32_t next_row) {
+  const Item& item = items_[0];
+  if (items_.size() == 1 && !item.item->dynamic_labels.empty() && item.target.plain_slot() != kNoSlot) {
+    const Column& nodes = batch.column(item.target.plain_slot());
+    gathers_labels_ = nodes.form() == Column::Form::kNodes && nodes.node(row) == nodes.node(next_row) &&
+                      std::ranges::all_of(item.item->dynamic_labels, ignores_labels);
+  }
+  const absl::Cleanup end_gathering = [this] { gathers_labels_ = false; };
+  apply(batch, row);
+}
+
 void SetWriter::apply(const Batch& batch, uint32_t row) {
   Frame frame{context_, &batch, row, executor_.locals()};
   for (size_t i = 0; i < items_.size(); ++i) {
@@ -361,15 +384,9 @@ void SetWriter::set_properties(const Value& entity, const Value& source, bool re
 
 void SetWriter::set_labels(const Frame& frame, const Value& entity, Item& item) {
   if (entity.type() != ValueType::kNode) throw_type("Node", entity);
-  if (remove_) {
-    for (graph::LabelId label : item.labels.find(frame))
-      unwrap(context_.writer().remove_label(entity.as_node(), label));
-    return;
-  }
-  for (graph::LabelId label : item.labels.make(frame)) {
-    context_.tick();
-    unwrap(context_.writer().add_label(entity.as_node(), label));
-  }
+  const std::vector<graph::LabelId> labels = remove_ ? item.labels.find(frame) : item.labels.make(frame);
+  labels_.insert(labels_.end(), labels.begin(), labels.end());
+  if (!gathers_labels_) unwrap(context_.writer().change_labels(entity.as_node(), std::exchange(labels_, {}), !remove_));
 }
 
 }  // namespace graft::cypher

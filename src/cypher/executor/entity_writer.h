@@ -92,6 +92,9 @@ class SetWriter {
   // remove: removes labels (REMOVE n:Label) instead of adding them.
   SetWriter(Executor& executor, QueryContext& context, const std::vector<SetItem>& items, bool remove = false);
   void apply(const Batch& batch, uint32_t row);
+  // The same, but may leave a part of the work to the call for `next_row`, which has to follow.
+  void apply_before(const Batch& batch, uint32_t row, uint32_t next_row);
+  void forget_unfinished() { labels_.clear(); }  // after a row has failed
   void prefetch(const Batch& batch);  // reads the pages of the properties that the rows will change from the disk
   bool empty() const { return items_.empty(); }
 
@@ -119,6 +122,8 @@ class SetWriter {
   const std::vector<SetItem>& set_items_;
   bool remove_;
   std::vector<Item> items_;
+  bool gathers_labels_ = false;         // the next row has the same node
+  std::vector<graph::LabelId> labels_;  // that have been gathered
   PropertyKeys keys_;
 };
 

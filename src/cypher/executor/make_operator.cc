@@ -33,6 +33,7 @@ OperatorPtr make_unary(Executor& executor, const PlanNode& plan) {
     case PlanOp::kEagerAggregation: return make_aggregation(executor, plan);
     case PlanOp::kDistinct: return make_distinct(executor, plan);
     case PlanOp::kSort:
+    case PlanOp::kPartialSort:
     case PlanOp::kTop: return make_sort(executor, plan);
     case PlanOp::kSkip:
     case PlanOp::kLimit: return make_limit(executor, plan);

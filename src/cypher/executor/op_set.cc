@@ -16,15 +16,22 @@ class Set final : public Operator {
         writer_(executor, context(), static_cast<const PlanSet&>(plan).items, plan.op == PlanOp::kRemove) {}
 
  private:
-  void start() override { left().open(argument()); }
+  void start() override {
+    writer_.forget_unfinished();
+    left().open(argument());
+  }
 
   Batch* next() override {
     Batch* batch = left().pull();
     if (batch == nullptr) return nullptr;
     writer_.prefetch(*batch);
-    for (uint32_t row : batch->rows()) {
+    const std::span<const uint32_t> rows = batch->rows();
+    for (size_t i = 0; i < rows.size(); ++i) {
       context().tick();
-      write_row(executor_, plan_node_, *batch, row, [&] { writer_.apply(*batch, row); });
+      write_row(executor_, plan_node_, *batch, rows[i], [&] {
+        if (i + 1 < rows.size()) writer_.apply_before(*batch, rows[i], rows[i + 1]);
+        else writer_.apply(*batch, rows[i]);
+      });
     }
     return batch;
   }

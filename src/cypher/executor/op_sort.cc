@@ -1,6 +1,7 @@
 // Sort and Top. Sort holds all rows. Top holds at most twice its limit plus a batch, takes no row that comes after the
 // last one it would return, and does not order skipped rows. When memory is short, the rows so far become a sorted run
-// on disk.
+// on disk. PartialSort does the same for one portion of its input after another, and ends each portion where the keys
+// change by which that input is in order.
 
 #include <algorithm>
 #include <optional>
@@ -47,27 +48,92 @@ class Sort final : public PipelineBreaker {
     limit_ = limit_expression_ == nullptr ? UINT64_MAX : row_count(*limit_expression_, argument_frame(), "LIMIT");
     skip_ = skip_expression_ == nullptr || limit_ == 0 ? 0 : row_count(*skip_expression_, argument_frame(), "SKIP");
     limit_ += skip_;
+    // An OPTIONAL MATCH may return its row without having opened the seek.
+    if (sort_.gave_up != kNoSlot) executor_.locals()[sort_.gave_up] = graph::Value::boolean(false);
     left().open(argument());
+    forget_rows();
+    if (!reads_morsel()) bound_.form = Column::Form::kUnset;  // the rows of earlier morsels still count
+    sorted_ = false;
+    unread_ = {};
+  }
+
+  void forget_rows() {
     buffer_.clear();
     order_.clear();
     unsorted_.reset();
     runs_ = nullptr;
-    if (!reads_morsel()) bound_.form = Column::Form::kUnset;  // the rows of earlier morsels still count
-    sorted_ = false;
     given_ = 0;
   }
 
   Batch* next() override {
-    if (!std::exchange(sorted_, true) && (limit_ > 0 || has_side_effects(*plan_node_.left))) {
-      read_input();
-      if (runs_ != nullptr) spill();
-      else if (sort_.on_demand && sort_.op == PlanOp::kSort) unsorted_.emplace(context(), buffer_.rows(), sort_.keys);
-      else sort(skip_);
+    if (sort_.op == PlanOp::kPartialSort) {
+      Batch* batch = next_sorted();
+      for (; batch == nullptr && !sorted_; batch = next_sorted()) sort_next_portion();
+      return batch;
     }
+    if (!std::exchange(sorted_, true) && needs_input()) {
+      read_input();
+      sort_buffer();
+    }
+    return next_sorted();
+  }
+
+  bool needs_input() const { return limit_ > 0 || has_side_effects(*plan_node_.left); }
+
+  void sort_buffer() {
+    if (runs_ != nullptr) spill();
+    else if (sort_.on_demand && sort_.op == PlanOp::kSort) unsorted_.emplace(context(), buffer_.rows(), sort_.keys);
+    else sort(skip_);
+  }
+
+  void sort_next_portion() {
+    limit_ -= given_;
+    skip_ -= std::min<uint64_t>(skip_, given_);
+    forget_rows();
+    bound_.form = Column::Form::kUnset;
+    gauge_.reset();
+    sorted_ = !needs_input() || !read_portion();
+    if (buffer_.size() > 0 || runs_ != nullptr) sort_buffer();
+  }
+
+  // Returns false at the end of the input. Otherwise unread_ begins with the first row of the next portion.
+  bool read_portion() {
+    std::vector<graph::Value> last;  // of the rows that have been taken
+    for (;;) {
+      if (unread_.empty()) {
+        input_ = left().pull();
+        if (input_ == nullptr) return false;
+        unread_ = input_->rows();
+      }
+      const std::span<const uint32_t> rows = unread_;
+      std::vector<graph::Value> keys;
+      for (size_t k = 0; k < sort_.ordered_keys; ++k)
+        keys.push_back(input_->column(sort_.keys[k].slot).get(rows.back()));
+      const bool is_ordered = sort_.gave_up == kNoSlot || !executor_.locals()[sort_.gave_up].as_boolean();
+      const auto comes_before = [&](uint32_t row) { return !has_keys(row, keys); };
+      const auto complete =
+          is_ordered ? static_cast<size_t>(std::ranges::partition_point(rows, comes_before) - rows.begin()) : 0;
+      const bool ends = complete > 0 || (is_ordered && !last.empty() && !has_keys(rows.back(), last));
+      const size_t taken = ends ? complete : rows.size();
+      if (taken > 0) take(*input_, rows.first(taken));
+      unread_ = rows.subspan(taken);
+      if (ends) return true;
+      last = std::move(keys);
+    }
+  }
+
+  bool has_keys(uint32_t row, const std::vector<graph::Value>& keys) const {
+    for (size_t k = 0; k < keys.size(); ++k) {
+      if (compare_order(input_->column(sort_.keys[k].slot).get(row), keys[k]) != 0) return false;
+    }
+    return true;
+  }
+
+  Batch* next_sorted() {
     if (unsorted_ && given_ == order_.size()) sort_further_rows();
     if (runs_ != nullptr) return next_merged();
-    size_t n = std::min<size_t>(kBatchRows, order_.size() - given_);
-    if (n == 0) return nullptr;
+    if (given_ >= order_.size()) return nullptr;
+    const size_t n = std::min<size_t>(kBatchRows, order_.size() - given_);
     out_.clear_all();
     out_.append(buffer_.rows(), std::span(order_).subspan(given_, n), buffer_.kept());
     given_ += n;
@@ -194,7 +260,9 @@ class Sort final : public PipelineBreaker {
   SortBound own_bound_;
   SortBound& bound_ = sort_.shares_bound ? executor_.bound_of(sort_) : own_bound_;
   size_t given_ = 0;
-  bool sorted_ = false;
+  bool sorted_ = false;               // all of the input
+  const Batch* input_ = nullptr;      // PartialSort: the last batch
+  std::span<const uint32_t> unread_;  // of input_
 };
 
 }  // namespace

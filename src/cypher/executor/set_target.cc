@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include <absl/container/flat_hash_set.h>
 #include <fmt/format.h>
 
 #include "cypher/functions/entities.h"
@@ -49,10 +50,12 @@ graph::Value with_entries(const graph::Value& stored, std::span<const graph::Val
   }
   const graph::Value map = stored.is_null() ? graph::Value::map({}) : stored;
   if (keys.empty()) {
-    const graph::Value changes = graph::Value::map(entries);
-    graph::Map changed = add(map, changes).as_map();
-    std::erase_if(changed,
-                  [&](const auto& entry) { return is_removal(entry) && changes.find(entry.first) != nullptr; });
+    absl::flat_hash_set<std::string_view> removed;
+    for (const auto& entry : entries) {
+      if (is_removal(entry)) removed.insert(entry.first);
+    }
+    graph::Map changed = add(map, graph::Value::map(entries)).as_map();
+    std::erase_if(changed, [&](const auto& entry) { return removed.contains(entry.first); });
     return make_map(std::move(changed));
   }
   if (keys[0].type() != graph::ValueType::kString) throw_type("String", keys[0]);

@@ -44,22 +44,36 @@ bool both_integers(const Value& a, const Value& b) {
 bool both_numbers(const Value& a, const Value& b) { return a.is_number() && b.is_number(); }
 bool either_null(const Value& a, const Value& b) { return a.is_null() || b.is_null(); }
 
+void unpack(const Value& packed, List* out) {
+  out->reserve(out->size() + packed.list_size());
+  packed.packed_floats().for_each([out](size_t, double number) { out->push_back(Value::floating(number)); });
+}
+
 // The items of a list, or else the value as the only one. A packed list would keep the Values that items() builds, so
 // those go to *unpacked.
 std::span<const Value> as_items(const Value& v, List* unpacked) {
   if (!v.is_packed()) return v.type() == ValueType::kList ? v.items() : std::span(&v, 1);
-  unpacked->reserve(v.list_size());
-  v.packed_floats().for_each([&](size_t, double number) { unpacked->push_back(Value::floating(number)); });
+  unpack(v, unpacked);
   return *unpacked;
 }
 
-Value add_lists(const Value& a, const Value& b) {
-  List of_a, of_b, out;
-  const std::span<const Value> left = as_items(a, &of_a), right = as_items(b, &of_b);
-  out.reserve(left.size() + right.size());
-  out.insert(out.end(), left.begin(), left.end());
-  out.insert(out.end(), right.begin(), right.end());
+size_t count_of_items(const Value& v) { return v.type() == ValueType::kList ? v.list_size() : 1; }
+
+// Unpacks floats straight into the result, and passes the items of any other value to `append`.
+template <class Append>
+Value concatenate(const Value& a, const Value& b, const Append& append) {
+  List out;
+  out.reserve(count_of_items(a) + count_of_items(b));
+  for (const Value* part : {&a, &b}) {
+    if (part->is_packed()) unpack(*part, &out);
+    else append(as_items(*part, nullptr), &out);
+  }
   return make_list(std::move(out));
+}
+
+Value add_lists(const Value& a, const Value& b) {
+  return concatenate(
+      a, b, [](std::span<const Value> items, List* out) { out->insert(out->end(), items.begin(), items.end()); });
 }
 
 Value in_range(const Value& item, const graph::IntegerRange& range) {
@@ -112,11 +126,9 @@ Value make_map(graph::Map entries) {
 }
 
 Value join_lists(QueryContext& context, const Value& a, const Value& b) {
-  List of_a, of_b, out;
-  const std::span<const Value> left = as_items(a, &of_a), right = as_items(b, &of_b);
-  out.reserve(left.size() + right.size());
-  for (const std::span<const Value> items : {left, right}) append_items(context, &out, items.begin(), items.end());
-  return make_list(std::move(out));
+  if (a.is_packed() || b.is_packed()) context.room_for((count_of_items(a) + count_of_items(b)) * sizeof(Value));
+  return concatenate(
+      a, b, [&](std::span<const Value> items, List* out) { append_items(context, out, items.begin(), items.end()); });
 }
 
 Value add(const Value& a, const Value& b) {
@@ -237,8 +249,15 @@ Value in_list(QueryContext& context, const Value& item, const Value& list) {
   if (list.is_null()) return {};
   if (list.type() != ValueType::kList) return in_list(context, item, coerce_to_list(context, list));
   if (const graph::IntegerRange* range = list.as_range()) return in_range(item, *range);
-  List unpacked;
-  return in_items(context, item, as_items(list, &unpacked));
+  if (!list.is_packed()) return in_items(context, item, list.items());
+  if (!item.is_number()) return item.is_null() ? Value() : Value::boolean(false);
+  const graph::NumberArray floats = list.packed_floats();
+  for (size_t i = 0; i < floats.size; ++i) {
+    context.tick();
+    if (floats[i] == item.as_number() && compare_equal(item, Value::floating(floats[i])) == 1)
+      return Value::boolean(true);
+  }
+  return Value::boolean(false);
 }
 
 Value in_items(QueryContext& context, const Value& item, std::span<const Value> items) {

@@ -350,6 +350,7 @@ std::string Describer::details(const PlanNode& node) const {
     }
     case PlanOp::kDistinct: return items(static_cast<const PlanDistinct&>(node).grouping);
     case PlanOp::kSort:
+    case PlanOp::kPartialSort:
     case PlanOp::kTop: {
       const auto& n = static_cast<const PlanSort&>(node);
       std::string text;

@@ -43,6 +43,7 @@ OperatorTraits traits_of(PlanOp op) {
     case PlanOp::kDistinct: return {"Distinct", kNarrows | kNoRepeat | kRowsOnly};
     case PlanOp::kSort: return {"Sort", kNarrows | kMapsRows | kNoRepeat | kDrains | kRowsOnly};
     case PlanOp::kTop: return {"Top", kNarrows | kNoRepeat | kDrains | kRowsOnly};
+    case PlanOp::kPartialSort: return {"PartialSort", kNarrows | kMapsRows | kNoRepeat | kRowsOnly};
     case PlanOp::kSkip: return {"Skip", kNarrows | kKeepsOrder | kNoRepeat | kRowsOnly};
     case PlanOp::kLimit: return {"Limit", kNarrows | kKeepsOrder | kNoRepeat | kRowsOnly};
     case PlanOp::kLimitWithTies:  // drops only rows that the Top above would drop

@@ -56,6 +56,7 @@ enum class PlanOp : uint8_t {
   kDistinct,
   kSort,
   kTop,
+  kPartialSort,
   kSkip,
   kLimit,
   kLimitWithTies,
@@ -292,13 +293,17 @@ struct SortKey {
   Slot slot = kNoSlot;
   bool descending = false;
 };
-struct PlanSort : PlanNode {  // kSort; kTop with limit (a limit that is not a non-negative integer fails as in Limit)
+struct PlanSort
+    : PlanNode {  // kSort; kTop, kPartialSort with limit (a limit that is not a non-negative integer fails as in Limit)
   explicit PlanSort(PlanOp o) : PlanNode(o) {}
   std::vector<SortKey> keys;
   Expr* limit = nullptr;
   Expr* skip = nullptr;       // kTop: returns this many more rows, for the Skip above
   bool shares_bound = false;  // with a PlanTopBound
   bool on_demand = false;     // kSort: a Limit further up may need only the first rows
+  // kPartialSort: the input is in the order of this many keys, until a seek gives up (see SeekFallback).
+  size_t ordered_keys = 0;
+  Slot gave_up = kNoSlot;
 };
 
 // Drops the rows whose first sort key is beyond that of the last row which a Top further up would return by now.

@@ -90,6 +90,7 @@ void each_expression(const PlanNode& node, const std::function<void(Expr*)>& vis
       return items(as<PlanAggregation>(node).aggregations);
     case PlanOp::kDistinct: return items(as<PlanDistinct>(node).grouping);
     case PlanOp::kSort:
+    case PlanOp::kPartialSort:
     case PlanOp::kTop: one(as<PlanSort>(node).limit); return one(as<PlanSort>(node).skip);
     case PlanOp::kLimitWithTies: all(as<PlanLimitWithTies>(node).keys); [[fallthrough]];
     case PlanOp::kSkip:
@@ -166,6 +167,7 @@ void add_structure(const PlanNode& node, SlotSet* out) {
     case PlanOp::kSemiApply:
     case PlanOp::kAntiSemiApply: out->insert(as<PlanApply>(node).key); return;
     case PlanOp::kSort:
+    case PlanOp::kPartialSort:
     case PlanOp::kTop:
       for (const SortKey& key : as<PlanSort>(node).keys) out->insert(key.slot);
       return;

@@ -288,6 +288,15 @@ TEST_F(IndexWork, LongPathsWithoutAKeyStartAtTheSortKey) {
          100'000);
 }
 
+TEST_F(IndexWork, AMinimumOrACommonValueIsNoReasonToKeepAStart) {
+  add_messages("INDEX FOR (m:Msg) ON (m.at)");
+  run("CREATE INDEX FOR (m:Msg) ON (m.room)");
+  run("MATCH (u:User) SET u.active = true");
+  run("CREATE INDEX FOR (u:User) ON (u.active)");
+  expect("MATCH (m:Msg {room: 1}) RETURN min(m.at)", "[1]", 300);
+  expect("MATCH (:User {active: true})-[:WROTE]->(m:Msg) RETURN max(m.at)", "[3999]", 300);
+}
+
 TEST_F(IndexWork, AnExtremeKeepsItsStartAtAKey) {
   add_messages("INDEX FOR (m:Msg) ON (m.at)");
   run("MATCH (m:Msg) MERGE (r:Room {id: m.room}) CREATE (r)<-[:IN]-(m)");

@@ -2,6 +2,7 @@
 
 // MATCH and other patterns as operators: the steps that JoinOrder has chosen, one after another.
 
+#include <map>
 #include <span>
 #include <string>
 #include <vector>
@@ -35,22 +36,24 @@ class MatchBuilder {
   // Gives an EXISTS whose plan runs for each of the rows of `s` the alternative of a semi-join, if it can be one
   // (semi_join.cc).
   void offer_semi_join(const Expr& exists, const PlanStream& s, PlanApply* apply);
+  // Call after an OPTIONAL MATCH or a subquery that has run for the rows of `input`. Sorts the rows of all runs if they
+  // share a page (plan_page.cc).
+  void order_page_outside(const PlanNode* input, std::span<Clause* const> following, PlanStream* s);
   std::vector<Notification> take_notifications() { return std::move(notifications_); }
 
  private:
   void match_clause(const MatchClause& c, QueryGraph* graph, PlanStream* s);
   void match_graph(QueryGraph* graph, const std::vector<Hint>* hints, PlanStream* s, const WantedOrder& wanted = {});
   MatchState state_of(const PlanStream& s) const;
-  // Chooses and emits the steps for the nodes and edges that are not done yet. Returns false, and emits nothing,
-  // only if the order of a page would cost too much.
-  bool match_steps(QueryGraph* g, const std::vector<Hint>* hints, const WantedOrder& wanted, MatchDone* done,
+  // Chooses and emits the steps for the nodes and edges that are not done yet.
+  void match_steps(QueryGraph* g, const std::vector<Hint>* hints, const WantedOrder& wanted, MatchDone* done,
                    PlanStream* s);
   double cost_at_stake(const QueryGraph& g, const MatchState& chosen, bool sorts) const;
   void apply(const PlanStream& inner, const SlotSet& introduced, PlanStream* s);
 
   void emit_steps(QueryGraph* g, const std::vector<MatchStep>& steps, MatchDone* done, PlanStream* s);
   void emit_ordered(QueryGraph* g, const OrderedStart& ordered, const std::vector<MatchStep>& unordered,
-                    const WantedOrder& wanted, MatchDone* done, PlanStream* s);
+                    MatchDone* done, PlanStream* s);
   // Gives `s` the rows of `first`, and the remaining rows of `second` if the seek at the start of `first` gives up.
   void emit_fallback(PlanStream first, const PlanStream& second, SeekFallback fallback, PlanStream* s);
   void emit_step(QueryGraph* g, const MatchStep& step, MatchDone* done, PlanStream* s);
@@ -58,11 +61,12 @@ class MatchBuilder {
   void differ(int edge, const std::vector<Slot>& others, const QueryGraph& g, PlanStream* s);
 
   // ---- Pages without ORDER BY (plan_page.cc)
-  // Returns false if the page gets no order. The caller then has to match the rest of the pattern.
-  bool try_match_page(QueryGraph* g, const std::vector<Hint>* hints, const std::vector<PageKey>& keys, MatchDone* done,
-                      PlanStream* s);
-  void put_in_order(const std::vector<OrderKey>& keys, PlanStream* s);
+  void match_page(QueryGraph* g, const std::vector<Hint>* hints, const std::vector<PageKey>& keys, MatchDone* done,
+                  PlanStream* s);
+  bool shares_page(const PlanNode* input, const PageKey& key, const SlotSet& bound);
+  void put_in_order(std::vector<OrderKey> keys, const SlotSet& ties, PlanStream* s);
   void advise_order(const PageKey& key, const std::string& reason);
+  void warn_of_rival(const PageKey& chosen, const PageKey& rival);
   void warn_of_ties(const PageKey& key);
 
   // ---- Decorrelation (subquery_join.cc)
@@ -109,6 +113,8 @@ class MatchBuilder {
   CardinalityEstimator& estimates_;
   const PlannerOptions options_;
   std::vector<Notification> notifications_;
+  std::map<const PlanNode*, PageKey> ordered_pages_;  // by the operator from which on the rows have the key's order
+  std::map<const PlanNode*, PageKey> pages_outside_;  // by the `input` of order_page_outside()
 };
 
 // The relationships that this one must differ from, of those that are done.

@@ -75,13 +75,6 @@ QueryGraph without_early_predicates(const QueryGraph& g, const LeafChoice& leaf,
   return wider;
 }
 
-// An order that nobody has asked for may cost a multiple of the unordered page, plus a millisecond or two.
-bool is_worth_ordering(const MatchState& unordered, double ordered_cost, double page_rows) {
-  constexpr double kMostFactor = 16, kFreeCost = 100'000;
-  const double unordered_cost = unordered.cost * std::min(1.0, page_rows / std::max(1.0, unordered.rows));
-  return ordered_cost <= kMostFactor * unordered_cost + kFreeCost;
-}
-
 }  // namespace
 
 std::vector<Slot> unique_with(const QueryGraph& g, int edge, const std::vector<bool>& done) {
@@ -190,9 +183,9 @@ void MatchBuilder::match_graph(QueryGraph* graph, const std::vector<Hint>* hints
   std::vector<PageKey> page_keys;
   // Only a MATCH clause whose joins are ordered has a list of hints. The pattern of an EXISTS within it takes no page.
   if (hints != nullptr && builder_.page_rows() > 0 && !planned_as_written(*graph))
-    page_keys = page_keys_of(*graph, s->bound, builder_.following_clauses(), builder_.page_rows(), estimates_, &draft_);
-  if (page_keys.empty() || !try_match_page(graph, hints, page_keys, &done, s))
-    match_steps(graph, hints, wanted, &done, s);
+    page_keys = page_keys_of(*graph, s->bound, builder_.following_clauses(), estimates_, &draft_);
+  if (page_keys.empty()) match_steps(graph, hints, wanted, &done, s);
+  else match_page(graph, hints, page_keys, &done, s);
   emit_paths(*graph, s);
   for (const GraphEdge& edge : graph->last_edges) {
     filters(graph, &done.predicates, s, false);
@@ -212,7 +205,7 @@ MatchState MatchBuilder::state_of(const PlanStream& s) const {
   return state;
 }
 
-bool MatchBuilder::match_steps(QueryGraph* g, const std::vector<Hint>* hints, const WantedOrder& wanted,
+void MatchBuilder::match_steps(QueryGraph* g, const std::vector<Hint>* hints, const WantedOrder& wanted,
                                MatchDone* done, PlanStream* s) {
   MatchState start = state_of(*s);
   start.edge_done = done->edges;
@@ -222,46 +215,34 @@ bool MatchBuilder::match_steps(QueryGraph* g, const std::vector<Hint>* hints, co
   JoinOrder order(estimates_, draft_.catalog(), draft_.arena(), options,
                   {hints, builder_.few_rows_wanted() && !wanted.of_page});
   const MatchState chosen = order.choose(*g, start);
-  const bool may_start_in_order = !wanted.keys.empty() && has_at_most_one_row(s->top);
+  const bool has_hints = hints != nullptr && !hints->empty();
+  const bool may_start_in_order = !wanted.keys.empty() && !has_hints && has_at_most_one_row(s->top);
   std::optional<OrderedStart> ordered;
   if (may_start_in_order) ordered = order.choose_ordered(*g, start, wanted, chosen);
   else if (!wanted.distinct_items.empty()) ordered = order.choose_for_values(*g, start, wanted, chosen);
   const bool sorts = !wanted.keys.empty() && !ordered && !chosen.steps.empty() &&
                      order.share_read(*g, chosen.steps[0].leaf, wanted, chosen.rows) <= 0;
   estimates_.add_cost_at_stake(*g, cost_at_stake(*g, chosen, sorts));
-  if (wanted.of_page && (ordered || sorts || !may_start_in_order) &&
-      !is_worth_ordering(chosen, ordered ? ordered->cost : chosen.cost + chosen.rows, wanted.rows))
-    return false;
   estimates_.add_expected_work(chosen.cost * chosen.runs);
   note_missed_joins(hints, chosen.hints, &notifications_);
-  const bool may_join =
-      !ordered && !wanted.of_page && (hints == nullptr || hints->empty()) && std::ranges::count(done->edges, true) == 0;
+  const bool may_join = !ordered && !wanted.of_page && !has_hints && std::ranges::count(done->edges, true) == 0;
   if (auto join = may_join ? choose_subquery_join(*g, chosen, *s, &order) : std::nullopt) {
     done->predicates.assign(done->predicates.size(), true);
     emit_subquery_join(g, chosen, &*join, &order, s);
-    return true;
+    return;
   }
   filters(g, &done->predicates, s, false);
-  if (ordered && ordered->budget) {
-    emit_ordered(g, *ordered, chosen.steps, wanted, done, s);
-  } else {
-    emit_steps(g, ordered ? ordered->steps : chosen.steps, done, s);
-    if (wanted.of_page) put_in_order(wanted.keys, s);
-  }
-  return true;
+  if (ordered && ordered->budget) emit_ordered(g, *ordered, chosen.steps, done, s);
+  else emit_steps(g, ordered ? ordered->steps : chosen.steps, done, s);
 }
 
 void MatchBuilder::emit_ordered(QueryGraph* g, const OrderedStart& ordered, const std::vector<MatchStep>& unordered,
-                                const WantedOrder& wanted, MatchDone* done, PlanStream* s) {
+                                MatchDone* done, PlanStream* s) {
   PlanStream first{.bound = s->bound, .runs = s->runs}, second = first;
   MatchDone second_done = *done;
   emit_steps(g, ordered.steps, done, &first);
   emit_steps(g, unordered, &second_done, &second);
   GRAFT_CHECK(done->predicates == second_done.predicates);
-  if (wanted.of_page) {  // the rows that the seek has not come to all belong behind the others
-    put_in_order(wanted.keys, &first);
-    put_in_order(wanted.keys, &second);
-  }
   emit_fallback(first, second, {.budget = ordered.budget.value_or(0), .unindexed = ordered.steps[0].leaf.unindexed}, s);
 }
 

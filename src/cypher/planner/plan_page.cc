@@ -1,15 +1,16 @@
 // A MATCH before a LIMIT without ORDER BY. If its pattern has a page key (join_order/page_key.h), it is planned as if
-// the matches of each incoming row had an ORDER BY on that key. Where that order cannot be promised, costs too much,
-// or is not enough for a loop, the statement gets a notification.
+// it had an ORDER BY on that key and on the ids of its entities, whatever that costs.
 
 #include <algorithm>
 #include <climits>
+#include <optional>
 
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
 #include "cypher/plan/describe.h"
 #include "cypher/plan/operator_traits.h"
+#include "cypher/planner/join_order/key_use.h"
 #include "cypher/planner/plan_builder.h"
 
 namespace graft::cypher {
@@ -23,28 +24,48 @@ QueryGraph first_part_of(QueryGraph g, size_t edges, const Test& has_node) {
   return g;
 }
 
-// Replaces the slots that the operator computes by those from which it computes them.
-void trace_to_input(const PlanNode& n, SlotSet* slots) {
-  const auto trace = [&](const std::vector<SlotExpr>& items) {
-    const SlotSet input(n.left->available.begin(), n.left->available.end());
-    for (const SlotExpr& item : items) {
-      if (slots->erase(item.slot) > 0) slots->merge(slots_of(item.expression, input));
+// Whether the rows come from one list or scan, and these slots are computed from its items.
+bool has_own_values(const PlanNode* rows, SlotSet slots) {
+  for (; rows->left != nullptr && has_trait(*rows, OperatorTraits::kNoRepeat); rows = rows->left) {
+    if (rows->op != PlanOp::kProjection) continue;
+    const SlotSet input(rows->left->available.begin(), rows->left->available.end());
+    for (const SlotExpr& item : static_cast<const PlanProjection*>(rows)->items) {
+      if (slots.erase(item.slot) > 0) slots.merge(slots_of(item.expression, input));
     }
-  };
-  if (n.op == PlanOp::kProjection) trace(static_cast<const PlanProjection&>(n).items);
-  if (n.op == PlanOp::kEagerAggregation) trace(static_cast<const PlanAggregation&>(n).grouping);
+  }
+  if (rows->left == nullptr) return !slots.empty();
+  return has_at_most_one_row(rows->left) && !std::ranges::includes(rows->left->available, slots);
 }
 
-// Whether the operator may return several rows that all have the same values in these slots, because those values stem
-// from one row. The estimates do not count for a list, whose next call may bring several bounds.
-bool may_repeat(const PlanNode* input, SlotSet slots, const CardinalityEstimator& estimates) {
-  if (has_at_most_one_row(input)) return false;
-  for (const PlanNode* n = input; n != nullptr && std::ranges::includes(n->available, slots); n = n->left) {
-    if (slots.empty() || has_at_most_one_row(n)) return true;
-    if (input->estimated_rows > 1 && !has_given_order(n) && estimates.distinct_rows(*n, slots) <= 1) return true;
-    trace_to_input(*n, &slots);
+// Restates a column of the plan in terms of the entity that it is computed from. Drops it if that is not possible.
+void follow_column(const PlanNode* top, const PlanNode* input, std::vector<OrderKey>* column) {
+  for (const PlanNode* n = top; n != nullptr && n != input; n = n->left) {
+    if (n->op == PlanOp::kProjection) follow_items(static_cast<const PlanProjection*>(n)->items, column);
+    if (n->op == PlanOp::kEagerAggregation) follow_items(static_cast<const PlanAggregation*>(n)->grouping, column);
+    follow_column(n->right, input, column);
   }
-  return false;
+}
+
+// The key in terms of the columns that a subquery returns.
+std::optional<OrderKey> returned_key(const OrderKey& key, const PlanStream& s, const PlanNode* input) {
+  for (const Slot slot : s.bound) {
+    std::vector<OrderKey> column = {{.slot = slot}};
+    follow_column(s.top, input, &column);
+    if (column.empty() || column[0].slot != key.slot) continue;
+    const Expr* access = column[0].access;
+    if (access == nullptr) return OrderKey{.slot = slot, .access = key.access};
+    if (access->kind == key.access->kind && access->name == key.access->name) return OrderKey{.slot = slot};
+  }
+  return std::nullopt;
+}
+
+// Rows that differ only in other slots look the same to the later clauses, and so need no order.
+SlotSet slots_that_show(const QueryGraph& g, std::span<Clause* const> following) {
+  SlotSet slots = slots_read_by(following);
+  for (const NamedPath& path : g.paths) {
+    if (slots.contains(path.slot)) collect_slots(path.expression, &slots);
+  }
+  return slots;
 }
 
 Notification page_warning(const PageKey& key, std::string description) {
@@ -58,85 +79,125 @@ Notification page_warning(const PageKey& key, std::string description) {
 
 }  // namespace
 
-bool MatchBuilder::try_match_page(QueryGraph* g, const std::vector<Hint>* hints, const std::vector<PageKey>& keys,
-                                  MatchDone* done, PlanStream* s) {
+void MatchBuilder::match_page(QueryGraph* g, const std::vector<Hint>* hints, const std::vector<PageKey>& keys,
+                              MatchDone* done, PlanStream* s) {
   const PageKey& key = keys[0];
-  const auto refuse = [&](const std::string& reason) {
-    advise_order(key, reason);
-    return false;
-  };
-  if (key.kind == PageKey::Kind::kUnordered)
-    return refuse(key.order[0].descending ? "The key has only an upper bound"
-                                          : "Many entities share each value of the key");
-  if (key.kind == PageKey::Kind::kFewTies && key.excludes_bound) warn_of_ties(key);
-  if (!hints->empty()) {
-    match_steps(g, hints, {}, done, s);
-    if (!provide_order(s->top, key.order)) advise_order(key, "A hint has chosen another plan");
-    return true;
+  SlotSet ties = slots_that_show(*g, builder_.following_clauses());
+  if (key.skips_ties) warn_of_ties(key);
+  if (keys.size() > 1 && keys[1].is_unique == key.is_unique) warn_of_rival(key, keys[1]);
+  // A sort lists all paths. So paths without an upper bound are searched after the sort if an earlier clause has the
+  // key.
+  const auto is_endless = [](const GraphEdge& e) { return is_long_path(e) && !e.length.max; };
+  const auto endless = std::ranges::find_if(g->edges, is_endless);
+  int after_sort = endless == g->edges.end() ? INT_MAX : endless->clause;
+  if (after_sort <= draft_.clause_of(key.order[0].slot)) {
+    after_sort = INT_MAX;
+    advise_order(key, "The pattern has paths without an upper bound, which may be too many to sort");
+    const auto is_countless = [&](const GraphEdge& e) {
+      return is_endless(e) && estimates_.may_have_countless_paths(*g, e);
+    };
+    if (std::ranges::any_of(g->edges, is_countless)) return match_steps(g, hints, {}, done, s);
   }
-  // A sort lists all paths. Paths that can multiply therefore have an order only if an earlier clause has the key.
-  int first_countless = INT_MAX, first_endless = INT_MAX;  // clauses
-  for (const GraphEdge& e : g->edges) {
-    if (!estimates_.may_have_countless_paths(*g, e)) continue;
-    first_countless = std::min(first_countless, e.clause);
-    if (!e.length.max) first_endless = std::min(first_endless, e.clause);
+  const PlanNode* const outside = builder_.rows_of_page_outside();
+  if (key.holder == kNoSlot && shares_page(outside, key, s->bound)) {
+    pages_outside_.try_emplace(outside, key);
+    return match_steps(g, hints, {}, done, s);
   }
-  if (first_countless <= draft_.clause_of(key.order[0].slot))
-    return refuse("The pattern may have too many paths to sort");
   filters(g, &done->predicates, s, false);
   if (key.holder != kNoSlot) {
     QueryGraph holder = first_part_of(*g, 0, [&](Slot node) { return node == key.holder; });
     match_steps(&holder, nullptr, {}, done, s);
   }
-  const WantedOrder wanted{.keys = key.order, .rows = builder_.page_rows(), .of_page = true};
-  const SlotSet arguments = slots_of(key.bound, s->bound);
-  // Rows with one bound share a page, so their matches are sorted together, unless the rows have an order of their own.
-  const bool shares_page = may_repeat(s->top, arguments, estimates_);
-  const bool sorts_together = shares_page && !has_given_order(s->top) && first_endless == INT_MAX;
-  if (keys.size() > 1)
-    advise_order(keys[1], fmt::format("The page has the order of `{}`, which suits a loop that continues by that key",
-                                      to_text(*key.order[0].access)));
-  else if ((shares_page && !sorts_together) || may_repeat(builder_.rows_of_page_outside(), arguments, estimates_))
-    advise_order(key, "The pattern may be matched for several rows, one after another");
-  const std::string too_dear = "The pattern has too many matches to sort";
-  if (sorts_together) return match_steps(g, nullptr, wanted, done, s) || refuse(too_dear);
+  const auto is_sorted = [&](const GraphEdge& e) { return e.clause < after_sort; };
+  QueryGraph sorted =
+      first_part_of(*g, static_cast<size_t>(std::ranges::count_if(g->edges, is_sorted)),
+                    [&](Slot node) { return s->bound.contains(node) || draft_.clause_of(node) < after_sort; });
+  const WantedOrder wanted{
+      .keys = key.order, .rows = builder_.page_rows(), .of_page = true, .keeps_key = builder_.statement_writes()};
+  std::vector<OrderKey> order = key.order;
+  // Entities sort by their ids.
+  if (order.back().access->kind == ExprKind::kProperty) order.push_back({.slot = order[0].slot});
+  ties.erase(order[0].slot);
+  if (shares_page(s->top, key, s->bound)) {
+    match_steps(&sorted, hints, wanted, done, s);
+    put_in_order(order, ties, s);
+  } else {
+    std::erase_if(ties, [&](Slot slot) { return s->bound.contains(slot); });
+    PlanStream inner{.bound = s->bound, .runs = s->runs * std::max(1.0, s->rows), .outer = s->top ? s->top : s->outer};
+    match_steps(&sorted, hints, wanted, done, &inner);
+    put_in_order(order, ties, &inner);
+    apply(inner, inner.bound, s);
+  }
+  ordered_pages_.try_emplace(s->top, key);
+  if (after_sort != INT_MAX) match_steps(g, nullptr, {}, done, s);
+}
 
-  const auto is_before_endless = [&](const GraphEdge& e) { return e.clause < first_endless; };
-  QueryGraph ordered =
-      first_part_of(*g, static_cast<size_t>(std::ranges::count_if(g->edges, is_before_endless)),
-                    [&](Slot node) { return s->bound.contains(node) || draft_.clause_of(node) < first_endless; });
-  PlanStream matches{.bound = s->bound, .runs = s->runs * std::max(1.0, s->rows), .outer = s->top ? s->top : s->outer};
-  if (!match_steps(&ordered, nullptr, wanted, done, &matches)) return refuse(too_dear);
-  apply(matches, matches.bound, s);
-  if (first_endless != INT_MAX) match_steps(g, nullptr, {}, done, s);
+// Whether the matches of several rows have to be sorted together. They are sorted row by row if each row brings its own
+// bound, or if the rows have an order that takes precedence: that of an ORDER BY, a procedure or an earlier key.
+bool MatchBuilder::shares_page(const PlanNode* input, const PageKey& key, const SlotSet& bound) {
+  if (has_at_most_one_row(input) || has_own_values(input, slots_of(key.bound, bound))) return false;
+  bool is_limited = false;  // the LIMIT has ended the page of an earlier key
+  for (const PlanNode* n = input; !has_at_most_one_row(n);
+       n = n->op == PlanOp::kApply && has_at_most_one_row(n->left) ? n->right : n->left) {
+    if (const auto earlier = ordered_pages_.find(n); earlier != ordered_pages_.end()) {
+      if (is_limited || (key.is_unique && !earlier->second.is_unique)) return true;
+      if (key.is_unique == earlier->second.is_unique) warn_of_rival(earlier->second, key);
+      return false;
+    }
+    if (n->op == PlanOp::kSort || n->op == PlanOp::kTop || n->op == PlanOp::kProcedureCall) return false;
+    is_limited |= n->op == PlanOp::kLimit;
+  }
   return true;
 }
 
-void MatchBuilder::put_in_order(const std::vector<OrderKey>& keys, PlanStream* s) {
-  if (provide_order(s->top, keys)) return;
+void MatchBuilder::order_page_outside(const PlanNode* input, std::span<Clause* const> following, PlanStream* s) {
+  const auto page = pages_outside_.extract(input);
+  if (page.empty()) return;
+  std::vector<OrderKey> order;
+  for (const OrderKey& part : page.mapped().order) {
+    const std::optional<OrderKey> returned = returned_key(part, *s, input);
+    if (!returned) return advise_order(page.mapped(), "The subquery runs for several rows, and returns no such column");
+    order.push_back(*returned);
+  }
+  put_in_order(std::move(order), slots_read_by(following), s);
+  ordered_pages_.try_emplace(s->top, page.mapped());
+}
+
+void MatchBuilder::put_in_order(std::vector<OrderKey> keys, const SlotSet& ties, PlanStream* s) {
   const SlotSet bound = s->bound;
+  for (const Slot slot : ties) {
+    if (bound.contains(slot)) keys.push_back({.slot = slot});
+  }
+  const ProvidedOrder provided = provide_order(s->top, keys);
+  if (provided.keys == keys.size() && provided.gave_up == kNoSlot) return;
   auto* projection = draft_.node<PlanProjection>();
-  auto* sort = draft_.node<PlanSort>(PlanOp::kSort);
+  auto* sort = draft_.node<PlanSort>(provided.keys > 0 ? PlanOp::kPartialSort : PlanOp::kSort);
   for (const OrderKey& key : keys) {
-    const Slot slot = draft_.new_slot(SlotKind::kValue);
-    projection->items.push_back({slot, expression_of(key, draft_.arena())});
+    const Slot slot = key.access == nullptr ? key.slot : draft_.new_slot(SlotKind::kValue);
+    if (key.access != nullptr) projection->items.push_back({slot, expression_of(key, draft_.arena())});
     sort->keys.push_back({slot});
     s->bound.insert(slot);
   }
   sort->on_demand = draft_.uses(Optimisation::kTopRows);
-  draft_.push(s, projection, s->rows);
+  sort->ordered_keys = provided.keys;
+  sort->gave_up = provided.gave_up;
+  if (!projection->items.empty()) draft_.push(s, projection, s->rows);
   draft_.push(s, sort, s->rows);
   s->bound = bound;
 }
 
 void MatchBuilder::advise_order(const PageKey& key, const std::string& reason) {
   std::vector<std::string> parts;
-  for (const OrderKey& part : key.order) parts.push_back(to_text(*part.access) + (part.descending ? " DESC" : ""));
+  for (const OrderKey& part : key.order) parts.push_back(to_text(*part.access));
   notifications_.push_back(page_warning(
-      key,
-      fmt::format("{0}, so the rows may not be in the order of `{1}`. A loop that continues after the {2} value of "
-                  "each page can then miss rows. For such a loop, add ORDER BY {1} before the LIMIT.",
-                  reason, fmt::join(parts, ", "), key.order[0].descending ? "least" : "greatest")));
+      key, fmt::format("{0}, so the rows may not be in the order of `{1}`. A loop that continues after the greatest "
+                       "value of each page can then miss rows. For such a loop, add ORDER BY {1} before the LIMIT.",
+                       reason, fmt::join(parts, ", "))));
+}
+
+void MatchBuilder::warn_of_rival(const PageKey& chosen, const PageKey& rival) {
+  advise_order(rival, fmt::format("The page has the order of `{}`, which suits a loop that continues by that key",
+                                  to_text(*chosen.order[0].access)));
 }
 
 void MatchBuilder::warn_of_ties(const PageKey& key) {

@@ -143,14 +143,16 @@ PlanStream PlanBuilder::single_query(SingleQuery& part, PlanStream s, const Slot
     const std::span<Clause* const> following = std::span(part.clauses).subspan(i + 1);
     page_rows_ = matches && returns_rows_ ? unsorted_page_rows(following, outer_page_rows) : 0;
     rows_of_page_outside_ = page_rows_ > 0 && unsorted_page_rows(following, 0) <= 0 ? outer_rows_of_page : nullptr;
-    if (page_rows_ > 0 && (procedure_inputs[i] || runs_for_each_row(*part.clauses[i])) && !has_at_most_one_row(s.top))
-      rows_of_page_outside_ = s.top;
     if (procedure_inputs[i]) {
       i += procedure_input(std::span(part.clauses).subspan(i), &s, fixed) - 1;
       continue;
     }
+    const PlanNode* const input = s.top;
+    const bool repeats = page_rows_ > 0 && runs_for_each_row(*part.clauses[i]) && !has_at_most_one_row(input);
+    if (repeats) rows_of_page_outside_ = input;
     following_clauses_ = following;
     clause(*part.clauses[i], &s, fixed);
+    if (repeats) match_.order_page_outside(input, following, &s);
   }
   few_rows_wanted_ = before;
   page_rows_ = outer_page_rows;

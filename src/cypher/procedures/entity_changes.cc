@@ -114,10 +114,8 @@ std::vector<graph::RelationshipId> relationships_at(const graph::GraphView& view
 }
 
 void set_labels(const ProcedureCall& call, graph::NodeId node, const std::vector<graph::LabelId>& labels) {
-  for (graph::LabelId label : labels) {
-    call.query.check();
-    unwrap(writer_of(call).add_label(node, label));
-  }
+  call.query.check();
+  unwrap(writer_of(call).change_labels(node, labels, true));
 }
 
 void set_properties(const ProcedureCall& call, const Value& entity, const graph::Map& map) {

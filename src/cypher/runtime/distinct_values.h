@@ -16,6 +16,10 @@ class DistinctValues {
     if (v.type() == graph::ValueType::kNode) return nodes_.insert(v.as_node()).second;
     return others_.insert(Hashed{v, hash_equivalent(v)}).second;
   }
+  bool contains(const graph::Value& v) const {
+    if (v.type() == graph::ValueType::kNode) return nodes_.contains(v.as_node());
+    return !others_.empty() && others_.contains(Hashed{v, hash_equivalent(v)});
+  }
 
  private:
   // Hashing may throw, so it is done before the table is touched.

@@ -286,9 +286,19 @@ void Analyzer::merge(MergeClause* c, Scope* scope) {
   set_items(&c->on_match, *scope);
 }
 
+void Analyzer::note_change_inside(const Expr* target, const Scope& scope) {
+  for (const Expr* e = target; e->kind == ExprKind::kProperty || e->kind == ExprKind::kIndex; e = e->children[0]) {
+    const Expr& base = *e->children[0];
+    const auto variable = base.kind == ExprKind::kVariable ? scope.find(base.name) : scope.end();
+    if (variable != scope.end() && (variable->second.type.mask & (kMapMask | kListMask)) == 0)
+      out_.changed_inside = base.name + (e->kind == ExprKind::kProperty ? "." + e->name : "[...]");
+  }
+}
+
 void Analyzer::set_items(std::vector<SetItem>* items, const Scope& scope) {
   for (SetItem& item : *items) {
     const Type target = plain(item.target, scope, "SET");
+    note_change_inside(item.target, scope);
     const bool of_map = item.kind == SetItemKind::kProperty || item.kind == SetItemKind::kDynamicProperty;
     const bool may_be_inside = item.target->kind == ExprKind::kProperty || item.target->kind == ExprKind::kIndex;
     const TypeMask holders = kNodeMask | kRelationshipMask | (may_be_inside ? TypeMask{kMapMask} : TypeMask{0});

@@ -27,6 +27,7 @@ struct Analysis {
   std::vector<SlotInfo> slots;   // the planner adds its own
   bool standalone_call = false;  // the statement is one CALL procedure
   bool calls_server = false;     // the statement calls a server_side procedure
+  std::string changed_inside;    // a property inside which SET or REMOVE certainly changes something; empty: none
   Effects effects;
   Effects effects_outside_use;      // of the clauses for which only a leading USE chooses the graph
   std::vector<UsedDatabase> parts;  // the graphs of the parts; Statement::used_databases no longer has these

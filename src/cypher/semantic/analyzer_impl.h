@@ -63,6 +63,7 @@ class Analyzer {
   void create(const std::vector<PathPattern*>& patterns, Scope* scope);
   void merge(MergeClause* c, Scope* scope);
   void set_items(std::vector<SetItem>* items, const Scope& scope);
+  void note_change_inside(const Expr* target, const Scope& scope);
   void remove(RemoveClause* c, const Scope& scope);
   void delete_clause(DeleteClause* c, const Scope& scope);
   void foreach_clause(ForeachClause* c, const Scope& scope, const Scope& fixed);

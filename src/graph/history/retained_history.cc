@@ -13,11 +13,12 @@ bool RetainedHistory::extend(const GraphView& later) {
   return true;
 }
 
-Status RetainedHistory::for_each_event(TxId after, absl::FunctionRef<Status(const EncodedEvent&, TxId)> visit) const {
+Status RetainedHistory::for_each_event(TxId after, TxId last,
+                                       absl::FunctionRef<Status(const EncodedEvent&, TxId)> visit) const {
   for (const GraphView& version : versions_) {
-    const TxId last = read_history_state(version.reader()).last_tx;
-    GRAFT_TRY(for_each_recorded_event(version.reader(), after, last, visit));
-    after = std::max(after, last);
+    const TxId end = std::min(last, read_history_state(version.reader()).last_tx);
+    GRAFT_TRY(for_each_recorded_event(version.reader(), after, end, visit));
+    after = std::max(after, end);
   }
   return {};
 }

@@ -18,8 +18,11 @@ class RetainedHistory {
   // Adds the commits up to a later version. Returns false if that version has lost some of those commits, or if its
   // history has been purged.
   bool extend(const GraphView& later);
-  // Visits the events of all commits after `after`, which must not be older than the window of start().
-  Status for_each_event(TxId after, absl::FunctionRef<Status(const EncodedEvent&, TxId)> visit) const;
+  // Visits the events of the commits in (after, last]. `after` must not be older than the window of start().
+  Status for_each_event(TxId after, TxId last, absl::FunctionRef<Status(const EncodedEvent&, TxId)> visit) const;
+  Status for_each_event(TxId after, absl::FunctionRef<Status(const EncodedEvent&, TxId)> visit) const {
+    return for_each_event(after, last_tx(), visit);
+  }
 
  private:
   std::deque<GraphView> versions_;  // each has all commits since the one before it

@@ -80,8 +80,10 @@ class GraphMutations {
   // counts as read.
   Status increment_property(EntityKind kind, uint64_t id, PropertyKeyId key, const Value& sum,
                             std::span<const Value> addends);
-  Status add_label(NodeId id, LabelId label);
-  Status remove_label(NodeId id, LabelId label);
+  // Each call stores the node's new combination of labels, so pass all labels at once. They may repeat.
+  Status change_labels(NodeId id, std::vector<LabelId> labels, bool add);
+  Status add_label(NodeId id, LabelId label) { return change_labels(id, {label}, true); }
+  Status remove_label(NodeId id, LabelId label) { return change_labels(id, {label}, false); }
   // The node must have no relationships left when check_constraints() runs (Cypher may delete them later).
   Status delete_node(NodeId id);
   Status detach_delete_node(NodeId id);

@@ -12,8 +12,8 @@
 namespace graft::graph {
 namespace {
 
-// Each group of batches costs one pass over the later history. Its summary needs memory only for the entities that
-// later commits have changed again, and this allowance leaves most of the budget to the batch's transaction.
+// Each group of batches costs one pass over the overlapping commits. Its summary needs memory only for the entities
+// that later commits have changed again, and this allowance leaves most of the budget to the batch's transaction.
 constexpr uint64_t kAllowedBytesPerEvent = 4096;
 
 Error not_a_batch(TxId tx) {
@@ -123,9 +123,36 @@ Status StatementUndo::begin_group() {
     ++group_end_;
   } while (group_end_ < pending_.size() && events + pending_[group_end_].events <= group_events_);
   scope_->oldest_tx = pending_[group_end_ - 1].tx;
-  return history_->for_each_event(earliest_tx_, [&](const EncodedEvent& event, TxId by) {
-    return add_event(event, by, LaterEvents::End::kLatest);
-  });
+  GRAFT_TRY(find_overlapping_commits());
+  for (auto tx = std::ranges::upper_bound(overlapping_, earliest_tx_); tx != overlapping_.end(); ++tx) {
+    GRAFT_TRY(history_->for_each_event(*tx - 1, *tx, [&](const EncodedEvent& event, TxId by) {
+      return add_event(event, by, LaterEvents::End::kLatest);
+    }));
+  }
+  return {};
+}
+
+// Reads each commit once, so that the groups need not read all later batches again and again.
+Status StatementUndo::find_overlapping_commits() {
+  const auto overlaps = [&](const EncodedEvent& event) {
+    const EntityRef entity = event.entity();
+    if (of_batches_.changed.contains(entity)) return true;
+    if (operation_of(event.type) == Operation::kUpdate) return false;
+    // A preview has to know which relationships the later batches leave at a new node.
+    return entity.is_node() ? of_batches_.ends.contains(entity.id())
+                            : purpose_ == Purpose::kPreview && !of_batches_.created_nodes.empty();
+  };
+  for (TxId tx = std::max(examined_tx_ + 1, pending_.back().tx); tx <= history_->last_tx(); examined_tx_ = tx++) {
+    if (new_undos_.contains(tx)) continue;
+    bool has_overlap = false;
+    GRAFT_TRY(history_->for_each_event(tx - 1, tx, [&](const EncodedEvent& event, TxId) {
+      has_overlap = has_overlap || overlaps(event);
+      return Status();
+    }));
+    if (has_overlap) overlapping_.push_back(tx);
+    if (is_pending(tx)) GRAFT_TRY(of_batches_.add_commit(history_->start(), tx));
+  }
+  return {};
 }
 
 Status StatementUndo::add_event(const EncodedEvent& event, TxId tx, LaterEvents::End end) {

@@ -47,6 +47,7 @@ class StatementUndo {
   Status find_batches(TxId tx, const HistoryState& window);
   Status follow(const GraphView& present);
   Status begin_group();
+  Status find_overlapping_commits();
   Status add_event(const EncodedEvent& event, TxId tx, LaterEvents::End end);
   bool is_pending(TxId tx) const;
 
@@ -60,6 +61,11 @@ class StatementUndo {
   std::vector<Batch> pending_;                          // newest first
   size_t taken_ = 0;                                    // by next_batch()
   absl::flat_hash_set<TxId> new_undos_, newly_undone_;  // since the start
+
+  // The commits up to examined_tx_ that touch an entity of an earlier pending batch, in ascending order.
+  std::vector<TxId> overlapping_;
+  TxId examined_tx_ = 0;
+  WatchedEntities of_batches_;
 
   // Serves the batches before pending_[group_end_], and has the commits after earliest_tx_.
   std::shared_ptr<UndoScope> scope_;

@@ -159,6 +159,7 @@ void GraphTransaction::repeat_ids(std::shared_ptr<const GivenIds> ids) {
 }
 
 GraphTransaction::Progress GraphTransaction::progress() const {
+  state_->record_rewritten_maps();
   const GivenIds* const ids = state_->given.get();
   return {change_bytes(), change_position(),           counters(),
           state_->given,  ids ? ids->nodes.size() : 0, ids ? ids->relationships.size() : 0};
@@ -268,26 +269,21 @@ Status GraphMutations::set_node_property(NodeId id, PropertyKeyId key, const Val
   if (state_->privileges.applies()) [[unlikely]]
     GRAFT_TRY(state_->privileges.may_set(EntityKind::kNode, id, key));
   GRAFT_TRY(state_->check_nesting_allowed(key, value));
-  return state_->set_property(EntityKind::kNode, id, key, value, true);
+  return state_->overwrite_property(EntityKind::kNode, id, key, value);
 }
 
 Status GraphMutations::set_relationship_property(RelationshipId id, PropertyKeyId key, const Value& value) {
   if (state_->privileges.applies()) [[unlikely]]
     GRAFT_TRY(state_->privileges.may_set(EntityKind::kRelationship, id, key));
   GRAFT_TRY(state_->check_nesting_allowed(key, value));
-  return state_->set_property(EntityKind::kRelationship, id, key, value, true);
+  return state_->overwrite_property(EntityKind::kRelationship, id, key, value);
 }
 
-Status GraphMutations::add_label(NodeId id, LabelId label) {
-  if (state_->privileges.applies()) [[unlikely]]
-    GRAFT_TRY(state_->privileges.may_label(label, true));
-  return state_->change_label(id, label, true);
-}
-
-Status GraphMutations::remove_label(NodeId id, LabelId label) {
-  if (state_->privileges.applies()) [[unlikely]]
-    GRAFT_TRY(state_->privileges.may_label(label, false));
-  return state_->change_label(id, label, false);
+Status GraphMutations::change_labels(NodeId id, std::vector<LabelId> labels, bool add) {
+  if (state_->privileges.applies()) [[unlikely]] {
+    for (const LabelId label : labels) GRAFT_TRY(state_->privileges.may_label(label, add));
+  }
+  return state_->change_labels(id, std::move(labels), add);
 }
 
 Status GraphMutations::delete_node(NodeId id) {
@@ -323,11 +319,13 @@ Status GraphMutations::detach_delete_node(NodeId id) {
 }
 
 Status GraphMutations::check_constraints() {
+  state_->record_rewritten_maps();
   GRAFT_TRY(state_->privileges.check_names());
   return state_->check_pending();
 }
 
 GraphTransaction::Savepoint GraphMutations::savepoint() {
+  state_->record_rewritten_maps();
   state_->marks.push_back(state_->here());
   return state_->marks.size() - 1;
 }
@@ -337,6 +335,7 @@ void GraphMutations::rollback_to(Savepoint savepoint) {
   State::Mark mark = state_->marks[savepoint];
   state_->marks.resize(savepoint + 1);
   state_->privileges.forget_refused_name();
+  state_->stored_maps.clear();  // all are younger than the last savepoint
   state_->back_to(mark);
 }
 

@@ -19,6 +19,7 @@ void GraphMutations::State::forget_changes() {
   counters = {};
   changes.clear();
   additions.clear();
+  stored_maps.clear();
 }
 
 void GraphMutations::State::trim_history(bool purge) {
@@ -32,6 +33,7 @@ void GraphMutations::trim_history(bool purge) {
 }
 
 ChangeSetBytes GraphTransaction::change_set(size_t until) const {
+  state_->record_rewritten_maps();
   if (change_bytes() == 0) return {};
   ChangeSetBytes all(1, static_cast<char>(kChangeSetFormat));
   if (is_huge())
@@ -47,6 +49,7 @@ bool GraphTransaction::draft_record(Enrichment mode, uint64_t max_bytes) {
 ChangeSetBytes GraphTransaction::take_change_set(const CommitHeader* header) {
   constexpr size_t kUsualHeaderBytes = 128;
   State& s = *state_;
+  s.record_rewritten_maps();
   ChangeSetBytes out;
   if (!s.changes.empty()) {
     out.reserve(s.changes.size() + kUsualHeaderBytes);
@@ -61,6 +64,7 @@ ChangeSetBytes GraphTransaction::take_change_set(const CommitHeader* header) {
 GraphTransaction::HugeCommit GraphTransaction::take_huge_commit(const CommitHeader& header) {
   State& s = *state_;
   GRAFT_CHECK(is_huge());
+  s.record_rewritten_maps();
   const bool recorded = s.history.end_huge_commit(header, [&](const RecordPart& part) {
     s.record(ChangeKind::kRecordPart, [&](ByteWriter& w) {
       for (const uint64_t number :
@@ -105,6 +109,7 @@ ChangeSetBytes GraphTransaction::take_held_commit(std::string_view change_set, c
                                                   const CommitHeader* header) {
   State& s = *state_;
   GRAFT_CHECK(s.history.is_holding() && !change_set.empty());
+  s.record_rewritten_maps();
   ChangeSetBytes out;
   s.history.end_held_commit(head, header, &out);
   out += change_set.substr(1);

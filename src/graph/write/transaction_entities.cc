@@ -1,6 +1,7 @@
 // Nodes, relationships, properties and labels.
 
 #include <algorithm>
+#include <iterator>
 
 #include "base/dcheck.h"
 #include "graph/catalog/schema_lookup.h"
@@ -227,44 +228,83 @@ Status GraphMutations::State::set_property(EntityKind kind, uint64_t id, Propert
   if (removal_of_nothing) return {};
   GRAFT_TRY(write_property(kind, id, key, &value));
   touch(kind, id);
-  record(relationship ? ChangeKind::kSetRelationshipProperty : ChangeKind::kSetNodeProperty, [&](ByteWriter& w) {
-    w.varint(id);
-    w.varint(1);
-    put_property(key, value, w);
-  });
+  record_property(kind, id, key, value);
   if (count) ++counters.properties_set;
   if (count && value.is_null()) ++counters.properties_removed;
   return {};
 }
 
-Status GraphMutations::State::change_label(NodeId id, LabelId label, bool add) {
+void GraphMutations::State::record_property(EntityKind kind, uint64_t id, PropertyKeyId key, const Value& value) {
+  const bool is_node = kind == EntityKind::kNode;
+  record(is_node ? ChangeKind::kSetNodeProperty : ChangeKind::kSetRelationshipProperty, [&](ByteWriter& w) {
+    w.varint(id);
+    w.varint(1);
+    put_property(key, value, w);
+  });
+}
+
+// No constraint compares maps, so a replay cannot tell that the values between the first and the last are missing.
+Status GraphMutations::State::overwrite_property(EntityKind kind, uint64_t id, PropertyKeyId key, const Value& value) {
+  constexpr size_t kLargeMapBytes = 256;  // a smaller map is not worth its entry in stored_maps
+  if (value.type() != ValueType::kMap) return set_property(kind, id, key, value, true);
+  const Mark before = here();
+  GRAFT_TRY(set_property(kind, id, key, value, true));
+  if (change_bytes() - before.changes < kLargeMapBytes) return {};
+  const auto [stored, is_first] = stored_maps.try_emplace({kind, id, key}, false);
+  if (is_first) return {};
+  stored->second = true;
+  if (next_charge != SIZE_MAX) next_charge -= std::min(next_charge, change_bytes() - before.changes);  // pages grow too
+  truncate_changes(before.changes);
+  // A rollback and the history take the old value from the first record. This one only tells caches of the change.
+  undo.pop_to(before.undo, [](const UndoRecord&) {});
+  remember({.kind = UndoRecord::Kind::kProperty, .entity = kind, .token = key, .id = id});
+  return {};
+}
+
+void GraphMutations::State::record_rewritten_maps() {
+  if (stored_maps.empty()) return;
+  for (const auto& [place, is_rewritten] : std::exchange(stored_maps, {})) {
+    const auto [kind, id, key] = place;
+    if (is_rewritten && (kind == EntityKind::kNode ? writer.node_exists(id) : writer.relationship_exists(id)))
+      record_property(kind, id, key, writer.property(kind, id, key));
+  }
+}
+
+Status GraphMutations::State::change_labels(NodeId id, std::vector<LabelId> labels, bool add) {
+  if (labels.empty()) return {};
   if (reads() != nullptr) {
     reads()->read_rules();
     reads()->read_entity(id, false);
     reads()->read_labels(id);
   }
   if (id > kMaxEntityId || !writer.node_exists(id)) return missing(EntityKind::kNode, id);
-  LabelSetId old = writer.label_set_of(id);
-  std::vector<LabelId> labels = writer.label_sets().set(old);
-  auto at = std::lower_bound(labels.begin(), labels.end(), label);
-  bool has = at != labels.end() && *at == label;
-  if (has == add) return {};
-  if (add && !writer.catalog().label_tokens().has(label)) return unknown_token("label", kMaxTokens);
-  if (add && is_checked()) GRAFT_TRY(check_new_label(id, label));
-  GRAFT_TRY(charge(kCostOfChange));
-  GRAFT_TRY(charge_text_of_label(id, label));
-  if (add) labels.insert(at, label);
-  else labels.erase(at);
-  GRAFT_TRY_ASSIGN(const LabelSetId changed, writer.label_set_id(labels, is_checked()));
+  const LabelSetId old = writer.label_set_of(id);
+  const std::vector<LabelId>& present = writer.label_sets().set(old);
+  std::ranges::sort(labels);
+  labels.erase(std::ranges::unique(labels).begin(), labels.end());
+  std::erase_if(labels, [&](LabelId label) { return std::ranges::binary_search(present, label) == add; });
+  if (labels.empty()) return {};
+  std::vector<LabelId> after;
+  std::ranges::set_symmetric_difference(present, labels, std::back_inserter(after));
+  for (const LabelId label : labels) {
+    if (add && !writer.catalog().label_tokens().has(label)) return unknown_token("label", kMaxTokens);
+    if (add && is_checked()) GRAFT_TRY(check_new_label(id, label));
+    GRAFT_TRY(charge(kCostOfChange));
+    GRAFT_TRY(charge_text_of_label(id, label));
+  }
+  GRAFT_TRY_ASSIGN(const LabelSetId changed, writer.label_set_id(after, is_checked()));
   writer.set_labels(id, changed);
-  remember({.kind = UndoRecord::Kind::kLabels, .token = old, .id = id});
-  if (is_checked()) terms.write_label(id, label);
-  touch(EntityKind::kNode, id);
-  record(add ? ChangeKind::kAddLabel : ChangeKind::kRemoveLabel, [&](ByteWriter& w) {
-    w.varint(id);
-    w.varint(label);
-  });
-  ++(add ? counters.labels_added : counters.labels_removed);
+  // A replay may group the labels differently, and has to arrive at the same positions in the undo log.
+  for (const LabelId label : labels) {
+    remember({.kind = UndoRecord::Kind::kLabels, .token = old, .id = id});
+    if (is_checked()) terms.write_label(id, label);
+    touch(EntityKind::kNode, id);
+    record(add ? ChangeKind::kAddLabel : ChangeKind::kRemoveLabel, [&](ByteWriter& w) {
+      w.varint(id);
+      w.varint(label);
+    });
+  }
+  (add ? counters.labels_added : counters.labels_removed) += labels.size();
   return {};
 }
 

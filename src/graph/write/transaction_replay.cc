@@ -60,7 +60,7 @@ struct GraphMutations::State::Replayer {
     if (!value) return malformed_value();
     return s.set_property(c.entity.kind(), c.entity.id(), c.key, std::move(*value), true);
   }
-  Status operator()(const change::SetLabel& c) const { return s.change_label(c.id, c.label, c.add); }
+  Status operator()(const change::SetLabel& c) const { return s.change_labels(c.id, {c.label}, c.add); }
 
   Status operator()(const change::CreateIndex& c) const {
     Status created = s.apply_create_index(c.index);
@@ -145,14 +145,26 @@ struct GraphMutations::State::Replayer {
 
 Status GraphMutations::State::replay_changes(ChangeReader* reader, std::span<const Addition> added) {
   size_t offset = 0;
+  // Neighbouring changes of one node's labels are applied together, so that no combination between them is stored.
+  change::SetLabel last{};
+  std::vector<LabelId> labels;
+  const auto apply_labels = [&] { return change_labels(last.id, std::exchange(labels, {}), last.add); };
   for (Change change; reader->next(&change); offset += reader->encoded().size()) {
+    const auto* const label = std::get_if<change::SetLabel>(&change);
+    if (!labels.empty() && (label == nullptr || label->id != last.id || label->add != last.add))
+      GRAFT_TRY(apply_labels());
+    if (label != nullptr) {
+      last = *label;
+      labels.push_back(label->label);
+      continue;
+    }
     size_t own = 0;
     while (own < added.size() && added[own].offset == offset) ++own;
     GRAFT_TRY(own == 0 ? std::visit(Replayer{*this}, change) : replay_increment(change, added.first(own)));
     added = added.subspan(own);
   }
   GRAFT_CHECK(added.empty() || added.front().offset >= offset);  // none was passed over
-  return {};
+  return apply_labels();
 }
 
 Status GraphTransaction::replay(std::string_view change_set, bool check, std::span<const Addition> additions) {

@@ -21,8 +21,8 @@ Status GraphMutations::State::rewind_event(const Event& event) {
     if (node) writer.insert_node(id, writer.label_set_id(event.labels_removed, false).value());
     else if (!writer.insert_relationship(id, r.type, r.start, r.end)) return damaged_history();
   } else {
-    for (const LabelId label : event.labels_added) GRAFT_TRY(change_label(id, label, false));
-    for (const LabelId label : event.labels_removed) GRAFT_TRY(change_label(id, label, true));
+    GRAFT_TRY(change_labels(id, event.labels_added, false));
+    GRAFT_TRY(change_labels(id, event.labels_removed, true));
   }
   for (const auto& [key, value] : event.before)
     writer.set_property(kind, id, key, writer.property(kind, id, key), value);

@@ -13,6 +13,7 @@ void GraphMutations::State::make_copy(const change::CopyGraph& copy) {
 }
 
 Status GraphMutations::State::copy_graph(const change::CopyGraph& copy) {
+  record_rewritten_maps();
   const bool is_new = copy.to != 0 && copy.to != copy.from && copy.to != writer.fork().root() &&
                       writer.fork().reader_of(copy.to).tables().empty();
   if (!is_new) return Error{ErrorCode::kConflict, "the number of the copy is taken"};
@@ -55,6 +56,7 @@ Status GraphMutations::State::exchange_graph(const change::ExchangeGraph& exchan
 // Every member derives the system records from the KeepGraph change. The lane therefore assigns a fresh root number on
 // replay, and drops in different databases do not conflict.
 Status GraphMutations::State::keep_graph(const change::KeepGraph& keep) {
+  record_rewritten_maps();
   const GraphView records(writer.graph(), nullptr);
   if (const std::optional<DatabaseRecord> database = database_of(records); database && holds_anything(records)) {
     KeptChanges kept(records,

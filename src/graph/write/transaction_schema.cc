@@ -254,6 +254,7 @@ void GraphMutations::State::apply_drop_schema(EntityKind entity, uint32_t label_
 }
 
 Status GraphMutations::State::drop_graph(bool with_schema) {
+  record_rewritten_maps();
   auto dropped = std::make_shared<DroppedGraph>();
   GRAFT_TRY_ASSIGN(dropped->graph, writer.drop_all());
   if (!with_schema) writer.restore_catalog(dropped->graph.catalog);

@@ -9,8 +9,10 @@
 #include <span>
 #include <string>
 #include <string_view>
+#include <tuple>
 #include <vector>
 
+#include <absl/container/btree_map.h>
 #include <absl/container/flat_hash_set.h>
 
 #include "base/codec.h"
@@ -104,9 +106,14 @@ struct GraphMutations::State {  // many methods: each kind of change is checked,
   Status remove_properties(EntityKind kind, uint64_t id);
   Status charge(ReplayCost cost);                                           // call before the work is done
   Status charge_replaced(EntityKind kind, uint64_t id, PropertyKeyId key);  // call before the old value is read
-  Status change_label(NodeId id, LabelId label, bool add);
+  Status change_labels(NodeId id, std::vector<LabelId> labels, bool add);
   Status delete_node(NodeId id);
   Status delete_relationship(RelationshipId id);
+  // Like set_property(), but of a large map that is stored again and again, only the first and the last value are
+  // recorded. So record_rewritten_maps() has to precede every savepoint, copy and use of the change set.
+  Status overwrite_property(EntityKind kind, uint64_t id, PropertyKeyId key, const Value& value);
+  void record_rewritten_maps();
+  void record_property(EntityKind kind, uint64_t id, PropertyKeyId key, const Value& value);
   void put_properties(const PropertyList& properties, ByteWriter& w);
   void put_property(PropertyKeyId key, const Value& value, ByteWriter& w);
   Status missing(EntityKind kind, uint64_t id) const;
@@ -230,6 +237,8 @@ struct GraphMutations::State {  // many methods: each kind of change is checked,
   UndoLog undo;
   std::vector<std::pair<size_t, size_t>> undone_ranges;  // of `undo`, ascending; see mark_as_undo()
   std::vector<Mark> marks;
+  // The large maps that have been stored since the last savepoint, and whether `changes` lacks their present value.
+  absl::btree_map<std::tuple<EntityKind, uint64_t, PropertyKeyId>, bool> stored_maps;
   ChunkedBytes pending;             // of Pending
   std::shared_ptr<GivenIds> given;  // only with a read set
   std::shared_ptr<const GivenIds> repeated;

@@ -167,6 +167,7 @@ bool GraphMutations::awaits_triggers() const {
 }
 
 Status GraphMutations::check_before_triggers() {
+  state_->record_rewritten_maps();
   return awaits_triggers() ? state_->privileges.check_names() : check_constraints();
 }
 

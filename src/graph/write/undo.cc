@@ -22,7 +22,7 @@ Status set_entity_property(GraphMutations& transaction, EntityRef entity, Proper
 // The first of two passes over updates. Unique values may have moved between entities, so all are removed before
 // restore_update() sets any.
 Status withdraw_update(GraphMutations& transaction, const Event& event) {
-  for (const LabelId label : event.labels_added) GRAFT_TRY(transaction.remove_label(event.entity.id(), label));
+  GRAFT_TRY(transaction.change_labels(event.entity.id(), event.labels_added, false));
   const std::vector<IndexDefinition>& indexes = transaction.view().planning_catalog().indexes();
   for (const auto& [key, old] : event.before) {
     const auto constrains = [key = key](const IndexDefinition& index) {
@@ -35,7 +35,7 @@ Status withdraw_update(GraphMutations& transaction, const Event& event) {
 }
 
 Status restore_update(GraphMutations& transaction, const Event& event) {
-  for (const LabelId label : event.labels_removed) GRAFT_TRY(transaction.add_label(event.entity.id(), label));
+  GRAFT_TRY(transaction.change_labels(event.entity.id(), event.labels_removed, true));
   for (const auto& [key, old] : event.before)
     if (!old.is_null()) GRAFT_TRY(set_entity_property(transaction, event.entity, key, old));
   return {};

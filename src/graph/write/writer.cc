@@ -193,7 +193,7 @@ void GraphWriter::insert_node(NodeId id, LabelSetId labels) {
     for (LabelId label : graph_.label_sets->set(labels)) set_block_bit(LocalTable::kLabelBlocks, label, block, true);
   graph_.meta.next_node_block = std::max(graph_.meta.next_node_block, block + 1);
   ++graph_.meta.node_count;
-  count_labels(labels, 1);
+  count_labels(graph_.label_sets->set(labels), 1);
   count_pairs_of_node(id, graph_.label_sets->set(labels), 1);  // relationships kept, when a deletion is undone
   node_sum(id, labels, true);
 }
@@ -203,7 +203,7 @@ void GraphWriter::erase_node(NodeId id) {
   LabelSetId labels = label_set_of(id);
   node_sum(id, labels, false);
   count_pairs_of_node(id, graph_.label_sets->set(labels), -1);
-  count_labels(labels, -1);
+  count_labels(graph_.label_sets->set(labels), -1);
   --graph_.meta.node_count;
   auto* b = reinterpret_cast<NodeBlock*>(graph_.fork->edit(id_of(LocalTable::kNodes), block));
   b->live.clear(slot_of(id));
@@ -219,13 +219,13 @@ void GraphWriter::set_labels(NodeId id, LabelSetId labels) {
   std::set_difference(before.begin(), before.end(), after.begin(), after.end(), std::back_inserter(removed));
   for (LabelId label : removed) update_label_indexes(id, label, false);
   node_sum(id, old, false);
-  count_labels(old, -1);
+  count_labels(removed, -1);
   bool made;
   NodeBlock* b = edit_block_for(block_of(id), labels, &made);
   b->label_sets().set(slot_of(id), labels);  // mixed now, or already was
   for (LabelId label : added) set_block_bit(LocalTable::kLabelBlocks, label, block_of(id), true);
   clear_label_bits(block_of(id), removed);
-  count_labels(labels, 1);
+  count_labels(added, 1);
   count_pairs_of_node(id, removed, -1);
   count_pairs_of_node(id, added, 1);
   node_sum(id, labels, true);

@@ -147,7 +147,7 @@ class GraphWriter {  // many methods: one change keeps all tables of a fork cons
   void clear_label_bits(uint64_t block, std::span<const LabelId> labels);
   NodeBlock* edit_block_for(uint64_t block, LabelSetId labels, bool* made);
   void add_count(LocalTable table, storage::PageNo page, uint32_t index, int64_t change);
-  void count_labels(LabelSetId labels, int64_t change);
+  void count_labels(std::span<const LabelId> labels, int64_t change);
   void count_pairs(std::span<const LabelId> labels, TypeId type, Direction direction, int64_t change);
   void count_pairs_of_node(NodeId id, std::span<const LabelId> labels, int64_t change);
   void count_type(TypeId type, int64_t change);

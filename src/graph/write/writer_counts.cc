@@ -13,8 +13,8 @@ void GraphWriter::add_count(LocalTable table, storage::PageNo no, uint32_t index
   batch_.change_count(table, no, index, change);
 }
 
-void GraphWriter::count_labels(LabelSetId labels, int64_t change) {
-  for (LabelId label : graph_.label_sets->set(labels))
+void GraphWriter::count_labels(std::span<const LabelId> labels, int64_t change) {
+  for (LabelId label : labels)
     add_count(LocalTable::kLabelCounts, label / kCountersPerPage, label % kCountersPerPage, change);
 }
 

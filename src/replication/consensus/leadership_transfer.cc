@@ -109,21 +109,20 @@ void LeadershipTransfer::on_raft_state() {
   advance();
   if (!driver_.leads()) return work_->stop_awaiting_arrivals();
   work_->await_arrivals();
-  awaits_arrivals_since_ = clock_.monotonic();
+  arrivals_end_ = clock_.monotonic() + driver_.election_timeout() + board_.latency().failover();
 }
 
 // A member that does not begin to move its transactions within an election timeout counts as failed. A transaction that
 // has begun to arrive gets more time to run its statements again, but not to wait for a holder that is held back.
-// Either holds up its database for no longer than a silent client may hold up a writer or a stop.
+// The reservation timeout plays no role, because it is for silent clients, and this transaction is at work.
 void LeadershipTransfer::end_late_arrivals() {
   const RunningWork::Arrivals arrivals = work_->arrivals();
   if (arrivals.awaited == 0) return;
-  const env::Duration waited = clock_.monotonic() - awaits_arrivals_since_;
-  const bool has_time = waited < std::min(lane_.reservations()->timeout(), kLongestSilenceAtStop);
-  if (has_time && waited < driver_.election_timeout() + board_.latency().failover()) return;
+  const env::Duration now = clock_.monotonic();
+  if (now < arrivals_end_) return;
   const auto waiting = std::ranges::count_if(lane_.reservations()->waits(),
                                              [](const WriteWait& wait) { return wait.blocked_by.has_value(); });
-  if (has_time && std::cmp_greater(arrivals.under_way, waiting)) return;
+  if (std::cmp_greater(arrivals.under_way, waiting) && now < arrivals_end_ + kLongestSilenceAtStop) return;
   work_->stop_awaiting_arrivals();
   if (arrivals.awaited == UINT64_MAX) return;
   env::trace(env::TraceLevel::kInfo, "replica",

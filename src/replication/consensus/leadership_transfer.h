@@ -115,7 +115,7 @@ class LeadershipTransfer {
   std::string postponed_reason_;  // of an optional transfer that has given up, while that transfer is still wanted
   bool has_left_ = false;         // a stop has had its wait
   std::optional<env::Duration> gave_way_at_;
-  env::Duration awaits_arrivals_since_{0};  // see RunningWork::await_arrivals
+  env::Duration arrivals_end_{0};  // see RunningWork::await_arrivals
 };
 
 }  // namespace graft::replication

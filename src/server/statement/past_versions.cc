@@ -60,6 +60,11 @@ struct PastOwner {
 
 }  // namespace
 
+bool is_half_full(const env::MemoryPool& pool) {
+  const auto half_full = [](const env::MemoryPool* p) { return p != nullptr && p->used() > p->limit() / 2; };
+  return half_full(&pool) || half_full(pool.parent());
+}
+
 // One past state, with the latest labels of its nodes.
 class PastVersion {
  public:
@@ -83,13 +88,7 @@ class PastVersion {
   }
 
   const graph::GraphView& view() const { return *view_; }
-  // Returns whether the memory pool of the database, or the pool of all statements, is half full.
-  bool is_in_the_way() const {
-    const auto half_full = [](const cypher::MemoryPool* pool) {
-      return pool != nullptr && pool->used() > pool->limit() / 2;
-    };
-    return half_full(&pool_) || half_full(pool_.parent());
-  }
+  bool is_in_the_way() const { return is_half_full(pool_); }
 
   // The nodes' labels as of `present`, or of a newer version if another statement has already advanced the trail.
   Result<std::shared_ptr<const graph::LaterLabels>> later_labels(const graph::GraphView& present,

@@ -8,6 +8,7 @@
 
 #include "base/mutex.h"
 #include "env/clock.h"
+#include "env/memory/memory_pool.h"
 #include "graph/read/view.h"
 
 namespace graft::server {
@@ -54,6 +55,9 @@ class PastVersions {
   std::vector<Kept> kept_ ABSL_GUARDED_BY(mutex_);
   bool closed_ ABSL_GUARDED_BY(mutex_) = false;
 };
+
+// Whether the memory pool of a database, or the pool of all statements, has no room for past states that nobody reads.
+bool is_half_full(const env::MemoryPool& pool);
 
 // Restricts `all` to the data that the setting's user may see. The result keeps `all` alive. A view of the past must be
 // the pointer that PastVersions::at returned, or a copy of that pointer.

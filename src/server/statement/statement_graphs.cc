@@ -2,6 +2,7 @@
 
 #include <fmt/format.h>
 
+#include "base/check.h"
 #include "server/statement/admission.h"
 
 namespace graft::server {
@@ -30,6 +31,17 @@ Result<std::shared_ptr<const StatementGraphs::TenantPlace>> StatementGraphs::tak
   return place;
 }
 
+// The member caches only a few states, and the rows of a statement may come back to any number of them.
+Result<PastVersions::View> StatementGraphs::past_of(std::string_view name, const StatementSetting& setting) {
+  GRAFT_CHECK(now_.has_value());
+  if (const auto found = pasts_.find(name); found != pasts_.end() && !found->second->pin_cancelled())
+    return found->second;
+  if (is_half_full(*setting.memory_pool())) pasts_.clear();
+  GRAFT_TRY_ASSIGN(PastVersions::View view,
+                   setting.services->past->at(setting, limits_, setting.bound(version_), *now_));
+  return pasts_[std::string(name)] = std::move(view);
+}
+
 Result<cypher::OpenedGraph> StatementGraphs::open(std::string_view name, env::Duration now) {
   if (!now_) now_ = now;
   if (cypher::split_moment(name).name.empty()) return Error{ErrorCode::kArgument, "The name of a graph is empty."};
@@ -50,7 +62,7 @@ Result<cypher::OpenedGraph> StatementGraphs::open(std::string_view name, env::Du
   apply_time_limit(setting.database->record, &part);
   PastVersions::View view;
   if (setting.database->is_past()) {
-    GRAFT_TRY_ASSIGN(view, setting.services->past->at(setting, limits_, setting.bound(version_), *now_));
+    GRAFT_TRY_ASSIGN(view, past_of(name, setting));
   } else {
     view = std::make_shared<const graph::GraphView>(setting.bound(version_));
   }

@@ -7,6 +7,7 @@
 #include <memory>
 #include <optional>
 
+#include "server/statement/past_versions.h"
 #include "server/statement/statement.h"
 
 namespace graft::server {
@@ -25,6 +26,7 @@ class StatementGraphs final : public cypher::OtherGraphs {
  private:
   class TenantPlace;
   Result<std::shared_ptr<const TenantPlace>> take_place(const StatementSetting& setting);
+  Result<PastVersions::View> past_of(std::string_view name, const StatementSetting& setting);
 
   const StatementSetting setting_;
   const Statement limits_;  // for rebuilding the past
@@ -32,6 +34,7 @@ class StatementGraphs final : public cypher::OtherGraphs {
   const bool writes_;
   std::optional<env::Duration> now_;
   std::map<const Tenant*, std::weak_ptr<const TenantPlace>> places_;  // the parts of one database share a place
+  std::map<std::string, PastVersions::View, std::less<>> pasts_;      // by name, while memory is plentiful
 };
 
 // The error for a transaction that would both write and read the present of another database. `graph` describes that

@@ -1,6 +1,7 @@
 """History, streams, triggers, copies and failovers treat a nested value as one property."""
 
 import contextlib
+import random
 from concurrent.futures import ThreadPoolExecutor
 
 import neo4j
@@ -25,6 +26,31 @@ def test_the_past_keeps_whole_values(tmp_path):
         server.write("CALL db.undo($tx)", {"tx": change["txId"]})
         server.write("CREATE DATABASE twin AS COPY OF default WAIT")
         assert server.write("USE twin MATCH (u:User) RETURN u.address AS a") == [{"a": ADDRESS}]
+
+
+def test_log_and_history_hold_no_values_between_repeated_changes(tmp_path):
+    def bytes_on_disk():
+        return sum(file.stat().st_blocks * 512 for file in tmp_path.rglob("*") if file.is_file())
+
+    sizes = "MATCH (d:Doc) RETURN size(keys(d.m)) AS keys, size(labels(d)) AS labels"
+    with Server.standalone(tmp_path) as server:
+        server.wait_serving().write(ALLOW_NESTING)
+        server.write("ALTER DATABASE default SET OPTION txLogEnrichment 'DIFF'")
+        server.write("CREATE (:Doc {m: {}}), (:Doc {m: {}})")
+        cursor = server.write("CALL db.cdc.current()")[0]["id"]
+        before = bytes_on_disk()
+        server.write(
+            "MATCH (d:Doc) UNWIND range(1, 300) AS i SET d:$('L' + i) "
+            "WITH d, i ORDER BY i SET d.m[toString(i)] = $text",
+            {"text": random.Random(0).randbytes(500).hex()},
+        )
+        assert bytes_on_disk() - before < 20 << 20  # all values would take 90 MB
+        server.kill()
+        server.start()
+        assert server.wait_serving().write(sizes) == [{"keys": 300, "labels": 301}] * 2
+        change = server.write("CALL db.cdc.query($cursor)", {"cursor": cursor})[0]
+        server.write("CALL db.undo($tx)", {"tx": change["txId"]})
+        assert server.write(sizes) == [{"keys": 0, "labels": 1}] * 2
 
 
 def test_concurrent_changes_of_different_keys_all_survive_a_failover(tmp_path):

@@ -175,7 +175,7 @@ def test_a_transaction_that_has_lost_its_data_does_not_get_it_back(shared, is_fo
     assert successor.write("MATCH (a:Lost {id: $id}) RETURN a.balance AS n", {"id": is_forwarded}) == [{"n": 20}]
 
 
-def test_an_arriving_transaction_holds_up_only_its_database_and_only_for_the_timeout(shared):
+def test_an_arriving_transaction_keeps_its_data_and_holds_up_only_its_database(shared):
     shared.leader().write("CREATE DATABASE elsewhere WAIT")
     sleeping = "SHOW TRANSACTIONS YIELD currentQuery WHERE currentQuery STARTS WITH 'CALL apoc.util.sleep'"
 
@@ -188,17 +188,22 @@ def test_an_arriving_transaction_holds_up_only_its_database_and_only_for_the_tim
 
         before = timeouts()
         with transaction(leader) as slow:
-            slow.run("CREATE (:Visit)").consume()
-            slow.run("CALL apoc.util.sleep(3000)").consume()  # longer than reservation_timeout_ms
+            slow.run("MATCH (s:Slow) SET s.n = s.n + 1 RETURN s.n").consume()
+            slow.run("CALL apoc.util.sleep(3200)").consume()  # longer than reservation_timeout_ms
             leader.write("CALL db.bolt.transferRaftLeader($id)", {"id": successor.node_id})
             successor.query("CREATE (:Other)", access=neo4j.WRITE_ACCESS, database="elsewhere")
-            other_went_first = timeouts() == before and successor.query(sleeping)
-            successor.write("CREATE (:Other)")
-            own_waited_for_timeout = timeouts() == before + 1 and successor.query(sleeping)
-            slow.commit()
-        return other_went_first and own_waited_for_timeout
+            other_went_first = successor.query(sleeping)
+            with ThreadPoolExecutor() as pool:
+                rival = pool.submit(successor.write, "MATCH (s:Slow) SET s.n = s.n * 2")
+                try:
+                    slow.commit()
+                except neo4j.exceptions.NotALeader:
+                    assert timeouts() > before
+                rival.result(30)
+        return other_went_first and timeouts() == before
 
-    wait_for(hand_over_beside_a_slow_transaction, "writers go on while the transaction runs again", 60)
+    shared.leader().write("CREATE (:Slow {n: 1})")
+    wait_for(hand_over_beside_a_slow_transaction, "the transaction runs again before its rival", 60)
 
 
 def test_a_partly_fetched_result_goes_on(shared):

@@ -5,9 +5,9 @@
 
 namespace graft::cypher {
 
-void PipelineBreaker::take(const Batch& batch) {
+void PipelineBreaker::take(const Batch& batch, std::span<const uint32_t> rows) {
   gauge_.fill(
-      batch.rows(), [&](std::span<const uint32_t> rows) { add(batch, rows); },
+      rows, [&](std::span<const uint32_t> piece) { add(batch, piece); },
       [&] {
         spilled_ = true;
         spill();
@@ -15,7 +15,7 @@ void PipelineBreaker::take(const Batch& batch) {
 }
 
 void PipelineBreaker::drain() {
-  while (Batch* batch = left().pull()) take(*batch);
+  while (Batch* batch = left().pull()) take(*batch, batch->rows());
 }
 
 void PipelineBreaker::read_input() {
@@ -26,7 +26,7 @@ void PipelineBreaker::read_input() {
   if (!works_in_parts() || !has_pure_expressions(plan_node_)) {
     PipelineReader input(executor_, *plan_node_.left);
     input.open(left(), argument());
-    while (Batch* batch = input.pull()) take(*batch);
+    while (Batch* batch = input.pull()) take(*batch, batch->rows());
     return;
   }
   for (size_t morsel = read_in_parts(*morsels); morsel < morsels->size(); ++morsel) {

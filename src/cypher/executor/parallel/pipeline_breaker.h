@@ -25,6 +25,7 @@ class PipelineBreaker : public Operator {
 
   // Consumes the whole input. start() must have opened the input before.
   void read_input();
+  void take(const Batch& batch, std::span<const uint32_t> rows);  // adds the rows, and spills if need be
   bool reads_morsel() const { return argument().morsel != nullptr; }
   bool has_spilled() const { return spilled_; }  // since read_input() began
 
@@ -41,7 +42,6 @@ class PipelineBreaker : public Operator {
   SpillGauge gauge_;
 
  private:
-  void take(const Batch& batch);
   void drain();
   size_t read_in_parts(const Morsels& morsels);
   std::unique_ptr<Partial> read_part(const Morsels& morsels, size_t first, size_t end);

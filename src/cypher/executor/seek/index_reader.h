@@ -6,6 +6,7 @@
 #include <memory>
 #include <span>
 #include <string>
+#include <tuple>
 #include <vector>
 
 #include "cypher/expression/evaluator.h"
@@ -45,7 +46,8 @@ class IndexReader {
   struct ComesLater {
     bool descending;
     bool operator()(const Run& a, const Run& b) const {
-      return descending ? a.sort_key < b.sort_key : a.sort_key > b.sort_key;
+      const auto order = std::tie(a.sort_key, a.id) <=> std::tie(b.sort_key, b.id);
+      return descending ? order < 0 : order > 0;
     }
   };
 

@@ -68,8 +68,6 @@ class CardinalityEstimator {
   std::optional<double> sampled_selectivity(const std::vector<Expr*>& predicates) const;
   // Whether hardly any two entities have the same values in the index.
   bool is_key(const graph::IndexDefinition& index) const;
-  // Whether an index or a sample shows that most entities share their value of the property with others.
-  bool has_many_ties(const Expr* property) const;
   // Whether the counts prove that a node with a relationship of these types, in this direction as seen from it, has the
   // label. If so, the plan depends on that proof.
   bool proves_label(const std::string& label, const std::vector<Token>& types, graph::Direction direction,

@@ -15,7 +15,6 @@ namespace graft::cypher {
 struct OrderedStart {
   std::vector<MatchStep> steps;
   std::optional<uint64_t> budget;  // see SeekFallback; none: it needs no fallback
-  double cost = 0;                 // up to the last wanted row of an order
 };
 
 // Made for one MATCH.

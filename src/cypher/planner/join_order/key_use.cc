@@ -22,9 +22,19 @@ class KeyUse {
       case ClauseKind::kUnwind: return is_in(static_cast<const UnwindClause&>(clause).list);
       case ClauseKind::kWith:
       case ClauseKind::kReturn: return is_in_items(static_cast<const ProjectionClause&>(clause));
-      case ClauseKind::kSet:
-        return std::ranges::any_of(static_cast<const SetClause&>(clause).items,
-                                   [this](const SetItem& item) { return is_in(item.value); });
+      case ClauseKind::kSet: return is_in_any(static_cast<const SetClause&>(clause).items);
+      case ClauseKind::kCreate:
+      case ClauseKind::kInsert: return is_in_any(static_cast<const CreateClause&>(clause).patterns);
+      case ClauseKind::kMerge: {
+        const auto& merge = static_cast<const MergeClause&>(clause);
+        return is_in(merge.pattern) || is_in_any(merge.on_create) || is_in_any(merge.on_match);
+      }
+      case ClauseKind::kForeach: {
+        const auto& foreach = static_cast<const ForeachClause&>(clause);
+        return is_in(foreach.list) || is_in_any(foreach.body);
+      }
+      case ClauseKind::kCallProcedure: return is_in_any(static_cast<const CallProcedureClause&>(clause).arguments);
+      case ClauseKind::kCallSubquery: return is_in_any(static_cast<const CallSubqueryClause&>(clause).query->parts);
       case ClauseKind::kRemove:
       case ClauseKind::kDelete:
       case ClauseKind::kFinish: return false;
@@ -33,6 +43,17 @@ class KeyUse {
   }
 
  private:
+  bool is_in_any(const auto& parts) {
+    return std::ranges::any_of(parts, [this](const auto& part) { return is_in(part); });
+  }
+  bool is_in(const Clause* clause) { return is_in(*clause); }
+  bool is_in(const SingleQuery* query) { return is_in_any(query->clauses); }
+  bool is_in(const SetItem& item) const { return is_in(item.value); }
+  bool is_in(const PathPattern* path) { return is_in_any(path->parts); }
+  bool is_in(const PatternPart* part) const {
+    return is_in(part->node != nullptr ? part->node->properties : part->relationship->properties);
+  }
+
   bool is_carrier(const Expr* e) const { return e->kind == ExprKind::kVariable && carriers_.contains(e->slot); }
 
   bool is_in_items(const ProjectionClause& c) {
@@ -48,6 +69,9 @@ class KeyUse {
     WorkMeter::steps(1);
     if (e->kind == ExprKind::kProperty && is_carrier(e->children[0]))
       return key_.kind == ExprKind::kProperty && e->name == key_.name;
+    if (e->function != nullptr && (e->function->name == "id" || e->function->name == "elementId") &&
+        is_carrier(e->children[0]))
+      return key_.kind != ExprKind::kProperty;
     if (e->function != nullptr && e->function->aggregate == AggregateKind::kCount) return false;
     return is_carrier(e) || e->pattern != nullptr || e->query != nullptr ||
            std::ranges::any_of(e->children, [this](const Expr* child) { return is_in(child); });
@@ -62,6 +86,16 @@ class KeyUse {
 bool may_pass_on(const OrderKey& key, const QueryGraph& g, std::span<Clause* const> following) {
   KeyUse use(key, g);
   return following.empty() || std::ranges::any_of(following, [&](const Clause* clause) { return use.is_in(*clause); });
+}
+
+SlotSet slots_read_by(std::span<Clause* const> clauses) {
+  SingleQuery part;
+  part.clauses.assign(clauses.begin(), clauses.end());
+  Query query;
+  query.parts = {&part};
+  SlotSet slots;
+  collect_slots(&query, &slots);
+  return slots;
 }
 
 }  // namespace graft::cypher

@@ -11,4 +11,6 @@ namespace graft::cypher {
 // those to continue. In doubt, the answer is true.
 bool may_pass_on(const OrderKey& key, const QueryGraph& g, std::span<Clause* const> following);
 
+SlotSet slots_read_by(std::span<Clause* const> clauses);
+
 }  // namespace graft::cypher

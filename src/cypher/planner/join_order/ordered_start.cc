@@ -47,12 +47,19 @@ bool binds_before_long_paths(const QueryGraph& g, const std::vector<MatchStep>& 
   return false;
 }
 
-// Whether the plan begins at an incoming row, or at the entities with a given value.
-bool starts_at_key(const QueryGraph& g, const MatchState& plan) {
+// Whether the plan begins at an incoming row, at a node that a value singles out, or at the indexed value of the
+// entities that are sorted. For a page, any indexed value counts.
+bool starts_at_key(const QueryGraph& g, const MatchState& plan, const MatchState& start, const WantedOrder& wanted,
+                   const CardinalityEstimator& estimates) {
+  constexpr double kMostNodes = 4;  // allows for the error of the estimate
   if (plan.steps.empty() || plan.steps[0].kind != MatchStep::kLeaf) return true;
   const LeafChoice& leaf = plan.steps[0].leaf;
+  if (leaf.conflict_cost < kSharedValueConflictCost) return true;
+  const bool seeks_value = leaf.conflict_cost < kScanConflictCost;
+  if (seeks_value && (wanted.of_page || leaf.edge >= 0 || leaf.node == wanted.keys[0].slot)) return true;
   // Without a relationship, a scan for an unindexed value holds all entities that the index would.
-  return leaf.conflict_cost < kScanConflictCost || (!g.edges.empty() && has_property_equality(g, leaf.node));
+  return !g.edges.empty() && leaf.edge < 0 && has_property_equality(g, leaf.node) &&
+         estimates.nodes_passing(g, leaf.node, start.bound) <= kMostNodes;
 }
 
 }  // namespace
@@ -73,7 +80,8 @@ double JoinOrder::share_read(const QueryGraph& g, const LeafChoice& leaf, const 
         leaf.unindexed == Unindexed::kAnywhere || (leaf.unindexed == Unindexed::kLast && served.descending);
     const bool has_all = !inputs_.estimates.restricted() && paths_.indexed_share(*leaf.index) >= 1;
     if (served.keys == 0 || (needs_all && !has_all && options_.shake == 0)) return 0;
-    if (wanted.grouped || wanted.more_keys || served.keys < wanted.keys.size()) {
+    if (wanted.grouped || wanted.more_keys || served.keys < wanted.keys.size() ||
+        (wanted.of_page && served.index_keys < seek.properties.size())) {
       const Statistics& statistics = inputs_.estimates.statistics();
       const double values =
           std::pow(static_cast<double>(statistics.index_distinct(seek.index)),
@@ -103,8 +111,9 @@ std::optional<OrderedStart> JoinOrder::choose_ordered(const QueryGraph& g, Match
       best.reset();
       continue;
     }
-    // A transaction would hold the end of the whole index, where all writers of other keys add their entries.
-    if (wanted.of_extreme && leaf.conflict_cost >= kScanConflictCost && starts_at_key(g, unordered)) continue;
+    if (wanted.keeps_key && leaf.conflict_cost >= kScanConflictCost &&
+        starts_at_key(g, unordered, start, wanted, inputs_.estimates))
+      continue;
     MatchState state = greedy_from(g, leaf, start);
     const bool falls_back = leaf.index != nullptr && can_be_planned_twice(g);
     const bool safe = falls_back || (leaf.unindexed == Unindexed::kNone && state.cost <= kMaxRegret * sorted_cost);
@@ -113,7 +122,7 @@ std::optional<OrderedStart> JoinOrder::choose_ordered(const QueryGraph& g, Match
                  cost = inputs_.shaken(share * whole + more_conflicts, state.steps.size());
     if (!safe || !only_expands_from(leaf, state.steps) || cost >= least) continue;
     least = cost;
-    best = OrderedStart{std::move(state.steps), std::nullopt, share * whole};
+    best = OrderedStart{std::move(state.steps), std::nullopt};
     // The ordered plan gives up once it has cost as much as the plan that sorts.
     const double entries =
         std::min(1e18, std::ceil(first_entries(leaf, unordered.rows)) + leaf.rows * sorted_cost / whole);
@@ -133,7 +142,7 @@ std::optional<OrderedStart> JoinOrder::start_at_sort_key(const QueryGraph& g, co
   const Slot node = wanted.keys[0].slot;
   if (wanted.grouped || wanted.of_page || wanted.keys[0].access == nullptr || !g.introduced.contains(node) ||
       std::ranges::count(g.nodes, node) == 0 || std::ranges::none_of(g.edges, is_long_path) ||
-      !options_.uses(Optimisation::kTopBound) || starts_at_key(g, unordered) ||
+      !options_.uses(Optimisation::kTopBound) || starts_at_key(g, unordered, start, wanted, inputs_.estimates) ||
       binds_before_long_paths(g, unordered.steps, node))
     return std::nullopt;
   std::vector<LeafChoice> leaves;

@@ -1,9 +1,10 @@
 #include "cypher/planner/join_order/page_key.h"
 
 #include <algorithm>
-#include <array>
 #include <functional>
+#include <optional>
 
+#include "cypher/functions/registry.h"
 #include "cypher/plan/expression_traits.h"
 #include "cypher/planner/join_order/key_use.h"
 #include "cypher/planner/join_order/seek_conditions.h"
@@ -12,11 +13,34 @@
 namespace graft::cypher {
 namespace {
 
+// The property, id() or elementId() of a variable that the expression reads.
+std::optional<OrderKey> key_read_by(const Expr& e) {
+  const bool is_id = e.function != nullptr && (e.function->name == "id" || e.function->name == "elementId");
+  if ((!is_id && e.kind != ExprKind::kProperty) || e.children[0]->kind != ExprKind::kVariable) return std::nullopt;
+  return OrderKey{.slot = e.children[0]->slot, .access = &e};
+}
+
+bool is_id(const OrderKey& key) { return key.access->kind != ExprKind::kProperty; }
+
+bool has_part(const std::vector<OrderKey>& order, const OrderKey& key) {
+  return std::ranges::any_of(order, [&](const OrderKey& part) { return same_expression(part.access, key.access); });
+}
+
+// Appends the keys of the entity that the expression reads, and that are not listed yet.
+void add_keys_of(Slot entity, const Expr& e, std::vector<OrderKey>* keys) {
+  WorkMeter::steps(keys->size());
+  const std::optional<OrderKey> key = key_read_by(e);
+  if (key && key->slot == entity && !has_part(*keys, *key)) keys->push_back(*key);
+  for (const Expr* child : e.children) {
+    if (child != nullptr) add_keys_of(entity, *child, keys);
+  }
+}
+
 class PageKeyFinder {
  public:
-  PageKeyFinder(const QueryGraph& g, const SlotSet& bound, std::span<Clause* const> following, double page_rows,
+  PageKeyFinder(const QueryGraph& g, const SlotSet& bound, std::span<Clause* const> following,
                 const CardinalityEstimator& estimates, PlanDraft* draft)
-      : g_(g), bound_(bound), following_(following), page_rows_(page_rows), estimates_(estimates), draft_(*draft) {
+      : g_(g), bound_(bound), following_(following), estimates_(estimates), draft_(*draft) {
     for (const GraphPredicate& p : g.predicates) {
       if (!all_bound(p.needs, bound)) predicates_.push_back(for_later_pages(p.expression));
     }
@@ -27,23 +51,17 @@ class PageKeyFinder {
       consider(predicate, *predicate);
       for (const Expr* implied : implied_conditions(predicate, draft_.arena())) consider(implied, *predicate);
     }
-    std::ranges::stable_sort(found_, {}, [](const PageKey& key) { return std::pair(key.kind, key.position.offset); });
+    std::ranges::stable_sort(found_, {},
+                             [](const PageKey& key) { return std::pair(!key.is_unique, key.position.offset); });
     std::vector<PageKey> keys;
     for (PageKey& key : found_) {
-      if (!keys.empty() && keys[0].kind == Kind::kUnique && key.kind == Kind::kLiteral) continue;
-      const auto covers = [&](const PageKey& earlier) {
-        const auto is_same = [&](const OrderKey& part) { return same_expression(part.access, key.order[0].access); };
-        return (earlier.kind != Kind::kLiteral || key.kind == Kind::kLiteral) &&
-               std::ranges::any_of(earlier.order, is_same);
-      };
+      const auto covers = [&](const PageKey& earlier) { return has_part(earlier.order, key.order[0]); };
       if (std::ranges::none_of(keys, covers)) keys.push_back(std::move(key));
     }
     return keys;
   }
 
  private:
-  using Kind = PageKey::Kind;
-
   // In `$last IS NULL OR n.seq > $last`, the first alternative only serves the first page.
   Expr* for_later_pages(Expr* predicate) const {
     if (predicate->kind != ExprKind::kOr) return predicate;
@@ -63,69 +81,43 @@ class PageKeyFinder {
     const bool less = is_one_of(condition, {ExprKind::kLess, ExprKind::kLessEqual});
     if (!less && !is_one_of(condition, {ExprKind::kGreater, ExprKind::kGreaterEqual})) return;
     const size_t greater = less == negated ? 0 : 1;
+    const std::optional<OrderKey> key = key_read_by(*condition->children[greater]);
+    if (!key || !g_.introduced.contains(key->slot) || !(is_id(*key) || is_indexed(*key))) return;
+    const Expr* bound = condition->children[1 - greater];
+    const SlotSet holders = slots_of(bound, g_.introduced);
+    const Slot holder = holders.empty() ? kNoSlot : *holders.begin();
+    if (holders.size() > 1 || holder == key->slot || (holder != kNoSlot && !can_be_found_first(holder))) return;
+    if (!may_pass_on(*key, g_, following_)) return;
+    PageKey found{.order = cursor_from(*key), .bound = bound, .holder = holder, .position = predicate.position};
+    const auto has_index = [&](const auto& is_wanted) {
+      return std::ranges::any_of(indexes_of(key->slot), [&](const graph::IndexDefinition* index) {
+        return is_wanted(*index) && tells_apart(found.order, *index);
+      });
+    };
+    found.is_unique =
+        std::ranges::any_of(found.order, is_id) || has_index(std::mem_fn(&graph::IndexDefinition::unique));
     // The alternatives of a keyset cursor imply only `>=` for its first key.
     const bool excludes_bound =
         predicate.kind == ExprKind::kOr || is_one_of(condition, {ExprKind::kLess, ExprKind::kGreater}) != negated;
-    for (const size_t side : {greater, 1 - greater}) {
-      OrderKey key{.descending = side != greater};
-      if (!key.follow(*condition->children[side]) || key.access == nullptr || !g_.introduced.contains(key.slot))
-        continue;
-      const Expr* bound = condition->children[1 - side];
-      const SlotSet holders = slots_of(bound, g_.introduced);
-      const Slot holder = holders.empty() ? kNoSlot : *holders.begin();
-      if (holders.size() > 1 || holder == key.slot || (holder != kNoSlot && !can_be_found_first(holder))) continue;
-      if (may_pass_on(key, g_, following_))
-        classify({.order = {key},
-                  .bound = bound,
-                  .holder = holder,
-                  .position = predicate.position,
-                  .excludes_bound = excludes_bound});
-    }
-  }
-
-  void classify(PageKey found) {
-    const OrderKey key = found.order[0];
-    const bool varies = found.bound->kind != ExprKind::kLiteral;
-    if (std::vector<OrderKey> unique = unique_order_from(key); !unique.empty() && !key.descending) {
-      if (!varies && !found.excludes_bound && unique.size() == 1) return;
-      found.kind = varies ? Kind::kUnique : Kind::kLiteral;
-      found.order = std::move(unique);
-    } else {
-      const std::vector<const graph::IndexDefinition*> indexes = range_indexes_for(key);
-      if (!can_be_cursor(*found.bound) || (unique.empty() && indexes.empty())) return;
-      const auto has_few = [&](const graph::IndexDefinition* index) { return has_few_ties(*index, key); };
-      found.kind = !key.descending && std::ranges::any_of(indexes, has_few) ? Kind::kFewTies : Kind::kUnordered;
-    }
+    found.skips_ties = excludes_bound && !found.is_unique &&
+                       !has_index([&](const graph::IndexDefinition& index) { return estimates_.is_key(index); });
     found_.push_back(std::move(found));
-  }
-
-  // A loop cannot pass its position in a bound such as `datetime()`.
-  static bool can_be_cursor(const Expr& e) {
-    return e.kind == ExprKind::kParameter || e.kind == ExprKind::kVariable || e.query != nullptr ||
-           std::ranges::any_of(e.children, [](const Expr* child) { return can_be_cursor(*child); });
-  }
-
-  // A small page may stand for a parameter, whose value is unknown.
-  bool has_few_ties(const graph::IndexDefinition& index, const OrderKey& key) const {
-    constexpr double kValuesOfPage = 4, kSmallPage = 64;
-    const Statistics& statistics = estimates_.statistics();
-    // The counts of a composite index say nothing about its earlier keys alone.
-    const double values = key_names_of(index, draft_.catalog()).back() == key.access->name
-                              ? static_cast<double>(statistics.index_distinct(index.id))
-                              : estimates_.distinct_values(key.access).value_or(0);
-    return kValuesOfPage * static_cast<double>(statistics.index_entries(index.id)) <=
-           values * std::max(page_rows_, kSmallPage);
   }
 
   bool is_node(Slot slot) const { return std::ranges::count(g_.nodes, slot) > 0; }
 
-  // A page has one bound, so its holder is a single node. Other comparisons between two nodes, as in
-  // `a.mail = b.mail AND id(a) < id(b)`, only relate the nodes of one match.
+  // A node that stores a loop's position is singled out by a value, or stands apart from the pattern. Other comparisons
+  // between two nodes, as in `a.mail = b.mail AND id(a) < id(b)`, only relate the nodes of one match.
   bool can_be_found_first(Slot holder) const {
-    constexpr double kMostHolders = 4;  // allows for the error of the estimate
-    const auto touches = [&](const GraphEdge& e) { return e.from == holder || e.to == holder; };
-    return is_node(holder) && (std::ranges::none_of(g_.edges, touches) || has_property_equality(g_, holder)) &&
-           estimates_.nodes_passing(g_, holder, bound_) <= kMostHolders;
+    bool is_tied =
+        std::ranges::any_of(g_.edges, [&](const GraphEdge& e) { return e.from == holder || e.to == holder; });
+    for (const Expr* e : predicates_) {
+      const SlotSet entities = slots_of(e, g_.introduced);
+      if (e->kind != ExprKind::kEqual || !entities.contains(holder)) continue;
+      if (entities.size() == 1) return is_node(holder);
+      is_tied = true;
+    }
+    return is_node(holder) && !is_tied;
   }
 
   std::vector<const graph::IndexDefinition*> indexes_of(Slot entity) const {
@@ -140,73 +132,54 @@ class PageKeyFinder {
     return [entity](const Expr* value) { return slots_of(value, {entity}).empty(); };
   }
 
-  // The indexes that have the entities in the order of the key: their earlier keys have an equality.
-  std::vector<const graph::IndexDefinition*> range_indexes_for(const OrderKey& key) const {
+  bool is_indexed(const OrderKey& key) const {
+    return std::ranges::any_of(indexes_of(key.slot), [&](const graph::IndexDefinition* index) {
+      return index->kind == graph::IndexKind::kRange && index->state == graph::IndexState::kOnline &&
+             std::ranges::count(key_names_of(*index, draft_.catalog()), key.access->name) > 0;
+    });
+  }
+
+  // Whether matches that tie in the order have the same values in the index, and the order has one of those values.
+  bool tells_apart(const std::vector<OrderKey>& order, const graph::IndexDefinition& index) const {
     std::vector<SeekCondition> conditions;
     conditions.reserve(predicates_.size());
     for (const Expr* e : predicates_) conditions.push_back({e});
-    const auto is_constant = [&](const std::string& name) {
+    const Slot entity = order[0].slot;
+    const auto is_ordered = [&](const std::string& name) {
+      return std::ranges::any_of(order,
+                                 [&](const OrderKey& part) { return !is_id(part) && part.access->name == name; });
+    };
+    const auto is_decided = [&](const std::string& name) {
       SeekKey sought;
-      return KeyConditions(conditions, key.slot, name, is_known_before(key.slot)).by_values(&sought) &&
-             sought.kind == SeekKind::kEqual;
+      return is_ordered(name) || (KeyConditions(conditions, entity, name, is_known_before(entity)).by_values(&sought) &&
+                                  sought.kind == SeekKind::kEqual);
     };
-    std::vector<const graph::IndexDefinition*> indexes = indexes_of(key.slot);
-    std::erase_if(indexes, [&](const graph::IndexDefinition* index) {
-      if (index->kind != graph::IndexKind::kRange || index->state != graph::IndexState::kOnline) return true;
-      const std::vector<std::string> names = key_names_of(*index, draft_.catalog());
-      const auto first = std::ranges::find(names, key.access->name);
-      return key.access->kind != ExprKind::kProperty || first == names.end() ||
-             !std::all_of(names.begin(), first, is_constant);
-    });
-    return indexes;
-  }
-
-  // The order that begins with the key and tells nearly all entities apart. Empty: no index leads to such an order.
-  std::vector<OrderKey> unique_order_from(const OrderKey& key) const {
-    if (key.access->kind != ExprKind::kProperty) return is_node(key.slot) ? std::vector{key} : std::vector<OrderKey>();
-    const std::vector<const graph::IndexDefinition*> indexes = range_indexes_for(key);
-    std::vector<OrderKey> longest;
-    const auto keep_longer = [&](std::vector<OrderKey> order) {
-      if (order.size() > longest.size()) longest = std::move(order);
-    };
-    for (const graph::IndexDefinition* index : indexes) keep_longer(order_in(*index, key));
-    if (indexes.empty()) return longest;
-    // The second key of a cursor may have an index of its own.
-    for (const graph::IndexDefinition* index : indexes_of(key.slot)) {
-      if (index->keys.size() != 1 || !estimates_.is_key(*index)) continue;
-      const std::array names{key.access->name, key_names_of(*index, draft_.catalog())[0]};
-      if (names[0] != names[1]) keep_longer(cursor_on(key, names));
-    }
-    return longest;
-  }
-
-  std::vector<OrderKey> order_in(const graph::IndexDefinition& index, const OrderKey& key) const {
-    if (!estimates_.is_key(index)) return {};
     const std::vector<std::string> names = key_names_of(index, draft_.catalog());
-    const std::span<const std::string> rest(std::ranges::find(names, key.access->name), names.end());
-    if (std::vector<OrderKey> cursor = cursor_on(key, rest); !cursor.empty()) return cursor;
-    // The counts of a composite index do not say whether its first key alone is unique.
-    if (rest.size() > 1 && rest.size() == names.size() && estimates_.has_many_ties(key.access)) return {};
-    return {key};
+    return index.kind == graph::IndexKind::kRange && std::ranges::any_of(names, is_ordered) &&
+           std::ranges::all_of(names, is_decided);
   }
 
-  // The order of a keyset cursor on the first of these properties. Empty: the predicates have no such cursor.
-  std::vector<OrderKey> cursor_on(const OrderKey& key, std::span<const std::string> names) const {
-    const size_t keys =
-        keyset_cursor(predicates_, key.slot, names, false, is_known_before(key.slot), draft_.arena()).size();
-    std::vector<OrderKey> order;
-    for (const std::string& name : names.first(keys)) {
-      Expr* property = draft_.node<Expr>(*key.access);
-      property->name = name;
-      order.push_back({.slot = key.slot, .access = property});
+  // The key, and the further parts of a keyset cursor that begins with it.
+  std::vector<OrderKey> cursor_from(const OrderKey& key) const {
+    std::vector<OrderKey> parts = {key};
+    if (is_id(key)) return parts;
+    for (const Expr* predicate : predicates_) {
+      std::vector<OrderKey> read;
+      add_keys_of(key.slot, *predicate, &read);
+      if (has_part(read, key)) add_keys_of(key.slot, *predicate, &parts);
     }
-    return order;
+    const auto id = std::ranges::find_if(parts, is_id);
+    std::vector<std::string> names;
+    for (auto part = parts.begin(); part != id; ++part) names.push_back(part->access->name);
+    const size_t properties = std::max<size_t>(
+        1, keyset_cursor(predicates_, key.slot, names, false, is_known_before(key.slot), draft_.arena()).size());
+    parts.resize(properties == names.size() && id != parts.end() ? properties + 1 : properties);
+    return parts;
   }
 
   const QueryGraph& g_;
   const SlotSet& bound_;
   const std::span<Clause* const> following_;
-  const double page_rows_;
   const CardinalityEstimator& estimates_;
   PlanDraft& draft_;
   std::vector<Expr*> predicates_;
@@ -216,8 +189,8 @@ class PageKeyFinder {
 }  // namespace
 
 std::vector<PageKey> page_keys_of(const QueryGraph& g, const SlotSet& bound, std::span<Clause* const> following,
-                                  double page_rows, const CardinalityEstimator& estimates, PlanDraft* draft) {
-  return PageKeyFinder(g, bound, following, page_rows, estimates, draft).find();
+                                  const CardinalityEstimator& estimates, PlanDraft* draft) {
+  return PageKeyFinder(g, bound, following, estimates, draft).find();
 }
 
 }  // namespace graft::cypher

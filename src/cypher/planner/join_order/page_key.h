@@ -1,7 +1,8 @@
 #pragma once
 
 // A loop that takes pages without ORDER BY, and continues at the last key of each page, relies on the order of that
-// key. Such a loop shows as a bound on an indexed key that the statement passes on.
+// key. Such a loop shows as a lower bound on an id or an indexed key that the statement passes on. Only the text and
+// the schema decide this, because a verdict by statistics could change in the middle of a loop.
 
 #include <span>
 #include <vector>
@@ -12,24 +13,17 @@
 namespace graft::cypher {
 
 struct PageKey {
-  // By precedence. Only the keys before kUnordered get an order.
-  enum class Kind : uint8_t {
-    kUnique,     // nearly
-    kFewTies,    // far fewer entities share a value than fit on a page
-    kLiteral,    // like kUnique, but only a loop that generates its text can have this bound
-    kUnordered,  // the key has many ties or an upper bound, so most such statements are no loops
-  };
-  Kind kind = Kind::kUnordered;
-  std::vector<OrderKey> order;  // the id of a node, a property, or the properties of a keyset cursor
+  std::vector<OrderKey> order;  // an id, a property, or the parts of a keyset cursor
   const Expr* bound = nullptr;
   Slot holder = kNoSlot;  // the node of the pattern that the bound reads, and that has to be found first
   Position position;      // of the condition
-  bool excludes_bound = false;
+  bool is_unique = false;
+  bool skips_ties = false;  // the bound is `>`, and the index has ties. Only a warning depends on this
 };
 
-// The keys of the pattern that a loop could page through, by their kinds and then as they are written. Beside a
-// key of kUnique, literal bounds do not count. `bound` has the slots that are set before the pattern.
+// The keys of the pattern that a loop could page through: the unique ones first, and otherwise as they are written.
+// `bound` has the slots that are set before the pattern.
 std::vector<PageKey> page_keys_of(const QueryGraph& g, const SlotSet& bound, std::span<Clause* const> following,
-                                  double page_rows, const CardinalityEstimator& estimates, PlanDraft* draft);
+                                  const CardinalityEstimator& estimates, PlanDraft* draft);
 
 }  // namespace graft::cypher

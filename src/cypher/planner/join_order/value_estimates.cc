@@ -133,11 +133,6 @@ std::optional<double> CardinalityEstimator::distinct_property_values(Slot entity
   return knowledge_.sampler->graph().distinct_values(domain.entity, *token, *key, *population);
 }
 
-bool CardinalityEstimator::has_many_ties(const Expr* property) const {
-  const std::optional<double> values = distinct_values(property);
-  return values && 2 * *values < population_of(property->children[0]->slot).value_or(0);
-}
-
 double CardinalityEstimator::distinct_rows(const PlanNode& input, const SlotSet& slots) const {
   double product = 1;
   for (const Slot slot : slots) {

@@ -12,9 +12,15 @@
 namespace graft::cypher {
 namespace {
 
+constexpr double kUsualPage = 10;
+
 const ProjectionClause* as_projection(const Clause* c) {
   return c->kind == ClauseKind::kWith || c->kind == ClauseKind::kReturn ? static_cast<const ProjectionClause*>(c)
                                                                         : nullptr;
+}
+
+bool is_id_call(const Expr& e) {
+  return e.kind == ExprKind::kFunction && e.function != nullptr && e.function->name == "id";
 }
 
 bool has_aggregating_item(const ProjectionClause& c) {
@@ -24,7 +30,6 @@ bool has_aggregating_item(const ProjectionClause& c) {
 bool forms_groups(const ProjectionClause& c) { return c.distinct || has_aggregating_item(c); }
 
 double expected_count(const Expr* count) {
-  constexpr double kUsualPage = 10;
   if (count == nullptr) return 0;
   return count->kind == ExprKind::kLiteral && count->literal.is_number() ? count->literal.as_number() : kUsualPage;
 }
@@ -68,8 +73,7 @@ bool is_limited_to_one_row(const PlanNode& n) {
 }  // namespace
 
 bool OrderKey::follow(const Expr& e) {
-  const bool id = e.kind == ExprKind::kFunction && e.function != nullptr && e.function->name == "id";
-  const bool accesses = access == nullptr && (id || e.kind == ExprKind::kProperty);
+  const bool accesses = access == nullptr && (is_id_call(e) || e.kind == ExprKind::kProperty);
   if (accesses) access = &e;
   const Expr& variable = accesses ? *e.children[0] : e;
   slot = variable.slot;
@@ -120,9 +124,7 @@ ServedOrder order_of_seek(const PlanIndexSeek& seek, std::span<const OrderKey> k
 
 ServedOrder order_of_node_scan(Slot node, std::span<const OrderKey> keys) {
   // Nodes themselves sort by their ids too.
-  if (keys.empty() || keys[0].slot != node ||
-      (keys[0].access != nullptr && keys[0].access->kind == ExprKind::kProperty))
-    return {};
+  if (keys.empty() || keys[0].slot != node || (keys[0].access != nullptr && !is_id_call(*keys[0].access))) return {};
   return {.keys = 1, .descending = keys[0].descending};
 }
 
@@ -145,12 +147,13 @@ WantedOrder order_wanted_by(const QueryGraph& g, std::span<Clause* const> follow
       continue;
     }
     const std::optional<OrderKey> key_of_extreme = i == 0 && may_list_all(g) ? key_of_lone_extreme(*c) : std::nullopt;
-    if (key_of_extreme) return {.keys = {*key_of_extreme}, .rows = 1, .of_extreme = true};
+    // For max(), a transaction would hold the end of the whole index, where the writers of all keys add their entries.
+    if (key_of_extreme) return {.keys = {*key_of_extreme}, .rows = 1, .keeps_key = key_of_extreme->descending};
     passed.push_back(c);
     out.grouped |= forms_groups(*c);
     if (c->order.empty()) {
       if (i == 0 && c->distinct && c->limit != nullptr && !has_aggregating_item(*c)) {
-        out.rows = expected_count(c->limit);
+        out.rows = kUsualPage;
         for (const ProjectionItem& item : c->items) out.distinct_items.push_back(item.expression);
       }
       if (c->limit != nullptr || c->skip != nullptr || (out.grouped && c->where != nullptr)) break;

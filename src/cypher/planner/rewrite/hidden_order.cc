@@ -16,7 +16,7 @@ bool is_commutative_aggregation(const SlotExpr& item) {
 }
 
 bool hides_input_order(const PlanNode& n, bool output_is_hidden) {
-  if (n.op == PlanOp::kSort || n.op == PlanOp::kTop) return true;
+  if (n.op == PlanOp::kSort || n.op == PlanOp::kPartialSort || n.op == PlanOp::kTop) return true;
   if (n.op == PlanOp::kEagerAggregation) {  // groups come in the order of their first rows
     const auto& aggregation = static_cast<const PlanAggregation&>(n);
     return (output_is_hidden || aggregation.grouping.empty()) &&

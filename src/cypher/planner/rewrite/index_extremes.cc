@@ -61,7 +61,7 @@ bool can_copy_chain(const PlanNode* n) {
 void keep_first_row(PlanLink* link, OrderKey value, bool descending, PlanDraft* draft) {
   const Slot gave_up = seek_ordered_by(*link, value)->fallback.gave_up;
   value.descending = descending;
-  const bool is_ordered = provide_order(*link, {value});
+  const bool is_ordered = provide_order(*link, {value}).keys == 1;
   GRAFT_CHECK(is_ordered);
   PlanLimit* limit = gave_up == kNoSlot ? draft->node<PlanLimit>(PlanOp::kLimit) : draft->node<PlanLimitWithTies>();
   if (gave_up != kNoSlot) static_cast<PlanLimitWithTies*>(limit)->gave_up = gave_up;

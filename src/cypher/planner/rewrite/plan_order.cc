@@ -107,12 +107,15 @@ void limit_sort_below(const PlanLimit& limit) {
   };
   Expr* skip = limit.skip;
   PlanNode* n = limit.left;
-  for (; n->op == PlanOp::kProjection || (n->op == PlanOp::kSkip && skip == nullptr); n = n->left) {
+  const auto runs_once = [](const PlanNode& op) { return op.op == PlanOp::kApply && has_at_most_one_row(op.left); };
+  while (n->op == PlanOp::kProjection || (n->op == PlanOp::kSkip && skip == nullptr) || runs_once(*n)) {
     if (n->op == PlanOp::kSkip) skip = static_cast<const PlanLimit*>(n)->count;
+    n = n->op == PlanOp::kApply ? n->right : n->left;
   }
-  if (n->op != PlanOp::kSort || !is_constant(limit.count) || (skip != nullptr && !is_constant(skip))) return;
+  if (n->op != PlanOp::kSort && n->op != PlanOp::kPartialSort) return;
+  if (!is_constant(limit.count) || (skip != nullptr && !is_constant(skip))) return;
   auto* sort = static_cast<PlanSort*>(n);
-  sort->op = PlanOp::kTop;
+  if (n->op == PlanOp::kSort) sort->op = PlanOp::kTop;
   sort->limit = limit.count;
   sort->skip = skip;
   sort->estimated_rows = limit.estimated_rows;
@@ -120,9 +123,16 @@ void limit_sort_below(const PlanLimit& limit) {
 
 }  // namespace
 
-bool provide_order(PlanNode* top, const std::vector<OrderKey>& keys) {
+ProvidedOrder provide_order(PlanNode* top, const std::vector<OrderKey>& keys) {
   const OrderSource source = source_of_order(top, keys);
-  return source.served.keys == keys.size() && impose_order(source);
+  if (source.served.keys == 0 || !impose_order(source)) return {};
+  const size_t served = source.served.keys;
+  if (is_node_scan(*source.leaf)) return {served};
+  const auto& seek = static_cast<const PlanIndexSeek&>(*source.leaf);
+  // The entries of an index that are equal in all its keys have the order of their ids.
+  const bool has_ids = served < keys.size() && source.served.index_keys == seek.properties.size() &&
+                       order_of_node_scan(seek.entity, std::span(keys).subspan(served)).keys > 0;
+  return {has_ids ? served + 1 : served, seek.fallback.gave_up};
 }
 
 // Turns an OPTIONAL MATCH of one relationship into an optional expansion, so that no plan runs per row.
