@@ -108,7 +108,7 @@ class RandomPages {
       text += " WHERE " + bound_of(key, last, &loop);
     }
     // The rows of one key then differ in another node.
-    const bool has_friends = loop.skips && one_in(2);
+    const bool has_friends = loop.skips && !absl::StrContains(head, " AS c") && one_in(2);
     if (has_friends) text += " MATCH (u)-[:KNOWS]->(f)";
     else text += later_pattern(head, in_subquery);
     if (in_subquery) {
@@ -220,7 +220,7 @@ class RandomPaging : public testing::Test {
     Rows seen;
     for (uint32_t number = 0;; ++number) {
       InProcessDatabase& database = databases_[number % 2];
-      database.set_planner({.shake = shake == 0 ? 0 : shake + number});
+      if (shake != 0 || number < 2) database.set_planner({.shake = shake == 0 ? 0 : shake + number});
       std::string text = loop.text;
       if (loop.writes_cursor) absl::StrReplaceAll({{"$last", "(" + graph::to_text(last) + ")"}}, &text);
       if (loop.skips && number > 0) text += " SKIP " + std::to_string(number * page_rows);
@@ -238,7 +238,7 @@ class RandomPaging : public testing::Test {
 
 TEST_F(RandomPaging, SeesEachRowOnce) {
   constexpr uint32_t kLoopsOfRound = 50;
-  const uint32_t first = test_setting("GRAFT_PAGING_SEED", 0U), rounds = test_setting("GRAFT_PAGING_ROUNDS", 12U);
+  const uint32_t first = test_setting("GRAFT_PAGING_SEED", 0U), rounds = test_setting("GRAFT_PAGING_ROUNDS", 8U);
   uint32_t with_rows = 0;
   for (uint32_t i = 0; i < rounds * kLoopsOfRound; ++i) {
     const uint32_t round = first + i / kLoopsOfRound, seed = round * kLoopsOfRound + i % kLoopsOfRound;

@@ -172,6 +172,11 @@ double MatchBuilder::cost_at_stake(const QueryGraph& g, const MatchState& chosen
 
 void MatchBuilder::match_graph(QueryGraph* graph, const std::vector<Hint>* hints, PlanStream* s,
                                const WantedOrder& wanted) {
+  // Only a MATCH clause whose joins are ordered has a list of hints. The pattern of an EXISTS within it takes no page.
+  // Folding would remove the bound from a first page with `null IS NULL OR n.seq > null`.
+  std::vector<PageKey> page_keys;
+  if (hints != nullptr && builder_.page_rows() > 0 && !planned_as_written(*graph))
+    page_keys = page_keys_of(*graph, s->bound, builder_.following_clauses(), estimates_, &draft_);
   if (options_.uses(Optimisation::kConstantFolding)) {
     for (GraphPredicate& p : graph->predicates) p.expression = fold(p.expression, draft_.arena());
   }
@@ -180,10 +185,6 @@ void MatchBuilder::match_graph(QueryGraph* graph, const std::vector<Hint>* hints
   lift_step_predicates(graph, s->bound, &draft_);
   choose_known_ends(graph, state_of(*s));
   MatchDone done{std::vector<bool>(graph->predicates.size()), std::vector<bool>(graph->edges.size())};
-  std::vector<PageKey> page_keys;
-  // Only a MATCH clause whose joins are ordered has a list of hints. The pattern of an EXISTS within it takes no page.
-  if (hints != nullptr && builder_.page_rows() > 0 && !planned_as_written(*graph))
-    page_keys = page_keys_of(*graph, s->bound, builder_.following_clauses(), estimates_, &draft_);
   if (page_keys.empty()) match_steps(graph, hints, wanted, &done, s);
   else match_page(graph, hints, page_keys, &done, s);
   emit_paths(*graph, s);

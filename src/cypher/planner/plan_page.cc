@@ -87,19 +87,22 @@ void MatchBuilder::match_page(QueryGraph* g, const std::vector<Hint>* hints, con
   if (keys.size() > 1 && keys[1].is_unique == key.is_unique) warn_of_rival(key, keys[1]);
   // A sort lists all paths. So paths without an upper bound are searched after the sort if an earlier clause has the
   // key.
-  const auto is_endless = [](const GraphEdge& e) { return is_long_path(e) && !e.length.max; };
-  const auto endless = std::ranges::find_if(g->edges, is_endless);
-  int after_sort = endless == g->edges.end() ? INT_MAX : endless->clause;
-  if (after_sort <= draft_.clause_of(key.order[0].slot)) {
-    after_sort = INT_MAX;
-    advise_order(key, "The pattern has paths without an upper bound, which may be too many to sort");
-    const auto is_countless = [&](const GraphEdge& e) {
-      return is_endless(e) && estimates_.may_have_countless_paths(*g, e);
-    };
-    if (std::ranges::any_of(g->edges, is_countless)) return match_steps(g, hints, {}, done, s);
+  int after_sort = INT_MAX;
+  bool has_endless_paths = false, has_countless_paths = false;  // before the sort
+  for (const GraphEdge& e : g->edges) {
+    if (!is_long_path(e) || e.length.max) continue;
+    if (e.clause > draft_.clause_of(key.order[0].slot)) {
+      after_sort = std::min(after_sort, e.clause);
+    } else {
+      has_endless_paths = true;
+      has_countless_paths |= estimates_.may_have_countless_paths(*g, e);
+    }
   }
+  if (has_endless_paths)
+    advise_order(key, "The pattern has paths without an upper bound, which may be too many to sort");
+  if (has_countless_paths) return match_steps(g, hints, {}, done, s);
   const PlanNode* const outside = builder_.rows_of_page_outside();
-  if (key.holder == kNoSlot && shares_page(outside, key, s->bound)) {
+  if (outside != nullptr && shares_page(outside, key, SlotSet(outside->available.begin(), outside->available.end()))) {
     pages_outside_.try_emplace(outside, key);
     return match_steps(g, hints, {}, done, s);
   }

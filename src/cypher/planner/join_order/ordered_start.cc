@@ -55,8 +55,8 @@ bool starts_at_key(const QueryGraph& g, const MatchState& plan, const MatchState
   if (plan.steps.empty() || plan.steps[0].kind != MatchStep::kLeaf) return true;
   const LeafChoice& leaf = plan.steps[0].leaf;
   if (leaf.conflict_cost < kSharedValueConflictCost) return true;
-  const bool seeks_value = leaf.conflict_cost < kScanConflictCost;
-  if (seeks_value && (wanted.of_page || leaf.edge >= 0 || leaf.node == wanted.keys[0].slot)) return true;
+  if (leaf.conflict_cost < kScanConflictCost)
+    return wanted.of_page || leaf.edge >= 0 || leaf.node == wanted.keys[0].slot || leaf.rows <= kMostNodes;
   // Without a relationship, a scan for an unindexed value holds all entities that the index would.
   return !g.edges.empty() && leaf.edge < 0 && has_property_equality(g, leaf.node) &&
          estimates.nodes_passing(g, leaf.node, start.bound) <= kMostNodes;
