@@ -188,6 +188,11 @@ std::shared_ptr<LabelSets> LabelSets::decode(std::string_view bytes) {
 
 namespace {
 
+size_t decoded_items(const LabelSets& sets) { return sets.size(); }
+size_t decoded_items(const CatalogData& catalog) {
+  return size_t{catalog.label_tokens().end()} + catalog.type_tokens().end() + catalog.key_tokens().end();
+}
+
 // The most recently decoded objects by hash. Equal bytes mean equal objects, so sharing never changes a result.
 template <class T>
 class DecodedCache {
@@ -199,6 +204,7 @@ class DecodedCache {
   }
   // bytes: of the encoded object.
   void add(const Sum128& hash, std::shared_ptr<const T> object, size_t bytes) {
+    bytes = 2 * bytes + decoded_items(*object) * kBytesPerItem;  // each name or set is held twice, with a node of a map
     MutexLock lock(mutex_);
     if (!objects_.emplace(Key(hash.low, hash.high), std::move(object)).second) return;
     bytes_ += order_.emplace_back(Key(hash.low, hash.high), bytes + kBytesPerEntry).second;
@@ -217,7 +223,7 @@ class DecodedCache {
  private:
   using Key = std::pair<uint64_t, uint64_t>;
   // Room for the small catalogs of some ten thousand databases, or for a few large ones.
-  static constexpr size_t kAlwaysKept = 32, kMaxBytes = 4 << 20, kBytesPerEntry = 64;
+  static constexpr size_t kAlwaysKept = 4, kMaxBytes = 32 << 20, kBytesPerEntry = 64, kBytesPerItem = 128;
   Mutex mutex_;
   absl::flat_hash_map<Key, std::shared_ptr<const T>> objects_ ABSL_GUARDED_BY(mutex_);
   std::deque<std::pair<Key, size_t>> order_ ABSL_GUARDED_BY(mutex_);  // oldest first, with their bytes
