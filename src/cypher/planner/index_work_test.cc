@@ -292,7 +292,7 @@ TEST_F(IndexWork, AMinimumOrACommonValueIsNoReasonToKeepAStart) {
   add_messages("INDEX FOR (m:Msg) ON (m.at)");
   run("CREATE INDEX FOR (m:Msg) ON (m.room)");
   run("MATCH (u:User) SET u.active = true");
-  run("CREATE INDEX FOR (u:User) ON (u.active)");
+  run("UNWIND range(200, 3199) AS id CREATE (:User {id: id, active: false})");
   expect("MATCH (m:Msg {room: 1}) RETURN min(m.at)", "[1]", 300);
   expect("MATCH (:User {active: true})-[:WROTE]->(m:Msg) RETURN max(m.at)", "[3999]", 300);
 }

@@ -70,7 +70,7 @@ struct ProvidedOrder {
   Slot gave_up = kNoSlot;  // see SeekFallback; from then on the rows come in any order
 };
 // Makes the plan's leaf return its rows in the order of as many keys as it can, if that order reaches the top of the
-// plan (rewrite/plan_order.cc). All keys are ascending.
+// plan (rewrite/plan_order.cc).
 ProvidedOrder provide_order(PlanNode* top, const std::vector<OrderKey>& keys);
 
 // A seek keeps its index order only over an input of at most one row. A null plan stands for the argument row.
