@@ -161,6 +161,7 @@ void GraphTransaction::repeat_ids(std::shared_ptr<const GivenIds> ids) {
 }
 
 GraphTransaction::Progress GraphTransaction::progress() const {
+  state_->record_rewritten_maps();
   const GivenIds* const ids = state_->given.get();
   return {change_bytes(), change_position(),           counters(),
           state_->given,  ids ? ids->nodes.size() : 0, ids ? ids->relationships.size() : 0};
@@ -284,7 +285,7 @@ Status GraphMutations::State::set_new_value(EntityKind kind, uint64_t id, Proper
   if (writer.catalog().lookup().is_indexed(kind, key) && is_mistaken_timestamp(value) &&
       exists(view.unrecorded(), {kind, id}))
     GRAFT_TRY(check_timestamp(kind, writer.labels_or_type(kind, id), key, value));
-  return set_property(kind, id, key, value, true);
+  return overwrite_property(kind, id, key, value);
 }
 
 Status GraphMutations::set_node_property(NodeId id, PropertyKeyId key, const Value& value) {
@@ -299,22 +300,19 @@ Status GraphMutations::set_relationship_property(RelationshipId id, PropertyKeyI
   return state_->set_new_value(EntityKind::kRelationship, id, key, value);
 }
 
-Status GraphMutations::add_label(NodeId id, LabelId label) {
-  if (state_->privileges.applies()) [[unlikely]]
-    GRAFT_TRY(state_->privileges.may_label(label, true));
-  if (state_->is_left_out(EntityKind::kNode, id)) return {};
-  for (const IndexDefinition* index : state_->writer.catalog().lookup().indexes_on(EntityKind::kNode, label)) {
-    if (expire_after_ms(*index) && is_mistaken_timestamp(state_->view.node_property(id, index->keys[0])))
-      return mistaken_timestamp_error(state_->writer.catalog(), *index, "a node");
+Status GraphMutations::change_labels(NodeId id, std::vector<LabelId> labels, bool add) {
+  if (state_->privileges.applies()) [[unlikely]] {
+    for (const LabelId label : labels) GRAFT_TRY(state_->privileges.may_label(label, add));
   }
-  return state_->change_label(id, label, true);
-}
-
-Status GraphMutations::remove_label(NodeId id, LabelId label) {
-  if (state_->privileges.applies()) [[unlikely]]
-    GRAFT_TRY(state_->privileges.may_label(label, false));
   if (state_->is_left_out(EntityKind::kNode, id)) return {};
-  return state_->change_label(id, label, false);
+  const CatalogData& catalog = state_->writer.catalog();
+  for (const LabelId label : add ? std::span(labels) : std::span<LabelId>()) {
+    for (const IndexDefinition* index : catalog.lookup().indexes_on(EntityKind::kNode, label)) {
+      if (expire_after_ms(*index) && is_mistaken_timestamp(state_->view.node_property(id, index->keys[0])))
+        return mistaken_timestamp_error(catalog, *index, "a node");
+    }
+  }
+  return state_->change_labels(id, std::move(labels), add);
 }
 
 Status GraphMutations::delete_node(NodeId id) {
@@ -353,11 +351,13 @@ Status GraphMutations::detach_delete_node(NodeId id) {
 }
 
 Status GraphMutations::check_constraints() {
+  state_->record_rewritten_maps();
   GRAFT_TRY(state_->privileges.check_names());
   return state_->check_pending();
 }
 
 GraphTransaction::Savepoint GraphMutations::savepoint() {
+  state_->record_rewritten_maps();
   state_->marks.push_back(state_->here());
   return state_->marks.size() - 1;
 }
@@ -367,6 +367,7 @@ void GraphMutations::rollback_to(Savepoint savepoint) {
   State::Mark mark = state_->marks[savepoint];
   state_->marks.resize(savepoint + 1);
   state_->privileges.forget_refused_name();
+  state_->stored_maps.clear();  // all are younger than the last savepoint
   state_->back_to(mark);
 }
 
