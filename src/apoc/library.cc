@@ -4,8 +4,23 @@
 #include "apoc/missing.h"
 #include "apoc/procedures/definition.h"
 #include "apoc/stored/definitions.h"
+#include "cypher/runtime/query_context.h"
 
 namespace graft::cypher {
+namespace {
+
+// Whether the value is, or lists, an entity that a trigger has got and that has been deleted since.
+bool holds_deleted(const QueryContext& context, const graph::Value& value) {
+  if (context.options().deleted_entities == nullptr) return false;
+  if (value.type() == graph::ValueType::kNode)
+    return context.last_state_of(graph::EntityKind::kNode, value.word()) != nullptr;
+  if (value.type() == graph::ValueType::kRelationship)
+    return context.last_state_of(graph::EntityKind::kRelationship, value.word()) != nullptr;
+  return value.type() == graph::ValueType::kList &&
+         std::ranges::any_of(value.items(), [&](const graph::Value& item) { return holds_deleted(context, item); });
+}
+
+}  // namespace
 
 void add_apoc_library(ProcedureRegistry& registry) {
   ProcedureRegistry own;
@@ -24,6 +39,13 @@ void add_apoc_library(ProcedureRegistry& registry) {
   for (const ProcedureInfo* each : own.all()) {
     ProcedureInfo procedure = *each;
     procedure.null_is_empty = true;
+    if (procedure.name.starts_with("apoc.refactor.") && procedure.call) {
+      // A refactoring deletes what it has moved. In a trigger, a move to a deleted entity would be left out.
+      procedure.call = [call = std::move(procedure.call)](const ProcedureCall& given) {
+        const auto is_gone = [&](const graph::Value& argument) { return holds_deleted(given.query, argument); };
+        return std::ranges::any_of(given.arguments, is_gone) ? make_rows({}) : call(given);
+      };
+    }
     registry.add(std::move(procedure));
   }
   registry.add_library({.functions = &apoc::function_table(),

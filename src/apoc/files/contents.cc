@@ -44,12 +44,14 @@ std::string decompressed(QueryContext& context, std::string_view bytes, std::str
 
 Value util_compress(QueryContext& context, Arguments args) {
   const ApocConfig config(value_at(args, 1));
+  config.allow_only({"charset", "compression"});
   return Value::bytes(compressed(context, to_charset(context, args[0].as_string(), config.text("charset", "UTF-8")),
                                  config.text("compression", "GZIP")));
 }
 
 Value util_decompress(QueryContext& context, Arguments args) {
   const ApocConfig config(value_at(args, 1));
+  config.allow_only({"charset", "compression"});
   std::string bytes;
   if (args[0].type() == ValueType::kBytes) {
     bytes = args[0].as_bytes();

@@ -1,5 +1,6 @@
 #include "apoc/files/export.h"
 
+#include <absl/strings/match.h>
 #include <fmt/format.h>
 
 #include "apoc/files/contents.h"
@@ -45,6 +46,8 @@ std::string exported_type(const Value& value) {
 Export::Export(const ProcedureCall& call, std::string_view format, std::string source)
     : context(call.query), config(call.arguments.back()), format_(format), source_(std::move(source)) {
   if (batch_size < 1) throw_error(ErrorCode::kArgument, "batchSize must be positive");
+  if (!absl::EqualsIgnoreCase(config.text("charset", "UTF-8"), "UTF-8"))
+    throw_error(ErrorCode::kArgument, "An export is written in UTF-8: leave out the option charset.");
   file_name_ = string_at(call.arguments, call.arguments.size() - 2, "");
 }
 

@@ -111,6 +111,7 @@ class LoadedCsvRows final : public ProcedureRows {
       context_.tick();
       const std::string name(texts_[i].as_string());
       const ApocConfig mapping(map_of(context_, mappings.contains(name) ? mappings.at(name) : Value()));
+      mapping.allow_only({"type", "name", "array", "arraySep", "timezone", "optionalData", "nullValues", "ignore"});
       if (ignored.contains(name) || mapping.flag("ignore", false)) continue;
       const std::string type = csv_type(mapping.text("type"));
       const ApocConfig defaults(map_of(context_, mapping.value("optionalData")));

@@ -2,6 +2,7 @@
 #include <unordered_map>
 
 #include "apoc/functions/helpers.h"
+#include "apoc/procedures/support.h"
 #include "cypher/functions/unicode.h"
 
 namespace graft::cypher::apoc {
@@ -75,6 +76,7 @@ Value without_keys(QueryContext& context, const Value& map, Arguments keys, cons
       if (removed.find(entry.first) == nullptr) out.push_back(entry);
     return Value::map(std::move(out));
   };
+  ApocConfig(options).allow_only({"recursive"});
   const bool recursive = identical(option_of(options, "recursive"), Value::boolean(true));
   return recursive ? MapRewrite(context, change, true).run(map) : change(map);
 }

@@ -15,7 +15,11 @@ namespace {
 
 class Fingerprints {
  public:
-  Fingerprints(QueryContext& context, const Value& options) : context_(context), config_(map_of(context, options)) {}
+  Fingerprints(QueryContext& context, const Value& options) : context_(context), config_(map_of(context, options)) {
+    config_.allow_only({"digestAlgorithm", "strategy", "nodeAllowMap", "relAllowMap", "nodeDisallowMap",
+                        "relDisallowMap", "mapAllowList", "mapDisallowList", "allNodesAllowList", "allRelsAllowList",
+                        "allNodesDisallowList", "allRelsDisallowList"});
+  }
 
   static Fingerprints without(QueryContext& context, const Value& keys) {
     return {context, make_map({{"strategy", Value::string("EAGER")}, {"mapDisallowList", keys}})};

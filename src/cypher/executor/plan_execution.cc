@@ -213,6 +213,20 @@ class PlanExecution final : public Execution {
     }
   }
 
+  void precheck_new_rules() {
+    graph::GraphMutations* const transaction = executor_.context().transaction();
+    if (transaction == nullptr) return;
+    try {
+      unwrap(transaction->precheck_new_rules());
+    } catch (QueryError& error) {
+      if (error.code == ErrorCode::kQueryMemory)
+        error.message =
+            "Checking the new constraint beside other changes needs too much memory. Create it in a transaction of its "
+            "own.";
+      throw;
+    }
+  }
+
   RowBatch rows(size_t max_rows, bool* done) {
     executor_.context().check();
     RowBatch out;
@@ -228,8 +242,7 @@ class PlanExecution final : public Execution {
         position_ = 0;
         if (batch_ == nullptr) {
           executor_.batches().settle();
-          if (graph::GraphMutations* transaction = executor_.context().transaction())
-            unwrap(transaction->precheck_new_rules());
+          precheck_new_rules();
           *done = ended_ = true;
           return out;
         }

@@ -10,6 +10,8 @@
 #include "cypher/procedures/history_time.h"
 #include "graph/catalog/catalog_data.h"
 #include "graph/history/event_values.h"
+#include "graph/history/history_writer.h"
+#include "graph/value/cypher_text.h"
 #include "graph/write/statement_undo.h"
 
 namespace graft::cypher {
@@ -56,9 +58,27 @@ graph::EventCounts apply_undo(QueryContext& query, graph::TxId tx,
   }
 }
 
+// A refused undo commits nothing, so it cannot protect the history against the write that removes its cause.
+std::string advice_to_keep_history(const ProcedureCall& call) {
+  const graph::GraphView view = call.query.view().unrecorded();
+  const std::optional<graph::DatabaseRecord> database = graph::database_of(view);
+  if (!database || !history_needs_trimming(view.reader(), history_options(database->options), history_time_us(call)))
+    return {};
+  return fmt::format(
+      " The next write that is no undo will drop the old history. Before any such write, run ALTER "
+      "DATABASE {} SET OPTION history {{time: '30d'}}.",
+      graph::cypher_name(database->name));
+}
+
 std::unique_ptr<ProcedureRows> undo_commit(const ProcedureCall& call) {
   const auto tx = static_cast<graph::TxId>(call.arguments[0].as_integer());
-  return make_rows({undone_counts(apply_undo(call.query, tx, [&] { return undo_plan(call, whole_graph(call)); }))});
+  try {
+    return make_rows({undone_counts(apply_undo(call.query, tx, [&] { return undo_plan(call, whole_graph(call)); }))});
+  } catch (QueryError& error) {
+    if (error.code == ErrorCode::kConstraintViolation || error.code == ErrorCode::kProcedureCallFailed)
+      error.message += advice_to_keep_history(call);
+    throw;
+  }
 }
 
 void require_ended(const ProcedureCall& call, const StatementUndo& undo) {

@@ -13,16 +13,16 @@ namespace graft::cypher {
 class HeldValues {
  public:
   // Returns the additional heap bytes needed to retain `value`.
-  size_t add(const graph::Value& value) {
-    constexpr size_t kLongBytes = 1024;
+  size_t add(const graph::Value& value, bool is_part = false) {
+    const size_t long_bytes = is_part || value.depth() != 0 ? 256 : 1024;
     if (value.address() == nullptr || (long_ != nullptr && long_->contains(value.address()))) return 0;
     const size_t bytes = value.heap_bytes();
-    if (bytes < kLongBytes) return bytes;
+    if (bytes < long_bytes) return bytes;
     if (long_ == nullptr) long_ = std::make_unique<absl::flat_hash_set<const void*>>();
     long_->insert(value.address());
     size_t own = bytes;
     const auto count_once = [&](const graph::Value& part) {
-      if (const size_t whole = part.heap_bytes(); whole >= kLongBytes) own = own - std::min(own, whole) + add(part);
+      if (!part.fits_word()) own = own - std::min(own, part.heap_bytes()) + add(part, true);
     };
     if (value.type() == graph::ValueType::kMap) {
       for (const auto& entry : value.as_map()) count_once(entry.second);

@@ -298,6 +298,16 @@ class Notifier {
              "processing."});
   }
 
+  void note_schema(Slot variable, const LabelExpr* label, graph::EntityKind kind) {
+    if (label == nullptr || label->kind != LabelExprKind::kName) return;
+    const auto token = kind == graph::EntityKind::kNode ? catalog_.label(label->name) : catalog_.type(label->name);
+    if (token && catalog_.schema(kind, *token) != nullptr) typed_variables_.insert(variable);
+  }
+  bool is_typed_field(const Expr& e) const {
+    return e.kind == ExprKind::kProperty && e.children[0]->kind == ExprKind::kVariable &&
+           typed_variables_.contains(e.children[0]->slot);
+  }
+
   void pattern(const PathPattern& path) {
     const bool function = path.selector == PathSelector::kShortestPathFunction ||
                           path.selector == PathSelector::kAllShortestPathsFunction;
@@ -307,11 +317,13 @@ class Notifier {
     for (const PatternPart* part : path.parts) {
       if (const NodePattern* n = part->node) {
         if (n->labels) labels(*n->labels, false);
+        note_schema(n->slot, n->labels, graph::EntityKind::kNode);
         keys(n->properties);
         expression(n->where);
       }
       if (const RelationshipPattern* r = part->relationship) {
         if (r->types) labels(*r->types, true);
+        note_schema(r->slot, r->types, graph::EntityKind::kRelationship);
         keys(r->properties);
         expression(r->where);
       }
@@ -388,7 +400,8 @@ class Notifier {
           "warn: feature deprecated without replacement. id is deprecated and will be removed without a replacement.");
     }
     if (auto warning = zoned_comparison_warning(*e, catalog_)) {
-      if (dialect_ == Dialect::kUnset)
+      if (dialect_ == Dialect::kUnset &&
+          std::ranges::any_of(e->children, [this](const Expr* side) { return is_typed_field(*side); }))
         throw_error(ErrorCode::kSemantic, warning->description + " If all values have a zone, set it to \"cypher\".");
       add(std::move(*warning));
     }
@@ -401,6 +414,7 @@ class Notifier {
   const graph::Catalog& catalog_;
   std::string_view text_;
   Dialect dialect_;
+  std::set<Slot> typed_variables_;  // those whose pattern names a typed label or type
   bool writes_ = false;
   std::vector<Notification> out_;
 };

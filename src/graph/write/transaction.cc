@@ -367,6 +367,7 @@ void GraphMutations::rollback_to(Savepoint savepoint) {
   State::Mark mark = state_->marks[savepoint];
   state_->marks.resize(savepoint + 1);
   state_->privileges.forget_refused_name();
+  state_->known_keys.clear();
   state_->stored_maps.clear();  // all are younger than the last savepoint
   state_->back_to(mark);
 }

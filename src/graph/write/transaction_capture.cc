@@ -20,6 +20,7 @@ void GraphMutations::State::forget_changes() {
   changes.clear();
   additions.clear();
   stored_maps.clear();
+  known_keys.clear();
 }
 
 void GraphMutations::State::ask_history(HistoryRequest request) {

@@ -42,24 +42,22 @@ Status GraphMutations::State::check_stored_timestamps(const IndexDefinition& ind
   });
 }
 
-// Keeps only a hash of each key, and compares the keys whose hashes are equal.
-Status GraphMutations::State::check_stored_duplicates(const IndexDefinition& index) {
-  absl::flat_hash_map<uint64_t, uint64_t> first_by_hash;
-  IndexKey key, other;
-  uint64_t next = 0;
-  return walk_entities(view.unrecorded(), index.entity, index.labels_or_types[0], kNoId, &next,
-                       [&](uint64_t id) -> Status {
-                         WorkMeter::steps(1);
-                         if (!writer.covers(index, id)) return Status();
-                         const bool has_entry = writer.index_key(index, id, &key);
-                         GRAFT_TRY(check_key_size(index, key));
-                         if (!has_entry) return Status();
-                         GRAFT_TRY(uniqueness.check_plain(index, key, id));
-                         const auto [first, is_new] = first_by_hash.try_emplace(checksum64(key.bytes), id);
-                         if (is_new || !writer.index_key(index, first->second, &other) || other.bytes != key.bytes)
-                           return Status();
-                         return Status(uniqueness.duplicate(index, first->second, id));
-                       });
+// An entity in `known` may have another key by now, so equal hashes prove nothing by themselves.
+Status GraphMutations::State::check_known_keys(const IndexDefinition& index, uint64_t id, KnownKeys* known) {
+  WorkMeter::steps(1);
+  const auto is_covered = [&](uint64_t entity) {
+    return exists(view.unrecorded(), {index.entity, entity}) && writer.covers(index, entity);
+  };
+  if (!is_covered(id)) return {};
+  IndexKey& key = checked_key;
+  const bool has_entry = writer.index_key(index, id, &key);
+  GRAFT_TRY(check_key_size(index, key));
+  if (!has_entry) return {};
+  GRAFT_TRY(uniqueness.check_plain(index, key, id));
+  const uint64_t twin = std::exchange(known->by_hash.try_emplace(checksum64(key.bytes), id).first->second, id);
+  IndexKey other;
+  if (twin == id || !is_covered(twin) || !writer.index_key(index, twin, &other) || other.bytes != key.bytes) return {};
+  return uniqueness.duplicate(index, twin, id);
 }
 
 Status GraphMutations::precheck_new_rules() {
@@ -75,17 +73,30 @@ Status GraphMutations::precheck_new_rules() {
   const CatalogData& catalog = s.writer.catalog();
   for (SchemaTask& task : s.counters.unfinished) {
     const ConstraintDefinition* constraint = catalog.constraint(task.constraint);
-    if (constraint == nullptr || task.is_prechecked) continue;
-    read_all_values(s.view.unrecorded(), constraint->entity, constraint->label_or_type, constraint->keys, s.reads());
-    if (task.kind == SchemaTask::Kind::kCheckConstraint) {
-      for (uint64_t next = 0; next != kNoId; WorkMeter::steps(kCheckedAtOnce)) {
+    if (constraint == nullptr) continue;
+    const bool is_first = !std::exchange(task.is_prechecked, true);
+    if (is_first)
+      read_all_values(s.view.unrecorded(), constraint->entity, constraint->label_or_type, constraint->keys, s.reads());
+    if (task.kind == SchemaTask::Kind::kCheckConstraint) {  // later writes are checked by the constraint itself
+      for (uint64_t next = is_first ? 0 : kNoId; next != kNoId; WorkMeter::steps(kCheckedAtOnce)) {
         GRAFT_TRY_ASSIGN(next, s.check_range(task, next, kCheckedAtOnce));
       }
-    } else if (const IndexDefinition* index = catalog.index(task.index)) {
-      if (const Status unique = s.check_stored_duplicates(*index); !unique.ok())
-        return creation_failed(catalog, *constraint, unique.error().message);
+      continue;
     }
-    task.is_prechecked = true;
+    const IndexDefinition* index = catalog.index(task.index);
+    if (index == nullptr) continue;
+    State::KnownKeys& known = s.known_keys[index->id];
+    const auto check = [&](uint64_t id) { return s.check_known_keys(*index, id, &known); };
+    Status unique;
+    if (std::vector<EntityChange> changes; known.position && changes_since(*known.position, &changes)) {
+      for (const EntityChange& change : changes)
+        if (unique.ok() && change.entity == index->entity) unique = check(change.id);
+    } else {
+      uint64_t next = 0;
+      unique = walk_entities(s.view.unrecorded(), index->entity, index->labels_or_types[0], kNoId, &next, check);
+    }
+    if (!unique.ok()) return creation_failed(catalog, *constraint, unique.error().message);
+    known.position = change_position();
   }
   return {};
 }

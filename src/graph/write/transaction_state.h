@@ -4,6 +4,7 @@
 // public calls and replay are built from these.
 
 #include <atomic>
+#include <map>
 #include <memory>
 #include <optional>
 #include <span>
@@ -13,6 +14,7 @@
 #include <vector>
 
 #include <absl/container/btree_map.h>
+#include <absl/container/flat_hash_map.h>
 #include <absl/container/flat_hash_set.h>
 
 #include "base/codec.h"
@@ -127,7 +129,8 @@ struct GraphMutations::State {  // many methods: each kind of change is checked,
   Status check_new_values(EntityKind kind, std::span<const uint32_t> tokens, const PropertyList& properties);
   Status set_new_value(EntityKind kind, uint64_t id, PropertyKeyId key, const Value& value);
   Status check_stored_timestamps(const IndexDefinition& index);
-  Status check_stored_duplicates(const IndexDefinition& index);
+  struct KnownKeys;
+  Status check_known_keys(const IndexDefinition& index, uint64_t id, KnownKeys* known);
   bool is_left_out(EntityKind kind, uint64_t id) const;
   Status check_value(EntityKind kind, uint64_t id, PropertyKeyId key, Value* value);
   Status check_unique(EntityKind kind, uint64_t id, PropertyKeyId key, const Value& value);
@@ -243,6 +246,12 @@ struct GraphMutations::State {  // many methods: each kind of change is checked,
   std::vector<Addition> additions;  // of `changes`, in their order
   WriteCounters counters;
   UndoLog undo;
+  // For precheck_new_rules(): an entity for each hash of a key in a unique index that is not built yet.
+  struct KnownKeys {
+    absl::flat_hash_map<uint64_t, uint64_t> by_hash;
+    std::optional<size_t> position;  // the changes up to this change_position() are covered
+  };
+  std::map<IndexId, KnownKeys> known_keys;
   DeletedEntities* left_out = nullptr;                   // see leave_out_writes_to()
   std::vector<std::pair<size_t, size_t>> undone_ranges;  // of `undo`, ascending; see mark_as_undo()
   std::vector<Mark> marks;

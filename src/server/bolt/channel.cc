@@ -55,7 +55,11 @@ BoltChannel::Input BoltChannel::feed_messages(std::string_view bytes) {
     queue_.push_back(std::move(message));
   }
   if (!account_memory()) return Input::kNoMemory;
-  if (!status.ok()) return Input::kTooLong;
+  if (!status.ok()) {
+    env::trace_limited(env::TraceLevel::kWarning, "bolt", "a request from {} is refused: {}", peer(),
+                       status.error().message);
+    return Input::kTooLong;
+  }
   if (!reading_paused_ && (queue_.size() > kMaxQueuedMessages || queued_bytes_ > kMaxQueuedBytes)) {
     reading_paused_ = true;
     connection_->pause_reading();

@@ -127,6 +127,10 @@ def test_a_transaction_whose_constraint_fails_changes_nothing(db, rule, change):
             db.each(*statements)
         assert db.column(LISTED) == ["old"] and db.nodes() == 3003
     db.plain("MATCH (n:U) WHERE n.mail < 0 DELETE n")
+    if "UNIQUE" in rule:
+        with db.refused("ConstraintCreationFailed"), db.begun():
+            db.each(change, create, "MATCH (n:U {mail: 1}) SET n.other = 2")
+        assert db.column(LISTED) == ["old"]
     with db.begun():
         db.each(change, create)
     assert "new" in db.column(LISTED)

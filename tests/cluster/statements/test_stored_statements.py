@@ -241,6 +241,10 @@ def test_a_failing_after_trigger_keeps_its_commits_until_it_is_mended(shared, db
         "CREATE (n)-[:HAS]->(:Log)",
         "CREATE p = (n)-[r:HAS {v: 1}]->(l:Log) SET r.w = 2, l.v = [type(r), toString(r.v), toString(length(p))]",
         "MERGE (n)-[:HAS]->(:Log)",
+        (
+            "CREATE (n)-[:HAS]->(:Log) WITH n WHERE n:Gone MATCH (k:Kept) "
+            "CALL apoc.refactor.mergeNodes([n, k]) YIELD node FINISH"
+        ),
         "CALL apoc.do.when(true, 'MERGE (n)-[:HAS]->(:Log)', '', {n: n}) YIELD value FINISH",
         "CREATE (l:Log) WITH * CALL apoc.merge.relationship(n, 'HAS', {}, {}, l) YIELD rel FINISH",
         "CALL apoc.create.setProperty(n, 'v', 1) YIELD node SET n:Seen CREATE (node)-[:HAS]->(:Log)",

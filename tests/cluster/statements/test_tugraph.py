@@ -225,7 +225,7 @@ def test_a_typed_label_gets_no_meaning_that_nobody_has_chosen(tmp_path, dialect,
             "CALL db.createVertexLabel('p', 'id', 'id', 'INT64', false, 'name', 'STRING', true, 'at', 'DATETIME', true)"
         )
         server.write("CREATE (:p {id: 1, name: 'Ann'}), (:Other {name: 'Bob'})")
-        server.write("MATCH (n:Other) SET n = {id: 1}")
+        server.write("MATCH (n:Other) WHERE n.at < datetime() OR true SET n = {id: 1}")
         for text in ("MATCH (n:p) SET n = {id: 1}", "MATCH (n:p) WHERE n.at < datetime() RETURN n"):
             if dialect:
                 server.write(text)

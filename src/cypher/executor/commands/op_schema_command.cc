@@ -126,7 +126,14 @@ class SchemaCommand final : public Operator {
   static void check_options(const Value& map, IndexKind kind, const std::string& what) {
     if (map.is_null()) return;
     for (const auto& [key, value] : map.as_map()) {
-      if (to_lower(key) == "indexconfig" && value.type() == graph::ValueType::kMap) continue;
+      if (to_lower(key) == "indexconfig" && value.type() == graph::ValueType::kMap) {
+        for (const auto& setting : value.as_map()) {
+          if (setting.first.starts_with("spatial.")) continue;  // the bounds of Neo4j's point indexes
+          throw_error(ErrorCode::kInvalidOptions,
+                      "Could not create " + what + ": `indexConfig` has no setting `" + setting.first + "` for it.");
+        }
+        continue;
+      }
       if (to_lower(key) != "indexprovider") {
         throw_error(ErrorCode::kSyntax,
                     "Failed to create " + what +
