@@ -57,6 +57,7 @@ fn run(options: Options) -> ExitCode {
     let (user, token, security, identity) = (options.user, options.token, options.target.security, options.identity);
     let login = Login { user, password, token, security, identity, connect_ms: CONNECT_MS, interrupted: &INTERRUPTED };
     let mut client = Client::new(options.target, login, options.database, shell::session::remark);
+    client.allow_stale = interactive || options.allow_stale; // a person sees the remark, and a program does not
     while let Err(failure) = client.start() {
         // The first attempt without a password only finds out whether the server wants one.
         let probed = failure.is_login() && client.login().password.is_none() && client.login().token.is_none();

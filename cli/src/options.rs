@@ -36,6 +36,7 @@ Without a statement it reads standard input; on a terminal it starts a shell (:h
   -P, --param 'NAME => VALUE'
                        sets a parameter, as :param does; may be repeated
   --fail-at-end        a script goes on after a statement has failed
+  --allow-stale        without a leader, a script's reads are answered although they may lack the newest writes
   -h, --help
   -V, --version
 
@@ -67,6 +68,7 @@ pub struct Options {
     /// Each as it would follow `:param`.
     pub parameters: Vec<String>,
     pub fail_at_end: bool,
+    pub allow_stale: bool,
     /// Standard input is a script even on a terminal.
     pub non_interactive: bool,
 }
@@ -135,6 +137,7 @@ pub fn parse(arguments: impl IntoIterator<Item = String>) -> Result<Wish, String
     let (mut ip, mut port, mut password) = (None, None, None);
     let (mut file, mut parameters) = (None, Vec::new());
     let (mut spreadsheet, mut fail_at_end, mut non_interactive) = (false, false, false);
+    let mut allow_stale = false;
     let mut parser = lexopt::Parser::from_args(arguments);
     while let Some(argument) = parser.next().map_err(|e| e.to_string())? {
         match argument {
@@ -170,6 +173,7 @@ pub fn parse(arguments: impl IntoIterator<Item = String>) -> Result<Wish, String
             Long("file") => set_file(&mut file, value_of(&mut parser)?)?,
             Short('P') | Long("param") => parameters.push(value_of(&mut parser)?),
             Long("fail-at-end") => fail_at_end = true,
+            Long("allow-stale") => allow_stale = true,
             Long("fail-fast") => fail_at_end = false,
             Long("non-interactive") => non_interactive = true,
             Long("spreadsheet") => spreadsheet = true,
@@ -215,6 +219,7 @@ pub fn parse(arguments: impl IntoIterator<Item = String>) -> Result<Wish, String
         file,
         parameters,
         fail_at_end,
+        allow_stale,
         non_interactive,
     })))
 }

@@ -21,6 +21,7 @@ void add_apoc_library(ProcedureRegistry& registry) {
         apoc::add_arrow_procedures,         apoc::add_log_procedure,      apoc::add_warmup_procedure})
     add(own);
   for (const auto add : {apoc::add_trigger_procedures, apoc::add_job_procedures, apoc::add_custom_procedures}) add(own);
+  apoc::add_definition_import(registry);
   for (const ProcedureInfo* each : own.all()) {
     ProcedureInfo procedure = *each;
     procedure.null_is_empty = true;

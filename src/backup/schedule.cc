@@ -162,6 +162,8 @@ Status Schedule::lead(raft::Term term, const ClusterFiles& files, bool confirmed
     if (std::exchange(known_in_, term) != term || files.end() < known_.archived) read_files(files);
     GRAFT_TRY(archive(source));
     if (clock_.wall() < known_.due) return {};
+    if (!confirmed)
+      return Error{ErrorCode::kUnavailable, "no majority confirms that this member has the latest writes"};
     GRAFT_TRY(take_backup(source));
   }
   if (options_.keep != 0) remove_old_backups(files.cluster);

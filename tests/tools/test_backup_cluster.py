@@ -163,9 +163,9 @@ def test_without_a_quorum_the_member_with_the_most_writes_is_backed_up(tmp_path)
         for server in (ahead, behind):
             server.start().wait_listening()
         wait_for(lambda: ahead.query("MATCH (n) RETURN count(n) AS n") == [{"n": 10}], "the log is replayed")
-        made = tool("create", "--uri", behind.bolt_uri.replace("bolt:", "neo4j:"), "--to", repository)
+        made = tool("create", "--uri", behind.bolt_uri.replace("bolt:", "neo4j:"), "--to", repository, "--allow-stale")
         assert "may lack the latest writes" in made.stderr and "10 nodes" in made.stdout
-        made = create(behind, repository, "--keep", 1)
+        made = create(behind, repository, "--keep", 1, "--allow-stale")
         assert "no backup was removed" in made.stderr and len(listed(repository)) == 2
 
 
@@ -176,7 +176,7 @@ def test_the_survivor_of_three_is_recovered(three, tmp_path):
     state, old_id = content(survivor), survivor.raft_status()["clusterId"]
     for server in lost:
         server.kill()
-    assert "may lack the latest writes" in create(survivor, tmp_path / "repository").stderr
+    assert "may lack the latest writes" in create(survivor, tmp_path / "repository", "--allow-stale").stderr
     assert [backup["confirmed"] for backup in listed(tmp_path / "repository")] == [False]
     assert "Stop the server" in tool("recover", survivor.config["directory"], fails=True).stderr
     survivor.kill()

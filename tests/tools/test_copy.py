@@ -108,6 +108,8 @@ def test_a_cluster_of_neo4j_is_read_at_its_writer(mock, tmp_path):
         mock.writer.nodes.append([1, [], {}])
         assert "3 nodes" in load(tmp_path, f"--to routed {mock.source}")
         assert "2 nodes" in load(tmp_path, f"--to direct --from bolt://{mock.address}")
+    assert "--allow-stale" in load(tmp_path, f"--to stale {mock.source}", code=1)
+    assert "2 nodes" in load(tmp_path, f"--to stale {mock.source} --allow-stale")
 
 
 def test_rules_and_date_times_of_neo4j_4(mock, online_server, tmp_path):

@@ -6,10 +6,11 @@ use std::sync::mpsc;
 use std::thread;
 use std::time::{Duration, Instant};
 
-use super::connection::{Connection, Login, Reply, BEGIN, COMMIT, PULL, ROLLBACK, RUN};
+use super::connection::{Connection, Login, Reply, BEGIN, COMMIT, DISCARD, PULL, ROLLBACK, RUN};
 use super::failure::Failure;
 use super::target::{Address, Target};
 use super::value::Value;
+use crate::statement::{tokens, Kind};
 
 const REPEAT_TIME: Duration = Duration::from_secs(30); // as in the official drivers
 const FIRST_PAUSE: Duration = Duration::from_millis(50);
@@ -38,6 +39,8 @@ pub struct Client {
     login: Login,
     /// Empty: the user's home database.
     pub database: String,
+    /// While there is no leader, a statement that only reads may miss the newest writes.
+    pub allow_stale: bool,
     members: Vec<Address>, // from the latest routing table
     connection: Option<Connection>,
     bookmark: Option<String>,
@@ -67,6 +70,7 @@ impl Client {
             target,
             login,
             database,
+            allow_stale: false,
             members: vec![],
             connection: None,
             bookmark: None,
@@ -103,6 +107,7 @@ impl Client {
     pub fn another(&self) -> Client {
         let login = Login { interrupted: &NEVER, ..self.login.clone() };
         let mut other = Client::new(self.target.clone(), login, self.database.clone(), |_| {});
+        other.allow_stale = self.allow_stale;
         other.members = self.members.clone();
         other
     }
@@ -188,8 +193,8 @@ impl Client {
     }
 
     /// Runs one statement and returns its summary. Outside the user's transactions it is retried while the cluster
-    /// has no leader, unless rows have already been passed on or the outcome is unknown. One that only reads is
-    /// answered without a leader.
+    /// has no leader, unless rows have already been passed on or the outcome is unknown. With `allow_stale`, one
+    /// that only reads is answered without a leader.
     pub fn run(&mut self, text: &str, parameters: &Value, rows: &mut dyn Rows) -> Result<Value, Failure> {
         self.run_in(Mode::Managed, text, parameters, rows)
     }
@@ -203,8 +208,8 @@ impl Client {
         if self.in_transaction {
             return self.attempt(Mode::Inside, text, parameters, rows, &mut false);
         }
-        let mut may_only_read = true;
-        self.repeat(|client| {
+        let mut may_only_read = self.allow_stale;
+        let result = self.repeat(|client| {
             let mut handed_out = false;
             let mut result = client.attempt(mode, text, parameters, rows, &mut handed_out);
             if mode == Mode::Managed && result.as_ref().is_err_and(refuses_transaction) {
@@ -220,9 +225,16 @@ impl Client {
                 if result.is_ok() {
                     (client.remark)("no leader: this was read from a member that may lack the newest writes");
                 }
+            } else if leaderless && mode == Mode::Managed && !handed_out && may_ask_for_status(text) {
+                // A transaction cannot begin, but the member answers a single statement that is only about itself.
+                result = client.attempt(Mode::Autocommit, text, parameters, rows, &mut handed_out);
             }
             (result, !handed_out)
-        })
+        });
+        if !self.allow_stale && result.as_ref().is_err_and(Failure::is_unavailable) {
+            (self.remark)("without a leader, --allow-stale reads from a member that may lack the newest writes");
+        }
+        result
     }
 
     /// Retries `work` while it fails without effect; `work` also returns whether a retry is allowed.
@@ -350,6 +362,13 @@ fn first_to_answer(addresses: Vec<Address>, login: &Login) -> Option<Connection>
     opened.recv_timeout(SEARCH_TIME).ok()
 }
 
+/// These statements do the same with and without an explicit transaction.
+fn may_ask_for_status(text: &str) -> bool {
+    let spoken = tokens(text).filter(|token| !matches!(token.kind, Kind::Blank | Kind::Comment));
+    let start: String = spoken.take(5).map(|token| token.text.to_ascii_lowercase()).collect();
+    ["show", "calldb.bolt.", "calldbms."].iter().any(|prefix| start.starts_with(prefix))
+}
+
 fn needs_write_access(failure: &Failure) -> bool {
     refuses_transaction(failure) || matches!(failure, Failure::Server(f) if f.code.ends_with(".AccessMode"))
 }
@@ -389,13 +408,20 @@ fn exchange(
     let header = connection.success().map_err(fate)?;
     let columns: Vec<String> = header.get("fields").unwrap_or(&Value::Null).items().iter().map(name).collect();
     let mut taken = Vec::new();
+    let mut closed_output = None;
     let mut summary = loop {
         match connection.receive().map_err(fate)? {
             Reply::Record(row) => taken.push(row),
             Reply::Success(more) if more.get("has_more") == Some(&Value::Boolean(true)) => {
                 *handed_out = true;
-                rows.take(&columns, std::mem::take(&mut taken))?;
-                connection.send(PULL, batch());
+                match rows.take(&columns, std::mem::take(&mut taken)) {
+                    // The reader of the output has enough, but the statement's writes must not be lost for that.
+                    Err(error) if error.kind() == io::ErrorKind::BrokenPipe => {
+                        closed_output = Some(error);
+                        connection.send(DISCARD, vec![Value::map([("n", Value::Integer(-1))])]);
+                    }
+                    printed => printed.map(|()| connection.send(PULL, batch()))?,
+                }
                 connection.flush()?;
             }
             Reply::Success(summary) => break summary,
@@ -415,7 +441,7 @@ fn exchange(
         }
     }
     *handed_out = true;
-    rows.take(&columns, taken)?;
+    closed_output.map_or_else(|| rows.take(&columns, taken), Err)?;
     Ok(summary)
 }
 

@@ -29,6 +29,7 @@ pub const BEGIN: u8 = 0x11;
 pub const COMMIT: u8 = 0x12;
 pub const ROLLBACK: u8 = 0x13;
 pub const RUN: u8 = 0x10;
+pub const DISCARD: u8 = 0x2F;
 pub const PULL: u8 = 0x3F;
 const HELLO: u8 = 0x01;
 const GOODBYE: u8 = 0x02;

@@ -106,7 +106,8 @@ impl Session {
 
     /// Runs each statement as soon as it has been read, until one fails. `name`: of the script, for messages.
     pub fn run_script(&mut self, input: impl BufRead, name: &str) -> Result<(), Failure> {
-        for piece in Script::new(input) {
+        let mut pieces = Script::new(input);
+        while let Some(piece) = pieces.next() {
             let piece = piece.map_err(|reason| Failure::Usage(format!("{name} cannot be read: {reason}")));
             let piece = piece.inspect_err(|failure| report(failure, ""))?;
             let command = command_in(&piece.text);
@@ -121,6 +122,11 @@ impl Session {
                     self.failed = true;
                 }
                 Err(Failure::Usage(_)) if self.fail_at_end && ends_transaction => self.failed = true,
+                Err(Failure::Io(error)) if error.kind() == io::ErrorKind::BrokenPipe && pieces.next().is_some() => {
+                    let failure = Failure::Usage(format!("the output was closed, so the rest of {name} was not run"));
+                    report(&failure, "");
+                    return Err(failure);
+                }
                 other => other?,
             }
             if self.over {

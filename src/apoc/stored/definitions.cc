@@ -61,7 +61,7 @@ StoredStatement new_definition(const ProcedureCall& call, StoredStatement::Kind 
   return {.kind = kind,
           .name = std::string(name),
           .text = std::string(text),
-          .owner_identity = rights == nullptr ? std::string() : rights->identity(),
+          .owner_identity = graph::Owner::of(rights, call.caller.user).identity,
           .owner_name = call.caller.user};
 }
 

@@ -18,6 +18,7 @@ inline constexpr std::string_view kCustomNamespace = "custom";
 void add_trigger_procedures(ProcedureRegistry& registry);
 void add_job_procedures(ProcedureRegistry& registry);
 void add_custom_procedures(ProcedureRegistry& registry);
+void add_definition_import(ProcedureRegistry& registry);
 
 // Makes the form of a procedure that names its database. The form calls `body` without that argument.
 ProcedureFunction in_named_database(size_t input, ProcedureFunction body);

@@ -37,35 +37,6 @@ Result<graph::Value> call_backup(Client& client, std::string_view statement, gra
   return Error{ErrorCode::kUnsupported, "unexpected answer: use the lgraph_backup of the server's version"};
 }
 
-struct BackupSession {
-  graph::Value id;
-  bool confirmed = false;  // see Source::open
-};
-
-Result<uint64_t> applied_index_of_member(Client& client) {
-  GRAFT_TRY_ASSIGN(
-      const graph::Value index,
-      call_backup(client, "CALL db.bolt.getRaftStatus() YIELD status RETURN apoc.convert.fromJsonMap(status).applied",
-                  {}, graph::ValueType::kInteger));
-  return static_cast<uint64_t>(index.as_integer());
-}
-
-// Leaves the client connected to the member that has the session. A member without a quorum is still worth backing up.
-Result<BackupSession> begin_backup_session(Client& client) {
-  BackupSession confirmed{.confirmed = true};
-  const Status begun = client.on_any_member([&]() -> Status {
-    GRAFT_TRY_ASSIGN(confirmed.id, call_backup(client, "CALL dbms.backup.begin()", {}, graph::ValueType::kString));
-    return {};
-  });
-  if (begun.ok()) return confirmed;
-  if (!is_retryable(begun.error().code)) return begun.error();
-  client.move_to_best_member([&] { return applied_index_of_member(client); });
-  GRAFT_TRY_ASSIGN(const graph::Value id,
-                   call_backup(client, "CALL dbms.backup.begin(false)", {}, graph::ValueType::kString));
-  backup_warning("no leader confirms that this member is up to date: the backup may lack the latest writes");
-  return BackupSession{id, false};
-}
-
 bool has_no_backup(const backup::ClusterFiles& files) { return files.backups.empty(); }
 
 // The name of the database, if these are backups of only one; otherwise empty.
@@ -262,24 +233,27 @@ Status BackupCommands::create(const CreateOptions& options) {
   } else {
     GRAFT_TRY(open());
   }
+  // Before the connection, so that an up-to-date member has everything that is listed.
+  GRAFT_TRY_ASSIGN(const std::vector<backup::ClusterFiles> clusters, list_clusters(*repository_));
   GRAFT_TRY_ASSIGN(Client client, Client::connect(options.target, Client::Mode::kRead));
   const env::Duration begun = clock_.monotonic();
-  // Before the session, so that an up-to-date member has everything that is listed.
-  GRAFT_TRY_ASSIGN(const std::vector<backup::ClusterFiles> clusters, list_clusters(*repository_));
-  GRAFT_TRY_ASSIGN(const BackupSession session, begin_backup_session(client));
+  // This procedure pins the member's newest state, whatever the client's bookmark, so it has to confirm that itself.
+  GRAFT_TRY_ASSIGN(const graph::Value session,
+                   call_backup(client, "CALL dbms.backup.begin($confirm)",
+                               {{"confirm", graph::Value::boolean(!client.is_stale())}}, graph::ValueType::kString));
   const auto ask = [&](std::string_view request) -> Result<std::string> {
-    graph::Map parameters{{"request", graph::Value::bytes(request)}, {"session", session.id}};
+    graph::Map parameters{{"request", graph::Value::bytes(request)}, {"session", session}};
     const auto answer = call_backup(client, "CALL dbms.backup.read($session, $request)", std::move(parameters),
                                     graph::ValueType::kBytes);
     if (!answer.ok()) return answer.error();
     return std::string(answer->as_bytes());
   };
-  const Result<backup::Source> source = backup::Source::open(ask, session.confirmed, options.only);
+  const Result<backup::Source> source = backup::Source::open(ask, !client.is_stale(), options.only);
   const Result<backup::Manifest> made = source.ok() ? copy_from(*source, clusters, options) : source.error();
   if (made.ok() && made->one_database != 0) {
     if (const auto warnings = source->warnings(); warnings.ok()) std::ranges::for_each(*warnings, backup_warning);
   }
-  static_cast<void>(client.run("CALL dbms.backup.end($session)", {{"session", session.id}}));  // otherwise it expires
+  static_cast<void>(client.run("CALL dbms.backup.end($session)", {{"session", session}}));  // otherwise it expires
   if (!made.ok()) return made.error();
   fmt::print(is_pipe() ? stderr : stdout, "Backed up {}{}\n{}, {}{}, {}; wrote {} in {}\n",
              made->one_database != 0 ? "the database " + made->databases.front().name + " at " : "",

@@ -140,6 +140,7 @@ void add_subcommands(CLI::App& app, Arguments& given) {
   create->add_option("--only", given.create.only, "Only this database, without users and log")
       ->type_name("NAME")
       ->check(refuse_empty);
+  given.create.target.add_stale_option(*create);
   given.create.target.add_options(*create, "The same as --only; but default and neo4j stand for the whole cluster");
 
   CLI::App* list = app.add_subcommand("list", "Show the backups and the moments that can be restored");

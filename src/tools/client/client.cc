@@ -1,9 +1,10 @@
 #include "tools/client/client.h"
 
+#include <fmt/core.h>
+
 #include <algorithm>
 #include <cstdlib>
 #include <set>
-#include <tuple>
 #include <utility>
 
 #include "env/posix/terminal.h"
@@ -49,7 +50,27 @@ Result<Client> Client::connect(const Target& target, Mode mode) {
   std::string password = !token.empty() ? "" : given != nullptr ? given : env::ask_password(prompt + ": ").value_or("");
   Client client(target, std::move(uri), std::move(password), mode);
   GRAFT_TRY(client.reconnect());
+  if (mode == Mode::kRead && client.is_graft_) GRAFT_TRY(client.confirm_with_leader());
   return client;
+}
+
+// A read in the access mode WRITE is linearizable on any member. Its bookmark makes all later reads at least as new.
+Status Client::confirm_with_leader() {
+  const Status confirmed = on_any_member([this]() -> Status {
+    GRAFT_TRY(ask(bolt_request::run("SHOW CURRENT USER", {}, {.database = "system"})));
+    return ask(bolt_request::pull());
+  });
+  if (confirmed.ok() || !is_retryable(confirmed.error().code)) return confirmed;
+  if (!target_.allow_stale) {
+    return Error{confirmed.error().code,
+                 "no leader confirms that this member has the latest writes, so nothing was copied. Try again, or "
+                 "rescue what the member has with --allow-stale. The cause: " +
+                     confirmed.error().message};
+  }
+  is_stale_ = true;
+  move_to_furthest_member();
+  fmt::print(stderr, "Warning: no leader confirms this member, so the copy may lack the latest writes.\n");
+  return {};
 }
 
 Client Client::session_in(std::string_view database) const {
@@ -112,10 +133,15 @@ Status Client::move_to_neo4j_writer(const env::Address& current) {
       if (text_of(part_of(servers, "role")) == "WRITE") writer = text_of(address);
     }
   }
-  // A sole member's address may mean another server here. If the writer cannot be reached, this member has to do.
-  if (const Result<Uri> uri = parse_uri(writer); uri.ok() && members.size() > 1 && uri->addresses.front() != current)
-    std::ignore = log_in(uri->addresses.front());
-  return {};
+  // A sole member's address may mean another server here.
+  const Result<Uri> uri = parse_uri(writer);
+  if (members.size() <= 1 || (uri.ok() && (uri->addresses.front() == current || log_in(uri->addresses.front()).ok())))
+    return {};
+  if (target_.allow_stale) return {};
+  connection_ = nullptr;
+  return Error{ErrorCode::kUnavailable,
+               "the cluster's writer cannot be reached, and another member may lack the latest writes. Give the "
+               "writer's address with bolt://, or accept that with --allow-stale"};
 }
 
 // From the routing table, which has the addresses that are meant for clients. Unlike ROUTE, the procedure does not wait
@@ -254,16 +280,19 @@ Status Client::transaction(const std::function<Status()>& work, std::string_view
   return done;
 }
 
-void Client::move_to_best_member(const std::function<Result<uint64_t>()>& score) {
-  std::optional<uint64_t> highest;
+void Client::move_to_furthest_member() {
+  int64_t highest = -1;
   for (const env::Address& address : std::vector(uri_.addresses)) {
     if (!log_in(address).ok()) continue;
-    const Result<uint64_t> own = score();
-    if (!own.ok() || (highest && *own <= *highest)) continue;
-    highest = *own;
+    bookmark_.clear();  // another member's bookmark would make this one wait
+    const auto applied =
+        system_rows("CALL db.bolt.getRaftStatus() YIELD status RETURN apoc.convert.fromJsonMap(status).applied");
+    if (!applied.ok() || applied->at(0).at(0).as_integer() <= highest) continue;
+    highest = applied->at(0).at(0).as_integer();
     std::erase(uri_.addresses, address);
     uri_.addresses.insert(uri_.addresses.begin(), address);
   }
+  bookmark_.clear();
   connection_ = nullptr;  // the next call connects to the first address
 }
 

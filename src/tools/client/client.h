@@ -18,8 +18,8 @@ using RowHandler = std::function<Status(const graph::List&)>;
 
 class Client {
  public:
-  // kRead stays with the first address that answers. kWrite moves on to the leader if the URI allows that.
-  // Only kRead takes a Neo4j or a TuGraph.
+  // kRead stays with the first member that a leader confirms as current, so it sees every commit that was acknowledged
+  // before connect(). kWrite moves on to the leader if the URI allows that. Only kRead takes a Neo4j or a TuGraph.
   enum class Mode { kRead, kWrite };
 
   // Takes the password from the environment, or asks for it. Errors name the remedy.
@@ -52,13 +52,8 @@ class Client {
   // For an attempt that may run twice: retried like a transaction, and also if its outcome is unknown.
   static Status repeat_until_done(const std::function<Status()>& attempt);
 
-  // Calls `attempt`, and after a retryable error repeats it once on each other member that the URI leads to. The client
-  // stays with the member on which the attempt has succeeded. If there is none, the first error is returned.
-  Status on_any_member(const std::function<Status()>& attempt);
-  // Moves to the member with the highest `score`, among those that the URI leads to and on which `score` succeeds. The
-  // earlier member wins a tie.
-  void move_to_best_member(const std::function<Result<uint64_t>()>& score);
-
+  const Target& target() const { return target_; }
+  bool is_stale() const { return is_stale_; }  // no leader has confirmed the member; only with Target::allow_stale
   const std::string& bookmark() const { return bookmark_; }  // of the last transaction
   void forget_bookmark() { bookmark_.clear(); }
   bool is_graft() const { return is_graft_; }
@@ -68,6 +63,12 @@ class Client {
  private:
   Client(Target target, Uri uri, std::string password, Mode mode)
       : target_(std::move(target)), uri_(std::move(uri)), password_(std::move(password)), mode_(mode) {}
+  Status confirm_with_leader();
+  // Calls `attempt`, and after a retryable error repeats it once on each other member that the URI leads to. The client
+  // stays with the member on which the attempt has succeeded. If there is none, the first error is returned.
+  Status on_any_member(const std::function<Status()>& attempt);
+  // Moves to the member that has applied the most commits, among those that the URI leads to.
+  void move_to_furthest_member();
   Status reconnect();
   Status log_in(const env::Address& address);
   Status learn_members(env::Address current);  // by value: uri_.addresses grows
@@ -83,6 +84,7 @@ class Client {
   env::Address address_;                        // of the last connection
   std::unique_ptr<BoltConnection> connection_;  // null after an error
   bool in_transaction_ = false, is_graft_ = true, is_tugraph_ = false, sends_instants_ = true;
+  bool is_stale_ = false;
   graph::Value columns_;  // of the last statement
   std::string bookmark_;
 };

@@ -29,6 +29,7 @@ struct Target {
   std::string user = "admin";  // empty: the server's first user
   std::string database;        // empty: the user's home database
   env::ClientCertificate certificate;
+  bool allow_stale = false;  // a tool that copies may read a state that no leader confirms
   const char* password_variable = "GRAFT_PASSWORD";
   // A token takes the place of user and password. Only a target with the options below gets one, so that a copy does
   // not show it to its source.
@@ -58,6 +59,10 @@ struct Target {
     app.add_option("--client-key", certificate.key, "Its private key, if that is not in the same file")
         ->type_name("FILE")
         ->envname("GRAFT_CLIENT_KEY");
+  }
+  template <class App>
+  void add_stale_option(App& app) {
+    app.add_flag("--allow-stale", allow_stale, "A rescue without a quorum: the copy may lack the latest writes");
   }
 };
 

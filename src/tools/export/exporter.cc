@@ -27,7 +27,7 @@ Result<ExportCounts> export_database(env::FileSystem& files, const Target& targe
     return bad_input("--to: {}", problem);
   GRAFT_TRY_ASSIGN(Client client, Client::connect(target, Client::Mode::kRead));
   GRAFT_TRY_ASSIGN(const bool with_schema, may_export_schema(client));
-  warn_of_stored_statements(client);
+  warn_of_definitions_in_neo4j(client);
   GRAFT_TRY(files.create_directories(options.directory));
   GRAFT_TRY_ASSIGN(auto present, files.list(options.directory));
   std::erase(present, "lost+found");
@@ -40,6 +40,8 @@ Result<ExportCounts> export_database(env::FileSystem& files, const Target& targe
     if (with_schema) GRAFT_TRY(read_schema(client, &manifest));
     GRAFT_TRY_ASSIGN(counts, options.format == "cypher" ? export_script(files, client, options, manifest)
                                                         : export_tables(files, client, options, manifest));
+    if (manifest.catalog != nullptr && !manifest.catalog->stored_statements().empty() && !options.spreadsheet)
+      fmt::print("The export contains the triggers, jobs and named routines, with their texts and parameters.\n");
     return {};
   });
   if (done.ok()) return counts;

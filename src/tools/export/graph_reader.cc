@@ -4,6 +4,8 @@
 
 #include <algorithm>
 
+#include "env/posix/clock.h"
+#include "env/posix/terminal.h"
 #include "tables/answer_parts.h"
 #include "tables/progress.h"
 
@@ -19,6 +21,32 @@ Result<std::string> last_neo4j_commit(Client& client) {
   return client.bookmark();
 }
 
+// A trigger would never fire in the copy for the commits of its backlog. So this waits for a version without any.
+Status read_when_triggers_have_caught_up(Client& client, const std::function<Status()>& read) {
+  constexpr const char* kBehind = "CALL apoc.trigger.list() YIELD name, backlog WHERE backlog > 0 RETURN name";
+  // The past has no backlogs, and the export of a user who may not list triggers has no triggers.
+  if (client.target().allow_stale || client.target().database.find('@') != std::string::npos)
+    return client.transaction(read);
+  if (const Status listed = client.run(kBehind); !listed.ok())
+    return listed.error().code == ErrorCode::kForbidden ? client.transaction(read) : listed;
+  const env::PosixClock clock;
+  const env::Duration deadline = clock.monotonic() + std::chrono::seconds(10);
+  std::vector<graph::List> behind;
+  while (clock.monotonic() < deadline) {
+    GRAFT_TRY(client.transaction([&]() -> Status {
+      GRAFT_TRY_ASSIGN(behind, client.rows(kBehind));
+      return behind.empty() ? read() : Status();
+    }));
+    if (behind.empty()) return {};
+    env::pause_for(std::chrono::milliseconds(10));
+  }
+  return Error{ErrorCode::kConflict,
+               fmt::format("the trigger {} has not processed all commits, and would not fire for them in a copy. Let "
+                           "it catch up (see apoc.trigger.list()), take a backup, which keeps the backlog, or give "
+                           "up those runs with --allow-stale",
+                           graph::to_text(behind.at(0).at(0)))};
+}
+
 }  // namespace
 
 Error source_changed() {
@@ -26,7 +54,7 @@ Error source_changed() {
 }
 
 Status read_one_version(Client& client, const std::function<Status()>& read) {
-  if (client.is_graft()) return client.transaction(read);
+  if (client.is_graft()) return read_when_triggers_have_caught_up(client, read);
   if (client.is_tugraph())
     return Error{ErrorCode::kUnsupported, "the server is a TuGraph: copy it with lgraph_import --from"};
   GRAFT_TRY_ASSIGN(const std::string before, last_neo4j_commit(client));

@@ -34,6 +34,7 @@ int main(int argc, char** argv) {
       ->capture_default_str();
   app.add_option("--compress", options.compression)->check(CLI::IsMember({"gz", "zst"}));
   app.add_flag("--spreadsheet", options.spreadsheet, "CSV for spreadsheets, not for lgraph_import: =1+1 stays text");
+  target.add_stale_option(app);
   target.add_options(app, "By default the user's home database; NAME@MOMENT is its past");
   app.add_option("-g,--graph", target.database)->check(tools::refuse_empty)->group("");  // TuGraph's
   CLI11_PARSE(app, argc, argv);

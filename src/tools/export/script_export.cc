@@ -4,6 +4,7 @@
 #include <fmt/core.h>
 
 #include "tools/export/exporter.h"
+#include "tools/export/stored_statements.h"
 #include "tools/formats/compressed_file.h"
 #include "tools/formats/cypher_text.h"
 
@@ -54,6 +55,10 @@ Result<ExportCounts> export_script(env::FileSystem& files, Client& client, const
       "DROP CONSTRAINT _graft_export;\n"
       "MATCH (n:_GraftExport) CALL { WITH n REMOVE n:_GraftExport, n._graft_export_id } IN TRANSACTIONS;\n"));
   for (const std::string& statement : manifest.schema) GRAFT_TRY(file.write(statement + ";\n"));
+  if (manifest.catalog != nullptr) {
+    for (const std::string& statement : installing_statements(*manifest.catalog))
+      GRAFT_TRY(file.write(statement + ";\n"));
+  }
   GRAFT_TRY(file.close());
   GRAFT_TRY(files.rename(unfinished, options.directory + "/graph." + options.extension()));
   GRAFT_TRY(files.sync_directory(options.directory));

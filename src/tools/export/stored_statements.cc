@@ -1,16 +1,83 @@
 #include "tools/export/stored_statements.h"
 
+#include <algorithm>
+
+#include <absl/strings/escaping.h>
 #include <fmt/format.h>
 
 #include "base/user_text.h"
+#include "graph/catalog/stored_statement.h"
+#include "tables/progress.h"
 
 namespace graft::tools {
+namespace {
 
-void warn_of_stored_statements(Client& source) {
+using graph::StoredStatement;
+
+bool is_finished_job(const StoredStatement& statement) {
+  return statement.kind == StoredStatement::Kind::kJob &&
+         statement.occasion != StoredStatement::Occasion::kRepeatedly && !statement.job().is_waiting;
+}
+
+Status run_each(Client& target, const std::vector<std::string>& statements) {
+  for (const std::string& statement : statements) GRAFT_TRY(target.run(statement));
+  return {};
+}
+
+}  // namespace
+
+std::vector<std::string> installing_statements(const graph::CatalogData& catalog) {
+  std::vector<std::string> statements, triggers;
+  for (const graph::StoredStatementPtr& stored : catalog.stored_statements()) {
+    if (is_finished_job(*stored)) continue;
+    const std::string call =
+        fmt::format("CALL db.importStoredStatement('{}')", absl::Base64Escape(stored->derived().encoded));
+    (stored->kind == StoredStatement::Kind::kTrigger ? triggers : statements).push_back(call);
+  }
+  std::ranges::move(triggers, std::back_inserter(statements));  // last, because they may call the routines
+  return statements;
+}
+
+void print_installed(const graph::CatalogData& catalog) {
+  uint64_t triggers = 0, jobs = 0;
+  for (const graph::StoredStatementPtr& stored : catalog.stored_statements()) {
+    if (stored->kind == StoredStatement::Kind::kTrigger) ++triggers;
+    if (stored->kind == StoredStatement::Kind::kJob && !is_finished_job(*stored)) ++jobs;
+  }
+  if (triggers != 0) fmt::print("Installed {}.\n", counted(triggers, "trigger"));
+  if (jobs != 0) fmt::print("Installed {}, paused until you call apoc.periodic.resume.\n", counted(jobs, "job"));
+}
+
+Status install_definitions(Client& target, const graph::CatalogData& catalog) {
+  const std::vector<std::string> statements = installing_statements(catalog);
+  if (statements.empty()) return {};
+  const Status installed =
+      Client::repeat_until_done([&] { return target.transaction([&] { return run_each(target, statements); }); });
+  if (!installed.ok()) {
+    return Error{installed.error().code,
+                 "the data is stored, but its triggers, jobs and named routines are not: " + installed.error().message};
+  }
+  print_installed(catalog);
+  return {};
+}
+
+Status check_may_install(Client& target, const graph::CatalogData& catalog) {
+  const std::vector<std::string> statements = installing_statements(catalog);
+  if (statements.empty()) return {};
+  bool is_accepted = false;
+  const Status trial = target.transaction_with_retries([&]() -> Status {
+    GRAFT_TRY(run_each(target, statements));
+    is_accepted = true;
+    return Error{ErrorCode::kInvalidArgument, "this error rolls the trial back"};
+  });
+  return is_accepted ? Status() : trial;
+}
+
+void warn_of_definitions_in_neo4j(Client& source) {
   constexpr std::pair<const char*, const char*> kListings[] = {{"triggers", "apoc.trigger.list()"},
                                                                {"jobs", "apoc.periodic.list()"},
                                                                {"procedures and functions", "apoc.custom.list()"}};
-  if (source.is_tugraph()) return;
+  if (source.is_graft() || source.is_tugraph()) return;
   for (const auto& [kind, listing] : kListings) {
     const auto rows = source.rows(fmt::format("CALL {} YIELD name RETURN name", listing));
     if (!rows.ok() || rows->empty()) continue;
@@ -18,14 +85,6 @@ void warn_of_stored_statements(Client& source) {
     for (const auto& row : *rows) names += (names.empty() ? "" : ", ") + graph::to_text(row.at(0));
     fmt::print(stderr, "Warning: these {} are left out, so install them again: {}. CALL {} shows them.\n", kind,
                escape_controls(names), listing);
-  }
-  const auto behind =
-      source.rows("CALL apoc.trigger.list() YIELD name, backlog WHERE backlog > 0 RETURN name, backlog");
-  if (!behind.ok()) return;  // another product, or a user who may not list triggers
-  for (const auto& row : *behind) {
-    fmt::print(stderr,
-               "Warning: the trigger {} has a backlog of {}, so the data may lack its changes for that many commits.\n",
-               escape_controls(graph::to_text(row.at(0))), graph::to_text(row.at(1)));
   }
 }
 

@@ -41,9 +41,9 @@ Result<Importer::Counts> GraphCopier::run() {
 }
 
 Status GraphCopier::read() {
-  ExportManifest before, after;
+  ExportManifest after;
   GRAFT_TRY(read_one_version(source_, [&]() -> Status {
-    Result<std::vector<SchemaRule>> rules = read_schema(source_, &before);
+    Result<std::vector<SchemaRule>> rules = read_schema(source_, &state_);
     if (!rules.ok() && rules.error().code == ErrorCode::kForbidden)
       return bad_input("--from-user must see everything, as an administrator does: {}", rules.error().message);
     if (!rules.ok()) return Error{rules.error().code, "--from: " + rules.error().message};
@@ -53,7 +53,7 @@ Status GraphCopier::read() {
   }));
   // The copy of a busy Graft is consistent, but an application that moves to the copy would lose the later writes.
   GRAFT_TRY(read_catalog(source_, &after));
-  if (sums_of_graph(before) == sums_of_graph(after)) return {};
+  if (sums_of_graph(state_) == sums_of_graph(after)) return {};
   return bad_input("{}; or copy one moment with lgraph_export", source_changed().message);
 }
 

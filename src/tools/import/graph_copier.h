@@ -23,6 +23,8 @@ class GraphCopier {
 
   Result<Importer::Counts> run();  // does not finish the sink
   void print_comparison() const;   // after a run that has succeeded
+  // Of a Graft, after such a run. The catalog is null for another source.
+  const ExportManifest& source_state() const { return state_; }
 
  private:
   struct Prepared {
@@ -43,6 +45,7 @@ class GraphCopier {
   DirectorySink& sink_;
   env::TaskRunner& pool_;
   const bool continue_on_error_;
+  ExportManifest state_;
   Importer::Counts counts_;
   std::vector<SchemaRule> rules_;  // the rules that were created in the sink
   GraphDigest sent_;

@@ -21,6 +21,7 @@
 #include "tables/progress.h"
 #include "tools/client/neo4j_usage.h"
 #include "tools/client/tugraph_usage.h"
+#include "tools/export/stored_statements.h"
 #include "tools/follow/follower.h"
 #include "tools/follow/messages.h"
 #include "tools/import/importer.h"
@@ -170,6 +171,7 @@ void add_copy_options(CLI::App& app, ServerCopy& copy) {
       ->check(refuse_empty);
   app.add_option("--from-client-cert", copy.source.certificate.chain, "Like --client-cert")->option_text("FILE");
   app.add_option("--from-client-key", copy.source.certificate.key, "Like --client-key")->option_text("FILE");
+  copy.source.add_stale_option(app);
   app.add_option("--scratch", copy.scratch, "With --online: for temporary files; by default TMPDIR or /tmp")
       ->option_text("DIR");
 }
@@ -179,6 +181,7 @@ Status check_copy_options(const CLI::App& app, bool copies, bool logs_in) {
   for (const CLI::Option* option : app.get_options())
     if (!logs_in && option->count() != 0 && option->get_group() == kCopyOptions)
       return bad_input("{} needs a server to copy: give --from neo4j://HOST", option->get_name());
+  if (!copies && app.count("--allow-stale") != 0) return bad_input("--allow-stale is not for PostgreSQL: leave it out");
   for (const char* name :
        {"--skip-column", "--label-column", "--type-column", "--null", "--ignore-empty-strings", "--trim-strings"})
     if (copies && app.count(name) != 0) return bad_input("a server's graph is copied as it is: leave out {}", name);
@@ -382,11 +385,16 @@ Result<Importer::Counts> run_plan(env::FileSystem& files, ImportPlan plan, const
 Status run_online(env::FileSystem& files, ImportPlan plan, const Arguments& a, ImportCommand command,
                   env::Duration begun) {
   GRAFT_TRY_ASSIGN(Client client, connect_for_import(a.target));
+  const std::shared_ptr<const graph::CatalogData> definitions = plan.catalog;
+  if (definitions != nullptr) GRAFT_TRY(check_may_install(client, *definitions));
   GRAFT_TRY_ASSIGN(const auto journal, ImportJournal::open(files, std::move(client), std::move(command)));
   advise_on_interruption(*journal);
   // The journal is removed only after the success has been reported, so a killed importer leaves no doubt.
   if (!plan.script.empty()) return journal->close(run_script(files, plan.script, a, *journal));
-  return journal->close(print_counts(run_plan(files, std::move(plan), a, "", journal.get()), a, begun));
+  const Result<Importer::Counts> counts = run_plan(files, std::move(plan), a, "", journal.get());
+  const Status installed =
+      counts.ok() && definitions != nullptr ? install_definitions(journal->client(), *definitions) : Status();
+  return journal->close(installed.ok() ? print_counts(counts, a, begun) : installed);
 }
 
 Result<Importer::Counts> run_copy(env::FileSystem& files, const CLI::App& app, Arguments& a, const std::string& alias) {

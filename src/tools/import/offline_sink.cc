@@ -6,6 +6,7 @@
 #include "env/posix/machine.h"
 #include "env/posix/random.h"
 #include "graph/access/database_records.h"
+#include "graph/catalog/stored_statement.h"
 #include "graph/search/analysis_version.h"
 #include "graph/search/search_terms.h"
 #include "graph/value/nested_value.h"
@@ -14,8 +15,10 @@
 #include "libraries/libraries.h"
 #include "replication/members/member_records.h"
 #include "replication/recovery/seed.h"
+#include "server/auth/users.h"
 #include "tables/bad_input.h"
 #include "tables/progress.h"
+#include "tools/export/stored_statements.h"
 #include "tools/import/sink.h"
 
 namespace graft::tools {
@@ -84,6 +87,10 @@ class OfflineSink final : public DirectorySink {
     return {};
   }
 
+  void take_definitions_from(std::shared_ptr<const graph::CatalogData> catalog) override {
+    definitions_ = std::move(catalog);
+  }
+
   Status build() override {
     if (std::exchange(built_, true)) return {};
     GRAFT_TRY(with_progress("linking", &BulkLoader::link));
@@ -101,6 +108,7 @@ class OfflineSink final : public DirectorySink {
     GRAFT_TRY(build());
     if (exported_catalog_ != nullptr) GRAFT_TRY(compare_sums());
     if (has_nested_values_) GRAFT_TRY(allow_nested_values());
+    if (definitions_ != nullptr) GRAFT_TRY(install_definitions());
     return seed_->finish();
   }
 
@@ -117,22 +125,37 @@ class OfflineSink final : public DirectorySink {
     return {};
   }
 
+  // An export's catalog has brought the definitions along, but with the owners of another cluster and without progress.
+  Status install_definitions() {
+    const std::vector<std::string> statements = installing_statements(*definitions_);
+    if (definitions_->stored_statements().empty()) return {};
+    graph::IdAllocator ids(view());
+    graph::GraphTransaction transaction(seed_->fork(), ids, nullptr);
+    for (const graph::StoredStatementPtr& old : std::vector(view().catalog_data().stored_statements()))
+      transaction.drop_stored_statement(old);
+    for (const std::string& statement : statements) GRAFT_TRY(run(statement, std::nullopt, transaction));
+    GRAFT_TRY(seed_->commit(transaction.release_fork()));
+    print_installed(*definitions_);
+    return {};
+  }
+
   BulkLoader& loader() {
     if (!loader_)
       loader_.emplace(seed_->store(), **catalog(), pool_, BulkLoader::Options{.sort_bytes = env::memory_bytes() / 4});
     return *loader_;
   }
 
-  Result<graph::List> run(const std::string& statement, cypher::QueryType type, graph::GraphTransaction& transaction) {
+  Result<graph::List> run(const std::string& statement, std::optional<cypher::QueryType> type,
+                          graph::GraphTransaction& transaction) {
     const auto prepared = engine_->prepare(statement, transaction.view());
     if (const auto* error = std::get_if<cypher::QueryError>(&prepared)) return Error{error->code, error->message};
-    if (std::get<0>(prepared)->type() != type) return bad_input("this is not a schema statement");
+    if (type && std::get<0>(prepared)->type() != *type) return bad_input("this is not a schema statement");
     const env::PosixClock clock;
     env::KernelRandom random;
     cypher::ExecutionOptions options;
     options.clock = &clock;
     options.random = &random;
-    options.procedure_context = {&transaction.view(), &transaction};
+    options.procedure_context = {&transaction.view(), &transaction, std::string(server::kDefaultUser)};
     const auto execution = engine_->start(std::get<0>(prepared), transaction.view(), &transaction, std::move(options));
     graph::List rows;
     for (bool done = false; !done;) {
@@ -173,6 +196,7 @@ class OfflineSink final : public DirectorySink {
 
   const std::unique_ptr<replication::SeedWriter> seed_;
   const std::shared_ptr<const graph::CatalogData> exported_catalog_;
+  std::shared_ptr<const graph::CatalogData> definitions_ = exported_catalog_;
   const std::string exported_sums_;
   env::TaskRunner& pool_;
   const std::unique_ptr<cypher::QueryEngine> engine_ = cypher::QueryEngine::create(cypher::make_procedure_registry());

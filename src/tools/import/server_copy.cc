@@ -32,13 +32,13 @@ Result<Client> connect_to_source(const Target& source) {
 // Builds and compares the copy in the directory, then lets `keep` make it last.
 Result<Importer::Counts> copy_through(env::FileSystem& files, Client& source, const ServerCopy& copy,
                                       const std::string& directory, const std::string& alias,
-                                      const std::function<Status(DirectorySink&)>& keep) {
+                                      const std::function<Status(DirectorySink&, const ExportManifest&)>& keep) {
   env::ThreadRunner pool("worker", env::processor_count() + 1);  // one may be waiting for the disk
   GRAFT_TRY_ASSIGN(const auto sink, make_offline_sink(files, directory, {}, pool, alias));
-  warn_of_stored_statements(source);
+  warn_of_definitions_in_neo4j(source);
   GraphCopier copier(source, *sink, pool, copy.continue_on_error);
   Result<Importer::Counts> counts = copier.run();
-  if (const Status kept = counts.ok() ? keep(*sink) : counts.error(); !kept.ok()) {
+  if (const Status kept = counts.ok() ? keep(*sink, copier.source_state()) : counts.error(); !kept.ok()) {
     const bool in_doubt = kept.error().code == ErrorCode::kUnknownOutcome;
     return Error{kept.error().code, kept.error().message + (in_doubt ? "\nThe database has all of the copy, or none."
                                                                      : "\nNothing was imported.")};
@@ -94,7 +94,10 @@ Status check_database_empty(Client& client, const std::string& name) {
 Result<Importer::Counts> copy_into_directory(env::FileSystem& files, const ServerCopy& copy,
                                              const std::string& directory, const std::string& alias) {
   GRAFT_TRY_ASSIGN(Client source, connect_to_source(copy.source));
-  return copy_through(files, source, copy, directory, alias, &DirectorySink::finish);
+  return copy_through(files, source, copy, directory, alias, [](DirectorySink& sink, const ExportManifest& state) {
+    sink.take_definitions_from(state.catalog);
+    return sink.finish();
+  });
 }
 
 Result<Importer::Counts> copy_into_database(env::FileSystem& files, const ServerCopy& copy, const Target& target) {
@@ -109,12 +112,18 @@ Result<Importer::Counts> copy_into_database(env::FileSystem& files, const Server
   env::take_signals();
   GRAFT_TRY_ASSIGN(const std::string scratch, env::make_scratch_directory(copy.scratch, "lgraph_import", "--scratch"));
   const ScratchRemover remover(files, scratch);
-  return copy_through(files, source, copy, scratch, "", [&](DirectorySink& sink) -> Status {
+  std::shared_ptr<const graph::CatalogData> definitions;
+  const auto send = [&](DirectorySink& sink, const ExportManifest& state) -> Status {
+    definitions = state.catalog;
+    if (definitions != nullptr) GRAFT_TRY(check_may_install(database, *definitions));
     DatabaseRestore restore = new_restore();
     GRAFT_TRY(restore.begin(name));
     GRAFT_TRY(restore.send(sink.seed(), 0));
     return restore.finish_if(database, check_empty);
-  });
+  };
+  GRAFT_TRY_ASSIGN(const Importer::Counts counts, copy_through(files, source, copy, scratch, "", send));
+  if (definitions != nullptr) GRAFT_TRY(install_definitions(database, *definitions));
+  return counts;
 }
 
 }  // namespace graft::tools

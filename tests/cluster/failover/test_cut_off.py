@@ -136,10 +136,10 @@ def routing_driver(server):
     )
 
 
-def shell(server, statement, scheme="neo4j"):
+def shell(server, statement, scheme="neo4j", *options):
     uri = "{}://{}:{}".format(scheme, *server.address)
     return subprocess.run(
-        [SHELL, "--uri", uri, "-f", "plain", statement],
+        [SHELL, "--uri", uri, "-f", "plain", *options, statement],
         env={**os.environ, "GRAFT_PASSWORD": AUTH[1]},
         capture_output=True,
         text=True,
@@ -225,7 +225,7 @@ def test_reads_go_on_while_the_majority_is_silent(cluster):
     with routing_driver(last) as driver:
         assert driver.execute_query(count, routing_=neo4j.RoutingControl.READ).records[0][0] == 1
     for scheme in "neo4j", "bolt":
-        done = shell(last, count, scheme)
+        done = shell(last, count, scheme, "--allow-stale")
         assert done.stdout.split() == ["1"] and "may lack the newest writes" in done.stderr
 
 

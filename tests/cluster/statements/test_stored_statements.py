@@ -396,12 +396,6 @@ def test_definitions_survive_failover_restart_and_restore(cluster, tmp_path):
     goes_on(cluster.leader())
     assert_equal_members(cluster)
 
-    command = [BUILD / "bin/lgraph_export", "--uri", cluster.leader().bolt_uri, "--to", tmp_path / "export"]
-    warnings = subprocess.run(
-        command, env={"GRAFT_PASSWORD": AUTH[1]}, capture_output=True, text=True, check=True
-    ).stderr
-    assert re.findall(r"install them again: .(\w)", warnings) == ["t", "j", "f"]
-
     create(cluster.leader(), tmp_path / "backups")
     (directory := tmp_path / "restored").mkdir()
     assert "apoc.periodic.resume" in tool("restore", tmp_path / "backups", "--to", directory / "data").stdout
