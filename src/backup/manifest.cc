@@ -66,6 +66,7 @@ bool parse_manifest_line(const std::string& key, const std::string& value, Manif
   if (key == "slice") return parse_slice(value, &manifest->slices.emplace_back());
   if (key == "database") return parse_listed_database(value, &manifest->databases.emplace_back());
   if (key == "database-record") return absl::Base64Unescape(value, &manifest->database_record);
+  if (key == "denials") return absl::Base64Unescape(value, &manifest->denials);
   if (key == "lineage") manifest->lineage.push_back(value);
   if (key == "sums") manifest->sums = value;
   if (key == "name") {
@@ -121,6 +122,7 @@ std::string encode_manifest(const Manifest& manifest) {
     lines.emplace_back("database", fmt::format("{} {} {} {}", number, nodes, relationships, name));
   if (!manifest.database_record.empty())
     lines.emplace_back("database-record", absl::Base64Escape(manifest.database_record));
+  if (!manifest.denials.empty()) lines.emplace_back("denials", absl::Base64Escape(manifest.denials));
   for (const std::string& name : manifest.lineage) lines.emplace_back("lineage", name);
   for (const Slice& slice : manifest.slices) {
     lines.emplace_back("slice", fmt::format("{} {} {} {} {} {}", stored_table(slice.first), slice.first.number,

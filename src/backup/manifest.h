@@ -59,6 +59,7 @@ struct Manifest {
   uint64_t one_database = 0;
   std::string database_record;       // with one_database: the record of that `default`, if it is not as new
   std::vector<std::string> lineage;  // with one_database: see graph::Lineage; empty if an older program made the backup
+  std::string denials;               // with one_database: those that a copy inherits (graph::encode_denials)
   std::vector<Slice> slices;
 
   const ListedDatabase* find_database(std::string_view name) const;  // null: it is not listed

@@ -7,6 +7,7 @@
 #include "backup/log_entry.h"
 #include "backup/repository.h"
 #include "graph/access/database_records.h"
+#include "graph/access/denials.h"
 #include "graph/erasure/origins.h"
 #include "graph/read/stored_format.h"
 #include "graph/write/databases/kept_backlog.h"
@@ -93,6 +94,7 @@ class PinnedVersion::Selection {
     if (record != graph::DatabaseRecord()) header->database_record = graph::encode_database(record);
     const graph::Lineage lineage = graph::origin_of(graph::GraphView(version_), only_->number).lineage;
     header->lineage.assign(lineage.names().begin(), lineage.names().end());
+    header->denials = graph::encode_denials(graph::denials_for_copy(graph::GraphView(version_), only_->name));
   }
 
  private:

@@ -20,6 +20,11 @@ struct Address {
   std::string to_string() const;  // host:port, [v6]:port
 };
 
+// The headers of the HTTP request through which a client has come. Each is empty if absent.
+struct WebHeaders {
+  std::string origin, host, forwarded_for;
+};
+
 // Door 5: byte streams. Connection's methods are thread-safe. A connection belongs to one io role for its whole life.
 // Handler callbacks run serially there, never from inside a Connection method.
 class Connection {
@@ -33,6 +38,7 @@ class Connection {
   virtual void abort() = 0;                      // at once
   virtual std::string peer() const = 0;          // "address:port"
   virtual bool is_tls() const { return false; }  // on the io role, once data has arrived
+  virtual WebHeaders web_headers() const { return {}; }  // likewise
 };
 
 class ConnectionHandler {

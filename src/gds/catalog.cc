@@ -7,6 +7,7 @@
 
 #include "cypher/runtime/kept_effects.h"
 #include "graph/access/owner.h"
+#include "graph/erasure/erasure_records.h"
 
 namespace graft::cypher::gds {
 namespace {
@@ -41,7 +42,8 @@ struct Taken {
 class Catalog final : public LibraryState {
  public:
   bool empty() const override;
-  // Drops the projections whose user or database is gone, or whose user has other rights to read.
+  // Drops the projections whose user or database is gone, whose user has other rights to read, or that are older than
+  // an erasure in their database.
   void drop_orphans(const std::function<std::optional<graph::GraphView>()>& newest) override;
 
   struct Key {
@@ -58,6 +60,7 @@ class Catalog final : public LibraryState {
     MemoryShare memory;
     const uint64_t access;                    // the read rules under which it was made
     const std::optional<graph::Owner> owner;  // nullopt: there is no authentication
+    uint64_t erased_ms = 0;                   // the last erasure in the version from which it was made
     SharedProjection projection;
     std::vector<std::pair<std::string, std::shared_ptr<const Adjacency>>> derived;  // the newest last
   };
@@ -133,11 +136,16 @@ Catalog::Key key_of(const QueryContext& query, const std::string& owner, const s
   return {query.view().database(), owner, name};
 }
 
-// Returns null if the projection does not exist, or if the caller's read rights have changed since it was made.
+uint64_t last_erasure_ms(const graph::GraphView& view, graph::DatabaseNo database) {
+  return graph::last_erasure(view.unrecorded(), database).value_or(graph::Erasure()).time_ms;
+}
+
+// Returns null if the projection does not exist, or if an erasure or a change of the caller's read rights has ended it.
 Catalog::Entry* usable_entry(Catalog& catalog, const QueryContext& query, const std::string& owner,
                              const std::string& name) ABSL_EXCLUSIVE_LOCKS_REQUIRED(catalog.mutex) {
   const auto found = catalog.entries.find(key_of(query, owner, name));
-  if (found == catalog.entries.end()) return nullptr;
+  if (found == catalog.entries.end() || found->second->erased_ms < last_erasure_ms(query.view(), found->first.database))
+    return nullptr;
   return owner != identity_of_user(query, user_of(query)) || found->second->access == access_id(query.view().access())
              ? found->second.get()
              : nullptr;
@@ -174,7 +182,8 @@ void Catalog::drop_orphans(const std::function<std::optional<graph::GraphView>()
   const std::optional<graph::GraphView> view = newest();  // pinned last, so that no entry is newer than the view
   if (!view) return;
   for (const auto& [key, entry] : known) {
-    if (const std::optional<graph::DatabaseRecord> database = graph::database_by_number(*view, key.database)) {
+    const std::optional<graph::DatabaseRecord> database = graph::database_by_number(*view, key.database);
+    if (database && entry->erased_ms >= last_erasure_ms(*view, key.database)) {
       if (!entry->owner) continue;
       const auto rights = entry->owner->current_rights(*view, database->name);
       if (rights != nullptr && rights->is_active() && access_id(rights->read_access()) == entry->access) continue;
@@ -199,7 +208,7 @@ void refuse_existing(const std::string& name) { refuse(fmt::format("A graph with
 void refuse_unknown(const QueryContext& query, const std::string& name, const std::string& remark) {
   refuse(
       fmt::format("Graph with name `{}` does not exist on database `{}`.{} A projection is lost when its member "
-                  "restarts or its user's rights to read change: project it again.",
+                  "restarts, its user's rights to read change, or an erasure runs: project it again.",
                   name, query.options().database, remark));
 }
 
@@ -271,6 +280,7 @@ void Projections::add(const std::string& name, Projection projection) {
   const auto entry = std::make_shared<Catalog::Entry>(
       options.memory_pool, access_id(query_.view().access()),
       options.procedure_context.rights == nullptr ? std::nullopt : std::optional(caller_as_owner(query_)));
+  entry->erased_ms = last_erasure_ms(query_.view(), query_.view().database());
   Catalog::Garbage garbage;
   const MutexLock lock(catalog_.mutex);
   if (usable_entry(catalog_, query_, owner_, name) != nullptr) refuse_existing(name);

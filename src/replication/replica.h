@@ -64,6 +64,7 @@ struct ReplicaOptions {
   env::Duration scrub_interval = std::chrono::hours(12);         // how often all pages are checked
   FormatVersion newest_format = kNewestFormat;                   // lower in tests of older programs
   std::string default_password_record;                           // value of kDefaultUserKey, written at genesis
+  bool default_password_is_public = false;                       // see kUnusedPasswordKey
   std::string cluster_secret;                                    // shared by all members; empty: none
   env::Transport::Accept accept_client;  // accepts forwarded client connections; null: refuse them
   // These two are called on the raft role, and may be null. The second lets the clients of a member that is being

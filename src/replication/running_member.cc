@@ -46,7 +46,8 @@ ClusterWatch::Options cluster_options(const MemberContext& context) {
   founders[identity.id] = identity.incarnation;
   // A node that listens on all addresses and is in no list does not know its own address.
   const bool knows_ip = options.initial_peers.size() > 1 || options.self.ip == options.raft_listen.host;
-  return {options.self, knows_ip, std::move(founders), options.default_password_record};
+  return {options.self, knows_ip, std::move(founders), options.default_password_record,
+          options.default_password_is_public};
 }
 
 }  // namespace

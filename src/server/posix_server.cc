@@ -7,6 +7,7 @@
 #include "backup/repository_key.h"
 #include "env/mapped.h"
 #include "env/memory_shortage.h"
+#include "env/posix/local_network.h"
 #include "env/posix/machine.h"
 #include "env/posix/process.h"
 #include "env/posix/supervisor.h"
@@ -86,7 +87,9 @@ ServerPlatform PosixServer::platform(uint64_t descriptors, AddProcedures add_pro
           max_worker_threads(),
           /*workers_can_wait=*/true,
           add_procedures,
-          "/proc/self/exe"};
+          "/proc/self/exe",
+          env::local_subnets,
+          env::is_own_account};
 }
 
 void PosixServer::stop_role(env::TaskRunner& role) {
@@ -151,7 +154,8 @@ Status PosixServer::start(std::string_view first_password) {
   for (env::TaskRunner* role : bolt_transport_.runners()) role->post(env::wait_briefly_for_memory_here);
   replication::ReplicaOptions options = replica_options(config_);
   options.default_password_record = default_user_record(random_, first_password);
-  GRAFT_TRY(server_.start(std::move(options)));
+  options.default_password_is_public = first_password == kDefaultPassword;
+  GRAFT_TRY(server_.start(std::move(options), first_password));
   watch_.post([this] { grow_pools(max_worker_threads()); });
   sum_up_trace();
   if (tls_files(config_) != nullptr) renew_certificates();

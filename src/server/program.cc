@@ -101,6 +101,7 @@ void attend_temporary(const PosixServer& server, const Config& config, pid_t par
 Status serve(const ParsedConfig& parsed, bool temporary, env::Launch* launch, ExtendRegistry extend) {
   const pid_t parent = env::parent_process();
   Config config = parsed.config;
+  config.is_temporary = temporary;
   if (temporary && std::ranges::count(config.given, "directory") == 0) config.directory.clear();
   fill_memory_limits(env::memory_bytes(), &config);
   GRAFT_TRY(leave_root(config));

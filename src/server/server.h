@@ -8,6 +8,7 @@
 #include <functional>
 #include <memory>
 #include <optional>
+#include <span>
 #include <string>
 #include <vector>
 
@@ -25,6 +26,7 @@
 #include "server/admin/statement_files.h"
 #include "server/audit/audit_log.h"
 #include "server/bolt_server.h"
+#include "server/cluster/first_password.h"
 #include "server/config/config.h"
 #include "server/http/health_polls.h"
 #include "server/http/query_api.h"
@@ -80,6 +82,9 @@ struct ServerPlatform {
   bool workers_can_wait = true;               // whether a worker may block on rows from another member
   void (*add_procedures)(cypher::ProcedureRegistry&) = nullptr;  // the test-only server's faults
   std::string program;  // the path of the running program, beside which the manual lies; empty in the simulator
+  // See env/posix/local_network.h. Both are null in the simulator.
+  std::vector<std::string> (*local_subnets)() = nullptr;
+  bool (*is_own_account)(std::string_view peer, std::span<const uint16_t> ports) = nullptr;
 };
 
 // Derives the replica's options from the configuration. The caller must set default_password_record.
@@ -100,7 +105,8 @@ class Server {
   // Tells operators that the previous process did not stop cleanly. Call before start().
   void report_crash();
   // Recovers the data and listens on all ports. Call once. After an error, destroy the server.
-  Status start(replication::ReplicaOptions options);
+  // `first_password` is that of options.default_password_record. If it is empty, no password is replaced.
+  Status start(replication::ReplicaOptions options, std::string_view first_password = {});
   // Hands over leadership while clients are still served, and then ends their connections. Any thread, once, after a
   // successful start. `done` runs on the first io role; then destroy the server.
   void stop(std::function<void()> done);
@@ -110,7 +116,7 @@ class Server {
   replication::Replica& replica() { return *replica_; }
   CertificateWatch& certificates() { return certificates_; }
   // Checks the Origin of a browser's connection. With authentication on, any origin is allowed, since the page must
-  // still log in.
+  // still log in, which it cannot do with the public password.
   Status check_page_origin(std::string_view origin, std::string_view host) const;
 
  private:
@@ -126,6 +132,8 @@ class Server {
   void drain_clients(env::Duration deadline, const std::function<void()>& done);
   void watch_for_stalls();
   void watch_memory(std::shared_ptr<PastVersions> past);
+  Status check_account(const std::string& peer) const;
+  Status check_public_password(const std::string& peer, const env::WebHeaders& headers) const;
   void warn_of_default_password();
   void load_pages();
   void load_next();
@@ -166,6 +174,7 @@ class Server {
   std::optional<ActivityHistory> activity_;
   std::optional<AuditLog> audit_log_;
   std::optional<Authenticator> authenticator_;
+  std::shared_ptr<FirstPassword> first_password_;
   std::optional<TokenVerifier> token_verifier_;
   std::deque<IoStatement> io_statements_;  // one for each io role
   StallWatch stalls_{roles_.watch, doors_.clock};

@@ -16,7 +16,7 @@ def databases(server):
         CREATE DATABASE sales; CREATE DATABASE `my-db`; CREATE DATABASE halted; STOP DATABASE halted;
         USE sales CREATE (:Invoice); USE sales CREATE (:Invoice); USE `my-db` CREATE (:Inventory);
         CREATE USER ann SET PASSWORD 'a long secret' CHANGE NOT REQUIRED SET HOME DATABASE sales;
-        GRANT ROLE reader TO ann;"""
+        GRANT READ HISTORY ON DATABASE * TO reader; GRANT ROLE reader TO ann;"""
     rows(server, script)
 
 

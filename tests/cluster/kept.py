@@ -148,12 +148,12 @@ def new_database(connection, rest=""):
 
 
 def user_with(server, graph, *privileges):
-    """A connection of a new user, who has access to the database. The role has the user's name, .user."""
+    """A connection of a new user, who may open the database and its past. The role has the user's name, .user."""
     user = f"user{next(NUMBERS)}"
     graph.admin(f"CREATE USER {user} SET PASSWORD '{WORD}' CHANGE NOT REQUIRED")
     graph.admin(f"CREATE ROLE {user}")
     graph.admin(f"GRANT ROLE {user} TO {user}")
-    for privilege in ("GRANT ACCESS ON DATABASE DB", *privileges):
+    for privilege in ("GRANT ACCESS ON DATABASE DB", "GRANT READ HISTORY ON DATABASE DB", *privileges):
         graph.admin(f"{privilege} TO {user}")
     connection = Graph(server, graph.database, (user, WORD))
     connection.user = user

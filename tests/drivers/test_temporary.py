@@ -88,6 +88,30 @@ def test_servers_end_with_a_killed_parent(scratch, kind):
         driver.verify_connectivity()
 
 
+@pytest.mark.parametrize("kind", ["Server", "Cluster"])
+def test_a_created_user_has_only_her_own_rights(kind):
+    with getattr(graft, kind)() as it:
+        ask(it, "CREATE ({a: 1})")
+        ask(it, "CREATE USER ann SET PASSWORD 'a long secret' CHANGE NOT REQUIRED")
+        for server in getattr(it, "members", [it]):
+            assert ask(server, "MATCH (n) RETURN n.a", auth=("ann", "a long secret")) == []
+            assert ask(server, "MATCH (n) RETURN n.a", auth=("neo4j", "any password")) == [1]
+            with pytest.raises(neo4j.exceptions.Forbidden):
+                ask(server, "CREATE ()", auth=("ann", "a long secret"))
+        with pytest.raises(neo4j.exceptions.AuthError):
+            ask(it, "RETURN 1", auth=("ann", "any password"))
+
+
+@pytest.mark.skipif(os.geteuid() != 0, reason="needs root to act as another account")
+def test_another_account_is_refused():
+    with graft.Server() as server:
+        port = re.search(r"http://127\.0\.0\.1:(\d+)", server.log)[1]
+        request = ["curl", "-s", "--noproxy", "*", "--json", '{"statement": "RETURN 41 + 1"}']
+        request.append(f"http://127.0.0.1:{port}/db/neo4j/query/v2")
+        assert "[[42]]" in subprocess.run(request, check=True, **CAPTURE).stdout
+        assert "another account" in subprocess.run(request, user="nobody", check=True, **CAPTURE).stdout
+
+
 def test_a_server_outlives_the_thread_that_started_it():
     server = graft.Server()
     thread = threading.Thread(target=server.start)

@@ -169,6 +169,7 @@ def test_the_history_names_the_user_who_can_undo(member, provider):
     ((mistake, user),) = run(member, token, last)
     assert user == "corp:ann"
     assert failure(member, provider.token(sub="eve"), f"CALL db.undo({mistake})").code == FORBIDDEN
+    member.write("GRANT READ HISTORY ON DATABASE * TO PUBLIC")
     run(member, token, f"CALL db.undo({mistake})")
     assert run(member, token, "MATCH (m:Mistake) RETURN count(m)") == [[0]]
     assert run(member, token, last) == [[mistake + 1, "corp:ann"]]

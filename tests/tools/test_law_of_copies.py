@@ -34,6 +34,17 @@ DEFINITIONS = [
     "CALL apoc.periodic.repeat('night', 'MERGE (:Night {token: $token})', 86400, {params: {token: 'abc'}})",
 ]
 
+# Each hides the phone number of an account from a reader.
+DENIALS = [
+    "READ {{phone}} ON GRAPH {} NODES Account",
+    "MATCH {{*}} ON GRAPH {}",
+    "TRAVERSE ON GRAPH {} NODES Account",
+    "ALL ON GRAPH {}",
+    "ACCESS ON DATABASE {}",
+    "ALL ON DATABASE {}",
+    "READ {{phone}} ON HOME GRAPH",
+]
+
 
 @dataclasses.dataclass
 class Source:
@@ -61,7 +72,9 @@ class Source:
 
     def restore(self, options):
         self.tool("lgraph_backup", f"create --uri {self.member.bolt_uri} --to backups {options}")
-        self.tool("lgraph_backup", f"restore backups --uri {self.leader.bolt_uri} --database {self.name} --as {self.copy}")
+        self.tool(
+            "lgraph_backup", f"restore backups --uri {self.leader.bolt_uri} --database {self.name} --as {self.copy}"
+        )
 
     @property
     def uri(self):
@@ -126,7 +139,16 @@ def undrop(source):
 
 
 IMPORTS = [export_offline, export_online, export_script, from_offline, from_online]
-WAYS = [*IMPORTS, whole_backup, backup_of_one, copy_of_present, copy_of_past, copy_of_snapshot, undrop_of_replaced, undrop]
+WAYS = [
+    *IMPORTS,
+    whole_backup,
+    backup_of_one,
+    copy_of_present,
+    copy_of_past,
+    copy_of_snapshot,
+    undrop_of_replaced,
+    undrop,
+]
 
 
 @pytest.fixture(scope="module")
@@ -158,6 +180,19 @@ def value(server, database, statement):
     return next(iter(row.values()))
 
 
+def add_reader(server, name, home):
+    server.write(f"CREATE USER {name} SET PASSWORD '{PASSWORD}' CHANGE NOT REQUIRED SET HOME DATABASE {home}")
+    server.write(f"GRANT ROLE reader TO {name}")
+
+
+def phones(server, user, database):
+    with server.driver(auth=(user, PASSWORD)) as driver, driver.session(database=database) as session:
+        try:
+            return session.run("MATCH (a) WHERE a.phone IS NOT NULL RETURN a.phone").value()
+        except neo4j.exceptions.Forbidden:
+            return []
+
+
 def check_copy(server, database, orders, triggers_run):
     assert value(server, database, "MATCH (o:Order) RETURN count(o)") == orders
     for statement, reason in [("CREATE (:Account {id: 1})", "already exists"), ("CREATE ({balance: -1})", "overdrawn")]:
@@ -179,6 +214,9 @@ def test_a_copy_is_complete(cluster, tmp_path, monkeypatch, seed, way):
     source = Source(f"source{number}", chance.choice(cluster.alive()), leader, f"copy{number}", tmp_path)
     source.write(f"CREATE DATABASE {source.name}", *(f"USE {source.name} {each}" for each in DEFINITIONS))
     source.write(f"USE {source.name} CREATE (:Account {{id: 1, phone: 'secret'}})")
+    add_reader(leader, f"ann{number}", source.name)
+    denial = chance.choice(DENIALS).format(source.name)
+    source.write(f"DENY {denial} TO reader")
     orders = chance.choice([1, 3000])
     # A copy with --from refuses a source that changes, and a writer would lose the database that is dropped.
     is_quiet = way in (from_offline, from_online, undrop, undrop_of_replaced)
@@ -190,6 +228,14 @@ def test_a_copy_is_complete(cluster, tmp_path, monkeypatch, seed, way):
         server = stack.enter_context(serving(tmp_path)) if is_offline else leader
         database = "default" if is_offline else source.copy
         check_copy(server, database, orders, triggers_run=way in IMPORTS)
+        add_reader(server, f"bob{number}", "system")
+        assert phones(server, f"bob{number}", database) == [], denial
+        # The copy is open once its own denials are revoked.
+        for row in server.write("SHOW ROLE reader PRIVILEGES AS REVOKE COMMANDS"):
+            if row["command"].startswith("REVOKE DENY") and f"`{database}`" in row["command"]:
+                server.write(row["command"])
+        assert phones(server, f"bob{number}", database) == ["secret"]
+    source.write("REVOKE DENY READ {phone} ON HOME GRAPH FROM reader")
     for name in source.name, source.copy:
         source.write(f"DROP DATABASE {name} IF EXISTS DESTROY DATA")
 
@@ -201,7 +247,9 @@ def test_an_import_replaces_no_other_definition(cluster, tmp_path):
         leader.write(f"USE {name} CALL apoc.trigger.add('t', 'RETURN \"{name}\"', {{phase: 'before'}})")
     leader.write("USE theirs CREATE ()")
     run("lgraph_export", tmp_path, f"--uri {leader.bolt_uri} --database theirs --to export")
-    assert "another trigger 't'" in load(tmp_path, f"--online --uri {leader.bolt_uri} --database ours --from export", code=1)
+    assert "another trigger 't'" in load(
+        tmp_path, f"--online --uri {leader.bolt_uri} --database ours --from export", code=1
+    )
     assert value(leader, "ours", "MATCH (n) RETURN count(n)") == 0
 
 

@@ -9,8 +9,11 @@
 
 #include "base/secret.h"
 #include "cypher/access/database_editor.h"
+#include "cypher/functions/registry.h"
 #include "cypher/parser/access_command.h"
+#include "cypher/procedures/registry.h"
 #include "cypher/runtime/kept_effects.h"
+#include "graph/access/denials.h"
 #include "graph/access/password.h"
 #include "graph/read/stored_format.h"
 
@@ -64,6 +67,41 @@ Privilege with_checked_database(const graph::GraphView& view, Privilege privileg
   if (!privilege.database.empty() && privilege.database != "*" && privilege.database != "HOME")
     privilege.database = checked_database(view, privilege.database, failure);
   return privilege;
+}
+
+// Whether the pattern names only functions of Cypher itself, which everybody may call.
+bool names_only_built_in_functions(const ProcedureRegistry& registry, const std::string& pattern) {
+  if (pattern.empty() || pattern.front() == '*') return false;  // it may name a function that a database stores
+  bool names_some = false;
+  for (const FunctionInfo* function : registry.functions()) {
+    if (!graph::matches_pattern(absl::AsciiStrToLower(function->name), absl::AsciiStrToLower(pattern))) continue;
+    if (!function->built_in) return false;
+    names_some = true;
+  }
+  return names_some && !graph::matches_pattern("custom.", absl::AsciiStrToLower(pattern));
+}
+
+// Refuses a denial that would forbid nothing. Its database has been checked.
+void check_is_enforced(QueryContext& context, const Privilege& denial, const std::string& failure) {
+  using enum PrivilegeAction;
+  context.tick();
+  if (denial.action == kExecuteBoostedFunction)
+    reject("{}: Functions always run with their caller's privileges. Deny EXECUTE FUNCTION instead.", failure);
+  if (denial.action == kExecuteFunction && names_only_built_in_functions(*context.options().procedures, denial.detail))
+    reject("{}: Everybody may call Cypher's own functions. Deny READ on the data instead.", failure);
+  if (graph::is_system_database(denial.database)) {
+    reject("{}: The database 'system' has no graph, and is open to every user. Deny privileges ON DBMS instead.",
+           failure);
+  }
+  const std::optional<graph::DatabaseRecord> database = graph::find_database(context.view(), denial.database);
+  const bool needs_no_graph = denial.action == kAccess || denial.action == kAllOnDatabase || denial.action == kStart ||
+                              denial.action == kStop || graph::covers(kTransactionManagement, denial.action);
+  if (database && database->name == denial.database && database->composite && !needs_no_graph) {
+    reject(
+        "{}: The composite database '{}' has no graph of its own. Deny this on the databases that its aliases stand "
+        "for, or deny ACCESS to it.",
+        failure, database->name);
+  }
 }
 
 struct ByPrivilegeTarget {
@@ -246,7 +284,7 @@ void AccessEditor::create_role(const std::string& name, const std::string& copie
   if (graph::find_role(view(), name)) {
     if (if_there == IfThere::kKeep) return;
     if (if_there == IfThere::kFail) reject("Failed to create the specified role '{}': Role already exists.", name);
-    replace_in_users(name, "");
+    replace_role(name, "");
   }
   RoleRecord role;
   if (!copied.empty()) {
@@ -269,7 +307,7 @@ void AccessEditor::rename_role(const std::string& name, const std::string& to, b
   if (graph::find_role(view(), to))
     reject("Failed to rename the specified role '{}' to '{}': Role '{}' already exists.", name, to, to);
   put_role(to, *role);
-  replace_in_users(name, to);
+  replace_role(name, to);
   erase_role(name);
 }
 
@@ -281,7 +319,7 @@ void AccessEditor::drop_role(const std::string& name, bool if_exists) {
     if (if_exists) return;
     reject("Failed to delete the specified role '{}': Role does not exist.", name);
   }
-  replace_in_users(name, "");
+  replace_role(name, "");
   erase_role(name);
 }
 
@@ -294,7 +332,7 @@ void AccessEditor::put_role(const std::string& name, const RoleRecord& role) {
   context_.writer().set_system_record(graph::role_key(name), graph::encode_role(role));
 }
 
-void AccessEditor::replace_in_users(const std::string& role, const std::string& by) {
+void AccessEditor::replace_role(const std::string& role, const std::string& by) {
   for (auto& [name, user] : graph::all_users(view())) {
     context_.tick();
     UserRecord changed = user;
@@ -302,6 +340,15 @@ void AccessEditor::replace_in_users(const std::string& role, const std::string& 
     if (!by.empty()) changed.roles.push_back(by);
     std::sort(changed.roles.begin(), changed.roles.end());
     put_user(name, changed);
+  }
+  for (const auto& [key, record] : view().system_records(graph::kKeptDenialsPrefix)) {
+    context_.tick();
+    graph::Denials denials = graph::decode_denials(record).value_or(graph::Denials());
+    for (graph::Denial& denial : denials)
+      if (denial.role == role) denial.role = by;
+    std::erase_if(denials, [](const graph::Denial& denial) { return denial.role.empty(); });
+    if (const std::string changed = graph::encode_denials(denials); changed != record)
+      context_.writer().set_system_record(key, changed);
   }
 }
 
@@ -340,6 +387,8 @@ void AccessEditor::grant(const std::vector<Privilege>& privileges, const std::st
   refuse_immutable(privileges.front());
   if (privileges.front().action == PrivilegeAction::kImpersonate)
     require_format(context_, graph::kFormatWithImpersonation, "IMPERSONATE");
+  if (privileges.front().action == PrivilegeAction::kReadHistory)
+    require_format(context_, graph::kFormatWithHistoryPrivilege, "READ HISTORY");
   if (privileges.front().action >= PrivilegeAction::kCreateDatabase)
     require_format(context_, graph::kFormatWithDatabases, "This privilege");
   const std::string failure = fmt::format("Failed to {} privilege to role '{}'", deny ? "deny" : "grant", role);
@@ -350,8 +399,11 @@ void AccessEditor::grant(const std::vector<Privilege>& privileges, const std::st
   PrivilegeTargets present;
   for (const Privilege& p : all)
     if (p.deny == deny) present.insert(p);
-  for (const Privilege& p : privileges)
-    if (const auto [at, is_new] = present.insert(with_checked_database(view(), p, failure)); is_new) all.push_back(*at);
+  for (const Privilege& given : privileges) {
+    const Privilege privilege = with_checked_database(view(), given, failure);
+    if (deny) check_is_enforced(context_, privilege, failure);
+    if (present.insert(privilege).second) all.push_back(privilege);
+  }
   if (all.size() == before) return;
   if (all.size() > kMaxPrivileges || graph::encode_role(*record).size() > kMaxPrivilegeBytes) {
     reject("{}: A role can have at most {} privileges, of {} MiB in all. Use * or a second role.", failure,

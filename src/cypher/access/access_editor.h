@@ -65,7 +65,8 @@ class AccessEditor {
   }
   void apply(const UserSettings& settings, graph::UserRecord* user);
   void refuse_immutable(const graph::Privilege& privilege) const;
-  void replace_in_users(const std::string& role, const std::string& by);  // empty: the role is revoked
+  // In the users and in the denials of dropped databases. An empty `by` removes the role there.
+  void replace_role(const std::string& role, const std::string& by);
   void erase_role(const std::string& name);
 
   QueryContext& context_;

@@ -180,7 +180,7 @@ graph::DatabaseNo DatabaseEditor::add(DatabaseRecord database) {
   // An unfinished database may hold anything until its source is recorded. No earlier erasure concerns an empty one.
   graph::KeptChanges(writer()).put_origin(database.number, database.copying
                                                                ? graph::Origin{graph::Lineage(graph::Lineage::kAny), 0}
-                                                               : graph::Origin{{}, graph::newest_erasure(view())});
+                                                               : graph::fresh_origin(view()));
   return database.number;
 }
 
@@ -236,7 +236,8 @@ void DatabaseEditor::create_copy(const std::string& name,
 
 void DatabaseEditor::copy_at_once(graph::DatabaseNo source, DatabaseRecord copy, bool replaces) {
   const std::optional<graph::KeptGraph> kept = graph::kept_graph(view(), source);
-  if (kept ? kept->kind != graph::KeptGraph::Kind::kSnapshot : !graph::database_by_number(view(), source))
+  const std::optional<DatabaseRecord> original = graph::database_by_number(view(), kept ? kept->owner : source);
+  if (!original || (kept && kept->kind != graph::KeptGraph::Kind::kSnapshot))
     throw_error(ErrorCode::kDatabaseNotFound, "The source of the copy has been dropped.");
   unwrap(graph::check_family_size(view(), source));
   const graph::GraphView committed(view().version().in(source));
@@ -244,7 +245,11 @@ void DatabaseEditor::copy_at_once(graph::DatabaseNo source, DatabaseRecord copy,
   const graph::DatabaseNo number =
       create_unfinished(replaces ? copy.name + std::string(graph::kCopyingSuffix) : copy.name, copy.options);
   unwrap(writer().copy_graph(source, number));
-  graph::KeptChanges(writer()).inherit_origin(source, number);
+  // The shared pages of a graph that has ever had nodes may still hold deleted values.
+  const bool shares_values = !graph::holds_no_values(committed) || committed.meta().next_node_block != 0;
+  graph::KeptChanges(writer()).put_origin(
+      number, shares_values ? graph::origin_of(view(), source) : graph::fresh_origin(view()));
+  unwrap(graph::inherit_denials(writer(), graph::denials_for_copy(view(), original->name), original->name, copy.name));
   const DatabaseRecord unfinished = graph::database_by_number(view(), number).value();
   copy.created_ms = copy.started_ms = unfinished.created_ms;
   unwrap(replaces ? graph::swap_in(writer(), unfinished, copy, committed, dropping_now(context_))
@@ -267,7 +272,7 @@ std::optional<graph::KeptGraph> DatabaseEditor::find_dropped(const std::string& 
   return found;
 }
 
-// Dropping a database removed the DENY privileges that protected it, so only an administrator may undrop it.
+// Dropping a database removed the grants that said who may see it, so only an administrator may undrop it.
 void DatabaseEditor::undrop(const std::string& name, const std::optional<std::string>& id,
                             const std::string& new_name) {
   require_privilege(context_, PrivilegeAction::kCreateDatabase, "UNDROP DATABASE");
@@ -285,7 +290,7 @@ void DatabaseEditor::undrop(const std::string& name, const std::optional<std::st
                             wanted, dropped->name));
   }
   require_outside_composites(wanted);
-  graph::undrop_database(writer(), *dropped, wanted);
+  unwrap(graph::undrop_database(writer(), *dropped, wanted));
 }
 
 void DatabaseEditor::purge(const std::string& name, const std::optional<std::string>& id, bool if_exists) {

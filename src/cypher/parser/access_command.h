@@ -11,7 +11,8 @@
 namespace graft::cypher {
 
 // Limits on the privileges of one role, and thus of one command.
-inline constexpr size_t kMaxPrivileges = 10'000, kMaxPrivilegeBytes = size_t{1} << 20;
+using graph::kMaxPrivilegeBytes;
+using graph::kMaxPrivileges;
 
 enum class AccessVerb : uint8_t {
   kCreateUser,

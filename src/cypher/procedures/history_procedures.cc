@@ -22,7 +22,7 @@ class CommitRows final : public ProcedureRows {
  public:
   explicit CommitRows(const ProcedureCall& call)
       : caller_(call.caller),
-        view_(whole_graph(call)),
+        view_(unrestricted_graph(call)),
         history_(view_.reader()),
         base_(graph::readable_history(view_, history_time_us(call)).base_tx),
         next_(history_.state().last_tx) {

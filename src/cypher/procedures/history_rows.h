@@ -4,6 +4,7 @@
 
 #include "cypher/procedures/builtin.h"
 #include "cypher/runtime/query_context.h"
+#include "graph/access/access_rights.h"
 #include "graph/history/event.h"
 
 namespace graft::cypher {
@@ -19,10 +20,17 @@ inline Row counts_row(const graph::EventCounts& counts, std::initializer_list<gr
 }
 
 // Counts, conflicts and old values would all reveal data that the user's read privileges hide.
-inline const graph::GraphView& whole_graph(const ProcedureCall& call) {
+inline const graph::GraphView& unrestricted_graph(const ProcedureCall& call) {
   const graph::GraphView& view = call.query.view();
   if (view.access() == nullptr) return view;
   throw_error(ErrorCode::kForbidden, "The history is only for users who may read the whole graph.");
+}
+
+// For an undo and its preview. An undo shows the old values too, even in a transaction that is then rolled back.
+inline const graph::GraphView& whole_graph(const ProcedureCall& call) {
+  const graph::GraphView& view = unrestricted_graph(call);
+  if (call.caller.rights != nullptr) unwrap(call.caller.rights->check_history(view));
+  return view;
 }
 
 inline std::vector<ProcedureOutput> integer_outputs(std::vector<ProcedureOutput> outputs,

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <limits>
 
+#include <absl/strings/escaping.h>
 #include <fmt/format.h>
 
 #include "cypher/access/database_editor.h"
@@ -75,9 +76,11 @@ std::vector<std::vector<graph::Value>> finish_restore(const ProcedureCall& call)
   require_format_for(call.query, database.options);
   database.created_ms = static_cast<uint64_t>(call.query.options().clock->wall() / std::chrono::milliseconds(1));
   database.started_ms = database.created_ms;
-  graph::KeptChanges(call.query.writer()).put_origin(number, restored_origin(call.arguments[3]));
-  unwrap(graph::swap_in(call.query.writer(), *unfinished, database, graph::GraphView(view.version().in(number)),
-                        dropping_now(call.query)));
+  const graph::GraphView content(view.version().in(number));
+  const graph::Origin origin = restored_origin(call.arguments[3]);
+  graph::KeptChanges(call.query.writer())
+      .put_origin(number, graph::holds_no_values(content) ? graph::fresh_origin(view) : origin);
+  unwrap(graph::swap_in(call.query.writer(), *unfinished, database, content, dropping_now(call.query)));
   return {{graph::Value::string(database.name)}};
 }
 
@@ -85,6 +88,23 @@ std::vector<std::vector<graph::Value>> cancel_restore(const ProcedureCall& call)
   if (const auto unfinished = restore_in_progress(call.query.view(), restore_number(call.arguments[0])))
     graph::erase_unfinished_database(call.query.writer(), *unfinished);
   return {};
+}
+
+std::unique_ptr<ProcedureRows> inherit_given_denials(const ProcedureCall& call) {
+  require_privilege(call.query, graph::PrivilegeAction::kAssignPrivilege, "DENY");
+  std::string bytes;
+  const bool is_base64 = absl::Base64Unescape(std::string(call.arguments[0].as_string()), &bytes);
+  std::optional<graph::Denials> denials = graph::decode_denials(bytes);
+  if (!is_base64 || !denials) throw_error(ErrorCode::kArgument, "The denials are not as Graft's tools write them.");
+  for (graph::Denial& denial : *denials) denial.privilege.immutable = false;  // no user may make an immutable one
+  const graph::GraphView& view = call.query.view();
+  const std::string name(call.arguments[1].as_string()), source(call.arguments[2].as_string());
+  const std::optional<graph::DatabaseRecord> target =
+      name.empty() ? graph::database_by_number(view, call.caller.database) : graph::find_database(view, name);
+  if (!target) throw_error(graph::no_such_database(name));
+  if (!source.empty()) std::ranges::move(graph::denials_for_copy(view, source), std::back_inserter(*denials));
+  unwrap(graph::inherit_denials(call.query.writer(), *denials, source, target->name));
+  return make_rows({});
 }
 
 }  // namespace
@@ -143,6 +163,15 @@ void add_restore_procedures(ProcedureRegistry& registry) {
   add("dbms.graph.finishRestore", {id, replace, {"options", "MAP", {}}, lineage}, {{"name", "STRING"}},
       "For lgraph_backup: gives a restored database its name, and opens it.", finish_restore);
   add("dbms.graph.cancelRestore", {id}, {}, "For lgraph_backup: drops an unfinished restore.", cancel_restore);
+  const graph::Value none = graph::Value::string("");
+  registry.add({.name = "dbms.graph.inheritDenials",
+                .inputs = {{"denials", "STRING", {}}, {"database", "STRING", none}, {"source", "STRING", none}},
+                .mode = ProcedureMode::kWrite,
+                .effects = {Effect::kChangesUsers},
+                .admin = true,
+                .description = "For lgraph_backup and lgraph_import: lets a database, by default the session's, hide "
+                               "what its source hid, and what the database `source` hides now.",
+                .call = inherit_given_denials});
 }
 
 }  // namespace graft::cypher

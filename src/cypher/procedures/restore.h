@@ -14,7 +14,7 @@
 
 namespace graft::cypher {
 
-// beginRestore, finishRestore and cancelRestore.
+// beginRestore, finishRestore, cancelRestore and inheritDenials.
 void add_restore_procedures(ProcedureRegistry& registry);
 
 // Converts a restore's id to a database number. An invalid id gives a number that no database has.

@@ -433,6 +433,7 @@ Type Analyzer::function(Expr* e, const Scope& scope, const Context& context) {
     fail("Unknown function '" + e->name + "'" + (near.empty() ? "" : ": did you mean '" + near + "'?"), e->position,
          ErrorDetail::kUnknownFunction);
   }
+  if (!e->function->built_in) out_.library_functions.insert(e->function->name);
   if (e->function->twin) e->function = e->function->twin;
   if (language_ == LanguageVersion::kCypher25 && e->function->cypher25) e->function = e->function->cypher25.get();
   e->function = procedures_.overload(e->function, e->children.size());

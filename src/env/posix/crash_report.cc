@@ -108,7 +108,7 @@ class CrashLine {
 
 void open_crash_log() {
   if (!crash_options->log_file.empty())
-    crash_log = ::open(crash_options->log_file.c_str(), O_WRONLY | O_APPEND | O_CREAT | O_CLOEXEC, 0644);
+    crash_log = ::open(crash_options->log_file.c_str(), O_WRONLY | O_APPEND | O_CREAT | O_CLOEXEC, 0640);
 }
 
 // No statement is at fault for a signal from another process, or for SIGBUS, which a failing disk causes.

@@ -5,6 +5,7 @@
 #include <spdlog/logger.h>
 #include <spdlog/sinks/rotating_file_sink.h>
 #include <spdlog/sinks/stdout_sinks.h>
+#include <sys/stat.h>
 
 #include <atomic>
 #include <map>
@@ -78,6 +79,13 @@ std::shared_ptr<spdlog::logger> configured(std::shared_ptr<spdlog::logger> logge
 
 std::string log_file(const TraceOptions& options) {
   return options.directory.empty() ? "" : options.directory + "/lgraph.log";
+}
+
+// The log names users and databases, and a crash report quotes statements.
+void close_to_others(int descriptor) {
+  struct stat status{};
+  if (::fstat(descriptor, &status) == 0 && S_ISREG(status.st_mode))
+    ::fchmod(descriptor, status.st_mode & (S_IRWXU | S_IRWXG));
 }
 
 Output make_output(spdlog::sink_ptr sink) {
@@ -166,8 +174,10 @@ Status trace_setup(const TraceOptions& options) {
   if (options.terminal) sinks.push_back(std::make_shared<spdlog::sinks::stderr_sink_mt>());
   if (!options.directory.empty()) {
     try {
-      sinks.push_back(
-          std::make_shared<spdlog::sinks::rotating_file_sink_mt>(log_file(options), kFileBytes, kFilesKept));
+      spdlog::file_event_handlers events;
+      events.after_open = [](const spdlog::filename_t&, std::FILE* file) { close_to_others(::fileno(file)); };
+      sinks.push_back(std::make_shared<spdlog::sinks::rotating_file_sink_mt>(log_file(options), kFileBytes, kFilesKept,
+                                                                             /*rotate_on_open=*/false, events));
     } catch (const spdlog::spdlog_ex& e) {
       return Error{ErrorCode::kIo, "log_dir " + options.directory + " cannot be written: " + e.what()};
     }

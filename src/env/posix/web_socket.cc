@@ -140,6 +140,7 @@ class ClientStream final : public Connection, public std::enable_shared_from_thi
   }
   void abort() override { connection_->abort(); }
   std::string peer() const override { return connection_->peer(); }
+  WebHeaders web_headers() const override { return headers_; }
 
   // Called by the connection on its io thread.
   void received(ConnectionHandler& handler, std::string_view bytes) {
@@ -196,8 +197,9 @@ class ClientStream final : public Connection, public std::enable_shared_from_thi
   }
 
   void upgrade() {
-    const Status allowed =
-        check_origin_(parser_->get()[beast::http::field::origin], parser_->get()[beast::http::field::host]);
+    const auto header = [this](const char* name) { return std::string(parser_->get()[name]); };
+    headers_ = {header("Origin"), header("Host"), header("X-Forwarded-For")};
+    const Status allowed = check_origin_(headers_.origin, headers_.host);
     if (!allowed.ok()) return answer("403 Forbidden", allowed.error().message + "\n");
     state_ = State::kWebSocket;
     socket_.emplace(connection_);
@@ -292,6 +294,7 @@ class ClientStream final : public Connection, public std::enable_shared_from_thi
 
   // io thread only.
   std::weak_ptr<ConnectionHandler> handler_;
+  WebHeaders headers_;
   std::string head_;
   size_t head_bytes_ = 0;  // Beast's limit misses a head that arrives line by line
   size_t unsent_pongs_ = 0;

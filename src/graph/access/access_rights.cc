@@ -1,7 +1,10 @@
 #include "graph/access/access_rights.h"
+#include "graph/read/stored_format.h"
+#include "graph/value/cypher_text.h"
 
 #include <algorithm>
 
+#include <absl/strings/ascii.h>
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
@@ -15,7 +18,10 @@ Error forbidden(std::string message) { return {ErrorCode::kForbidden, std::move(
 bool is_named(const Privilege& privilege, std::string_view name) {
   const PrivilegeDetail detail = info_of(privilege.action).detail;
   if (privilege.detail.empty() || detail == PrivilegeDetail::kNone) return true;
-  return detail == PrivilegeDetail::kNames ? matches_pattern(name, privilege.detail) : privilege.detail == name;
+  if (detail != PrivilegeDetail::kNames) return privilege.detail == name;
+  if (!privilege.deny) return matches_pattern(name, privilege.detail);
+  // A call may spell a name in any case, so a denial may too.
+  return matches_pattern(absl::AsciiStrToLower(std::string(name)), absl::AsciiStrToLower(privilege.detail));
 }
 
 constexpr PrivilegeAction kElementWrites[] = {kCreateElement, kDeleteElement, kSetProperty};
@@ -307,6 +313,16 @@ Status AccessRights::check_new_name(PrivilegeAction action) const {
 Status AccessRights::check_access() const {
   if (allows(kAccess)) return {};
   return forbidden(fmt::format("Database access is not allowed for {}.", description()));
+}
+
+// The role admin is older than the privilege, so neither its record nor the record of a copy of it has a grant.
+Status AccessRights::check_history(const GraphView& records) const {
+  if (unlimited_ || allows(kReadHistory) || !may_write_format(records.unrecorded(), kFormatWithHistoryPrivilege))
+    return {};
+  if (is_denied(kReadHistory, {})) return forbidden(on_graph("Reading the past", "denied"));
+  if (std::ranges::count(roles_, kAdminRole) != 0 || is_administrator()) return {};
+  return forbidden(fmt::format("{} An administrator can allow it: GRANT READ HISTORY ON DATABASE {} TO role.",
+                               on_graph("Reading the past", "not allowed"), quoted_name(database_)));
 }
 
 std::string AccessRights::description() const {

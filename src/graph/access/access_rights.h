@@ -59,6 +59,7 @@ class AccessRights {
   bool allows(PrivilegeAction action, std::string_view name = {}) const;
   // The same in any database.
   bool allows_in(std::string_view database, PrivilegeAction action, std::string_view name = {}) const;
+  bool is_denied(PrivilegeAction action, std::string_view name) const;
   bool is_granted_for_some(PrivilegeAction action) const;  // for at least one name, whatever is denied
   bool may_write_anything() const;
   // Whether the user may know that this database exists, or that it does not.
@@ -76,6 +77,8 @@ class AccessRights {
   Status check_schema(PrivilegeAction action) const;    // kCreateIndex ... kDropConstraint
   Status check_new_name(PrivilegeAction action) const;  // kCreateLabel, kCreateType, kCreatePropertyKey
   Status check_access() const;                          // to the database at all
+  // Past states, snapshots and undo. Everybody may use them until the format of `records` allows the GRANT.
+  Status check_history(const GraphView& records) const;
 
   // "user 'joe' with roles [PUBLIC, reader]"
   std::string description() const;
@@ -86,7 +89,6 @@ class AccessRights {
   std::string on_graph(std::string_view what, std::string_view verdict) const;
   bool has_denial(absl::FunctionRef<bool(const Privilege&)> is_meant) const;  // in any database
   bool allows_element(PrivilegeAction action, EntityKind kind, Names names) const;
-  bool is_denied(PrivilegeAction action, std::string_view name) const;
 
   const std::string user_, database_;
   std::string given_home_ = std::string(kDefaultDatabase);  // may be an alias

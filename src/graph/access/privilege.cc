@@ -47,6 +47,7 @@ constexpr auto kInfos = std::to_array<PrivilegeInfo>({
     {kTerminateTransaction, Scope::kDatabase, Detail::kUsers, "terminate_transaction",
      "TERMINATE TRANSACTION|TRANSACTIONS"},
     {kTransactionManagement, Scope::kDatabase, Detail::kUsers, "transaction_management", "TRANSACTION MANAGEMENT?"},
+    {kReadHistory, Scope::kDatabase, Detail::kNone, "read_history", "READ HISTORY"},
     {kAllOnDatabase, Scope::kDatabase, Detail::kNone, "database_actions", "ALL DATABASE? PRIVILEGES?"},
 
     {kExecuteProcedure, Scope::kDbms, Detail::kNames, "execute", "EXECUTE PROCEDURE|PROCEDURES"},
@@ -148,7 +149,8 @@ bool covers(PrivilegeAction wide, PrivilegeAction action) {
     case kConstraintManagement: return is_between(action, kCreateConstraint, kShowConstraint);
     case kNameManagement: return is_between(action, kCreateLabel, kCreatePropertyKey);
     case kTransactionManagement: return action == kShowTransaction || action == kTerminateTransaction;
-    case kAllOnDatabase: return action == kAccess || is_between(action, kCreateIndex, kNameManagement);
+    case kAllOnDatabase:
+      return action == kAccess || action == kReadHistory || is_between(action, kCreateIndex, kNameManagement);
     case kAlterUser: return is_between(action, kSetPasswords, kSetUserHome);
     case kUserManagement: return is_between(action, kCreateUser, kShowUser);
     case kRoleManagement: return is_between(action, kCreateRole, kShowRole);

@@ -46,6 +46,7 @@ enum class PrivilegeAction : uint8_t {
   kTerminateTransaction = 48,
   kTransactionManagement = 49,
   kAllOnDatabase = 50,
+  kReadHistory = 51,  // from kFormatWithHistoryPrivilege on
   // On the DBMS
   kExecuteProcedure = 96,
   kExecuteBoostedProcedure = 97,
@@ -89,6 +90,10 @@ enum class PrivilegeAction : uint8_t {
   // On the DBMS, from kFormatWithImpersonation on
   kImpersonate = 134,
 };
+
+inline constexpr uint8_t kFormatWithHistoryPrivilege = 10;
+// The limits of one role.
+inline constexpr size_t kMaxPrivileges = 10'000, kMaxPrivilegeBytes = size_t{1} << 20;
 
 enum class PrivilegeScope : uint8_t { kGraph, kDatabase, kDbms, kAllData };
 

@@ -71,6 +71,8 @@ void ClusterWatch::found_cluster() {
     const bool has_users = !transaction.view().system_records(graph::user_key("")).empty();  // from a seed
     if (!has_users && !options_.default_password_record.empty())
       transaction.set_system_record(kDefaultUserKey, options_.default_password_record);
+    if (!has_users && options_.default_password_is_public)
+      transaction.set_system_record(kUnusedPasswordKey, options_.default_password_record);
     return {};
   };
   auto done = [](const Result<raft::LogIndex>& result) {

@@ -24,6 +24,7 @@ class ClusterWatch {
     bool knows_ip = false;                // false: listens on all addresses, and its advertised address is unknown
     Founders founders;                    // including this member
     std::string default_password_record;  // value of kDefaultUserKey
+    bool default_password_is_public = false;
   };
   ClusterWatch(Options options, Chain& chain, Lane& lane, StatusBoard& board, MembershipChanges& changes,
                env::Random& random, env::RoleHandle apply_role)

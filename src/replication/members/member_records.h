@@ -22,6 +22,8 @@ std::string random_hex128(env::Random& random);  // 32 digits: an incarnation, a
 
 // The system record of the first user; its value belongs to the authentication layer.
 inline constexpr std::string_view kDefaultUserKey = "user/admin";
+// That user's first record, if its password is the public one and no client has logged in with it yet.
+inline constexpr std::string_view kUnusedPasswordKey = "unused-password";
 
 struct ClusterRecord {
   std::string id;      // 32 hex digits; empty before genesis

@@ -1,9 +1,11 @@
 #include "server/admin/procedures.h"
 
+#include <absl/strings/escaping.h>
 #include <nlohmann/json.hpp>
 
 #include "base/error_detail.h"
 #include "base/version.h"
+#include "graph/access/denials.h"
 #include "graph/catalog/catalog_data.h"
 #include "graph/write/transaction.h"
 #include "server/admin/backup_calls.h"
@@ -195,15 +197,23 @@ void add_config_update_procedure(cypher::ProcedureRegistry& registry, const Conf
 void add_export_procedure(cypher::ProcedureRegistry& registry) {
   ProcedureInfo info;
   info.name = "db.exportCatalog";
-  info.outputs = {{"catalog", "ANY"}, {"stateSums", "STRING"}};
+  info.outputs = {{"catalog", "ANY"}, {"stateSums", "STRING"}, {"denials", "STRING"}};
   info.admin = true;
-  info.description = "For lgraph_export: the names and the schema in their stored form, and the state sums.";
+  info.description =
+      "For lgraph_export: the names and the schema in their stored form, the state sums, and the denials that a copy "
+      "inherits.";
   info.call = [](const ProcedureCall& call) {
     const graph::GraphView& view = *call.caller.view;
     if (view.restriction() != nullptr)
       throw cypher::QueryError{ErrorCode::kForbidden, "db.exportCatalog is for users who may read the whole graph."};
+    const graph::Denials denials =
+        graph::denials_for_copy(view.unrecorded(), graph::database_of(view).value_or(graph::DatabaseRecord()).name);
+    if (!denials.empty() && call.caller.rights != nullptr &&
+        !call.caller.rights->allows(graph::PrivilegeAction::kShowPrivilege))
+      throw cypher::QueryError{ErrorCode::kForbidden, "db.exportCatalog needs SHOW PRIVILEGE in this database."};
     return cypher::make_rows(
-        {{Value::bytes(view.catalog_data().encode()), Value::string(graph::state_sums(view).to_string())}});
+        {{Value::bytes(view.catalog_data().encode()), Value::string(graph::state_sums(view).to_string()),
+          Value::string(absl::Base64Escape(graph::encode_denials(denials)))}});
   };
   registry.add(std::move(info));
 }

@@ -108,6 +108,7 @@ void Authenticator::check(LoginAttempt attempt) {
 void Authenticator::admit(LoginAttempt attempt) {
   GRAFT_CHECK(io_.is_current());
   report_outcome(&attempt);
+  if (attempt.refusal) return attempt.done(*attempt.refusal);
   if (attempt.password.size() > kLongestPassword) return attempt.done(wrong());
   std::string key = keyed_hash(attempt);
   if (remembered(key)) return attempt.done(user_of(attempt));
@@ -122,7 +123,7 @@ void Authenticator::admit(LoginAttempt attempt) {
 
 // Records the login before the reply is sent.
 void Authenticator::report_outcome(LoginAttempt* attempt) {
-  attempt->done = [this, name = attempt->name, client = attempt->client,
+  attempt->done = [this, name = attempt->name, client = attempt->client, is_barred = attempt->refusal.has_value(),
                    done = std::move(attempt->done)](Result<User> user) {
     if (user.ok() && user->has_default_password && !is_this_machine(host_of(client))) {
       env::trace_limited(
@@ -134,8 +135,9 @@ void Authenticator::report_outcome(LoginAttempt* attempt) {
     if (!user.ok()) {
       env::trace_limited(env::TraceLevel::kWarning, "auth", "login of '{}' from {} refused: {}",
                          env::printable(name, 64), client,
-                         user.error().code == ErrorCode::kAuthRateLimit ? "too many attempts"
-                                                                        : "wrong password, or no such active user");
+                         is_barred ? "the public password is not accepted from there"
+                         : user.error().code == ErrorCode::kAuthRateLimit ? "too many attempts"
+                                                                          : "wrong password, or no such active user");
     }
     if (audit_ == nullptr) return done(std::move(user));
     const AuditEntry entry =

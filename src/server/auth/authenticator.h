@@ -7,6 +7,7 @@
 #include <functional>
 #include <list>
 #include <map>
+#include <optional>
 #include <string>
 #include <unordered_map>
 #include <vector>
@@ -32,6 +33,7 @@ struct LoginAttempt {
   // Errors: kUnauthorized, after a delay that doubles with each wrong password of this (user, host) up
   // to 2 s; kAuthRateLimit when too many passwords wait to be checked.
   std::function<void(Result<User>)> done;
+  std::optional<Error> refusal = std::nullopt;  // the answer without a check, if this client may not use this password
 };
 
 // One for all io roles, so that its limits hold for the server. Must outlive its posted tasks: stop the runners first.

@@ -83,6 +83,7 @@ class BoltChannel {
   // Flushes and closes the connection. at_once: do not wait for the client to read the output.
   void close(bool at_once);
   std::string peer() const { return connection_->peer(); }
+  env::WebHeaders web_headers() const { return connection_->web_headers(); }
 
  private:
   Input feed_messages(std::string_view bytes);

@@ -21,7 +21,8 @@ constexpr size_t kBytesPerDelivery = 256 << 10;
 // nothing leaks if they never run.
 class LocalBoltClient::Wire final : public env::Connection, public std::enable_shared_from_this<Wire> {
  public:
-  Wire(env::TaskRunner& io, std::string peer) : io_(io), peer_(std::move(peer)) {}
+  Wire(env::TaskRunner& io, std::string peer, env::WebHeaders headers)
+      : io_(io), peer_(std::move(peer)), headers_(std::move(headers)) {}
 
   void open(const Accept& accept) {
     handler_ = accept(shared_from_this());
@@ -74,6 +75,7 @@ class LocalBoltClient::Wire final : public env::Connection, public std::enable_s
     });
   }
   std::string peer() const override { return peer_; }
+  env::WebHeaders web_headers() const override { return headers_; }
 
  private:
   void deliver_later() {
@@ -103,6 +105,7 @@ class LocalBoltClient::Wire final : public env::Connection, public std::enable_s
 
   env::TaskRunner& io_;
   const std::string peer_;
+  const env::WebHeaders headers_;
   std::shared_ptr<env::ConnectionHandler> handler_;
   std::function<void()> listener_;
   std::deque<std::string> requests_;
@@ -113,8 +116,8 @@ class LocalBoltClient::Wire final : public env::Connection, public std::enable_s
   bool notifying_ = false, ended_ = false;
 };
 
-LocalBoltClient::LocalBoltClient(env::TaskRunner& io, const Accept& accept, std::string peer)
-    : wire_(std::make_shared<Wire>(io, std::move(peer))) {
+LocalBoltClient::LocalBoltClient(env::TaskRunner& io, const Accept& accept, std::string peer, env::WebHeaders headers)
+    : wire_(std::make_shared<Wire>(io, std::move(peer), std::move(headers))) {
   wire_->open(accept);
 }
 

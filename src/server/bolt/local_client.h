@@ -20,7 +20,7 @@ class LocalBoltClient {
   using Accept = std::function<std::shared_ptr<env::ConnectionHandler>(std::shared_ptr<env::Connection>)>;
 
   // Speaks Bolt 5.4. peer: the real client, as "address:port".
-  LocalBoltClient(env::TaskRunner& io, const Accept& accept, std::string peer);
+  LocalBoltClient(env::TaskRunner& io, const Accept& accept, std::string peer, env::WebHeaders headers = {});
   ~LocalBoltClient();  // disconnects, which cancels any running work
   LocalBoltClient(const LocalBoltClient&) = delete;
   LocalBoltClient& operator=(const LocalBoltClient&) = delete;

@@ -106,7 +106,7 @@ lgraph_server --temporary [--KEY VALUE ...]
 
 Environment:
 
-  GRAFT_PASSWORD   the password of admin in a new cluster; ignored once the cluster exists
+  GRAFT_PASSWORD   the first password of admin; replaces the public one until a client has used that
   GRAFT_RUN_AS     a user: started by root, the server gives its folders to that user and runs as that user
 
 Examples:

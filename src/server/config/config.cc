@@ -5,6 +5,7 @@
 #include "base/utf8.h"
 #include "env/host.h"
 #include "env/input/downloader.h"
+#include "env/subnet.h"
 #include "replication/members/memory_budget.h"
 #include "server/config/advertised.h"
 
@@ -14,6 +15,7 @@
 #include <optional>
 #include <set>
 
+#include <absl/strings/str_split.h>
 #include <fmt/format.h>
 #include <nlohmann/json.hpp>
 
@@ -372,6 +374,10 @@ Status check_config(const Config& c) {
     return bad_value("'import_hosts': " + hosts.error().message);
   if (!c.backup_key_file.empty() && c.backup_to.empty())
     return bad_value("'backup_key_file' is set, but 'backup_to' is empty: give a directory or s3://BUCKET/PREFIX.");
+  for (const auto proxy : absl::StrSplit(c.trusted_proxies, absl::ByAnyChar(", \t"), absl::SkipEmpty())) {
+    if (!env::is_subnet({proxy.data(), proxy.size()}))
+      return bad_value("'trusted_proxies' takes numeric addresses and subnets, such as \"10.0.0.9, 10.1.0.0/16\".");
+  }
   if (!c.oidc.empty() && c.disable_auth)
     return bad_value("'oidc' is set, but 'disable_auth' lets everybody in without a token: remove one of them.");
   GRAFT_TRY(check_tls(c));

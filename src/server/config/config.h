@@ -44,6 +44,8 @@ struct Config {
   bool disable_auth = false;
   bool require_password_change = false;
   bool enable_ip_check = false;
+  std::string trusted_proxies;
+  bool is_temporary = false;  // no key, but the flag --temporary
   std::vector<OidcProvider> oidc;
   std::string dialect = "cypher";
   std::string ssl_auth = "false";

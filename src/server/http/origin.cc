@@ -24,16 +24,19 @@ std::vector<std::string> page_hosts(const Config& config, const replication::Rep
   return hosts;
 }
 
-Status check_origin(std::string_view origin, std::string_view host, const std::vector<std::string>& member_hosts) {
-  if (origin.empty()) return {};
+bool is_own_page(std::string_view origin, std::string_view host, const std::vector<std::string>& member_hosts) {
+  if (origin.empty()) return true;
   const size_t scheme_end = origin.find("://");
   const std::string site =
       scheme_end == std::string_view::npos ? "" : env::host_of_header(origin.substr(scheme_end + 3));
   const bool numeric = !site.empty() && (site[0] == '[' || site.find_first_not_of("0123456789.") == std::string::npos);
   const bool local = site == "localhost" || site == "[::1]" || (numeric && site.starts_with("127."));
   const auto serves_site = [&site](const std::string& name) { return absl::EqualsIgnoreCase(site, name); };
-  if (local || (numeric && site == env::host_of_header(host)) || std::ranges::any_of(member_hosts, serves_site))
-    return {};
+  return local || (numeric && site == env::host_of_header(host)) || std::ranges::any_of(member_hosts, serves_site);
+}
+
+Status check_origin(std::string_view origin, std::string_view host, const std::vector<std::string>& member_hosts) {
+  if (is_own_page(origin, host, member_hosts)) return {};
   const std::string message = fmt::format(
       "A page from {} may not use this server while disable_auth is true. Open the page at a member's address, or "
       "set disable_auth to false.",

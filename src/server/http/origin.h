@@ -19,5 +19,7 @@ std::vector<std::string> page_hosts(const Config& config, const replication::Rep
 //
 // origin, host: the request's headers; only browsers must send an Origin. kForbidden names the remedy.
 Status check_origin(std::string_view origin, std::string_view host, const std::vector<std::string>& member_hosts);
+// The same rule without the error, for logins with the public password.
+bool is_own_page(std::string_view origin, std::string_view host, const std::vector<std::string>& member_hosts);
 
 }  // namespace graft::server

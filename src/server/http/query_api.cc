@@ -145,6 +145,10 @@ std::shared_ptr<HttpResponder> QueryApi::respond(const env::HttpReader& request,
   if (const Status allowed = check_origin_(request.header("Origin"), request.header("Host"));
       !allowed.ok() && !reply.is_forwarded())
     return answer_with(refusal(403, allowed.error().message, ""));
+  // A page in a browser on this machine could otherwise pose as a proxy, and guess passwords without delay.
+  if (absl::AsciiStrToLower(std::string(request.header("Access-Control-Request-Headers"))).find("x-forwarded-for") !=
+      std::string::npos)
+    return answer_with(refusal(403, "A page may not send X-Forwarded-For.", ""));
   if (request.method() == "OPTIONS") return answer_with(preflight(api->methods));
   const bool deletes = request.method() == "DELETE" && api->route.kind == QueryRoute::Kind::kContinue;
   if (request.method() != "POST" && !deletes) {
@@ -169,6 +173,8 @@ std::shared_ptr<HttpResponder> QueryApi::respond(const env::HttpReader& request,
                  body->form,
                  *response,
                  std::string(request.header("Idempotency-Key"))};
+  head.web = {std::string(request.header("Origin")), std::string(request.header("Host")),
+              std::string(request.header("X-Forwarded-For"))};
   if (api->transactional) {
     head.access_mode = request.header("Access-Mode");
     head.bookmarks = request.header("Bookmarks");

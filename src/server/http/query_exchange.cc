@@ -77,7 +77,7 @@ void QueryExchange::log_in() {
   if (!login.ok()) return fail(login.error());
   user_ = text_in(*login, "principal");
   by_token_ = text_in(*login, "scheme") == "bearer";
-  client_ = std::make_unique<LocalBoltClient>(services_.io, services_.accept, reply_.peer());
+  client_ = std::make_unique<LocalBoltClient>(services_.io, services_.accept, reply_.peer(), head_.web);
   listen();
   ask(Step::kHello, "HELLO",
       {Value::map(

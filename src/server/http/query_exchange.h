@@ -46,6 +46,7 @@ struct QueryHead {
   std::string idempotency_key;  // the header; empty: there is none
   // Only for the transactional API: two more headers, and the URL of /db/{database} as the client knows it.
   std::string access_mode{}, bookmarks{}, time_limit_ms{}, database_url{};
+  env::WebHeaders web{};
 
   bool is_transactional() const { return body == JsonForm::kTransactional; }
 };

@@ -35,6 +35,8 @@
 
 namespace graft::server {
 
+class FirstPassword;
+
 // The same for all sessions of a server.
 struct SessionOptions {
   Authenticator& authenticator;  // outlives the sessions
@@ -48,9 +50,15 @@ struct SessionOptions {
   // How long drivers are told to wait for a silent server.
   uint32_t receive_timeout_s = 3;
   uint32_t javascript_receive_timeout_s = 120;
-  std::string bolt_address = {};    // of this member
-  TokenVerifier* tokens = nullptr;  // outlives the sessions; null: there is no identity provider
-  bool workers_can_wait = true;     // see ServerPlatform
+  std::string bolt_address = {};      // of this member
+  TokenVerifier* tokens = nullptr;    // outlives the sessions; null: there is no identity provider
+  bool workers_can_wait = true;       // see ServerPlatform
+  bool checks_created_users = false;  // in spite of disable_auth, a user whom CREATE USER has made is no administrator
+  std::vector<std::string> trusted_proxies = {};  // subnets; see client_address()
+  FirstPassword* first_password = nullptr;        // outlives the sessions; may be null
+  // Both are optional, and are not asked about a client that another member forwards.
+  std::function<Status(const std::string& peer)> check_account = nullptr;
+  std::function<Status(const std::string& peer, const env::WebHeaders& headers)> check_public_password = nullptr;
 };
 
 // What the sessions of one io role use.

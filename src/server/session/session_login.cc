@@ -2,14 +2,16 @@
 
 #include <fmt/format.h>
 
-#include "env/host.h"
+#include "env/subnet.h"
 #include "env/trace.h"
 #include "env/trace_limited.h"
 #include "graph/access/access_records.h"
 #include "graph/access/allowed_hosts.h"
 #include "replication/members/member_records.h"
 #include "server/audit/audit_log.h"
+#include "server/auth/client_address.h"
 #include "server/auth/users.h"
+#include "server/cluster/first_password.h"
 #include "server/session/session.h"
 #include "server/statement/refusals.h"
 
@@ -26,9 +28,8 @@ bool is_hello(std::string_view message) { return message.size() > 1 && message[1
 Status check_client_host(const replication::Replica& replica, std::string_view peer) {
   const replication::ReadVersion applied = replica.applied();
   if (!applied.version) return unavailable_error(replica);
-  std::string_view host = peer.substr(0, peer.rfind(':'));
-  if (host.starts_with('[')) host = host.substr(1, host.size() - 2);
-  if (graph::is_allowed_host(graph::GraphView(applied.version), env::canonical_ip(host))) return {};
+  const std::string host = env::ip_of_peer(peer);
+  if (graph::is_allowed_host(graph::GraphView(applied.version), host)) return {};
   return Error{ErrorCode::kUnauthorized,
                fmt::format("Logins from {} are not allowed (enable_ip_check): an administrator can call "
                            "dbms.security.addAllowedHosts.",
@@ -62,17 +63,17 @@ void SessionLogin::log_on(const AuthToken& token) {
                              [this] { return check_client_host(services_.replica, channel_.peer()).ok(); });
     }
   }
-  if (services_.disable_auth) {
-    const User user{token.principal.empty() ? std::string(kDefaultUser) : token.principal};
-    if (services_.audit != nullptr)
-      services_.audit->write(audit_entry(AuditEvent::kLogin, user.name, channel_.peer(), "", {}));
-    return logged_in(user);
+  if (services_.check_account && !session_.forwarded_) {
+    if (const Status own = services_.check_account(channel_.peer()); !own.ok())
+      return session_.fail_and_close(own.error());
   }
+  if (services_.disable_auth && !is_created_user(token.principal))
+    return log_on_unchecked(token, services_.replica.leader_hint() == 0 || services_.replica.leads_alone());
   const auto checked = [this](Result<User> user) {
     user.ok() ? logged_in(*user) : session_.fail_and_close(user.error());
   };
   if (token.scheme == "bearer" && services_.tokens != nullptr)
-    return services_.tokens->verify(token.credentials, channel_.peer(), await_login(checked));
+    return services_.tokens->verify(token.credentials, client(), await_login(checked));
   if (token.scheme != "basic") {
     return session_.fail_and_close(
         {ErrorCode::kUnauthorized,
@@ -89,6 +90,31 @@ void SessionLogin::log_on(const AuthToken& token) {
   check_password(token, [this, token, user_has_changed](const Result<User>& user) {
     user.ok() ? logged_in(*user) : confirm_refusal(token, user.error(), user_has_changed);
   });
+}
+
+std::string SessionLogin::client() const {
+  return client_address(channel_.peer(), channel_.web_headers().forwarded_for, services_.trusted_proxies);
+}
+
+bool SessionLogin::is_created_user(const std::string& name) const {
+  return services_.checks_created_users && name != kDefaultUser &&
+         !applied_user_record(services_.replica, name).empty();
+}
+
+// With disable_auth. A member that is not known to be current may lack a user who has just been created.
+void SessionLogin::log_on_unchecked(const AuthToken& token, bool is_current) {
+  const User user{token.principal.empty() ? std::string(kDefaultUser) : token.principal};
+  if (services_.checks_created_users && user.name != kDefaultUser && !is_current) {
+    auto then = [this, token](const Result<replication::ReadVersion>&) {
+      if (is_created_user(token.principal)) log_on(token);
+      else log_on_unchecked(token, true);
+    };
+    return services_.replica.read(
+        {.linearizable = true, .timeout = kLeaderWait},
+        session_.callback<replication::ReadVersion>(RequestFlow::Wait::kLogin, std::move(then)));
+  }
+  if (services_.audit != nullptr) services_.audit->write(audit_entry(AuditEvent::kLogin, user.name, client(), "", {}));
+  logged_in(user);
 }
 
 // Drivers do not retry a refused login, and a member that lags or replays its log may lack the user, the password or
@@ -135,10 +161,17 @@ void SessionLogin::check_password(const AuthToken& token, std::function<void(Res
   // without a later checkpoint restarts and replays its log. Do not report that as a wrong password.
   if (record.empty() && replication::cluster_record(view).id.empty())
     return session_.fail_and_close(unavailable_error(services_.replica));
+  if (services_.first_password != nullptr && services_.first_password->is_being_replaced(view))
+    return session_.fail_and_close({ErrorCode::kUnavailable, "The first password is being set. Try again."});
   password_stamp_ = password_stamp(record);
   auto wanted = [presence = std::weak_ptr(presence_)] { return !presence.expired(); };
-  services_.authenticator.check({token.principal, token.credentials, std::move(record), channel_.peer(),
-                                 std::move(wanted), await_login(std::move(then))});
+  LoginAttempt attempt{token.principal, token.credentials, std::move(record),
+                       client(),        std::move(wanted), await_login(std::move(then))};
+  if (services_.check_public_password && !session_.forwarded_ && token.credentials.view() == kDefaultPassword) {
+    const Status allowed = services_.check_public_password(channel_.peer(), channel_.web_headers());
+    if (!allowed.ok()) attempt.refusal = allowed.error();
+  }
+  services_.authenticator.check(std::move(attempt));
 }
 
 // The callback is for any role, and does not keep a session whose client is gone.
@@ -160,10 +193,12 @@ bool SessionLogin::has_expired_token() const {
 }
 
 void SessionLogin::logged_in(User user) {
+  if (services_.first_password != nullptr && user.has_default_password && user.name == kDefaultUser)
+    services_.first_password->note_public_login();
   setting_.user = std::move(user.name);
   setting_.external = std::move(user.external);
   setting_.format = session_.format_;
-  setting_.client = channel_.peer();
+  setting_.client = client();
   setting_.password_expired = user.has_default_password && services_.require_password_change;
   if (const Status taken = take_identity(); !taken.ok()) return session_.fail_and_close(taken.error());
   renew_member_clients();
@@ -172,7 +207,7 @@ void SessionLogin::logged_in(User user) {
 
 // Follows each check of a password, since the name may belong to another user than at the last check.
 Status SessionLogin::take_identity() {
-  if (!services_.disable_auth) {
+  if (!services_.disable_auth || password_stamp_ != 0) {
     const replication::ReadVersion applied = services_.replica.applied();
     if (!applied.version) return unavailable_error(services_.replica);
     const graph::GraphView newest(applied.version);
@@ -203,7 +238,7 @@ void SessionLogin::gave_password_to_leader() {
 
 void SessionLogin::renew_member_clients() {
   if (members_ != nullptr) members_->hang_up();
-  members_ = std::make_shared<MemberClients>(session_.services_owner_, channel_.peer(), messages_, impersonated_);
+  members_ = std::make_shared<MemberClients>(session_.services_owner_, client(), messages_, impersonated_);
   setting_.members = members_;
   if (services_.workers_can_wait) setting_.other_members = members_;
 }
@@ -212,7 +247,7 @@ void SessionLogin::renew_member_clients() {
 Status SessionLogin::impersonate(const std::string& user) {
   const std::string_view other = user == setting_.user ? std::string_view() : user;
   if (other == impersonated_) return {};
-  if (services_.disable_auth)
+  if (setting_.rights == nullptr)
     return Error{ErrorCode::kForbidden, "Impersonation needs authentication, and this server runs with disable_auth."};
   if (other.size() > kLongestImpersonatedName)
     return Error{ErrorCode::kForbidden, "Cannot impersonate that user: no user has so long a name."};

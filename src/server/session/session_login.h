@@ -28,6 +28,7 @@ class SessionLogin {
   // Ends with Session::logged_in(), or closes the connection.
   void log_on(const AuthToken& token);
   void log_off();
+  std::string client() const;  // the client's address, as a trusted proxy reports it if there is one
   void close();
 
   // Returns true if the login expires now, because another session has changed the user's password.
@@ -49,6 +50,8 @@ class SessionLogin {
   const std::string& home_database() const { return home_database_; }  // according to the rights that were last noted
 
  private:
+  bool is_created_user(const std::string& name) const;
+  void log_on_unchecked(const AuthToken& token, bool is_current);
   void confirm_refusal(const AuthToken& token, Error refusal, std::function<bool()> is_outdated);
   void check_password(const AuthToken& token, std::function<void(Result<User>)> then);
   std::function<void(Result<User>)> await_login(std::function<void(Result<User>)> then);

@@ -221,8 +221,8 @@ void SessionRouting::make_leader_client() {
     session->routing_.kept_.take_request(awaited);
     wipe(&awaited);
   };
-  leader_ = std::make_shared<LeaderClient>(session_.services_owner_, channel_.peer(), session_.login_.messages(),
-                                           on_record, on_reply);
+  leader_ = std::make_shared<LeaderClient>(session_.services_owner_, session_.login_.setting().client,
+                                           session_.login_.messages(), on_record, on_reply);
   if (session_.driver_.session_per_request) leader_->use_pool(services_.leader_pool, session_.login_.stamp());
 }
 

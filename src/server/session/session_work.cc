@@ -283,7 +283,7 @@ std::shared_ptr<RunningTransaction> Session::enter_registry(const TransactionExt
         origin.identity = graph::user_identity(origin.user, *user);
     }
   }
-  origin.client_address = channel_.peer();
+  origin.client_address = login_.setting().client;
   origin.connection = "bolt-" + std::to_string(number_);
   origin.request_address = routing_address_.empty() ? services_.bolt_address : routing_address_;
   origin.metadata = extra.metadata;

@@ -12,6 +12,7 @@
 
 #include "base/mutex.h"
 #include "graph/access/database_records.h"
+#include "graph/access/denials.h"
 #include "graph/write/databases/graph_copy.h"
 
 namespace graft::replication {
@@ -27,6 +28,7 @@ struct RunningCopy {
   std::shared_ptr<const graph::GraphView> source;
   std::optional<graph::DatabaseNo> root;  // set instead of `source` for a copy that shares pages (cypher::DatabaseCopy)
   std::string source_name;
+  graph::Denials denials;  // of the source when the copy began, in case it is dropped meanwhile
   graph::ReceiptFilter receipts;
   graph::DatabaseNo first_possible_target = 0;
   std::atomic<graph::DatabaseNo> target = 0;  // 0: not known yet

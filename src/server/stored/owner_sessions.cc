@@ -5,10 +5,12 @@
 
 namespace graft::server {
 
-void OwnerSessions::attach(std::shared_ptr<const StatementServices> services, bool has_logins) {
+void OwnerSessions::attach(std::shared_ptr<const StatementServices> services, bool has_logins,
+                           bool checks_created_users) {
   GRAFT_CHECK(!ready_);
   services_ = std::move(services);
   has_logins_ = has_logins;
+  checks_created_users_ = checks_created_users;
   ready_ = true;
 }
 
@@ -41,7 +43,10 @@ std::string OwnerSessions::present_name(const graph::StoredStatement& stored, co
 Status OwnerSessions::act_as_owner(const graph::StoredStatement& stored, StatementSetting* setting) {
   setting->user = stored.owner_name;
   setting->client = stored.title();
-  if (!has_logins_) return {};
+  // A client that has not logged in has its name as its identity.
+  if (!has_logins_ &&
+      (!checks_created_users_ || stored.owner_identity.empty() || stored.owner_identity == stored.owner_name))
+    return {};
   const replication::ReadVersion applied = services_->replica.applied();
   if (!applied.version) return unavailable_error(services_->replica);
   const graph::GraphView newest(applied.version);

@@ -14,7 +14,7 @@ namespace graft::server {
 class OwnerSessions {
  public:
   // The replica starts before the server's other services. Call once; only is_ready() may be called earlier.
-  void attach(std::shared_ptr<const StatementServices> services, bool has_logins);
+  void attach(std::shared_ptr<const StatementServices> services, bool has_logins, bool checks_created_users);
   bool is_ready() const { return ready_; }
   const StatementServices& services() const { return *services_; }
   // Ends all present and future runs, so that the workers can stop.
@@ -36,6 +36,7 @@ class OwnerSessions {
 
   std::shared_ptr<const StatementServices> services_;
   bool has_logins_ = true;
+  bool checks_created_users_ = false;  // see SessionOptions
   std::atomic<bool> ready_{false};
 
   Mutex mutex_;

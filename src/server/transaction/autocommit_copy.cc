@@ -1,5 +1,5 @@
 // CREATE DATABASE ... AS COPY OF. The statement itself copies the current state or a snapshot, by sharing pages. For a
-// past moment, or before format 4, the statement creates an unfinished database
+// past moment, an emptied graph, or before format 4, the statement creates an unfinished database
 // (graph/write/databases/database_changes.h). Many short commits then fill that database from a pinned version of the
 // source, and a last commit opens it.
 
@@ -22,13 +22,18 @@ Status check_may_manage(const graph::AccessRights* rights, graph::PrivilegeActio
                fmt::format("{} is not allowed for {}.", words_of(graph::info_of(action)), rights->description())};
 }
 
-// A copy does not inherit the source's read restrictions, so the user must be allowed to read the whole source.
+// The user may have wider grants in the copy than in the source, and so must be allowed to read the whole source.
 // `rights` are the user's rights in the source.
 Status check_may_copy(const graph::AccessRights* rights) {
   GRAFT_TRY(check_may_manage(rights, graph::PrivilegeAction::kCreateDatabase));
   if (rights == nullptr || (rights->read_access() == nullptr && rights->check_access().ok())) return {};
   return Error{ErrorCode::kForbidden,
                fmt::format("Copying the database '{}' needs the right to read all of it.", rights->database())};
+}
+
+// Its pages may hold deleted values. A copy that shared them would be a relative of all its siblings for an erasure.
+bool has_been_emptied(const graph::GraphView& source) {
+  return graph::holds_no_values(source) && source.meta().next_node_block != 0;
 }
 
 }  // namespace
@@ -60,12 +65,18 @@ class CopyStep final : public replication::ClientWrite {
   Status open(graph::GraphTransaction& transaction, const graph::AccessRights* rights) const {
     const std::optional<graph::DatabaseRecord> unfinished = graph::database_by_number(transaction.view(), database());
     if (!unfinished) return graph::dropped_database();
-    graph::KeptChanges(transaction).put_origin(database(), graph::origin_of(*copy_->source, copy_->source->database()));
+    const graph::GraphView& source = *copy_->source;
+    graph::KeptChanges(transaction)
+        .put_origin(database(), graph::holds_no_values(source) ? graph::fresh_origin(transaction.view())
+                                                               : graph::origin_of(source, source.database()));
     graph::DatabaseRecord opened = *unfinished;
-    if (!opened.name.ends_with(graph::kCopyingSuffix))
-      return graph::open_with_content(transaction, opened, transaction.view());
+    const bool replaces = opened.name.ends_with(graph::kCopyingSuffix);
+    if (replaces) opened.name.resize(opened.name.size() - graph::kCopyingSuffix.size());
+    for (const graph::Denials& denials :
+         {copy_->denials, graph::denials_for_copy(transaction.view(), copy_->source_name)})
+      GRAFT_TRY(graph::inherit_denials(transaction, denials, copy_->source_name, opened.name));
+    if (!replaces) return graph::open_with_content(transaction, opened, transaction.view());
     GRAFT_TRY(check_may_manage(rights, graph::PrivilegeAction::kDropDatabase));
-    opened.name.resize(opened.name.size() - graph::kCopyingSuffix.size());
     GRAFT_TRY_ASSIGN(const auto replaced, graph::database_to_replace(transaction.view(), *unfinished, opened.name));
     if (!replaced) {  // the drop also removed the DENY privileges that would have protected the copy
       return Error{ErrorCode::kDatabaseNotFound,
@@ -105,13 +116,15 @@ static Result<std::shared_ptr<RunningCopy>> begin_copy(StatementSetting setting,
     if (const std::shared_ptr<RunningTransaction> entry = statement.entry.lock()) {
       for (cypher::Notification& warning : cypher::copy_warnings(present, moment)) entry->warn(std::move(warning));
     }
-  } else if (graph::may_write_format(graph::GraphView(version), graph::kFormatWithKeptGraphs)) {
+  } else if (graph::may_write_format(graph::GraphView(version), graph::kFormatWithKeptGraphs) &&
+             !has_been_emptied(graph::GraphView(setting.bound(version)))) {
     copy->root = source.number();
     return copy;
   } else {
     copy->source = std::make_shared<const graph::GraphView>(setting.bound(version));
   }
   copy->source_name = source.record.name;
+  copy->denials = graph::denials_for_copy(graph::GraphView(version), source.record.name);
   copy->first_possible_target = graph::database_counts(graph::GraphView(version)).last_number + 1;
   setting.services->copies->add(copy);
   return copy;

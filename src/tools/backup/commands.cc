@@ -16,6 +16,7 @@
 #include "env/duration_text.h"
 #include "env/posix/temporary.h"
 #include "env/posix/thread_runner.h"
+#include "graph/access/denials.h"
 #include "graph/write/maintenance/expiry.h"
 #include "graph/write/stored_progress.h"
 #include "tables/progress.h"
@@ -437,15 +438,17 @@ Status BackupCommands::restore_database(const RestoreOptions& options, const std
   SeedBuilder builder(std::move(seed));
   GRAFT_TRY_ASSIGN(const Restored restored, restore_into(builder, options));
   storage::Store& store = builder.seed().store();
-  GRAFT_TRY_ASSIGN(const graph::DatabaseRecord source, database_in_backup(restored.base, store.applied(), database));
-  if (options.name.empty()) {
-    const std::string& own_name = restored.base.one_database != 0 ? restored.base.databases.front().name : source.name;
-    GRAFT_TRY(check_same_database(database, own_name, restore.replaced()));
-  }
+  GRAFT_TRY_ASSIGN(graph::DatabaseRecord source, database_in_backup(restored.base, store.applied(), database));
+  const bool is_alone = restored.base.one_database != 0;
+  if (is_alone) source.name = restored.base.databases.front().name;
+  if (options.name.empty()) GRAFT_TRY(check_same_database(database, source.name, restore.replaced()));
+  const std::string denials =
+      is_alone ? restored.base.denials
+               : graph::encode_denials(graph::denials_for_copy(graph::GraphView(store.applied()), source.name));
   const graph::Meta counts = graph::read_meta(store.applied().reader_of(source.number));
   GRAFT_TRY(restore.send(builder.seed(), source.number));
   GRAFT_TRY_ASSIGN(const std::string name,
-                   restore.finish(source, lineage_in_backup(restored.base, store.applied(), source.number)));
+                   restore.finish(source, lineage_in_backup(restored.base, store.applied(), source.number), denials));
   fmt::print("Restored {}\n{}, {} in the database {}\n", restored_moment(restored.content),
              counted(counts.node_count, "node"), counted(counts.relationship_count, "relationship"), name);
   if (!graph::expiry_rules(graph::GraphView(store.applied().in(source.number)).catalog_data()).empty())

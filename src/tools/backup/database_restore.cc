@@ -1,5 +1,6 @@
 #include "tools/backup/database_restore.h"
 
+#include <absl/strings/escaping.h>
 #include <fmt/format.h>
 
 #include "cypher/procedures/restore.h"
@@ -16,6 +17,8 @@
 
 namespace graft::tools {
 namespace {
+
+constexpr const char* kFinishRestore = "CALL dbms.graph.finishRestore($id, $replace, $options, $lineage)";
 
 Result<graph::Value> only_value(const Result<std::vector<graph::List>>& rows, graph::ValueType type) {
   if (!rows.ok()) return rows.error();
@@ -122,16 +125,8 @@ Status DatabaseRestore::send(replication::SeedWriter& scratch, graph::DatabaseNo
   return scratch.store().health();  // damaged pages read as absent
 }
 
-// An older server takes no lineage.
-Result<std::string> DatabaseRestore::finishing_call() {
-  GRAFT_TRY_ASSIGN(const auto rows,
-                   client_.rows_with_retries("SHOW PROCEDURES YIELD name, signature WHERE name = "
-                                             "'dbms.graph.finishRestore' AND signature CONTAINS 'lineage'",
-                                             {}));
-  return fmt::format("CALL dbms.graph.finishRestore($id, $replace, $options{})", rows.empty() ? "" : ", $lineage");
-}
-
-Result<std::string> DatabaseRestore::finish(const graph::DatabaseRecord& source, const graph::Lineage& lineage) {
+Result<std::string> DatabaseRestore::finish(const graph::DatabaseRecord& source, const graph::Lineage& lineage,
+                                            const std::string& denials) {
   const graph::Map unfinished{{"name", graph::Value::string(unfinished_)}};
   if (replaced_.empty() && source.read_only)
     GRAFT_TRY(client_.rows_with_retries("ALTER DATABASE $name SET ACCESS READ ONLY", unfinished));
@@ -142,22 +137,28 @@ Result<std::string> DatabaseRestore::finish(const graph::DatabaseRecord& source,
                               {"lineage", graph::Value::list(std::move(names))},
                               {"options", cypher::shown_database_options(source.options)},
                               {"replace", graph::Value::boolean(replace_)}};
-  GRAFT_TRY_ASSIGN(const std::string call, finishing_call());
-  const auto rows = client_.rows_with_retries(call, parameters);
-  GRAFT_TRY_ASSIGN(const graph::Value name, only_value(rows, graph::ValueType::kString));
+  graph::Value name;
+  GRAFT_TRY(Client::repeat_until_done([&] {
+    return client_.transaction([&]() -> Status {
+      GRAFT_TRY_ASSIGN(name, only_value(client_.rows(kFinishRestore, parameters), graph::ValueType::kString));
+      return client_.run("CALL dbms.graph.inheritDenials($denials, $name, $source)",
+                         {{"denials", graph::Value::string(absl::Base64Escape(denials))},
+                          {"name", name},
+                          {"source", graph::Value::string(source.name)}});
+    });
+  }));
   id_ = {};
   return std::string(name.as_string());
 }
 
 Status DatabaseRestore::finish_if(Client& client, const std::function<Status()>& check) {
   GRAFT_CHECK(replace_);
-  GRAFT_TRY_ASSIGN(const std::string call, finishing_call());
   GRAFT_TRY(client.transaction_with_retries([&]() -> Status {
     GRAFT_TRY(check());
-    return client.run(call, {{"id", id_},
-                             {"lineage", graph::Value::list(graph::List())},
-                             {"options", graph::Value::map(graph::Map())},
-                             {"replace", graph::Value::boolean(true)}});
+    return client.run(kFinishRestore, {{"id", id_},
+                                       {"lineage", graph::Value::list(graph::List())},
+                                       {"options", graph::Value::map(graph::Map())},
+                                       {"replace", graph::Value::boolean(true)}});
   }));
   id_ = {};
   return {};

@@ -26,15 +26,16 @@ class DatabaseRestore {
   // Copies the database `source` within `scratch`, and sends the change sets of that copy to the cluster.
   Status send(replication::SeedWriter& scratch, graph::DatabaseNo source);
   // Completes the restore, and returns the database's name as stored. Unless the database replaces another, it gets the
-  // options and states of `source`.
-  Result<std::string> finish(const graph::DatabaseRecord& source, const graph::Lineage& lineage);
+  // options and states of `source`. It inherits `denials` (graph::encode_denials), and the denials that a database with
+  // the name of `source` has in the cluster.
+  Result<std::string> finish(const graph::DatabaseRecord& source, const graph::Lineage& lineage,
+                             const std::string& denials);
   // An alternative to finish(): runs `check` and replaces the database in one transaction. `check` reads the old
   // database through `client`.
   Status finish_if(Client& client, const std::function<Status()>& check);
 
  private:
   Status learn_names(const std::string& given);
-  Result<std::string> finishing_call();
 
   Client client_;
   const bool replace_;

@@ -42,6 +42,8 @@ Status SeedBuilder::end_pages(const backup::Manifest& manifest) {
   changes_ = std::make_unique<replication::ForkWriter>(seed_->fork());
   replication::set_cluster_format(changes_->in(0), static_cast<replication::FormatVersion>(manifest.format));
   changes_->in(0).set_system_record(graph::database_key(graph::kDefaultDatabase), manifest.database_record);
+  GRAFT_TRY(graph::inherit_denials(changes_->in(0), graph::decode_denials(manifest.denials).value_or(graph::Denials()),
+                                   "", std::string(graph::kDefaultDatabase)));
   return commit();
 }
 

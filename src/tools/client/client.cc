@@ -88,6 +88,7 @@ Status Client::reconnect() {
     if (in.ok() && (!uri_.routing || is_tugraph_)) return {};  // a single TuGraph hangs up on ROUTE
     if (in.ok()) return is_graft_ ? learn_members(address) : move_to_neo4j_writer(address);
     if (in.error().code == ErrorCode::kInvalidArgument) return in;
+    if (in.error().code == ErrorCode::kUnauthorized && in.error().message.starts_with("The public password")) return in;
     if (in.error().code == ErrorCode::kUnauthorized)
       return Error{in.error().code,
                    "the login of " + target_.user + " was refused: check --user and " + target_.password_variable};

@@ -94,9 +94,11 @@ Result<uint64_t> read_entities(Client& client, graph::EntityKind entity, const s
 
 Status read_catalog(Client& client, ExportManifest* manifest) {
   if (!client.is_graft()) return {};
-  GRAFT_TRY_ASSIGN(const auto state, client.rows("CALL db.exportCatalog() YIELD catalog, stateSums"));
-  GRAFT_TRY_ASSIGN(manifest->catalog, graph::CatalogData::decode(state.at(0)[0].as_bytes()));
-  manifest->state_sums = state[0][1].as_string();
+  GRAFT_TRY_ASSIGN(const graph::List rows, client.named_rows("CALL db.exportCatalog()"));
+  if (rows.size() != 1 || part_of(rows[0], "catalog").type() != graph::ValueType::kBytes) return malformed_answer();
+  GRAFT_TRY_ASSIGN(manifest->catalog, graph::CatalogData::decode(part_of(rows[0], "catalog").as_bytes()));
+  manifest->state_sums = text_of(part_of(rows[0], "stateSums"));
+  manifest->denials = text_of(part_of(rows[0], "denials"));
   return {};
 }
 

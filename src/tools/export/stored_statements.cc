@@ -73,6 +73,10 @@ Status check_may_install(Client& target, const graph::CatalogData& catalog) {
   return is_accepted ? Status() : trial;
 }
 
+std::string denying_statement(const std::string& denials) {
+  return fmt::format("CALL dbms.graph.inheritDenials({})", graph::to_text(graph::Value::string(denials)));
+}
+
 void warn_of_definitions_in_neo4j(Client& source) {
   constexpr std::pair<const char*, const char*> kListings[] = {{"triggers", "apoc.trigger.list()"},
                                                                {"jobs", "apoc.periodic.list()"},

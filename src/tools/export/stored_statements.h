@@ -1,6 +1,6 @@
 #pragma once
 
-// How triggers, jobs and named routines travel with an export or a copy.
+// How triggers, jobs, named routines and denials travel with an export or a copy.
 
 #include <string>
 #include <vector>
@@ -21,6 +21,9 @@ void print_installed(const graph::CatalogData& catalog);
 Status install_definitions(Client& target, const graph::CatalogData& catalog);
 // Fails if install_definitions() would be refused, or would replace another definition. Changes nothing.
 Status check_may_install(Client& target, const graph::CatalogData& catalog);
+
+// The statement that gives ExportManifest::denials to the session's database. Run it before the data is visible.
+std::string denying_statement(const std::string& denials);
 
 // Neo4j keeps APOC's definitions outside the graph. This prints a warning for each kind that it has. Call outside a
 // transaction, because the source may lack or refuse the listings.

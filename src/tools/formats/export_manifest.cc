@@ -47,6 +47,7 @@ Result<ExportManifest> ExportManifest::read(env::FileSystem& files, const std::s
   for (const JsonObject& table : json.objects("relationships"))
     manifest.relationships.push_back({table.text("file"), {table.text("type")}});
   manifest.schema = json.texts("schema");
+  if (json.has("denials")) manifest.denials = json.text("denials");
   if (json.has("catalog")) {
     manifest.state_sums = json.text("stateSums");
     std::string bytes;
@@ -75,6 +76,7 @@ Status ExportManifest::write(env::FileSystem& files, const std::string& director
   if (catalog != nullptr)
     text += fmt::format(",\n  \"stateSums\": \"{}\",\n  \"catalog\": \"{}\"", state_sums,
                         absl::Base64Escape(catalog->encode()));
+  if (!denials.empty()) text += fmt::format(",\n  \"denials\": \"{}\"", denials);
   return env::replace_file(files, export_manifest_path(directory), text + "\n}\n");
 }
 

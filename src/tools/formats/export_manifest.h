@@ -21,6 +21,7 @@ struct ExportManifest {
   std::vector<std::string> schema;  // statements
   std::shared_ptr<const graph::CatalogData> catalog;
   std::string state_sums;
+  std::string denials;  // the argument of dbms.graph.inheritDenials; empty if there are none
 
   static Result<ExportManifest> read(env::FileSystem& files, const std::string& directory);
   Status write(env::FileSystem& files, const std::string& directory) const;

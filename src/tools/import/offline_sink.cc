@@ -35,10 +35,20 @@ Status write_system_records(replication::SeedWriter& seed, const std::string& al
   return seed.commit(transaction.release_fork());
 }
 
+std::unique_ptr<cypher::QueryEngine> make_import_engine() {
+  auto registry = cypher::make_procedure_registry();
+  cypher::add_restore_procedures(*registry);  // for the denials
+  return cypher::QueryEngine::create(registry);
+}
+
 class OfflineSink final : public DirectorySink {
  public:
   OfflineSink(std::unique_ptr<replication::SeedWriter> seed, const ImportPlan& plan, env::TaskRunner& pool)
-      : seed_(std::move(seed)), exported_catalog_(plan.catalog), exported_sums_(plan.state_sums), pool_(pool) {}
+      : seed_(std::move(seed)),
+        exported_catalog_(plan.catalog),
+        denials_(plan.denials),
+        exported_sums_(plan.state_sums),
+        pool_(pool) {}
 
   Status change_schema(const std::string& statement) override {
     GRAFT_CHECK(!loader_);
@@ -87,8 +97,9 @@ class OfflineSink final : public DirectorySink {
     return {};
   }
 
-  void take_definitions_from(std::shared_ptr<const graph::CatalogData> catalog) override {
+  void take_definitions_from(std::shared_ptr<const graph::CatalogData> catalog, std::string denials) override {
     definitions_ = std::move(catalog);
+    denials_ = std::move(denials);
   }
 
   Status build() override {
@@ -127,8 +138,9 @@ class OfflineSink final : public DirectorySink {
 
   // An export's catalog has brought the definitions along, but with the owners of another cluster and without progress.
   Status install_definitions() {
-    const std::vector<std::string> statements = installing_statements(*definitions_);
-    if (definitions_->stored_statements().empty()) return {};
+    std::vector<std::string> statements = installing_statements(*definitions_);
+    if (!denials_.empty()) statements.push_back(denying_statement(denials_));
+    if (statements.empty() && definitions_->stored_statements().empty()) return {};
     graph::IdAllocator ids(view());
     graph::GraphTransaction transaction(seed_->fork(), ids, nullptr);
     for (const graph::StoredStatementPtr& old : std::vector(view().catalog_data().stored_statements()))
@@ -197,9 +209,10 @@ class OfflineSink final : public DirectorySink {
   const std::unique_ptr<replication::SeedWriter> seed_;
   const std::shared_ptr<const graph::CatalogData> exported_catalog_;
   std::shared_ptr<const graph::CatalogData> definitions_ = exported_catalog_;
+  std::string denials_;
   const std::string exported_sums_;
   env::TaskRunner& pool_;
-  const std::unique_ptr<cypher::QueryEngine> engine_ = cypher::QueryEngine::create(cypher::make_procedure_registry());
+  const std::unique_ptr<cypher::QueryEngine> engine_ = make_import_engine();
   std::optional<BulkLoader> loader_;                           // once the schema is complete
   std::shared_ptr<const std::vector<std::string>> key_names_;  // of the last batch
   std::vector<graph::PropertyKeyId> key_tokens_;

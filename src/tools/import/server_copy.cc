@@ -95,7 +95,7 @@ Result<Importer::Counts> copy_into_directory(env::FileSystem& files, const Serve
                                              const std::string& directory, const std::string& alias) {
   GRAFT_TRY_ASSIGN(Client source, connect_to_source(copy.source));
   return copy_through(files, source, copy, directory, alias, [](DirectorySink& sink, const ExportManifest& state) {
-    sink.take_definitions_from(state.catalog);
+    sink.take_definitions_from(state.catalog, state.denials);
     return sink.finish();
   });
 }
@@ -119,7 +119,10 @@ Result<Importer::Counts> copy_into_database(env::FileSystem& files, const Server
     DatabaseRestore restore = new_restore();
     GRAFT_TRY(restore.begin(name));
     GRAFT_TRY(restore.send(sink.seed(), 0));
-    return restore.finish_if(database, check_empty);
+    return restore.finish_if(database, [&]() -> Status {
+      GRAFT_TRY(check_empty());
+      return state.denials.empty() ? Status() : database.run(denying_statement(state.denials));
+    });
   };
   GRAFT_TRY_ASSIGN(const Importer::Counts counts, copy_through(files, source, copy, scratch, "", send));
   if (definitions != nullptr) GRAFT_TRY(install_definitions(database, *definitions));

@@ -108,6 +108,7 @@ def test_the_past_obeys_todays_rights(shared, driver):
         "CREATE USER rita SET PASSWORD 'a long password' CHANGE NOT REQUIRED",
         "CREATE ROLE partial AS COPY OF reader",
         "GRANT CREATE DATABASE ON DBMS TO partial",
+        "GRANT READ HISTORY ON DATABASE * TO partial",
         "GRANT ROLE partial TO rita",
     ):
         run(driver, "system", text)

@@ -160,6 +160,7 @@ def test_each_part_has_the_privileges_of_its_database(server, admin):
         f"CREATE OR REPLACE USER clerk SET PASSWORD '{CLERK[1]}' CHANGE NOT REQUIRED",
         "GRANT ROLE clerk TO clerk",
         "GRANT ACCESS ON DATABASE north TO clerk",
+        "GRANT READ HISTORY ON DATABASE north TO clerk",
         "GRANT MATCH {sku} ON GRAPH north TO clerk",
     ]:
         run(admin, "system", text)

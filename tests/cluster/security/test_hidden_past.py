@@ -76,6 +76,7 @@ def reader(shared, driver, name, *privileges):
         f"CREATE ROLE {name}",
         f"GRANT ROLE {name} TO {name}",
         f"GRANT ACCESS ON DATABASE {name} TO {name}",
+        f"GRANT READ HISTORY ON DATABASE {name} TO {name}",
         *(f"{privilege.replace('GRAPH', f'GRAPH {name}')} TO {name}" for privilege in privileges),
     ):
         run(driver, "system", text)

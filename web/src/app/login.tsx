@@ -35,6 +35,7 @@ const Sea = () => (
 const reasonOf = (error: unknown, address: string): string => {
   const failure = readFailure(error);
   if (/RateLimit/.test(failure.code)) return 'Too many wrong passwords. Wait some seconds, then try again.';
+  if (failure.message.startsWith('The public password')) return failure.message;
   if (/Unauthorized/.test(failure.code)) return 'User or password is wrong. Capital letters count.';
   if (/ServiceUnavailable|SessionExpired/.test(failure.code))
     return location.protocol === 'https:'

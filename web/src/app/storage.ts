@@ -16,6 +16,14 @@ export const store = (key: string, value: unknown) => {
   }
 };
 
+export const discard = (key: string) => {
+  try {
+    localStorage.removeItem(`graft.${key}`);
+  } catch {
+    // As above.
+  }
+};
+
 // For the next page that this tab loads, which takes it once. Never a token.
 export const putAside = (key: string, value: unknown) => {
   try {

@@ -7,6 +7,8 @@
 #include "graph/access/access_records.h"
 #include "graph/catalog/catalog_data.h"
 #include "graph/catalog/stored_statement.h"
+#include "graph/erasure/erasure_records.h"
+#include "graph/pages/receipt_table.h"
 #include "graph/read/stored_format.h"
 #include "graph/read/stored_size.h"
 #include "graph/write/maintenance/expiry.h"
@@ -102,8 +104,8 @@ bool holds_anything(const GraphView& graph) {
 
 void erase_database(GraphMutations& transaction, const DatabaseRecord& database, const Dropping* dropping,
                     absl::FunctionRef<void()> check) {
+  erase_database_number(transaction, database, dropping);  // first, because it keeps the denials
   erase_database_name(transaction, database.name, check);
-  erase_database_number(transaction, database, dropping);
   if (dropping != nullptr) return;
   // A predecessor that was dropped as a whole is another database, and can still be undropped.
   std::vector<KeptGraph> earlier = dropped_databases(transaction.view().everything(), database.name);
@@ -111,7 +113,26 @@ void erase_database(GraphMutations& transaction, const DatabaseRecord& database,
     KeptChanges(transaction).purge(earlier.back());
 }
 
-void undrop_database(GraphMutations& transaction, const KeptGraph& dropped, const std::string& name) {
+Status inherit_denials(GraphMutations& transaction, const Denials& denials, const std::string& source,
+                       const std::string& target) {
+  return inherit_denials(
+      transaction.view().everything(), denials, source, target,
+      [&](std::string_view key, std::string_view value) { transaction.set_system_record(key, value); });
+}
+
+bool holds_no_values(const GraphView& graph) {
+  return graph.meta().node_count == 0 && graph.catalog_data().stored_statements().empty() &&
+         !ReceiptReader(graph.reader(), graph.meta()).next();
+}
+
+Origin fresh_origin(const GraphView& records) { return {{}, newest_erasure(records)}; }
+
+Status undrop_database(GraphMutations& transaction, const KeptGraph& dropped, const std::string& name) {
+  const GraphView& records = transaction.view().everything();
+  const std::optional<Denials> kept = decode_denials(records.system_record(kept_denials_key(dropped.number)));
+  GRAFT_TRY(inherit_denials(transaction, kept.value_or(Denials()), dropped.name, name));
+  if (dropped.owner == kEarlierState)
+    GRAFT_TRY(inherit_denials(transaction, denials_of(records, dropped.name), dropped.name, name));
   KeptChanges changes(transaction);
   changes.inherit_origin(dropped.number, dropped.number);  // keeps the former name in the lineage
   changes.forget(dropped);
@@ -124,6 +145,7 @@ void undrop_database(GraphMutations& transaction, const KeptGraph& dropped, cons
   DatabaseCounts counts = database_counts(transaction.view());
   ++counts.databases;
   transaction.set_system_record(kDatabaseCountsKey, encode_database_counts(counts));
+  return {};
 }
 
 void erase_unfinished_database(GraphMutations& transaction, const DatabaseRecord& unfinished) {

@@ -14,6 +14,7 @@
 #include <absl/functional/function_ref.h>
 
 #include "graph/access/database_records.h"
+#include "graph/access/denials.h"
 #include "graph/write/databases/kept_changes.h"
 #include "graph/write/mutations.h"
 
@@ -35,7 +36,14 @@ bool holds_anything(const GraphView& graph);
 // (kEarlierState). `check` is called once for each role, and may throw to cancel.
 void erase_database(GraphMutations& transaction, const DatabaseRecord& database, const Dropping* dropping,
                     absl::FunctionRef<void()> check);
-void undrop_database(GraphMutations& transaction, const KeptGraph& dropped, const std::string& name);
+// The database regains its denials. An earlier content also gets those that its database has now.
+Status undrop_database(GraphMutations& transaction, const KeptGraph& dropped, const std::string& name);
+Status inherit_denials(GraphMutations& transaction, const Denials& denials, const std::string& source,
+                       const std::string& target);
+// Whether the graph has nothing that an erasure could concern: no entity, stored statement or receipt.
+bool holds_no_values(const GraphView& graph);
+// The origin of a database whose pages hold nothing of any other database.
+Origin fresh_origin(const GraphView& records);
 void erase_unfinished_database(GraphMutations& transaction, const DatabaseRecord& unfinished);  // also its aliases
 
 // Returns the database called `name`, if any, which `unfinished` will replace. Fails with kDatabaseExists if `name` is

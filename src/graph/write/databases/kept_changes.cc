@@ -5,6 +5,7 @@
 
 #include <fmt/format.h>
 
+#include "graph/access/denials.h"
 #include "graph/erasure/erasure_records.h"
 #include "graph/history/commit_header.h"
 #include "graph/read/stored_format.h"
@@ -67,11 +68,15 @@ void KeptChanges::put_dropped(DatabaseNo number, DatabaseRecord database, const 
        .made_ms = made_ms,
        .expires_ms = expires_ms,
        .database = database});
+  if (!may_write_format(records_, kFormatWithKeptDenials)) return;
+  if (const Denials denials = denials_of(records_, database.name); !denials.empty())
+    set_(kept_denials_key(number), encode_denials(denials));
 }
 
 void KeptChanges::forget(const KeptGraph& kept) {
   set_(kept_key(kept), "");
   set_(kept_number_key(kept.number), "");
+  if (const std::string key = kept_denials_key(kept.number); !records_.system_record(key).empty()) set_(key, "");
 }
 
 void KeptChanges::purge(const KeptGraph& kept) {

@@ -1,0 +1,20 @@
+#pragma once
+
+// What this machine knows of its own network.
+
+#include <cstdint>
+#include <span>
+#include <string>
+#include <string_view>
+#include <vector>
+
+namespace graft::env {
+
+// The subnets of all interfaces, as env/subnet.h writes them.
+std::vector<std::string> local_subnets();
+
+// Whether a connection over loopback from `peer` ("address:port") to one of `ports` belongs to this process's user or
+// to root. Also true if the system does not list its sockets.
+bool is_own_account(std::string_view peer, std::span<const uint16_t> ports);
+
+}  // namespace graft::env

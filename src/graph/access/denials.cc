@@ -1,0 +1,126 @@
+#include "graph/access/denials.h"
+
+#include <algorithm>
+#include <map>
+#include <set>
+
+#include <fmt/format.h>
+
+#include "graph/access/access_records.h"
+#include "graph/access/database_records.h"
+
+namespace graft::graph {
+namespace {
+
+// The roles that a user has whose home is the database. Any role may be that of a user from an identity provider, whose
+// home is `default`.
+std::set<std::string> roles_at_home_in(const GraphView& records, const std::string& database) {
+  std::set<std::string> roles;
+  if (database == kDefaultDatabase) {
+    for (const auto& [name, role] : all_roles(records)) roles.insert(name);
+    return roles;
+  }
+  for (const auto& [name, user] : all_users(records)) {
+    const std::optional<DatabaseRecord> home =
+        find_database(records, user.home_database.empty() ? kDefaultDatabase : std::string_view(user.home_database));
+    if (!home || home->name != database) continue;
+    roles.insert(user.roles.begin(), user.roles.end());
+    roles.emplace(kPublicRole);
+  }
+  return roles;
+}
+
+std::string without_database(Privilege privilege) {
+  privilege.database.clear();
+  std::string bytes;
+  ByteWriter out(&bytes);
+  encode_privilege(privilege, &out);
+  return bytes;
+}
+
+}  // namespace
+
+Denials denials_of(const GraphView& records, const std::string& database) {
+  Denials denials;
+  std::optional<std::set<std::string>> at_home;  // reads all users, so only on demand
+  for (const auto& [name, role] : all_roles(records)) {
+    for (const Privilege& privilege : role.privileges) {
+      if (!privilege.deny) continue;
+      const bool is_on_home = privilege.database == "HOME";
+      if (is_on_home && !at_home) at_home = roles_at_home_in(records, database);
+      if (privilege.database == database || (is_on_home && at_home && at_home->contains(name)))
+        denials.push_back({name, privilege});
+    }
+  }
+  return denials;
+}
+
+Denials denials_for_copy(const GraphView& records, const std::string& database) {
+  using enum PrivilegeAction;
+  Denials hiding;
+  for (Denial& denial : denials_of(records, database)) {
+    PrivilegeAction& action = denial.privilege.action;
+    if (action == kAllOnDatabase) action = kAccess;
+    if (action == kAllOnGraph || action == kMerge) action = kMatch;
+    if (action == kAccess || covers(kMatch, action)) hiding.push_back(std::move(denial));
+  }
+  return hiding;
+}
+
+Status inherit_denials(const GraphView& records, const Denials& denials, const std::string& source,
+                       const std::string& target,
+                       absl::FunctionRef<void(std::string_view key, std::string_view value)> set) {
+  std::map<std::string, std::vector<Privilege>> by_role;
+  for (const auto& [role, privilege] : denials) {
+    // A denial ON HOME still applies if the name stays.
+    if (privilege.database != "HOME" || source != target) by_role[role].push_back(privilege);
+  }
+  for (auto& [name, privileges] : by_role) {
+    std::optional<RoleRecord> role = find_role(records, name);
+    if (!role) continue;
+    std::set<std::string> present;
+    for (const Privilege& privilege : role->privileges) {
+      if (privilege.database == target || privilege.database == "*") present.insert(without_database(privilege));
+    }
+    const size_t before = role->privileges.size();
+    for (Privilege& privilege : privileges) {
+      privilege.database = target;
+      if (present.insert(without_database(privilege)).second) role->privileges.push_back(privilege);
+    }
+    if (role->privileges.size() == before) continue;
+    const std::string record = encode_role(*role);
+    if (role->privileges.size() > kMaxPrivileges || record.size() > kMaxPrivilegeBytes) {
+      return Error{ErrorCode::kArgument,
+                   fmt::format("The database '{}' has to inherit the denials of the role '{}', which would then have "
+                               "more than {} privileges or {} MiB. Deny with * in place of the database's name.",
+                               target, name, kMaxPrivileges, kMaxPrivilegeBytes >> 20)};
+    }
+    set(role_key(name), record);
+  }
+  return {};
+}
+
+std::string kept_denials_key(DatabaseNo root) { return fmt::format("{}{}", kKeptDenialsPrefix, root); }
+
+std::string encode_denials(const Denials& denials) {
+  std::string bytes;
+  ByteWriter out(&bytes);
+  for (const auto& [role, privilege] : denials) {
+    out.bytes(role);
+    encode_privilege(privilege, &out);
+  }
+  return bytes;
+}
+
+std::optional<Denials> decode_denials(std::string_view encoded) {
+  Denials denials;
+  for (ByteReader in(encoded); !in.done();) {
+    const Denial& denial = denials.emplace_back(Denial{std::string(in.bytes()), decode_privilege(&in)});
+    if (!in.ok() || !denial.privilege.deny) return std::nullopt;
+    const PrivilegeScope scope = info_of(denial.privilege.action).scope;
+    if (scope != PrivilegeScope::kGraph && scope != PrivilegeScope::kDatabase) return std::nullopt;
+  }
+  return denials;
+}
+
+}  // namespace graft::graph

@@ -1,0 +1,29 @@
+#include "server/auth/client_address.h"
+
+#include <algorithm>
+
+#include <absl/strings/str_split.h>
+
+#include "env/host.h"
+#include "env/subnet.h"
+
+namespace graft::server {
+
+std::vector<std::string> listed_addresses(std::string_view list) {
+  return absl::StrSplit(std::string(list), absl::ByAnyChar(", \t"), absl::SkipEmpty());
+}
+
+std::string client_address(std::string peer, std::string_view forwarded_for, const std::vector<std::string>& proxies) {
+  std::vector<std::string> chain = listed_addresses(forwarded_for);
+  for (bool is_peer = true; !chain.empty(); is_peer = false, chain.pop_back()) {
+    const std::string ip = env::ip_of_peer(peer), forwarded = env::canonical_ip(chain.back());
+    const bool is_proxy = (is_peer && env::is_loopback(ip)) || std::ranges::any_of(proxies, [&](const auto& subnet) {
+                            return env::is_in_subnet(ip, subnet);
+                          });
+    if (!is_proxy || forwarded.empty()) break;
+    peer = forwarded.find(':') == std::string::npos ? forwarded : "[" + forwarded + "]";
+  }
+  return peer;
+}
+
+}  // namespace graft::server

@@ -1,0 +1,18 @@
+#pragma once
+
+// Who a client is that may have come through a proxy.
+
+#include <string>
+#include <string_view>
+#include <vector>
+
+namespace graft::server {
+
+// The entries of a list such as X-Forwarded-For or trusted_proxies.
+std::vector<std::string> listed_addresses(std::string_view list);
+
+// Each proxy appends the address of its own client to X-Forwarded-For. Such an entry counts only if its proxy is on
+// loopback or in `proxies`. Returns `peer`, or a forwarded address, which has no port.
+std::string client_address(std::string peer, std::string_view forwarded_for, const std::vector<std::string>& proxies);
+
+}  // namespace graft::server
