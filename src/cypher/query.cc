@@ -22,6 +22,7 @@
 #include "cypher/server_command.h"
 #include "env/crash/running_statement.h"
 #include "env/heap.h"
+#include "graph/access/access_rights.h"
 #include "graph/read/read_access.h"
 #include "graph/read/relabelling.h"
 
@@ -76,6 +77,7 @@ class Prepared final : public PreparedQuery {
         parts_(std::move(analysis.parts)),
         graph_names_(std::move(analysis.graph_names)),
         searched_indexes_(std::move(analysis.searched_indexes)),
+        library_functions_(std::move(analysis.library_functions)),
         used_databases_(statement.used_databases),
         copy_source_(copy_source_of(statement)),
         wait_(wait_of(statement)) {
@@ -136,6 +138,16 @@ class Prepared final : public PreparedQuery {
   }
 
   bool is_pure_read() const { return effects_.only({Effect::kReadsGraph}) && is_deterministic(*planned_.plan->root); }
+  // Users share plans, so each execution checks its own user.
+  Status check_functions(const graph::AccessRights* rights) const {
+    if (rights == nullptr || rights->unlimited()) return {};
+    for (const std::string& name : library_functions_) {
+      if (rights->is_denied(graph::PrivilegeAction::kExecuteFunction, name))
+        return Error{ErrorCode::kForbidden,
+                     "Executing the function '" + name + "' is not allowed for " + rights->description() + "."};
+    }
+    return {};
+  }
   const PlannedStatement& planned() const { return planned_; }
   const std::vector<UsedDatabase>& used_databases() const { return used_databases_; }
   std::string_view text() const { return whole_text().substr(0, kMaxTextBytes); }
@@ -193,6 +205,7 @@ class Prepared final : public PreparedQuery {
   std::vector<UsedDatabase> parts_;
   std::vector<std::pair<UsedDatabase, bool>> graph_names_;
   std::vector<GivenName> searched_indexes_;
+  std::set<std::string> library_functions_;
   std::vector<UsedDatabase> used_databases_;
   std::optional<UsedDatabase> copy_source_;
   std::optional<env::Duration> wait_;
@@ -284,6 +297,8 @@ class Engine final : public QueryEngine, public NestedStatements {
                                    graph::GraphMutations* transaction, ExecutionOptions options) override {
     const auto& prepared = static_cast<const Prepared&>(*query);
     if (prepared.deferred_error) return refused_execution(*prepared.deferred_error);
+    if (Status allowed = prepared.check_functions(options.procedure_context.rights); !allowed.ok())
+      return refused_execution(std::move(allowed).error());
     const bool needs_graph = prepared.effects().needs_graph();
     const graph::DatabaseNo database = needs_graph ? view.database() : options.procedure_context.database;
     if (Status used =
@@ -328,6 +343,7 @@ class Engine final : public QueryEngine, public NestedStatements {
     check_may_be_nested(*query, allowed, *procedures_);
     const auto& prepared = static_cast<const Prepared&>(*query);
     if (prepared.deferred_error) throw_error(*prepared.deferred_error);
+    unwrap(prepared.check_functions(context.options().procedure_context.rights));
     if (const Status used = check_used_databases(prepared.used_databases(), parameters, context.view(),
                                                  context.view().database(), context.options().moment, true);
         !used.ok())

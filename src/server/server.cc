@@ -1,11 +1,15 @@
 #include "server/server.h"
 
 #include <algorithm>
+#include <array>
 #include <utility>
 
 #include <fmt/format.h>
 
 #include "env/duration_text.h"
+#include "env/host.h"
+#include "env/printable.h"
+#include "env/subnet.h"
 #include "env/trace.h"
 #include "graph/access/access_records.h"
 #include "graph/access/password.h"
@@ -21,6 +25,7 @@
 #include "server/admin/quarantine_procedures.h"
 #include "server/admin/reports.h"
 #include "server/admin/statement_procedures.h"
+#include "server/auth/client_address.h"
 #include "server/auth/users.h"
 #include "server/config/advertised.h"
 #include "server/http/origin.h"
@@ -134,7 +139,7 @@ void Server::report_crash() {
                    "the member has started again after its process ended unexpectedly");
 }
 
-Status Server::start(replication::ReplicaOptions options) {
+Status Server::start(replication::ReplicaOptions options, std::string_view first_password) {
   options.disk = &doors_.disk;
   options.problems = problems_;
   memory_ = options.memory;
@@ -208,7 +213,11 @@ Status Server::start(replication::ReplicaOptions options) {
   if (!config_.disable_auth) services.orphans = std::make_shared<OrphanWatch>();
   const auto for_stored = std::make_shared<StatementServices>(StatementServices{services, roles_.io});
   if (services.statistics != nullptr) for_stored->statistics_shard = &services.statistics->shard(0);
-  owner_sessions_->attach(for_stored, !config_.disable_auth);
+  owner_sessions_->attach(for_stored, !config_.disable_auth, config_.is_temporary);
+  if (!config_.disable_auth && !first_password.empty()) {
+    first_password_ = std::make_shared<FirstPassword>(for_stored, first_password, options.default_password_record);
+    first_password_->start();
+  }
   const std::unique_ptr<env::TlsFiles> tls = tls_files(config_);
   const MetricSources metrics{*replica_,
                               *engine_,
@@ -260,6 +269,13 @@ SharedServices Server::shared_services() {
 SessionOptions Server::session_options(Authenticator& authenticator) {
   SessionOptions options{authenticator};
   options.disable_auth = config_.disable_auth;
+  options.checks_created_users = config_.is_temporary;
+  options.trusted_proxies = listed_addresses(config_.trusted_proxies);
+  options.first_password = first_password_.get();
+  if (config_.is_temporary && config_.disable_auth && platform_.is_own_account != nullptr)
+    options.check_account = std::bind_front(&Server::check_account, this);
+  if (platform_.local_subnets != nullptr)
+    options.check_public_password = std::bind_front(&Server::check_public_password, this);
   if (token_verifier_) options.tokens = &*token_verifier_;
   options.require_password_change = config_.require_password_change;
   options.check_hosts = config_.enable_ip_check;
@@ -343,6 +359,43 @@ std::string Server::status() const {
 
 Status Server::check_page_origin(std::string_view origin, std::string_view host) const {
   return config_.disable_auth ? check_origin(origin, host, page_hosts(config_, replica_->status())) : Status();
+}
+
+// A temporary server asks for no password. A client on another machine comes only if the user has set `host`.
+Status Server::check_account(const std::string& peer) const {
+  const std::array<uint16_t, 2> ports{config_.bolt_port, config_.port};
+  if (!env::is_loopback(env::ip_of_peer(peer)) || platform_.is_own_account(peer, ports)) return {};
+  return Error{ErrorCode::kForbidden,
+               "This temporary server belongs to another account of the machine. To share it, start it with "
+               "--disable_auth false and a GRAFT_PASSWORD."};
+}
+
+Status Server::check_public_password(const std::string& peer, const env::WebHeaders& headers) const {
+  const std::string command = fmt::format("ALTER CURRENT USER SET PASSWORD FROM '{}' TO 'your own'", kDefaultPassword);
+  const replication::ReplicaStatus status = replica_->status();
+  if (!is_own_page(headers.origin, headers.host, page_hosts(config_, status))) {
+    return Error{ErrorCode::kUnauthorized,
+                 fmt::format("The public password does not work for a page from {}. Open Graft Browser at the server's "
+                             "numeric address, such as {}://{}, and choose a password: {}",
+                             env::printable(headers.origin, 100), config_.ssl_auth == "required" ? "https" : "http",
+                             env::Address{own_member(config_).ip, config_.port}.to_string(), command)};
+  }
+  const auto is_near = [&](const std::string& ip) {
+    const auto has_it = [&](const std::string& subnet) { return env::is_in_subnet(ip, subnet); };
+    return env::is_private_address(ip) || std::ranges::any_of(status.members, has_it, &replication::Member::ip) ||
+           std::ranges::any_of(platform_.local_subnets(), has_it);
+  };
+  // Any proxy is believed here, because its word can only bar a client.
+  std::vector<std::string> route = listed_addresses(headers.forwarded_for);
+  std::erase_if(route, [](const std::string& entry) { return env::canonical_ip(entry).empty(); });
+  route.push_back(env::ip_of_peer(peer));
+  const auto far = std::ranges::find_if_not(route, is_near);
+  if (far == route.end()) return {};
+  return Error{ErrorCode::kUnauthorized,
+               fmt::format("The public password works only from private networks, and not from {}. Choose a password: "
+                           "restart the server with GRAFT_PASSWORD if nobody has logged in yet, or run this in "
+                           "lgraph_cli on the server's machine: {}",
+                           env::canonical_ip(*far), command)};
 }
 
 Status Server::start_backups(prometheus::Registry& metrics) {
@@ -481,7 +534,8 @@ void Server::warn_of_default_password() {
   const std::string record =
       applied.version ? graph::GraphView(applied.version).system_record(graph::user_key(kDefaultUser)) : "";
   const std::optional<graph::UserRecord> user = graph::decode_user(record);
-  if (!user) {  // the cluster has not been founded, or this member has not seen it yet
+  // Without the user, the cluster has not been founded, or this member has not seen it yet.
+  if (!user || (first_password_ && first_password_->is_being_replaced(graph::GraphView(applied.version)))) {
     roles_.login.post_after(std::chrono::seconds(1), [this] { warn_of_default_password(); });
   } else if (graph::verify_password(user->password_hash, kDefaultPassword)) {
     env::trace(env::TraceLevel::kWarning, "auth",

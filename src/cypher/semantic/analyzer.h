@@ -4,6 +4,7 @@
 // openCypher's compile-time errors. Works in place on the syntax tree.
 
 #include <functional>
+#include <set>
 #include <string>
 #include <string_view>
 #include <utility>
@@ -32,6 +33,7 @@ struct Analysis {
   std::vector<UsedDatabase> parts;  // the graphs of the parts; Statement::used_databases no longer has these
   std::vector<std::pair<UsedDatabase, bool>> graph_names;  // the answers of IsOwnGraph, on which the plan depends
   std::vector<GivenName> searched_indexes;                 // see Effect::kSearchesText; without names that are computed
+  std::set<std::string> library_functions;                 // the called functions that are not Cypher's own
   // The calls of procedures with a database_input: their effects, and the database that the first call names.
   Effects addressed_effects;
   std::optional<UsedDatabase> addressed_database;

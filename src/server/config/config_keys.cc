@@ -162,6 +162,12 @@ const std::vector<KeyGroup>& key_groups() {
             .help = "Accepts logins only from 127.0.0.1, ::1 and the addresses given to dbms.security.addAllowedHosts. "
                     "While that list is empty, all addresses are allowed.",
             .boolean = &Config::enable_ip_check},
+           {.name = "trusted_proxies",
+            .type = KeyType::kText,
+            .fallback = "",
+            .help = "The addresses or subnets of HTTP proxies, separated by commas. For a request from there, or from "
+                    "loopback, the header X-Forwarded-For gives the client's address.",
+            .text = &Config::trusted_proxies},
        }},
       {"TLS",
        {

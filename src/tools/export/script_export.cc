@@ -47,6 +47,7 @@ Result<ExportCounts> export_script(env::FileSystem& files, Client& client, const
                                    const ExportManifest& manifest) {
   const std::string unfinished = options.directory + "/unfinished." + options.extension();
   GRAFT_TRY_ASSIGN(OutputFile file, OutputFile::create(files, unfinished));
+  if (!manifest.denials.empty()) GRAFT_TRY(file.write(denying_statement(manifest.denials) + ";\n"));
   GRAFT_TRY(file.write("CREATE CONSTRAINT _graft_export FOR (n:_GraftExport) REQUIRE n._graft_export_id IS UNIQUE;\n"));
   ExportCounts counts;
   GRAFT_TRY_ASSIGN(counts.nodes, write_script_entities(client, graph::EntityKind::kNode, &file));

@@ -387,6 +387,7 @@ Status run_online(env::FileSystem& files, ImportPlan plan, const Arguments& a, I
   GRAFT_TRY_ASSIGN(Client client, connect_for_import(a.target));
   const std::shared_ptr<const graph::CatalogData> definitions = plan.catalog;
   if (definitions != nullptr) GRAFT_TRY(check_may_install(client, *definitions));
+  if (!plan.denials.empty()) GRAFT_TRY(client.rows_with_retries(denying_statement(plan.denials), {}));
   GRAFT_TRY_ASSIGN(const auto journal, ImportJournal::open(files, std::move(client), std::move(command)));
   advise_on_interruption(*journal);
   // The journal is removed only after the success has been reported, so a killed importer leaves no doubt.

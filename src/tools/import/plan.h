@@ -18,7 +18,7 @@ struct ImportPlan {
   std::vector<ImportSource> sources;
   // For an exact copy of an export; otherwise null and empty.
   std::shared_ptr<const graph::CatalogData> catalog;
-  std::string state_sums;
+  std::string state_sums, denials;
   // In place of `sources`: a whole graph, with its path and the options; or the path of a script.
   std::shared_ptr<GraphSource> graph;
   ImportSource graph_options;

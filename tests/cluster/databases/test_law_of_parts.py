@@ -84,6 +84,7 @@ def drivers(tmp_path_factory):
         for text in [
             "CREATE ROLE clerk AS COPY OF reader",
             f"CREATE USER clerk SET PASSWORD '{LOGINS[1][1]}' CHANGE NOT REQUIRED",
+            "GRANT READ HISTORY ON DATABASE * TO clerk",
             "GRANT ROLE clerk TO clerk",
         ]:
             server.write(text)

@@ -257,6 +257,7 @@ def test_metadata_cannot_forge_a_batch_or_an_undo(db):
 def test_an_undo_needs_the_rights_to_read_all_and_to_make_each_change(db):
     db.run(BIKES, n=4)
     db.run(DELETE_BIKES, rows=2)
+    db.run("GRANT READ HISTORY ON DATABASE * TO PUBLIC")
     db.run("CREATE OR REPLACE ROLE partial AS COPY OF editor")
     db.run("DENY READ {id} ON GRAPH * NODES Bike TO partial")
     for role in ("reader", "partial"):
