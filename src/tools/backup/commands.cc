@@ -16,6 +16,7 @@
 #include "env/duration_text.h"
 #include "env/posix/temporary.h"
 #include "env/posix/thread_runner.h"
+#include "graph/access/denials.h"
 #include "graph/write/maintenance/expiry.h"
 #include "graph/write/stored_progress.h"
 #include "tables/progress.h"
@@ -35,35 +36,6 @@ Result<graph::Value> call_backup(Client& client, std::string_view statement, gra
   GRAFT_TRY_ASSIGN(const std::vector<graph::List> rows, client.rows(statement, std::move(parameters)));
   if (rows.size() == 1 && rows[0].size() == 1 && rows[0][0].type() == type) return rows[0][0];
   return Error{ErrorCode::kUnsupported, "unexpected answer: use the lgraph_backup of the server's version"};
-}
-
-struct BackupSession {
-  graph::Value id;
-  bool confirmed = false;  // see Source::open
-};
-
-Result<uint64_t> applied_index_of_member(Client& client) {
-  GRAFT_TRY_ASSIGN(
-      const graph::Value index,
-      call_backup(client, "CALL db.bolt.getRaftStatus() YIELD status RETURN apoc.convert.fromJsonMap(status).applied",
-                  {}, graph::ValueType::kInteger));
-  return static_cast<uint64_t>(index.as_integer());
-}
-
-// Leaves the client connected to the member that has the session. A member without a quorum is still worth backing up.
-Result<BackupSession> begin_backup_session(Client& client) {
-  BackupSession confirmed{.confirmed = true};
-  const Status begun = client.on_any_member([&]() -> Status {
-    GRAFT_TRY_ASSIGN(confirmed.id, call_backup(client, "CALL dbms.backup.begin()", {}, graph::ValueType::kString));
-    return {};
-  });
-  if (begun.ok()) return confirmed;
-  if (!is_retryable(begun.error().code)) return begun.error();
-  client.move_to_best_member([&] { return applied_index_of_member(client); });
-  GRAFT_TRY_ASSIGN(const graph::Value id,
-                   call_backup(client, "CALL dbms.backup.begin(false)", {}, graph::ValueType::kString));
-  backup_warning("no leader confirms that this member is up to date: the backup may lack the latest writes");
-  return BackupSession{id, false};
 }
 
 bool has_no_backup(const backup::ClusterFiles& files) { return files.backups.empty(); }
@@ -262,24 +234,27 @@ Status BackupCommands::create(const CreateOptions& options) {
   } else {
     GRAFT_TRY(open());
   }
+  // Before the connection, so that an up-to-date member has everything that is listed.
+  GRAFT_TRY_ASSIGN(const std::vector<backup::ClusterFiles> clusters, list_clusters(*repository_));
   GRAFT_TRY_ASSIGN(Client client, Client::connect(options.target, Client::Mode::kRead));
   const env::Duration begun = clock_.monotonic();
-  // Before the session, so that an up-to-date member has everything that is listed.
-  GRAFT_TRY_ASSIGN(const std::vector<backup::ClusterFiles> clusters, list_clusters(*repository_));
-  GRAFT_TRY_ASSIGN(const BackupSession session, begin_backup_session(client));
+  // This procedure pins the member's newest state, whatever the client's bookmark, so it has to confirm that itself.
+  GRAFT_TRY_ASSIGN(const graph::Value session,
+                   call_backup(client, "CALL dbms.backup.begin($confirm)",
+                               {{"confirm", graph::Value::boolean(!client.is_stale())}}, graph::ValueType::kString));
   const auto ask = [&](std::string_view request) -> Result<std::string> {
-    graph::Map parameters{{"request", graph::Value::bytes(request)}, {"session", session.id}};
+    graph::Map parameters{{"request", graph::Value::bytes(request)}, {"session", session}};
     const auto answer = call_backup(client, "CALL dbms.backup.read($session, $request)", std::move(parameters),
                                     graph::ValueType::kBytes);
     if (!answer.ok()) return answer.error();
     return std::string(answer->as_bytes());
   };
-  const Result<backup::Source> source = backup::Source::open(ask, session.confirmed, options.only);
+  const Result<backup::Source> source = backup::Source::open(ask, !client.is_stale(), options.only);
   const Result<backup::Manifest> made = source.ok() ? copy_from(*source, clusters, options) : source.error();
   if (made.ok() && made->one_database != 0) {
     if (const auto warnings = source->warnings(); warnings.ok()) std::ranges::for_each(*warnings, backup_warning);
   }
-  static_cast<void>(client.run("CALL dbms.backup.end($session)", {{"session", session.id}}));  // otherwise it expires
+  static_cast<void>(client.run("CALL dbms.backup.end($session)", {{"session", session}}));  // otherwise it expires
   if (!made.ok()) return made.error();
   fmt::print(is_pipe() ? stderr : stdout, "Backed up {}{}\n{}, {}{}, {}; wrote {} in {}\n",
              made->one_database != 0 ? "the database " + made->databases.front().name + " at " : "",
@@ -463,15 +438,17 @@ Status BackupCommands::restore_database(const RestoreOptions& options, const std
   SeedBuilder builder(std::move(seed));
   GRAFT_TRY_ASSIGN(const Restored restored, restore_into(builder, options));
   storage::Store& store = builder.seed().store();
-  GRAFT_TRY_ASSIGN(const graph::DatabaseRecord source, database_in_backup(restored.base, store.applied(), database));
-  if (options.name.empty()) {
-    const std::string& own_name = restored.base.one_database != 0 ? restored.base.databases.front().name : source.name;
-    GRAFT_TRY(check_same_database(database, own_name, restore.replaced()));
-  }
+  GRAFT_TRY_ASSIGN(graph::DatabaseRecord source, database_in_backup(restored.base, store.applied(), database));
+  const bool is_alone = restored.base.one_database != 0;
+  if (is_alone) source.name = restored.base.databases.front().name;
+  if (options.name.empty()) GRAFT_TRY(check_same_database(database, source.name, restore.replaced()));
+  const std::string denials =
+      is_alone ? restored.base.denials
+               : graph::encode_denials(graph::denials_for_copy(graph::GraphView(store.applied()), source.name));
   const graph::Meta counts = graph::read_meta(store.applied().reader_of(source.number));
   GRAFT_TRY(restore.send(builder.seed(), source.number));
   GRAFT_TRY_ASSIGN(const std::string name,
-                   restore.finish(source, lineage_in_backup(restored.base, store.applied(), source.number)));
+                   restore.finish(source, lineage_in_backup(restored.base, store.applied(), source.number), denials));
   fmt::print("Restored {}\n{}, {} in the database {}\n", restored_moment(restored.content),
              counted(counts.node_count, "node"), counted(counts.relationship_count, "relationship"), name);
   if (!graph::expiry_rules(graph::GraphView(store.applied().in(source.number)).catalog_data()).empty())

@@ -4,6 +4,7 @@
 #include <fmt/core.h>
 
 #include "tools/export/exporter.h"
+#include "tools/export/stored_statements.h"
 #include "tools/formats/compressed_file.h"
 #include "tools/formats/cypher_text.h"
 
@@ -46,6 +47,7 @@ Result<ExportCounts> export_script(env::FileSystem& files, Client& client, const
                                    const ExportManifest& manifest) {
   const std::string unfinished = options.directory + "/unfinished." + options.extension();
   GRAFT_TRY_ASSIGN(OutputFile file, OutputFile::create(files, unfinished));
+  if (!manifest.denials.empty()) GRAFT_TRY(file.write(denying_statement(manifest.denials) + ";\n"));
   GRAFT_TRY(file.write("CREATE CONSTRAINT _graft_export FOR (n:_GraftExport) REQUIRE n._graft_export_id IS UNIQUE;\n"));
   ExportCounts counts;
   GRAFT_TRY_ASSIGN(counts.nodes, write_script_entities(client, graph::EntityKind::kNode, &file));
@@ -54,6 +56,10 @@ Result<ExportCounts> export_script(env::FileSystem& files, Client& client, const
       "DROP CONSTRAINT _graft_export;\n"
       "MATCH (n:_GraftExport) CALL { WITH n REMOVE n:_GraftExport, n._graft_export_id } IN TRANSACTIONS;\n"));
   for (const std::string& statement : manifest.schema) GRAFT_TRY(file.write(statement + ";\n"));
+  if (manifest.catalog != nullptr) {
+    for (const std::string& statement : installing_statements(*manifest.catalog))
+      GRAFT_TRY(file.write(statement + ";\n"));
+  }
   GRAFT_TRY(file.close());
   GRAFT_TRY(files.rename(unfinished, options.directory + "/graph." + options.extension()));
   GRAFT_TRY(files.sync_directory(options.directory));
