@@ -8,6 +8,7 @@ import contextlib
 import json
 import os
 import random
+import resource
 import signal
 import socket
 import sqlite3
@@ -225,6 +226,27 @@ def test_an_import_goes_on_after_the_receipts_have_expired(imports, online_serve
             online_server.write("ALTER DATABASE neo4j SET OPTION idempotencyWindow '1h'")
     imports.run(arguments + " --resume")
     assert rows(online_server, "MATCH (n) RETURN n.id, COUNT { (n)-->() } ORDER BY n.id") == [(1, 1), (2, 0)]
+
+
+@pytest.mark.parametrize("room", range(0, 700, 50))
+def test_a_full_working_directory_costs_no_row_and_doubles_none(imports, online_server, tmp_path, room):
+    def limit_files():
+        signal.signal(signal.SIGXFSZ, signal.SIG_IGN)
+        resource.setrlimit(resource.RLIMIT_FSIZE, (room, room))
+
+    (tmp_path / "p.csv").write_text("id\n1\n2\n")
+    (tmp_path / "r.csv").write_text("from,to\n1,2\n")
+    arguments = f"--online --uri {online_server.bolt_uri} --nodes P=p.csv --relationships R=r.csv"
+    subprocess.run(
+        [BUILD / "bin/lgraph_import", *arguments.split()],
+        cwd=tmp_path,
+        capture_output=True,
+        check=True,
+        env={**os.environ, "GRAFT_PASSWORD": AUTH[1]},
+        preexec_fn=limit_files,
+    )
+    assert rows(online_server, "RETURN COUNT { () }, COUNT { ()-->() }") == [(2, 1)]
+    assert not list(tmp_path.glob(".lgraph_import*"))
 
 
 def test_only_the_same_import_is_continued(imports, tmp_path):

@@ -126,9 +126,7 @@ Status ImportJournal::open_file() {
     return bad_input("the same import is running in another process: wait for its end, or stop it");
   if (!file.ok() && command_.resumes) return file.error();
   if (!file.ok()) {
-    command_.obstacle =
-        fmt::format("its journal cannot be written to the working directory ({})", file.error().message);
-    fmt::print(stderr, "Warning: --resume will not work for this import, because {}.\n", command_.obstacle);
+    abandon_after(file.error());
     return {};
   }
   file_ = std::move(*file);
@@ -141,9 +139,22 @@ Status ImportJournal::open_file() {
   answers_.clear();
   earlier_steps_.clear();
   pending_.reset();
-  GRAFT_TRY(file_->clear());
-  GRAFT_TRY(append(journal_record(JournalRecord::kHeader, header)));
-  return files_.sync_directory(".");
+  abandon_after(file_->clear());
+  append(journal_record(JournalRecord::kHeader, header));
+  // Some file systems cannot sync a directory. The journal then still outlives the process.
+  [[maybe_unused]] const Status synced = files_.sync_directory(".");
+  return {};
+}
+
+// A journal that lacks a step would let --resume store that step again, so such a journal must not stay.
+void ImportJournal::abandon_after(const Status& written) {
+  if (written.ok()) return;
+  command_.obstacle =
+      fmt::format("its journal cannot be written to the working directory ({})", written.error().message);
+  const bool is_gone = file_ == nullptr || files_.remove(path_).ok() || file_->clear().ok();
+  file_ = nullptr;
+  fmt::print(stderr, "Warning: --resume {} for this import, because {}.\n",
+             is_gone ? "will not work" : "must not be used", escape_controls(command_.obstacle));
 }
 
 Status ImportJournal::find_file_to_resume() {
@@ -247,7 +258,7 @@ Result<std::vector<std::string>> ImportJournal::recall(const std::string& questi
   GRAFT_TRY_ASSIGN(std::vector<std::string> texts, ask());
   answers_[question] = texts;
   texts.insert(texts.begin(), question);
-  GRAFT_TRY(append(journal_record(JournalRecord::kAnswer, texts)));
+  append(journal_record(JournalRecord::kAnswer, texts));
   return answers_[question];
 }
 
@@ -258,34 +269,35 @@ std::optional<JournalStep> ImportJournal::take_earlier_step() {
   return step;
 }
 
-Status ImportJournal::append(const std::string& record) { return file_ ? file_->append(record) : Status(); }
-
-Status ImportJournal::begin(Step step) {
-  GRAFT_CHECK(earlier_steps_.empty() && !pending_);
-  GRAFT_TRY(append(record_of_step(JournalRecord::kStep, step)));
-  if (file_) GRAFT_TRY(file_->sync());
-  pending_ = std::move(step);
-  return {};
+void ImportJournal::append(const std::string& record) {
+  if (file_) abandon_after(file_->append(record));
 }
 
-// Needs no sync: if the record is lost, the next run asks the server.
-Status ImportJournal::finish() {
+void ImportJournal::begin(Step step) {
+  GRAFT_CHECK(earlier_steps_.empty() && !pending_);
+  append(record_of_step(JournalRecord::kStep, step));
+  if (file_) abandon_after(file_->sync());
+  pending_ = std::move(step);
+}
+
+// The record needs no sync, and may even wait for the next one: if it is lost, the next run asks the server.
+void ImportJournal::finish() {
   GRAFT_CHECK(pending_.has_value());
   const Step step = std::exchange(pending_, std::nullopt).value_or(Step());
   has_committed_ = true;
   if (!step.evidence.key.empty()) last_key_ = step.evidence.key;
-  return append(journal_record(JournalRecord::kDone));
+  [[maybe_unused]] const Status written = file_ ? file_->append(journal_record(JournalRecord::kDone)) : Status();
 }
 
-Status ImportJournal::note(const Step& step) {
+void ImportJournal::note(const Step& step) {
   GRAFT_CHECK(earlier_steps_.empty() && !pending_);
   has_committed_ = has_committed_ || !step.is_refusal;
-  return append(record_of_step(JournalRecord::kNote, step));
+  append(record_of_step(JournalRecord::kNote, step));
 }
 
-Status ImportJournal::withdraw() {
+void ImportJournal::withdraw() {
   pending_.reset();
-  return append(journal_record(JournalRecord::kWithdrawn));
+  append(journal_record(JournalRecord::kWithdrawn));
 }
 
 Result<bool> ImportJournal::settle_pending_step() {
@@ -296,7 +308,8 @@ Result<bool> ImportJournal::settle_pending_step() {
     return bad_input(
         "the journal lacks the results of the last transaction, probably after a crash of this machine. Delete the "
         "imported data, and import it again");
-  GRAFT_TRY(is_committed ? finish() : withdraw());
+  if (is_committed) finish();
+  else withdraw();
   return is_committed;
 }
 
@@ -304,17 +317,18 @@ Result<bool> ImportJournal::settle_pending_step() {
 // machine. The results survive the end of the process at once, and reach the disk with the next step.
 Status ImportJournal::run_and_record(Step* step, const std::function<Status(Step*)>& work) {
   GRAFT_CHECK(earlier_steps_.empty() && !pending_);
-  GRAFT_TRY(append(record_of_step(JournalRecord::kStep, *step)));
+  append(record_of_step(JournalRecord::kStep, *step));
   pending_ = *step;
   env::OrderedTasks<Status> sync(sync_thread_);
   sync.add([this] { return file_ ? file_->sync() : Status(); });
   Status done = work(step);
   if (done.ok()) done = observe_witness(client_, &step->evidence);
-  GRAFT_TRY(sync.take());
+  abandon_after(sync.take());
   GRAFT_TRY(done);
   step->evidence.is_complete = true;
   pending_ = *step;
-  return append(record_of_step(JournalRecord::kStep, *step));
+  append(record_of_step(JournalRecord::kStep, *step));
+  return {};
 }
 
 // Each attempt has a key of its own. The answer of a receipt would not do, since a batch's node ids do not fit into it.
@@ -330,11 +344,14 @@ Status ImportJournal::commit(const Step& step, const std::function<Status(Step*)
     attempt.evidence = {.key = new_idempotency_key(), .earlier_key = last_key_};
     Status sent = client_.transaction([&] { return run_and_record(&attempt, work); }, attempt.evidence.key);
     if (!pending_) return sent;
-    if (sent.ok()) return finish();
+    if (sent.ok()) {
+      finish();
+      return sent;
+    }
     // With a key, the server reports an unknown outcome as a retryable error.
     if (!attempt.evidence.is_complete ||
         (!is_retryable(sent.error().code) && sent.error().code != ErrorCode::kUnknownOutcome)) {
-      GRAFT_TRY(withdraw());
+      withdraw();
       return sent;
     }
     const Result<bool> is_committed = settle_pending_step();

@@ -21,7 +21,8 @@ struct ImportCommand {
 
 // Commits each step of an online import exactly once. A step is written to a file in the working directory before its
 // commit is sent. A run with --resume repeats the import from the start, but takes the results of the recorded steps
-// from that file instead of storing their rows again. For one thread.
+// from that file instead of storing their rows again. If the file cannot be written, the import goes on without it. For
+// one thread.
 class ImportJournal {
  public:
   // The next rows or statements of the input.
@@ -50,10 +51,10 @@ class ImportJournal {
   // Runs `work` in a transaction, and retries it through failovers. `work` completes the step with its results.
   Status commit(const Step& step, const std::function<Status(Step*)>& work);
   // Brackets a step that is not one transaction. An import that ends between the two calls cannot be continued.
-  Status begin(Step step);
-  Status finish();
+  void begin(Step step);
+  void finish();
   // Records a step that needs no commit, or that may be repeated.
-  Status note(const Step& step);
+  void note(const Step& step);
 
   // Tells a user whose import ends now what to do.
   std::string how_to_go_on() const;
@@ -70,9 +71,10 @@ class ImportJournal {
   Status check_last_commit_is_stored();
   Status resume();
   Status check_not_repeated();
-  Status append(const std::string& record);
+  void append(const std::string& record);
+  void abandon_after(const Status& written);
   Status run_and_record(Step* step, const std::function<Status(Step*)>& work);
-  Status withdraw();
+  void withdraw();
   Result<bool> settle_pending_step();
 
   env::FileSystem& files_;

@@ -1,5 +1,7 @@
 #include "tools/import/journal_file.h"
 
+#include <utility>
+
 #include "base/checksum.h"
 #include "base/codec.h"
 
@@ -22,17 +24,17 @@ Result<std::unique_ptr<JournalFile>> JournalFile::open(env::FileSystem& files, c
 }
 
 Status JournalFile::append(std::string_view record) {
-  std::string frame;
-  ByteWriter out(&frame);
+  ByteWriter out(&unwritten_);
   out.bytes(record);
   out.u64(checksum64(record));
-  GRAFT_TRY(file_->write_at(size_, frame));
-  size_ += frame.size();
+  GRAFT_TRY(file_->write_at(size_, unwritten_));
+  size_ += std::exchange(unwritten_, {}).size();
   return {};
 }
 
 Status JournalFile::clear() {
   size_ = 0;
+  unwritten_.clear();
   return file_->truncate(0);
 }
 

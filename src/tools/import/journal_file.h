@@ -11,6 +11,7 @@ class JournalFile {
   static Result<std::unique_ptr<JournalFile>> open(env::FileSystem& files, const std::string& path,
                                                    std::vector<std::string>* records);
 
+  // A record that could not be written is written with the next one.
   Status append(std::string_view record);
   Status sync() { return file_->sync(); }
   Status clear();
@@ -22,6 +23,7 @@ class JournalFile {
   const std::shared_ptr<void> lock_;
   const std::unique_ptr<env::File> file_;
   uint64_t size_ = 0;
+  std::string unwritten_;
 };
 
 }  // namespace graft::tools

@@ -49,7 +49,7 @@ class OnlineSink final : public ImportSink {
       rows.front().node = graph::kNoId;
       batch->reject(rows.front(), sent.error().message);
       if (!continue_on_error) break;
-      GRAFT_TRY(journal_.note({.count = 1, .digest = step.digest, .result = sent.error().message, .is_refusal = true}));
+      journal_.note({.count = 1, .digest = step.digest, .result = sent.error().message, .is_refusal = true});
     }
     return {};
   }

@@ -105,9 +105,9 @@ class ScriptImport {
       Status done = journal_.commit({.count = pending_.size()}, work);
       // A procedure may change the schema, and such a transaction cannot have an idempotency key.
       if (!done.ok() && done.error().code == ErrorCode::kUnsupported) {
-        GRAFT_TRY(journal_.begin({.count = pending_.size()}));
+        journal_.begin({.count = pending_.size()});
         done = client_.transaction_with_retries([&] { return work(nullptr); });
-        if (done.ok()) done = journal_.finish();
+        if (done.ok()) journal_.finish();
       }
       GRAFT_TRY(with_lines(done, line, pending_.front().first.line));
     }
@@ -168,11 +168,11 @@ class ScriptImport {
                                               done.error().code == ErrorCode::kIndexDropFailed);
           return std::exchange(may_have_run, true) && is_gone ? Status() : done;
         }));
-        GRAFT_TRY(journal_.note(*step));
+        journal_.note(*step);
       } else {
-        GRAFT_TRY(journal_.begin(*step));
+        journal_.begin(*step);
         GRAFT_TRY(run_command(command, &step->result));
-        GRAFT_TRY(journal_.finish());
+        journal_.finish();
       }
     }
     if (!step->result.empty()) own_indexes_.emplace(command.label, command.keys);
