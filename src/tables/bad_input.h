@@ -19,6 +19,8 @@ inline Status with_place(const std::string& place, Status status) {
   return Error{status.error().code, escape_controls(place) + ": " + status.error().message};
 }
 
+inline constexpr const char* kEncodingAdvice = "name the file's encoding, as in --encoding windows-1252";
+
 // The beginning of a field, for a message.
 inline std::string excerpt(std::string_view text) { return abbreviated(text, 80); }
 

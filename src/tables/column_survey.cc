@@ -269,6 +269,19 @@ const ColumnSurvey::Example* ColumnSurvey::boolean_letter() const {
   return examples_.size() == 1 && examples_.front().count == boolean_letters_ ? &examples_.front() : nullptr;
 }
 
+bool ColumnSurvey::has_only_numbers() const {
+  return std::ranges::all_of(examples_, [](const Example& example) {
+    return (types_for_shape(example.shape) & 0b11) != 0 || example.shape == FieldShape::kLongDecimal;
+  });
+}
+
+const ColumnSurvey::Example* ColumnSurvey::doubtful_decimal(bool decimal_commas) const {
+  if (const Example* rounded = find(FieldShape::kLongDecimal)) return rounded;
+  const bool may_group =
+      find(FieldShape::kFloat) == nullptr && (decimal_commas || find(FieldShape::kInteger) != nullptr);
+  return may_group ? find(FieldShape::kFloatOrThousands) : nullptr;
+}
+
 const ColumnSurvey::Example* ColumnSurvey::find(FieldShape shape) const {
   const auto found = std::ranges::find(examples_, shape, &Example::shape);
   return found == examples_.end() ? nullptr : &*found;

@@ -73,6 +73,10 @@ class ColumnSurvey {
   const Example* meaningful_zero() const;
   // Returns the first field if the column has only t and f, as PostgreSQL and R write booleans.
   const Example* boolean_letter() const;
+  bool has_only_numbers() const;
+  // Returns the first number that a float would round, or else one such as 1.234 whose point may separate thousands.
+  // `decimal_commas`: the file appears to write numbers with decimal commas.
+  const Example* doubtful_decimal(bool decimal_commas) const;
   const Example* find(FieldShape shape) const;
   uint64_t count(std::initializer_list<FieldShape> shapes) const;
 

@@ -9,6 +9,7 @@
 #include <charconv>
 #include <cmath>
 #include <map>
+#include <set>
 
 #include "cypher/query.h"
 #include "cypher/typed_json.h"
@@ -162,6 +163,15 @@ Result<Value> parse_list_field(std::string_view text, ColumnType type, char deli
   });
 }
 
+// Whether a list of floats can stand for a list that mixes floats and integers.
+bool fits_list_of_floats(const Value& value) {
+  constexpr int64_t kExactInFloat = int64_t{1} << 53;
+  return value.type() == ValueType::kList && std::ranges::all_of(value.items(), [](const Value& item) {
+           if (item.type() != ValueType::kInteger) return item.is_number();
+           return item.as_integer() >= -kExactInFloat && item.as_integer() <= kExactInFloat;
+         });
+}
+
 bool holds_nested_values(ColumnType type) {
   return type.form == ColumnType::Form::kNested || type.form == ColumnType::Form::kTyped;
 }
@@ -176,8 +186,7 @@ Result<Value> convert_nested_field(const Value& json, ColumnType type) {
 
 Result<Value> nested_field(const Value& value) {
   if (value.is_null() || is_plain(value)) return value;
-  if (value.type() == ValueType::kList && std::ranges::all_of(value.items(), &Value::is_number))
-    return convert_list_field(value.as_list(), {ValueType::kFloat});
+  if (fits_list_of_floats(value)) return convert_list_field(value.as_list(), {ValueType::kFloat});
   if (const Result<uint64_t> size = stored_size(value); !size.ok()) return bad_input("{}", size.error().message);
   return with_sorted_keys(value);
 }
@@ -234,6 +243,19 @@ ColumnType column_type_of(const Value& storable) {
   return {storable.as_list().empty() ? ValueType::kString : storable.as_list().front().type(), ColumnType::Form::kList};
 }
 
+ColumnType type_of_stored(std::span<const Value> values) {
+  std::set<ColumnType> types;
+  for (const Value& value : values) {
+    if (value.is_null() || (value.type() == ValueType::kList && value.list_size() == 0)) continue;
+    if (!is_plain(value)) return {};
+    ColumnType type = column_type_of(value);
+    if (value.type() == ValueType::kList) type.form = ColumnType::Form::kBracketed;
+    types.insert(type);
+  }
+  if (types.contains({ValueType::kFloat})) types.erase({ValueType::kInteger});
+  return types.size() == 1 ? *types.begin() : ColumnType();
+}
+
 Result<Value> parse_field(std::string_view text, ColumnType type, char array_delimiter) {
   if (type.form == ColumnType::Form::kJson) {
     const Result<Value> value = graph::read_json(text, {});
@@ -247,7 +269,7 @@ Result<Value> parse_field(std::string_view text, ColumnType type, char array_del
   if (has_elements(type)) return parse_list_field(text, type, array_delimiter);
   if (type.element == ValueType::kString || type.element == ValueType::kNull) {
     if (valid_utf8_bytes(text) != text.size())
-      return bad_input("'{}' is not UTF-8: save the file as UTF-8", excerpt(text));
+      return bad_input("'{}' is not UTF-8: {}", excerpt(text), kEncodingAdvice);
     return Value::string(text);
   }
   text = without_blanks(text);
@@ -264,11 +286,10 @@ Result<Value> convert_field(const Value& value, ColumnType type, char array_deli
   const bool list = value.type() == ValueType::kList;
   if (type.element == ValueType::kNull) {
     if (is_plain(value)) return value;
-    if (list && std::ranges::all_of(value.as_list(), &Value::is_number))
-      return convert_list_field(value.as_list(), {ValueType::kFloat});
+    if (fits_list_of_floats(value)) return convert_list_field(value.as_list(), {ValueType::kFloat});
     return bad_input(
         "{} cannot be a property, which is a simple value or a list of one type without nulls; --skip-column leaves it "
-        "out, and --nested stores it as a nested value",
+        "out, --nested stores it as a nested value, and --rows NAME reads an outer object's list as the rows",
         excerpt(to_text(value)));
   }
   if (list && has_elements(type)) return convert_list_field(value.as_list(), type);

@@ -37,6 +37,8 @@ std::optional<ColumnType> parse_column_type(std::string_view name);
 bool set_vector_option(std::string_view key, std::string_view value, ColumnType* type);
 std::string column_type_name(ColumnType type);
 ColumnType column_type_of(const graph::Value& storable);
+// The type in which a column has to be read to match these stored values. Not declared if they disagree.
+ColumnType type_of_stored(std::span<const graph::Value> values);
 
 // The storable value, or null, that a field's text stands for. Without a declared type that is a string.
 Result<graph::Value> parse_field(std::string_view text, ColumnType type, char array_delimiter);

@@ -81,7 +81,7 @@ std::optional<ColumnRole> given_role(const std::string& text, const ImportSource
 // name, name:type, or name:ROLE(space){options}
 Result<SourceColumn> parse_header_field(const std::string& text, ImportSource* source) {
   if (valid_utf8_bytes(text) != text.size())
-    return bad_input("the column name '{}' is not UTF-8: save the file as UTF-8", excerpt(text));
+    return bad_input("the column name '{}' is not UTF-8: {}", excerpt(text), kEncodingAdvice);
   if (text.empty()) return SourceColumn{ColumnRole::kIgnore};
   if (const auto role = given_role(text, *source)) return SourceColumn{*role, text};
   const bool of_neptune = source->header.front().starts_with('~');
@@ -105,21 +105,20 @@ Result<SourceColumn> parse_header_field(const std::string& text, ImportSource* s
   return column;
 }
 
-void set_end_space(const std::string& where, SourceColumn* end) {
-  const EndNodes nodes = EndNodes::parse(where);
-  end->space = nodes.label;
-  end->name = nodes.key;
-}
-
-void infer_roles(ImportSource* source, RoleGuess* roles) {
-  if (!source->nodes()) {
-    guess_end_columns(source, roles);
-    for (SourceColumn& column : source->columns)
-      if (column.is_end()) set_end_space(column.name.find('.') == std::string::npos ? "" : column.name, &column);
-  } else if (SourceColumn* id = guess_id_column(source, roles)) {
-    id->role = ColumnRole::kId;
-    if (!source->names.empty()) id->space = source->names.front();
-  }
+// Texts in a first column without a name are the names of R's rows. Numbers are pandas' index, which must not pass for
+// an id. TypeGuess leaves them out if they only count the rows.
+void name_first_column(ImportSource* source) {
+  if (!source->header.front().empty()) return;
+  const auto is_taken = [&](const std::string& name) {
+    return std::ranges::any_of(source->columns,
+                               [&](const SourceColumn& column) { return absl::AsciiStrToLower(column.name) == name; });
+  };
+  const bool are_numbers = std::ranges::all_of(source->sample.columns.front(), [](const std::string& text) {
+    return canonical_integer(without_blanks(text)).has_value();
+  });
+  std::string name = !are_numbers && source->nodes() && source->plain && !is_taken("id") ? "id" : "index";
+  while (is_taken(name)) name += '_';
+  source->columns.front() = {.name = name};
 }
 
 // Nodes and relationships share one table there.
@@ -134,31 +133,6 @@ bool is_bulk_import_of_apoc(const ImportSource& source) {
   if (source.format != TableFormat::kCsv || source.header_kind != ImportSource::Header::kInFile) return false;
   if (source.nodes()) return header.front() == ":ID" && header.back() == ":LABEL";
   return header.size() >= 3 && header[0] == ":START_ID" && header[1] == ":END_ID" && header[2] == ":TYPE";
-}
-
-Status check_source_columns(const ImportSource& source) {
-  const auto count = [&](ColumnRole role) { return std::ranges::count(source.columns, role, &SourceColumn::role); };
-  if (source.nodes()) {
-    if (count(ColumnRole::kStart) + count(ColumnRole::kEnd) + count(ColumnRole::kType) != 0)
-      return bad_input("these are the columns of relationships: give the file with --relationships");
-    if (count(ColumnRole::kId) > 1) return bad_input("only one column can be the id: join the parts into one");
-  } else {
-    if (count(ColumnRole::kId) + count(ColumnRole::kLabel) != 0)
-      return bad_input("these are the columns of nodes: give the file with --nodes");
-    if (count(ColumnRole::kStart) != 1 || count(ColumnRole::kEnd) != 1)
-      return bad_input(
-          "relationships need one column for the start and one for the end: check the header, --ends, --delimiter and "
-          "--skip-lines. The columns are '{}'",
-          abbreviated(absl::StrJoin(source.header, "', '"), 500));
-    if (count(ColumnRole::kType) == 0 && source.names.empty())
-      return bad_input(
-          "the relationships have no type: write --relationships TYPE=FILE, or name its column with --type-column");
-  }
-  std::set<std::pair<std::string, ColumnType>> seen;
-  for (const SourceColumn& column : source.columns)
-    if (column.stored() && !seen.emplace(column.name, column.type).second)
-      return bad_input("two columns are called '{}': rename one", column.name);
-  return {};
 }
 
 ColumnType type_of_schema_field(const graph::SchemaField& field) {
@@ -191,7 +165,32 @@ Result<SourceColumn> schema_field_column(const graph::LabelSchema& schema, const
 
 }  // namespace
 
-Status columns_from_header(ImportSource* source, RoleGuess* roles) {
+Status check_source_columns(const ImportSource& source) {
+  const auto count = [&](ColumnRole role) { return std::ranges::count(source.columns, role, &SourceColumn::role); };
+  if (source.nodes()) {
+    if (count(ColumnRole::kStart) + count(ColumnRole::kEnd) + count(ColumnRole::kType) != 0)
+      return bad_input("these are the columns of relationships: give the file with --relationships");
+    if (count(ColumnRole::kId) > 1) return bad_input("only one column can be the id: join the parts into one");
+  } else {
+    if (count(ColumnRole::kId) + count(ColumnRole::kLabel) != 0)
+      return bad_input("these are the columns of nodes: give the file with --nodes");
+    if (count(ColumnRole::kStart) != 1 || count(ColumnRole::kEnd) != 1)
+      return bad_input(
+          "relationships need one column for the start and one for the end: check the header, --ends, --delimiter and "
+          "--skip-lines. The columns are '{}'",
+          abbreviated(absl::StrJoin(source.header, "', '"), 500));
+    if (count(ColumnRole::kType) == 0 && source.names.empty())
+      return bad_input(
+          "the relationships have no type: write --relationships TYPE=FILE, or name its column with --type-column");
+  }
+  std::set<std::pair<std::string, ColumnType>> seen;
+  for (const SourceColumn& column : source.columns)
+    if (column.stored() && !seen.emplace(column.name, column.type).second)
+      return bad_input("two columns are called '{}': rename one", column.name);
+  return {};
+}
+
+Status columns_from_header(ImportSource* source) {
   if (is_whole_graph_of_apoc(source->header))
     return bad_input("this is APOC's one table of nodes and relationships: give it with --from");
   source->plain = std::ranges::none_of(source->header, [&](const std::string& text) {
@@ -205,14 +204,10 @@ Status columns_from_header(ImportSource* source, RoleGuess* roles) {
   for (const std::string& field : source->header) {
     GRAFT_TRY_ASSIGN(source->columns.emplace_back(), parse_header_field(field, source));
   }
-  keep_unnamed_column(source);
-  if (source->plain) infer_roles(source, roles);
-  GRAFT_TRY(check_source_columns(*source));
+  name_first_column(source);
+  if (source->header_kind != ImportSource::Header::kExported) return {};
   for (size_t i = 0; i < source->columns.size(); ++i) {
     SourceColumn& column = source->columns[i];
-    const std::string& where = column.role == ColumnRole::kStart ? source->start : source->end;
-    if (column.is_end() && !where.empty()) set_end_space(where, &column);
-    if (source->header_kind != ImportSource::Header::kExported) continue;
     // The manifest has the names, also those with an array delimiter in them.
     if (column.role == ColumnRole::kLabel || column.role == ColumnRole::kType) column.role = ColumnRole::kIgnore;
     if (source->header[i] == kRelationshipIdColumn) column = {.role = ColumnRole::kId, .type = {ValueType::kInteger}};

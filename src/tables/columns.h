@@ -2,12 +2,14 @@
 
 // From ImportSource::header to ImportSource::columns. Errors do not name the file.
 
-#include "tables/role_guess.h"
+#include "tables/source.h"
 
 namespace graft::tools {
 
-// Neo4j's forms, or plain names; it needs the sample.
-Status columns_from_header(ImportSource* source, RoleGuess* roles);
+// Neo4j's forms, or plain names, which all become properties; it needs the sample.
+Status columns_from_header(ImportSource* source);
+// Call this once the columns of a plain header have their roles.
+Status check_source_columns(const ImportSource& source);
 // TuGraph's column names, by the typed schemas of the catalog.
 Status columns_from_schema(ImportSource* source, const graph::Catalog& catalog);
 

@@ -1,10 +1,15 @@
 #include "tables/csv_procedure.h"
 
+#include <absl/strings/str_join.h>
+#include <re2/re2.h>
+
 #include "tables/answer_parts.h"
 #include "tables/bad_input.h"
+#include "tables/columns.h"
+#include "tables/conventions.h"
 #include "tables/header_field.h"
 #include "tables/in_memory.h"
-#include "tables/role_guess.h"
+#include "tables/names.h"
 #include "tables/row_parser.h"
 #include "tables/source_reader.h"
 
@@ -22,7 +27,8 @@ Status check_csv_options(const Value& options) {
   static const std::map<std::string_view, ValueType> kTypes = {
       {"name", kString},         {"kind", kString},      {"delimiter", kString},    {"null", kString},
       {"skipLines", kInteger},   {"noHeader", kBoolean}, {"trustHeader", kBoolean}, {"noQuotes", kBoolean},
-      {"repeatedIds", kBoolean}, {"ends", kList},        {"types", kList}};
+      {"repeatedIds", kBoolean}, {"ends", kList},        {"types", kList},          {"key", kList},
+      {"label", kString},        {"stored", kMap}};
   for (const auto& [key, value] : options.as_map()) {
     const bool known = kTypes.contains(key) && (value.is_null() || value.type() == kTypes.at(key));
     const std::string_view text = text_of(value);
@@ -36,12 +42,33 @@ Status check_csv_options(const Value& options) {
 }
 
 Result<Value> parse_decimal_comma(std::string_view text) {
+  static const RE2 kNumber(R"(\s*[-+]?(?:\d{1,3}(?:\.\d{3})+|\d*)(?:,\d+)?(?:[eE][-+]?\d+)?\s*)");
   std::string pointed(text);
+  if (!RE2::FullMatch(pointed, kNumber))
+    return bad_input("'{}' is not a number such as 1,5 or 3.450,50", excerpt(text));
+  std::erase(pointed, '.');
   std::ranges::replace(pointed, ',', '.');
-  Result<Value> number = parse_field(pointed, {ValueType::kFloat}, kArrayDelimiter);
-  if (number.ok() && text.find('.') == std::string_view::npos) return number;
-  return bad_input("'{}' is not a number such as 1,5", excerpt(text));
+  return parse_field(pointed, {ValueType::kFloat}, kArrayDelimiter);
 }
+
+template <bool kIsDayFirst>
+Result<Value> parse_local_date(std::string_view text) {
+  static const RE2 kDate(R"(\s*(\d{1,2})[./-] ?(\d{1,2})[./-] ?(\d{4})\s*)");
+  std::string day, month, year;
+  if (!RE2::FullMatch(std::string(text), kDate, kIsDayFirst ? &day : &month, kIsDayFirst ? &month : &day, &year))
+    return bad_input("'{}' is not a date such as {}", excerpt(text), kIsDayFirst ? "31.01.1980" : "01/31/1980");
+  return parse_field(fmt::format("{}-{:0>2}-{:0>2}", year, month, day), {ValueType::kDate}, kArrayDelimiter);
+}
+
+// The spellings that only the page offers.
+struct LocalSpelling {
+  std::string_view name, type;
+  Result<Value> (*parse)(std::string_view text);
+};
+constexpr LocalSpelling kLocalSpellings[] = {{"decimalComma", "double", parse_decimal_comma},
+                                             {"dayFirst", "date", parse_local_date<true>},
+                                             {"monthFirst", "date", parse_local_date<false>},
+                                             {"skip", "string", nullptr}};
 
 // Returns [text, integer], the two values by which an end may match a node. The integer may be null.
 Value spellings_of_end(const Value& key) {
@@ -93,8 +120,22 @@ class CsvProcedureRows final : public cypher::ProcedureRows {
       source_.text.skip_lines = static_cast<uint64_t>(lines.as_integer());
     if (const auto ends = items_of(part_of(options_, "ends")); ends.size() == 2)
       source_.end_columns = {std::string(text_of(ends[0])), std::string(text_of(ends[1]))};
-    roles_ = {};
-    return reader_.find_columns(source_, &roles_);
+    GRAFT_TRY(reader_.find_columns(source_));
+    by_position_ = false;
+    if (source_.plain && source_.nodes()) {
+      set_id_column(&source_, conventional_key(source_.stored_names(), text("label")));
+    } else if (const auto ends = source_.plain ? find_end_columns(source_, {}) : std::nullopt) {
+      set_end_columns(&source_, *ends);
+      by_position_ = ends->by_position;
+      for (const size_t place : ends->places) {
+        SourceColumn& column = source_.columns[place];
+        source_.mapping.optional_ends = source_.mapping.optional_ends || joined_name(column.name) == "id";
+        const EndNodes nodes = column.name.find('.') == std::string::npos ? EndNodes() : EndNodes::parse(column.name);
+        column.space = nodes.label;
+        column.name = nodes.key;
+      }
+    }
+    return with_place(path_, check_source_columns(source_));
   }
 
   Status find_kind_and_columns() {
@@ -103,20 +144,26 @@ class CsvProcedureRows final : public cypher::ProcedureRows {
     const bool edge_list = source_.text.blank_runs && !source_.header.empty() &&
                            (source_.text.comment_lines != 0 ||
                             canonical_integer(source_.sample.first_row.empty() ? "" : source_.sample.first_row[0]));
-    if (text("kind") == "relationships" || edge_list || (found.ok() && !roles_.ends.by_position)) return found;
+    if (text("kind") == "relationships" || edge_list || (found.ok() && !by_position_)) return found;
     return find_columns(graph::EntityKind::kNode);
   }
 
   Status apply_chosen_types() {
+    for (SourceColumn& column : source_.columns)
+      if (column.stored() && !column.type.declared())
+        column.stored_type = type_of_stored(items_of(part_of(part_of(options_, "stored"), column.name)));
     const auto names = items_of(part_of(options_, "types"));
     for (size_t i = 0; i < std::min(names.size(), source_.columns.size()); ++i) {
       SourceColumn& column = source_.columns[i];
       const std::string_view name = text_of(names[i]);
       if (name.empty() || (!column.stored() && column.role != Role::kId)) continue;
-      if (name == "decimalComma") column.parse = parse_decimal_comma;
-      const auto type = parse_column_type(name == "decimalComma" ? "double" : name == "skip" ? "string" : name);
+      const auto* local = std::ranges::find(kLocalSpellings, name, &LocalSpelling::name);
+      const bool is_local = local != std::end(kLocalSpellings);
+      if (is_local) column.parse = local->parse;
+      const auto type = parse_column_type(is_local ? local->type : name);
       if (!type) return bad_input("there is no type '{}': see docs/reference/import-formats.md", excerpt(name));
       column.type = *type;
+      column.stored_type = {};
       if (name == "skip") column.role = Role::kProperty;  // so that it need not be unique
     }
     return {};
@@ -135,19 +182,22 @@ class CsvProcedureRows final : public cypher::ProcedureRows {
     if (valid_utf8_bytes(source_.text.delimiter) != source_.text.delimiter.size())  // the summary has it as a string
       return bad_input("the delimiter must consist of whole characters");
     // The caller needs the columns to settle a doubt about the ends, so that doubt is no error here.
-    const Status ends =
-        source_.plain && !source_.nodes() ? reader_.review_ends(source_, &roles_, IdSpace(), IdSpace()) : Status();
+    const Status doubt = by_position_
+                             ? with_place(path_, check_first_columns(source_, [](const std::string&) { return false; }))
+                             : Status();
     // The importer remembers an id without a name for its next file. The page can only find a stored one.
     const bool has_id = std::ranges::count(source_.columns, "id", &SourceColumn::name) != 0;
     for (SourceColumn& column : source_.columns)
       if (column.role == Role::kId && column.name.empty()) column.name = has_id ? "_id" : "id";
     GRAFT_TRY(apply_chosen_types());
     GRAFT_TRY(reader_.infer_types(source_));
+    const Status decimals = check_long_decimals(source_.decimals.unchosen);
     parser_ = std::make_unique<RowParser>(source_, path_);
     graph::Map summary{{"kind", Value::string(source_.nodes() ? "nodes" : "relationships")},
                        {"delimiter", Value::string(source_.text.delimiter)},
                        {"columns", describe_and_place_columns()},
-                       {"doubt", ends.ok() ? Value() : Value::string(ends.error().message)},
+                       {"doubt", doubt.ok() ? Value() : Value::string(doubt.error().message)},
+                       {"decimals", decimals.ok() ? Value() : Value::string(decimals.error().message)},
                        {"twoKindsOfEnds", Value::boolean(!source_.nodes() && has_two_kinds_of_ends(source_))},
                        {"warnings", Value::list(warnings_)}};
     GRAFT_TRY(check_rows(&summary));
@@ -187,6 +237,7 @@ class CsvProcedureRows final : public cypher::ProcedureRows {
               Value::string(bad_input("{}:{}: {}", path_, row.line, abbreviated(row.reason, 1000)).message));
     }
     ids_ = {};
+    row_keys_.clear();
     for (const auto& [key, count] : {std::pair("goodRows", good), {"badRows", bad}, {"rowsWithoutEnd", without_end}})
       summary->emplace_back(key, Value::integer(static_cast<int64_t>(count)));
     summary->emplace_back("problems", Value::list(std::move(problems)));
@@ -195,9 +246,43 @@ class CsvProcedureRows final : public cypher::ProcedureRows {
 
   ImportBatch parse(std::unique_ptr<TableBlock> block) {
     ImportBatch batch = parser_->parse(std::move(block));
-    if (const SourceColumn* id = source_.column(Role::kId); id != nullptr && !flag("repeatedIds"))
-      reject_duplicate_ids(*id, &ids_, &batch);
+    const SourceColumn* id = source_.column(Role::kId);
+    if (!items_of(part_of(options_, "key")).empty()) reject_repeated_keys(&batch);
+    else if (id != nullptr && !flag("repeatedIds")) reject_duplicate_ids(*id, &ids_, &batch);
     return batch;
+  }
+
+  // The option `key` has the numbers of the columns by which the page finds what a row updates.
+  void reject_repeated_keys(ImportBatch* batch) {
+    std::erase_if(batch->rows, [&](const ImportBatch::Row& row) {
+      const graph::List cells = cells_of(*batch, row);
+      graph::List parts;
+      for (const Value& number : items_of(part_of(options_, "key"))) {
+        const size_t place = number.type() == ValueType::kInteger ? static_cast<size_t>(number.as_integer()) : SIZE_MAX;
+        if (place >= cells.size()) continue;
+        const bool is_end = source_.columns[place].is_end();
+        parts.push_back(is_end ? cells[place].items()[cells[place].items()[1].is_null() ? 0 : 1] : cells[place]);
+      }
+      const bool is_empty = std::ranges::any_of(parts, &Value::is_null);
+      const std::string key = to_text(parts.size() == 1 ? parts.front() : Value::list(parts));
+      WorkMeter::room_for(key.size());
+      if (!is_empty &&
+          row_keys_.insert(source_.nodes() ? key : absl::StrJoin(batch->names[row.names], ":") + key).second)
+        return false;
+      batch->reject(row, is_empty ? "the key is empty" : "another row has the key " + excerpt(key));
+      return true;
+    });
+  }
+
+  graph::List cells_of(const ImportBatch& batch, const ImportBatch::Row& row) const {
+    WorkMeter::steps(source_.columns.size());
+    graph::List cells(source_.columns.size());
+    for (size_t at = row.first_value; at < row.first_value + row.value_count; ++at)
+      cells[places_.at((*batch.keys)[batch.value_keys[at]])] = batch.values[at];
+    for (size_t i = 0; i < cells.size(); ++i)
+      if (const SourceColumn& column = source_.columns[i]; column.is_end())
+        cells[i] = spellings_of_end(batch.row_keys[row.first_key + (column.role == Role::kEnd ? 1 : 0)]);
+    return cells;
   }
 
   graph::List rows_of(const ImportBatch& batch) const {
@@ -208,17 +293,9 @@ class CsvProcedureRows final : public cypher::ProcedureRows {
         if (!name.empty()) list.push_back(Value::string(name));
       names.push_back(Value::list(std::move(list)));
     }
-    for (const ImportBatch::Row& row : batch.rows) {
-      WorkMeter::steps(source_.columns.size());
-      graph::List cells(source_.columns.size());
-      for (size_t at = row.first_value; at < row.first_value + row.value_count; ++at)
-        cells[places_.at((*batch.keys)[batch.value_keys[at]])] = batch.values[at];
-      for (size_t i = 0; i < cells.size(); ++i)
-        if (const SourceColumn& column = source_.columns[i]; column.is_end())
-          cells[i] = spellings_of_end(batch.row_keys[row.first_key + (column.role == Role::kEnd ? 1 : 0)]);
+    for (const ImportBatch::Row& row : batch.rows)
       rows.push_back(Value::list(
-          {Value::integer(static_cast<int64_t>(row.line)), names[row.names], Value::list(std::move(cells))}));
-    }
+          {Value::integer(static_cast<int64_t>(row.line)), names[row.names], Value::list(cells_of(batch, row))}));
     return rows;
   }
 
@@ -231,10 +308,11 @@ class CsvProcedureRows final : public cypher::ProcedureRows {
                        [this](const std::string& line) { warnings_.push_back(Value::string(escape_controls(line))); },
                        false};
   ImportSource source_;
-  RoleGuess roles_;
+  bool by_position_ = false;  // only their position says that the first two columns are the ends
   std::unique_ptr<RowParser> parser_;
   std::map<std::string, size_t> places_;  // the column of each property
   IdSpace ids_;
+  std::set<std::string> row_keys_;
   Value summary_;  // until it is yielded
   std::unique_ptr<TableReader> table_;
 };

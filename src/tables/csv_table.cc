@@ -303,7 +303,7 @@ class CsvTableReader final : public TableReader {
 }  // namespace
 
 Result<std::unique_ptr<TableReader>> read_csv(env::FileSystem& files, const std::string& path, TextOptions* options) {
-  GRAFT_TRY_ASSIGN(TextBlocks blocks, TextBlocks::open(files, path, options->skip_lines));
+  GRAFT_TRY_ASSIGN(TextBlocks blocks, TextBlocks::open(files, path, options->skip_lines, options->encoding));
   constexpr size_t kBoundedRowBytes = 1 << 20, kBoundedColumns = 4096, kBoundedNameBytes = 4096;
   if (options->bounded) blocks.limit_rows(kBoundedRowBytes);
   auto reader = std::make_unique<CsvTableReader>(std::move(blocks), *options);

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <limits>
 #include <nlohmann/json.hpp>
+#include <utility>
 
 #include "graph/value/json_text.h"
 #include "tables/bad_input.h"
@@ -44,7 +45,7 @@ std::string json_place(std::string_view text, size_t byte) {
 // Empty if the syntax is right.
 std::string json_syntax_problem(std::string_view text) {
   if (const size_t valid = valid_utf8_bytes(text); valid != text.size())
-    return fmt::format("not UTF-8 at {}: save the file as UTF-8", json_place(text, valid + 1));
+    return fmt::format("not UTF-8 at {}: {}", json_place(text, valid + 1), kEncodingAdvice);
   try {
     const auto discard = [](int, nlohmann::json::parse_event_t, nlohmann::json&) { return false; };
     [[maybe_unused]] const nlohmann::json nothing = nlohmann::json::parse(text, discard);
@@ -102,12 +103,59 @@ graph::Value unmask_non_finite(const graph::Value& value, size_t* count) {
   return value;
 }
 
+std::string_view json_number_at(std::string_view json, size_t at) {
+  if (json[at] != '-' && (json[at] < '0' || json[at] > '9')) return {};
+  return json.substr(at, json.find_first_not_of("0123456789.eE+-", at) - at);
+}
+
+bool is_rounded_number(std::string_view number) { return !float_keeps_digits(number) && !canonical_integer(number); }
+
+void for_json_numbers(std::string_view json, const VisitJsonNumber& visit) {
+  std::string path;
+  std::vector<size_t> prefixes;  // for each open object, the length of the path to it
+  for (size_t at = 0; at < json.size(); ++at) {
+    if (json[at] == '{') {
+      prefixes.push_back(path.size());
+    } else if (json[at] == '}' && !prefixes.empty()) {
+      path.resize(prefixes.back());
+      prefixes.pop_back();
+    } else if (json[at] == '"') {
+      const size_t quote = std::exchange(at, json_string_end(json, at));
+      if (at >= json.size() || prefixes.empty() || !after_json_blanks(json.substr(at + 1)).starts_with(':')) continue;
+      const Result<graph::Value> name = graph::read_json(json.substr(quote, at + 1 - quote), {});
+      path.resize(prefixes.back());
+      path.append(path.empty() ? "" : ".").append(name.ok() ? name->as_string() : "");
+    } else if (const std::string_view number = json_number_at(json, at); !number.empty()) {
+      if (number != "-") visit(path, number);  // -Infinity
+      at += number.size() - 1;
+    }
+  }
+}
+
+// Puts `before` and `after` around each number that passes the test.
+template <class Test>
+std::string with_numbers_enclosed(std::string_view json, const char* before, const char* after, Test test) {
+  std::string text;
+  const char* copied = json.data();
+  for_json_numbers(json, [&](const std::string& path, std::string_view number) {
+    if (!test(path, number)) return;
+    text.append(copied, number.data()).append(before).append(number).append(after);
+    copied = number.data() + number.size();
+  });
+  return text.append(copied, json.data() + json.size());
+}
+
 }  // namespace
 
 Result<graph::Value> parse_json_text(std::string_view text) {
   Result<graph::Value> parsed = graph::read_json(text, {.subject = "The JSON"});
   if (parsed.ok()) return parsed;
-  std::string masked(text);
+  std::string masked = with_numbers_enclosed(text, "", ".0", [](const std::string&, std::string_view number) {
+    constexpr size_t kShortestHugeInteger = 19;
+    return number.size() >= kShortestHugeInteger && number.find_first_of(".eE") == kNoPlace &&
+           !canonical_integer(number);
+  });
+  if (masked.size() != text.size()) return parse_json_text(masked);
   if (const size_t words = mask_non_finite(&masked); words != 0) {
     GRAFT_TRY_ASSIGN(const graph::Value with_masks, parse_json_text(masked));
     size_t restored = 0;
@@ -123,13 +171,28 @@ std::string_view first_rounded_number(std::string_view json) {
   for (size_t at = 0; at < json.size(); ++at) {
     if (json[at] == '"') {
       at = json_string_end(json, at);
-    } else if (json[at] >= '0' && json[at] <= '9') {
-      const std::string_view number = json.substr(at, json.find_first_not_of("0123456789.eE+-", at) - at);
-      if (number.find('.') != kNoPlace && !float_keeps_digits(number)) return number;
+    } else if (const std::string_view number = json_number_at(json, at); !number.empty()) {
+      if (is_rounded_number(number)) return number;
       at += number.size() - 1;
     }
   }
   return {};
+}
+
+void for_rounded_numbers(std::string_view json, const VisitJsonNumber& visit) {
+  if (first_rounded_number(json).empty()) return;
+  for_json_numbers(json, [&](const std::string& path, std::string_view number) {
+    if (is_rounded_number(number)) visit(path, number);
+  });
+}
+
+std::string with_numbers_quoted(std::string_view json, const std::function<bool(const std::string& path)>& test) {
+  return with_numbers_enclosed(json, "\"", "\"", [&](const std::string& path, std::string_view) { return test(path); });
+}
+
+std::string with_rounded_numbers_quoted(std::string_view json) {
+  return with_numbers_enclosed(json, "\"", "\"",
+                               [](const std::string&, std::string_view number) { return is_rounded_number(number); });
 }
 
 size_t JsonSplitter::split(std::string_view text, std::vector<std::string_view>* elements) {

@@ -2,6 +2,7 @@
 
 // Parses the JSON in users' files. The functions may be called from any thread.
 
+#include <functional>
 #include <string_view>
 #include <vector>
 
@@ -10,11 +11,18 @@
 
 namespace graft::tools {
 
-// Also accepts NaN, Infinity and -Infinity. The error names the cause and its place in the text.
+// Also accepts NaN, Infinity and -Infinity, and reads an integer beyond 64 bits as a float. The error names the cause
+// and its place in the text.
 Result<graph::Value> parse_json_text(std::string_view text);
 
 // The first number of valid JSON whose digits a float does not keep; empty if there is none.
 std::string_view first_rounded_number(std::string_view json);
+// `path` has the names of the members around the number, as in "address.zip".
+using VisitJsonNumber = std::function<void(const std::string& path, std::string_view number)>;
+void for_rounded_numbers(std::string_view json, const VisitJsonNumber& visit);
+// These return the JSON with quotes around some numbers: those at the paths that pass the test, or the rounded ones.
+std::string with_numbers_quoted(std::string_view json, const std::function<bool(const std::string& path)>& test);
+std::string with_rounded_numbers_quoted(std::string_view json);
 
 // Splits a file into JSON objects. The file is an array or a sequence of objects, with any line breaks.
 class JsonSplitter {

@@ -3,6 +3,7 @@
 #include <cmath>
 
 #include "tables/bad_input.h"
+#include "tables/column_survey.h"
 #include "tables/id_space.h"
 
 namespace graft::tools {
@@ -33,14 +34,40 @@ Value file_key(std::string_view text) {
   return whole ? Value::integer(*whole) : Value::string(text);
 }
 
+const Value* typed_field(const TableRow& row, size_t column) {
+  if (row.sparse) column = static_cast<size_t>(std::ranges::find(row.columns, column) - row.columns.begin());
+  return column < row.values.size() ? &row.values[column] : nullptr;
+}
+
+Value file_key(const Value& value) {
+  if (value.type() == ValueType::kFloat && std::isnan(value.as_float())) return {};  // pandas' missing value
+  if (value.type() == ValueType::kMap || value.type() == ValueType::kList) return Value::string(to_text(value));
+  return value.type() == ValueType::kString ? file_key(value.as_string()) : id_key(value);
+}
+
 Value key_of_field(const ImportSource& source, const TableRow& row, size_t column) {
   if (source.format == TableFormat::kDatabase) return database_key(row.values[column]);
   if (!row.texts.empty()) return file_key(source.trim_strings ? without_blanks(row.texts[column]) : row.texts[column]);
-  if (row.sparse) column = static_cast<size_t>(std::ranges::find(row.columns, column) - row.columns.begin());
-  if (column == row.values.size()) return {};
-  const Value& value = row.values[column];
-  if (value.type() == ValueType::kFloat && std::isnan(value.as_float())) return {};  // pandas' missing value
-  return value.type() == ValueType::kString ? file_key(value.as_string()) : id_key(value);
+  const Value* value = typed_field(row, column);
+  return value == nullptr ? Value() : file_key(*value);
+}
+
+// Returns null unless the field is a list.
+Value keys_of_list_field(const ImportSource& source, const TableRow& row, size_t column) {
+  const ColumnType type = source.columns[column].type;
+  Value list;
+  if (row.texts.empty()) {
+    if (const Value* value = typed_field(row, column)) list = *value;
+  } else if (type.form == ColumnType::Form::kSingle) {
+    list = items_of_text(row.texts[column]);
+  } else if (const Result<Value> items = parse_field(row.texts[column], type, source.array_delimiter); items.ok()) {
+    list = *items;
+  }
+  if (list.type() != ValueType::kList) return {};
+  if (source.format != TableFormat::kDatabase) return keys_of_items(list);
+  graph::List keys;
+  for (const Value& item : list.items()) keys.push_back(database_key(item));
+  return Value::list(std::move(keys));
 }
 
 Value key_of_fields(const ImportSource& source, const TableRow& row, const std::vector<size_t>& columns) {
@@ -62,11 +89,35 @@ void append_row_keys(const ImportSource& source, const TableRow& row, std::vecto
   for (const SourceKey& key : source.mapping.keys)
     if (key.name.kind == IndexName::Kind::kColumns) keys->push_back(key_of_fields(source, row, key.columns));
   for (const SourceReference& reference : source.mapping.references) {
-    Value& key = keys->emplace_back(key_of_fields(source, row, reference.columns));
+    Value& key = keys->emplace_back();
+    if (reference.columns.size() == 1) key = keys_of_list_field(source, row, reference.columns.front());
+    if (!key.is_null()) continue;
+    key = key_of_fields(source, row, reference.columns);
     if (key.is_null() || reference.matched_columns.empty()) continue;
     const Value matched = key_of_fields(source, row, reference.matched_columns);
     key = matched.is_null() ? Value::string(kUnmatchedMark + field_text(key)) : matched;
   }
+}
+
+Value items_of_text(std::string_view text) {
+  using enum FieldShape;
+  if (!text.starts_with('[') && !text.starts_with('{')) return {};
+  const FieldShape shape = shape_of(text);
+  const auto items = split_bracketed_list(text);
+  if (!items || shape == kText) return {};
+  graph::List texts;
+  for (const ListItem& item : *items) {
+    if (valid_utf8_bytes(item.text) != item.text.size()) return {};
+    texts.push_back(Value::string(item.text));
+  }
+  return Value::list(std::move(texts));
+}
+
+Value keys_of_items(const Value& list) {
+  graph::List keys;
+  for (const Value& item : list.items())
+    if (Value key = file_key(item); !key.is_null()) keys.push_back(std::move(key));
+  return Value::list(std::move(keys));
 }
 
 std::string describe_row_key(const Value& key) {

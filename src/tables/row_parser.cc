@@ -5,8 +5,11 @@
 
 #include "base/work_meter.h"
 #include "graph/catalog/schema_check.h"
+#include "graph/value/nested_value.h"
 #include "tables/bad_input.h"
 #include "tables/bracketed_list.h"
+#include "tables/json_text.h"
+#include "tables/progress.h"
 #include "tables/row_keys.h"
 
 namespace graft::tools {
@@ -52,6 +55,18 @@ bool is_list_of_strings(std::string_view text, const ImportSource& source) {
   return items && std::ranges::all_of(*items, &ListItem::quoted);
 }
 
+// Cypher stores a list of integers and floats as floats, which may not keep the digits of an integer.
+Result<Value> nested_value(const Value& value, const std::string& column, DecimalForm form) {
+  GRAFT_TRY_ASSIGN(Value nested, nested_field(value));
+  if (nested.type() != ValueType::kList || is_plain(nested) || !std::ranges::all_of(nested.items(), &Value::is_number))
+    return nested;
+  if (form == DecimalForm::kUnchosen) return check_long_decimals({{column, to_text(nested)}}).error();
+  graph::List items;
+  for (const Value& item : nested.items())
+    items.push_back(form == DecimalForm::kText ? Value::string(to_text(item)) : Value::floating(item.as_number()));
+  return Value::list(std::move(items));
+}
+
 }  // namespace
 
 void reject_duplicate_ids(const SourceColumn& id, IdSpace* space, ImportBatch* batch) {
@@ -59,10 +74,8 @@ void reject_duplicate_ids(const SourceColumn& id, IdSpace* space, ImportBatch* b
     const bool taken = space->find(row.key) != graph::kNoId;
     if (!taken) space->set(row.key, 0);
     else
-      batch->reject(row,
-                    fmt::format("another node has the id {}{}", to_text(row.key),
-                                id.name.empty() ? "" : fmt::format(" in '{}'", id.name)),
-                    true);
+      batch->reject(row, fmt::format("another node has the id {}{}", to_text(row.key),
+                                     id.name.empty() ? "" : fmt::format(" in '{}'", id.name)));
     return taken;
   });
 }
@@ -98,8 +111,16 @@ Status RowParser::check_shape(const TableRow& row, size_t columns) {
                      row.source.substr(0, row.source.find_last_not_of('\r')).find('\r') != std::string_view::npos;
   if (mixed) return bad_input("the line ends are mixed: the first is LF, but CR divides this row");
   if (fields == columns) return {};
-  return bad_input("the row has {} fields instead of {}{}", fields, columns,
+  return bad_input("the row has {} instead of {}{}", counted(fields, "field"), columns,
                    columns == 1 ? "; if the file begins with a title, give --skip-lines" : "");
+}
+
+// For JSON with a long decimal.
+Result<Value> RowParser::convert_json_text(std::string_view text, const SourceColumn& column, ColumnType type) const {
+  const DecimalForm form = source_.decimals.of(column.name);
+  if (form == DecimalForm::kUnchosen)
+    return check_long_decimals({{column.name, std::string(first_rounded_number(text))}}).error();
+  return parse_field(form == DecimalForm::kText ? with_rounded_numbers_quoted(text) : text, type, kArrayDelimiter);
 }
 
 Result<Value> RowParser::convert(const Field& field, ColumnType type) const {
@@ -115,12 +136,23 @@ Result<Value> RowParser::convert(const Field& field, ColumnType type) const {
   if (empty_is_null && text.empty() && (is_string || field.value == nullptr)) return Value();
   if (column.role == SourceColumn::Role::kId && source_.plain && type.element == ValueType::kInteger)
     if (const auto integer = integer_with_point(without_blanks(text))) return Value::integer(*integer);
+  if (type == column.stored_type && type == ColumnType{ValueType::kInteger}) {
+    // The stored numbers may all be whole by chance, so a fraction is no error.
+    const Result<Value> number =
+        field.value != nullptr && !is_string ? *field.value : parse_field(text, {ValueType::kFloat}, kArrayDelimiter);
+    if (number.ok() && number->type() == ValueType::kFloat &&
+        (field.value != nullptr ? !is_string : text.find('.') != text.npos))
+      return id_key(*number).type() == ValueType::kInteger ? id_key(*number) : *number;
+  }
   if (type == ColumnType{ValueType::kString, ColumnType::Form::kList} && is_list_of_strings(text, source_))
     type.form = ColumnType::Form::kBracketed;
   if (source_.nested && column.role == SourceColumn::Role::kProperty) {
     if (type.form == ColumnType::Form::kJson) type.form = ColumnType::Form::kNested;
-    if (!type.declared() && field.value != nullptr && !is_string) return nested_field(*field.value);
+    if (!type.declared() && field.value != nullptr && !is_string)
+      return nested_value(*field.value, column.name, source_.decimals.of(column.name));
   }
+  if (type.form == ColumnType::Form::kJson || type.form == ColumnType::Form::kNested)
+    if (!first_rounded_number(text).empty()) return convert_json_text(text, column, type);
   if (field.value != nullptr) return convert_field(*field.value, type, source_.array_delimiter);
   if (field.text.data() != nullptr && column.parse != nullptr) return column.parse(field.text);
   if (field.text.data() != nullptr) return parse_field(field.text, type, source_.array_delimiter);
@@ -159,9 +191,15 @@ Status RowParser::parse_column(const Field& field, ImportBatch* batch, Parts* pa
     GRAFT_TRY(fit_points_to_globe(&value));
   if (column.field) GRAFT_TRY(graph::fit_field(*column.field, &value));
   if (column.role == kId) batch->rows.back().key = id_key(value);
-  if (column.is_end()) (column.role == kStart ? parts->start : parts->end) = id_key(value);
-  if (column.is_end() && field.value != nullptr && value.type() == ValueType::kString)
-    (column.role == kStart ? batch->text_starts : batch->text_ends) = true;
+  if (column.is_end()) {
+    if (source_.plain && field.value == nullptr && !column.type.declared())
+      if (Value items = items_of_text(field.text); !items.is_null()) value = std::move(items);
+    const bool is_list = value.type() == ValueType::kList;
+    (column.role == kStart ? parts->start : parts->end) = is_list ? keys_of_items(value) : id_key(value);
+    if (field.value != nullptr && column_type_of(value).element == ValueType::kString &&
+        (!is_list || value.list_size() != 0))
+      (column.role == kStart ? batch->text_starts : batch->text_ends) = true;
+  }
   if (!column.stored()) return {};
   const uint32_t key = key_of_column_[field.column];
   if (key_is_shared_[key] &&
@@ -173,7 +211,11 @@ Status RowParser::parse_column(const Field& field, ImportBatch* batch, Parts* pa
 }
 
 Status RowParser::parse_row(const TableRow& in, ImportBatch* batch, Parts* parts) const {
-  GRAFT_TRY(check_shape(in, source_.columns.size()));
+  if (Status shape = check_shape(in, source_.columns.size()); !shape.ok()) {
+    if (in.texts.size() != 1 || !in.problem.empty()) return shape;
+    return bad_input("{}, since it lacks the delimiter '{}': check --delimiter", shape.error().message,
+                     source_.text.delimiter);
+  }
   if (source_.format == TableFormat::kDatabase) {  // the reader has converted and checked the values
     for (size_t i = 0; i < in.values.size(); ++i) {
       if (in.values[i].is_null() || !source_.columns[i].stored()) continue;
@@ -211,6 +253,33 @@ Status RowParser::parse_row(const TableRow& in, ImportBatch* batch, Parts* parts
   return {};
 }
 
+// Gives the batch's last row its ends. A list as an end gives a row for each item.
+void RowParser::add_ends(Parts parts, uint32_t* place, ImportBatch* batch) {
+  if (parts.start.type() != ValueType::kList && parts.end.type() != ValueType::kList) {
+    batch->row_keys.push_back(std::move(parts.start));
+    batch->row_keys.push_back(std::move(parts.end));
+    return;
+  }
+  const ImportBatch::Row whole = batch->rows.back();
+  batch->rows.pop_back();
+  const auto items = [](const Value& end) { return end.type() == ValueType::kList ? end.items() : std::span(&end, 1); };
+  if (items(parts.start).empty() || items(parts.end).empty()) ++batch->without_end;
+  for (const Value& start : items(parts.start)) {
+    for (const Value& end : items(parts.end)) {
+      WorkMeter::room_for(sizeof whole + (2 + whole.value_count) * sizeof(Value));
+      ImportBatch::Row& row = batch->rows.emplace_back(whole);
+      row.place = (*place)++;
+      row.first_key = static_cast<uint32_t>(batch->row_keys.size());
+      batch->row_keys.insert(batch->row_keys.end(), {start, end});
+      row.first_value = static_cast<uint32_t>(batch->values.size());  // a sink may take a row's values
+      for (size_t at = whole.first_value; at < whole.first_value + whole.value_count; ++at) {
+        batch->values.push_back(batch->values[at]);
+        batch->value_keys.push_back(batch->value_keys[at]);
+      }
+    }
+  }
+}
+
 ImportBatch RowParser::parse(std::unique_ptr<TableBlock> block) const {
   ImportBatch batch{.block = std::move(block), .keys = keys_, .names = {source_.names}};
   std::map<std::vector<std::string>, uint32_t> name_places{{source_.names, 0}};
@@ -240,10 +309,13 @@ ImportBatch RowParser::parse(std::unique_ptr<TableBlock> block) const {
       if (row.names == batch.names.size()) batch.names.push_back(std::move(parts.names));
     }
     row.first_key = static_cast<uint32_t>(batch.row_keys.size());
-    if (source_.mapping.of_table) append_row_keys(source_, in, &batch.row_keys);
-    if (source_.nodes() || source_.mapping.of_table) continue;
-    batch.row_keys.push_back(std::move(parts.start));
-    batch.row_keys.push_back(std::move(parts.end));
+    if (source_.nodes() || source_.mapping.of_table) append_row_keys(source_, in, &batch.row_keys);
+    if (source_.nodes()) continue;
+    if (source_.mapping.of_table) {
+      parts = {batch.row_keys[row.first_key], batch.row_keys[row.first_key + 1]};
+      batch.row_keys.resize(row.first_key);
+    }
+    add_ends(std::move(parts), &place, &batch);
   }
   return batch;
 }

@@ -19,13 +19,13 @@ struct ImportBatch {
     uint32_t names = 0, first_value = 0, value_count = 0;  // offsets into the batch
     graph::Value key;                                      // its id in the input, if any
     graph::NodeId node = graph::kNoId;                     // the sink sets it
+    uint64_t stored = graph::kNoId;                        // the entity that the row updates
     graph::NodeId start = graph::kNoId, end = graph::kNoId;
   };
   struct BadRow {
     uint64_t line;
     std::string_view source;
     std::string reason;
-    bool is_about_key = false;  // an end finds no node, or an id is repeated
   };
 
   std::unique_ptr<TableBlock> block;                     // owns the rows' sources
@@ -35,15 +35,15 @@ struct ImportBatch {
   std::vector<graph::Value> values;             // none is null
   std::vector<uint32_t> value_keys;             // for each value its place in `keys`
   std::map<uint32_t, BadRow> bad;               // by place
-  uint64_t without_end = 0;                     // rows that are left out because of KeyMapping::optional_ends
+  uint64_t without_end = 0;                     // rows that are left out because an end is empty
   bool text_starts = false, text_ends = false;  // whether any end was a string in a format that has types
   std::vector<graph::Value> row_keys;           // each relationship's start and end; for mapped nodes, see row_keys.h
 
   std::span<graph::Value> properties(const Row& row) {
     return std::span(values).subspan(row.first_value, row.value_count);
   }
-  void reject(const Row& row, std::string reason, bool is_about_key = false) {
-    bad.emplace(row.place, BadRow{row.line, row.source, std::move(reason), is_about_key});
+  void reject(const Row& row, std::string reason) {
+    bad.emplace(row.place, BadRow{row.line, row.source, std::move(reason)});
   }
 };
 
@@ -71,6 +71,8 @@ class RowParser {
     const graph::Value* value = nullptr;  // of other formats
   };
   Result<graph::Value> convert(const Field& field, ColumnType type) const;
+  Result<graph::Value> convert_json_text(std::string_view text, const SourceColumn& column, ColumnType type) const;
+  static void add_ends(Parts parts, uint32_t* place, ImportBatch* batch);
   Status parse_names(const Field& field, Parts* parts) const;
   Status parse_column(const Field& field, ImportBatch* batch, Parts* parts) const;
   Status parse_row(const TableRow& in, ImportBatch* batch, Parts* parts) const;

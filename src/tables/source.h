@@ -25,12 +25,13 @@ struct SourceColumn {
   ColumnType type;
   std::optional<graph::SchemaField> field;                         // the typed schema's requirements
   Result<graph::Value> (*parse)(std::string_view text) = nullptr;  // for CSV in a spelling that no type has
+  ColumnType stored_type;  // the type that the property has in the database, if the rows are to update that
 
   bool stored() const { return role == Role::kProperty || (role == Role::kId && !name.empty()); }
   bool is_end() const { return role == Role::kStart || role == Role::kEnd; }
 };
 
-// The first rows of data, by which guesses are checked.
+// The first rows of data, whose values can refuse a header.
 struct RowSample {
   std::vector<std::string> first_row;             // of a CSV file, however many fields it has
   size_t rows = 0;                                // well-formed ones
@@ -75,18 +76,16 @@ struct SourceReference {
   std::vector<size_t> matched_columns;  // none, or the referenced key as the database has looked it up
   std::string type;                     // empty for the ends of relationships
   bool reverse = false;
-  bool required = false;            // a dangling key makes a bad row instead of a warning
   bool lenient = false;             // the text "2.0" also finds the key 2
   std::string title, parent_title;  // for messages
 };
 
-// Tells the linker how a source's rows connect. Mapping files, headers and guesses all end in this form.
+// Tells the linker how a source's rows connect. Mapping files, options and headers all end in this form.
 struct KeyMapping {
   std::vector<SourceKey> keys;
   std::vector<SourceReference> references;  // of relationships: the start and the end
   bool of_table = false;       // the keys and references list their columns; otherwise the columns' roles tell them
   bool optional_ends = false;  // the rows are nodes with a foreign key, so an empty end means no relationship
-  std::string advice;          // for a row whose end finds no node or whose id is repeated, or empty
 };
 
 // Files with the same columns, or a table of a database.
@@ -98,15 +97,11 @@ struct ImportSource {
     kExported,    // as lgraph_export writes it
     kDeclared,    // the plan has set `header` and `columns`
   };
-  enum class EndsScope : uint8_t {
-    kOnly,    // the command has one --relationships, or no --ends for this one
-    kShared,  // one --ends serves several --relationships
-    kOwn,     // this --relationships has one of several --ends
-  };
   graph::EntityKind entity = graph::EntityKind::kNode;
   std::vector<std::string> names;        // labels, or the type
   std::string start, end;                // the endpoints: LABEL or LABEL.PROPERTY; empty: taken from the header
   std::vector<std::string> end_columns;  // none, or the names of the start and the end, for headers that have them
+  std::string argument;                  // the value of its --relationships
   std::vector<std::string> paths;
   std::map<std::string, graph::Map> partitions;  // by path: the properties that folders KEY=VALUE give its rows
   TableFormat format = TableFormat::kCsv;
@@ -119,10 +114,14 @@ struct ImportSource {
   std::vector<std::string> skipped_columns;
   bool create_nodes = false;  // for unknown ends
   Header header_kind = Header::kInFile;
-  bool trust_header = false;  // whatever the rows say against it
-  EndsScope ends_scope = EndsScope::kOnly;
-  bool nested = false;     // JSON's objects and mixed lists become nested values
-  bool keys_only = false;  // relationships from a table of nodes get no properties
+  bool trust_header = false;               // whatever the rows say against it
+  bool shares_ends = false;                // one --ends serves several --relationships
+  bool nested = false;                     // JSON's objects and mixed lists become nested values
+  bool keys_only = true;                   // relationships from a table of nodes get no properties
+  std::vector<std::string> row_lists;      // the members of a JSON object that may hold the rows
+  std::vector<std::string> inner_columns;  // members of nested values, such as user.id, that the command names
+  std::vector<std::string> key;            // the columns that identify a row, if the command or a mapping declares them
+  Decimals decimals;
 
   // Determined before the rows are read.
   std::vector<std::string> header;
@@ -144,6 +143,15 @@ struct ImportSource {
     for (const SourceColumn& column : columns)
       if (column.role == role) return &column;
     return nullptr;
+  }
+  size_t place_of(SourceColumn::Role role) const {
+    return static_cast<size_t>(std::ranges::find(columns, role, &SourceColumn::role) - columns.begin());
+  }
+  std::vector<std::string> stored_names() const {
+    std::vector<std::string> found;
+    for (const SourceColumn& column : columns)
+      if (column.stored()) found.push_back(column.name);
+    return found;
   }
 };
 

@@ -2,7 +2,7 @@
 
 #include "tables/bad_input.h"
 #include "tables/columns.h"
-#include "tables/foreign_key_guess.h"
+#include "tables/header_check.h"
 #include "tables/type_guess.h"
 
 namespace graft::tools {
@@ -44,7 +44,7 @@ Result<std::unique_ptr<TableReader>> SourceReader::open_after_header(ImportSourc
   return reader;
 }
 
-Status SourceReader::find_columns(ImportSource& source, RoleGuess* roles) {
+Status SourceReader::find_columns(ImportSource& source) {
   const std::string& path = source.paths.front();
   const bool delimiter_given = !source.text.delimiter.empty(), csv = source.format == TableFormat::kCsv;
   source.text.comments = source.header_kind <= ImportSource::Header::kNone;
@@ -52,8 +52,6 @@ Status SourceReader::find_columns(ImportSource& source, RoleGuess* roles) {
   source.text.edge_list = !source.nodes();
   GRAFT_TRY_ASSIGN(const auto reader, open(source, path));
   if (source.header_kind == ImportSource::Header::kDeclared) return check_readable(source, *reader);
-  if (const std::string warning = reader->warning(); !warning.empty() && source.format != TableFormat::kParquet)
-    warn_(warning);  // Parquet's come with the rows
   source.header = reader->header();
   if (source.header.empty())
     return bad_input("{} {}", path,
@@ -65,10 +63,25 @@ Status SourceReader::find_columns(ImportSource& source, RoleGuess* roles) {
   if (csv && !source.trust_header)
     GRAFT_TRY(with_place(path, check_delimiter(source, reader->header(), delimiter_given)));
   if (csv && !source.trust_header && !delimiter_given && may_be_divided_by_blanks(source, reader->header()))
-    warn_(fmt::format("{} is read as one column. If blanks divide its columns, give --delimiter space.", path));
-  roles->end_columns = source.end_columns;
-  GRAFT_TRY(with_place(path, columns_from_header(&source, roles)));
+    return bad_input(
+        "{} has one column. If blanks divide its columns, give --delimiter space. Otherwise give --trust-header", path);
+  GRAFT_TRY(with_place(path, columns_from_header(&source)));
+  note_long_decimals(*reader, &source);
   return check_readable(source, *reader);
+}
+
+// A column that is left out, or whose type the user has declared, needs no choice.
+void SourceReader::note_long_decimals(const TableReader& reader, ImportSource* source) {
+  for (const auto& [name, number] : reader.long_decimals()) {
+    bool is_settled = false;
+    for (size_t i = 0; i < source->columns.size(); ++i) {
+      const SourceColumn& column = source->columns[i];
+      if (name == source->header[i] || name.starts_with(source->header[i] + '.'))
+        is_settled =
+            column.role == SourceColumn::Role::kIgnore || (column.type.declared() && column.type != column.stored_type);
+    }
+    if (!is_settled) source->decimals.note(name, number);
+  }
 }
 
 Status SourceReader::take_sample(ImportSource& source) {
@@ -83,8 +96,14 @@ Status SourceReader::take_sample(ImportSource& source) {
 }
 
 Status SourceReader::infer_types(ImportSource& source) {
-  if (source.format != TableFormat::kCsv || (!source.plain && source.header_kind != ImportSource::Header::kInFile))
-    return {};
+  if (source.format == TableFormat::kCsv && (source.plain || source.header_kind == ImportSource::Header::kInFile))
+    GRAFT_TRY(survey_fields(source));
+  for (SourceColumn& column : source.columns)
+    if (!column.type.declared() && !source.decimals.is_text(column.name)) column.type = column.stored_type;
+  return {};
+}
+
+Status SourceReader::survey_fields(ImportSource& source) {
   if (source.plain) source.text.nulls.emplace_back("\\N");  // MySQL's, PostgreSQL's and Hive's
   TypeGuess guess(source);
   if (!guess.needed()) return {};
@@ -98,19 +117,6 @@ Status SourceReader::infer_types(ImportSource& source) {
   }
   GRAFT_TRY_ASSIGN(const auto warnings, guess.finish());
   for (const std::string& warning : warnings) warn_(warning);
-  return {};
-}
-
-Status SourceReader::review_ends(ImportSource& source, RoleGuess* roles, const IdSpace& starts, const IdSpace& ends) {
-  const std::string& path = source.paths.front();
-  Result<bool> changed = review_foreign_key(source, roles, starts, ends);
-  if (changed.ok() && !*changed) changed = review_end_columns(source, roles, starts, ends);
-  if (!changed.ok()) return with_place(path, changed.error());
-  if (*changed) GRAFT_TRY(with_place(path, columns_from_header(&source, roles)));
-  const Result<std::string> shared = &starts == &ends ? review_shared_ids(source) : std::string();
-  if (!shared.ok()) return with_place(path, shared.error());
-  for (const std::string& doubt : {doubt_header_of_edges(source, roles->ends), *shared})
-    if (!doubt.empty()) warn_(fmt::format("{}: {}", path, doubt));
   return {};
 }
 

@@ -4,7 +4,7 @@
 
 #include "env/ordered_tasks.h"
 #include "tables/progress.h"
-#include "tables/role_guess.h"
+#include "tables/source.h"
 
 namespace graft::tools {
 
@@ -21,9 +21,7 @@ class SourceReader {
                OpenOther open_other = nullptr)
       : files_(files), pool_(pool), warn_(std::move(warn)), shows_progress_(shows_progress), open_other_(open_other) {}
 
-  Status find_columns(ImportSource& source, RoleGuess* roles);
-  // Only for relationships with a plain header.
-  Status review_ends(ImportSource& source, RoleGuess* roles, const IdSpace& starts, const IdSpace& ends);
+  Status find_columns(ImportSource& source);
   Status infer_types(ImportSource& source);
   template <class Parse, class Use>
   Status read(ImportSource& source, const std::string& path, const std::string& title, Parse parse, Use use);
@@ -32,6 +30,8 @@ class SourceReader {
 
  private:
   Status take_sample(ImportSource& source);
+  Status survey_fields(ImportSource& source);
+  static void note_long_decimals(const TableReader& reader, ImportSource* source);
 
   env::FileSystem& files_;
   env::TaskRunner& pool_;
@@ -64,6 +64,7 @@ Status SourceReader::read(ImportSource& source, const std::string& path, const s
   }
   if (const std::string warning = reader->warning(); !warning.empty()) warn_(warning);
   for (const std::string& warning : reader->column_warnings()) warn_(warning);
+  note_long_decimals(*reader, &source);
   return {};
 }
 

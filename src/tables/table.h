@@ -8,6 +8,7 @@
 
 #include "env/file.h"
 #include "tables/column_type.h"
+#include "tables/decimals.h"
 
 namespace graft::tools {
 
@@ -42,10 +43,11 @@ class TableReader {
   // The names of the columns. In CSV the fields of the first row, which the blocks include until skip_header().
   virtual const std::vector<std::string>& header() const = 0;
   virtual void skip_header() {}
-  virtual Result<std::unique_ptr<TableBlock>> next() = 0;  // null at the end; blocks must not outlive the reader
-  virtual uint64_t position() const = 0;                   // bytes of the file that have been read
-  virtual std::string warning() const { return ""; }       // about what has been read; it names the place
-  // After the last block: the columns with values that were not kept exactly.
+  virtual Result<std::unique_ptr<TableBlock>> next() = 0;    // null at the end; blocks must not outlive the reader
+  virtual uint64_t position() const = 0;                     // bytes of the file that have been read
+  virtual std::string warning() const { return ""; }         // about what has been read; it names the place
+  virtual LongDecimals long_decimals() const { return {}; }  // in what has been read
+  // After the last block: the columns with values that could not be converted.
   virtual std::vector<std::string> column_warnings() const { return {}; }
   // Why all values of a column read as null, and the remedy; empty if they do not.
   virtual std::string column_problem(size_t /*column*/) const { return ""; }
@@ -53,6 +55,7 @@ class TableReader {
 
 struct TextOptions {
   std::string delimiter;  // empty: detected from the first rows
+  std::string encoding;   // empty: UTF-8, or that of a byte order mark
   uint64_t skip_lines = 0;
   bool trim = false;                // strip blanks around unquoted fields
   bool quotes = true;               // otherwise a quote is a character like any other
@@ -71,9 +74,10 @@ struct TextOptions {
 
 // By the first bytes if they tell, otherwise by the name. Refuses the formats of graphs, unless the user has said how
 // to read the text as a table.
-Result<TableFormat> detect_table_format(env::FileSystem& files, const std::string& path, bool is_table = false);
+Result<TableFormat> detect_table_format(env::FileSystem& files, const std::string& path, bool is_table = false,
+                                        const std::string& encoding = {});
 
-// RFC 4180 in UTF-8, with any delimiter and line ending. Updates *options with settings detected from the first rows.
+// RFC 4180, with any delimiter and line ending. Updates *options with settings detected from the first rows.
 Result<std::unique_ptr<TableReader>> read_csv(env::FileSystem& files, const std::string& path, TextOptions* options);
 // The value of --delimiter.
 Result<std::string> parse_delimiter(const std::string& option);

@@ -26,7 +26,8 @@ bool has_nodes_and_edges(std::string_view start) {
 
 }  // namespace
 
-Result<TableFormat> detect_table_format(env::FileSystem& files, const std::string& path, bool is_table) {
+Result<TableFormat> detect_table_format(env::FileSystem& files, const std::string& path, bool is_table,
+                                        const std::string& encoding) {
   std::string name = absl::AsciiStrToLower(path);
   GRAFT_TRY_ASSIGN(const auto file, files.open(path, env::OpenMode::kRead));
   GRAFT_TRY_ASSIGN(const uint64_t size, file->size());
@@ -34,7 +35,7 @@ Result<TableFormat> detect_table_format(env::FileSystem& files, const std::strin
   if (size >= magic.size()) GRAFT_TRY(file->read_at(0, magic.data(), magic.size()));
   if (magic == "PAR1\x15" || name.ends_with(".parquet")) return TableFormat::kParquet;
 
-  GRAFT_TRY_ASSIGN(TextBlocks text, TextBlocks::open(files, path, 0));
+  GRAFT_TRY_ASSIGN(TextBlocks text, TextBlocks::open(files, path, 0, encoding));
   GRAFT_TRY_ASSIGN(const std::string_view start, text.peek());
   const GraphFormat* graph = find_graph_format(start);
   if (graph != nullptr && graph->kind == GraphFormat::Kind::kJsonDocument && !has_nodes_and_edges(start))

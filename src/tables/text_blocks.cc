@@ -25,10 +25,11 @@ char first_line_end(std::string_view start) {
 
 }  // namespace
 
-Result<TextBlocks> TextBlocks::open(env::FileSystem& files, const std::string& path, uint64_t skip_lines) {
+Result<TextBlocks> TextBlocks::open(env::FileSystem& files, const std::string& path, uint64_t skip_lines,
+                                    const std::string& encoding) {
   TextBlocks blocks;
   GRAFT_TRY_ASSIGN(blocks.file_, env::InputFile::open(files, path));
-  GRAFT_TRY(blocks.file_->read_start_of_text(kTextBlockBytes, &blocks.rest_));
+  GRAFT_TRY(blocks.file_->read_start_of_text(kTextBlockBytes, &blocks.rest_, encoding));
   blocks.line_end_ = first_line_end(blocks.rest_);
   while (skip_lines > 0) {
     GRAFT_TRY_ASSIGN(Block block, blocks.next_lines());

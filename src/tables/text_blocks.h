@@ -18,8 +18,9 @@ class TextBlocks {
   // Returns how many of the text's bytes are whole rows. The file's last text ends with a line end.
   using WholeRows = std::function<size_t(std::string_view text)>;
 
-  // Skips a byte order mark and that many lines. Refuses what is plainly not UTF-8 text.
-  static Result<TextBlocks> open(env::FileSystem& files, const std::string& path, uint64_t skip_lines);
+  // Skips a byte order mark and that many lines. See InputFile::read_start_of_text for `encoding`.
+  static Result<TextBlocks> open(env::FileSystem& files, const std::string& path, uint64_t skip_lines,
+                                 const std::string& encoding);
 
   // unfinished: says what is wrong if a row does not end.
   Result<Block> next(const WholeRows& whole_rows, std::string_view unfinished);

@@ -21,9 +21,14 @@ bool may_hold_lists(const ImportSource& source, size_t column) {
 
 }  // namespace
 
-TypeGuess::TypeGuess(ImportSource& source) : source_(source), names_(source.header) {
+TypeGuess::TypeGuess(ImportSource& source)
+    : source_(source),
+      names_(source.header),
+      counts_rows_(source.header.front().empty() && source.columns.front().role == SourceColumn::Role::kProperty) {
   for (size_t i = 0; i < source.columns.size(); ++i)
-    if (source.columns[i].stored() && !source.columns[i].type.declared() && (source.plain || may_hold_lists(source, i)))
+    if (source.columns[i].stored() && !source.columns[i].type.declared() &&
+        (source.plain || may_hold_lists(source, i) || source.columns[i].stored_type.declared() ||
+         (i == 0 && counts_rows_)))
       open_.push_back(i);
   all_.resize(open_.size());
   without_first_rows_.resize(open_.size());
@@ -34,6 +39,12 @@ TypeGuess::Seen TypeGuess::look(TableBlock& block, size_t file) const {
   for (TableRow row; block.next(&row);) {
     if (!RowParser::check_shape(row, source_.columns.size()).ok()) continue;
     if (source_.doubts_header() && names_.repeated_by(row.texts)) continue;
+    if (source_.header.front().empty()) {
+      const int64_t number = canonical_integer(without_blanks(row.texts.front())).value_or(-1);
+      if (!seen.first && number >= 0) seen.count.emplace(number, number);
+      else if (seen.count && number > 0 && number - 1 == seen.count->second) seen.count->second = number;
+      else seen.count.reset();
+    }
     if (seen.first) {
       for (size_t i = 0; i < open_.size(); ++i) seen.others[i].see(row.texts[open_[i]], file, row.line);
     } else {
@@ -49,6 +60,9 @@ void TypeGuess::add(const Seen& seen) {
   const Row& row = *seen.first;
   const bool begins_file = first_rows_.empty() || first_rows_.back().file != row.file;
   if (begins_file) first_rows_.push_back(row);
+  const auto [first, last] = seen.count.value_or(std::pair(-1, -1));
+  counts_rows_ = counts_rows_ && first >= 0 && (first - 1 == last_count_ || (begins_file && first <= 1));
+  last_count_ = last;
   for (size_t i = 0; i < open_.size(); ++i) {
     all_[i].see(row.fields[i], row.file, row.line);
     all_[i].merge(seen.others[i]);
@@ -93,6 +107,16 @@ std::string TypeGuess::settle_lists(SourceColumn* column, const ColumnSurvey& su
                      source_.paths.front(), column->name);
 }
 
+// Returns whether the column has only numbers, and a float could change one of them.
+bool TypeGuess::settle_decimals(SourceColumn* column, const ColumnSurvey& survey, bool decimal_commas) const {
+  const ColumnSurvey::Example* number = survey.doubtful_decimal(decimal_commas);
+  if (column->role == SourceColumn::Role::kId || !survey.has_only_numbers()) return false;
+  if (number != nullptr) source_.decimals.note(column->name, number->text);
+  else if (!source_.decimals.is_text(column->name)) return false;
+  column->type = {source_.decimals.of(column->name) == DecimalForm::kFloat ? ValueType::kFloat : ValueType::kString};
+  return true;
+}
+
 Result<std::vector<std::string>> TypeGuess::finish() {
   if (source_.plain && !source_.trust_header)
     for (const Row& row : first_rows_) GRAFT_TRY(check_first_row(row));
@@ -101,9 +125,16 @@ Result<std::vector<std::string>> TypeGuess::finish() {
   std::vector<std::string> warnings;
   for (size_t i = 0; i < open_.size(); ++i) {
     SourceColumn& column = source_.columns[open_[i]];
+    if (open_[i] == 0 && counts_rows_) {
+      column = {SourceColumn::Role::kIgnore};
+      continue;
+    }
+    const bool is_adopted = column.stored_type.declared();
+    const bool may_be_float = is_adopted ? column.stored_type.element != ValueType::kString : source_.plain;
+    if ((may_be_float && settle_decimals(&column, all_[i], decimal_commas)) || is_adopted) continue;
     if (source_.plain) column.type = column.role == SourceColumn::Role::kId ? all_[i].id_type() : all_[i].type();
-    std::string text = source_.plain ? type_warning(all_[i], column.name, column.type, source_.paths, decimal_commas)
-                                     : settle_lists(&column, all_[i]);
+    std::string text =
+        source_.plain ? type_warning(all_[i], column.name, column.type, source_.paths) : settle_lists(&column, all_[i]);
     if (!text.empty()) warnings.push_back(std::move(text));
   }
   return warnings;

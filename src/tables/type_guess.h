@@ -17,6 +17,8 @@ class TypeGuess {
   struct Seen {  // the findings from one block of rows
     std::optional<Row> first;
     std::vector<ColumnSurvey> others;
+    // If the first column has no name: its first and its last number, provided that it counts the block's rows.
+    std::optional<std::pair<int64_t, int64_t>> count;
   };
 
   explicit TypeGuess(ImportSource& source);
@@ -29,12 +31,15 @@ class TypeGuess {
 
  private:
   Status check_first_row(const Row& row) const;
+  bool settle_decimals(SourceColumn* column, const ColumnSurvey& survey, bool decimal_commas) const;
   std::string settle_lists(SourceColumn* column, const ColumnSurvey& survey) const;
 
   ImportSource& source_;
   const HeaderNames names_;
   std::vector<size_t> open_;
   std::vector<Row> first_rows_;
+  bool counts_rows_;  // so far, the first column has no name and only numbers the rows
+  int64_t last_count_ = 0;
   std::vector<ColumnSurvey> all_, without_first_rows_;  // by place in open_
 };
 

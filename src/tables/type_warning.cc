@@ -26,7 +26,7 @@ std::string remedy_for_strings(const ColumnSurvey::Example& obstacle) {
 }  // namespace
 
 std::string type_warning(const ColumnSurvey& survey, const std::string& column, ColumnType type,
-                         std::span<const std::string> paths, bool decimal_commas) {
+                         std::span<const std::string> paths) {
   const auto place = [&](const ColumnSurvey::Example* at) { return fmt::format("{}:{}", paths[at->file], at->line); };
   const bool strings = type == ColumnType{graph::ValueType::kString};
   const bool floats = type == ColumnType{graph::ValueType::kFloat};
@@ -44,11 +44,6 @@ std::string type_warning(const ColumnSurvey& survey, const std::string& column, 
     return fmt::format(
         "{0}: column '{1}' is read as strings, so that '{2}' keeps its zero. For numbers, write {1}:float.",
         place(zero), column, zero->text);
-  const auto* grouped = survey.find(FieldShape::kFloatOrThousands);
-  if (grouped != nullptr && floats && survey.find(FieldShape::kFloat) == nullptr &&
-      (decimal_commas || survey.find(FieldShape::kInteger) != nullptr))
-    return fmt::format("{}: '{}' in column '{}' is read as a fraction. If the point separates thousands, remove it.",
-                       place(grouped), grouped->text, column);
   if (zero != nullptr && floats)
     return fmt::format("{0}: '{1}' in column '{2}' is read as a number. If its last zero counts, write {2}:string.",
                        place(zero), zero->text, column);

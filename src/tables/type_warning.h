@@ -7,8 +7,8 @@
 namespace graft::tools {
 
 // Returns a warning about the type that was inferred for a column, or an empty string. `paths` is indexed by
-// Example::file. `decimal_commas`: the file appears to write numbers with decimal commas.
+// Example::file.
 std::string type_warning(const ColumnSurvey& survey, const std::string& column, ColumnType type,
-                         std::span<const std::string> paths, bool decimal_commas);
+                         std::span<const std::string> paths);
 
 }  // namespace graft::tools

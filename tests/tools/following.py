@@ -46,6 +46,7 @@ class Follower:
             process.wait()
 
     def start(self, options: str = "", mode: str = "--follow") -> Self:
+        options += " --decimals float" * (mode == "--follow" and "--decimals" not in options)
         arguments = f"--from {self.source} --online --uri {self.uri} {mode} {options}".split()
         self.log = self.folder / f"follower{len(self.processes)}.log"
         with self.log.open("w") as log:

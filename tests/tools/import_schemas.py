@@ -1,13 +1,15 @@
 """Generates small relational schemas whose true graph is known. All keys are small numbers, so a wrong key finds nodes too."""
 
+import csv
 import dataclasses
+import io
 import random
 
 # No name may decide between two keys, so most of these words are unknown to the importer, and a few are usual ones.
 NOUNS = {"customer": "customers", "partner": "partners", "shelf": "shelves", "person": "people", "kunde": "kundes"}
 NOUNS |= {"libro": "libros", "navire": "navires"}
 ROLES = ["deputy", "mentor", "vertreter", "padrino", "zastępca", "order", "target"]
-ID_NAMES = ["id", "id", "{}_id", "{}Id", "{}_no"]
+ID_NAMES = ["id", "id", "{}_id", "{}Id", "{}_no", "subject_{}"]
 UNUSUAL_ID_NAMES = ["pk", "emp_no", "clave", "番号"]
 ALTERNATE_KEY_NAMES = ["shop_{}_id", "legacy_{}_id", "{}_code", "{}_id", "{}_number"]
 
@@ -27,7 +29,9 @@ class Table:
 
     def text(self):
         lines = [self.rows[0].keys()] * self.has_header + [row.values() for row in self.rows]
-        return "".join(",".join("" if field is None else str(field) for field in line) + "\n" for line in lines)
+        out = io.StringIO()
+        csv.writer(out, lineterminator="\n").writerows(lines)
+        return out.getvalue()
 
 
 @dataclasses.dataclass
@@ -36,23 +40,13 @@ class End:
     table: Table
     key: str
 
-    def node(self, row):
-        """Returns the name of the node to which the row refers, or None."""
-        names = [other["name"] for other in self.table.rows if other[self.key] == row[self.column] is not None]
-        return names[0] if names else None
+    def values(self, row):
+        value = row[self.column]
+        return value if isinstance(value, list) else [] if value is None else [value]
 
-    def has_two_readings(self, rows, is_stored):
-        """Whether another key is in question that finds some of the ends in `rows`, and gives another graph.
-
-        A key that finds only some of the same nodes counts too, since the remaining ends could dangle.
-        """
-        table = self.table
-        named = [key for key in table.rows[0] if self.column.endswith(key)] if table.has_header else []
-        rivals = table.rows[0] if is_stored and table.id != "id" else [table.id, *named]
-        if rows is table.rows:
-            rivals = [key for key in rivals if key != self.column]
-        readings = [list(map(End(self.column, table, key).node, rows)) for key in rivals]
-        return any(any(nodes) and nodes != list(map(self.node, rows)) for nodes in readings)
+    def nodes(self, row):
+        """Returns the names of the nodes to which the row refers."""
+        return [other["name"] for value in self.values(row) for other in self.table.rows if other[self.key] == value]
 
 
 @dataclasses.dataclass
@@ -67,12 +61,11 @@ class Link:
         return not self.table.id
 
     def pairs(self):
-        pairs = [(self.ends[0].node(row), self.ends[1].node(row)) for row in self.table.rows]
-        return [pair for pair in pairs if None not in pair]
+        start, end = self.ends
+        return [(a, b) for row in self.table.rows for a in start.nodes(row) for b in end.nodes(row)]
 
-    def has_two_readings(self, stored=()):
-        """`stored` has the tables whose nodes an earlier command has imported."""
-        return any(end.has_two_readings(self.table.rows, end.table in stored) for end in self.ends)
+    def dangles(self):
+        return any(len(end.nodes(row)) != len(end.values(row)) for row in self.table.rows for end in self.ends)
 
 
 @dataclasses.dataclass
@@ -94,6 +87,8 @@ def random_table(draw: random.Random, noun):
     table = Table(noun, f"f/{NOUNS[noun]}.csv", [], draw.choice(ID_NAMES).format(noun))
     first = draw.choice([1, 1, 1, 101])
     columns = {table.id: draw.sample(range(first, first + count), count), "name": [f"{noun}{i}" for i in range(count)]}
+    if draw.random() < 0.25:
+        columns = {"row_id": list(range(1, count + 1))} | columns
     alternate_key = draw.choice(ALTERNATE_KEY_NAMES).format(noun)
     if draw.random() < 0.5 and (table.id == "id" or alternate_key != f"{noun}_id"):
         table.alternate_key = alternate_key
@@ -116,14 +111,20 @@ def random_value(draw, end):
 
 def random_foreign_key(draw, name, child, parent):
     end = End("parent_id", parent, parent.id) if parent is child else random_end(draw, parent)
+    has_lists = draw.random() < 0.25
     for row in child.rows:
-        row[end.column] = None if row is child.rows[-1] and draw.random() < 0.4 else random_value(draw, end)
+        values = list({random_value(draw, end) for _ in range(draw.randint(0, 2))})
+        row[end.column] = values if has_lists else random_value(draw, end)
+    if draw.random() < 0.5:
+        child.rows[-1][end.column] = draw.choice([None, None, [777] if has_lists else 777])
     return Link(name, child, (End(child.id, child, child.id), end))
 
 
 def random_join_table(draw, name, start, end):
     ends = random_end(draw, start), random_end(draw, end)
     rows = [{end.column: random_value(draw, end) for end in ends} for _ in range(draw.randint(2, 5))]
+    if draw.random() < 0.3:
+        rows = [dict(reversed(row.items())) for row in rows]
     if draw.random() < 0.3:
         rows = [row | {"stars": draw.randint(1, 3)} for row in rows]
     return Link(name, Table("", f"f/{start.noun}_{NOUNS[end.noun]}.csv", rows), ends)

@@ -28,12 +28,12 @@ CASES = {  # arguments, files, the graph
         ["(:P {id: 1})-[:R]->(:P {id: 2})", "(:P {id: 1})-[:S]->(:Q {id: 1})", "(:P {id: 2})-[:R]->(:P {id: 1})"],
     ),
     "some ends are known": (
-        "--nodes P=p.csv " + EDGES,
+        "--nodes P=p.csv --key no " + EDGES,
         {"p.csv": "no,name\n1,Ada\n", "e.csv": "from,to\n1,2\n"},
         ["(:P {name: 'Ada', no: 1})-[:R]->(:P {no: 2})"],
     ),
     "triples": (
-        "--relationships e.csv --type-column p --create-nodes",
+        "--relationships e.csv --type-column p --create-nodes --ends s,o",
         {"e.csv": "s,p,o\nx,IS,y\n"},
         ["({id: 'x'})-[:IS]->({id: 'y'})"],
     ),
@@ -94,13 +94,13 @@ def test_the_graph(online_server, tmp_path, case):
 
 REFUSED = [
     ("--relationships R:P:P=e.csv", "with --create-nodes"),
-    ("--nodes P=p.csv --relationships R=e.csv", "give --create-nodes"),
+    ("--nodes P=p.csv --relationships R=e.csv", "R:P.title:P.title=e.csv"),
     ("--nodes p.csv --relationships e.csv", "--type-column"),
     ("--nodes p.csv --label-column knid", "--label-column: none of the files has a column 'knid'"),
     ("--nodes P=p.csv,q.csv --relationships R:P.kind:P.kind=e.csv", "several nodes have the value 'Gene'"),
     ("-c c.json --skip-column a", "leave out the options that name one"),
     ("--nodes n.parquet", "--skip-column 'address'"),
-    ("--relationships R:P:P=triples.csv --create-nodes", "--ends START,END"),
+    ("--relationships R:P:P=triples.csv --create-nodes", "--ends"),
     ("--relationships R:P:P=bare.csv --create-nodes", "--no-header"),
     ("--nodes p.csv --skip-bad-relationships", "give --continue-on-error"),
     ("--nodes p.csv --skip-duplicate-nodes=true", "give --continue-on-error"),

@@ -18,6 +18,7 @@ from neo4j.exceptions import Neo4jError
 from transfer import AUTH, BUILD, Server, load, load_online, rows, run, serving
 
 N, R = "--nodes P=p.csv", "--nodes P=p.csv --relationships R=r.csv"
+LABELLED = "--nodes P=p.csv --relationships R:P:P=r.csv"
 TWO = "--nodes P=p.csv,q.csv"
 PEOPLE = "id,name,age\n1,Ada,36\n2,Bob,41\n3,Cy,29\n"
 HEAD, TAIL = "id,name,age\n1,Ada,36\n", "2,Bob,41\n3,Cy,29\n"
@@ -52,7 +53,7 @@ def nodes(text, clean=PEOPLE, said="", arguments=N, **others):
 
 def rated(text, labels="User:Film"):
     """User 2 has rated film 1."""
-    files = {"u.csv": "userId,name\n1,u1\n2,u2\n", "f.csv": "no,name\n1,f1\n2,f2\n"}
+    files = {"u.csv": "userId,name\n1,u1\n2,u2\n", "f.csv": "id,name\n1,f1\n2,f2\n"}
     arguments = f"--nodes User=u.csv --nodes Film=f.csv --relationships R:{labels}=r.csv"
     return arguments, {**files, "r.csv": text}, arguments, {**files, "r.csv": "from,to\n2,1\n"}, ""
 
@@ -69,24 +70,20 @@ SAME = {  # each case has arguments and files, the same for a clean import, and 
     ),
     "gremlin": ends("~id,~from,~to\n1,2,3\n", "from,to,~id\n2,3,1\n"),
     "weight first": ends("weight,Source Id,Target Id\n1,2,3\n", "from,to,weight\n2,3,1\n"),
-    "end first": ends("toUser,fromUser\n3,2\n", "from,to\n2,3\n"),
+    "end first": ends("toP,fromP\n3,2\n", "from,to\n2,3\n"),
     "glued names": ends("n,tonodeid,fromnodeid\n1,3,2\n", "from,to,n\n2,3,1\n"),
     "arango": ends('{"_key": 3, "_from": 1, "_to": 2}\n', "from,to,_key\n1,2,3\n"),
     "first two": ends("follower,followed,since\n1,2,3\n", "from,to,since\n1,2,3\n", "follower:START_ID"),
     "a span of time": ends("a,b,start,end\n1,2,1990,1995\n", ":START_ID,:END_ID,start:int,end:int\n1,2,1990,1995\n"),
     "years": ends("a_id,b_id,from,to\n1,2,1990,1995\n", ":START_ID,:END_ID,from:int,to:int\n1,2,1990,1995\n"),
-    "only later ids": ends("x,y,start,end\nu,v,2,3\n", "from,to,x,y\n2,3,u,v\n"),
-    "id is the start": ends("id,friend,since\n1,2,1990\n", "from,to,since\n1,2,1990\n"),
+    "only later ids": ends("x,y,start,end\nu,v,2,3\n", "from,to,x,y\n2,3,u,v\n", arguments=R + " --ends start,end"),
+    "id is the start": ends("id,friend,since\n1,2,1990\n", "from,to,since\n1,2,1990\n", arguments=R + " --ends id,friend"),
     "named ends": ends("id,a_id,b_id\n1,2,3\n", "from,to,id\n3,2,1\n", arguments=R + " --ends b_id,a_id"),
     "ends named after labels": rated("filmId,userId\n1,2\n"),
-    "dotted ends": rated("Film.no,User.userId\n1,2\n"),
-    "plural ends": rated("FILMS,users\n1,2\n"),
-    "one end named": rated("movie,user_id\n1,2\n"),
-    "end named after the id": rated("no,viewer\n1,2\n"),
+    "dotted ends": rated("Film.id,User.userId\n1,2\n"),
     "a measure": ends("a,b,stars\n1,2,3\n", "from,to,stars\n1,2,3\n"),
     "a pair of names": ends("user1,user2,x\n1,2,3\n", "from,to,x\n1,2,3\n"),
     "later ends of one label": ends("x,P.id,P.id\n3,1,2\n", "from,to,x\n1,2,3\n"),
-    "dotted id": with_id("a.rank,a.id"),
     "own id after another": with_id("team_id,pId"),
     "id after an index": with_id("index,p_id"),
     "float ends": ends("from,to\n1,2.0\n2,3.0\n", "from,to\n1,2\n2,3\n"),
@@ -110,7 +107,7 @@ SAME = {  # each case has arguments and files, the same for a clean import, and 
     "JSON array": nodes(json.dumps(OBJECTS)),
     "indented array": nodes(json.dumps(OBJECTS, indent=2)),
     "indented objects": nodes("\n".join(json.dumps(one, indent=2) for one in OBJECTS)),
-    "a list inside an object": nodes(json.dumps({"count": 3, "people": OBJECTS, "next": None}), said="list 'people'"),
+    "a list inside an object": nodes(json.dumps({"count": 3, "people": OBJECTS, "next": None}), arguments=N + " --rows people"),
     "an indented list inside an object": nodes(json.dumps({"nodes": OBJECTS}, indent=2)),
     "a long list inside an object": nodes(
         json.dumps({"rows": [{"id": i} for i in range(20_000)]}), "id\n" + "\n".join(map(str, range(20_000)))
@@ -119,7 +116,7 @@ SAME = {  # each case has arguments and files, the same for a clean import, and 
     "Parquet by content": nodes(parquet(id=[1]), "id\n1\n"),
     "ZIP": nodes(zipped({"a/": "", "a/p.csv": PEOPLE, "__MACOSX/._p.csv": "x"})),
     "stored ZIP": nodes(zipped({"p.csv": PEOPLE}, zipfile.ZIP_STORED)),
-    "long decimal": nodes("x\n12345678901234567.89\n", "x:string\n12345678901234567.89\n", "because of '1234"),
+    "long decimal": nodes("x\n12345678901234567.89\n", "x:string\n12345678901234567.89\n", arguments=N + " --decimals text"),
     "phone": nodes("x\n+1.4155550100\n", "x:string\n+1.4155550100\n"),
     "floats": nodes(*(x + "\n14.00\n0.30000000000000004\n1.000000000000000056e-01\n" for x in ("x", "x:double"))),
     "null word": nodes("id,age\n1,36\n2,NA\n", "id,age\n1,36\n2,\n", arguments=N + " --null NA"),
@@ -198,14 +195,11 @@ WARNED = [
     ('id,price\n1,"$1,200.50"\n', "For numbers"),
     ("id,born\n1,31.01.1990\n", "'31.01.1990'. For dates"),
     ("id,born\n1,1990-01-31\n2,3 Feb 1991\n", "'3 Feb 1991'. For dates"),
-    ("id;people\n1;1.234\n2;980\n", "'1.234' in column 'people' is read as a fraction"),
     ("id,alias\n1,x\n2,NULL\n", "'NULL' in column 'alias' is kept as text. If that means no value"),
     ("id,v\n1,3.9\n2,3.10\n", "'3.10' in column 'v' is read as a number"),
     ('id,s\n1,"[a, b]"\n', "because of '[a, b]'. For lists"),
     ('id,s\n1,"[1, null]"\n', "because of '[1, null]'. For lists"),
     ('id:ID,s\n1,"[""a""]"\n', "column 's' has no type, and is read as strings"),
-    ('{"x": 12345678901234567.89}', "12345678901234567.89 is rounded"),
-    (parquet(x=[decimal.Decimal("-12345678901234567.89")]), "-12345678901234567.89 in column 'x' is rounded"),
 ]
 
 
@@ -235,13 +229,16 @@ def test_a_clean_file_brings_no_warning(tmp_path):
 
 
 REFUSED = [
+    (N, files_of("id;people\n1;1.234\n2;980\n"), "1.234 in 'people'"),
+    (N, files_of('{"x": 12345678901234567.89}'), "the digits of 12345678901234567.89 in 'x'"),
+    (N, files_of(parquet(x=[decimal.Decimal("-12345678901234567.89")])), "-12345678901234567.89 in 'x'"),
     (R, files_of(r="id,person_id,friend_id\n1,2,3\n2,3,1\n"), "--ends START,END"),
-    (R, files_of(r="knows_id,person_id,friend_id\n1,2,3\n2,3,1\n"), "--ends START,END"),
-    (R, files_of(r="employee_id,level,manager_id\n1,3,2\n"), "since 'manager_id' has ids"),
+    (LABELLED, files_of(r="knows_id,person_id,friend_id\n1,2,3\n2,3,1\n"), "--ends START,END"),
+    (LABELLED, files_of(r="employee_id,level,manager_id\n1,3,2\n"), "since 'manager_id' has ids"),
     (R, files_of(r="h,r,t\n1,3,2\n"), "since 't' has ids"),
-    (R, files_of("rank,member_id\n2,1\n1,2\n", r="from,to\n1,2\n"), "TYPE:P.member_id:P.member_id=r.csv"),
+    (R, files_of("rank,member_id\n2,1\n1,2\n", r="from,to\n1,2\n"), "R:P.member_id:P.member_id=r.csv"),
     (R, files_of(r="a,b,start,end\n1,2,2,3\n"), "--ends START,END"),
-    (R, files_of("id\nada\nbob\ncy\n", r="ada,bob\nbob,cy\n"), "are ids of nodes: add a header, or give --no-header"),
+    (LABELLED, files_of("id\nada\nbob\ncy\n", r="ada,bob\nbob,cy\n"), "may be nodes: give --no-header"),
     (N, files_of("# Staff\nAda\n"), "comment: give --skip-lines"),
     (N, files_of("ada,36\nbob,41\n"), "'36' in the first row looks like a value"),
     (N, files_of("Staff list, March 2024\nid,age\n1,36\n"), "looks like a title"),
@@ -250,7 +247,6 @@ REFUSED = [
     (TWO, files_of(HEAD, q="id,age,full_name\n2,41,Bob\n"), "q.csv has another header"),
     (TWO, files_of(HEAD, q="nr,wer,alter\n" + TAIL), "q.csv:1: the row looks like a header"),
     (N, files_of(HEAD + "id,name,age\n" + TAIL), "p.csv:3: the row repeats the header"),
-    (N, files_of(",n\n" + "".join(f"{i},1\n" for i in range(200)) + "ada,1\n"), "field 1 has a value but no name"),
     (N + " --delimiter ;", files_of(), "gives one column, but the rows have ','"),
     (N, files_of(PEOPLE.replace(",", "^")), "the rows have '^'"),
     (N, files_of("a,b;c\n1,2;3\n"), "choose one with --delimiter"),
@@ -267,13 +263,13 @@ REFUSED = [
     (N, files_of("CREATE (:Town);\nCREATE (:Town);\n"), "a Cypher script"),
     (N, files_of('{"nodes": [{"id": 1}], "links": []}'), "a whole graph in JSON"),
     (N, files_of('{"id": {"0": 1, "1": 2}}'), "orient='records'"),
-    (N, files_of('{"a": [{"id": 1}], "b": [{"id": 2}]}'), "several lists of objects"),
-    (N, files_of('{"n": 2,\n"a": [\n{"id": 1},\n{"id": 1}]}'), "p.csv:4: another node has the id 1"),
+    (N, files_of('{"a": [{"id": 1}], "b": [{"id": 2}]}'), "give --rows 'a'"),
+    (N + " --rows a", files_of('{"n": 2,\n"a": [\n{"id": 1},\n{"id": 1}]}'), "p.csv:4: another node has the id 1"),
     (N, files_of(b"DZV1\x28\xb5\x2f\xfd\x04X"), "dump or backup of Neo4j"),
     (N, files_of(pa.compress(b"./neostore.nodestore.db".ljust(512, b"\0"), "zstd", asbytes=True)), "only Neo4j reads"),
     (N, files_of(parquet("brotli", id=[1])), "compressed with Brotli: write it again"),
     (N, files_of('{"x": NaN,}\n'), "p.csv:1: not valid JSON at column 11"),
-    (N, files_of(b'{"x": 1}\n{"x": "Zo\xeb"}\n'), "p.csv:2: not UTF-8"),
+    (N, files_of(b'{"x": 1}\n{"x": "Zo\xeb"}\n'), "p.csv:2: the row is not UTF-8"),
     (N, files_of('[{"x": 1},\n{"x": 2}'), "is cut off"),
     (N, files_of('[{"id": 1},\n{"id": 2}, {"id": 2}]'), "p.csv:2: another node has the id 2"),
     (N, files_of(lzma.compress(PEOPLE.encode())), "compressed with xz"),

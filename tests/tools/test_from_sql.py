@@ -154,14 +154,14 @@ def test_sqlite_compares_keys_by_the_parents_affinity_and_collation(sqlite, brin
     INSERT INTO loose VALUES ('number', 7), ('text', '7'), ('blob', x'07'), ('null', NULL);
     INSERT INTO c VALUES ('a', 'OSLO', 1, 7.0, 1, 1), ('b', 'Moss', NULL, '7', 1, 1), ('c', NULL, NULL, x'07', 1, 1);
     """
-    output = bring(sqlite.replace(script))
+    assert "'gone'" in bring(sqlite.replace(script), "--skip-table search", code=1)
+    output = bring(sqlite.replace(script), "--skip-dangling --skip-table search")
     assert links(online_server) == ["a C 1", "a L number", "a W oslo", "b L text", "c L blob"]
     for text in (
         "c.w: no relationship for 1 row with a dangling key, such as (Moss)",
         "c.c: 1 relationship, and 2 rows with a null key",
         "c.t: no relationship for 3 rows",
         "c.g makes no relationships",
-        "virtual tables are left out",
         "Imported 10 nodes",
     ):
         assert text in output
@@ -206,7 +206,7 @@ SQLITE_VALUES = [
     ("text", "CAST(x'ff' AS text)", "$bytes", "not UTF-8"),
 ]
 POSTGRES_VALUES = [
-    ("numeric", "0.12345678901234567890123", "0.12345678901234568", "rounded"),
+    ("numeric", "0.12345678901234567890123", "0.12345678901234568"),
     ("numeric PRIMARY KEY", "0.12345678901234567890123", "'0.12345678901234567890123'", "unconverted"),
     ("numeric(30)", "1e20", "'100000000000000000000'", "unconverted"),
     ("real", "'-Infinity'", "-1.0 / 0.0"),
@@ -234,7 +234,7 @@ def test_values_keep_their_types_or_are_reported(database, bring, online_server)
     cases = VALUES + (SQLITE_VALUES if is_sqlite else POSTGRES_VALUES)
     script = "" if is_sqlite else "CREATE TYPE mood AS ENUM ('ok'); CREATE DOMAIN amount AS numeric(5);"
     script += f"CREATE TABLE t ({', '.join(f'c{i} {case[0]}' for i, case in enumerate(cases))});"
-    output = bring(database.replace(f"{script} INSERT INTO t VALUES ({', '.join(case[1] for case in cases)})"))
+    output = bring(database.replace(f"{script} INSERT INTO t VALUES ({', '.join(case[1] for case in cases)})"), "--decimals float")
     warnings = dict(re.findall(r"Warning: t\.(c\d+): 1 value(.*)", output))
     for i, (kind, _, expected, *warning) in enumerate(cases):
         compare = f"CYPHER 25 MATCH (t) WITH t.c{i} AS v, {expected} AS e RETURN v = e AND valueType(v) = valueType(e) AS same"
@@ -301,7 +301,7 @@ def test_better_models_are_only_proposed(database, bring, online_server, tmp_pat
     source = database.replace(APPLICATION)
     output = bring(source)
     for text in (
-        "events.team_id as a reference to teams",
+        "--link events.team_id=teams.id",
         "user_teams as a join table",
         "copied: users.encrypted_password",
         "4 nodes and 2 relationships",
@@ -318,7 +318,7 @@ def test_a_proposal_that_the_data_contradicts_loses_no_row(database, bring, onli
     CREATE TABLE vans (id int PRIMARY KEY); CREATE TABLE prize_drivers (driver_id int, prize text);
     CREATE TABLE trips (driver_id int NOT NULL, van_id int NOT NULL REFERENCES vans);
     INSERT INTO vans VALUES (1); INSERT INTO prize_drivers VALUES (1, 'x'); INSERT INTO trips VALUES (1, 1), (2, 1);""")
-    assert "trips.driver_id is not taken to refer" in bring(source, "--accept-proposals")
+    assert "prize_drivers.driver_id" not in bring(source, "--accept-proposals")
     assert rows(online_server, "MATCH (:trips)-[r]->() RETURN type(r), count(*)") == [("VAN", 2)]
 
 
@@ -370,9 +370,10 @@ def test_missing_rights_and_row_security(postgres, bring, online_server, monkeyp
     CREATE USER ann PASSWORD 'a@/b'; GRANT USAGE ON SCHEMA public TO ann; GRANT SELECT (id) ON t TO ann;
     ALTER TABLE t ENABLE ROW LEVEL SECURITY; CREATE POLICY one ON t USING (id = 1);
     """)
-    assert "permission denied for table t" in bring(postgres.uri("ann:a%40%2Fb"), code=1)
+    assert "permission denied for table t" in bring(postgres.uri("ann:a%40%2Fb"), "--enable-row-security", code=1)
     monkeypatch.setenv("GRAFT_FROM_PASSWORD", "a@/b")
-    assert "t: row-level security" in bring(postgres.uri("bo"), "--from-user ann --skip-column pay")
+    assert "row-level security" in bring(postgres.uri("bo"), "--from-user ann --skip-column pay", code=1)
+    bring(postgres.uri("bo"), "--from-user ann --skip-column pay --enable-row-security")
     assert graph_of(online_server) == ["(:t {id: 1})"]
 
 
@@ -473,11 +474,11 @@ def test_random_schemas_give_the_pairs_of_their_joins(database, bring, online_se
         )
     expected = sorted(database.run(" UNION ALL ".join(selects)).splitlines())
     if random.random() < 0.8:
-        bring(source, random.choice(["", "--mapping m.json"]))
+        bring(source, "--continue-on-error " + random.choice(["", "--mapping m.json"]))
         assert links(online_server) == expected
     else:
         shutil.rmtree(tmp_path / "data", ignore_errors=True)
-        load(tmp_path, f"--to data --from {source}")
+        load(tmp_path, f"--to data --from {source} --continue-on-error")
         with serving(tmp_path) as server:
             assert links(server) == expected
 

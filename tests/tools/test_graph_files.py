@@ -32,7 +32,7 @@ CASES = {  # the arguments, the file, the graph, and a part of the warning if th
     "names in a comment": (EDGES, "# source target\n 1   2 \n# the rest\n2 3 # last\n", CHAIN),
     "a comment above the names": (EDGES, "# Roads, 2020\n\nto,from\n2,1\n3,2\n", CHAIN),
     "KONECT": (BARE + " --skip-column column3", "% asym positive\n% 2 3 3\n1 2\t5\n2 3\t5\n", CHAIN),
-    "weights": (BARE, "1 2 1\n", ["(:P {id: 1})-[:R {column3: 1}]->(:P {id: 2})"], "--ends"),
+    "weights": (BARE, "1 2 1\n", ["(:P {id: 1})-[:R {column3: 1}]->(:P {id: 2})"]),
     "hashtags": (BARE, "#a #b\n", ["(:P {id: '#a'})-[:R]->(:P {id: '#b'})"]),
     "names with blanks": (BARE, "# roads\nLa Paz\tEl Alto\n", ["(:P {id: 'La Paz'})-[:R]->(:P {id: 'El Alto'})"]),
     "NetworkX": (
@@ -40,9 +40,9 @@ CASES = {  # the arguments, the file, the graph, and a part of the warning if th
         """1 2 {}\n2 3 {'w': np.float64(0.5), 'by': "Bo's (True)", 'on': True, 'at': (1, 2), 'no': None}\n""",
         [CHAIN[0], """(:P {id: 2})-[:R {at: [1, 2], by: "Bo's (True)", on: True, w: 0.5}]->(:P {id: 3})"""],
     ),
-    "a doubtful header": (EDGES, "Oslo,Moss\nA,B\n", ["(:P {id: 'A'})-[:R]->(:P {id: 'B'})"], "--no-header"),
+    "a doubtful header": (EDGES + " --ends Oslo,Moss", "Oslo,Moss\nA,B\n", ["(:P {id: 'A'})-[:R]->(:P {id: 'B'})"]),
     "a foreign key": (
-        "--nodes P=g --relationships BOSS=g --ends no,boss",
+        "--nodes P=g --relationships BOSS=g --ends no,boss --key no",
         "no,boss\n1,\n2,1\n",
         ["(:P {boss: 1, no: 2})-[:BOSS]->(:P {no: 1})"],
     ),
@@ -62,12 +62,11 @@ CASES = {  # the arguments, the file, the graph, and a part of the warning if th
         ["({id: 'b', key: 'a'})-[:RELATED {source: 'map'}]->({id: 'a', key: 'b'})"],
     ),
     "keys that could be positions": (
-        "--from g",
+        "--from g --id-key key",
         {"nodes": [{"key": 1}, {"key": 0}], "links": [{"from": 0, "to": 1}]},
         ["({key: 0})-[:RELATED]->({key: 1})"],
-        "--id-key '@position'",
     ),
-    "ids that could be positions": ("--from g", SHUFFLED, ["({id: 0})-[:RELATED]->({id: 1})"], "--id-key"),
+    "ids that could be positions": ("--from g --id-key id", SHUFFLED, ["({id: 0})-[:RELATED]->({id: 1})"]),
     "positions": ("--from g --id-key @position", SHUFFLED, ["({id: 1})-[:RELATED]->({id: 0})"]),
     "a multigraph's keys, in Windows-1252": (
         "--from g",
@@ -97,7 +96,7 @@ CASES = {  # the arguments, the file, the graph, and a part of the warning if th
         ["({id: 'a'})-[:RELATED]->({id: 'a'})"],
     ),
     "PostgreSQL's booleans": ("--nodes g", "id,on\n1,t\n", ["({id: 1, on: 't'})"], "on:boolean"),
-    "blanks in a table": ("--nodes g", "node group\n1 7\n", ["({node group: '1 7'})"], "--delimiter space"),
+    "blanks in a table": ("--nodes g --trust-header", "node group\n1 7\n", ["({node group: '1 7'})"]),
     "inner objects": (
         "--nodes g --skip-column old",
         {"id": 1, "home": {"code": "01", "at": {"x": float("-inf")}, "more": {}}, "old": {"a": 1}},
@@ -119,7 +118,7 @@ CASES = {  # the arguments, the file, the graph, and a part of the warning if th
         ["({id: 'a', label: 'Oslo'})-[:RELATED]->({id: 'b'})"],
     ),
     "GEXF": (
-        "--from g",
+        "--from g --continue-on-error",
         GEXF,
         [
             (
@@ -143,7 +142,7 @@ def test_the_graph_and_its_warning(online_server, tmp_path, case):
 
 @pytest.mark.smoke
 def test_options_give_a_label_with_an_index_and_a_type(tmp_path):
-    load(tmp_path, "--to data --from g --label Town --type ROAD", {"g": json.dumps(SHUFFLED)})
+    load(tmp_path, "--to data --from g --label Town --type ROAD --id-key id", {"g": json.dumps(SHUFFLED)})
     with serving(tmp_path) as server:
         assert graph_of(server) == ["(:Town {id: 0})-[:ROAD]->(:Town {id: 1})"]
         assert (["Town"], ["id"]) in rows(server, "SHOW INDEXES YIELD labelsOrTypes, properties")
@@ -158,7 +157,10 @@ def test_options_give_a_label_with_an_index_and_a_type(tmp_path):
         (EDGES, "La Paz Oruro {}\n", "is not two ends"),
         (EDGES + " --label P", "from,to\n1,2\n", "--label is only for"),
         ("--from g --id-key no", json.dumps(SHUFFLED), "no id in 'no'"),
-        ("--from g", GEXF.replace("60", "far"), "'far' is not of type long"),
+        ("--from g", GEXF, "changes over time"),
+        ("--from g", json.dumps(SHUFFLED), "--id-key '@position'"),
+        ("--nodes g", "node group\n1 7\n", "--delimiter space"),
+        (EDGES, "Oslo,Moss\nA,B\n", "--no-header"),
     ],
 )
 def test_a_refusal_names_the_cause_and_leaves_nothing(tmp_path, arguments, content, message):

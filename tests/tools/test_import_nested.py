@@ -1,8 +1,12 @@
 """lgraph_import --nested"""
 
+import contextlib
 import json
 import re
+import sqlite3
 
+import pyarrow as pa
+import pyarrow.parquet as pq
 import pytest
 from following import MARK_TABLE, Follower
 from postgres import PROGRAMS, running_postgres
@@ -43,6 +47,60 @@ def test_a_value_that_is_too_deep_makes_a_bad_row(tmp_path):
     files = {"deep.jsonl": '{"id": 1, "x": ' + "[" * 65 + "]" * 65 + "}\n"}
     output = load(tmp_path, "--to data --nested --nodes P=deep.jsonl", files, code=1)
     assert "deep.jsonl:1" in output and "the limit is 64" in output
+
+
+@pytest.fixture
+def nested(online_server, tmp_path):
+    def bring(arguments, files=None):
+        online_server.write(ALLOW_NESTING)
+        load_online(online_server, tmp_path, f"--nested {arguments}", files)
+        return [node for (node,) in rows(online_server, "MATCH (n) RETURN properties(n) ORDER BY id(n)")]
+
+    return bring
+
+
+def test_parquet_structs_maps_and_json(nested, tmp_path):
+    people = [
+        {"id": i, "home": {"town": "Oslo", "at": [[1], []], "no": None}, "pets": [{"name": "Rex"}, None][: i % 3]}
+        for i in range(2500)
+    ]
+    people[1]["home"] = None
+    table = pa.Table.from_pylist(people)
+    table = table.append_column(
+        "tags", pa.array([[("a", [1, 2]), ("b", None)]] * 2500, pa.map_(pa.string(), pa.list_(pa.int8())))
+    )
+    table = table.append_column("raw", pa.array(['{"n": [1767225600123456789, 21.5]}'] * 2500, pa.json_()))
+    pq.write_table(table, tmp_path / "p.parquet", row_group_size=2300)
+    del people[1]["home"]
+    others = {"tags": {"a": [1, 2], "b": None}, "raw": {"n": [1767225600123456789, 21.5]}}
+    assert nested("--nodes P=p.parquet") == [person | others for person in people]
+
+
+def test_no_number_is_rounded_and_no_document_stays_text(nested, tmp_path):
+    files = {"p.json": '{"a": {"n": [1767225600123456789, 21.5]}}', "q.json": '{"n": [1767225600123456789, 21.5]}'}
+    assert nested("--nodes P=p.json", files) == [{"a": {"n": [1767225600123456789, 21.5]}}]
+    assert "--decimals text" in load(tmp_path, "--to refused --nested --nodes P=q.json", code=1)
+    assert nested("--nodes P=q.json --decimals text") == [{"n": ["1767225600123456789", "21.5"]}]
+    with contextlib.closing(sqlite3.connect(tmp_path / "db")) as database:
+        database.executescript(
+            """CREATE TABLE t (body JSON); INSERT INTO t VALUES ('{"n": 602000000000000000000000}')"""
+        )
+    assert nested("--from db") == [{"body": {"n": 6.02e23}}]
+
+
+@pytest.mark.parametrize(
+    "arguments",
+    [
+        "--from f",
+        "--from f --skip-column user_id --link posts.by.id=users._id",
+        "--nodes U=f/users.json --nodes P=f/posts.json --relationships BY:P:U=f/posts.json --ends _id,by.id",
+    ],
+)
+def test_object_ids_and_inner_members_are_keys(nested, online_server, arguments):
+    ann = {"$oid": "65a1"}
+    post = {"_id": {"$oid": "65b2"}, "user_id": ann, "by": {"id": ann}, "likes": [{"n": 1}]}
+    nested(arguments, {"f/users.json": json.dumps({"_id": ann, "n": 1}), "f/posts.json": json.dumps(post)})
+    assert set(rows(online_server, "MATCH (a)-->(b) RETURN a.by.id, a.likes[0].n, b._id")) == {("65a1", 1, "65a1")}
 
 
 DOCUMENTS = """

@@ -83,7 +83,13 @@ def csv_of(table):
 def as_csv(directory):
     (directory / "p.csv").write_text(csv_of(PEOPLE))
     (directory / "r.csv").write_text(csv_of(LINKS))
-    return "--nodes P=p.csv --relationships R=r.csv --relationships BOSS=p.csv --ends id,boss_id --keys-only"
+    return "--nodes P=p.csv --relationships R=r.csv --relationships BOSS=p.csv --ends id,boss_id"
+
+
+def as_merge(directory):
+    (directory / "r.csv").write_text(csv_of(LINKS[:400]))
+    (directory / "p.csv").write_text(csv_of(PEOPLE))
+    return "--merge --nodes P=p.csv --link P.boss_id=P.id --relationships R=r.csv"
 
 
 def as_json_on_one_line(directory):
@@ -129,7 +135,7 @@ def as_script(directory):
 
 
 FORMATS = [as_csv, as_json_on_one_line, as_parquet_with_created_nodes, with_refused_rows]
-FORMATS += [as_folder, as_sqlite, as_whole_graph, as_script]
+FORMATS += [as_merge, as_folder, as_sqlite, as_whole_graph, as_script]
 
 
 class Imports:
@@ -254,8 +260,8 @@ def test_only_the_same_import_is_continued(imports, tmp_path):
     assert "no journal" in imports.run(arguments + " --resume", 1)
     imports.run_through_relay(arguments, 3, True, signal.SIGKILL)
     stored = imports.graph()
-    refusal = imports.run(arguments.replace(" --keys-only", "") + " --resume", 1)
-    assert "the options must be those of the first run" in refusal and "--keys-only" in refusal
+    refusal = imports.run(arguments + " --trust-header --resume", 1)
+    assert "the options must be those of the first run" in refusal and "--ends id,boss_id" in refusal
     (tmp_path / "r.csv").write_text(csv_of(LINKS[::-1]))
     assert "r.csv has changed" in imports.run(arguments + " --resume", 1)
     assert imports.graph() == stored

@@ -27,11 +27,11 @@ def links(server):
 @pytest.mark.parametrize(
     "arguments, expected",
     [
-        ("TOOK:Reader:Loan=./loans", ["Bo TOOK Atlas", "Bo TOOK Poems"]),
-        ("BY:Loan:Reader=loans", ["Atlas BY Bo", "Poems BY Bo"]),
-        ("TO:Letter:Reader=letters", ["Bye TO Ann", "Hi TO Bo"]),
+        ("TOOK:Reader:Loan=./loans --ends borrower_id,id", ["Bo TOOK Atlas", "Bo TOOK Poems"]),
+        ("BY:Loan:Reader=loans --ends id,borrower_id", ["Atlas BY Bo", "Poems BY Bo"]),
+        ("TO:Letter:Reader=letters --ends id,to", ["Bye TO Ann", "Hi TO Bo"]),
         ("ON:Book:Shelf=books", ["Atlas ON Maps"]),
-        ("UNDER:Reader:Reader=readers", ["Bo UNDER Ann"]),
+        ("UNDER:Reader:Reader=readers --ends id,boss", ["Bo UNDER Ann"]),
         (
             PARCELS + " --ends parcel_id,sent_with --relationships LEADS:Reader:Reader=readers --ends boss,id",
             ["Ann LEADS Bo", "Box FOR Ann", "Box IN Blue"],
@@ -46,14 +46,13 @@ def test_a_foreign_key(online_server, tmp_path, arguments, expected):
 @pytest.mark.parametrize(
     "arguments, message",
     [
-        ("R:Letter:Reader=letters", "--ends id,from or --ends id,to"),
-        (PARCELS, "--ends parcel_id,reader_id or --ends parcel_id,sent_with"),
-        (PARCELS + " --ends parcel_id,sent_with", "'reader_id' may be meant"),
-        ("A:Letter:Reader=letters B:Letter:Reader=letters --ends id,to", "'from' may be meant"),
+        ("R:Letter:Reader=letters", "--ends id,from  (finds 2 of 2 starts, and 2 of 2 ends)"),
+        (PARCELS, "IN:Parcel.parcel_id:Van.id=parcels --ends parcel_id,sent_with"),
+        (PARCELS + " --ends parcel_id,sent_with", "its own --ends"),
+        ("A:Letter:Reader=letters B:Letter:Reader=letters --ends id,to", "its own --ends"),
         ("TOOK:Reader:Loan=loans --ends id,borrower_id", "give --ends borrower_id,id"),
-        ("TOOK:Reader:Loan=copy", "--ends id,borrower_id or --ends borrower_id,id"),
-        ("SENT:Parcel:Reader=parcels", "'reader_id' and 'sent_with' may both"),
-        ("R:Card:Van=cards", "--ends id,COLUMN"),
+        ("TOOK:Reader:Loan=copy", "nothing says which columns"),
+        ("R:Card:Van=cards", "nothing says which columns"),
         (PARCELS + " --ends a,b --ends c,d", "its own --relationships"),
     ],
 )
@@ -62,41 +61,39 @@ def test_two_readings_stop_the_import(tmp_path, arguments, message):
 
 
 def test_copies_of_the_nodes_properties(online_server, tmp_path):
-    for option, properties in (("", {"name": "Bo", "pay": 40}), ("--keys-only", {})):
-        output = load_online(
+    for option, properties in (("--keys-only false", {"name": "Bo", "pay": 40}), ("", {})):
+        load_online(
             online_server, tmp_path, f"--nodes R=readers --relationships B=readers --ends id,boss {option}", FILES
         )
-        assert ("nodes: name, pay" in output and "--keys-only" in output) == bool(properties)
         assert rows(online_server, "MATCH (a)-[r]->() RETURN a.pay, properties(r)") == [(40, properties)]
 
 
 def test_a_folder_is_mapped_by_its_names(online_server, tmp_path):
     files = {
-        "shop/raw_shelves.csv": "name;ShelfID;parent_id\nMaps;1;2.0\nAll;2;\n",
-        "shop/raw_people.jsonl": '{"id": 1, "name": "Ann", "boss": 2}\n{"id": 2, "name": "Bo", "best_book_id": "1"}\n',
-        "shop/raw_likes.tsv": "person_id\tbook_id\tstars\n1\t2\t5\n",
-        "shop/unused.csv": "",
+        "shop/shelves.csv": "name;ShelfID;parent_id\nMaps;1;2.0\nAll;2;\n",
+        "shop/people.jsonl": '{"id": 1, "name": "Ann", "boss": 2}\n{"id": 2, "name": "Bo", "best_book_id": "1"}\n',
+        "shop/likes.tsv": "person_id\tbook_id\tstars\n1\t2\t5\n",
         "shop/README.md": "A shop",
     }
-    (tmp_path / "shop/raw_books").mkdir(parents=True)
+    (tmp_path / "shop/books").mkdir(parents=True)
     for i, name in enumerate(["Atlas", "Poems"], 1):
-        pq.write_table(pa.table({"id": [i], "name": [name], "shelf_id": [1]}), tmp_path / f"shop/raw_books/{i}.parquet")
-    output = load_online(online_server, tmp_path, "--from shop", files)
+        pq.write_table(pa.table({"id": [i], "name": [name], "shelf_id": [1]}), tmp_path / f"shop/books/{i}.parquet")
+    output = load_online(online_server, tmp_path, "--from shop --link shelves.parent_id=shelves.ShelfID", files)
     assert links(online_server) == [
-        "Ann RAW_LIKES Poems",
+        "Ann LIKES Poems",
         "Atlas SHELF Maps",
-        "Bo BEST_BOOK Atlas",
         "Maps PARENT All",
         "Poems SHELF Maps",
     ]
-    assert rows(online_server, "MATCH ()-[r:RAW_LIKES]->() RETURN properties(r)") == [({"stars": 5},)]
-    for text in ("refer to a table: boss", "README.md, unused.csv"):
+    assert rows(online_server, "MATCH ()-[r:LIKES]->() RETURN properties(r)") == [({"stars": 5},)]
+    for text in ("--link people.boss=people.id", "--link people.best_book_id=books.id", "README.md"):
         assert text in output
 
 
-def test_a_folder_with_an_unclear_key_is_refused(tmp_path):
+def test_a_folder_with_an_unclear_key_is_not_linked(tmp_path):
     files = {"f/vans.csv": "id,van_id\n1,2\n2,1\n", "f/trips.csv": "id,van_id\n1,1\n"}
-    assert "trips.van_id may refer to vans.id or to vans.van_id" in load(tmp_path, "--to data --from f", files, code=1)
+    output = load(tmp_path, "--to data --from f", files)
+    assert "--link trips.van_id=vans." in output and "and 0 relationships" in output
 
 
 def test_a_given_key_with_a_repeated_value_is_refused(tmp_path):
@@ -108,20 +105,20 @@ def test_a_given_key_with_a_repeated_value_is_refused(tmp_path):
 @pytest.mark.parametrize(
     "table, ids, message, linked",
     [
-        ("prize_drivers", "1", "trips.driver_id is not taken to refer to prize_drivers.driver_id", 0),
-        ("prize_drivers", "1 2 2", "repeats the value (2)", 0),
-        ("drivers", "1 2 2", "drivers.driver_id is not taken as the table's key", 0),
-        ("drivers", "7", "lacks the value", 0),
-        ("drivers", "1", "trips is not taken as a join table", 1),
+        ("prize_drivers", "1", "", 0),
+        ("prize_drivers", "1 2 2", "", 0),
+        ("drivers", "1 2 2", "drivers.driver_id is not the table's key", 0),
+        ("drivers", "7", "no value finds a row", 0),
+        ("drivers", "1", "dangling", 1),
     ],
 )
-def test_a_guess_that_the_data_contradicts_loses_no_row(online_server, tmp_path, table, ids, message, linked):
+def test_a_convention_that_the_data_contradicts_loses_no_row(online_server, tmp_path, table, ids, message, linked):
     files = {
         f"f/{table}.csv": "driver_id,name\n" + "".join(f"{key},x\n" for key in ids.split()),
         "f/vans.csv": "id,name\n1,Red\n",
         "f/trips.csv": "driver_id,van_id,km\n1,1,5\n2,1,6\n",
     }
-    assert message in load_online(online_server, tmp_path, "--from f", files)
+    assert message in load_online(online_server, tmp_path, "--from f" + " --skip-dangling" * linked, files)
     counts = f"RETURN COUNT {{ (:trips)-->(:vans) }}, COUNT {{ (:{table}) }}, COUNT {{ ()-[:DRIVER]->() }}"
     assert rows(online_server, counts) == [(2, len(ids.split()), linked)]
 
@@ -129,18 +126,16 @@ def test_a_guess_that_the_data_contradicts_loses_no_row(online_server, tmp_path,
 @pytest.mark.parametrize(
     "headers, expected",
     [
-        ({"auth_user": "id,n", "shop_order": "id,user_id"}, "(:shop_order)-[:USER]->(:auth_user)"),
+        ({"auth_user": "id,n", "shop_order": "id,user_id"}, "--link shop_order.user_id=auth_user.id"),
         (
             {"auth_group": "id,n", "auth_user_groups": "id,group_id", "log": "id,group_id"},
-            "(:log)-[:GROUP]->(:auth_group)",
+            "--link log.group_id=",
         ),
-        ({"DimProduct": "ProductKey,n", "FactSales": "ProductKey,n"}, "(:FactSales)-[:PRODUCT_KEY]->(:DimProduct)"),
-        ({"blog_tags": "id,n", "tags": "id,n", "blog_posts": "id,tag_id"}, "may refer to tags.id or to blog_tags.id"),
-        ({"blog_tags": "id,n", "tags": "id,n", "goods": "id,tag_id"}, "refer to tags, and not to blog_tags"),
-        ({"ticket_types": "id,n", "types": "id,n", "tickets": "id,type_id"}, "types.id or to ticket_types.id"),
+        ({"DimProduct": "ProductKey,n", "FactSales": "ProductKey,n"}, "--link FactSales.ProductKey=DimProduct.ProductKey"),
+        ({"blog_tags": "id,n", "tags": "id,n", "goods": "id,tag_id"}, "(:goods)-[:TAG]->(:tags)"),
     ],
 )
-def test_a_table_with_a_prefix_is_a_reading(tmp_path, headers, expected):
+def test_a_table_with_a_prefix_is_only_proposed(tmp_path, headers, expected):
     files = {f"f/{table}.csv": f"{header}\n1,1\n" for table, header in headers.items()}
     assert expected in load(tmp_path, "--from f --write-mapping m.json", files)
 

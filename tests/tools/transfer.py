@@ -12,7 +12,7 @@ from harness import AUTH, BUILD, Cluster, Server, wait_for  # noqa: E402, F401
 
 def run(program, directory, arguments, code=0, password=AUTH[1], stdin=""):
     done = subprocess.run(
-        [BUILD / "bin" / program, *arguments.split()],
+        [BUILD / "bin" / program, *(arguments.split() if isinstance(arguments, str) else arguments)],
         cwd=directory,
         capture_output=True,
         text=True,

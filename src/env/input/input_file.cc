@@ -8,6 +8,7 @@
 
 #include "base/user_text.h"
 #include "env/input/decompressor.h"
+#include "env/input/text_decoder.h"
 #include "env/input/zip_entry.h"
 
 namespace graft::env {
@@ -21,6 +22,7 @@ struct ForeignFormat {
   std::string_view magic;
   const char* problem;
 };
+constexpr const char* kOtherEncoding = "save it as UTF-8, or give lgraph_import its encoding with --encoding";
 constexpr const char* kNeo4jDump =
     "is a dump or backup of Neo4j, which only Neo4j reads: load it there, and copy that with lgraph_import --from "
     "neo4j://HOST";
@@ -102,6 +104,21 @@ Status InputFile::read_raw(size_t bytes, std::string* out) {
 
 Result<bool> InputFile::read(size_t bytes, std::string* out) {
   const size_t before = out->size();
+  GRAFT_TRY_ASSIGN(const bool more, read_unpacked(bytes, out));
+  if (decoder_ != nullptr) GRAFT_TRY(decode(before, !more, out));
+  return more;
+}
+
+Status InputFile::decode(size_t from, bool is_last, std::string* out) {
+  const std::string bytes = out->substr(from);
+  out->resize(from);
+  if (decoder_->decode(bytes, is_last, out)) return {};
+  return Error{ErrorCode::kInvalidArgument,
+               name_ + " is not valid in the encoding " + decoder_->encoding() + ": " + kOtherEncoding};
+}
+
+Result<bool> InputFile::read_unpacked(size_t bytes, std::string* out) {
+  const size_t before = out->size();
   bool more = false;
   if (decompressor_ == nullptr) {
     GRAFT_TRY(read_raw(bytes, out));
@@ -116,15 +133,23 @@ Result<bool> InputFile::read(size_t bytes, std::string* out) {
   return Error{ErrorCode::kCorruption, name_ + " is damaged: its checksum is wrong"};
 }
 
-Result<bool> InputFile::read_start_of_text(size_t bytes, std::string* out) {
+Result<bool> InputFile::read_start_of_text(size_t bytes, std::string* out, const std::string& encoding) {
   GRAFT_TRY_ASSIGN(const bool more, read(bytes, out));
   if (is_neo4j_archive(*out)) return Error{ErrorCode::kInvalidArgument, name_ + " " + kNeo4jDump};
   for (const auto& [offset, magic, problem] : kForeignFormats)
     if (offset < out->size() && out->compare(offset, magic.size(), magic) == 0)
       return Error{ErrorCode::kInvalidArgument, name_ + " " + problem};
-  if (is_utf16(*out))
+  const std::string marked = TextDecoder::marked_encoding(*out), &name = marked.empty() ? encoding : marked;
+  if (!name.empty() && marked != "UTF-8") {
+    decoder_ = TextDecoder::create(name);
+    if (decoder_ == nullptr) return Error{ErrorCode::kInvalidArgument, "there is no encoding '" + name + "'"};
+    GRAFT_TRY(decode(0, !more, out));
+  }
+  // In UTF-16, a zero byte precedes or follows the line's end.
+  const size_t line_end = std::min(out->find_first_of("\r\n"), out->size());
+  if (name.empty() && out->find('\0') <= line_end + 1)
     return Error{ErrorCode::kInvalidArgument,
-                 name_ + " is in UTF-16: save it as UTF-8, or convert it with iconv -f UTF-16 -t UTF-8"};
+                 name_ + " has a zero byte in its first line, as UTF-16 has: " + kOtherEncoding};
   while (out->starts_with(kByteOrderMark)) out->erase(0, kByteOrderMark.size());
   return more;
 }

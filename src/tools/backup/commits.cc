@@ -13,6 +13,7 @@
 #include "base/user_text.h"
 #include "tools/backup/change_counts.h"
 #include "tools/backup/restore.h"
+#include "tools/relational/link_option.h"
 
 namespace graft::tools {
 namespace {
@@ -30,13 +31,6 @@ struct ArchivedCommit {
 
 std::string json_string(const std::string& text) {
   return nlohmann::json(text).dump(-1, ' ', false, nlohmann::json::error_handler_t::replace);
-}
-
-std::string shell_word(const std::string& text) {
-  if (text.find_first_of(" \t\n\"'\\$`&|;<>()*?[]{}#~!") == std::string::npos) return text;
-  std::string quoted = "'";
-  for (const char c : text) quoted += c == '\'' ? std::string("'\\''") : std::string(1, c);
-  return quoted + "'";
 }
 
 Result<env::Duration> time_option(const char* name, const std::string& text, env::Duration otherwise) {

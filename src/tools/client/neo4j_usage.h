@@ -39,7 +39,6 @@ inline constexpr Neo4jOption kOtherNeo4jOptions[] = {
     {"--ignore-extra-columns", "false", "give each column a name in the header, and leave it out with --skip-column"},
     {"--quote", "\"", "Graft's quote is \"; for files without any, give --no-quotes"},
     {"--legacy-style-quoting", "false", "inside quotes, write a quote twice; or give --no-quotes"},
-    {"--input-encoding", "utf-8", "convert the files to UTF-8, for example with iconv"},
     {"--vector-delimiter", ";", "give --array-delimiter"},
     {"--path-pattern-style", "none", "list the files, or give their directory"},
     {"--schema", "", "run the script afterwards with --online --from"},

@@ -117,8 +117,10 @@ graph::Value RowDecoder::convert(const FollowedTable& table, size_t column, cons
   const SqlField& field = table.query.fields[column];
   graph::Value value = stream_value(model_, table, column, cell.text, &loss);
   if (loss != SqlLoss::kNone && !field.title.empty() && reported_losses_.insert(field.title).second)
-    warn(fmt::format("{}: values such as '{}' are {}.", field.title, excerpt(cell.text),
-                     loss == SqlLoss::kRounded ? "rounded to a float" : "kept as text"));
+    warn(fmt::format("{}: values such as '{}' are kept as text.{}", field.title, excerpt(cell.text),
+                     loss == SqlLoss::kLongDecimal
+                         ? " To choose one type for the column, give --decimals and start once with --resync."
+                         : ""));
   return value;
 }
 

@@ -31,7 +31,8 @@ constexpr const char* kUserTables = R"(
 
 // Enums and composite types can be nested anywhere, so all of them count for a user-defined type other than an enum.
 constexpr const char* kColumnType = R"(concat(atttypid,
-    CASE WHEN atttypid IN ('numeric'::regtype, 'numeric[]'::regtype) AND atttypmod % 65536 = 4 THEN '(0)' END,
+    CASE WHEN atttypid IN ('numeric'::regtype, 'numeric[]'::regtype) AND atttypmod % 65536 = 4 THEN '(0)'
+      WHEN atttypid IN ('numeric'::regtype, 'numeric[]'::regtype) AND atttypmod >> 16 NOT BETWEEN 0 AND 15 THEN '(long)' END,
     ':', CASE WHEN atttypid >= 16384 THEN coalesce(
     (SELECT sum(hashtextextended(oid || ':' || enumlabel, 0))::text FROM pg_enum WHERE enumtypid = a.atttypid),
     concat((SELECT sum(hashtextextended(oid || ':' || enumlabel, 0)) FROM pg_enum),

@@ -20,8 +20,8 @@ struct Leaf {
 
 struct ColumnVersion {
   std::string name;  // empty if the column has been dropped
-  // The id, then "(0)" for a decimal without a fraction, which becomes an integer. After a colon follows a hash of the
-  // enums and composite types on which the values depend.
+  // The id, then "(0)" for a decimal without a fraction, which becomes an integer, or "(long)" for one that may become
+  // text. After a colon follows a hash of the enums and composite types on which the values depend.
   std::string type;
   std::string generated;
   std::string xmin;  // also reveals a change that leaves the definition as it was, such as ALTER COLUMN ... USING

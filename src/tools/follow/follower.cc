@@ -39,6 +39,12 @@ std::string options_checksum(const MappingOptions& options) {
        {&options.schemas, &options.tables, &options.skipped_schemas, &options.skipped_tables, &options.skipped_columns})
     text += '\n' + absl::StrJoin(std::set(names->begin(), names->end()), "\t");
   if (options.nested) text += "\nnested";  // the checksums that earlier releases have stored stay valid
+  for (const auto* values : {&options.links, &options.keys})
+    for (const std::string& value : std::set(values->begin(), values->end())) text += "\nlink " + value;
+  if (options.decimals.others != DecimalForm::kFloat)
+    text += fmt::format("\ndecimals {}", static_cast<int>(options.decimals.others));
+  for (const auto& [column, form] : options.decimals.columns)
+    text += fmt::format("\ndecimals {} {}", column, static_cast<int>(form));
   return fmt::format("{:016x}", checksum64(text));
 }
 
@@ -123,6 +129,7 @@ class Follower {
     GRAFT_TRY(wait_for_lock(source));
     PositionStore store(graph_, random_name());
     GRAFT_TRY(store.claim());
+    keep_floats(store.position());
     GRAFT_TRY(publish_generated_columns(source.connection(), name));
     Status continuous = check_for_gap(source, store);
     if (!continuous.ok() && (!options_.resync || is_outage(continuous.error().code))) return continuous;
@@ -138,6 +145,14 @@ class Follower {
       if (now.ok() && *now != fingerprints_) return try_again(ended.error().message);
     }
     return ended;
+  }
+
+  // A graph that has floats, as all graphs from before --decimals do, keeps them without that option.
+  void keep_floats(const Position& position) {
+    MappingOptions floats = options_.mapping;
+    floats.decimals.others = DecimalForm::kFloat;
+    if (options_.mapping.decimals.others == DecimalForm::kUnchosen && position.options == options_checksum(floats))
+      options_.mapping = std::move(floats);
   }
 
   // Returns only at an error.

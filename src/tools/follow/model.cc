@@ -111,6 +111,18 @@ Problems add_tables(Model* model, Problems problems) {
   return problems;
 }
 
+// A follower cannot wait for the first long decimal, so it asks by the columns' types.
+Status check_decimals_are_chosen(const Model& model) {
+  LongDecimals open;
+  for (const FollowedTable& table : model.tables)
+    for (size_t i = 0; i < table.columns.size(); ++i)
+      if (const SqlField& field = table.query.fields[i];
+          table.columns[i].source.may_be_long && field.type.element == graph::ValueType::kFloat && !field.is_key &&
+          !field.title.empty() && field.decimals == DecimalForm::kUnchosen)
+        open.emplace(field.title, "a long decimal");
+  return check_long_decimals(open);
+}
+
 Error refusal(const Problems& problems, bool is_following) {
   const auto may_pass = [](const auto& problem) { return problem.second.code == ErrorCode::kUnavailable; };
   const bool waits = is_following && std::ranges::any_of(problems, may_pass);
@@ -146,7 +158,11 @@ Result<Model> make_model(const Catalog& catalog, MappingOptions options, const P
     RelationalSchema schema = catalog.schema;
     for (RelationalTable& table : schema.tables)
       table.stays_nodes = predecessors.contains(table.name) || former_joins.contains(table.name);
-    MappingChoice choice = choose_mapping(std::move(schema), options);
+    GRAFT_TRY_ASSIGN(MappingChoice choice, choose_mapping(std::move(schema), options));
+    for (const SurveyedLink& link : choice.proposals)
+      choice.warnings.push_back(fmt::format("--link {}={} would declare a link that the names suggest.",
+                                            qualified_columns(link.table, link.key.columns),
+                                            qualified_columns(link.key.parent, link.key.parent_columns)));
     if (choice.mapping.tables.empty() && !position.slot.empty()) return try_again("there is no table to follow");
     GRAFT_TRY(check_mapping(choice.mapping, catalog.schema));
     Model model{.catalog = catalog, .mapping = std::move(choice.mapping), .warnings = std::move(choice.warnings)};
@@ -154,6 +170,7 @@ Result<Model> make_model(const Catalog& catalog, MappingOptions options, const P
     const Problems problems = add_tables(&model, extends ? extend_mapping(position, predecessors, &model) : Problems());
     if (problems.empty()) {
       link_tables(&model);
+      if (position.footprint.empty()) GRAFT_TRY(check_decimals_are_chosen(model));
       model.warnings.insert(model.warnings.end(), left_out.begin(), left_out.end());
       return model;
     }

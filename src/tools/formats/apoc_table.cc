@@ -15,10 +15,11 @@ namespace {
 
 class ApocTableSource final : public GraphSource {
  public:
-  ApocTableSource(env::FileSystem& files, std::string path) : files_(files), path_(std::move(path)) {}
+  ApocTableSource(env::FileSystem& files, std::string path, std::string encoding)
+      : files_(files), path_(std::move(path)), encoding_(std::move(encoding)) {}
 
   Status read(const Visit& visit) override {
-    TextOptions options;
+    TextOptions options{.encoding = encoding_};
     GRAFT_TRY_ASSIGN(const auto reader, read_csv(files_, path_, &options));
     GRAFT_TRY(find_columns(reader->header()));
     reader->skip_header();
@@ -91,7 +92,7 @@ class ApocTableSource final : public GraphSource {
   }
 
   env::FileSystem& files_;
-  const std::string path_;
+  const std::string path_, encoding_;
   std::vector<Column> columns_;
   size_t start_ = 0;  // the place of _start
   bool typed_ = false;
@@ -99,8 +100,9 @@ class ApocTableSource final : public GraphSource {
 
 }  // namespace
 
-std::unique_ptr<GraphSource> apoc_table_source(env::FileSystem& files, const std::string& path) {
-  return std::make_unique<ApocTableSource>(files, path);
+std::unique_ptr<GraphSource> apoc_table_source(env::FileSystem& files, const std::string& path,
+                                               const std::string& encoding) {
+  return std::make_unique<ApocTableSource>(files, path, encoding);
 }
 
 }  // namespace graft::tools

@@ -57,6 +57,8 @@ void add_gexf_property(const std::string& key, GexfValue value, bool is_id, Grap
 
 class GexfHandler final : public XmlHandler {
  public:
+  static constexpr bool kOmitsData = true;
+
   GexfHandler(const std::string& path, const GraphSource::Visit& visit, std::set<std::string>* warnings)
       : path_(path), visit_(visit), warnings_(warnings) {}
 
@@ -200,8 +202,8 @@ class GexfSource final : public XmlGraphSource<GexfHandler> {
 
 }  // namespace
 
-std::unique_ptr<GraphSource> gexf_source(env::FileSystem& files, const std::string& path) {
-  return std::make_unique<GexfSource>(files, path);
+std::unique_ptr<GraphSource> gexf_source(env::FileSystem& files, const std::string& path, const std::string& encoding) {
+  return std::make_unique<GexfSource>(files, path, encoding);
 }
 
 }  // namespace graft::tools

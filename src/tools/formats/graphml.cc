@@ -29,6 +29,7 @@ struct GraphmlEntity {
   std::optional<std::string> names;  // the attribute
   std::vector<std::pair<const GraphmlKey*, std::string>> data;
   size_t bytes = 0;
+  std::string caption;  // yEd's
 
   bool node() const { return record.entity == EntityKind::kNode; }
   // Removes the first datum of that name, if `is_meant` says so.
@@ -49,6 +50,8 @@ bool is_made_up_id(std::string_view id, bool node = true) {
 
 class GraphmlHandler final : public XmlHandler {
  public:
+  static constexpr bool kOmitsData = false;
+
   GraphmlHandler(const std::string& path, const GraphSource::Visit& visit, std::set<std::string>* warnings)
       : path_(path), visit_(visit), warnings_(warnings) {}
 
@@ -71,7 +74,6 @@ class GraphmlHandler final : public XmlHandler {
     } else if (name == "node" || name == "edge") {
       begin_entity(element);
     } else if (name == "graph") {
-      if (!open_.empty()) warnings_->insert("its nested graphs are imported flat, without what contains them");
       owners_.push_back(false);
     } else if (name == "port") {
       owners_.push_back(false);
@@ -95,9 +97,14 @@ class GraphmlHandler final : public XmlHandler {
     if (name != "node" && name != "edge") return {};
     GraphmlEntity entity = std::move(open_.back());
     open_.pop_back();
+    add_caption(&entity);
     add_defaults(&entity);
     take_names(&entity);
     add_properties(&entity);
+    const auto is_parent = [](const auto& datum) { return datum.first->name == "pid"; };
+    if (entity.node() && !open_.empty() && !open_.back().record.id.is_null() &&
+        std::ranges::none_of(entity.data, is_parent))
+      entity.record.texts.push_back({"pid", std::string(open_.back().record.id.as_string()), true});
     return visit_(entity.record);
   }
 
@@ -158,13 +165,21 @@ class GraphmlHandler final : public XmlHandler {
     if (has_markup_) {
       warnings_->insert(
           "data in XML, such as yEd's shapes, is left out; the first caption becomes the property 'label'");
-      if (const auto caption = absl::StripAsciiWhitespace(caption_); !caption.empty())
-        entity.data.emplace_back(&caption_key_, std::string(caption));
+      if (entity.caption.empty()) entity.caption = std::string(absl::StripAsciiWhitespace(caption_));
     } else {
       GRAFT_TRY_ASSIGN(const GraphmlKey* key, key_of(entity.record.entity, data_key_));
       entity.data.emplace_back(key, text_);
     }
     return check_size(entity.bytes += sizeof(std::string) + text_.size() + caption_.size());
+  }
+
+  // The caption yields to a declared key of the same name.
+  void add_caption(GraphmlEntity* entity) const {
+    if (entity->caption.empty()) return;
+    entity->take("label", [&](const std::string& text) { return text.empty() || text == entity->caption; });
+    const bool is_taken =
+        std::ranges::any_of(entity->data, [](const auto& datum) { return datum.first->name == "label"; });
+    entity->data.emplace_back(is_taken ? &second_caption_key_ : &caption_key_, entity->caption);
   }
 
   // NetworkX declares a key for each type that a name has.
@@ -229,6 +244,7 @@ class GraphmlHandler final : public XmlHandler {
   std::map<std::pair<EntityKind, std::string>, GraphmlKey> keys_;
   std::vector<std::pair<EntityKind, GraphmlKey*>> declared_, with_default_;  // declared_: by the open <key>
   const GraphmlKey caption_key_{"label", {graph::ValueType::kString}};
+  const GraphmlKey second_caption_key_{"_label", {graph::ValueType::kString}};
   size_t key_bytes_ = 0;
   bool has_labels_ = false;
 
@@ -243,8 +259,9 @@ class GraphmlHandler final : public XmlHandler {
 
 }  // namespace
 
-std::unique_ptr<GraphSource> graphml_source(env::FileSystem& files, const std::string& path) {
-  return std::make_unique<XmlGraphSource<GraphmlHandler>>(files, path);
+std::unique_ptr<GraphSource> graphml_source(env::FileSystem& files, const std::string& path,
+                                            const std::string& encoding) {
+  return std::make_unique<XmlGraphSource<GraphmlHandler>>(files, path, encoding);
 }
 
 }  // namespace graft::tools

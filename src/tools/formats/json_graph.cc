@@ -84,20 +84,34 @@ Value expand_short_form(const Value& value, EntityKind entity) {
   return Value::map(std::move(members));
 }
 
+// Finds the properties with long decimals in the first reading, and makes them text in later ones if that is chosen.
+struct JsonNumbers {
+  Decimals choices;
+  LongDecimals found;
+
+  std::string respelled(std::string text) {
+    const auto property = [](const std::string& path) { return path.substr(path.rfind('.') + 1); };
+    for_rounded_numbers(text, [&](const std::string& path, std::string_view number) {
+      if (found.emplace(property(path), number).second) choices.note(property(path), std::string(number));
+    });
+    if (choices.columns.empty()) return text;
+    return with_numbers_quoted(text, [&](const std::string& path) { return choices.is_text(property(path)); });
+  }
+};
+
 // Null, with record->problem, if the next value is neither an object nor a short form for record->entity.
-Result<Value> take_json_object(TextStream& in, GraphRecord* record, std::set<std::string>* warnings) {
+Result<Value> take_json_object(TextStream& in, GraphRecord* record, JsonNumbers* numbers) {
   in.peek_after_blanks();
   record->line = in.line();
-  GRAFT_TRY_ASSIGN(const std::string text, take_json_value(in));
+  GRAFT_TRY_ASSIGN(std::string text, take_json_value(in));
+  text = numbers->respelled(std::move(text));
   Result<Value> value = parse_json_text(text);
+  if (!value.ok() && valid_utf8_bytes(text) != text.size()) return in.error(record->line, value.error().message);
   if (value.ok()) value = expand_short_form(*value, record->entity);
   if (!value.ok() || value->type() != ValueType::kMap) {
     record->problem = value.ok() ? "a node or relationship must be a JSON object" : value.error().message;
     return Value();
   }
-  if (const auto number = warnings->empty() ? first_rounded_number(text) : ""; !number.empty())
-    warnings->insert(
-        fmt::format("{} is rounded to a float; to keep every digit, put such numbers in quotes", excerpt(number)));
   return *value;
 }
 
@@ -147,13 +161,14 @@ void fill_from_apoc(const Value& object, GraphRecord* record) {
 
 class ApocJsonSource final : public GraphSource {
  public:
-  ApocJsonSource(env::FileSystem& files, std::string path) : files_(files), path_(std::move(path)) {}
+  ApocJsonSource(env::FileSystem& files, const ImportSource& options)
+      : files_(files), path_(options.paths.front()), encoding_(options.text.encoding), numbers_{options.decimals} {}
 
   Status read(const Visit& visit) override {
-    GRAFT_TRY_ASSIGN(TextStream in, TextStream::open(files_, path_));
+    GRAFT_TRY_ASSIGN(TextStream in, TextStream::open(files_, path_, encoding_));
     const auto entity = [&]() -> Status {
       GraphRecord record;
-      GRAFT_TRY_ASSIGN(const Value object, take_json_object(in, &record, &warnings_));
+      GRAFT_TRY_ASSIGN(const Value object, take_json_object(in, &record, &numbers_));
       if (!object.is_null()) fill_from_apoc(object, &record);
       return visit(record);
     };
@@ -161,12 +176,12 @@ class ApocJsonSource final : public GraphSource {
       GRAFT_TRY(in.peek() == '[' ? for_json_items(in, ']', entity) : entity());
     return in.status();
   }
-  std::set<std::string> warnings() const override { return warnings_; }
+  LongDecimals long_decimals() const override { return numbers_.found; }
 
  private:
   env::FileSystem& files_;
-  const std::string path_;
-  std::set<std::string> warnings_;
+  const std::string path_, encoding_;
+  JsonNumbers numbers_;
 };
 
 bool is_cytoscape_element(const Value& object) {
@@ -204,9 +219,13 @@ graph::Map members_of_cytoscape_element(const Value& element) {
 
 class JsonDocumentSource final : public GraphSource {
  public:
-  JsonDocumentSource(env::FileSystem& files, std::string path, std::string id_key,
-                     std::vector<std::string> skipped_keys)
-      : files_(files), path_(std::move(path)), skipped_keys_(std::move(skipped_keys)), id_key_(std::move(id_key)) {}
+  JsonDocumentSource(env::FileSystem& files, const ImportSource& options)
+      : files_(files),
+        path_(options.paths.front()),
+        encoding_(options.text.encoding),
+        skipped_keys_(options.skipped_columns),
+        id_key_(options.id_key),
+        numbers_{options.decimals} {}
 
   Status find_ids() {
     JsonNodeIds ids;
@@ -219,14 +238,14 @@ class JsonDocumentSource final : public GraphSource {
       if (record.entity == EntityKind::kNode && record.id.is_null()) ids.see_node(record.properties);  // not APOC's
       return Status();
     }));
-    const JsonNodeIds::Choice choice = ids.choose();
-    id_key_ = choice.key;
-    if (!choice.warning.empty()) warnings_.insert(choice.warning);
+    const Result<std::string> key = ids.key();
+    if (!key.ok()) return with_place(path_, key.error());
+    id_key_ = *key;
     return {};
   }
 
   Status read(const Visit& visit) override {
-    GRAFT_TRY_ASSIGN(TextStream in, TextStream::open(files_, path_));
+    GRAFT_TRY_ASSIGN(TextStream in, TextStream::open(files_, path_, encoding_));
     nodes_read_ = 0;
     of_networkx_ = false;
     lists_.clear();
@@ -235,7 +254,7 @@ class JsonDocumentSource final : public GraphSource {
     if (in.peek_after_blanks() != TextStream::kEnd) return in.error(in.line(), "text follows the graph");
     return in.status();
   }
-  std::set<std::string> warnings() const override { return warnings_; }
+  LongDecimals long_decimals() const override { return numbers_.found; }
   std::string id_property() const override { return id_key_ == kPositionKey ? "" : id_key_; }
 
  private:
@@ -268,7 +287,7 @@ class JsonDocumentSource final : public GraphSource {
     if (!elements) lists_.insert(nodes ? EntityKind::kNode : EntityKind::kRelationship);
     return for_json_items(in, ']', [&]() -> Status {
       GraphRecord record{.entity = links ? EntityKind::kRelationship : EntityKind::kNode};
-      GRAFT_TRY_ASSIGN(const Value object, take_json_object(in, &record, &warnings_));
+      GRAFT_TRY_ASSIGN(const Value object, take_json_object(in, &record, &numbers_));
       if (is_cytoscape_element(object)) lists_.insert({EntityKind::kNode, EntityKind::kRelationship});
       else if (elements && lists_.empty()) return no_graph();
       const Value data = json_member(object, "data");
@@ -289,7 +308,7 @@ class JsonDocumentSource final : public GraphSource {
       const Result<Value> id = parse_json_text(key);
       if (!id.ok()) return in.error(in.line(), id.error().message);
       GraphRecord record;
-      GRAFT_TRY_ASSIGN(const Value object, take_json_object(in, &record, &warnings_));
+      GRAFT_TRY_ASSIGN(const Value object, take_json_object(in, &record, &numbers_));
       if (!object.is_null()) {
         graph::Map members{{"id", *id}};
         for (const auto& [name, value] : object.as_map()) add_json_member(name, value, &members);
@@ -329,10 +348,10 @@ class JsonDocumentSource final : public GraphSource {
   }
 
   env::FileSystem& files_;
-  const std::string path_;
+  const std::string path_, encoding_;
   const std::vector<std::string> skipped_keys_;
   std::string id_key_;
-  std::set<std::string> warnings_;
+  JsonNumbers numbers_;
   // The state of one reading.
   int64_t nodes_read_ = 0;
   bool of_networkx_ = false;
@@ -341,15 +360,13 @@ class JsonDocumentSource final : public GraphSource {
 
 }  // namespace
 
-std::unique_ptr<GraphSource> apoc_json_source(env::FileSystem& files, const std::string& path) {
-  return std::make_unique<ApocJsonSource>(files, path);
+std::unique_ptr<GraphSource> apoc_json_source(env::FileSystem& files, const ImportSource& options) {
+  return std::make_unique<ApocJsonSource>(files, options);
 }
 
-Result<std::unique_ptr<GraphSource>> json_document_source(env::FileSystem& files, const std::string& path,
-                                                          const std::string& id_key,
-                                                          const std::vector<std::string>& skipped_keys) {
-  auto source = std::make_unique<JsonDocumentSource>(files, path, id_key, skipped_keys);
-  if (id_key.empty()) GRAFT_TRY(source->find_ids());
+Result<std::unique_ptr<GraphSource>> json_document_source(env::FileSystem& files, const ImportSource& options) {
+  auto source = std::make_unique<JsonDocumentSource>(files, options);
+  if (options.id_key.empty()) GRAFT_TRY(source->find_ids());
   return {std::move(source)};
 }
 

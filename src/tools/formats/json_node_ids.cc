@@ -3,6 +3,7 @@
 #include <absl/strings/match.h>
 
 #include <algorithm>
+#include <array>
 
 #include "tables/bad_input.h"
 #include "tables/column_type.h"
@@ -19,16 +20,9 @@ std::string spelling_of_id(const graph::Value& id) {
   return integer_with_point(text) ? text.substr(0, text.find('.')) : text;
 }
 
-enum class IdKeyRank : uint8_t { kId, kKey, kLikeId, kPosition, kName, kOther };
-
-IdKeyRank rank_of_id_key(const std::string& key) {
-  using enum IdKeyRank;
-  if (key == "id") return kId;
-  if (key == "key") return kKey;
-  if (key == kPositionKey) return kPosition;
-  for (const char* suffix : {"id", "key", "node", "index"})
-    if (absl::EndsWithIgnoreCase(key, suffix)) return kLikeId;
-  return key == "name" ? kName : kOther;
+bool is_named_like_id(const std::string& key) {
+  return std::ranges::any_of(std::array{"id", "key", "node", "index"},
+                             [&](const char* end) { return absl::EndsWithIgnoreCase(key, end); });
 }
 
 }  // namespace
@@ -44,6 +38,7 @@ void JsonNodeIds::see_node(const graph::Map& properties) {
   const auto see = [&](const std::string& key, const std::string& id) {
     if (ends_.contains(id) && !matches_[key].emplace(id, nodes_).second) repeating_keys_.insert(key);
     if (key == "id" && (!numeric_ends_ || ends_.empty() || canonical_integer(id))) has_ids_ = true;
+    if (key == "key") has_keys_ = true;
   };
   for (const auto& [key, value] : properties)
     if (!value.is_null()) see(key, spelling_of_id(value));
@@ -51,29 +46,24 @@ void JsonNodeIds::see_node(const graph::Map& properties) {
   ++nodes_;
 }
 
-JsonNodeIds::Choice JsonNodeIds::choose() const {
-  using enum IdKeyRank;
-  // A link to a missing node must become a bad row, and must not make another key win.
-  std::set<std::pair<IdKeyRank, std::string>> candidates;
-  if (has_ids_) candidates.emplace(kId, "id");
+Result<std::string> JsonNodeIds::key() const {
+  const std::string usual = has_ids_ ? "id" : has_keys_ ? "key" : kPositionKey;
+  // A link to a missing node is a dangling reference, and must not make another key win.
+  bool is_refused = usual == kPositionKey && !numeric_ends_;
+  std::string options;
   for (const auto& [key, matches] : matches_) {
-    const IdKeyRank rank = rank_of_id_key(key);
-    const bool fits = !repeating_keys_.contains(key) && 2 * matches.size() > ends_.size();
-    if (rank == kPosition ? highest_end_ < static_cast<double>(nodes_) : fits || rank == kKey)
-      candidates.emplace(rank, key);
+    const bool fits = key == kPositionKey ? highest_end_ < static_cast<double>(nodes_)
+                                          : !repeating_keys_.contains(key) && 2 * matches.size() > ends_.size();
+    if (!fits && key != usual) continue;
+    options += fmt::format("\n  --id-key '{}'  (finds {} of {} values)", escape_controls(excerpt(key)), matches.size(),
+                           ends_.size());
+    const bool is_rival =
+        !matches_.contains(usual) || usual == kPositionKey || key == kPositionKey || is_named_like_id(key);
+    if (key != usual && is_rival && (!matches_.contains(usual) || matches != matches_.at(usual))) is_refused = true;
   }
-  if (candidates.empty()) return {numeric_ends_ ? kPositionKey : "name"};
-  const auto& [rank, key] = *candidates.begin();
-  for (const auto& [other_rank, other] : candidates) {
-    if (other == key || (rank <= kKey && other_rank > kPosition)) continue;
-    if (matches_.contains(key) && matches_.at(key) == matches_.at(other)) continue;
-    return {key, fmt::format("its links are read as referring to the nodes' '{0}', but '{1}' fits too and joins other "
-                             "nodes. Choose with --id-key '{0}' or --id-key '{1}'",
-                             excerpt(key), excerpt(other))};
-  }
-  if (rank != kOther) return {key};
-  return {key, fmt::format("its links are read as referring to the nodes' '{}'. If that is wrong, give --id-key",
-                           excerpt(key))};
+  if (!is_refused) return usual;
+  return Error{ErrorCode::kInvalidArgument,
+               "name the key of the nodes to which its links refer, with --id-key" + options};
 }
 
 }  // namespace graft::tools

@@ -11,7 +11,7 @@
 #include "graph/value/nested_value.h"
 #include "tables/bad_input.h"
 #include "tables/json_text.h"
-#include "tables/key_words.h"
+#include "tables/names.h"
 #include "tables/text_blocks.h"
 #include "tools/formats/nested_json.h"
 #include "tools/formats/table_files.h"
@@ -26,10 +26,19 @@ namespace {
 struct JsonColumns {
   std::unordered_multimap<std::string, size_t> places;  // in the header; a configuration may repeat SKIP
   bool keeps_objects = false;
+  std::vector<std::string> inner;  // members that get a column although their objects are kept
+  Decimals decimals;
 
   // `flat` holds the result if the row's inner objects become columns.
   const graph::Map& of_row(const Value& row, graph::Map* flat) const {
-    if (keeps_objects || !has_nested_object(row.as_map())) return row.as_map();
+    if (!has_nested_object(row.as_map()) || (keeps_objects && inner.empty())) return row.as_map();
+    if (keeps_objects) {
+      *flat = row.as_map();
+      for (const std::string& path : inner)
+        if (graph::Value member = inner_member(row, path); !member.is_null() && row.find(path) == nullptr)
+          flat->emplace_back(path, std::move(member));
+      return *flat;
+    }
     *flat = flatten_objects(row.as_map(), [](const std::string& name, const Value&) {
       return name.ends_with(":IGNORE") || name.ends_with(":nested") || name.ends_with(":typed");
     });
@@ -39,28 +48,46 @@ struct JsonColumns {
 
 constexpr const char* kJsonBlanks = " \t\r\n";
 
-// For the members of a file's only object. Returns null if that object is itself a row.
-Result<const JsonMember*> find_list_of_rows(const std::string& path, const std::vector<JsonMember>& members,
-                                            const std::vector<std::string>& skipped_columns) {
+// Returns the text of the list at a path such as "result.items", or the empty text.
+std::string_view list_at(const std::vector<JsonMember>& members, std::string_view path) {
+  for (const JsonMember& member : members) {
+    if (member.name == path && member.value.starts_with('[')) return member.value;
+    if (path.starts_with(member.name) && path.substr(member.name.size()).starts_with('.'))
+      return list_at(split_json_object(member.value), path.substr(member.name.size() + 1));
+  }
+  return {};
+}
+
+// For the members of a file's only object. Returns the empty text if that object is itself a row.
+Result<std::string_view> find_list_of_rows(const std::string& path, const std::vector<JsonMember>& members,
+                                           const ImportSource& source) {
   constexpr const char* kForms =
-      "A table in JSON has an object for each row: on its own line, in an array, or in the only list of an outer "
-      "object. In pandas, write to_json(orient='records'). Give a whole graph with --from";
+      "A table in JSON has an object for each row: on its own line, or in an array. In pandas, write "
+      "to_json(orient='records'). Give a whole graph with --from";
+  for (const std::string& name : source.row_lists)
+    if (const std::string_view list = list_at(members, name); !list.empty()) return list;
   const auto is_id = [](const JsonMember& member) {
-    return words_of_name(member.name) == NameWords{"id"} && !member.value.starts_with('{') &&
-           !member.value.starts_with('[');
+    return joined_name(member.name) == "id" && !member.value.starts_with('[');
   };
-  if (std::ranges::any_of(members, is_id)) return static_cast<const JsonMember*>(nullptr);
-  std::vector<const JsonMember*> lists;
-  for (const JsonMember& member : members)
-    if (member.value.starts_with('[') && json_layout(member.value) == JsonLayout::kFree) lists.push_back(&member);
-  const auto is_skipped = [&](const JsonMember* list) { return std::ranges::count(skipped_columns, list->name) != 0; };
-  if (!lists.empty() && std::ranges::all_of(lists, is_skipped)) return static_cast<const JsonMember*>(nullptr);
-  if (lists.size() > 1)
-    return bad_input("{} has several lists of objects, such as '{}' and '{}': save each in a file of its own. {}", path,
-                     excerpt(lists[0]->name), excerpt(lists[1]->name), kForms);
+  const bool has_id = std::ranges::any_of(members, is_id), is_row = std::ranges::count(source.row_lists, ".") != 0;
+  if (is_row ||
+      (has_id && !std::ranges::all_of(members, [](const JsonMember& one) { return one.value.starts_with('{'); })))
+    return std::string_view();
+  for (const JsonMember& member : members) {
+    const bool is_list = member.value.starts_with('[') && json_layout(member.value) == JsonLayout::kFree;
+    if (!is_list || source.skips(std::string(member.name))) continue;
+    if (members.size() == 1) return member.value;
+    return bad_input(
+        "{0} is one object with the list '{1}' and other members. To read only that list, give --rows '{1}'. If the "
+        "object is one row, give --rows . --nested",
+        path, excerpt(member.name));
+  }
   if (std::ranges::all_of(members, [](const JsonMember& member) { return member.value.starts_with('{'); }))
-    return bad_input("{} is one object whose members are all objects, and would become a single row. {}", path, kForms);
-  return lists.empty() ? nullptr : lists.front();
+    return bad_input(
+        "{} is one object whose members are all objects. Name its list of rows, as in --rows data.items, or give "
+        "--rows . for a single row. {}",
+        path, kForms);
+  return std::string_view();
 }
 
 class JsonBlock final : public TableBlock {
@@ -79,8 +106,13 @@ class JsonBlock final : public TableBlock {
     line_ +=
         static_cast<uint64_t>(std::count(std::exchange(counted_, row->source.data()), row->source.data(), line_end_));
     row->line = line_;
-    const Result<Value> parsed = parse_json_text(row->source);
+    const auto is_text = [&](const std::string& path) { return columns_.decimals.is_text(path); };
+    const Result<Value> parsed = columns_.decimals.columns.empty()
+                                     ? parse_json_text(row->source)
+                                     : parse_json_text(with_numbers_quoted(row->source, is_text));
     *value = parsed.ok() ? *parsed : Value();
+    if (columns_.keeps_objects && row->source.find("\"$oid\"") != std::string_view::npos)
+      *value = with_plain_object_ids(*value);
     row->problem = parsed.ok() ? "" : parsed.error().message;
     if (parsed.ok() && value->type() != ValueType::kMap && value->type() != ValueType::kList)
       row->problem = "the row is not a JSON object or array";
@@ -135,18 +167,19 @@ class JsonBlock final : public TableBlock {
 
 class JsonTableReader final : public TableReader {
  public:
-  JsonTableReader(std::string path, uint64_t skip_lines, std::vector<std::string> keys, bool keeps_objects)
+  JsonTableReader(std::string path, const ImportSource& source)
       : path_(std::move(path)),
-        skip_lines_(skip_lines),
-        header_(std::move(keys)),
-        columns_{.keeps_objects = keeps_objects} {
+        text_(source.text),
+        header_(source.header),
+        columns_{.keeps_objects = source.nested, .inner = source.inner_columns, .decimals = source.decimals} {
     for (size_t i = 0; i < header_.size(); ++i) columns_.places.emplace(header_[i], i);
   }
 
   // Call this first. It finds the list of rows in a file that is one object.
-  Status unwrap(env::FileSystem& files, const std::vector<std::string>& skipped_columns) {
+  Status unwrap(env::FileSystem& files, const ImportSource& source) {
     const std::string name = absl::AsciiStrToLower(path_.substr(path_.rfind('/') + 1));
-    if (absl::StrContains(name, ".jsonl") || absl::StrContains(name, ".ndjson")) return {};  // its one line is a row
+    const bool has_lines = absl::StrContains(name, ".jsonl") || absl::StrContains(name, ".ndjson");
+    if (has_lines && source.row_lists.empty()) return {};  // its one line is a row
     GRAFT_TRY(rewind(files));
     GRAFT_TRY_ASSIGN(const std::string_view start, blocks_.peek());
     if (const size_t first = start.find_first_not_of(kJsonBlanks);
@@ -160,13 +193,10 @@ class JsonTableReader final : public TableReader {
     if (members.empty()) return {};
     GRAFT_TRY_ASSIGN(const TextBlocks::Block rest, next_text());
     if (rest.text.find_first_not_of(kJsonBlanks) != std::string::npos) return {};
-    GRAFT_TRY_ASSIGN(const JsonMember* list, find_list_of_rows(path_, members, skipped_columns));
-    if (list == nullptr) return {};
-    if (members.size() > 1)
-      warning_ = fmt::format("{}: the rows are those of the list '{}', and the object's other members are left out.",
-                             path_, excerpt(list->name));
-    const auto lines_before = std::count(std::as_const(block.text).data(), list->value.data(), blocks_.line_end());
-    list_ = {std::string(list->value), block.first_line + static_cast<uint64_t>(lines_before)};
+    GRAFT_TRY_ASSIGN(const std::string_view list, find_list_of_rows(path_, members, source));
+    if (list.empty()) return {};
+    const auto lines_before = std::count(std::as_const(block.text).data(), list.data(), blocks_.line_end());
+    list_ = {std::string(list), block.first_line + static_cast<uint64_t>(lines_before)};
     return {};
   }
 
@@ -178,7 +208,7 @@ class JsonTableReader final : public TableReader {
       list_line_ = list_.first_line;
       return {};
     }
-    GRAFT_TRY_ASSIGN(blocks_, TextBlocks::open(files, path_, skip_lines_));
+    GRAFT_TRY_ASSIGN(blocks_, TextBlocks::open(files, path_, text_.skip_lines, text_.encoding));
     GRAFT_TRY_ASSIGN(const std::string_view start, blocks_.peek());
     if (json_layout(start) == JsonLayout::kFree) splitter_.emplace();
     return {};
@@ -205,16 +235,15 @@ class JsonTableReader final : public TableReader {
     return {std::move(block)};
   }
   uint64_t position() const override { return blocks_.position(); }
-  std::string warning() const override { return warning_; }
+  LongDecimals long_decimals() const override { return long_decimals_; }
 
  private:
   void add_columns(const graph::Map& members, const TableRow& row) {
     for (const auto& entry : members)
       if (!columns_.places.contains(entry.first))
         header_.push_back(columns_.places.emplace(entry.first, header_.size())->first);
-    if (const auto number = warning_.empty() ? first_rounded_number(row.source) : ""; !number.empty())
-      warning_ = fmt::format("{}:{}: {} is rounded to a float; to keep every digit, put such numbers in quotes", path_,
-                             row.line, excerpt(number));
+    for_rounded_numbers(
+        row.source, [&](const std::string& path, std::string_view number) { long_decimals_.emplace(path, number); });
   }
 
   // The list is cut into blocks like a file, because each block becomes a batch.
@@ -250,7 +279,7 @@ class JsonTableReader final : public TableReader {
   }
 
   const std::string path_;
-  const uint64_t skip_lines_;
+  const TextOptions text_;
   TextBlocks blocks_;
   std::optional<JsonSplitter> splitter_;  // none: each line is a row
   TextBlocks::Block list_;                // the rows, if they stand inside an object
@@ -258,7 +287,7 @@ class JsonTableReader final : public TableReader {
   uint64_t list_line_ = 0;  // where unread_list_ begins
   std::vector<std::string> header_;
   JsonColumns columns_;
-  std::string warning_;
+  LongDecimals long_decimals_;
 };
 
 class JsonTableWriter final : public TableWriter {
@@ -273,7 +302,7 @@ class JsonTableWriter final : public TableWriter {
       if (line_.size() > 1) line_ += ',';
       graph::append_json_string(columns_[i].name, &line_);
       line_ += ':';
-      if (is_nested(row[i])) line_ += field_text(row[i]);
+      if (columns_[i].type.form == ColumnType::Form::kTyped) line_ += field_text(row[i]);
       else append_json_value(row[i], &line_);
     }
     return file_.write(line_ += "}\n");
@@ -289,12 +318,10 @@ class JsonTableWriter final : public TableWriter {
 }  // namespace
 
 Result<std::unique_ptr<TableReader>> read_json_lines(env::FileSystem& files, const std::string& path,
-                                                     uint64_t skip_lines, const std::vector<std::string>& keys,
-                                                     const std::vector<std::string>& skipped_columns,
-                                                     bool keeps_objects) {
-  auto reader = std::make_unique<JsonTableReader>(path, skip_lines, keys, keeps_objects);
-  GRAFT_TRY(reader->unwrap(files, skipped_columns));
-  if (keys.empty()) {
+                                                     const ImportSource& source) {
+  auto reader = std::make_unique<JsonTableReader>(path, source);
+  GRAFT_TRY(reader->unwrap(files, source));
+  if (source.header.empty()) {
     GRAFT_TRY(reader->rewind(files));
     GRAFT_TRY(reader->find_columns());
   }
@@ -318,7 +345,9 @@ bool is_native_to_json(const Value& storable) {
 }
 
 void append_json_value(const Value& value, std::string* out) {
-  if (value.type() == ValueType::kList) {
+  if (value.type() == ValueType::kVector) {
+    append_json_value(graph::vector_as_list(value), out);
+  } else if (value.type() == ValueType::kList) {
     *out += '[';
     for (const Value& item : value.as_list()) {
       if (&item != value.as_list().data()) *out += ',';

@@ -31,4 +31,24 @@ graph::Map flatten_objects(const graph::Map& members, const KeepsObject& keeps) 
   return flat;
 }
 
+graph::Value inner_member(const graph::Value& value, std::string_view path) {
+  const size_t dot = path.find('.');
+  const graph::Value* member = value.type() == graph::ValueType::kMap ? value.find(path.substr(0, dot)) : nullptr;
+  if (member == nullptr) return {};
+  return dot == std::string_view::npos ? *member : inner_member(*member, path.substr(dot + 1));
+}
+
+graph::Value with_plain_object_ids(const graph::Value& value) {
+  if (const graph::Value id = inner_member(value, "$oid"); !id.is_null() && value.as_map().size() == 1) return id;
+  if (value.type() == graph::ValueType::kList) {
+    graph::List items = value.as_list();
+    for (graph::Value& item : items) item = with_plain_object_ids(item);
+    return graph::Value::list(std::move(items));
+  }
+  if (value.type() != graph::ValueType::kMap) return value;
+  graph::Map members = value.as_map();
+  for (auto& [key, member] : members) member = with_plain_object_ids(member);
+  return graph::Value::map(std::move(members));
+}
+
 }  // namespace graft::tools

@@ -14,4 +14,9 @@ bool has_nested_object(const graph::Map& members);
 // empty object becomes null. Names may then repeat.
 graph::Map flatten_objects(const graph::Map& members, const KeepsObject& keeps);
 
+// Returns the member at a path such as "user.id", or null.
+graph::Value inner_member(const graph::Value& value, std::string_view path);
+// Replaces each of MongoDB's {"$oid": "..."} by its string, so that it can be a key.
+graph::Value with_plain_object_ids(const graph::Value& value);
+
 }  // namespace graft::tools

@@ -110,8 +110,8 @@ class NetworkxBlock final : public TableBlock {
 class NetworkxReader final : public TableReader {
  public:
   // Reads the whole file once to find the keys.
-  Status open(env::FileSystem& files, const std::string& path, uint64_t skip_lines) {
-    GRAFT_TRY_ASSIGN(blocks_, TextBlocks::open(files, path, skip_lines));
+  Status open(env::FileSystem& files, const std::string& path, const TextOptions& options) {
+    GRAFT_TRY_ASSIGN(blocks_, TextBlocks::open(files, path, options.skip_lines, options.encoding));
     while (true) {
       GRAFT_TRY_ASSIGN(TextBlocks::Block text, blocks_.next_lines());
       if (text.text.empty()) break;
@@ -124,7 +124,7 @@ class NetworkxReader final : public TableReader {
       column = header_.size();
       header_.push_back(key);
     }
-    GRAFT_TRY_ASSIGN(blocks_, TextBlocks::open(files, path, skip_lines));
+    GRAFT_TRY_ASSIGN(blocks_, TextBlocks::open(files, path, options.skip_lines, options.encoding));
     return {};
   }
 
@@ -145,9 +145,9 @@ class NetworkxReader final : public TableReader {
 }  // namespace
 
 Result<std::unique_ptr<TableReader>> read_networkx_edges(env::FileSystem& files, const std::string& path,
-                                                         uint64_t skip_lines) {
+                                                         const TextOptions& options) {
   auto reader = std::make_unique<NetworkxReader>();
-  GRAFT_TRY(reader->open(files, path, skip_lines));
+  GRAFT_TRY(reader->open(files, path, options));
   return {std::move(reader)};
 }
 

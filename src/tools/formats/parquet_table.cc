@@ -7,6 +7,8 @@
 #include "graph/value/calendar.h"
 #include "tables/bad_input.h"
 #include "tables/column_survey.h"
+#include "tables/json_text.h"
+#include "tools/formats/nested_json.h"
 #include "tools/formats/parquet/graft_parquet.h"
 #include "tools/formats/table_files.h"
 
@@ -20,6 +22,11 @@ namespace {
 struct ParquetColumnNotes {
   cypher::Zone zone;
   std::string problem;  // see TableReader::column_problem
+  DecimalForm decimals = DecimalForm::kUnchosen;
+  bool has_decimals_as_text = false, parses_json = false;
+  // For a member of a struct, such as user.id: the struct's column, and the path within it.
+  size_t outer = 0;
+  std::string inner_path;
 };
 
 Value parquet_interval(const char* bytes) {
@@ -36,6 +43,7 @@ Value parquet_value(const ParquetCell& cell, const cypher::Zone& zone = {}) {
     case kBoolean: return Value::boolean(cell.integer != 0);
     case kInteger: return Value::integer(cell.integer);
     case kFloat: return Value::floating(std::bit_cast<double>(cell.integer));
+    case kJson:
     case kString: return Value::string({cell.bytes, static_cast<size_t>(cell.integer)});
     case kBytes: return Value::bytes({cell.bytes, static_cast<size_t>(cell.integer)});
     case kDate: return Value::date({cell.integer});
@@ -98,20 +106,18 @@ class ParquetBlock final : public TableBlock {
       : notes_(notes), columns_(notes.size()), rows_before_(rows_before) {}
 
   void add(size_t column, const ParquetCell& cell) {
-    if (cell.kind == ParquetKind::kDecimal && rounded_.second.empty()) {
-      const std::string_view text(cell.bytes, static_cast<size_t>(cell.integer));
-      if (!float_keeps_digits(text)) rounded_ = {column, std::string(text)};
+    if (cell.kind == ParquetKind::kList || cell.kind == ParquetKind::kMap)
+      open_.push_back(
+          {cell.kind == ParquetKind::kMap, cell.kind == ParquetKind::kMap ? 2 * cell.integer : cell.integer});
+    else (open_.empty() ? columns_[column] : open_.back().parts).push_back(convert(column, cell));
+    while (!open_.empty() && std::ssize(open_.back().parts) == open_.back().size) {
+      Value value = open_.back().finish();
+      open_.pop_back();
+      (open_.empty() ? columns_[column] : open_.back().parts).push_back(std::move(value));
     }
-    Value value = parquet_value(cell, notes_[column].zone);
-    if (cell.kind != ParquetKind::kList && list_size_ == 0) return columns_[column].push_back(std::move(value));
-    if (cell.kind == ParquetKind::kList) list_size_ = cell.integer;
-    else list_.push_back(std::move(value));
-    if (std::ssize(list_) < list_size_) return;
-    columns_[column].push_back(Value::list(std::exchange(list_, {})));
-    list_size_ = 0;
   }
-  // The column and text of the first decimal that has lost digits, if any.
-  const std::pair<size_t, std::string>& rounded() const { return rounded_; }
+  // For each column, the first decimal that a float does not keep.
+  const std::map<size_t, std::string>& long_decimals() const { return long_decimals_; }
   size_t rows() const { return columns_.empty() ? 0 : columns_.front().size(); }
   // Fills the columns that cannot be read with nulls. False: the others differ in length.
   bool complete() {
@@ -119,6 +125,10 @@ class ParquetBlock final : public TableBlock {
     for (const graph::List& column : columns_) longest = std::max(longest, column.size());
     for (size_t i = 0; i < columns_.size(); ++i)
       if (!notes_[i].problem.empty()) columns_[i].resize(longest);
+    for (size_t i = 0; i < columns_.size(); ++i)
+      if (!notes_[i].inner_path.empty())
+        for (const Value& outer : columns_[notes_[i].outer])
+          columns_[i].push_back(inner_member(outer, notes_[i].inner_path));
     return std::ranges::all_of(columns_, [&](const graph::List& column) { return column.size() == rows(); });
   }
 
@@ -131,21 +141,53 @@ class ParquetBlock final : public TableBlock {
   }
 
  private:
+  struct Container {
+    bool is_map;
+    int64_t size;
+    graph::List parts;  // of a map, each key and then its value
+
+    Value finish() {
+      if (!is_map) return Value::list(std::move(parts));
+      std::map<std::string, Value> members;
+      for (size_t i = 0; i < parts.size(); i += 2) {
+        const bool is_text = parts[i].type() == ValueType::kString &&
+                             valid_utf8_bytes(parts[i].as_string()) == parts[i].as_string().size();
+        members[is_text ? std::string(parts[i].as_string()) : escape_controls(to_text(parts[i]))] =
+            std::move(parts[i + 1]);
+      }
+      return Value::map({members.begin(), members.end()});
+    }
+  };
+
+  Value convert(size_t column, const ParquetCell& cell) {
+    const ParquetColumnNotes& notes = notes_[column];
+    const bool is_json = cell.kind == ParquetKind::kJson && notes.parses_json;
+    if (cell.kind != ParquetKind::kDecimal && !is_json) return parquet_value(cell, notes.zone);
+    const std::string_view text(cell.bytes, static_cast<size_t>(cell.integer));
+    if (!is_json && notes.has_decimals_as_text) return Value::string(text);
+    const std::string_view rounded = first_rounded_number(text);
+    if (!rounded.empty()) long_decimals_.emplace(column, rounded);
+    if (!is_json) return parquet_value(cell);
+    const Result<Value> value =
+        parse_json_text(notes.decimals == DecimalForm::kText ? with_rounded_numbers_quoted(text) : text);
+    return value.ok() ? *value : Value::string(text);
+  }
+
   const std::vector<ParquetColumnNotes>& notes_;
   std::vector<graph::List> columns_;
   const uint64_t rows_before_;
   size_t used_ = 0;
-  graph::List list_;  // the one that is being added
-  int64_t list_size_ = 0;
-  std::pair<size_t, std::string> rounded_;
+  std::vector<Container> open_;  // the lists and maps that are being added
+  std::map<size_t, std::string> long_decimals_;
 };
 
 class ParquetTableReader final : public TableReader {
  public:
-  explicit ParquetTableReader(std::string path) : path_(std::move(path)) {}
+  ParquetTableReader(std::string path, const ImportSource& source)
+      : path_(std::move(path)), decimals_(source.decimals), nested_(source.nested) {}
   ~ParquetTableReader() override { graft_parquet_free_reader(reader_); }
 
-  Status open(env::FileSystem& files) {
+  Status open(env::FileSystem& files, const std::vector<std::string>& inner_columns) {
     GRAFT_TRY_ASSIGN(file_, files.open(path_, env::OpenMode::kRead));
     GRAFT_TRY_ASSIGN(size_, file_->size());
     const ParquetRead read = [](void* file, uint64_t offset, char* out, size_t bytes) {
@@ -154,10 +196,17 @@ class ParquetTableReader final : public TableReader {
     const ParquetVisit describe = [](void* self, size_t, const ParquetCell* cell) {
       static_cast<ParquetTableReader*>(self)->describe_column(*cell);
     };
-    reader_ = graft_parquet_open(file_.get(), read, size_, this, describe, &rows_);
+    reader_ = graft_parquet_open(file_.get(), read, size_, this, describe, nested_, &rows_);
     if (reader_ == nullptr) return bad_input("{}: {}", path_, graft_parquet_error());
     if (!notes_.empty() && std::ranges::none_of(notes_, [](const auto& notes) { return notes.problem.empty(); }))
       return bad_input("{}: column '{}' {}", path_, header_[0], notes_[0].problem);
+    for (const std::string& name : inner_columns) {
+      const EndNodes parts = EndNodes::parse(name);
+      const auto outer = static_cast<size_t>(std::ranges::find(header_, parts.label) - header_.begin());
+      if (!nested_ || outer == header_.size() || std::ranges::count(header_, name) != 0) continue;
+      header_.push_back(name);
+      notes_.push_back({.outer = outer, .inner_path = parts.key});
+    }
     return {};
   }
 
@@ -169,10 +218,7 @@ class ParquetTableReader final : public TableReader {
     };
     if (!graft_parquet_read(reader_, block.get(), add)) return bad_input("{}: {}", path_, graft_parquet_error());
     if (!block->complete()) return bad_input("{} is damaged: its columns differ in length", path_);
-    if (const auto& [column, text] = block->rounded(); warning_.empty() && !text.empty())
-      warning_ =
-          fmt::format("{}: {} in column '{}' is rounded to a float; to keep every digit, cast the column to strings",
-                      path_, text, header_[column]);
+    for (const auto& [column, number] : block->long_decimals()) long_decimals_.emplace(header_[column], number);
     rows_read_ += block->rows();
     if (block->rows() == 0) block = nullptr;
     return {std::move(block)};
@@ -181,6 +227,7 @@ class ParquetTableReader final : public TableReader {
     return rows_read_ >= rows_ ? size_ : static_cast<uint64_t>(static_cast<double>(rows_read_) / rows_ * size_);
   }
   std::string warning() const override { return warning_; }
+  LongDecimals long_decimals() const override { return long_decimals_; }
   std::string column_problem(size_t column) const override { return notes_[column].problem; }
 
  private:
@@ -188,10 +235,12 @@ class ParquetTableReader final : public TableReader {
     const std::string text(cell.bytes, cell.bytes + cell.integer);
     if (cell.kind == ParquetKind::kString) {
       header_.push_back(text);
-      notes_.emplace_back();
+      notes_.push_back(
+          {.decimals = decimals_.of(text), .has_decimals_as_text = decimals_.is_text(text), .parses_json = nested_});
+    } else if (cell.kind == ParquetKind::kDecimal) {
+      notes_.back().has_decimals_as_text = notes_.back().decimals == DecimalForm::kText;
     } else if (cell.kind == ParquetKind::kList) {
-      notes_.back().problem =
-          "is nested, which the importer cannot read from Parquet: flatten it, or write JSON and give --nested";
+      notes_.back().problem = "is nested: store it as a nested value with --nested";
     } else if (cell.kind == ParquetKind::kNull) {
       notes_.back().problem = "has a type that is not supported: cast it";
     } else if (int32_t offset = 0; text.empty() || text == "UTC" || cypher::parse_offset(text, &offset)) {
@@ -205,6 +254,9 @@ class ParquetTableReader final : public TableReader {
   }
 
   const std::string path_;
+  const Decimals decimals_;
+  const bool nested_;
+  LongDecimals long_decimals_;
   std::unique_ptr<env::File> file_;
   ParquetReader* reader_ = nullptr;
   std::vector<std::string> header_;
@@ -221,10 +273,16 @@ class ParquetTableWriter final : public TableWriter {
 
   Status open() {
     std::vector<ParquetColumn> columns;
-    for (const auto& [name, type, native] : columns_)
-      columns.push_back({{ParquetKind::kString, 0, std::ssize(name), name.data()},
-                         native ? parquet_kind(type.element) : ParquetKind::kString,
-                         native && type.form == ColumnType::Form::kList && type.element != ValueType::kBytes});
+    for (const auto& [name, type, native] : columns_) {
+      ParquetColumn column{{ParquetKind::kString, 0, std::ssize(name), name.data()},
+                           native ? parquet_kind(type.element) : ParquetKind::kString,
+                           native && type.form == ColumnType::Form::kList && type.element != ValueType::kBytes};
+      if (type.element == ValueType::kVector)
+        column = {column.name,
+                  type.coordinates < graph::CoordinateType::kFloat32 ? ParquetKind::kInteger : ParquetKind::kFloat,
+                  true};
+      columns.push_back(column);
+    }
     const ParquetWrite write = [](void* context, const char* data, size_t bytes) {
       auto* self = static_cast<ParquetTableWriter*>(context);
       if (self->written_.ok()) self->written_ = self->file_.write({data, bytes});
@@ -239,7 +297,10 @@ class ParquetTableWriter final : public TableWriter {
     cells_.clear();
     for (size_t i = 0; i < row.size(); ++i) {
       const bool as_text = !columns_[i].native && !row[i].is_null();
-      const Value& value = as_text ? texts.emplace_back(Value::string(field_text(row[i]))) : row[i];
+      const bool is_vector = row[i].type() == ValueType::kVector;
+      const Value& value =
+          !as_text ? row[i]
+                   : texts.emplace_back(is_vector ? graph::vector_as_list(row[i]) : Value::string(field_text(row[i])));
       cells_.push_back(parquet_cell(value));
       if (value.type() == ValueType::kList)
         for (const Value& item : value.as_list()) cells_.push_back(parquet_cell(item));
@@ -265,9 +326,10 @@ class ParquetTableWriter final : public TableWriter {
 
 }  // namespace
 
-Result<std::unique_ptr<TableReader>> read_parquet(env::FileSystem& files, const std::string& path) {
-  auto reader = std::make_unique<ParquetTableReader>(path);
-  GRAFT_TRY(reader->open(files));
+Result<std::unique_ptr<TableReader>> read_parquet(env::FileSystem& files, const std::string& path,
+                                                  const ImportSource& source) {
+  auto reader = std::make_unique<ParquetTableReader>(path, source);
+  GRAFT_TRY(reader->open(files, source.inner_columns));
   return {std::move(reader)};
 }
 

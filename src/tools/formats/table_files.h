@@ -4,7 +4,7 @@
 
 #include <span>
 
-#include "tables/table.h"
+#include "tables/source.h"
 #include "tools/formats/compressed_file.h"
 
 namespace graft::tools {
@@ -33,13 +33,10 @@ Result<std::unique_ptr<TableWriter>> write_csv(OutputFile file, std::vector<Tabl
 void append_csv_field(std::string_view text, std::string* out);
 
 // A line is an object, whose keys name the columns, or an array. Objects may also span lines, and stand in one array.
-// If the file is one object with one list of objects, that list has the rows, unless it is among `skipped_columns`.
-// Without `keys`, opening reads the whole file to find them. Without `keeps_objects`, each member of an inner object is
-// a column of its own.
+// A file that is one object may hold the rows in a list. Unless `source` has a header, opening reads the whole file to
+// find the keys. Without ImportSource::nested, each member of an inner object is a column of its own.
 Result<std::unique_ptr<TableReader>> read_json_lines(env::FileSystem& files, const std::string& path,
-                                                     uint64_t skip_lines, const std::vector<std::string>& keys,
-                                                     const std::vector<std::string>& skipped_columns,
-                                                     bool keeps_objects);
+                                                     const ImportSource& source);
 Result<std::unique_ptr<TableWriter>> write_json_lines(OutputFile file, std::vector<TableColumn> columns);
 // Whether JSON has the value's type. Otherwise it is written as text, and its column's name has to declare the type.
 bool is_native_to_json(const graph::Value& storable);
@@ -47,10 +44,11 @@ void append_json_value(const graph::Value& value, std::string* out);
 
 // NetworkX's write_edgelist: each line has two ends and a Python dictionary, whose keys become columns.
 Result<std::unique_ptr<TableReader>> read_networkx_edges(env::FileSystem& files, const std::string& path,
-                                                         uint64_t skip_lines);
+                                                         const TextOptions& options);
 
-// Columns of simple types, and lists of them.
-Result<std::unique_ptr<TableReader>> read_parquet(env::FileSystem& files, const std::string& path);
+// Columns of simple types, and lists of them. With ImportSource::nested, also structs, maps and JSON.
+Result<std::unique_ptr<TableReader>> read_parquet(env::FileSystem& files, const std::string& path,
+                                                  const ImportSource& source);
 Result<std::unique_ptr<TableWriter>> write_parquet(OutputFile file, std::vector<TableColumn> columns);
 bool is_native_to_parquet(const graph::Value& storable);
 

@@ -9,10 +9,10 @@ constexpr size_t kStreamBufferBytes = 64 << 10;
 
 }  // namespace
 
-Result<TextStream> TextStream::open(env::FileSystem& files, const std::string& path) {
+Result<TextStream> TextStream::open(env::FileSystem& files, const std::string& path, const std::string& encoding) {
   TextStream stream;
   GRAFT_TRY_ASSIGN(stream.file_, env::InputFile::open(files, path));
-  GRAFT_TRY_ASSIGN(stream.more_, stream.file_->read_start_of_text(kStreamBufferBytes, &stream.buffer_));
+  GRAFT_TRY_ASSIGN(stream.more_, stream.file_->read_start_of_text(kStreamBufferBytes, &stream.buffer_, encoding));
   return stream;
 }
 

@@ -13,8 +13,8 @@ class TextStream {
   static constexpr int kEnd = -1;
   static constexpr size_t kMaxPartBytes = 64 << 20;  // the limit that callers apply to one value or statement
 
-  // Skips a byte order mark. Refuses input that is plainly not UTF-8 text.
-  static Result<TextStream> open(env::FileSystem& files, const std::string& path);
+  // Skips a byte order mark. See InputFile::read_start_of_text for `encoding`.
+  static Result<TextStream> open(env::FileSystem& files, const std::string& path, const std::string& encoding);
 
   // Returns kEnd at the end of the file, and after an error. status() tells the two apart.
   int peek() { return at_ < buffer_.size() || refill() ? static_cast<unsigned char>(buffer_[at_]) : kEnd; }

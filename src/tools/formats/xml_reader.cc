@@ -46,13 +46,16 @@ class XmlStream {
     XML_SetSkippedEntityHandler(parser_.get(), [](void* self, const char*, int) { of(self).refuse_entity(); });
   }
 
+  void ignore_declared_encoding() { XML_SetEncoding(parser_.get(), "UTF-8"); }
+
   Status parse(std::string_view piece, bool last) {
     unreported_bytes_ += piece.size();
     const XML_Status parsed = XML_Parse(parser_.get(), piece.data(), static_cast<int>(piece.size()), last ? 1 : 0);
     GRAFT_TRY(status_);
     if (parsed != XML_STATUS_OK) {
       const XML_Error code = XML_GetErrorCode(parser_.get());
-      if (code == XML_ERROR_UNKNOWN_ENCODING) return problem("its encoding cannot be read: save the file as UTF-8");
+      if (code == XML_ERROR_UNKNOWN_ENCODING)
+        return problem("its declared encoding needs --encoding, with the same name");
       const bool cut = last && (code == XML_ERROR_NO_ELEMENTS || code == XML_ERROR_UNCLOSED_TOKEN);
       return problem(cut ? "the XML is cut off" : fmt::format("not valid XML: {}", XML_ErrorString(code)));
     }
@@ -107,10 +110,14 @@ std::optional<std::string> XmlElement::attribute(std::string_view key) const {
   return std::nullopt;
 }
 
-Status read_xml(env::FileSystem& files, const std::string& path, XmlHandler& handler) {
+Status read_xml(env::FileSystem& files, const std::string& path, const std::string& encoding, XmlHandler& handler) {
   GRAFT_TRY_ASSIGN(const auto file, env::InputFile::open(files, path));
   XmlStream stream(path, handler);
   std::string piece;
+  if (!encoding.empty()) {
+    stream.ignore_declared_encoding();
+    GRAFT_TRY(file->read_start_of_text(kXmlPieceBytes, &piece, encoding));
+  }
   for (bool more = true; more; piece.clear()) {
     GRAFT_TRY_ASSIGN(more, file->read(kXmlPieceBytes, &piece));
     GRAFT_TRY(stream.parse(piece, !more));

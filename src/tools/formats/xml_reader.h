@@ -30,6 +30,7 @@ class XmlHandler {
   virtual Status end(std::string_view name) = 0;
 };
 
-Status read_xml(env::FileSystem& files, const std::string& path, XmlHandler& handler);
+// Without `encoding`, the file's declaration or its byte order mark counts.
+Status read_xml(env::FileSystem& files, const std::string& path, const std::string& encoding, XmlHandler& handler);
 
 }  // namespace graft::tools

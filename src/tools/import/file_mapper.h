@@ -1,53 +1,67 @@
 #pragma once
 
-#include "tools/import/known_nodes.h"
+#include "tables/source_reader.h"
+#include "tools/import/end_proposals.h"
+#include "tools/relational/link_option.h"
 
 namespace graft::tools {
 
-// Gives each single file its KeyMapping, from its header or by guessing. Tables keep the KeyMapping that they have from
-// plan_mapping(). For one thread.
+// Gives each single file its KeyMapping, from the declarations and the conventions of tables/conventions.h. Tables keep
+// the KeyMapping that they have from plan_mapping(). For one thread.
 class FileMapper {
  public:
-  FileMapper(env::FileSystem& files, SourceReader& reader, ImportSink& sink, KeyLinker& linker,
-             std::vector<ImportSource>& all)
-      : files_(files), reader_(reader), sink_(sink), linker_(linker), all_(all), known_(reader, sink, linker, all) {}
+  // With `merges`, the files may repeat the ids of stored nodes.
+  FileMapper(env::FileSystem& files, SourceReader& reader, ImportSink& sink, KeyLinker& linker, ImportPlan& plan,
+             bool merges)
+      : files_(files),
+        reader_(reader),
+        sink_(sink),
+        linker_(linker),
+        plan_(plan),
+        merges_(merges),
+        known_(sink, plan.sources) {}
 
-  // Call this first.
-  Status begin() { return known_.read_stored_names(); }
-  // Call this for the node files and then for the relationship files, before any node is added.
-  Status propose(ImportSource& source);
-  // Checks the proposed ends once all nodes have been added. The source's mapping is then final. Returns warnings.
-  Result<std::vector<std::string>> confirm(ImportSource& source);
+  // Call this before any node is added. If a link is open, the error has the options that would declare it.
+  Status map_all();
+  // Once all nodes have been added: fails if the file's first rows refuse what a convention has chosen.
+  Status confirm(ImportSource& source);
 
  private:
-  using LabelAndKey = std::pair<std::string, std::string>;
-  struct Space {
-    std::set<LabelAndKey> stored_as;
-    std::string rival;  // see RoleGuess::rival_id
+  struct Ends {
+    std::array<KnownEnd, 2> known;  // a key is set only if it is declared
+    bool by_position = false;
+    std::string problem;  // why the link is open
   };
 
-  std::string only_key_of_ends(const ImportSource& nodes) const;
-  void note_related_sources(const ImportSource& relationships, RoleGuess* roles) const;
-  Status prefer_referenced_id(ImportSource* nodes, RoleGuess* roles);
-  Status plan_key(ImportSource& source, const RoleGuess& roles);
-  Status plan_references(ImportSource& source);
-  bool are_given_ends_used(const ImportSource& source) const;
-  Status check_rival_ids(const ImportSource& source, const RoleGuess& roles) const;
-  Result<EndNodes> describe(const std::string& where);  // LABEL, LABEL.PROPERTY or empty
-  Result<IndexName> find(const ImportSource& source, const SourceColumn& end);
-  Result<IndexName> find_outside_spaces(const ImportSource& source, const SourceColumn& end);
-  Result<IndexName> by_property(const std::string& label, const std::string& key);
-  Status make_unique(const std::string& label, const std::string& key);
+  Status read_header(ImportSource& source);
+  Status apply_key_options();
+  Status read_link_options();
+  std::set<std::string> keys_wanted_of(const std::string& label) const;
+  Status plan_key(ImportSource& source, bool is_referred_to);
+  Status make_unique(const EndNodes& nodes);
+  Status plan_link(ImportSource& source, const LinkOption& link);
+
+  std::array<KnownEnd, 2> known_ends(const ImportSource& source) const;
+  bool is_table_of(const ImportSource& nodes, const ImportSource& relationships) const;
+  Status plan_ends(ImportSource& source, Ends* ends);
+  Status check_labels(const ImportSource& source, const Ends& ends);
+  Result<std::string> settle_key(ImportSource& source, const Ends& ends, size_t side);
+  Status keep_only_keys(ImportSource& source, const Ends& ends);
+  Result<IndexName> find_index(const ImportSource& source, const EndNodes& nodes);
+  Status check_ends_are_used() const;
+  Status refuse_open_links();
 
   env::FileSystem& files_;
   SourceReader& reader_;
   ImportSink& sink_;
   KeyLinker& linker_;
-  const std::vector<ImportSource>& all_;
+  ImportPlan& plan_;
+  const bool merges_;
   KnownNodes known_;
-  std::map<const ImportSource*, RoleGuess> guesses_;
-  std::map<std::string, Space> spaces_;
-  std::set<LabelAndKey> by_property_;
+  std::vector<std::pair<ImportSource*, LinkOption>> links_;
+  std::map<const ImportSource*, Ends> ends_;
+  std::map<std::string, std::set<std::pair<std::string, std::string>>>
+      spaces_;  // the labels and properties of their ids
 };
 
 }  // namespace graft::tools

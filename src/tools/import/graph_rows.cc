@@ -146,13 +146,22 @@ Result<std::vector<std::string>> GraphRows::survey() {
     return Status();
   }));
   if (!unseen.empty()) return bad_input("{} has no property '{}'", path, *unseen.begin());
+  Decimals decimals = options_.decimals;
+  for (const auto& [key, number] : graph_.long_decimals())
+    if (!options_.skips(key)) decimals.note(key, number);
   for (auto& [key, column] : texts_) {
     column.type = column.survey.type();
+    if (const auto* number = column.survey.find(FieldShape::kLongDecimal);
+        number != nullptr && !column.is_id && column.survey.has_only_numbers()) {
+      decimals.note(key.second, number->text);
+      if (decimals.of(key.second) == DecimalForm::kFloat) column.type = {ValueType::kFloat};
+      continue;
+    }
     if (column.is_id && column.type != ColumnType{ValueType::kInteger}) column.type = {ValueType::kString};
-    std::string warning =
-        column.is_id ? "" : type_warning(column.survey, key.second, column.type, options_.paths, false);
+    std::string warning = column.is_id ? "" : type_warning(column.survey, key.second, column.type, options_.paths);
     if (!warning.empty()) warnings.push_back(std::move(warning));
   }
+  GRAFT_TRY(with_place(path, check_long_decimals(decimals.unchosen)));
   for (const std::string& warning : graph_.warnings()) warnings.push_back(fmt::format("{}: {}.", path, warning));
   return warnings;
 }

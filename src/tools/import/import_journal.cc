@@ -109,6 +109,7 @@ std::string new_idempotency_key() {
 
 Result<std::unique_ptr<ImportJournal>> ImportJournal::open(env::FileSystem& files, Client client,
                                                            ImportCommand command) {
+  if (command.merges) command.resumes = false;
   if (command.resumes && !command.obstacle.empty())
     return bad_input("--resume: this import cannot be continued, because {}", command.obstacle);
   std::unique_ptr<ImportJournal> self(new ImportJournal(files, std::move(client), std::move(command)));
@@ -131,7 +132,11 @@ Status ImportJournal::open_file() {
   }
   file_ = std::move(*file);
   GRAFT_TRY(read_records(records));
-  if (pending_ || !earlier_steps_.empty()) {
+  if (command_.merges) {
+    // The probe keeps a commit that is still on its way from arriving after this run has read the keys.
+    const Result<bool> outcome = pending_ ? was_committed(client_, pending_->evidence) : false;
+    if (!outcome.ok() && outcome.error().code != ErrorCode::kInvalidArgument) return outcome.error();
+  } else if (pending_ || !earlier_steps_.empty()) {
     const std::vector<std::string> before = texts_of_record(records.front());
     if (command_.resumes) return before == header ? resume() : changed_input(before, header);
     if (before == header) GRAFT_TRY(check_not_repeated());
@@ -362,6 +367,7 @@ Status ImportJournal::commit(const Step& step, const std::function<Status(Step*)
 }
 
 std::string ImportJournal::how_to_go_on() const {
+  if (command_.merges) return "To continue the import, repeat the command, with or without --resume.";
   const bool is_unknowable = pending_ && pending_->evidence.key.empty();
   if (file_ && !is_unknowable) return "To continue the import, repeat the command in this directory with --resume.";
   return fmt::format(

@@ -17,6 +17,7 @@ struct ImportCommand {
   std::vector<std::string> inputs;  // the paths of the files that are read
   std::string obstacle;             // why this import cannot be continued, or empty
   bool resumes = false;
+  bool merges = false;  // then a run finds the rows of an earlier one by their keys, and replays no step
 };
 
 // Commits each step of an online import exactly once. A step is written to a file in the working directory before its

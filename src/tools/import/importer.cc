@@ -8,7 +8,6 @@
 #include "tables/columns.h"
 #include "tables/progress.h"
 #include "tools/import/graph_rows.h"
-#include "tools/import/missing_nodes.h"
 
 namespace graft::tools {
 namespace {
@@ -41,23 +40,25 @@ std::string advice_on_local_timestamps(const ImportBatch& batch) {
 Result<std::unique_ptr<TableReader>> open_typed_table(env::FileSystem& files, const ImportSource& source,
                                                       const std::string& path) {
   if (source.format == TableFormat::kDatabase) return source.open_rows();
-  if (source.format == TableFormat::kJsonLines)
-    return read_json_lines(files, path, source.text.skip_lines, source.header, source.skipped_columns, source.nested);
-  if (source.format == TableFormat::kNetworkxEdges) return read_networkx_edges(files, path, source.text.skip_lines);
-  return read_parquet(files, path);
+  if (source.format == TableFormat::kJsonLines) return read_json_lines(files, path, source);
+  if (source.format == TableFormat::kNetworkxEdges) return read_networkx_edges(files, path, source.text);
+  return read_parquet(files, path, source);
 }
 
 Result<Importer::Counts> Importer::run(ImportPlan plan) {
   linker_.emplace(std::bind_front(&Importer::store, this, graph::EntityKind::kNode),
                   std::bind_front(&Importer::add_links, this));
+  if (options_.merges) matcher_.emplace(*sink_.database());
   const Status done = run_steps(plan);
   const Status closed = bad_rows_ ? bad_rows_->close() : Status();
   GRAFT_TRY(done);
   GRAFT_TRY(closed);
   linker_.reset();  // frees the memory for the sink
-  plan = {};        // ends the snapshot of a source database
+  const std::vector<std::string> closing_lines = std::move(plan.closing_lines);
+  plan = {};  // ends the snapshot of a source database
   GRAFT_TRY(sink_.finish());
   if (!timestamp_advice_.empty()) print_line(options_.reports, timestamp_advice_);
+  for (const std::string& line : closing_lines) print_line(options_.reports, line);
   return counts_;
 }
 
@@ -77,7 +78,10 @@ Status Importer::create_schema(const std::vector<std::string>& statements) {
 
 // Calls `pass` to store all rows. For a running database, an earlier call only checks them.
 Status Importer::check_and_store(const ImportPlan& plan, const std::function<Status()>& pass) {
-  if (!sink_.online()) return pass();
+  if (!sink_.online()) {
+    GRAFT_TRY(pass());
+    return check_losses(plan);
+  }
   check_ = std::make_unique<RowCheck>(*sink_.database(), *linker_);
   const auto catalog = sink_.catalog();  // the user may import without the right to see the schema
   // The first run of a continued import has checked the rules, and the stored rows would now seem to be duplicates.
@@ -92,11 +96,30 @@ Status Importer::check_and_store(const ImportPlan& plan, const std::function<Sta
     }
   }
   GRAFT_TRY(pass());
+  GRAFT_TRY(check_losses(plan));
   check_ = nullptr;
+  if (matcher_) matcher_->start_over();
   counts_ = {};
   linker_->start_over(RowCheck::kFirstProvisionalNode);
   GRAFT_TRY(create_schema(plan.schema));
   return pass();
+}
+
+// Names all losses that no option has accepted at once, so that one more command is enough.
+Status Importer::check_losses(const ImportPlan& plan) {
+  LongDecimals decimals;
+  for (const ImportSource& source : plan.sources)
+    decimals.insert(source.decimals.unchosen.begin(), source.decimals.unchosen.end());
+  const Status digits = check_long_decimals(decimals);
+  const Status links = linker_->check_dangling(options_.skips_dangling || options_.continue_on_error);
+  if (digits.ok() && links.ok()) return {};
+  std::string message = digits.ok() ? "" : digits.error().message + ".\n";
+  if (!links.ok()) message += links.error().message + '\n';
+  if (!links.ok() && !plan.command.empty() && !plan.sources.front().create_nodes)
+    message += "To make a node for each unknown end, give --create-nodes.\n";
+  if (!sink_.has_committed()) message += "Nothing was imported.\n";
+  message.pop_back();
+  return Error{ErrorCode::kInvalidArgument, message};
 }
 
 Status Importer::load_sources(ImportPlan& plan) {
@@ -104,9 +127,8 @@ Status Importer::load_sources(ImportPlan& plan) {
   for (bool nodes : {true, false})
     for (ImportSource& source : plan.sources)
       if (source.nodes() == nodes) sources.push_back(&source);
-  FileMapper mapper(files_, reader_, sink_, *linker_, plan.sources);
-  GRAFT_TRY(mapper.begin());
-  for (ImportSource* source : sources) GRAFT_TRY(mapper.propose(*source));
+  FileMapper mapper(files_, reader_, sink_, *linker_, plan, options_.merges);
+  GRAFT_TRY(mapper.map_all());
   GRAFT_TRY(check_named_columns(plan.sources));
   if (options_.has_id_type && std::ranges::all_of(plan.sources, &ImportSource::plain))
     warn("--id-type has no effect without a column :ID. In a plain header, write id:string or id:long.");
@@ -114,12 +136,13 @@ Status Importer::load_sources(ImportPlan& plan) {
   GRAFT_TRY(check_and_store(plan, [&]() -> Status {
     for (const ImportSource* source : sources) linker_->expect(*source);
     for (ImportSource* source : sources) {
+      if (!source->nodes()) GRAFT_TRY(finish_nodes());
       if (!is_settled) GRAFT_TRY(settle_columns(mapper, *source));
       GRAFT_TRY(load(*source));
       GRAFT_TRY(linker_->finish(*source));
     }
     is_settled = true;
-    return {};
+    return finish_nodes();
   }));
   linker_->report(std::bind_front(print_line, options_.reports), std::bind_front(&Importer::warn, this));
   return {};
@@ -127,13 +150,33 @@ Status Importer::load_sources(ImportPlan& plan) {
 
 Status Importer::settle_columns(FileMapper& mapper, ImportSource& source) {
   const std::string& path = source.paths.front();
-  GRAFT_TRY_ASSIGN(const auto warnings, mapper.confirm(source));
-  for (const std::string& warning : warnings) warn(fmt::format("{}: {}", path, warning));
+  GRAFT_TRY(mapper.confirm(source));
+  if (matcher_) GRAFT_TRY(matcher_->prepare(source));
   GRAFT_TRY(reader_.infer_types(source));
   if (source.plain || has_chosen_ends(source))
     print_line(options_.reports, fmt::format("{}: read as {}", path, describe_columns(source)));
   source.sample = {};
   return {};
+}
+
+Status Importer::create_nodes(const std::string& path, MissingNodes* missing) {
+  return with_place(path, missing->create([&](ImportBatch* batch) -> Status {
+    GRAFT_TRY(linker_->add_nodes({}, batch));
+    counts_.nodes += batch->rows.size() - batch->bad.size();
+    if (batch->bad.empty() || options_.continue_on_error) return {};  // their relationships will be bad rows
+    return bad_input("a node cannot be created: {}", abbreviated(batch->bad.begin()->second.reason, kLongestReason));
+  }));
+}
+
+// Follows the links of --link, once all files of nodes have been read.
+Status Importer::finish_nodes() {
+  std::map<IndexName, MissingNodes> missing;
+  linker_->for_waiting_keys([&](const ImportSource& source, const SourceReference& reference, const graph::Value& key) {
+    if (source.create_nodes)
+      missing.try_emplace(reference.key, linker_->index(reference.key)).first->second.see(key, false);
+  });
+  for (auto& [key, nodes] : missing) GRAFT_TRY(create_nodes("--link", &nodes));
+  return linker_->finish_nodes();
 }
 
 Status Importer::create_missing_nodes(ImportSource& source) {
@@ -157,14 +200,7 @@ Status Importer::create_missing_nodes(ImportSource& source) {
     GRAFT_TRY(reader_.read(source, path, "ends of " + path, parse, collect));
   }
   const uint64_t before = counts_.nodes;
-  const auto add = [&](ImportBatch* batch) -> Status {
-    GRAFT_TRY(linker_->add_nodes({}, batch));
-    counts_.nodes += batch->rows.size() - batch->bad.size();
-    if (batch->bad.empty() || options_.continue_on_error) return {};  // their relationships will be bad rows
-    return bad_input("a node cannot be created: {}", abbreviated(batch->bad.begin()->second.reason, kLongestReason));
-  };
-  for (MissingNodes* missing : {&of_starts, &of_others})
-    GRAFT_TRY(with_place(source.paths.front(), missing->create(add)));
+  for (MissingNodes* missing : {&of_starts, &of_others}) GRAFT_TRY(create_nodes(source.paths.front(), missing));
   report_stored(fmt::format("{}: {} for its ends", source.paths.front(), counted(counts_.nodes - before, "new node")));
   return {};
 }
@@ -195,6 +231,11 @@ Status Importer::load_graph(const ImportPlan& plan) {
   ImportSource options = plan.graph_options;
   GraphRows rows(*plan.graph, options);
   GRAFT_TRY_ASSIGN(const auto warnings, rows.survey());
+  for (const std::string& loss : plan.graph->losses()) {
+    if (!options_.continue_on_error)
+      return bad_input("{}: {}. To accept that, give --continue-on-error", options.paths.front(), loss);
+    warn(fmt::format("{}: {}.", options.paths.front(), loss));
+  }
   for (const std::string& warning : warnings) warn(warning);
   const std::string& path = options.paths.front();
   if (!options.default_label.empty() && !plan.graph->id_property().empty() && !sink_.online())
@@ -203,26 +244,48 @@ Status Importer::load_graph(const ImportPlan& plan) {
                                         graph::quoted_name(plan.graph->id_property()))));
   options.columns = {{.role = SourceColumn::Role::kId}};
   const auto use = [&](ImportBatch batch) { return add(options, path, linker_->find_ends(options, std::move(batch))); };
-  return check_and_store(plan, [&]() -> Status {
+  GRAFT_TRY(check_and_store(plan, [&]() -> Status {
     options.entity = graph::EntityKind::kNode;
     options.mapping = {.keys = {SourceKey()}};  // all nodes share the id space without a name
     linker_->expect(options);
     GRAFT_TRY(rows.read(options.entity, use));
     GRAFT_TRY(linker_->finish(options));
     options.entity = graph::EntityKind::kRelationship;
-    options.mapping = {.references = {{.required = true}, {.required = true}}};
+    options.mapping = {.references = {SourceReference(), SourceReference()}};
     return rows.read(options.entity, use);
-  });
+  }));
+  linker_->report(std::bind_front(print_line, options_.reports), std::bind_front(&Importer::warn, this));
+  return {};
 }
 
 Status Importer::store(graph::EntityKind entity, ImportBatch* batch) {
-  return check_ ? check_->add(entity, batch) : sink_.add(entity, batch, options_.continue_on_error);
+  if (check_) return check_->add(entity, batch);
+  return matcher_ ? store_changes(entity, batch) : sink_.add(entity, batch, options_.continue_on_error);
+}
+
+// The sink gets only the rows that are new or have changed. The caller's rows keep their addresses.
+Status Importer::store_changes(graph::EntityKind entity, ImportBatch* batch) {
+  std::vector<ImportBatch::Row> all = std::move(batch->rows);
+  batch->rows = all;
+  GRAFT_TRY(matcher_->drop_unchanged(entity, batch));
+  GRAFT_TRY(sink_.add(entity, batch, options_.continue_on_error));
+  const size_t kind = entity == graph::EntityKind::kNode ? 0 : 1;
+  auto written = batch->rows.begin();
+  for (ImportBatch::Row& row : all) {
+    const bool is_written = written != batch->rows.end() && written->place == row.place;
+    row.node = is_written ? written++->node : row.stored;
+    if (row.stored != graph::kNoId && !batch->bad.contains(row.place))
+      ++(is_written ? counts_.changed : counts_.unchanged)[kind];
+  }
+  batch->rows = std::move(all);
+  return {};
 }
 
 Status Importer::add(const ImportSource& source, const std::string& path, ImportBatch batch) {
   if (timestamp_advice_.empty()) timestamp_advice_ = advice_on_local_timestamps(batch);
   if (source.nodes()) GRAFT_TRY(reject_repeated_keys(source, path, &batch));
-  else linker_->drop_dangling(source, &batch);
+  else linker_->drop_dangling(source, path, options_.continue_on_error && !source.mapping.optional_ends, &batch);
+  if (matcher_) GRAFT_TRY(matcher_->match(source.entity, &source, &batch));
   if (!options_.continue_on_error && !batch.bad.empty())
     std::erase_if(batch.rows, [&](const ImportBatch::Row& row) { return row.place > batch.bad.begin()->first; });
   const size_t all = batch.rows.size() + batch.bad.size();
@@ -234,12 +297,13 @@ Status Importer::add(const ImportSource& source, const std::string& path, Import
   return report_bad_rows(source, path, batch);
 }
 
-// The key of a mapped file is usually a guess, so a repeated value speaks against the key and not against the row.
+// A file does not enforce its key, so a repeated value may speak against the mapping and not against the row.
 Status Importer::reject_repeated_keys(const ImportSource& source, const std::string& path, ImportBatch* batch) {
   const SourceColumn* id = source.column(SourceColumn::Role::kId);
   if (id == nullptr) return {};
   KeyLinker::Index& index = linker_->index({.owner = id->space});
   if (id->type.element == graph::ValueType::kString) index.texts = true;
+  if (matcher_) return {};  // it tells a stored key from a repeated one
   auto malformed = std::exchange(batch->bad, {});
   reject_duplicate_ids(*id, &index.ids, batch);
   if (source.mapping.of_table && !batch->bad.empty() && std::exchange(doubted_key_, &source) != &source) {
@@ -257,13 +321,17 @@ Status Importer::reject_repeated_keys(const ImportSource& source, const std::str
 
 Status Importer::add_links(const ImportSource& source, ImportBatch* batch) {
   const std::string& path = source.paths.front();
+  const size_t all = batch->rows.size();
+  if (matcher_) GRAFT_TRY(matcher_->match(graph::EntityKind::kRelationship, nullptr, batch));
   GRAFT_TRY(with_place(path, store(graph::EntityKind::kRelationship, batch)));
-  counts_.relationships += batch->rows.size() - batch->bad.size();
+  counts_.relationships += all - batch->bad.size();
   return report_bad_rows(source, path, *batch);
 }
 
 Status Importer::report_bad_rows(const ImportSource& source, const std::string& path, const ImportBatch& batch) {
   for (const auto& [place, row] : batch.bad) {
+    if (valid_utf8_bytes(row.source) != row.source.size())  // the other rows are then likely to be garbled too
+      return bad_input("{}:{}: the row is not UTF-8: {}", path, row.line, kEncodingAdvice);
     if (!options_.continue_on_error) {
       Error error = bad_input("{}:{}: {}", path, row.line, abbreviated(row.reason, kLongestReason));
       if (sink_.has_committed())
@@ -273,8 +341,8 @@ Status Importer::report_bad_rows(const ImportSource& source, const std::string& 
       error.message += "\nNothing was imported. Correct the row, or skip such rows with --continue-on-error.";
       if (source.mapping.of_table && source.column(SourceColumn::Role::kId) != nullptr)
         error.message += "\nIf the table's key or a type is wrong, edit the file of --write-mapping instead.";
-      if (row.is_about_key && !source.mapping.advice.empty())
-        error.message += '\n' + escape_controls(source.mapping.advice);
+      if (sink_.online() && !matcher_ && row.reason.starts_with("another "))
+        error.message += "\nTo update the nodes that the database has already, give --merge.";
       return error;
     }
     if (check_) return {};

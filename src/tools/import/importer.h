@@ -6,7 +6,9 @@
 #include "tables/source_reader.h"
 #include "tools/formats/table_files.h"
 #include "tools/import/file_mapper.h"
+#include "tools/import/missing_nodes.h"
 #include "tools/import/row_check.h"
+#include "tools/import/row_matcher.h"
 
 namespace graft::tools {
 
@@ -24,9 +26,11 @@ class Importer {
     std::string bad_rows = "bad-rows.csv";            // written if rows are skipped
     std::FILE *reports = stdout, *warnings = stderr;  // null: none
     bool has_id_type = false;                         // the user has given --id-type
+    bool skips_dangling = false, merges = false;
   };
   struct Counts {
     uint64_t nodes = 0, relationships = 0, skipped = 0;
+    std::array<uint64_t, 2> changed{}, unchanged{};  // by --merge, of the nodes and of the relationships
   };
 
   Importer(env::FileSystem& files, env::TaskRunner& pool, ImportSink& sink, Options options)
@@ -44,11 +48,15 @@ class Importer {
   Status check_and_store(const ImportPlan& plan, const std::function<Status()>& pass);
   Status load_sources(ImportPlan& plan);
   Status settle_columns(FileMapper& mapper, ImportSource& source);
+  Status check_losses(const ImportPlan& plan);
+  Status create_nodes(const std::string& path, MissingNodes* missing);
   Status create_missing_nodes(ImportSource& source);
+  Status finish_nodes();
   Status load(ImportSource& source);
   Status load_file(ImportSource& source, const std::string& path);
   Status load_graph(const ImportPlan& plan);
   Status store(graph::EntityKind entity, ImportBatch* batch);
+  Status store_changes(graph::EntityKind entity, ImportBatch* batch);
   Status add(const ImportSource& source, const std::string& path, ImportBatch batch);
   Status reject_repeated_keys(const ImportSource& source, const std::string& path, ImportBatch* batch);
   Status add_links(const ImportSource& source, ImportBatch* batch);
@@ -61,8 +69,9 @@ class Importer {
   ImportSink& sink_;
   const Options options_;
   std::optional<KeyLinker> linker_;
-  std::unique_ptr<RowCheck> check_;  // during the first pass of an online import
-  std::set<std::string> warned_;     // a file may be read several times
+  std::optional<RowMatcher> matcher_;  // for --merge
+  std::unique_ptr<RowCheck> check_;    // during the first pass of an online import
+  std::set<std::string> warned_;       // a file may be read several times
   std::optional<OutputFile> bad_rows_;
   Counts counts_;
   std::string timestamp_advice_;

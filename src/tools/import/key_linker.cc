@@ -20,6 +20,13 @@ graph::NodeId referenced_node(const KeyLinker::Index& index, const SourceReferen
   return node == kSeveralNodes ? graph::kNoId : node;
 }
 
+std::string describe_miss(const std::string& path, uint64_t line, const SourceReference& reference,
+                          const graph::Value& key) {
+  if (key.is_null()) return fmt::format("{}:{}: {} is null", path, line, reference.title);
+  return fmt::format("{}:{}: {} refers to {}, which is missing or not unique in {}", path, line, reference.title,
+                     describe_row_key(key), reference.parent_title);
+}
+
 bool lacks_an_end(const ImportBatch::Row& row) { return row.start == graph::kNoId || row.end == graph::kNoId; }
 bool is_column_key(const SourceKey& key) { return key.name.kind == IndexName::Kind::kColumns; }
 
@@ -54,8 +61,6 @@ void KeyLinker::expect(const ImportSource& source) {
 }
 
 Status KeyLinker::add_nodes(const std::vector<SourceKey>& keys, ImportBatch* batch) {
-  if (!keys.empty())
-    for (const std::vector<std::string>& names : batch->names) labels_of_files_.insert(names.begin(), names.end());
   std::vector<std::tuple<Index*, graph::Value, const ImportBatch::Row*>> properties;  // the sink takes the values
   for (auto& [name, index] : indexes_) {
     if (name.kind != IndexName::Kind::kProperty) continue;
@@ -81,7 +86,7 @@ Status KeyLinker::add_nodes(const std::vector<SourceKey>& keys, ImportBatch* bat
     for (const ImportBatch::Row& row : batch->rows) {
       if (!is_column_key(own)) ids.set(row.key, row.node);  // also frees the reserved id of a rejected row
       else if (const auto& key = batch->row_keys[row.first_key + offset]; row.node != graph::kNoId && !key.is_null())
-        ids.set(key, ids.find(key) == graph::kNoId ? row.node : kSeveralNodes);
+        ids.set(key, ids.find(key) == graph::kNoId || ids.find(key) == row.node ? row.node : kSeveralNodes);
     }
     if (is_column_key(own)) ++offset;
   }
@@ -93,10 +98,14 @@ Status KeyLinker::link_nodes(const ImportSource& source, const ImportBatch& batc
   for (const SourceReference& reference : source.mapping.references) {
     Waiting waiting{&source, &reference};
     waiting.rows.reserve(batch.rows.size());
-    for (const ImportBatch::Row& row : batch.rows)
-      if (row.node != graph::kNoId)
-        waiting.rows.push_back({row.node, row.line, batch.row_keys[row.first_key + offset]});
-    if (indexes_.at(reference.key).unfinished_sources == 0) GRAFT_TRY(link(waiting));
+    for (const ImportBatch::Row& row : batch.rows) {
+      const graph::Value& key = batch.row_keys[row.first_key + offset];
+      if (row.node == graph::kNoId) continue;
+      for (const graph::Value& item : key.type() == graph::ValueType::kList ? key.items() : std::span(&key, 1))
+        waiting.rows.push_back({row.node, row.line, item});
+    }
+    if (!source.mapping.of_table) waiting_for_all_.push_back(std::move(waiting));
+    else if (indexes_.at(reference.key).unfinished_sources == 0) GRAFT_TRY(link(waiting));
     else waiting_[reference.key].push_back(std::move(waiting));
     ++offset;
   }
@@ -118,9 +127,16 @@ Status KeyLinker::finish(const ImportSource& source) {
   return {};
 }
 
-void KeyLinker::Tally::count_miss(const graph::Value& key) {
-  if (key.is_null()) ++null;
-  else if (unmatched++ == 0) first_unmatched = describe_row_key(key);
+void KeyLinker::for_waiting_keys(
+    const std::function<void(const ImportSource&, const SourceReference&, const graph::Value&)>& use) const {
+  for (const Waiting& waiting : waiting_for_all_)
+    for (const Referrer& referrer : waiting.rows)
+      if (!referrer.key.is_null()) use(*waiting.source, *waiting.reference, referrer.key);
+}
+
+Status KeyLinker::finish_nodes() {
+  for (; !waiting_for_all_.empty(); waiting_for_all_.pop_front()) GRAFT_TRY(link(waiting_for_all_.front()));
+  return {};
 }
 
 Status KeyLinker::link(const Waiting& waiting) {
@@ -131,15 +147,18 @@ Status KeyLinker::link(const Waiting& waiting) {
   batch.rows.reserve(waiting.rows.size());
   for (const Referrer& referrer : waiting.rows) {
     const graph::NodeId parent = referenced_node(index, reference, referrer.key);
-    if (parent == graph::kNoId) tally.count_miss(referrer.key);
-    else
+    if (referrer.key.is_null()) ++tally.null;
+    else if (parent == graph::kNoId && tally.unmatched++ == 0)
+      tally.first_miss = describe_miss(waiting.source->paths.front(), referrer.line, reference, referrer.key);
+    if (parent != graph::kNoId)
       batch.rows.push_back({.line = referrer.line,
                             .place = static_cast<uint32_t>(batch.rows.size()),
                             .start = reference.reverse ? parent : referrer.node,
                             .end = reference.reverse ? referrer.node : parent});
   }
-  if (!batch.rows.empty()) GRAFT_TRY(add_relationships_(*waiting.source, &batch));
-  tally.linked += batch.rows.size() - batch.bad.size();
+  const size_t count = batch.rows.size();
+  if (count != 0) GRAFT_TRY(add_relationships_(*waiting.source, &batch));
+  tally.linked += count - batch.bad.size();
   return {};
 }
 
@@ -159,39 +178,59 @@ ImportBatch KeyLinker::find_ends(const ImportSource& source, ImportBatch batch) 
   return batch;
 }
 
-void KeyLinker::drop_dangling(const ImportSource& source, ImportBatch* batch) {
+void KeyLinker::drop_dangling(const ImportSource& source, const std::string& path, bool rejects, ImportBatch* batch) {
   if (batch->row_keys.empty()) return;
   for (const size_t side : {0U, 1U}) {
-    Tally* const tally =
-        source.mapping.references[side].required ? nullptr : &tally_of(source.mapping.references[side]);
+    SourceReference reference = source.mapping.references[side];
+    const char* const word = side == 0 ? "start" : "end";
+    if (!source.mapping.of_table) reference.title = fmt::format("the {}s of {}", word, path);
+    Tally& tally = tally_of(reference);
+    tally.costs_rows = source.mapping.of_table;
     for (const ImportBatch::Row& row : batch->rows) {
       if ((side == 0 ? row.start : row.end) != graph::kNoId) continue;
       const graph::Value& key = batch->row_keys[row.first_key + side];
-      if (tally != nullptr) tally->count_miss(key);
-      else
-        batch->reject(row, fmt::format("there is no {} node with the id {}", side == 0 ? "start" : "end", to_text(key)),
-                      true);
+      const auto reason = [&] {
+        return fmt::format("there is no {} node with the id {}", word,
+                           source.mapping.of_table ? describe_row_key(key) : to_text(key));
+      };
+      if (rejects) batch->reject(row, key.is_null() ? reference.title + " is null" : reason());
+      else if (tally.unmatched++ == 0)
+        tally.first_miss = source.mapping.of_table ? describe_miss(path, row.line, reference, key)
+                                                   : fmt::format("{}:{}: {}", path, row.line, reason());
     }
   }
   std::erase_if(batch->rows, lacks_an_end);
+}
+
+Status KeyLinker::check_dangling(bool only_lost_rows) const {
+  std::string lines;
+  bool costs_rows = false;
+  for (const auto& [names, tally] : tallies_) {
+    if (tally.unmatched == 0 || (only_lost_rows && !tally.costs_rows)) continue;
+    costs_rows = costs_rows || tally.costs_rows;
+    lines += escape_controls(fmt::format("{} ({} in all)", abbreviated(tally.first_miss, 1000),
+                                         counted(tally.unmatched, "dangling reference"))) +
+             '\n';
+  }
+  if (lines.empty()) return {};
+  if (only_lost_rows)
+    lines += "To keep a join table's rows without an end, list the table among the \"nodes\" of the mapping.";
+  else lines += "To leave out those relationships, give --skip-dangling.";
+  if (costs_rows && !only_lost_rows) lines += " A join table with such rows then becomes nodes.";
+  if (costs_rows) lines += " To skip and list those rows instead, give --continue-on-error.";
+  return Error{ErrorCode::kInvalidArgument, lines};
 }
 
 void KeyLinker::report(const std::function<void(const std::string&)>& print,
                        const std::function<void(const std::string&)>& warn) const {
   for (const auto& [names, tally] : tallies_) {
     const auto& [title, parent, type] = names;
-    const bool of_join_table = type.empty();
-    const char* const remedy =
-        of_join_table ? " To keep such rows, list the table among the \"nodes\" of a mapping." : "";
-    const std::string nulls = counted(tally.null, "row") + " with a null key";
-    if (!of_join_table)
+    if (!type.empty())
       print(fmt::format("{}: {}{}", title, counted(tally.linked, "relationship"),
-                        tally.null == 0 ? "" : ", and " + nulls));
-    else if (tally.null != 0) warn(fmt::format("{}: no relationship for {}.{}", title, nulls, remedy));
+                        tally.null == 0 ? "" : fmt::format(", and {} with a null key", counted(tally.null, "row"))));
     if (tally.unmatched != 0)
-      warn(fmt::format(
-          "{}: no relationship for {} with a dangling key, such as {}, which is missing or not unique in {}.{}", title,
-          counted(tally.unmatched, "row"), tally.first_unmatched, parent, remedy));
+      warn(fmt::format("{}. No relationship is made for {}.", tally.first_miss,
+                       counted(tally.unmatched, "dangling reference")));
   }
 }
 

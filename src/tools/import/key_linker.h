@@ -34,10 +34,13 @@ class KeyLinker {
   bool has_index_of(const EndNodes& nodes) const;
   // A constraint will have the rows skipped that repeat this key, so only the first of them is indexed.
   void allow_repetitions(EndNodes nodes) { constrained_keys_.push_back(std::move(nodes)); }
-  const std::set<std::string>& labels_of_files() const { return labels_of_files_; }  // of the nodes that have an id
   // Call expect() for all sources before the first batch, and finish() after each source's last batch.
   void expect(const ImportSource& source);
   Status finish(const ImportSource& source);
+  // The links of --link wait for the nodes of all files. The first call passes their keys, and the second follows them.
+  void for_waiting_keys(
+      const std::function<void(const ImportSource&, const SourceReference&, const graph::Value& key)>& use) const;
+  Status finish_nodes();
   // After the last source: forgets the nodes from that id on and all counts, so that the sources can be added again.
   void start_over(graph::NodeId first_forgotten);
 
@@ -47,8 +50,11 @@ class KeyLinker {
   Status link_nodes(const ImportSource& source, const ImportBatch& batch);
   // Sets the ends of relationships. Any thread may call this once all nodes have been added.
   ImportBatch find_ends(const ImportSource& source, ImportBatch batch) const;
-  // Removes the relationships that still lack an end, and rejects or counts their rows.
-  void drop_dangling(const ImportSource& source, ImportBatch* batch);
+  // Removes the relationships that still lack an end. With `rejects` they become bad rows, and otherwise they are
+  // counted.
+  void drop_dangling(const ImportSource& source, const std::string& path, bool rejects, ImportBatch* batch);
+  // Fails if references dangle, and gives their counts. With `only_lost_rows`, only those count that cost a row.
+  Status check_dangling(bool only_lost_rows) const;
 
   // Tells the counts of each foreign key.
   void report(const std::function<void(const std::string&)>& print,
@@ -67,8 +73,8 @@ class KeyLinker {
   };
   struct Tally {
     uint64_t linked = 0, null = 0, unmatched = 0;
-    std::string first_unmatched;
-    void count_miss(const graph::Value& key);
+    std::string first_miss;   // its place and its key
+    bool costs_rows = false;  // the rows are those of a join table
   };
 
   Tally& tally_of(const SourceReference& reference) {
@@ -78,10 +84,10 @@ class KeyLinker {
 
   const AddNodes add_nodes_;
   const AddRelationships add_relationships_;
-  std::set<std::string> labels_of_files_;
   std::vector<EndNodes> constrained_keys_;
   std::map<IndexName, Index> indexes_;
   std::map<IndexName, std::deque<Waiting>> waiting_;
+  std::deque<Waiting> waiting_for_all_;
   std::map<std::tuple<std::string, std::string, std::string>, Tally> tallies_;  // the parts of a table share a tally
 };
 

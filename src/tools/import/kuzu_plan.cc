@@ -9,6 +9,7 @@
 
 #include "graph/value/cypher_text.h"
 #include "tables/bad_input.h"
+#include "tables/column_survey.h"
 #include "tools/formats/cypher_script.h"
 #include "tools/formats/table_files.h"
 #include "tools/import/plan.h"
@@ -34,7 +35,7 @@ std::string kuzu_pattern(const char* pattern) {
 }
 
 Result<std::vector<std::string>> kuzu_statements(env::FileSystem& files, const std::string& path) {
-  GRAFT_TRY_ASSIGN(TextStream in, TextStream::open(files, path));
+  GRAFT_TRY_ASSIGN(TextStream in, TextStream::open(files, path, {}));
   for (std::vector<std::string> statements;;) {
     GRAFT_TRY_ASSIGN(ScriptStatement statement, next_statement(in));
     if (statement.text.empty()) return statements;
@@ -96,6 +97,12 @@ Result<Value> parse_kuzu_strings(std::string_view text) {
   return parse_field(text.substr(1, text.size() - 2), {ValueType::kString, ColumnType::Form::kList}, ',');
 }
 
+Result<Value> parse_kuzu_decimal(std::string_view text) {
+  if (!float_keeps_digits(text))
+    return bad_input("a float does not keep the digits of {}: give --decimals text or --decimals float", excerpt(text));
+  return parse_field(text, {ValueType::kFloat}, kArrayDelimiter);
+}
+
 // How CSV spells the type. Returns a warning, or nothing.
 std::string read_as_kuzu_type(const std::string& type, SourceColumn* column) {
   static const RE2 kType(R"(([A-Z_]+)\d*(?:\([\d, ]*\))?(\[\d*\])?)");
@@ -148,6 +155,9 @@ Status add_kuzu_columns(const KuzuTable& table, const std::vector<std::string>& 
     if (source->format != TableFormat::kCsv || !column.stored()) continue;
     if (const std::string warning = read_as_kuzu_type(declared->second, &column); !warning.empty())
       plan->warnings.push_back(fmt::format("{}: column '{}' {}.", source->paths[0], name, warning));
+    if (!declared->second.starts_with("DECIMAL") || column.type != ColumnType{ValueType::kFloat}) continue;
+    if (source->decimals.of(name) == DecimalForm::kText) column.type = {ValueType::kString};
+    if (source->decimals.of(name) == DecimalForm::kUnchosen) column.parse = parse_kuzu_decimal;
   }
   return {};
 }
@@ -181,7 +191,7 @@ Status add_kuzu_copy(env::FileSystem& files, const std::string& directory, const
   GRAFT_TRY_ASSIGN(source.format, detect_table_format(files, source.paths[0], true));
   if (source.format != TableFormat::kParquet) source.format = TableFormat::kCsv;
   if (source.format == TableFormat::kParquet)  // Kuzu gives SERIAL a type that Parquet does not have
-    if (const auto reader = read_parquet(files, source.paths[0]); !reader.ok())
+    if (const auto reader = read_parquet(files, source.paths[0], source); !reader.ok())
       return bad_input("{}. Export again with (format='csv')", reader.error().message);
   source.header_kind = ImportSource::Header::kDeclared;
   GRAFT_TRY_ASSIGN(source.text.delimiter, parse_delimiter(kuzu_option(options, "(?:delim|delimiter|sep)")));

@@ -62,12 +62,11 @@ class MappingPlanner {
       PlannedKey& key = plan_.keys.emplace_back(PlannedKey{mapped.name});
       for (const std::string& column : mapped.key) key.properties.push_back(mapped.property(column));
     }
-    if (const std::string& warning = tables_.schema().table(mapped.table)->warning; !warning.empty())
-      plan_.warnings.push_back(fmt::format("{}: {}", mapped.table, warning));
     for (ImportSource& source : tables_.sources(mapped.table)) {
       source.mapping.of_table = true;
       source.entity = mapped.is_join_table ? graph::EntityKind::kRelationship : graph::EntityKind::kNode;
       source.names = {mapped.name};
+      for (const std::string& column : mapped.key) source.key.push_back(mapped.property(column));
       GRAFT_TRY(add_keys(mapped, &source));
       apply_mapped_columns(mapped, &source);
       GRAFT_TRY(tables_.prepare(mapping_, mapped, &source));

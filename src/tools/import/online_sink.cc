@@ -160,7 +160,33 @@ class OnlineSink final : public ImportSink {
     return {};
   }
 
+  Status update(graph::EntityKind entity, const ImportBatch& batch, Rows rows) {
+    const bool nodes = entity == graph::EntityKind::kNode;
+    std::map<uint32_t, graph::List> by_names;
+    for (ImportBatch::Row& row : rows) {
+      if (row.stored == graph::kNoId) continue;
+      if (nodes) row.node = row.stored;
+      graph::Map properties;
+      for (size_t at = row.first_value; at < row.first_value + row.value_count; ++at)
+        properties.emplace_back((*batch.keys)[batch.value_keys[at]], batch.values[at]);
+      by_names[row.names].push_back(
+          Value::list({Value::integer(static_cast<int64_t>(row.stored)), Value::map(std::move(properties))}));
+    }
+    for (auto& [names, list] : by_names) {
+      const std::string labels = cypher_labels(batch.names[names]);
+      const std::string statement =
+          fmt::format("UNWIND $rows AS row MATCH {} WHERE id(n) = row[0] SET n += row[1]{} RETURN count(*)",
+                      nodes ? "(n)" : "()-[n]->()", nodes && batch.names[names].size() > 1 ? ", n" + labels : "");
+      const int64_t count = std::ssize(list);
+      GRAFT_TRY_ASSIGN(const auto answer, client_.rows(statement, {{"rows", Value::list(std::move(list))}}));
+      if (answer.at(0)[0].as_integer() != count)
+        return Error{ErrorCode::kEntityNotFound, "what it updates has been deleted"};
+    }
+    return {};
+  }
+
   Status send(graph::EntityKind entity, ImportBatch* batch, Rows rows, Step* step) {
+    GRAFT_TRY(update(entity, *batch, rows));
     const std::map<uint32_t, size_t> common = common_keys(*batch, rows, first_property_field(entity));
     const bool has_rare_keys = std::ranges::any_of(rows, [&](const ImportBatch::Row& row) {
       const auto keys = std::span(batch->value_keys).subspan(row.first_value, row.value_count);
@@ -168,6 +194,7 @@ class OnlineSink final : public ImportSink {
     });
     std::map<uint32_t, graph::List> by_names;
     for (size_t i = 0; i < rows.size(); ++i) {
+      if (rows[i].stored != graph::kNoId) continue;
       graph::List fields(first_property_field(entity) + common.size() + (has_rare_keys ? 1 : 0));
       fields[0] = Value::integer(static_cast<int64_t>(entity == graph::EntityKind::kNode ? i : rows[i].start));
       if (entity == graph::EntityKind::kRelationship) fields[1] = Value::integer(static_cast<int64_t>(rows[i].end));

@@ -128,7 +128,7 @@ Status RowCheck::check_properties(EntityKind entity, const ImportBatch& batch, c
     GRAFT_TRY(graph::check_property_rules(*catalog_, entity, tokens,
                                           catalog_->property_key(name).value_or(graph::kNoToken), name, &value));
   }
-  for (size_t i = 0; i < tokens.size(); ++i) {
+  for (size_t i = 0; i < tokens.size() && row.stored == graph::kNoId; ++i) {  // an update removes no property
     GRAFT_TRY(graph::check_required_keys(*catalog_, entity, tokens[i], [&](graph::PropertyKeyId key) -> Status {
       const std::string& name = catalog_->property_key_name(key);
       if (!property_of_row(batch, row, name).is_null()) return {};
@@ -193,12 +193,16 @@ Status RowCheck::reject_stored_keys(const Owner& owner, Rules* rules, ImportBatc
     for (const std::string& property : properties) terms.push_back("n." + graph::quoted_name(property));
     if (values.is_per_pair) terms.insert(terms.end(), {"id(startNode(n))", "id(endNode(n))"});
     const std::string statement =
-        fmt::format("MATCH {} WHERE {} IN $values RETURN {}", pattern_of_owner(owner.first, owner.second),
+        fmt::format("MATCH {} WHERE {} IN $values RETURN {}, id(n)", pattern_of_owner(owner.first, owner.second),
                     terms.front(), absl::StrJoin(terms, ", "));
-    GRAFT_TRY_ASSIGN(const auto stored, database_.rows_with_retries(statement, {{"values", first_parts}}));
-    for (const graph::List& parts : stored)
-      if (const auto found = unasked.find(text_of_unique_key(parts)); found != unasked.end())
+    GRAFT_TRY_ASSIGN(auto stored, database_.rows_with_retries(statement, {{"values", first_parts}}));
+    for (graph::List& parts : stored) {
+      const auto id = static_cast<uint64_t>(parts.back().as_integer());
+      parts.pop_back();
+      if (const auto found = unasked.find(text_of_unique_key(parts));
+          found != unasked.end() && found->second->stored != id)
         batch->reject(*found->second, repeated_unique_key(owner.second, properties, parts).message);
+    }
   }
   return {};
 }
@@ -222,8 +226,8 @@ Status RowCheck::add(EntityKind entity, ImportBatch* batch) {
   if (!has_checked_nesting_ && std::ranges::any_of(batch->values, graph::is_nested)) GRAFT_TRY(check_nesting_allowed());
   if (entity == EntityKind::kNode) {
     for (ImportBatch::Row& row : batch->rows) {
-      row.node = next_node_++;
-      if (needs_labels_ &&
+      row.node = row.stored != graph::kNoId ? row.stored : next_node_++;
+      if (needs_labels_ && row.stored == graph::kNoId &&
           (provisional_labels_.empty() || *provisional_labels_.rbegin()->second != batch->names[row.names]))
         provisional_labels_[row.node] = shared_labels(batch->names[row.names]);
     }

@@ -230,13 +230,15 @@ class ScriptImport {
 };
 
 // Before anything is written.
-Status check_script(env::FileSystem& files, const std::string& path) {
-  GRAFT_TRY_ASSIGN(TextStream in, TextStream::open(files, path));
+Status check_script(env::FileSystem& files, const std::string& path, const std::string& encoding) {
+  GRAFT_TRY_ASSIGN(TextStream in, TextStream::open(files, path, encoding));
   for (uint64_t open_block = 0;;) {
     GRAFT_TRY_ASSIGN(const ScriptStatement statement, next_statement(in));
     const std::string& text = statement.text;
     if (text.empty())
       return open_block == 0 ? Status() : in.error(open_block, "the script is cut off: :commit is missing");
+    if (valid_utf8_bytes(text) != text.size())
+      return in.error(statement.line, fmt::format("the statement is not UTF-8: {}", kEncodingAdvice));
     if (text == ":begin" || text == ":commit") open_block = text == ":begin" ? statement.line : 0;
     else if (text.starts_with(':') && !RE2::FullMatch(text, parameter_command()))
       return in.error(statement.line,
@@ -246,9 +248,10 @@ Status check_script(env::FileSystem& files, const std::string& path) {
 
 }  // namespace
 
-Result<ScriptCounts> import_script(env::FileSystem& files, const std::string& path, ImportJournal& journal) {
-  GRAFT_TRY(check_script(files, path));
-  GRAFT_TRY_ASSIGN(TextStream in, TextStream::open(files, path));
+Result<ScriptCounts> import_script(env::FileSystem& files, const std::string& path, const std::string& encoding,
+                                   ImportJournal& journal) {
+  GRAFT_TRY(check_script(files, path, encoding));
+  GRAFT_TRY_ASSIGN(TextStream in, TextStream::open(files, path, encoding));
   return ScriptImport(journal, path).run(in);
 }
 

@@ -15,6 +15,7 @@ struct ScriptCounts {
 };
 
 // Prints warnings. An error says how far the script got.
-Result<ScriptCounts> import_script(env::FileSystem& files, const std::string& path, ImportJournal& journal);
+Result<ScriptCounts> import_script(env::FileSystem& files, const std::string& path, const std::string& encoding,
+                                   ImportJournal& journal);
 
 }  // namespace graft::tools

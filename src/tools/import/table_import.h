@@ -17,6 +17,7 @@ struct TableImport {
   env::PostgresLogin login;
   ImportSource defaults;
   MappingOptions mapping;
+  std::string command;  // the user's, for a shell
 };
 
 // Rewrites the URIs of SQLAlchemy and Prisma for libpq. Prisma's parameter `schema` selects that schema.

@@ -5,6 +5,7 @@
 #include <map>
 
 #include "env/file.h"
+#include "tables/decimals.h"
 #include "tools/relational/schema.h"
 
 namespace graft::tools {
@@ -24,6 +25,7 @@ struct MappedTable {
   ColumnNames skipped;
   std::map<std::string, std::string> renamed;
   std::map<std::string, ColumnType> types;
+  std::map<std::string, DecimalForm> decimals;  // from --decimals; a mapping file has "types" instead
 
   bool stores(const std::string& column) const;
   std::string property(const std::string& column) const {
@@ -41,6 +43,9 @@ struct Mapping {
 // Adds warnings about the tables and keys that the proposal leaves out.
 // With `surrogate_joins`, a table can be a join table although it has an id of its own.
 Mapping propose_mapping(const RelationalSchema& schema, bool surrogate_joins, std::vector<std::string>* warnings);
+
+// Gives a foreign key the type that the proposal would give it.
+std::string type_of_link(const std::string& column, const std::string& parent_label);
 
 // Checks that all tables and columns exist, and that the names suit a graph.
 Status check_mapping(const Mapping& mapping, const RelationalSchema& schema);

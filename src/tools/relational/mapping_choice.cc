@@ -4,8 +4,8 @@
 #include <re2/re2.h>
 
 #include "tables/bad_input.h"
-#include "tables/key_words.h"
-#include "tools/relational/key_names.h"
+#include "tables/names.h"
+#include "tools/relational/link_option.h"
 
 namespace graft::tools {
 
@@ -44,12 +44,12 @@ bool looks_like_secret(const RelationalColumn& column) {
 
 class MappingChooser {
  public:
-  MappingChooser(RelationalSchema schema, const MappingOptions& options)
-      : schema_(std::move(schema)), options_(options) {}
+  MappingChooser(RelationalSchema schema, const MappingOptions& options, const RunSurvey& survey)
+      : schema_(std::move(schema)), options_(options), survey_(survey) {}
 
-  MappingChoice choose(const ReviewKeys& review) {
+  Result<MappingChoice> choose() {
     if (options_.given) choice_.mapping = *options_.given;
-    else propose(review);
+    else GRAFT_TRY(propose());
     for (MappedTable& mapped : choice_.mapping.tables)
       if (const RelationalTable* table = schema_.table(mapped.table))
         for (const RelationalColumn& column : table->columns) choose_column(column, &mapped);
@@ -71,37 +71,108 @@ class MappingChooser {
  private:
   void warn(std::string text) { choice_.warnings.push_back(std::move(text)); }
 
-  void propose(const ReviewKeys& review) {
-    select_tables(options_, &schema_);
-    RelationalSchema guessed = schema_;
-    infer_keys_from_names(&guessed);
-    const bool accepts = options_.accept_proposals || !schema_.declares_keys;
-    if (accepts && review) review(&guessed);
-    const RelationalSchema& used = accepts ? guessed : schema_;
-    choice_.warnings = used.warnings;
-    choice_.mapping = propose_mapping(used, accepts, &choice_.warnings);
-    if (!accepts) list_proposals(guessed);
-    if (!schema_.declares_keys) choice_.ambiguities = guessed.ambiguities;
-    else
-      for (const std::string& ambiguity : guessed.ambiguities)
-        warn(ambiguity + ". To link that column, edit the file of --write-mapping.");
-    const std::vector<MappedTable>& tables = choice_.mapping.tables;
-    if (tables.size() > 1 && choice_.ambiguities.empty() &&
-        std::ranges::all_of(tables, [](const MappedTable& mapped) { return mapped.foreign_keys.empty(); }))
-      warn("no foreign key was found, so there are no relationships. To add some, edit the file of --write-mapping.");
+  RelationalTable* find_table(const std::string& name) {
+    const auto found = std::ranges::find(schema_.tables, name, &RelationalTable::name);
+    return found == schema_.tables.end() ? nullptr : &*found;
   }
 
-  void list_proposals(const RelationalSchema& guessed) {
+  // Returns the links that have a type of their own.
+  Result<std::vector<LinkOption>> declare_keys_and_links() {
+    std::set<std::string> names;
+    for (const RelationalTable& table : schema_.tables) names.insert(table.name);
+    for (const std::string& text : options_.keys) {
+      const KeyOption key = parse_key_option(text, names);
+      RelationalTable* table = find_table(key.table);
+      if (table == nullptr ||
+          !std::ranges::all_of(key.columns, [&](const auto& name) { return table->column(name) != nullptr; }))
+        return bad_input("--key {} must name an imported table and its columns, as in orders.number", text);
+      table->primary_key = key.columns;
+    }
+    std::vector<LinkOption> typed;
+    for (const std::string& text : options_.links) {
+      GRAFT_TRY_ASSIGN(const LinkOption link, parse_link_option(text, names));
+      for (const EndNodes& side : {link.from, link.to})
+        if (find_table(side.label) == nullptr || find_table(side.label)->column(side.key) == nullptr)
+          return bad_input("--link {}: there is no table '{}' with a column '{}'", text, side.label, side.key);
+      RelationalTable& table = *find_table(link.from.label);
+      table.foreign_keys.push_back({{link.from.key}, link.to.label, {link.to.key}});
+      if (link.type.empty()) continue;
+      table.stays_nodes = true;
+      typed.push_back(link);
+    }
+    return typed;
+  }
+
+  // A row that lacks an end cannot become a relationship, so its table becomes nodes. Without --skip-dangling, the
+  // import itself stops at a database's dangling rows, which spares reading the table twice.
+  Status keep_rows_without_ends(bool surrogate_joins) {
     std::vector<std::string> repeated_warnings;
-    const Mapping proposed = propose_mapping(guessed, true, &repeated_warnings);
-    for (const MappedTable& mapped : proposed.tables) {
-      for (const auto& [key, type, reverse] : mapped.foreign_keys)
-        if (std::ranges::count(schema_.table(mapped.table)->foreign_keys, key) == 0)
-          proposals_.push_back(
-              fmt::format("{} as a reference to {}", qualified_columns(mapped.table, key.columns), key.parent));
+    LinkSurvey survey;
+    for (const MappedTable& mapped : propose_mapping(schema_, surrogate_joins, &repeated_warnings).tables)
+      for (const MappedForeignKey& end : mapped.foreign_keys)
+        if (mapped.is_join_table && (options_.skips_dangling || (!schema_.declares_keys && !options_.links.empty())))
+          survey.links.push_back({mapped.table, end.key});
+    if (survey_ && !survey.links.empty()) GRAFT_TRY(survey_(&survey));
+    for (const SurveyedLink& link : survey.links)
+      if (link.counts.has_null || link.counts.found != link.counts.values || survey.keys[link.parent_key()].repeats)
+        find_table(link.table)->stays_nodes = true;
+    return {};
+  }
+
+  Status check_nothing_is_left_out(const RelationalSchema& all) const {
+    for (const RelationalTable& table : schema_.tables) {
+      if (table.optional_kind == "virtual table")
+        return bad_input("'{0}' is a virtual table: leave it out with --skip-table {1}, or name it in a mapping",
+                         table.name, shell_word(table.name));
+      for (const ForeignKey& key : table.foreign_keys) {
+        const RelationalTable* parent = all.table(key.parent);
+        const bool exists =
+            parent != nullptr && key.columns.size() == key.parent_columns.size() &&
+            std::ranges::all_of(key.parent_columns, [&](const auto& name) { return parent->column(name) != nullptr; });
+        if (!exists && !options_.skips_dangling)
+          return bad_input(
+              "{} refers to '{}', but that table or its key does not exist. To import the rows without those links, "
+              "give --skip-dangling",
+              qualified_columns(table.name, key.columns), key.parent);
+      }
+    }
+    return {};
+  }
+
+  Status propose() {
+    const RelationalSchema all = schema_;
+    select_tables(options_, &schema_);
+    GRAFT_TRY(check_nothing_is_left_out(all));
+    GRAFT_TRY_ASSIGN(const auto typed, declare_keys_and_links());
+    GRAFT_TRY_ASSIGN(choice_.proposals, find_undeclared_links(&schema_, survey_));
+    std::erase_if(choice_.proposals, [&](const SurveyedLink& link) {
+      if (!options_.accept_proposals || link.basis != SurveyedLink::Basis::kExact) return false;
+      find_table(link.table)->foreign_keys.push_back(link.key);
+      if (link.counts.has_null) find_table(link.table)->stays_nodes = true;
+      return true;
+    });
+    const bool surrogate_joins = options_.accept_proposals || !schema_.declares_keys;
+    GRAFT_TRY(keep_rows_without_ends(surrogate_joins));
+    choice_.warnings = schema_.warnings;
+    choice_.mapping = propose_mapping(schema_, surrogate_joins, &choice_.warnings);
+    for (const auto& [type, from, to] : typed)
+      for (MappedForeignKey& link :
+           std::ranges::find(choice_.mapping.tables, from.label, &MappedTable::table)->foreign_keys)
+        if (link.key == ForeignKey{{from.key}, to.label, {to.key}}) link.type = type;
+    std::vector<std::string> repeated_warnings;
+    for (const MappedTable& mapped : propose_mapping(schema_, true, &repeated_warnings).tables)
       if (mapped.is_join_table && choice_.mapping.nodes_of(mapped.table) != nullptr)
         proposals_.push_back(mapped.table + " as a join table");
-    }
+    return {};
+  }
+
+  void choose_decimals(const RelationalColumn& column, const std::string& title, MappedTable* mapped) const {
+    const Decimals& decimals = options_.decimals;
+    const std::string& name = decimals.columns.contains(title) ? title : column.name;
+    mapped->decimals[column.name] = decimals.of(name);
+    if (column.type.element == graph::ValueType::kFloat && decimals.of(name) == DecimalForm::kText &&
+        (column.may_be_long || decimals.is_text(name)))
+      mapped->types.emplace(column.name, ColumnType{graph::ValueType::kString, column.type.form});
   }
 
   void choose_column(const RelationalColumn& column, MappedTable* mapped) {
@@ -116,6 +187,7 @@ class MappingChooser {
     if (!mapped->stores(column.name)) return;
     if (column.is_json && options_.nested && !includes_columns(mapped->key, {column.name}))
       mapped->types.emplace(column.name, ColumnType{.form = ColumnType::Form::kNested});
+    choose_decimals(column, title, mapped);
     if (looks_like_secret(column)) secrets_.push_back(title);
     if (mapped->types.contains(column.name)) return;
     if (is_uuid) uuids_.push_back(title);
@@ -127,6 +199,7 @@ class MappingChooser {
 
   RelationalSchema schema_;
   const MappingOptions& options_;
+  const RunSurvey& survey_;
   MappingChoice choice_;
   std::vector<std::string> proposals_, uuids_, secrets_;
 };
@@ -154,8 +227,8 @@ Status check_mapping_options(const RelationalSchema& schema, const MappingOption
   return {};
 }
 
-MappingChoice choose_mapping(RelationalSchema schema, const MappingOptions& options, const ReviewKeys& review) {
-  return MappingChooser(std::move(schema), options).choose(review);
+Result<MappingChoice> choose_mapping(RelationalSchema schema, const MappingOptions& options, const RunSurvey& survey) {
+  return MappingChooser(std::move(schema), options, survey).choose();
 }
 
 }  // namespace graft::tools

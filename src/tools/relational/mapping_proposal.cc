@@ -4,7 +4,7 @@
 
 #include <set>
 
-#include "tables/key_words.h"
+#include "tables/names.h"
 #include "tools/relational/mapping.h"
 
 namespace graft::tools {
@@ -20,9 +20,7 @@ std::string type_of_foreign_key(const ForeignKey& key, const RelationalSchema& s
   ColumnNames telling;
   for (size_t i = 0; i < key.columns.size(); ++i)
     if (key.columns.size() == 1 || key.columns[i] != key.parent_columns[i]) telling.push_back(key.columns[i]);
-  std::vector<std::string> words = words_of_name(telling.size() == 1 ? telling.front() : "");
-  std::erase_if(words, [](const std::string& word) { return word == "id" || word == "fk" || word == "uuid"; });
-  return relationship_type_of(words.empty() ? words_of_name(schema.table(key.parent)->label) : words);
+  return type_of_link(telling.size() == 1 ? telling.front() : "", schema.table(key.parent)->label);
 }
 
 // Two keys of one table must not get the same type, or their relationships could not be told apart.
@@ -90,6 +88,12 @@ std::vector<MappedForeignKey> usable_foreign_keys(const RelationalTable& table, 
 }
 
 }  // namespace
+
+std::string type_of_link(const std::string& column, const std::string& parent_label) {
+  std::vector<std::string> words = words_of_name(column);
+  std::erase_if(words, [](const std::string& word) { return word == "id" || word == "fk" || word == "uuid"; });
+  return relationship_type_of(words.empty() ? words_of_name(parent_label) : words);
+}
 
 Mapping propose_mapping(const RelationalSchema& schema, bool surrogate_joins, std::vector<std::string>* warnings) {
   std::set<std::string> referenced;

@@ -4,6 +4,8 @@
 
 #include <absl/strings/str_join.h>
 
+#include <limits>
+
 #include "tools/relational/sql_tables.h"
 
 namespace graft::tools {
@@ -158,8 +160,7 @@ class PostgresCatalog {
       // Keys do not cover the rows of inheriting tables, which are therefore imported by themselves.
       table.from_sql = fmt::format("{}{}.{}", kind == "r" ? "ONLY " : "", sql_quoted(space), sql_quoted(name));
       table.count_sql = fmt::format(kPostgresRowEstimate, oid);
-      if (has_policies == "t")
-        table.warning = "row-level security applies, so only the rows that this user may see are imported.";
+      table.has_row_security = has_policies == "t";
       if (has_heirs == "t")
         schema_.warnings.push_back(
             fmt::format("{}: the tables that inherit from this table get their own labels and keys.", table.name));
@@ -188,6 +189,9 @@ class PostgresCatalog {
       if (scalar && deterministic != "f") column.equality_class = type->equality_class;
       column.is_json = scalar && (base_type == "json" || base_type == "jsonb");
       column.money = base_type == "money";
+      const int64_t precision = canonical_integer(modifier).value_or(-1) >> 16;  // -1: any
+      column.may_be_long = column.money || (base_type == "numeric" && type->type == graph::ValueType::kFloat &&
+                                            (precision < 0 || precision > std::numeric_limits<double>::digits10));
       column.padded = base_type == "bpchar";
     }
     return {};

@@ -43,6 +43,7 @@ struct UniqueKey {
 struct RelationalColumn {
   std::string name;
   bool not_null = false;
+  bool has_texts = false;  // only for files: the first rows have a value that begins with a letter
 
   // The remaining members are only for databases.
   ColumnType type;  // not declared: each value keeps the type that the database sends
@@ -53,6 +54,7 @@ struct RelationalColumn {
   std::string unsupported_type;  // the name of the type, if Graft has no counterpart
   ColumnType proposed_type;      // replaces the text of an unsupported type if the user accepts the proposals
   bool padded = false;           // trailing blanks are not part of a value
+  bool may_be_long = false;      // the type admits decimals whose digits a float does not keep
   bool money = false, generated = false, is_json = false;
   std::string number;  // identifies a column of PostgreSQL across renamings
 };
@@ -62,9 +64,9 @@ struct RelationalTable {
   std::vector<RelationalColumn> columns;
   ColumnNames primary_key;
   std::vector<ForeignKey> foreign_keys;
-  std::string optional_kind;  // such as "view", for a table that is only imported if a mapping names it
-  std::string warning;        // applies if the table is imported
-  bool stays_nodes = false;   // the table is not proposed as a join table
+  std::string optional_kind;      // such as "view", for a table that is only imported if a mapping names it
+  bool has_row_security = false;  // the user may see only some of the rows
+  bool stays_nodes = false;       // the table is not proposed as a join table
 
   // The remaining members are only for databases.
   std::string from_sql;   // the table in a FROM clause
@@ -89,10 +91,8 @@ struct RelationalTable {
 
 struct RelationalSchema {
   std::vector<RelationalTable> tables;
-  // These concern the proposed mapping. An ambiguity is a foreign key with two readings, between which the user has to
-  // choose.
-  std::vector<std::string> warnings, ambiguities;
-  bool declares_keys = true;  // false for files
+  std::vector<std::string> warnings;  // about the proposed mapping
+  bool declares_keys = true;          // false for files
 
   const RelationalTable* table(const std::string& name) const {
     const auto found = std::ranges::find(tables, name, &RelationalTable::name);

@@ -3,6 +3,7 @@
 #include <map>
 
 #include "tables/bad_input.h"
+#include "tables/json_text.h"
 #include "tables/progress.h"
 
 namespace graft::tools {
@@ -30,8 +31,6 @@ class SqlBlock final : public TableBlock {
 
 std::string describe_sql_loss(SqlLoss loss, const SqlField& field) {
   switch (loss) {
-    case SqlLoss::kRounded:
-      return "rounded to a float. To keep every digit, give the column the type \"string\" in a mapping";
     case SqlLoss::kNotUtf8: return "kept as bytes, because the text is not UTF-8";
     case SqlLoss::kUnsupportedType:
       return fmt::format("kept as text, because Graft has no counterpart of the type {}", field.unsupported_type);
@@ -87,10 +86,19 @@ class SqlRowReader final : public TableReader {
     return {std::make_unique<SqlBlock>(std::move(values), header_.size(), rows_before)};
   }
 
+  LongDecimals long_decimals() const override {
+    LongDecimals found;
+    for (const auto& [kind, tally] : losses_)
+      if (kind.second == SqlLoss::kLongDecimal && !header_[kind.first].empty())
+        found.emplace(header_[kind.first], tally.example);
+    return found;
+  }
+
   std::vector<std::string> column_warnings() const override {
     std::vector<std::string> warnings;
     for (const auto& [kind, tally] : losses_)
-      if (const SqlField& field = query_.fields[kind.first]; !field.title.empty())
+      if (const SqlField& field = query_.fields[kind.first];
+          !field.title.empty() && kind.second != SqlLoss::kLongDecimal)
         warnings.push_back(fmt::format("{}: {}, such as '{}', {} {}.", field.title, counted(tally.count, "value"),
                                        tally.example, tally.count == 1 ? "is" : "are",
                                        describe_sql_loss(kind.second, field)));
@@ -111,8 +119,10 @@ class SqlRowReader final : public TableReader {
 
   void count_loss(size_t column, SqlLoss loss, const graph::Value& value) {
     Tally& tally = losses_[{column, loss}];
-    if (tally.count++ == 0)
-      tally.example = cells_[column].text.empty() ? field_text(value) : excerpt(cells_[column].text);
+    if (tally.count++ != 0) return;
+    const std::string_view text = cells_[column].text,
+                           number = loss == SqlLoss::kLongDecimal ? first_rounded_number(text) : "";
+    tally.example = text.empty() ? field_text(value) : excerpt(number.empty() ? text : number);
   }
 
   std::unique_ptr<env::SqlCursor> cursor_;  // null after the last row

@@ -40,7 +40,9 @@ class SelectBuilder {
       first =
           add_hidden(fmt::format("CASE WHEN {} THEN {} END", absl::StrJoin(conditions, " OR "), expressions_[first]),
                      fields_[first]);
-    if (!is_comparable_in_graph(key, table_, mapped_, parent, mapped_parent))
+    const bool is_list = table_.column(key.columns.front())->type.form == ColumnType::Form::kList &&
+                         parent.column(key.parent_columns.front())->type.form != ColumnType::Form::kList;
+    if (!is_list && !is_comparable_in_graph(key, table_, mapped_, parent, mapped_parent))
       add_join(key, parent, mapped_parent, reference);
   }
 
@@ -147,8 +149,16 @@ std::string selected_column(const std::string& alias, const RelationalColumn& co
 
 SqlField mapped_field(const MappedTable& mapped, const RelationalColumn& column, bool is_key) {
   const bool has_counterpart = mapped.types.contains(column.name) || column.proposed_type.declared();
+  DecimalForm decimals =
+      mapped.decimals.contains(column.name) ? mapped.decimals.at(column.name) : DecimalForm::kUnchosen;
+  if (mapped.types.contains(column.name) && mapped.types.at(column.name).element == graph::ValueType::kFloat)
+    decimals = DecimalForm::kFloat;
   return {mapped.stores(column.name) ? qualified_columns(mapped.table, {column.name}) : "",
-          mapped_column_type(mapped, column), is_key, has_counterpart ? "" : column.unsupported_type, column.padded};
+          mapped_column_type(mapped, column),
+          is_key,
+          has_counterpart ? "" : column.unsupported_type,
+          column.padded,
+          decimals};
 }
 
 bool is_comparable_in_graph(const ForeignKey& key, const RelationalTable& child, const MappedTable& mapped_child,

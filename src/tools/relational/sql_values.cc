@@ -26,17 +26,16 @@ Value parsed_or_null(std::string_view text, ColumnType type) {
   return value.ok() ? std::move(value).value() : Value();
 }
 
-Value sql_decimal(std::string_view text, bool is_key, SqlLoss* loss) {
-  if (is_key)
+Value sql_decimal(std::string_view text, const SqlField& field, SqlLoss* loss) {
+  if (field.is_key)
     if (const auto integer = canonical_integer(text)) return Value::integer(*integer);
   double number = 0;
   const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), number);
   if (error != std::errc() || end != text.data() + text.size()) return {};
-  if (!float_keeps_digits(text)) {
-    if (is_key) return {};
-    *loss = SqlLoss::kRounded;
-  }
-  return Value::floating(number);
+  if (float_keeps_digits(text) || (field.decimals == DecimalForm::kFloat && !field.is_key))
+    return Value::floating(number);
+  if (!field.is_key) *loss = SqlLoss::kLongDecimal;
+  return {};
 }
 
 // Returns -1 unless there are two digits at that place.
@@ -111,13 +110,13 @@ Value sql_point(std::string_view text) {
   return std::isfinite(point.x) && std::isfinite(point.y) && std::isfinite(point.z) ? Value::point(point) : Value();
 }
 
-Value sql_scalar(std::string_view text, ColumnType type, bool is_key, SqlLoss* loss) {
+Value sql_scalar(std::string_view text, ColumnType type, const SqlField& field, SqlLoss* loss) {
   switch (type.element) {
     case ValueType::kInteger: {
       const auto integer = canonical_integer(text);
       return integer ? Value::integer(*integer) : parsed_or_null(text, type);
     }
-    case ValueType::kFloat: return sql_decimal(text, is_key, loss);
+    case ValueType::kFloat: return sql_decimal(text, field, loss);
     case ValueType::kDate:
     case ValueType::kLocalDateTime:
     case ValueType::kDateTime: return sql_date_or_timestamp(text, type.element);
@@ -135,7 +134,9 @@ Value sql_scalar(std::string_view text, ColumnType type, bool is_key, SqlLoss* l
 
 // A property cannot hold nulls, further dimensions or a lower bound. Source: PostgreSQL's manual, "Array Input and
 // Output Syntax".
-Value postgres_array(std::string_view text, ValueType element, bool padded, SqlLoss* loss) {
+Value postgres_array(std::string_view text, SqlField field, SqlLoss* loss) {
+  const ValueType element = field.type.element;
+  field.is_key = false;
   if (!text.starts_with('{') || text.starts_with("{{")) return {};
   graph::List items;
   for (size_t at = 1; at + 1 < text.size(); ++at) {
@@ -145,7 +146,8 @@ Value postgres_array(std::string_view text, ValueType element, bool padded, SqlL
       item += text[at] == '\\' ? text[++at] : text[at];
     if (quoted) ++at;
     else if (item == "NULL") return {};
-    if (items.emplace_back(sql_scalar(padded ? without_padding(item) : item, {element}, false, loss)).type() != element)
+    if (items.emplace_back(sql_scalar(field.padded ? without_padding(item) : item, {element}, field, loss)).type() !=
+        element)
       return {};
   }
   const Value list = Value::list(std::move(items));
@@ -156,19 +158,20 @@ Value sql_text_value(std::string_view text, const SqlField& field, SqlDialect di
   const ColumnType type = field.type;
   if (field.padded) text = without_padding(text);
   if (type.form == ColumnType::Form::kNested) {
-    Result<Value> value = parse_field(text, type, kArrayDelimiter);
+    const bool quotes = field.decimals != DecimalForm::kFloat && !first_rounded_number(text).empty();
+    Result<Value> value = parse_field(quotes ? with_rounded_numbers_quoted(text) : text, type, kArrayDelimiter);
     if (!value.ok()) *loss = SqlLoss::kUnconverted;
-    else if (!first_rounded_number(text).empty()) *loss = SqlLoss::kRounded;
+    else if (quotes && field.decimals == DecimalForm::kUnchosen) *loss = SqlLoss::kLongDecimal;
     // No constraint can hold a nested value, so a key stays text.
     if (value.ok() && !field.is_key) return std::move(value).value();
   } else if (type.declared() && type != ColumnType{ValueType::kString}) {
     Value value;
-    if (type.form == ColumnType::Form::kSingle) value = sql_scalar(text, type, field.is_key, loss);
+    if (type.form == ColumnType::Form::kSingle) value = sql_scalar(text, type, field, loss);
     else if (type.form == ColumnType::Form::kList && dialect == SqlDialect::kPostgres)
-      value = postgres_array(text, type.element, field.padded, loss);
+      value = postgres_array(text, field, loss);
     else value = parsed_or_null(text, type);
     if (!value.is_null()) return value;
-    *loss = SqlLoss::kUnconverted;
+    if (*loss == SqlLoss::kNone) *loss = SqlLoss::kUnconverted;
   } else if (!field.unsupported_type.empty()) {
     *loss = SqlLoss::kUnsupportedType;
   }

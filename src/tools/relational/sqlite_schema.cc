@@ -40,7 +40,8 @@ Status read_sqlite_columns(env::SqlConnection& connection, const std::string& de
       const auto columns,
       query_texts<3>(connection, fmt::format("SELECT name, upper(type), \"notnull\" {} WHERE hidden <> 1", from)));
   for (const auto& [name, declared, not_null] : columns) {
-    RelationalColumn column{name, not_null == "1", sqlite_column_type(declared)};
+    RelationalColumn column{.name = name, .not_null = not_null == "1", .type = sqlite_column_type(declared)};
+    column.is_json = declared == "JSON";
     if (!column.type.declared() && (!may_collate || absl::StrContains(declared, "INT")))
       column.equality_class = sqlite_affinity(declared);
     table->columns.push_back(std::move(column));

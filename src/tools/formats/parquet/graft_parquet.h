@@ -27,8 +27,10 @@ enum class ParquetKind : uint8_t {
   kUtcTimestamp,
   // These are only read.
   kDuration,  // seconds and nanos
-  kDecimal,   // as text, if it has more digits than every float keeps
+  kDecimal,   // as text
   kInterval,  // bytes: months, days and milliseconds, 32 bits each
+  kMap,       // `integer` keys follow, each with its value
+  kJson,
 };
 
 struct ParquetCell {
@@ -45,10 +47,10 @@ using ParquetVisit = void (*)(void* context, size_t column, const ParquetCell* c
 const char* graft_parquet_error();  // this thread's last error
 
 // Visits the name of each column, as a kString. One more cell may follow it: kUtcTimestamp with the name of the
-// column's time zone; or, for a column that will yield no cells, kList if it is nested and kNull if its type is not
-// supported. Null: failure.
+// column's time zone; kDecimal if its type has more digits than every float keeps; or, for a column that will yield no
+// cells, kList if it is nested although `nested` is false, and kNull if its type is not supported. Null: failure.
 ParquetReader* graft_parquet_open(void* file, ParquetRead read, uint64_t size, void* context, ParquetVisit visit,
-                                  uint64_t* rows);
+                                  bool nested, uint64_t* rows);
 // Visits the cells of the next rows, column by column; none at the end.
 bool graft_parquet_read(ParquetReader* reader, void* context, ParquetVisit visit);
 void graft_parquet_free_reader(ParquetReader* reader);

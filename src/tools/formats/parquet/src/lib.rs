@@ -1,6 +1,7 @@
 //! Reads and writes Parquet for lgraph_import and lgraph_export. ../graft_parquet.h describes the interface.
 
 mod arrow_schema;
+mod nested;
 mod read;
 mod write;
 
@@ -33,6 +34,8 @@ enum Kind {
     Duration,
     Decimal,
     Interval,
+    Map,
+    Json,
 }
 
 #[repr(C)]
@@ -91,10 +94,11 @@ extern "C" fn graft_parquet_open(
     size: u64,
     context: *mut c_void,
     visit: Visit,
+    nested: bool,
     rows: &mut u64,
 ) -> *mut Reader {
     boxed(guarded(|| {
-        let reader = Reader::open(Input { file, read, size, position: 0 }, &|i, cell| visit(context, i, &cell))?;
+        let reader = Reader::open(Input { file, read, size, position: 0 }, nested, &|i, cell| visit(context, i, &cell))?;
         *rows = reader.rows();
         Ok(reader)
     }))

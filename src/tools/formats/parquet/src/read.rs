@@ -1,5 +1,6 @@
 //! Source: parquet-format, "Logical Type Definitions".
 
+use std::cell::RefCell;
 use std::io::{self, BufReader, Read};
 
 use bytes::Bytes;
@@ -10,6 +11,7 @@ use parquet::file::reader::{ChunkReader, FileReader, Length, SerializedFileReade
 use parquet::schema::types::ColumnDescriptor;
 
 use crate::arrow_schema::annotations;
+use crate::nested::{assemble, Leaf, OwnedCell};
 use crate::{Cell, Kind, Result};
 
 const BATCH_ROWS: usize = 2048;
@@ -60,7 +62,8 @@ impl ChunkReader for Input {
 /// A column that can be read. Parquet stores a nested one as several leaves.
 struct Readable {
     column: usize,
-    leaf: usize,
+    leaves: Vec<usize>,
+    is_nested: bool,
     duration_unit: Option<i64>,
 }
 
@@ -68,7 +71,7 @@ pub struct Reader {
     file: SerializedFileReader<Input>,
     next_group: usize,
     readable: Vec<Readable>,
-    readers: Vec<ColumnReader>, // of `readable`, in the current row group
+    readers: Vec<ColumnReader>, // of the leaves of `readable`, in the current row group
 }
 
 fn check_compression(file: &SerializedFileReader<Input>) -> Result<()> {
@@ -84,7 +87,7 @@ fn check_compression(file: &SerializedFileReader<Input>) -> Result<()> {
 }
 
 impl Reader {
-    pub(crate) fn open(input: Input, visit: &dyn Fn(usize, Cell)) -> Result<Reader> {
+    pub(crate) fn open(input: Input, nested: bool, visit: &dyn Fn(usize, Cell)) -> Result<Reader> {
         let file = SerializedFileReader::new(input)?;
         check_compression(&file)?;
         let schema = file.metadata().file_metadata().schema_descr();
@@ -99,21 +102,27 @@ impl Reader {
         let mut readable = Vec::new();
         for (column, annotation) in annotations.iter().enumerate() {
             visit(column, Cell::text(Kind::String, fields[column].name().as_bytes()));
-            let [leaf] = leaves[column][..] else {
-                visit(column, Cell::number(Kind::List, 0));
-                continue;
-            };
-            let values = schema.column(leaf);
-            let depth = values.path().parts().len();
-            if depth > 1 && !(values.max_rep_level() == 1 && depth <= 3) {
-                visit(column, Cell::number(Kind::List, 0));
-            } else if values.logical_type_ref() == Some(&LogicalType::Float16) || values.type_precision() > 38 {
-                visit(column, Cell::number(Kind::Null, 0));
-            } else {
-                if let Some(zone) = &annotation.zone {
-                    visit(column, Cell::text(Kind::UtcTimestamp, zone));
+            let own: Vec<_> = leaves[column].iter().map(|&leaf| schema.column(leaf)).collect();
+            let is_nested = match &own[..] {
+                [values] => {
+                    let (depth, kind) = (values.path().parts().len(), fields[column].get_basic_info().converted_type());
+                    depth > 1 && !(values.max_rep_level() == 1 && depth <= 3 && kind == ConvertedType::LIST)
                 }
-                readable.push(Readable { column, leaf, duration_unit: annotation.duration_unit });
+                _ => true,
+            };
+            let is_unsupported = own.iter().any(|values| values.logical_type_ref() == Some(&LogicalType::Float16) || values.type_precision() > 38);
+            if own.is_empty() || is_unsupported {
+                visit(column, Cell::number(Kind::Null, 0));
+            } else if is_nested && !nested {
+                visit(column, Cell::number(Kind::List, 0));
+            } else {
+                if let (Some(zone), false) = (&annotation.zone, is_nested) {
+                    visit(column, Cell::text(Kind::UtcTimestamp, zone));
+                } else if own.iter().any(|values| values.type_precision() > f64::DIGITS as i32) {
+                    visit(column, Cell::number(Kind::Decimal, 0));
+                }
+                let duration_unit = annotation.duration_unit.filter(|_| !is_nested);
+                readable.push(Readable { column, leaves: leaves[column].clone(), is_nested, duration_unit });
             }
         }
         Ok(Reader { file, next_group: 0, readable, readers: Vec::new() })
@@ -127,12 +136,25 @@ impl Reader {
         let schema = self.file.metadata().file_metadata().schema_descr();
         loop {
             let mut rows = 0;
-            for (reader, &Readable { column: i, leaf, duration_unit }) in self.readers.iter_mut().zip(&self.readable) {
+            let mut readers = self.readers.iter_mut();
+            for Readable { column, leaves, is_nested, duration_unit } in &self.readable {
                 let emit = |cell: Cell| match duration_unit {
-                    Some(unit) if cell.kind == Kind::Integer => visit(i, seconds(Kind::Duration, cell.integer, unit)),
-                    _ => visit(i, cell),
+                    Some(unit) if cell.kind == Kind::Integer => visit(*column, seconds(Kind::Duration, cell.integer, *unit)),
+                    _ => visit(*column, cell),
                 };
-                rows += read_column(reader, &schema.column(leaf), &emit)?;
+                let mut parts = Vec::new();
+                for (&leaf, reader) in leaves.iter().zip(readers.by_ref()) {
+                    let part = RefCell::new(Leaf::default());
+                    let keep = |cell| part.borrow_mut().cells.push_back(OwnedCell::new(cell));
+                    let target = if *is_nested { Target { emit: &keep, leaf: Some(&part) } } else { Target { emit: &emit, leaf: None } };
+                    rows += read_column(reader, &schema.column(leaf), target)?;
+                    parts.push(part.into_inner());
+                }
+                if *is_nested && !parts.is_empty() {
+                    for owned in assemble(&schema.root_schema().get_fields()[*column], &mut parts)? {
+                        emit(owned.cell());
+                    }
+                }
             }
             if rows > 0 || self.next_group == self.file.num_row_groups() {
                 return Ok(());
@@ -140,24 +162,32 @@ impl Reader {
             let group = self.file.get_row_group(self.next_group)?;
             self.next_group += 1;
             self.readers.clear();
-            for readable in &self.readable {
-                self.readers.push(group.get_column_reader(readable.leaf)?);
+            for &leaf in self.readable.iter().flat_map(|readable| &readable.leaves) {
+                self.readers.push(group.get_column_reader(leaf)?);
             }
         }
     }
 }
 
-fn read_column(reader: &mut ColumnReader, column: &ColumnDescriptor, emit: Emit) -> Result<usize> {
+/// Receives a leaf's cells. The leaf of a nested column gives only its values, and its levels go to `leaf`.
+#[derive(Clone, Copy)]
+struct Target<'a> {
+    emit: Emit<'a>,
+    leaf: Option<&'a RefCell<Leaf>>,
+}
+
+fn read_column(reader: &mut ColumnReader, column: &ColumnDescriptor, target: Target) -> Result<usize> {
     use ColumnReader::*;
+    let emit = target.emit;
     match reader {
-        BoolColumnReader(r) => read_rows(r, column, emit, |&v| emit(Cell::number(Kind::Boolean, v.into()))),
-        Int32ColumnReader(r) => read_rows(r, column, emit, |&v| integer(v.into(), column, emit)),
-        Int64ColumnReader(r) => read_rows(r, column, emit, |&v| integer(v, column, emit)),
-        Int96ColumnReader(r) => read_rows(r, column, emit, |v| emit(spark_timestamp(v))),
-        FloatColumnReader(r) => read_rows(r, column, emit, |&v| emit(Cell::float(v.into()))),
-        DoubleColumnReader(r) => read_rows(r, column, emit, |&v| emit(Cell::float(v))),
-        ByteArrayColumnReader(r) => read_rows(r, column, emit, |v| binary(v.data(), column, emit)),
-        FixedLenByteArrayColumnReader(r) => read_rows(r, column, emit, |v| binary(v.data(), column, emit)),
+        BoolColumnReader(r) => read_rows(r, column, target, |&v| emit(Cell::number(Kind::Boolean, v.into()))),
+        Int32ColumnReader(r) => read_rows(r, column, target, |&v| integer(v.into(), column, emit)),
+        Int64ColumnReader(r) => read_rows(r, column, target, |&v| integer(v, column, emit)),
+        Int96ColumnReader(r) => read_rows(r, column, target, |v| emit(spark_timestamp(v))),
+        FloatColumnReader(r) => read_rows(r, column, target, |&v| emit(Cell::float(v.into()))),
+        DoubleColumnReader(r) => read_rows(r, column, target, |&v| emit(Cell::float(v))),
+        ByteArrayColumnReader(r) => read_rows(r, column, target, |v| binary(v.data(), column, emit)),
+        FixedLenByteArrayColumnReader(r) => read_rows(r, column, target, |v| binary(v.data(), column, emit)),
     }
 }
 
@@ -165,12 +195,18 @@ fn read_column(reader: &mut ColumnReader, column: &ColumnDescriptor, emit: Emit)
 fn read_rows<T: DataType>(
     reader: &mut ColumnReaderImpl<T>,
     column: &ColumnDescriptor,
-    emit: Emit,
+    Target { emit, leaf }: Target,
     emit_value: impl Fn(&T::T),
 ) -> Result<usize> {
     let (mut defined, mut repeated, mut values) = (Vec::new(), Vec::new(), Vec::new());
     let (rows, _, levels) = reader.read_records(BATCH_ROWS, Some(&mut defined), Some(&mut repeated), &mut values)?;
     defined.resize(levels, 0);
+    if let Some(leaf) = leaf {
+        repeated.resize(levels, 0);
+        leaf.borrow_mut().levels = defined.into_iter().zip(repeated).collect();
+        values.iter().for_each(emit_value);
+        return Ok(rows);
+    }
     let mut values = values.iter();
     let element_level = column.repeated_ancestor_def_level();
     for (i, &level) in defined.iter().enumerate() {
@@ -215,8 +251,9 @@ fn spark_timestamp(value: &Int96) -> Cell {
 /// A whole number beyond 64 bits keeps its digits as a string.
 fn decimal(unscaled: i128, scale: i32, emit: Emit) {
     match i64::try_from(unscaled) {
-        _ if scale > 0 && unscaled.unsigned_abs() >= 10u128.pow(f64::DIGITS) => {
-            let mut text = format!("{:01$}", unscaled, scale.min(38) as usize + 2);
+        _ if scale > 0 => {
+            let sign = if unscaled < 0 { "-" } else { "" };
+            let mut text = format!("{sign}{:01$}", unscaled.unsigned_abs(), scale.min(38) as usize + 1);
             text.insert(text.len() - scale as usize, '.');
             emit(Cell::text(Kind::Decimal, text.as_bytes()))
         }
@@ -245,7 +282,8 @@ fn integer(value: i64, column: &ColumnDescriptor, emit: Emit) {
 
 fn binary(bytes: &[u8], column: &ColumnDescriptor, emit: Emit) {
     match column.converted_type() {
-        ConvertedType::UTF8 | ConvertedType::ENUM | ConvertedType::JSON => emit(Cell::text(Kind::String, bytes)),
+        ConvertedType::JSON => emit(Cell::text(Kind::Json, bytes)),
+        ConvertedType::UTF8 | ConvertedType::ENUM => emit(Cell::text(Kind::String, bytes)),
         ConvertedType::INTERVAL if bytes.len() == 12 => emit(Cell::text(Kind::Interval, bytes)),
         ConvertedType::DECIMAL => {
             let sign = if bytes.first() >= Some(&0x80) { -1 } else { 0 };

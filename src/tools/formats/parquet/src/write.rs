@@ -83,7 +83,7 @@ fn field(column: &Column) -> Result<TypePtr> {
         Kind::Time => (Physical::INT64, Some(LogicalType::time(false, TimeUnit::MICROS))),
         Kind::LocalTimestamp => (Physical::INT64, Some(LogicalType::timestamp(false, TimeUnit::MICROS))),
         Kind::UtcTimestamp => (Physical::INT64, Some(LogicalType::timestamp(true, TimeUnit::MICROS))),
-        Kind::Null | Kind::List | Kind::Duration | Kind::Decimal | Kind::Interval => unreachable!(),
+        _ => unreachable!(),
     };
     let simple = |name, repetition| {
         Type::primitive_type_builder(name, physical).with_logical_type(logical).with_repetition(repetition).build()

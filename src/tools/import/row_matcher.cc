@@ -1,0 +1,197 @@
+#include "tools/import/row_matcher.h"
+
+#include <absl/strings/str_join.h>
+
+#include "base/checksum.h"
+#include "graph/value/cypher_text.h"
+#include "tables/answer_parts.h"
+#include "tables/bad_input.h"
+
+namespace graft::tools {
+
+using graph::EntityKind;
+using graph::Value;
+
+namespace {
+
+constexpr int kSampledValues = 1000;
+
+std::string pattern_of_stored(EntityKind entity, const std::string& name) {
+  return entity == EntityKind::kNode ? fmt::format("(n:{})", graph::quoted_name(name))
+                                     : fmt::format("(a)-[n:{}]->(b)", graph::quoted_name(name));
+}
+
+uint64_t checksum_of_ends(graph::NodeId start, graph::NodeId end) {
+  return checksum64({reinterpret_cast<const char*>(&start), sizeof start}, end);
+}
+
+// As for ids, 7, 7.0 and '7' are one key.
+Value key_part(const Value& value) {
+  if (value.type() == graph::ValueType::kFloat) return id_key(value);
+  const auto integer = value.type() == graph::ValueType::kString ? canonical_integer(value.as_string()) : std::nullopt;
+  return integer ? Value::integer(*integer) : value;
+}
+
+std::pair<uint64_t, uint64_t> hash_of_key(std::span<const Value> parts) {
+  std::string bytes;
+  for (const Value& part : parts) graph::encode_value(key_part(part), &bytes);
+  const Sum128 hash = hash128(bytes);
+  return {hash.low, hash.high};
+}
+
+Value value_of_id(uint64_t id) { return Value::integer(static_cast<int64_t>(id)); }
+
+// 3.0 does not change a stored 3, and the key '7' does not change a stored 7.
+bool is_stored_as(const Value& value, const Value& stored, const ImportBatch::Row& row) {
+  return equivalent(value, stored) ||
+         (!row.key.is_null() && identical(key_part(value), row.key) && identical(key_part(stored), row.key));
+}
+
+}  // namespace
+
+Status RowMatcher::prepare(ImportSource& source) {
+  const SourceColumn* id = source.column(SourceColumn::Role::kId);
+  const std::vector<std::string> names = source.stored_names();
+  if (source.key.empty() && source.nodes() && id != nullptr && id->stored()) source.key = {id->name};
+  if (source.key.empty() && !source.nodes() && std::ranges::count(names, "id") != 0) source.key = {"id"};
+  if (source.nodes() && (source.key.empty() || source.names.empty()))
+    return bad_input(
+        "{}: --merge finds nodes by their label and their key: give {}", source.paths.front(),
+        source.names.empty() ? "--nodes LABEL=FILE" : fmt::format("--key {}.COLUMN", source.names.front()));
+  if (source.format == TableFormat::kDatabase || source.names.empty()) return {};
+  for (SourceColumn& column : source.columns) {
+    if (!column.stored() || column.type.declared()) continue;
+    const std::string statement = fmt::format("MATCH {0} WHERE n.{1} IS NOT NULL RETURN n.{1} LIMIT {2}",
+                                              pattern_of_stored(source.entity, source.names.front()),
+                                              graph::quoted_name(column.name), kSampledValues);
+    GRAFT_TRY_ASSIGN(const auto rows, database_.rows_with_retries(statement, {}));
+    graph::List values;
+    for (const graph::List& row : rows) values.push_back(row[0]);
+    column.stored_type = type_of_stored(values);
+    if (column.stored_type != ColumnType{graph::ValueType::kString}) continue;
+    source.decimals.columns[column.name] = DecimalForm::kText;
+    source.decimals.unchosen.erase(column.name);
+    column.type = column.stored_type;
+  }
+  return {};
+}
+
+Result<RowMatcher::Entries*> RowMatcher::entries_of(const Identity& identity) {
+  const auto [found, is_new] = entries_.try_emplace(identity);
+  Entries& entries = found->second;
+  if (!is_new) return &entries;
+  const bool nodes = identity.entity == EntityKind::kNode;
+  std::string statement = fmt::format("MATCH {} RETURN id(n){}", pattern_of_stored(identity.entity, identity.name),
+                                      nodes ? "" : ", id(a), id(b)");
+  for (size_t i = 0; i < identity.properties.size(); ++i)
+    statement += fmt::format(", n.{} AS key{}", graph::quoted_name(identity.properties[i]), i);
+  const auto add = [&](const graph::List& row) {
+    const auto parts = std::span(row).subspan(nodes || identity.has_ends ? 1 : 3);
+    const auto [entry, is_first] = entries.try_emplace(hash_of_key(parts));
+    entry->second = {.id = static_cast<uint64_t>(row[0].as_integer()),
+                     .ends = nodes ? 0 : checksum_of_ends(row[1].as_integer(), row[2].as_integer()),
+                     .is_ambiguous = !is_first};
+    return Status();
+  };
+  GRAFT_TRY(Client::repeat_until_done([&] {
+    entries.clear();
+    return database_.run(statement, {}, add);
+  }));
+  return &entries;
+}
+
+// Returns why the row is bad, or the empty string.
+std::string RowMatcher::match_row(const Identity& identity, const ImportBatch& batch, Entries* entries,
+                                  ImportBatch::Row* row) const {
+  graph::List parts;
+  if (identity.has_ends) parts = {value_of_id(row->start), value_of_id(row->end)};
+  for (const std::string& property : identity.properties) {
+    size_t at = row->first_value;
+    while (at < row->first_value + row->value_count && (*batch.keys)[batch.value_keys[at]] != property) ++at;
+    if (at == row->first_value + row->value_count) return fmt::format("the key '{}' is empty", property);
+    parts.push_back(batch.values[at]);
+  }
+  Entry& entry = (*entries)[hash_of_key(parts)];
+  const bool is_repeated = std::exchange(entry.pass, pass_) == pass_;
+  if (is_repeated || entry.is_ambiguous) {
+    const char* const other = is_repeated ? "another row has" : "several stored entities have";
+    if (identity.properties.empty())
+      return fmt::format("{} the same ends and type. To tell them apart, give --key {}.START,END,COLUMN", other,
+                         identity.name);
+    return fmt::format("{} the key {} in '{}'", other, excerpt(to_text(parts.back())),
+                       absl::StrJoin(identity.properties, "', '"));
+  }
+  if (entry.id != graph::kNoId && identity.entity != EntityKind::kNode &&
+      entry.ends != checksum_of_ends(row->start, row->end))
+    return fmt::format("the stored relationship with this '{}' has other ends, which cannot change",
+                       identity.properties.front());
+  row->stored = entry.id;
+  return "";
+}
+
+Status RowMatcher::match(EntityKind entity, const ImportSource* source, ImportBatch* batch) {
+  Identity identity{.entity = entity};
+  if (source != nullptr) {
+    const std::vector<std::string> names = source->stored_names();
+    std::ranges::copy_if(source->key, std::back_inserter(identity.properties),
+                         [&](const auto& name) { return std::ranges::count(names, name) != 0; });
+  }
+  // The key of relationships may name their ends, which are no properties.
+  identity.has_ends =
+      entity != EntityKind::kNode && (identity.properties.empty() || identity.properties.size() < source->key.size());
+  Entries* entries = nullptr;
+  for (ImportBatch::Row& row : batch->rows) {
+    const std::string& name = entity == EntityKind::kNode ? source->names.front() : batch->names[row.names].front();
+    if (entries == nullptr || name != identity.name) {
+      identity.name = name;
+      GRAFT_TRY_ASSIGN(entries, entries_of(identity));
+    }
+    if (std::string problem = match_row(identity, *batch, entries, &row); !problem.empty())
+      batch->reject(row, std::move(problem));
+  }
+  if (!batch->bad.empty())
+    std::erase_if(batch->rows, [&](const ImportBatch::Row& row) { return batch->bad.contains(row.place); });
+  return {};
+}
+
+Status RowMatcher::drop_unchanged(EntityKind entity, ImportBatch* batch) {
+  const bool nodes = entity == EntityKind::kNode;
+  // An entity was found by its first label, so only a further one needs a look.
+  const bool compares_labels =
+      nodes && std::ranges::any_of(batch->names, [](const auto& names) { return names.size() > 1; });
+  std::map<uint64_t, const ImportBatch::Row*> compared;
+  graph::List ids;
+  for (const ImportBatch::Row& row : batch->rows) {
+    if (row.stored == graph::kNoId || (row.value_count == 0 && !compares_labels)) continue;
+    compared.emplace(row.stored, &row);
+    ids.push_back(value_of_id(row.stored));
+  }
+  std::string statement = fmt::format("UNWIND $ids AS id MATCH {} WHERE id(n) = id RETURN id, {}",
+                                      nodes ? "(n)" : "()-[n]->()", compares_labels ? "labels(n)" : "null");
+  for (size_t i = 0; i < batch->keys->size(); ++i)
+    statement += fmt::format(", n.{} AS value{}", graph::quoted_name((*batch->keys)[i]), i);
+  const graph::Map parameters{{"ids", Value::list(std::move(ids))}};
+  const auto compare = [&](const graph::List& stored) {
+    const auto found = compared.find(static_cast<uint64_t>(stored[0].as_integer()));
+    if (found == compared.end()) return Status();
+    const ImportBatch::Row& row = *found->second;
+    bool is_same = !compares_labels || std::ranges::all_of(batch->names[row.names], [&](const std::string& label) {
+      return std::ranges::count(items_of(stored[1]), label, text_of) != 0;
+    });
+    for (size_t at = row.first_value; at < row.first_value + row.value_count; ++at) {
+      const Value& old = stored[2 + batch->value_keys[at]];
+      if (is_stored_as(batch->values[at], old, row)) batch->values[at] = old;
+      else is_same = false;
+    }
+    if (is_same) compared.erase(found);
+    return Status();
+  };
+  if (!compared.empty())
+    GRAFT_TRY(Client::repeat_until_done([&] { return database_.run(statement, parameters, compare); }));
+  std::erase_if(batch->rows, [&](const ImportBatch::Row& row) {
+    return row.stored != graph::kNoId && !compared.contains(row.stored);
+  });
+  return {};
+}
+
+}  // namespace graft::tools

@@ -1,0 +1,109 @@
+"""lgraph_import --merge brings today's files into yesterday's graph."""
+
+import contextlib
+import random
+import sqlite3
+
+import pytest
+from transfer import graph_of, load, rows
+
+COMMAND = "--nodes P=p.csv --relationships R=r.csv"
+
+
+@pytest.fixture
+def step(online_server, tmp_path):
+    online_server.write("CALL db.dropDB()")
+    return lambda arguments, code=0, **files: load(
+        tmp_path,
+        f"--online --uri {online_server.bolt_uri} {arguments}",
+        {f"{name}.csv": text for name, text in files.items()},
+        code,
+    )
+
+
+def last_commit(server):
+    return server.query("CALL db.history()")[:1]
+
+
+@pytest.mark.parametrize("seed", range(4))
+def test_a_merge_gives_the_graph_of_all_rows_and_counts_them(step, online_server, seed):
+    draw = random.Random(seed)
+
+    def day():
+        people = {key: draw.choice("ab") for key in draw.sample(range(1, 12), 7)}
+        return people, {tuple(draw.choices(list(people)[:3], k=2)): draw.randint(1, 2) for _ in range(6)}
+
+    def files(people, links):
+        p = "id,name\n" + "".join(f"{key},{name}\n" for key, name in people.items())
+        return {"p": p, "r": "from,to,n\n" + "".join(f"{a},{b},{n}\n" for (a, b), n in links.items())}
+
+    def counts(old, new):
+        created, same = len(new.keys() - old.keys()), len(new.items() & old.items())
+        return f"{created} created, {len(new) - created - same} changed, {same} unchanged"
+
+    (people, links), (new_people, new_links) = day(), day()
+    step(COMMAND, **files(people, links))
+    output = step(COMMAND + " --merge", **files(new_people, new_links))
+    assert f"Nodes: {counts(people, new_people)}" in output and f"Relationships: {counts(links, new_links)}" in output
+    merged, commit = graph_of(online_server), last_commit(online_server)
+    assert "Nodes: 0 created, 0 changed, 7 unchanged" in step(COMMAND + " --merge")
+    assert last_commit(online_server) == commit
+    online_server.write("CALL db.dropDB()")
+    step(COMMAND, **files(people | new_people, links | new_links))
+    assert graph_of(online_server) == merged
+
+
+def test_a_column_takes_the_stored_type(step, online_server):
+    step("--nodes P=p.csv", p="id,zip,size,age\n1,01067,1.82,30\n2,x,1.5,40\n")
+    assert "--merge" in step("--nodes P=p.csv", 1)
+    assert "'1,82' is not of type double" in step("--nodes P=p.csv --merge", 1, p='id,size\n1,"1,82"\n')
+    step("--nodes P=p.csv --merge", p="id,zip,size,age\n1,,2,31.0\n0815,12345,2,0.5\n")
+    assert graph_of(online_server) == [
+        "(:P {age: 0.5, id: 815, size: 2.0, zip: '12345'})",
+        "(:P {age: 31, id: 1, size: 2.0, zip: '01067'})",
+        "(:P {age: 40, id: 2, size: 1.5, zip: 'x'})",
+    ]
+
+
+@pytest.mark.parametrize(
+    "options, files, message",
+    [
+        ("", {"p": "id,mail\n1,x\n3,y\n1,z\n"}, "p.csv:4: another row has the key 1"),
+        ("", {"r": "from,to,id\n1,2,7\n2,1,7\n"}, "r.csv:3: another row has the key 7"),
+        ("", {"r": "from,to\n1,2\n1,2\n"}, "--key R.START,END,COLUMN"),
+        ("", {"r": "from,to,id\n2,1,5\n"}, "has other ends"),
+        ("", {"p": "id,mail\n3,c\n1,b\n"}, "must be unique"),
+    ],
+)
+def test_a_bad_row_stores_nothing(step, online_server, options, files, message):
+    online_server.write("CREATE CONSTRAINT FOR (n:P) REQUIRE n.mail IS UNIQUE")
+    step(COMMAND, p="id,mail\n1,a\n2,b\n", r="from,to,id\n1,2,5\n")
+    before = graph_of(online_server)
+    assert message in step(f"{COMMAND} --merge {options}", 1, **files)
+    assert graph_of(online_server) == before
+
+
+def test_declared_keys(step, online_server):
+    command = "--merge --nodes P=p.csv --key P.mail --relationships R=r.csv --key R.from,to,day --label-column kind"
+    step(command, p="mail,kind\na,\nb,\n", r="from,to,day,n\na,b,1,1\na,b,2,1\n")
+    step(command, p="mail,kind\na,Boss\n", r="from,to,day,n\na,b,2,9\nb,a,2,1\n")
+    found = rows(online_server, "MATCH (a)-[r]->() RETURN a:Boss, r.day, r.n ORDER BY a.mail, r.day")
+    assert found == [(True, 1, 1), (True, 2, 9), (False, 2, 1)]
+
+
+def test_a_database_is_merged(step, online_server, tmp_path):
+    def change(script):
+        with contextlib.closing(sqlite3.connect(tmp_path / "db")) as database:
+            database.executescript(script)
+        return step("--from db --merge")
+
+    change("""CREATE TABLE p (id int PRIMARY KEY, name text, boss int REFERENCES p);
+        CREATE TABLE likes (a int REFERENCES p, b int REFERENCES p, n int, PRIMARY KEY (a, b));
+        INSERT INTO p VALUES (1, 'a', 2), (2, 'b', NULL); INSERT INTO likes VALUES (1, 2, 1)""")
+    output = change("UPDATE p SET name = 'c' WHERE id = 2; INSERT INTO p VALUES (3, 'd', 1); UPDATE likes SET n = 2")
+    assert output.count("1 created, 1 changed, 1 unchanged") == 2
+    assert rows(online_server, "RETURN COUNT { () }, COUNT { ()-->() }, COUNT { ()-[{n: 2}]->({name: 'c'}) }") == [(3, 3, 1)]
+
+
+def test_nodes_without_a_key_are_refused(step):
+    assert "--key Q.COLUMN" in step("--merge --nodes Q=q.csv", 1, q="mail\na\n")
