@@ -14,7 +14,7 @@ configure_file(base/version.cc.in ${CMAKE_CURRENT_BINARY_DIR}/version.cc @ONLY)
 target_sources(graft_base PRIVATE ${CMAKE_CURRENT_BINARY_DIR}/version.cc)
 # The users of libcurl have a unit of their own, so that its macros reach no other file.
 graft_layer(env DEPS base
-  LIBS boost_context spdlog::spdlog OpenSSL::SSL OpenSSL::Crypto curl minizip z zstd absl::symbolize absl::civil_time
+  LIBS boost_context spdlog::spdlog OpenSSL::SSL OpenSSL::Crypto curl minizip z zstd icuuc absl::symbolize absl::civil_time
   UNITS "cold posix/aws_* posix/curl_*"
         "cold checked_text crash/crash_record crash/stack_trace host input/downloader input/zip_entry key_pair
               posix/certificate posix/crash_* posix/machine posix/process posix/service posix/supervisor posix/temporary
@@ -88,8 +88,8 @@ graft_isolated_crate(graft_parquet src/tools/formats/parquet
   FUNCTIONS error open read free_reader create write finish free_writer LIBS zstd)
 graft_layer(tools DEPS server tables cypher replication graph raft storage env base LIBS graft_parquet z zstd re2 expat
   UNITS "cold backup/* client/target client/tugraph_usage formats/export_manifest formats/json_object import/*plan
-              import/*_schema import/folder_tables import/file_mapper import/table_import relational/*_schema
-              relational/key_names relational/mapping* relational/sql_tables"
+              import/*_schema import/folder_tables import/file_mapper import/end_proposals import/table_import
+              relational/*_schema relational/table_links relational/mapping* relational/sql_tables"
         "core follow/*"
         "core **")
 graft_layer(sim DEPS tools server backup libraries cypher replication graph raft storage env base

@@ -61,6 +61,7 @@ class Client {
 
   const std::string& bookmark() const { return bookmark_; }  // of the last transaction
   void forget_bookmark() { bookmark_.clear(); }
+  const graph::Value& columns() const { return columns_; }  // the names of the last statement's columns
   bool is_graft() const { return is_graft_; }
   bool is_tugraph() const { return is_tugraph_; }
   bool sends_instants() const { return sends_instants_; }  // see BoltConnection

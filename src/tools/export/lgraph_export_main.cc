@@ -12,6 +12,7 @@
 #include "tables/progress.h"
 #include "tools/client/tugraph_usage.h"
 #include "tools/export/exporter.h"
+#include "tools/export/query_export.h"
 
 int main(int argc, char** argv) {
   using namespace graft;
@@ -24,11 +25,18 @@ int main(int argc, char** argv) {
   lgraph_export --to export
   lgraph_export --to export --format jsonl --compress zst --uri bolt://192.0.2.3
   lgraph_export --to export --database sales@-PT10M
+  lgraph_export --to people.parquet --query 'MATCH (p:Person) RETURN p.name AS name'
   lgraph_import --from export --to data      # makes an exact copy)");
   app.set_version_flag("--version", std::string(kVersion));
   tools::ExportOptions options;
   tools::Target target;
-  app.add_option("--to", options.directory, "A new or empty directory")->type_name("DIR")->required();
+  app.add_option("--to", options.directory, "A new or empty directory; with --query, a new file")
+      ->type_name("PATH")
+      ->required();
+  std::string query;
+  app.add_option("--query", query, "Write the result of this statement instead")
+      ->type_name("CYPHER")
+      ->check(tools::refuse_empty);
   app.add_option("--format", options.format)
       ->check(CLI::IsMember({"csv", "jsonl", "parquet", "cypher"}))
       ->capture_default_str();
@@ -42,6 +50,15 @@ int main(int argc, char** argv) {
   env::PosixFileSystem files;
   const env::PosixClock clock;
   const env::Duration begun = clock.monotonic();
+  if (!query.empty()) {
+    if (app.count("--format") == 0) options.format = tools::format_of_extension(options.directory);
+    const Result<uint64_t> rows = tools::export_query(files, target, query, options);
+    if (!rows.ok()) fmt::print(stderr, "lgraph_export: {}\n", escape_controls_in_lines(rows.error().message));
+    else
+      fmt::print("Exported {} to {} in {}.\n", tools::counted(*rows, "row"), options.directory,
+                 env::duration_text(clock.monotonic() - begun));
+    return rows.ok() ? 0 : 1;
+  }
   const Result<tools::ExportCounts> counts = tools::export_database(files, target, options);
   if (!counts.ok()) {
     fmt::print(stderr, "lgraph_export: {}\n", escape_controls_in_lines(counts.error().message));

@@ -12,6 +12,11 @@ namespace {
 
 constexpr size_t kScriptStatementBytes = 64 << 10;
 
+// A run that has stopped halfway leaves its constraint and its nodes behind, which the next run takes away.
+constexpr const char* kScriptPreamble =
+    "CREATE CONSTRAINT _graft_export IF NOT EXISTS FOR (n:_GraftExport) REQUIRE n._graft_export_id IS UNIQUE;\n"
+    "MATCH (n:_GraftExport) CALL { WITH n DETACH DELETE n } IN TRANSACTIONS;\n";
+
 std::string script_statement(bool nodes, const std::string& labels, const std::string& rows) {
   if (nodes)
     return fmt::format("UNWIND [{}] AS row CREATE (n:_GraftExport{} {{_graft_export_id: row[0]}}) SET n += row[1];\n",
@@ -46,7 +51,7 @@ Result<ExportCounts> export_script(env::FileSystem& files, Client& client, const
                                    const ExportManifest& manifest) {
   const std::string unfinished = options.directory + "/unfinished." + options.extension();
   GRAFT_TRY_ASSIGN(OutputFile file, OutputFile::create(files, unfinished));
-  GRAFT_TRY(file.write("CREATE CONSTRAINT _graft_export FOR (n:_GraftExport) REQUIRE n._graft_export_id IS UNIQUE;\n"));
+  GRAFT_TRY(file.write(kScriptPreamble));
   ExportCounts counts;
   GRAFT_TRY_ASSIGN(counts.nodes, write_script_entities(client, graph::EntityKind::kNode, &file));
   GRAFT_TRY_ASSIGN(counts.relationships, write_script_entities(client, graph::EntityKind::kRelationship, &file));

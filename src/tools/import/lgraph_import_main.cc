@@ -28,6 +28,7 @@
 #include "tools/import/script_import.h"
 #include "tools/import/server_copy.h"
 #include "tools/import/table_import.h"
+#include "tools/relational/link_option.h"
 
 namespace graft::tools {
 namespace {
@@ -43,6 +44,9 @@ Examples:
   lgraph_import --to data --nodes person=person.csv --relationships KNOWS=knows.csv
   lgraph_import --to data --nodes person=person.csv --nodes city=city.jsonl.gz \
                 --relationships LIVES_IN:person:city=lives_in.parquet
+  lgraph_import --to data --nodes Order=orders.csv --nodes Customer=customers.csv \
+                --link orders.customer=customers.code
+  lgraph_import --online --merge --nodes person=today.csv
   lgraph_import --to data -c import.json
   lgraph_import --to data --from export
   lgraph_import --to data --from shop.sqlite
@@ -53,7 +57,8 @@ Examples:
 
 struct Arguments {
   std::string to, from, configuration, delimiter, id_type, password, url, mapping, write_mapping;
-  std::vector<std::string> nodes, relationships;
+  std::string command;  // see command_for_proposals()
+  std::vector<std::string> nodes, relationships, decimals;
   std::vector<EndsOption> ends;
   bool online = false, no_header = false, follow = false, resync = false, unfollow = false, resume = false;
   ImportSource defaults;
@@ -73,6 +78,7 @@ void add_options(CLI::App& app, Arguments& a) {
   app.add_option("-d,--to", a.to, "A new or empty data directory")->option_text("DATADIR");
   add_switch(app, "--online", a.online, "Add to a running database instead");
   app.add_flag("--resume", a.resume, "Continue the unfinished online import of the same command");
+  app.add_flag("--merge", a.importer.merges, "With --online: update the nodes and relationships that exist");
   auto* nodes = app.add_option("--nodes", a.nodes, "May be repeated")->option_text("[LABEL[:LABEL]...=]FILE[,FILE]...");
   auto* relationships = app.add_option("--relationships", a.relationships, "May be repeated")
                             ->option_text("[TYPE[:START_LABEL:END_LABEL]=]FILE[,FILE]...");
@@ -90,6 +96,8 @@ void add_options(CLI::App& app, Arguments& a) {
       ->check(refuse_empty)
       ->excludes(mapping);
   app.add_option("--delimiter", a.delimiter, "Between fields; by default the header tells: , ; | or \\t");
+  app.add_option("--encoding,--input-encoding", a.defaults.text.encoding, "Of text files, such as windows-1252")
+      ->option_text("NAME [utf-8]");
   app.add_option("--array-delimiter", a.defaults.array_delimiter, "Between a list's elements")->option_text("CHAR [;]");
   app.add_option("--skip-lines", a.defaults.text.skip_lines, "Lines above the header of each file")->option_text("N");
   app.add_flag("--no-header", a.no_header, "CSV files have none; the id or the ends come first");
@@ -106,7 +114,16 @@ void add_options(CLI::App& app, Arguments& a) {
       ->delimiter(',')
       ->expected(2)
       ->option_text("START,END");
-  app.add_flag("--keys-only", a.defaults.keys_only, "Relationships from a file of nodes get no properties")
+  app.add_option("--link", a.tables.links,
+                 "A relationship from each row to the node that a column names; may be repeated")
+      ->option_text("[TYPE:]TABLE.COLUMN=TABLE.KEY")
+      ->excludes(configuration, mapping);
+  app.add_option("--key", a.tables.keys, "What identifies the rows of a label, type or table; may be repeated")
+      ->option_text("NAME.COLUMN[,COLUMN]...")
+      ->excludes(configuration, mapping);
+  app.add_flag("--skip-dangling", a.importer.skips_dangling, "Leave out the relationships whose end does not exist");
+  add_switch(app, "--keys-only", a.defaults.keys_only,
+             "With false, relationships from a file of nodes copy its columns")
       ->excludes(from, configuration);
   app.add_option("--label-column", a.defaults.label_column, "The column with the nodes' labels")->option_text("NAME");
   app.add_option("--type-column", a.defaults.type_column, "The column with the relationships' types")
@@ -122,7 +139,11 @@ void add_options(CLI::App& app, Arguments& a) {
       ->check(refuse_empty);
   app.add_option("--skip-column", a.defaults.skipped_columns, "Leave a column out; may be repeated")
       ->option_text("NAME");
-  app.add_flag("--nested", a.defaults.nested, "Store JSON's objects, and PostgreSQL's json and jsonb, as maps");
+  app.add_flag("--nested", a.defaults.nested, "Store objects, structs, maps and JSON columns as nested values");
+  app.add_option("--rows", a.defaults.row_lists, "The list that holds the rows in a JSON object; may be repeated")
+      ->option_text("NAME");
+  app.add_option("--decimals", a.decimals, "For numbers whose digits a float does not keep; may be repeated")
+      ->option_text("[COLUMN=]float|text");
   app.add_flag("--create-nodes", a.defaults.create_nodes, "Make a node for each end that no node has")
       ->excludes(from, configuration);
   add_switch(app, "--ignore-empty-strings", a.defaults.ignore_empty_strings, "An empty string is no value");
@@ -145,7 +166,9 @@ void add_table_options(CLI::App& app, MappingOptions& tables) {
   add_names("--only-table", tables.tables, "Import only this table");
   add_names("--skip-schema", tables.skipped_schemas, "Leave a schema out");
   add_names("--skip-table", tables.skipped_tables, "Leave a table out");
-  app.add_flag("--accept-proposals", tables.accept_proposals, "Use the proposed keys, join tables, points and vectors");
+  app.add_flag("--accept-proposals", tables.accept_proposals,
+               "Use the links whose names agree exactly, and the proposed join tables, points and vectors");
+  app.add_flag("--enable-row-security", tables.allows_row_security, "Import only the rows that the user may see");
   app.add_flag("--uuids-as-strings", tables.uuids_as_strings, "Store PostgreSQL's UUIDs as strings");
 }
 
@@ -193,10 +216,11 @@ Status check_table_options(const CLI::App& app, TableOrigin origin) {
   };
   if (origin == TableOrigin::kNone)
     return refuse({"--mapping", "--write-mapping", "--only-schema", "--only-table", "--skip-schema", "--skip-table",
-                   "--accept-proposals", "--uuids-as-strings"},
+                   "--accept-proposals", "--uuids-as-strings", "--enable-row-security"},
                   "needs --from with an existing SQLite file, a postgresql:// URI or a folder of tables");
-  GRAFT_TRY(refuse({"--ends", "--label-column", "--type-column", "--label", "--type", "--id-key", "--id-type"},
-                   "is not for --from with tables: to change the graph, edit the file of --write-mapping"));
+  GRAFT_TRY(
+      refuse({"--ends", "--label-column", "--type-column", "--label", "--type", "--id-key", "--id-type"},
+             "is not for --from with tables: to change the graph, give --link or edit the file of --write-mapping"));
   if (app.count("--follow") + app.count("--unfollow") == 0)
     GRAFT_TRY(refuse({"--scratch"}, "is not for --from with tables, except with --follow: leave it out"));
   if (origin == TableOrigin::kFolder) return {};
@@ -246,7 +270,31 @@ Status complete_defaults(Arguments& a) {
   a.importer.has_id_type = !a.id_type.empty();
   a.defaults.integer_ids = a.id_type == "integer";
   if (a.no_header) a.defaults.header_kind = ImportSource::Header::kNone;
+  for (const std::string& choice : a.decimals) GRAFT_TRY(a.defaults.decimals.choose(choice));
+  for (const EndsOption& ends : a.ends) std::ranges::copy(ends.columns, std::back_inserter(a.defaults.inner_columns));
+  for (const std::string& text : a.tables.keys) a.defaults.inner_columns.push_back(EndNodes::parse(text).key);
+  for (const std::string& text : a.tables.links) {
+    GRAFT_TRY_ASSIGN(const LinkOption link, parse_link_option(text, {}));
+    a.defaults.inner_columns.insert(a.defaults.inner_columns.end(), {link.from.key, link.to.key});
+  }
+  std::set<std::string> inner(a.defaults.inner_columns.begin(), a.defaults.inner_columns.end());
+  std::erase_if(inner, [](const std::string& name) { return name.find('.') == std::string::npos; });
+  a.defaults.inner_columns.assign(inner.begin(), inner.end());
   return {};
+}
+
+// The command for a shell, without passwords, and without the --relationships and --ends that proposals replace.
+std::string command_for_proposals(const CLI::App& app) {
+  std::string text = "lgraph_import";
+  for (const CLI::Option* option : app.get_options()) {
+    const std::string name = "--" + option->get_single_name();  // get_name() is empty for a hidden option
+    if (name == "--relationships" || name == "--ends" || name == "--password" || name == "--write-mapping") continue;
+    for (const std::string& value : option->results()) {
+      const bool has_value = option->get_expected_max() != 0 && (option->get_expected_min() != 0 || value != "true");
+      text += fmt::format(" {}{}", name, has_value ? ' ' + shell_word(without_passwords(value)) : "");
+    }
+  }
+  return text;
 }
 
 TableImport table_import(const Arguments& a, TableOrigin origin) {
@@ -257,7 +305,10 @@ TableImport table_import(const Arguments& a, TableOrigin origin) {
                      {a.from, source.user, password != nullptr ? password : "", source.database,
                       source.certificate.chain, source.certificate.key},
                      a.defaults,
-                     a.tables};
+                     a.tables,
+                     a.command};
+  import.mapping.decimals = a.defaults.decimals;
+  import.mapping.skips_dangling = a.importer.skips_dangling;
   import.mapping.skipped_columns = a.defaults.skipped_columns;
   import.mapping.nested = a.defaults.nested;
   if (origin == TableOrigin::kPostgres) adapt_postgres_uri(&import);
@@ -270,7 +321,11 @@ Result<ImportPlan> make_plan(env::FileSystem& files, const Arguments& a, TableOr
   if (!a.configuration.empty()) return plan_configuration(files, a.configuration, a.defaults);
   if (a.nodes.empty() && a.relationships.empty())
     return bad_input("say what to import with --nodes and --relationships, -c or --from; --help has examples");
-  return plan_arguments(files, a.nodes, a.relationships, a.ends, a.defaults);
+  GRAFT_TRY_ASSIGN(ImportPlan plan, plan_arguments(files, a.nodes, a.relationships, a.ends, a.defaults));
+  plan.link_options = a.tables.links;
+  plan.key_options = a.tables.keys;
+  plan.command = a.command;
+  return plan;
 }
 
 // Earlier releases accepted these options where they have no effect, so they give a warning and no error.
@@ -279,7 +334,9 @@ void warn_of_unused_options(const CLI::App& app, const Arguments& a, const Impor
     for (const char* name : names)
       if (!is_used && app.count(name) != 0) fmt::print(stderr, "Warning: {} has no effect {}.\n", name, reason);
   };
-  warn_unless(!a.relationships.empty(), {"--ends", "--keys-only", "--create-nodes"}, "without --relationships");
+  warn_unless(!a.relationships.empty(), {"--ends", "--keys-only"}, "without --relationships");
+  warn_unless(!a.relationships.empty() || !a.tables.links.empty(), {"--create-nodes"},
+              "without --relationships or --link");
   warn_unless(a.importer.continue_on_error, {"--bad-rows"}, "without --continue-on-error");
   const bool has_csv = std::ranges::count(plan.sources, TableFormat::kCsv, &ImportSource::format) != 0;
   warn_unless(has_csv || plan.graph != nullptr, {"--delimiter", "--no-header", "--no-quotes", "--null"},
@@ -311,7 +368,8 @@ std::string options_of_import(const CLI::App& app, const Arguments& a) {
 
 ImportCommand command_of_import(env::FileSystem& files, const CLI::App& app, const Arguments& a, TableOrigin origin,
                                 const ImportPlan& plan) {
-  ImportCommand command{.uri = a.target.uri, .inputs = plan.graph_options.paths, .resumes = a.resume};
+  ImportCommand command{
+      .uri = a.target.uri, .inputs = plan.graph_options.paths, .resumes = a.resume, .merges = a.importer.merges};
   if (origin == TableOrigin::kPostgres) {
     command.obstacle = "PostgreSQL's snapshot ends with the importer";
     return command;
@@ -351,7 +409,7 @@ void advise_on_interruption(const ImportJournal& journal) {
 
 Status run_script(env::FileSystem& files, const std::string& path, const Arguments& a, ImportJournal& journal) {
   if (a.importer.continue_on_error) return bad_input("a script has no rows to skip: leave out --continue-on-error");
-  GRAFT_TRY_ASSIGN(const ScriptCounts counts, import_script(files, path, journal));
+  GRAFT_TRY_ASSIGN(const ScriptCounts counts, import_script(files, path, a.defaults.text.encoding, journal));
   fmt::print("Ran {}. The database has {} and {}.\n", counted(counts.statements, "statement"),
              counted(counts.nodes, "node"), counted(counts.relationships, "relationship"));
   return {};
@@ -361,6 +419,13 @@ Status print_counts(const Result<Importer::Counts>& counts, const Arguments& a, 
   if (!counts.ok()) return counts.error();
   fmt::print("Imported {} and {} in {}.\n", counted(counts->nodes, "node"),
              counted(counts->relationships, "relationship"), env::duration_text(env::PosixClock().monotonic() - begun));
+  for (const size_t kind : {0U, 1U}) {
+    const uint64_t all = kind == 0 ? counts->nodes : counts->relationships, changed = counts->changed[kind],
+                   unchanged = counts->unchanged[kind];
+    if (a.importer.merges)
+      fmt::print("{}: {} created, {} changed, {} unchanged.\n", kind == 0 ? "Nodes" : "Relationships",
+                 count_text(all - changed - unchanged), count_text(changed), count_text(unchanged));
+  }
   if (counts->skipped != 0)
     fmt::print("Skipped {}: see {}.\n", counted(counts->skipped, "bad row"), a.importer.bad_rows);
   return {};
@@ -434,10 +499,18 @@ Status run(const CLI::App& app, Arguments& a) {
   GRAFT_TRY(check_table_options(app, origin));
   GRAFT_TRY(check_neo4j_options(app));
   GRAFT_TRY(complete_defaults(a));
+  a.command = command_for_proposals(app);
   if (!a.mapping.empty()) {
     GRAFT_TRY_ASSIGN(a.tables.given, read_mapping(files, a.mapping));
   }
   const bool follows = a.follow || a.unfollow;
+  const bool has_rows = origin != TableOrigin::kNone || a.from.empty();
+  if (a.importer.merges && (!a.online || follows || !has_rows))
+    return bad_input(
+        "--merge updates a running database from tables: give it with --online, and with --nodes, --relationships, -c "
+        "or the tables of --from");
+  if (!has_rows && app.count("--link") + app.count("--key") != 0)
+    return bad_input("{} says itself what its links are: leave out --link and --key", a.from);
   if (a.resume && (!a.online || copies || follows || !a.write_mapping.empty()))
     return bad_input(
         "--resume is for an online import of files. This command can be repeated as it is: leave out --resume");

@@ -83,6 +83,7 @@ Status type_partitions(ImportSource* source) {
 }
 
 Status add_argument_source(env::FileSystem& files, const std::string& argument, ImportSource source, ImportPlan* plan) {
+  source.argument = argument;
   const size_t equals = argument.find('=');
   if (equals != std::string::npos && equals > 0) source.names = absl::StrSplit(argument.substr(0, equals), ':');
   if (!source.nodes() && source.names.size() == 3) {
@@ -102,7 +103,7 @@ Status assign_end_columns(const std::vector<EndsOption>& ends, std::vector<Impor
   if (ends.size() == 1) {
     for (ImportSource& source : *sources) {
       source.end_columns = ends.front().columns;
-      if (sources->size() > 1) source.ends_scope = ImportSource::EndsScope::kShared;
+      source.shares_ends = sources->size() > 1;
     }
     return {};
   }
@@ -110,7 +111,6 @@ Status assign_end_columns(const std::vector<EndsOption>& ends, std::vector<Impor
     if (before == 0 || before > sources->size() || !(*sources)[before - 1].end_columns.empty())
       return bad_input("each of several --ends must follow its own --relationships");
     (*sources)[before - 1].end_columns = columns;
-    (*sources)[before - 1].ends_scope = ImportSource::EndsScope::kOwn;
   }
   return {};
 }
@@ -196,10 +196,10 @@ Status add_table_files(env::FileSystem& files, const std::vector<std::string>& p
   const std::vector<std::string> found = std::exchange(source.paths, {});
   const ImportSource without_files = source;
   const bool is_table = source.trust_header || source.text.skip_lines != 0 || !source.text.delimiter.empty() ||
-                        !source.skipped_columns.empty();
+                        !source.skipped_columns.empty() || !source.row_lists.empty();
   // Only CSV files share a header.
   for (const std::string& path : found) {
-    GRAFT_TRY_ASSIGN(TableFormat format, detect_table_format(files, path, is_table));
+    GRAFT_TRY_ASSIGN(TableFormat format, detect_table_format(files, path, is_table, source.text.encoding));
     if (format == TableFormat::kNetworkxEdges && source.nodes()) format = TableFormat::kCsv;
     ImportSource& own = format == TableFormat::kCsv ? source : plan->sources.emplace_back(without_files);
     own.format = format;

@@ -25,6 +25,10 @@ struct ImportPlan {
   std::string script;
   std::vector<std::string> warnings;
   std::vector<PlannedKey> keys;
+  std::vector<std::string> closing_lines;  // printed after the import
+  // For single files: the values of --link and --key, and the command without its --relationships and --ends.
+  std::vector<std::string> link_options, key_options;
+  std::string command;
 };
 
 Status check_not_pipe(env::FileSystem& files, const std::string& path);
