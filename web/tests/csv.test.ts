@@ -2,7 +2,7 @@
 import { describe, expect, it } from 'vitest';
 import { importRows, report, type Account, type Write } from '../src/import/batches';
 import { decode, encodingOf } from '../src/import/decode';
-import { firstPlan, scriptOf, type Plan } from '../src/import/plan';
+import { planOf, scriptOf, type Plan } from '../src/import/plan';
 import type { Table } from '../src/import/table';
 
 const textOf = (bytes: Uint8Array) => decode(bytes, encodingOf(bytes));
@@ -19,7 +19,7 @@ const tableOf = (text: string) => {
   } as Table;
 };
 const script = (text: string, changes: Partial<Plan> = {}) =>
-  scriptOf({ ...firstPlan('people.csv', tableOf(text), []), ...changes }, tableOf(text));
+  scriptOf(planOf('people.csv', tableOf(text), [], changes), tableOf(text));
 
 describe('the bytes of a file', () => {
   const text = 'name;Größe\r\nZoë;1\r\n';
@@ -27,11 +27,13 @@ describe('the bytes of a file', () => {
     ['UTF-8', Buffer.from(text)],
     ['UTF-8 with a mark', Buffer.from(`\ufeff${text}`)],
     ['UTF-16 with a mark', Buffer.from(`\ufeff${text}`, 'utf16le')],
-    ['UTF-16', Buffer.from(text, 'utf16le')],
     ['big-endian UTF-16 with a mark', Buffer.from(`\ufeff${text}`, 'utf16le').swap16()],
-    ['big-endian UTF-16', Buffer.from(text, 'utf16le').swap16()],
-    ['Windows-1252', Buffer.from(text, 'latin1')],
   ])('are read as %s', (_, bytes) => expect(textOf(bytes)).toBe(text));
+
+  it('are never read in a guessed encoding', () => {
+    expect(() => textOf(Buffer.from(text, 'latin1'))).toThrow('Choose its encoding');
+    expect(() => textOf(Buffer.from('имя\nАня\n', 'utf16le'))).toThrow('Choose its encoding');
+  });
 
   it('are refused with advice if they are no text', () => {
     expect(() => textOf(Buffer.from('PK\x03\x04\x14\0\0\0', 'latin1'))).toThrow('Save the sheet as CSV');
@@ -43,11 +45,11 @@ describe('the bytes of a file', () => {
 describe('a plan', () => {
   it('has names in quotes, and no cell in its statement', () => {
     expect(script("id,a`}) DELETE n //\n1,'); DROP\n", { label: 'My People' }).statement).toBe(
-      'UNWIND $rows AS row\nCREATE (:`My People` {id: row[1], `a``}) DELETE n //`: row[2]})',
+      'UNWIND $rows AS row\nCREATE (:`My People` {id: row[2], `a``}) DELETE n //`: row[3]})',
     );
   });
-  it('is refused before anything is written if a row does not fit', () => {
-    expect(() => script('id,n\n1,a\n,b\n', { key: 0 })).toThrow('Row 3 has no value for the key');
+  it('is refused before anything is written if it is incomplete', () => {
+    expect(() => script('n\n1\n', { key: 'open' })).toThrow('Choose a key');
     expect(() => script('n,n\n1,2\n')).toThrow('Two columns are called “n”');
     expect(() => script('n\n1\n', { label: ' ' })).toThrow('The label needs a name');
   });
@@ -56,7 +58,7 @@ describe('a plan', () => {
 describe('the account of an import', () => {
   const text = `n\n${'1\n'.repeat(2500)}`;
   const { rows } = tableOf(text);
-  const failingAt = async (batch: number, code: string, account: Account = { done: 0, leftOut: [] }) => {
+  const failingAt = async (batch: number, code: string, account: Account = { done: 0, others: [] }) => {
     const sent: (string | undefined)[] = [];
     const write: Write = async (_statement, _parameters, range) =>
       sent.push(range) === batch ? Promise.reject({ code, message: 'No' }) : [];

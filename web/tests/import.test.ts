@@ -30,14 +30,14 @@ describe.skipIf(!ready)('a CSV file', () => {
   // The last column is a part of the graph, of a warning or of the refusal.
   it.each([
     ['versions.csv', '--nodes Versions=', 'version=3.10 STRING'],
-    ['thousands.csv', '--nodes Thousands=', 'If the point separates thousands'],
+    ['thousands.csv', '--nodes Thousands=', 'Choose the type of each'],
     ['values.csv', '--nodes Values=', 'big=9007199254740993 INTEGER'],
     ['typed.csv', '--nodes ', 'Person,born=1990 INTEGER'],
     ['no-header.csv', '--nodes ', 'or use “No header”'],
     ['twice.csv', '--nodes ', 'another node has the id 1'],
     ['keys.graphml', '--nodes ', 'a graph in GraphML'],
     ['snap.txt', '--relationships SNAP:Node:Node=', 'Node,id=3 INTEGER'],
-    ['pairs.csv', '--relationships PAIRS:Node:Node=', 'If they are the first edge'],
+    ['pairs.csv', '--relationships PAIRS:Node:Node=', 'in the first row may be nodes'],
     ['ratings.csv', '--relationships RATINGS:User:Movie=', 'Movie,id=1 INTEGER'],
     ['typed-ends.csv', '--relationships R:Node:Node=', 'ROAD,km=60.0 FLOAT'],
   ])('gives the graph and the messages of lgraph_import: %s', async (name, option, part) => {
@@ -85,6 +85,8 @@ describe.skipIf(!ready)('a CSV file', () => {
     const hostile = "<img src=x>'}) DETACH DELETE n //";
     const text = `id;name;zip;size;born;a\`b\r\n1;Zo\xeb \x80;01067;1,5;1815-12-10;TRUE\r\n2;${hostile};;2;;\r\n`;
     await drop('person.csv', Buffer.from(text, 'latin1'));
+    await says('This is no text in UTF-8.');
+    await field('Encoding').selectOption('windows-1252');
     await dialog().getByRole('cell', { name: hostile }).waitFor();
     await field('Type of size').selectOption('Integer');
     await says("person.csv:2: column 'size': '1,5' is not of type long");
@@ -109,9 +111,8 @@ describe.skipIf(!ready)('a CSV file', () => {
     ]);
     const buffer = Buffer.from('\ufeffid\tname\r\n1\t\r\n2\t李\r\n3\tCy\r\n', 'utf16le');
     await chooser.setFiles({ name: 'person.txt', mimeType: 'text/plain', buffer });
-    await field('Key, to update nodes that exist').selectOption('id');
     await click('Import 3 rows');
-    await says('Imported 3 rows.');
+    await says('1 created, 1 changed, 1 unchanged.');
     await click('Close');
     expect((await at.ask('MATCH (p:Person) RETURN p.name ORDER BY p.id')).flat()).toEqual(['Zoë €', '李', 'Cy']);
   });
@@ -123,12 +124,38 @@ describe.skipIf(!ready)('a CSV file', () => {
     await dialog().getByLabel('Leave out 1 bad row').check();
     await click('Import 4 rows');
     await says('Imported 2 of 4 rows.');
-    await says('rows 3 and 5.');
+    await says('fits the start: row 5.');
+    await says('fits the end: row 3.');
     await click('Close');
     expect(await at.ask('MATCH (a)-[r:KNOWS]->(b) RETURN a.id, r.since, b.id ORDER BY b.id')).toEqual([
       ['4', null, 1],
       [1, 1833, 2],
     ]);
+  });
+
+  it('keeps the stored types in a second import, and doubles nothing', async () => {
+    await drop('person.csv', 'id;size;born\n1;3.450,50;01.02.1980\n0815;;\n0815;;\n');
+    await says("column 'size'");
+    await field('Type of size').selectOption('Float, as 1,5');
+    await field('Type of born').selectOption('Date, as 31.01.1980');
+    await says('another row has the key 815');
+    await dialog().getByLabel('Leave out 1 bad row').check();
+    await click('Import 2 rows');
+    await says('1 created, 1 changed, 0 unchanged.');
+    await click('Close');
+    expect(await at.ask('MATCH (p:Person {id: 1}) RETURN p.size, p.born.month')).toEqual([[3450.5, 2]]);
+
+    await drop('knows.csv', 'Von;Nach;since\n1;2;1834\n2;1;\n');
+    await field('Each row is').selectOption('a relationship');
+    await field('Start: label of the node').fill('Person');
+    await field('End: label of the node').fill('Nach');
+    await click('Import 2 rows');
+    await says('The end fits no node');
+    await field('End: label of the node').fill('Person');
+    await click('Import 2 rows');
+    await says('1 created, 1 changed, 0 unchanged.');
+    await click('Close');
+    expect(await at.ask('MATCH ()-[r:KNOWS]->() RETURN count(r)')).toEqual([[3]]);
   });
 
   it('creates the nodes of a list of edges, each once', async () => {
@@ -146,6 +173,7 @@ describe.skipIf(!ready)('a CSV file', () => {
     await at.ask('CREATE CONSTRAINT FOR (i:Item) REQUIRE i.n IS UNIQUE');
     await at.ask('CREATE (:Item {n: 1500, old: true})');
     await drop('item.csv', numbered(2500));
+    await field('Key, to update nodes that exist').selectOption('none');
     await click('Import 2,500 rows');
     await says('already exists');
     await says('Imported 1,000 of 2,500 rows, from rows 2 to 1,001.');

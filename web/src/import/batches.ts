@@ -2,7 +2,7 @@
 import type { Parameters } from '../bolt/connections';
 import { readFailure, type Failure } from '../bolt/errors';
 import { list, number, plural } from '../ui/text';
-import type { Script } from './plan';
+import type { Outcome, Script } from './plan';
 import type { Row } from './table';
 
 const mostInBatch = { rows: 1000, characters: 1 << 20 };
@@ -13,7 +13,7 @@ export type Write = (statement: string, parameters: Parameters, rows?: string) =
 
 export interface Account {
   done: number; // the number of leading rows that are in committed batches
-  leftOut: number[]; // the numbers of the committed rows that created no relationship
+  others: [row: number, Outcome][]; // those of them that created nothing
   failure?: Failure;
   doubtful?: string; // the rows of a batch whose outcome is unknown
 }
@@ -40,41 +40,57 @@ export async function* importRows(
   write: Write,
   account: Account,
 ): AsyncGenerator<Account> {
-  let { done, leftOut } = account;
+  let { done, others } = account;
   let sent: string | undefined;
   try {
     for (const index of script.indexes) await write(index, {});
     if (script.indexes.length) await write('CALL db.awaitIndexes(300)', {});
-    yield { done, leftOut };
+    yield { done, others };
     while (done < rows.length) {
       const batch = batchAt(rows, done);
       sent = range(batch[0], batch.at(-1)!);
-      const answer = await write(script.statement, { rows: batch.map(script.values) }, sent);
-      if (script.namesRows) {
-        const imported = new Set(answer.map((row) => Number(row.imported)));
-        leftOut = leftOut.concat(batch.map((row) => row.number).filter((row) => !imported.has(row)));
-      }
+      const values = batch.map((row, at) => [BigInt(at), ...script.values(row)]);
+      const answer = await write(script.statement, { rows: values }, sent);
+      const outcomes = new Map(answer.map(({ at, outcome }) => [Number(at), outcome as Outcome]));
+      others = others.concat(
+        [...outcomes].flatMap(([at, outcome]) =>
+          outcome === 'created' ? [] : [[batch[at].number, outcome]],
+        ) as Account['others'],
+      );
       done += batch.length;
-      yield { done, leftOut };
+      yield { done, others };
     }
   } catch (error) {
     const failure = readFailure(error);
-    yield { done, leftOut, failure, doubtful: hadNoEffect(failure) ? undefined : sent };
+    yield { done, others, failure, doubtful: hadNoEffect(failure) ? undefined : sent };
   }
 }
 
+export const rowsWith = ({ others }: Account, ...outcomes: Outcome[]): number[] =>
+  others.flatMap(([row, outcome]) => (outcomes.includes(outcome) ? row : []));
+
 // Returns sentences that say which rows were imported and which were not.
-export const report = ({ done, leftOut, doubtful }: Account, rows: Row[]): string[] => {
+export const report = (account: Account, rows: Row[]): string[] => {
+  const { done, others, doubtful } = account;
+  const leftOut = rowsWith(account, 'start', 'end');
   const imported = `${number(done - leftOut.length)} of ${plural(rows.length, 'row')}`;
   const sentences: string[] = [];
   if (done === rows.length) sentences.push(`Imported ${leftOut.length ? imported : plural(done, 'row')}.`);
   else if (done) sentences.push(`Imported ${imported}, from ${range(rows[0], rows[done - 1])}. They stay.`);
   else if (!doubtful) sentences.push('No row was imported.');
-  if (leftOut.length) {
-    const more = leftOut.length > mostNamed ? [`${number(leftOut.length - mostNamed)} more`] : [];
-    const which = list([...leftOut.slice(0, mostNamed).map(number), ...more]);
+  if (others.length > leftOut.length) {
+    const [changed, unchanged] = (['changed', 'unchanged'] as const).map((how) =>
+      number(rowsWith(account, how).length),
+    );
+    sentences.push(`${number(done - others.length)} created, ${changed} changed, ${unchanged} unchanged.`);
+  }
+  for (const end of ['start', 'end'] as const) {
+    const failed = rowsWith(account, end);
+    if (!failed.length) continue;
+    const more = failed.length > mostNamed ? [`${number(failed.length - mostNamed)} more`] : [];
+    const which = list([...failed.slice(0, mostNamed).map(number), ...more]);
     sentences.push(
-      `Left out, since no node or more than one fits an end: ${leftOut.length > 1 ? 'rows' : 'row'} ${which}.`,
+      `Left out, since no node or more than one fits the ${end}: ${failed.length > 1 ? 'rows' : 'row'} ${which}.`,
     );
   }
   if (doubtful)

@@ -3,7 +3,7 @@
 // The file cannot be imported as it is, or with these choices. Nothing has been written.
 export class ImportError extends Error {}
 
-// The encodings, under their names in the Encoding Standard. Only the first four can be detected from the bytes.
+// The encodings, under their names in the Encoding Standard. A byte order mark names one of the first three.
 export const encodings = {
   'utf-8': 'UTF-8',
   'utf-16le': 'UTF-16',
@@ -12,7 +12,7 @@ export const encodings = {
   'windows-1250': 'Windows-1250 (Central European)',
   'windows-1251': 'Windows-1251 (Cyrillic)',
   macintosh: 'Mac Roman',
-  gb18030: 'GB 18030',
+  gb18030: 'GBK or GB 18030',
   shift_jis: 'Shift JIS',
 };
 export type Encoding = keyof typeof encodings;
@@ -36,14 +36,8 @@ const strictly = (bytes: Uint8Array, encoding: Encoding): string | undefined => 
 };
 
 export const encodingOf = (bytes: Uint8Array): Encoding => {
-  if (beginsWith(bytes, '\xef\xbb\xbf')) return 'utf-8';
   if (beginsWith(bytes, '\xff\xfe')) return 'utf-16le';
-  if (beginsWith(bytes, '\xfe\xff')) return 'utf-16be';
-  // Without a byte order mark: in UTF-16, one of the two bytes of each delimiter and line break is zero.
-  const zeros = [0, 0];
-  bytes.subarray(0, 4096).forEach((byte, i) => (zeros[i % 2] += Number(byte === 0)));
-  if (zeros[0] + zeros[1] > 1) return zeros[1] > zeros[0] ? 'utf-16le' : 'utf-16be';
-  return strictly(bytes, 'utf-8') === undefined ? 'windows-1252' : 'utf-8';
+  return beginsWith(bytes, '\xfe\xff') ? 'utf-16be' : 'utf-8';
 };
 
 // Returns the text without its byte order mark. An invalid byte is never replaced silently.

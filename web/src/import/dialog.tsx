@@ -11,7 +11,8 @@ import { plural } from '../ui/text';
 import { decode, encodingOf, encodings, ImportError } from './decode';
 import { Check, PlanFields, Preview, ReadingFields, Select } from './form';
 import { JobView, type Job } from './job';
-import { endColumns, firstPlan, scriptOf, type Plan } from './plan';
+import { endColumns, planOf, scriptOf, type Plan } from './plan';
+import { readSource, type Source } from './source';
 import { inPageTerms, readTable, type Reading, type Table } from './table';
 
 interface Props {
@@ -39,14 +40,15 @@ const useStep = <A, B>(before: Attempt<A>, work: (value: A) => B, inputs: unknow
   }, [before.value, before.problem, ...inputs]);
 
 // Asks the server to parse the first rows. While a request is pending, the previous table stays and `current` is false.
-const usePreview = (database: string, text: Attempt<string>, reading: Reading) => {
-  const [answer, setAnswer] = useState<Attempt<Table> & { text?: Attempt<string>; reading?: Reading }>({});
+const usePreview = (text: Attempt<string>, read: (text: string) => Promise<Source>, inputs: unknown[]) => {
+  const request = useMemo(() => ({}), [text, ...inputs]);
+  const [answer, setAnswer] = useState<Attempt<Source> & { request?: object }>({});
   useEffect(() => {
     let wanted = true;
-    const take = (attempt: Attempt<Table>) => wanted && setAnswer({ ...attempt, text, reading });
+    const take = (attempt: Attempt<Source>) => wanted && setAnswer({ ...attempt, request });
     const timer = setTimeout(() => {
       if (text.value === undefined) return take({ problem: text.problem });
-      readTable(connections(), database, text.value, reading, false).then(
+      read(text.value).then(
         (value) => take({ value }),
         (error) => take({ problem: readFailure(error).message }),
       );
@@ -55,12 +57,15 @@ const usePreview = (database: string, text: Attempt<string>, reading: Reading) =
       wanted = false;
       clearTimeout(timer);
     };
-  }, [text, reading]);
-  return { ...answer, current: answer.text === text && answer.reading === reading };
+  }, [request]);
+  return { ...answer, current: answer.request === request };
 };
 
-const objectionTo = ({ doubt, problems, goodRows }: Table, skipsBadRows: boolean): string | undefined =>
-  doubt ?? (skipsBadRows ? undefined : problems[0]) ?? (goodRows ? undefined : 'The file has no rows of data.');
+const objectionTo = ({ doubt, decimals, problems, goodRows }: Table, skipsBadRows: boolean): string | undefined =>
+  doubt ??
+  decimals ??
+  (skipsBadRows ? undefined : problems[0]) ??
+  (goodRows ? undefined : 'The file has no rows of data.');
 
 export const ImportDialog = ({ file, database }: Props) => {
   const [encoding, setEncoding] = useState(() => encodingOf(file.bytes));
@@ -70,26 +75,35 @@ export const ImportDialog = ({ file, database }: Props) => {
   const [start, setStart] = useState<{ busy?: boolean; problem?: string }>({});
   const [job, setJob] = useState<Job>();
   const text = useStep({ value: file.bytes }, (bytes) => decode(bytes, encoding), [encoding]);
-  const read = usePreview(database, text, reading);
-  const table = read.value;
   const labels = [...names.peek().labels].filter(([, count]) => count > 0).map(([label]) => label);
   labels.sort((a, b) => Number(b === lastLabel) - Number(a === lastLabel));
   const skipped = (reading.types ?? []).flatMap((type, column) => (type === 'skip' ? column : []));
-  const plan = useStep(read, (first) => ({ ...firstPlan(file.name, first, labels), ...edits, skipped }), [edits]).value;
-  const { value: script, problem: unfit } = useStep(read, (first) => scriptOf(plan!, first), [plan]);
+  const planFor = (first: Table) => planOf(file.name, first, labels, { ...edits, skipped });
+  const read = usePreview(text, (csv) => readSource(database, csv, reading, planFor, edits.key), [
+    reading,
+    edits.label,
+    edits.type,
+    edits.key,
+    edits.renamed,
+  ]);
+  const table = read.value?.table;
+  const plan = useStep(read, (source) => ({ ...planFor(source.table), key: edits.key ?? source.key }), [edits]).value;
+  const { value: script, problem: unfit } = useStep(read, (source) => scriptOf(plan!, source.table), [plan]);
   const problem = unfit ?? (table && objectionTo(table, skipsBadRows));
   const change = (to: Partial<Plan>) => setEdits({ ...edits, ...to });
   const reread = (to: Partial<Reading>) => {
     // These options change the set of columns, so the choices that name a column are reset.
     const same = !['delimiter', 'skipLines', 'noHeader', 'noQuotes', 'kind'].some((option) => option in to);
-    if (!same) change({ renamed: {}, key: null });
-    setReading({ ...reading, ...(!same && { ends: undefined, types: undefined, repeatedIds: false }), ...to });
+    if (!same) change({ renamed: {}, key: undefined });
+    setReading({ ...reading, ...(!same && { ends: undefined, types: undefined }), ...to });
   };
   const submit = async (event: SubmitEvent) => {
     event.preventDefault();
     setStart({ busy: true });
     try {
-      const whole = await readTable(connections(), database, text.value!, reading, true);
+      const whole = await readTable(connections(), database, text.value!, read.value!.options, true);
+      for (const [query, objection] of script!.checks)
+        if (!(await connections().ask(database, query)).length) return setStart({ problem: objection });
       if (whole.kind === 'nodes') lastLabel = plan!.label.trim() || whole.rows[0].names[0];
       setJob({ file: file.name, database, script: scriptOf(plan!, whole), rows: whole.rows });
       setStart({});
@@ -125,7 +139,7 @@ export const ImportDialog = ({ file, database }: Props) => {
             />
           )}
           {skipsBadRows && <Points>{table.problems.map(inPageTerms)}</Points>}
-          {(table.kind === 'relationships' || plan.key !== null) && (
+          {(table.kind === 'relationships' || plan.key !== 'none') && (
             <Check
               label="Index the properties by which nodes are found. Without an index, a large file is slow."
               value={plan.index}
@@ -151,6 +165,11 @@ export const ImportDialog = ({ file, database }: Props) => {
         {table?.doubt && (
           <Button onClick={() => reread({ ends: endColumns(table).map((at) => table.columns[at].header) })}>
             Confirm the ends
+          </Button>
+        )}
+        {table?.decimals && (
+          <Button onClick={() => reread({ types: table.columns.map(({ type }, at) => reading.types?.[at] || type) })}>
+            Confirm the types
           </Button>
         )}
         <Button onClick={closeDialog}>Cancel</Button>

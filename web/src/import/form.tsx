@@ -19,6 +19,8 @@ const types: Record<string, string> = {
   decimalComma: 'Float, as 1,5',
   boolean: 'Boolean',
   date: 'Date',
+  dayFirst: 'Date, as 31.01.1980',
+  monthFirst: 'Date, as 01/31/1980',
   localdatetime: 'Date and time',
   datetime: 'Date, time, zone',
   list: 'List',
@@ -160,27 +162,35 @@ const EndFields = ({ table, plan, change, reread, side }: Props & { side: 0 | 1 
   );
 };
 
+const KeyField = ({ table, plan, change }: Props) => {
+  const nodes = table.kind === 'nodes';
+  const options: [string, string][] = [['none', `none: always a new ${nodes ? 'node' : 'relationship'}`]];
+  if (plan.key === 'open') options.unshift(['open', 'Choose one']);
+  if (!nodes) options.push(['ends', 'the type and the two ends']);
+  return (
+    <Select
+      label={`Key, to update ${table.kind} that exist`}
+      value={String(plan.key)}
+      options={[...options, ...columnsOf(table, isProperty)]}
+      set={(key) => change({ key: /^\d/.test(key) ? Number(key) : (key as Plan['key']) })}
+    />
+  );
+};
+
 export const PlanFields = (props: Props) => {
-  const { table, plan, change, reread } = props;
+  const { table, plan, change } = props;
   const nodes = table.kind === 'nodes';
   return (
     <div class="fields">
       {nodes ? (
         <>
           <Name label="Label" known="labels" value={plan.label} set={(label) => change({ label })} />
-          <Select
-            label="Key, to update nodes that exist"
-            value={String(plan.key ?? '')}
-            options={[['', 'none: always a new node'], ...columnsOf(table, isProperty)]}
-            set={(key) => {
-              change({ key: key ? Number(key) : null });
-              reread({ repeatedIds: !!key });
-            }}
-          />
+          <KeyField {...props} />
         </>
       ) : (
         <>
           <Name label="Type" known="types" value={plan.type} set={(type) => change({ type })} />
+          <KeyField {...props} />
           <Check label="Create missing nodes" value={plan.createEnds} set={(createEnds) => change({ createEnds })} />
           <EndFields {...props} side={0} />
           <EndFields {...props} side={1} />

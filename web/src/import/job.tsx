@@ -7,7 +7,7 @@ import { run, text } from '../query/run';
 import { Button } from '../ui/controls';
 import { closeDialog, openDialog } from '../ui/overlay';
 import { number, plural } from '../ui/text';
-import { importRows, report, type Account, type Write } from './batches';
+import { importRows, report, rowsWith, type Account, type Write } from './batches';
 import type { Script } from './plan';
 import type { Row } from './table';
 
@@ -34,7 +34,7 @@ const look = ({ script }: Job) => {
 
 export const JobView = ({ job, ended, back }: Props) => {
   const { file, database, script, rows } = job;
-  const [account, setAccount] = useState<Account>(ended ?? { done: 0, leftOut: [] });
+  const [account, setAccount] = useState<Account>(ended ?? { done: 0, others: [] });
   const [running, setRunning] = useState(!ended);
   const wanted = useRef<'on' | 'stop' | 'closed'>('on');
   // A batch that is under way is awaited, so that the account is exact.
@@ -88,7 +88,7 @@ export const JobView = ({ job, ended, back }: Props) => {
         ))}
       </div>
       <footer>
-        {back && done === account.leftOut.length && !doubtful && <Button onClick={back}>Back</Button>}
+        {back && done === rowsWith(account, 'start', 'end').length && !doubtful && <Button onClick={back}>Back</Button>}
         <Button onClick={closeDialog}>Close</Button>
         {!whole && !doubtful && <Button onClick={start}>Go on from row {number(rows[done].number)}</Button>}
         {whole && database === chosen.value && (

@@ -14,7 +14,8 @@ export interface Reading {
   noHeader?: boolean;
   trustHeader?: boolean;
   noQuotes?: boolean;
-  repeatedIds?: boolean;
+  key?: bigint[]; // the columns whose values no two rows may share
+  stored?: Record<string, unknown[]>; // by column name: values from the database, whose type the column takes
   ends?: string[];
   types?: string[]; // by column
 }
@@ -36,6 +37,7 @@ export interface Table {
   delimiter: string;
   columns: Column[];
   doubt: string | null; // a warning that the columns of the relationships' ends are uncertain
+  decimals: string | null; // names the columns whose numbers a float may not keep
   twoKindsOfEnds: boolean;
   warnings: string[];
   problems: string[]; // the messages for the first bad rows
@@ -75,6 +77,8 @@ export const controls = {
 export const inPageTerms = (message: string): string =>
   message
     .replace(/name the two columns with --ends START,END/, 'choose the two columns, or confirm them')
+    .replace(/give --ends .*/, 'confirm the ends')
+    .replace(/To store such columns as strings, give --decimals.*/, 'Choose the type of each, or confirm the types.')
     .replace(/with (?=--(from|online|relationships))/, 'to lgraph_import with ')
     .replace(/(give )?(--[a-z-]+)/g, (all, verb: string | undefined, option: keyof typeof controls) =>
       controls[option] ? `${verb ? 'use ' : ''}“${controls[option]}”` : all,
