@@ -8,6 +8,7 @@ import contextlib
 import json
 import os
 import random
+import resource
 import signal
 import socket
 import sqlite3
@@ -82,7 +83,13 @@ def csv_of(table):
 def as_csv(directory):
     (directory / "p.csv").write_text(csv_of(PEOPLE))
     (directory / "r.csv").write_text(csv_of(LINKS))
-    return "--nodes P=p.csv --relationships R=r.csv --relationships BOSS=p.csv --ends id,boss_id --keys-only"
+    return "--nodes P=p.csv --relationships R=r.csv --relationships BOSS=p.csv --ends id,boss_id"
+
+
+def as_merge(directory):
+    (directory / "r.csv").write_text(csv_of(LINKS[:400]))
+    (directory / "p.csv").write_text(csv_of(PEOPLE))
+    return "--merge --nodes P=p.csv --link P.boss_id=P.id --relationships R=r.csv"
 
 
 def as_json_on_one_line(directory):
@@ -128,7 +135,7 @@ def as_script(directory):
 
 
 FORMATS = [as_csv, as_json_on_one_line, as_parquet_with_created_nodes, with_refused_rows]
-FORMATS += [as_folder, as_sqlite, as_whole_graph, as_script]
+FORMATS += [as_merge, as_folder, as_sqlite, as_whole_graph, as_script]
 
 
 class Imports:
@@ -227,13 +234,34 @@ def test_an_import_goes_on_after_the_receipts_have_expired(imports, online_serve
     assert rows(online_server, "MATCH (n) RETURN n.id, COUNT { (n)-->() } ORDER BY n.id") == [(1, 1), (2, 0)]
 
 
+@pytest.mark.parametrize("room", range(0, 700, 50))
+def test_a_full_working_directory_costs_no_row_and_doubles_none(imports, online_server, tmp_path, room):
+    def limit_files():
+        signal.signal(signal.SIGXFSZ, signal.SIG_IGN)
+        resource.setrlimit(resource.RLIMIT_FSIZE, (room, room))
+
+    (tmp_path / "p.csv").write_text("id\n1\n2\n")
+    (tmp_path / "r.csv").write_text("from,to\n1,2\n")
+    arguments = f"--online --uri {online_server.bolt_uri} --nodes P=p.csv --relationships R=r.csv"
+    subprocess.run(
+        [BUILD / "bin/lgraph_import", *arguments.split()],
+        cwd=tmp_path,
+        capture_output=True,
+        check=True,
+        env={**os.environ, "GRAFT_PASSWORD": AUTH[1]},
+        preexec_fn=limit_files,
+    )
+    assert rows(online_server, "RETURN COUNT { () }, COUNT { ()-->() }") == [(2, 1)]
+    assert not list(tmp_path.glob(".lgraph_import*"))
+
+
 def test_only_the_same_import_is_continued(imports, tmp_path):
     arguments = as_csv(tmp_path)
     assert "no journal" in imports.run(arguments + " --resume", 1)
     imports.run_through_relay(arguments, 3, True, signal.SIGKILL)
     stored = imports.graph()
-    refusal = imports.run(arguments.replace(" --keys-only", "") + " --resume", 1)
-    assert "the options must be those of the first run" in refusal and "--keys-only" in refusal
+    refusal = imports.run(arguments + " --trust-header --resume", 1)
+    assert "the options must be those of the first run" in refusal and "--ends id,boss_id" in refusal
     (tmp_path / "r.csv").write_text(csv_of(LINKS[::-1]))
     assert "r.csv has changed" in imports.run(arguments + " --resume", 1)
     assert imports.graph() == stored

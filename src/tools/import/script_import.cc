@@ -105,9 +105,9 @@ class ScriptImport {
       Status done = journal_.commit({.count = pending_.size()}, work);
       // A procedure may change the schema, and such a transaction cannot have an idempotency key.
       if (!done.ok() && done.error().code == ErrorCode::kUnsupported) {
-        GRAFT_TRY(journal_.begin({.count = pending_.size()}));
+        journal_.begin({.count = pending_.size()});
         done = client_.transaction_with_retries([&] { return work(nullptr); });
-        if (done.ok()) done = journal_.finish();
+        if (done.ok()) journal_.finish();
       }
       GRAFT_TRY(with_lines(done, line, pending_.front().first.line));
     }
@@ -168,11 +168,11 @@ class ScriptImport {
                                               done.error().code == ErrorCode::kIndexDropFailed);
           return std::exchange(may_have_run, true) && is_gone ? Status() : done;
         }));
-        GRAFT_TRY(journal_.note(*step));
+        journal_.note(*step);
       } else {
-        GRAFT_TRY(journal_.begin(*step));
+        journal_.begin(*step);
         GRAFT_TRY(run_command(command, &step->result));
-        GRAFT_TRY(journal_.finish());
+        journal_.finish();
       }
     }
     if (!step->result.empty()) own_indexes_.emplace(command.label, command.keys);
@@ -230,13 +230,15 @@ class ScriptImport {
 };
 
 // Before anything is written.
-Status check_script(env::FileSystem& files, const std::string& path) {
-  GRAFT_TRY_ASSIGN(TextStream in, TextStream::open(files, path));
+Status check_script(env::FileSystem& files, const std::string& path, const std::string& encoding) {
+  GRAFT_TRY_ASSIGN(TextStream in, TextStream::open(files, path, encoding));
   for (uint64_t open_block = 0;;) {
     GRAFT_TRY_ASSIGN(const ScriptStatement statement, next_statement(in));
     const std::string& text = statement.text;
     if (text.empty())
       return open_block == 0 ? Status() : in.error(open_block, "the script is cut off: :commit is missing");
+    if (valid_utf8_bytes(text) != text.size())
+      return in.error(statement.line, fmt::format("the statement is not UTF-8: {}", kEncodingAdvice));
     if (text == ":begin" || text == ":commit") open_block = text == ":begin" ? statement.line : 0;
     else if (text.starts_with(':') && !RE2::FullMatch(text, parameter_command()))
       return in.error(statement.line,
@@ -246,9 +248,10 @@ Status check_script(env::FileSystem& files, const std::string& path) {
 
 }  // namespace
 
-Result<ScriptCounts> import_script(env::FileSystem& files, const std::string& path, ImportJournal& journal) {
-  GRAFT_TRY(check_script(files, path));
-  GRAFT_TRY_ASSIGN(TextStream in, TextStream::open(files, path));
+Result<ScriptCounts> import_script(env::FileSystem& files, const std::string& path, const std::string& encoding,
+                                   ImportJournal& journal) {
+  GRAFT_TRY(check_script(files, path, encoding));
+  GRAFT_TRY_ASSIGN(TextStream in, TextStream::open(files, path, encoding));
   return ScriptImport(journal, path).run(in);
 }
 
