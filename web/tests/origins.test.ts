@@ -65,7 +65,7 @@ describe.skipIf(!chromiumPath || !fs.existsSync(program))('the public password',
     'tells the way on under a name, and keeps the statements of each user apart',
     async () => {
       const page = await browser.newPage();
-      page.setDefaultTimeout(slow);
+      page.setDefaultTimeout(12_000);
       await page.goto('http://graft.example:7070/');
       await signIn(page);
       const refusal = await page.getByRole('alert').textContent();

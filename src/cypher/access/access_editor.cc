@@ -9,9 +9,7 @@
 
 #include "base/secret.h"
 #include "cypher/access/database_editor.h"
-#include "cypher/functions/registry.h"
 #include "cypher/parser/access_command.h"
-#include "cypher/procedures/registry.h"
 #include "cypher/runtime/kept_effects.h"
 #include "graph/access/denials.h"
 #include "graph/access/password.h"
@@ -69,26 +67,12 @@ Privilege with_checked_database(const graph::GraphView& view, Privilege privileg
   return privilege;
 }
 
-// Whether the pattern names only functions of Cypher itself, which everybody may call.
-bool names_only_built_in_functions(const ProcedureRegistry& registry, const std::string& pattern) {
-  if (pattern.empty() || pattern.front() == '*') return false;  // it may name a function that a database stores
-  bool names_some = false;
-  for (const FunctionInfo* function : registry.functions()) {
-    if (!graph::matches_pattern(absl::AsciiStrToLower(function->name), absl::AsciiStrToLower(pattern))) continue;
-    if (!function->built_in) return false;
-    names_some = true;
-  }
-  return names_some && !graph::matches_pattern("custom.", absl::AsciiStrToLower(pattern));
-}
-
 // Refuses a denial that would forbid nothing. Its database has been checked.
 void check_is_enforced(QueryContext& context, const Privilege& denial, const std::string& failure) {
   using enum PrivilegeAction;
   context.tick();
   if (denial.action == kExecuteBoostedFunction)
     reject("{}: Functions always run with their caller's privileges. Deny EXECUTE FUNCTION instead.", failure);
-  if (denial.action == kExecuteFunction && names_only_built_in_functions(*context.options().procedures, denial.detail))
-    reject("{}: Everybody may call Cypher's own functions. Deny READ on the data instead.", failure);
   if (graph::is_system_database(denial.database)) {
     reject("{}: The database 'system' has no graph, and is open to every user. Deny privileges ON DBMS instead.",
            failure);

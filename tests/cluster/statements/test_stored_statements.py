@@ -3,12 +3,11 @@
 import concurrent.futures
 import json
 import re
-import subprocess
 
 import neo4j
 import pytest
 from backups import create, tool
-from harness import AUTH, BUILD, ROOT, Cluster, Server, wait_for
+from harness import ROOT, Cluster, Server, wait_for
 from kept import Graph, assert_equal_members, new_database, restart, steady, user_with
 from test_containment import FAULTY, crashes, metric
 

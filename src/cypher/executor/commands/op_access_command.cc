@@ -1,12 +1,28 @@
 // CREATE USER, GRANT and the like. They return no rows.
 
+#include <absl/strings/ascii.h>
+
 #include "cypher/access/access_editor.h"
 #include "cypher/executor/executor.h"
 #include "cypher/executor/operators.h"
+#include "cypher/functions/registry.h"
 #include "cypher/parser/access_command.h"
+#include "cypher/procedures/registry.h"
 
 namespace graft::cypher {
 namespace {
+
+// Whether the pattern names only functions of Cypher itself, which everybody may call.
+bool names_only_built_in_functions(const ProcedureRegistry& registry, const std::string& pattern) {
+  if (pattern.empty() || pattern.front() == '*') return false;  // it may name a function that a database stores
+  bool names_some = false;
+  for (const FunctionInfo* function : registry.functions()) {
+    if (!graph::matches_pattern(absl::AsciiStrToLower(function->name), absl::AsciiStrToLower(pattern))) continue;
+    if (!function->built_in) return false;
+    names_some = true;
+  }
+  return names_some && !graph::matches_pattern("custom.", absl::AsciiStrToLower(pattern));
+}
 
 using graph::Value;
 
@@ -110,6 +126,14 @@ class AccessCommandOperator final : public Operator {
 
   void run_grant(AccessEditor& editor) {
     const std::vector<graph::Privilege> privileges = named_privileges();
+    for (const graph::Privilege& privilege : privileges) {
+      if (command_.verb != AccessVerb::kGrant || !privilege.deny ||
+          privilege.action != graph::PrivilegeAction::kExecuteFunction)
+        continue;
+      context().tick();
+      if (names_only_built_in_functions(*context().options().procedures, privilege.detail))
+        throw_error(ErrorCode::kArgument, "Everybody may call Cypher's own functions. Deny READ on the data instead.");
+    }
     for (const Expr* name : command_.roles) {
       const std::string role = text(name);
       if (command_.verb == AccessVerb::kGrant) {
