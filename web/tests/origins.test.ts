@@ -52,7 +52,8 @@ describe.skipIf(!chromiumPath || !fs.existsSync(program))('the public password',
       const page = await browser.newPage();
       const { port } = otherSite.address() as AddressInfo;
       await page.goto(`http://other.example:${port}/`);
-      for (const answer of await page.evaluate(logIn, servers.host(1))) expect(answer).toContain('does not work for a page');
+      for (const answer of await page.evaluate(logIn, servers.host(1)))
+        expect(answer).toContain('does not work for a page');
       await page.goto(`http://localhost:${port}/`);
       const [overHttp, overSocket] = await page.evaluate(logIn, servers.host(1));
       expect(overHttp).toContain('[[42]]');
@@ -65,7 +66,7 @@ describe.skipIf(!chromiumPath || !fs.existsSync(program))('the public password',
     'tells the way on under a name, and keeps the statements of each user apart',
     async () => {
       const page = await browser.newPage();
-      page.setDefaultTimeout(12_000);
+      page.setDefaultTimeout(slow);
       await page.goto('http://graft.example:7070/');
       await signIn(page);
       const refusal = await page.getByRole('alert').textContent();
@@ -76,7 +77,7 @@ describe.skipIf(!chromiumPath || !fs.existsSync(program))('the public password',
       await signIn(page);
       await fetch(`${servers.site(1).url}db/system/query/v2`, {
         method: 'POST',
-        headers: { Authorization: `Basic ${btoa('admin:73@TuGraph')}` , 'Content-Type': 'application/json' },
+        headers: { Authorization: `Basic ${btoa('admin:73@TuGraph')}`, 'Content-Type': 'application/json' },
         body: JSON.stringify({ statement: "CREATE USER ann SET PASSWORD 'a long secret' CHANGE NOT REQUIRED" }),
       });
       await run(page, "RETURN 'sesame' AS word");
@@ -88,6 +89,8 @@ describe.skipIf(!chromiumPath || !fs.existsSync(program))('the public password',
         await page.goto('about:blank');
         await page.goto(servers.site(1).url);
         await signIn(page, password, user);
+        await run(page, 'RETURN 1 AS one'); // the first screen has no lists
+        await summary(page, '1 row');
         await page.getByRole('tab', { name: 'Recent' }).click();
         await expect.poll(() => page.getByRole('tabpanel', { name: 'Recent' }).getByText('sesame').count()).toBe(count);
       }
