@@ -45,6 +45,7 @@ constexpr const char* kRepair[] = {
     "GRANT ALL ON DATABASE {1} TO {0}_owners",
     "GRANT ALL ON GRAPH {1} TO {0}_owners, {0}_viewers",
     "GRANT ACCESS ON DATABASE {1} TO {0}_viewers",
+    "GRANT READ HISTORY ON DATABASE {1} TO {0}_viewers",
     "GRANT NAME MANAGEMENT ON DATABASE {1} TO {0}_viewers",
     "GRANT INDEX MANAGEMENT ON DATABASE {1} TO {0}_viewers",
     "GRANT CONSTRAINT MANAGEMENT ON DATABASE {1} TO {0}_viewers",
