@@ -16,7 +16,9 @@ QUERY = (
 @pytest.fixture
 def export(online_server, tmp_path):
     def export_query(name, statement=QUERY, code=0):
-        output = run("lgraph_export", tmp_path, ["--uri", online_server.bolt_uri, "--to", name, "--query", statement], code)
+        output = run(
+            "lgraph_export", tmp_path, ["--uri", online_server.bolt_uri, "--to", name, "--query", statement], code
+        )
         assert [path.name for path in tmp_path.iterdir()] == [name] * (code == 0)
         return output if code else tmp_path / name
 

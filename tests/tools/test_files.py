@@ -77,7 +77,9 @@ SAME = {  # each case has arguments and files, the same for a clean import, and 
     "a span of time": ends("a,b,start,end\n1,2,1990,1995\n", ":START_ID,:END_ID,start:int,end:int\n1,2,1990,1995\n"),
     "years": ends("a_id,b_id,from,to\n1,2,1990,1995\n", ":START_ID,:END_ID,from:int,to:int\n1,2,1990,1995\n"),
     "only later ids": ends("x,y,start,end\nu,v,2,3\n", "from,to,x,y\n2,3,u,v\n", arguments=R + " --ends start,end"),
-    "id is the start": ends("id,friend,since\n1,2,1990\n", "from,to,since\n1,2,1990\n", arguments=R + " --ends id,friend"),
+    "id is the start": ends(
+        "id,friend,since\n1,2,1990\n", "from,to,since\n1,2,1990\n", arguments=R + " --ends id,friend"
+    ),
     "named ends": ends("id,a_id,b_id\n1,2,3\n", "from,to,id\n3,2,1\n", arguments=R + " --ends b_id,a_id"),
     "ends named after labels": rated("filmId,userId\n1,2\n"),
     "dotted ends": rated("Film.id,User.userId\n1,2\n"),
@@ -107,7 +109,9 @@ SAME = {  # each case has arguments and files, the same for a clean import, and 
     "JSON array": nodes(json.dumps(OBJECTS)),
     "indented array": nodes(json.dumps(OBJECTS, indent=2)),
     "indented objects": nodes("\n".join(json.dumps(one, indent=2) for one in OBJECTS)),
-    "a list inside an object": nodes(json.dumps({"count": 3, "people": OBJECTS, "next": None}), arguments=N + " --rows people"),
+    "a list inside an object": nodes(
+        json.dumps({"count": 3, "people": OBJECTS, "next": None}), arguments=N + " --rows people"
+    ),
     "an indented list inside an object": nodes(json.dumps({"nodes": OBJECTS}, indent=2)),
     "a long list inside an object": nodes(
         json.dumps({"rows": [{"id": i} for i in range(20_000)]}), "id\n" + "\n".join(map(str, range(20_000)))
@@ -116,7 +120,9 @@ SAME = {  # each case has arguments and files, the same for a clean import, and 
     "Parquet by content": nodes(parquet(id=[1]), "id\n1\n"),
     "ZIP": nodes(zipped({"a/": "", "a/p.csv": PEOPLE, "__MACOSX/._p.csv": "x"})),
     "stored ZIP": nodes(zipped({"p.csv": PEOPLE}, zipfile.ZIP_STORED)),
-    "long decimal": nodes("x\n12345678901234567.89\n", "x:string\n12345678901234567.89\n", arguments=N + " --decimals text"),
+    "long decimal": nodes(
+        "x\n12345678901234567.89\n", "x:string\n12345678901234567.89\n", arguments=N + " --decimals text"
+    ),
     "phone": nodes("x\n+1.4155550100\n", "x:string\n+1.4155550100\n"),
     "floats": nodes(*(x + "\n14.00\n0.30000000000000004\n1.000000000000000056e-01\n" for x in ("x", "x:double"))),
     "null word": nodes("id,age\n1,36\n2,NA\n", "id,age\n1,36\n2,\n", arguments=N + " --null NA"),

@@ -234,7 +234,9 @@ def test_values_keep_their_types_or_are_reported(database, bring, online_server)
     cases = VALUES + (SQLITE_VALUES if is_sqlite else POSTGRES_VALUES)
     script = "" if is_sqlite else "CREATE TYPE mood AS ENUM ('ok'); CREATE DOMAIN amount AS numeric(5);"
     script += f"CREATE TABLE t ({', '.join(f'c{i} {case[0]}' for i, case in enumerate(cases))});"
-    output = bring(database.replace(f"{script} INSERT INTO t VALUES ({', '.join(case[1] for case in cases)})"), "--decimals float")
+    output = bring(
+        database.replace(f"{script} INSERT INTO t VALUES ({', '.join(case[1] for case in cases)})"), "--decimals float"
+    )
     warnings = dict(re.findall(r"Warning: t\.(c\d+): 1 value(.*)", output))
     for i, (kind, _, expected, *warning) in enumerate(cases):
         compare = f"CYPHER 25 MATCH (t) WITH t.c{i} AS v, {expected} AS e RETURN v = e AND valueType(v) = valueType(e) AS same"

@@ -1,8 +1,6 @@
 """The keys and the bad rows that the law of import does not generate, and the messages about them."""
 
 import json
-import re
-import shlex
 
 import pytest
 from transfer import graph_of, load, load_online, rows, run

@@ -42,7 +42,13 @@ SHOP = """CREATE TABLE a (id int PRIMARY KEY); INSERT INTO a VALUES (1);
 CASES = [  # the command, its files, a part of the refusal, the option that goes on, and the graph
     *((command, {"p": file}, f"{LONG} in 'x'", "--decimals text", AS_TEXT) for command, file in DECIMALS),
     *((command, {"p": file}, "--decimals x=text", "--decimals x=float", AS_FLOATS) for command, file in DECIMALS),
-    (N, {"p": '{"id": 1, "x": 18446744073709551617}'}, "in 'x'", "--decimals text", ["(:P {id: 1, x: '18446744073709551617'})"]),
+    (
+        N,
+        {"p": '{"id": 1, "x": 18446744073709551617}'},
+        "in 'x'",
+        "--decimals text",
+        ["(:P {id: 1, x: '18446744073709551617'})"],
+    ),
     (N, {"p": "id;x\n1;1.234\n"}, "1.234 in 'x'", "--decimals float", ["(:P {id: 1, x: 1.234})"]),
     *(
         (N, {"p": PEOPLE.encode(name)}, "--encoding", f"--encoding {name}", ["(:P {id: 1, name: 'Иван'})"])
@@ -53,8 +59,20 @@ CASES = [  # the command, its files, a part of the refusal, the option that goes
     (N, {"p": '{"id": 7, "result": [{"id": 1}]}'}, "--rows", "--rows result", ["(:P {id: 1})"]),
     (N, {"p": '{"n": 1, "people": [{"id": 1}]}'}, "--rows 'people'", "--rows people", ["(:P {id: 1})"]),
     (N, {"p": '{"data": {"items": [{"id": 1}]}}'}, "--rows", "--rows data.items", ["(:P {id: 1})"]),
-    ("--from f", {"f/a.csv": "id\n1\n", "f/b.json": '[{"id": 1},'}, "--skip-table b", "--skip-table b", ["(:a {id: 1})"]),
-    ("--from f", {"f/a.csv": "id\n1\n", "f/b/c/d.csv": "id\n1\n"}, "--skip-table b", "--skip-table b", ["(:a {id: 1})"]),
+    (
+        "--from f",
+        {"f/a.csv": "id\n1\n", "f/b.json": '[{"id": 1},'},
+        "--skip-table b",
+        "--skip-table b",
+        ["(:a {id: 1})"],
+    ),
+    (
+        "--from f",
+        {"f/a.csv": "id\n1\n", "f/b/c/d.csv": "id\n1\n"},
+        "--skip-table b",
+        "--skip-table b",
+        ["(:a {id: 1})"],
+    ),
     (
         "--from f",
         {"f/a.csv": "id\n1\n", "f/b.csv": "id,a_id\n1,1\n2,8\n3,9\n"},
@@ -62,7 +80,13 @@ CASES = [  # the command, its files, a part of the refusal, the option that goes
         "--skip-dangling",
         ["(:b {a_id: 1, id: 1})-[:A]->(:a {id: 1})", "(:b {a_id: 8, id: 2})", "(:b {a_id: 9, id: 3})"],
     ),
-    ("--from p", {"p": sqlite(SHOP)}, "1 dangling reference", "--skip-dangling", ["(:j {price: 5, x: 1, y: 9})-[:X]->(:a {id: 1})"]),
+    (
+        "--from p",
+        {"p": sqlite(SHOP)},
+        "1 dangling reference",
+        "--skip-dangling",
+        ["(:j {price: 5, x: 1, y: 9})-[:X]->(:a {id: 1})"],
+    ),
     (
         "--from p",
         {"p": json.dumps({"nodes": [{"name": "a"}], "links": [{"source": "a", "target": "a"}]})},
@@ -74,7 +98,9 @@ CASES = [  # the command, its files, a part of the refusal, the option that goes
 
 
 @pytest.mark.parametrize("command, files, refusal, option, graph", CASES, ids=[case[3] for case in CASES])
-def test_a_loss_stops_the_import_until_an_option_names_it(online_server, tmp_path, command, files, refusal, option, graph):
+def test_a_loss_stops_the_import_until_an_option_names_it(
+    online_server, tmp_path, command, files, refusal, option, graph
+):
     assert refusal in load_online(online_server, tmp_path, command, files, code=1)
     assert graph_of(online_server) == []
     load_online(online_server, tmp_path, f"{command} {option}")

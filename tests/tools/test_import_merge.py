@@ -102,7 +102,9 @@ def test_a_database_is_merged(step, online_server, tmp_path):
         INSERT INTO p VALUES (1, 'a', 2), (2, 'b', NULL); INSERT INTO likes VALUES (1, 2, 1)""")
     output = change("UPDATE p SET name = 'c' WHERE id = 2; INSERT INTO p VALUES (3, 'd', 1); UPDATE likes SET n = 2")
     assert output.count("1 created, 1 changed, 1 unchanged") == 2
-    assert rows(online_server, "RETURN COUNT { () }, COUNT { ()-->() }, COUNT { ()-[{n: 2}]->({name: 'c'}) }") == [(3, 3, 1)]
+    assert rows(online_server, "RETURN COUNT { () }, COUNT { ()-->() }, COUNT { ()-[{n: 2}]->({name: 'c'}) }") == [
+        (3, 3, 1)
+    ]
 
 
 def test_nodes_without_a_key_are_refused(step):

@@ -79,12 +79,7 @@ def test_a_folder_is_mapped_by_its_names(online_server, tmp_path):
     for i, name in enumerate(["Atlas", "Poems"], 1):
         pq.write_table(pa.table({"id": [i], "name": [name], "shelf_id": [1]}), tmp_path / f"shop/books/{i}.parquet")
     output = load_online(online_server, tmp_path, "--from shop --link shelves.parent_id=shelves.ShelfID", files)
-    assert links(online_server) == [
-        "Ann LIKES Poems",
-        "Atlas SHELF Maps",
-        "Maps PARENT All",
-        "Poems SHELF Maps",
-    ]
+    assert links(online_server) == ["Ann LIKES Poems", "Atlas SHELF Maps", "Maps PARENT All", "Poems SHELF Maps"]
     assert rows(online_server, "MATCH ()-[r:LIKES]->() RETURN properties(r)") == [({"stars": 5},)]
     for text in ("--link people.boss=people.id", "--link people.best_book_id=books.id", "README.md"):
         assert text in output
@@ -127,11 +122,11 @@ def test_a_convention_that_the_data_contradicts_loses_no_row(online_server, tmp_
     "headers, expected",
     [
         ({"auth_user": "id,n", "shop_order": "id,user_id"}, "--link shop_order.user_id=auth_user.id"),
+        ({"auth_group": "id,n", "auth_user_groups": "id,group_id", "log": "id,group_id"}, "--link log.group_id="),
         (
-            {"auth_group": "id,n", "auth_user_groups": "id,group_id", "log": "id,group_id"},
-            "--link log.group_id=",
+            {"DimProduct": "ProductKey,n", "FactSales": "ProductKey,n"},
+            "--link FactSales.ProductKey=DimProduct.ProductKey",
         ),
-        ({"DimProduct": "ProductKey,n", "FactSales": "ProductKey,n"}, "--link FactSales.ProductKey=DimProduct.ProductKey"),
         ({"blog_tags": "id,n", "tags": "id,n", "goods": "id,tag_id"}, "(:goods)-[:TAG]->(:tags)"),
     ],
 )
