@@ -78,7 +78,7 @@ def test_parquet_structs_maps_and_json(nested, tmp_path):
 
 def test_no_number_is_rounded_and_no_document_stays_text(nested, tmp_path):
     files = {"p.json": '{"a": {"n": [1767225600123456789, 21.5]}}', "q.json": '{"n": [1767225600123456789, 21.5]}'}
-    assert nested("--nodes P=p.json", files) == [{"a": {"n": [1767225600123456789, 21.5]}}]
+    assert nested("--nodes P=p.json --rows .", files) == [{"a": {"n": [1767225600123456789, 21.5]}}]
     assert "--decimals text" in load(tmp_path, "--to refused --nested --nodes P=q.json", code=1)
     assert nested("--nodes P=q.json --decimals text") == [{"n": ["1767225600123456789", "21.5"]}]
     with contextlib.closing(sqlite3.connect(tmp_path / "db")) as database:

@@ -134,6 +134,7 @@ describe.skipIf(!ready)('a CSV file', () => {
   });
 
   it('keeps the stored types in a second import, and doubles nothing', async () => {
+    await at.ask("MATCH (p:Person {id: '4'}) SET p.id = 4");
     await drop('person.csv', 'id;size;born\n1;3.450,50;01.02.1980\n0815;;\n0815;;\n');
     await says("column 'size'");
     await field('Type of size').selectOption('Float, as 1,5');

@@ -109,8 +109,7 @@ std::string new_idempotency_key() {
 
 Result<std::unique_ptr<ImportJournal>> ImportJournal::open(env::FileSystem& files, Client client,
                                                            ImportCommand command) {
-  if (command.merges) command.resumes = false;
-  if (command.resumes && !command.obstacle.empty())
+  if (command.resumes && !command.merges && !command.obstacle.empty())
     return bad_input("--resume: this import cannot be continued, because {}", command.obstacle);
   std::unique_ptr<ImportJournal> self(new ImportJournal(files, std::move(client), std::move(command)));
   if (self->command_.obstacle.empty()) GRAFT_TRY(self->open_file());
@@ -119,7 +118,9 @@ Result<std::unique_ptr<ImportJournal>> ImportJournal::open(env::FileSystem& file
 
 Status ImportJournal::open_file() {
   path_ = fmt::format("{}{:016x}-{:016x}", kJournalPrefix, checksum64(command_.options), checksum64(command_.uri));
-  if (command_.resumes) GRAFT_TRY(find_file_to_resume());
+  const Status found = command_.resumes ? find_file_to_resume() : Status();
+  if (command_.merges) command_.resumes = false;  // it needs no journal, and only settles the last commit in one
+  else GRAFT_TRY(found);
   GRAFT_TRY_ASSIGN(const auto header, journal_header(files_, command_));
   std::vector<std::string> records;
   auto file = JournalFile::open(files_, path_, &records);

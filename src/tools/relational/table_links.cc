@@ -155,7 +155,7 @@ Result<std::vector<SurveyedLink>> find_undeclared_links(RelationalSchema* schema
       const auto back = by_column.find(link.parent_key());
       if (link.basis == LinkBasis::kExact && back != by_column.end() &&
           std::ranges::count(back->second, column, &SurveyedLink::parent_key) != 0 &&
-          !mentions_table(column.second[0], *schema->table(link.key.parent)))
+          !is_same_noun(subject_of(column.second[0]), joined_name(schema->table(link.key.parent)->label)))
         link.basis = LinkBasis::kSimilar;
     }
   }
