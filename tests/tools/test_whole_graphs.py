@@ -120,7 +120,7 @@ CASES = {  # the file, or those of the directory; the graph
 def test_the_graph(online_server, tmp_path, case):
     content, graph = CASES[case]
     files = {f"g/{name}": text for name, text in content.items()} if isinstance(content, dict) else {"g": content}
-    assert both_ways(online_server, tmp_path, "--from g", files) == graph
+    assert both_ways(online_server, tmp_path, "--from g" + " --id-key id" * (case == "node-link"), files) == graph
 
 
 def test_options_name_properties(online_server, tmp_path):

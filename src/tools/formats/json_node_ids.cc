@@ -47,6 +47,7 @@ void JsonNodeIds::see_node(const graph::Map& properties) {
 }
 
 Result<std::string> JsonNodeIds::key() const {
+  if (nodes_ == 0) return std::string("id");  // as in APOC's files, whose nodes have ids beside their properties
   const std::string usual = has_ids_ ? "id" : has_keys_ ? "key" : kPositionKey;
   // A link to a missing node is a dangling reference, and must not make another key win.
   bool is_refused = usual == kPositionKey && !numeric_ends_;
