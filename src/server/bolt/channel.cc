@@ -3,7 +3,7 @@
 #include <utility>
 #include <vector>
 
-#include "env/trace.h"
+#include "env/trace_limited.h"
 #include "server/bolt/conversation.h"
 #include "server/bolt/messages.h"
 #include "server/bolt/replies.h"
