@@ -388,7 +388,9 @@ Status Server::check_public_password(const std::string& peer, const env::WebHead
   };
   // Any proxy is believed here, because its word can only bar a client.
   std::vector<std::string> route = listed_addresses(headers.forwarded_for);
-  std::erase_if(route, [](const std::string& entry) { return env::canonical_ip(entry).empty(); });
+  for (std::string& entry : route)
+    if (env::canonical_ip(entry).empty()) entry = env::ip_of_peer(entry);  // some proxies add the port
+  std::erase(route, "");
   route.push_back(env::ip_of_peer(peer));
   const auto far = std::ranges::find_if_not(route, is_near);
   if (far == route.end()) return {};

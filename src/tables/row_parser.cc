@@ -8,6 +8,7 @@
 #include "graph/value/nested_value.h"
 #include "tables/bad_input.h"
 #include "tables/bracketed_list.h"
+#include "tables/column_survey.h"
 #include "tables/json_text.h"
 #include "tables/progress.h"
 #include "tables/row_keys.h"
@@ -65,6 +66,18 @@ Result<Value> nested_value(const Value& value, const std::string& column, Decima
   for (const Value& item : nested.items())
     items.push_back(form == DecimalForm::kText ? Value::string(to_text(item)) : Value::floating(item.as_number()));
   return Value::list(std::move(items));
+}
+
+// The type of the stored property must not cost a whole number a digit, as it would in 01067 or +4930.
+Status check_digits_are_kept(std::string_view text, ColumnType stored, const std::string& column) {
+  const bool is_float = stored == ColumnType{ValueType::kFloat};
+  if (!is_float && stored != ColumnType{ValueType::kInteger}) return {};
+  const std::string_view digits = text.starts_with('+') || text.starts_with('-') ? text.substr(1) : text;
+  if (digits.empty() || digits.find_first_not_of("0123456789") != std::string_view::npos) return {};
+  const bool has_prefix = text.starts_with('+') || (digits.size() > 1 && digits.starts_with('0'));
+  if (!has_prefix && (!is_float || float_keeps_digits(digits))) return {};
+  return bad_input("the stored values are numbers, and {0} would change as one. Declare the type, as in {1}:string",
+                   excerpt(text), column);
 }
 
 }  // namespace
@@ -136,6 +149,10 @@ Result<Value> RowParser::convert(const Field& field, ColumnType type) const {
   if (empty_is_null && text.empty() && (is_string || field.value == nullptr)) return Value();
   if (column.role == SourceColumn::Role::kId && source_.plain && type.element == ValueType::kInteger)
     if (const auto integer = integer_with_point(without_blanks(text))) return Value::integer(*integer);
+  if (type == column.stored_type && column.role == SourceColumn::Role::kProperty) {
+    const bool is_integer = field.value != nullptr && field.value->type() == ValueType::kInteger;
+    GRAFT_TRY(check_digits_are_kept(is_integer ? to_text(*field.value) : without_blanks(text), type, column.name));
+  }
   if (type == column.stored_type && type == ColumnType{ValueType::kInteger}) {
     // The stored numbers may all be whole by chance, so a fraction is no error.
     const Result<Value> number =

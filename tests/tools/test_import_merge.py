@@ -109,3 +109,32 @@ def test_a_database_is_merged(step, online_server, tmp_path):
 
 def test_nodes_without_a_key_are_refused(step):
     assert "--key Q.COLUMN" in step("--merge --nodes Q=q.csv", 1, q="mail\na\n")
+
+
+@pytest.mark.parametrize("row", ["1,01067,1.5", "1,+49301234,1.5", "1,10115,9007199254740993"])
+def test_the_stored_type_costs_no_digit(step, row):
+    step("--nodes P=p.csv", p="id,zip,size\n1,10115,1.5\n")
+    assert "would change" in step("--nodes P=p.csv --merge", 1, p=f"id,zip,size\n{row}\n")
+
+
+def test_a_changed_foreign_key_replaces_its_link(step, online_server):
+    command = "--merge --nodes C=c.csv --nodes O=o.csv --link BY:O.buyer=C.id --link BY:O.payer=C.id"
+    step(command, c="id\n1\n2\n3\n", o="id,buyer,payer\n1,1,\n2,,1\n3,1,\n")
+    assert "Deleted 1 relationship" in step(command, o="id,buyer,payer\n1,2,\n2,3,1\n")
+    links = "MATCH (o)-[:BY]->(c) RETURN o.id, c.id ORDER BY o.id, c.id"
+    assert rows(online_server, links) == [(1, 2), (2, 1), (2, 3), (3, 1)]
+
+
+def test_a_folder_refers_to_the_stored_nodes(step, online_server, tmp_path):
+    step("--from f", **{"f/customers": "id,name\n1,a\n2,b\n", "f/orders": "id,customer_id\n4,1\n"})
+    (tmp_path / "f/customers.csv").unlink()
+    assert "header is enough" in step("--from f --merge", 1, **{"f/orders": "id,customer_id\n5,2\n"})
+    step("--from f --merge", **{"f/customers": "id,name\n"})
+    step("--from f --merge", **{"f/customers": "id,name\n3,c\n", "f/orders": "id,customer_id\n6,3\n7,1\n"})
+    assert rows(online_server, "MATCH (o)-->(c) RETURN o.id, c.id ORDER BY o.id") == [(4, 1), (5, 2), (6, 3), (7, 1)]
+
+
+def test_a_join_table_keeps_its_form(step):
+    tables = {"f/users": "id\n1\n", "f/posts": "id\n1\n", "f/likes": "id,user_id,post_id\n1,1,1\n2,1,2\n"}
+    step("--from f --skip-dangling", **tables)
+    assert "--write-mapping" in step("--from f --merge", 1, **{"f/likes": "id,user_id,post_id\n1,1,1\n"})

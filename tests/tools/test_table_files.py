@@ -102,8 +102,8 @@ def test_a_given_key_with_a_repeated_value_is_refused(tmp_path):
     [
         ("prize_drivers", "1", "", 0),
         ("prize_drivers", "1 2 2", "", 0),
-        ("drivers", "1 2 2", "drivers.driver_id is not the table's key", 0),
-        ("drivers", "7", "no value finds a row", 0),
+        ("drivers", "1 2 2", "drivers.driver_id is not the table's key", 1),
+        ("drivers", "7", "dangling", 0),
         ("drivers", "1", "dangling", 1),
     ],
 )
@@ -113,7 +113,9 @@ def test_a_convention_that_the_data_contradicts_loses_no_row(online_server, tmp_
         "f/vans.csv": "id,name\n1,Red\n",
         "f/trips.csv": "driver_id,van_id,km\n1,1,5\n2,1,6\n",
     }
-    assert message in load_online(online_server, tmp_path, "--from f" + " --skip-dangling" * linked, files)
+    if message:
+        assert "--skip-dangling" in load(tmp_path, "--to data --from f", files, code=1)
+    assert message in load_online(online_server, tmp_path, "--from f" + " --skip-dangling" * bool(message), files)
     counts = f"RETURN COUNT {{ (:trips)-->(:vans) }}, COUNT {{ (:{table}) }}, COUNT {{ ()-[:DRIVER]->() }}"
     assert rows(online_server, counts) == [(2, len(ids.split()), linked)]
 

@@ -25,8 +25,8 @@ bool does_the_same(const StoredStatement& a, const StoredStatement& b) {
          graph::identical(Value::map(a.parameters), Value::map(b.parameters));
 }
 
-// The caller becomes the owner of a trigger, as after any installation. A job keeps its owner, so that it gains no
-// rights, and is paused because it has no progress.
+// Triggers and jobs keep their owners, so that they gain no rights. Only a trigger of the caller's namesake passes to
+// the caller, as that of `admin` does in another cluster. A job is paused because it has no progress.
 Rows import_definition(const ProcedureCall& call) {
   if (call.caller.rights != nullptr && !call.caller.rights->is_administrator())
     throw_error(ErrorCode::kForbidden, "Importing triggers, jobs and named routines needs the role admin.");
@@ -46,6 +46,15 @@ Rows import_definition(const ProcedureCall& call) {
            {name, Value::string(statement->text), statement->selector,
             Value::map({{"params", Value::map(statement->parameters)}})});
   if (statement->state == StoredStatement::State::kStopped) delegate(call, "apoc.trigger.pause", {name});
+  if (statement->owner_name != call.caller.user) {
+    StoredStatement installed =
+        *graph::find_stored_statement(call.query.view().catalog_data(), statement->kind, statement->name);
+    const graph::StoredProgress progress = graph::read_progress(writer_of(call), installed);
+    installed.owner_identity = statement->owner_identity;
+    installed.owner_name = statement->owner_name;
+    unwrap(writer_of(call).put_stored_statement(installed));
+    unwrap(graph::write_progress(writer_of(call), installed, progress));
+  }
   return make_rows({});
 }
 

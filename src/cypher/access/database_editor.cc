@@ -188,9 +188,11 @@ void DatabaseEditor::create(const std::string& name, graph::DatabaseOptions opti
   const std::optional<DatabaseRecord> before = graph::find_database(view(), name);
   if (!may_create(before, name, if_there)) return;
   if (before) {
+    const graph::Denials denials = graph::denials_of(view(), before->name);
     graph::Dropping dropping = dropping_now(context_);
     dropping.spares_snapshots = true;
     graph::erase_database(writer(), *before, &dropping, [this] { context_.check(); });
+    unwrap(graph::inherit_denials(writer(), denials, before->name, before->name));
   }
   add({.name = before ? before->name : name, .options = std::move(options)});
 }

@@ -147,7 +147,10 @@ bool MatchBuilder::shares_page(const PlanNode* input, const PageKey& key, const 
       if (key.is_unique == earlier->second.is_unique) warn_of_rival(earlier->second, key);
       return false;
     }
-    if (n->op == PlanOp::kSort || n->op == PlanOp::kTop || n->op == PlanOp::kProcedureCall) return false;
+    if (n->op == PlanOp::kSort || n->op == PlanOp::kTop || n->op == PlanOp::kProcedureCall) {
+      advise_order(key, "The page keeps the order of an earlier ORDER BY or procedure");
+      return false;
+    }
     is_limited |= n->op == PlanOp::kLimit;
   }
   return true;

@@ -102,7 +102,10 @@ std::unique_ptr<ProcedureRows> inherit_given_denials(const ProcedureCall& call) 
   const std::optional<graph::DatabaseRecord> target =
       name.empty() ? graph::database_by_number(view, call.caller.database) : graph::find_database(view, name);
   if (!target) throw_error(graph::no_such_database(name));
-  if (!source.empty()) std::ranges::move(graph::denials_for_copy(view, source), std::back_inserter(*denials));
+  if (!source.empty()) {
+    std::ranges::move(graph::denials_for_copy(view, source), std::back_inserter(*denials));
+    std::ranges::move(graph::denials_for_copy_of_dropped(view, source), std::back_inserter(*denials));
+  }
   unwrap(graph::inherit_denials(call.query.writer(), *denials, source, target->name));
   return make_rows({});
 }

@@ -8,6 +8,7 @@
 
 #include "graph/access/access_records.h"
 #include "graph/access/database_records.h"
+#include "graph/access/kept_graphs.h"
 
 namespace graft::graph {
 namespace {
@@ -38,6 +39,18 @@ std::string without_database(Privilege privilege) {
   return bytes;
 }
 
+Denials hiding_parts_of(Denials denials) {
+  using enum PrivilegeAction;
+  Denials hiding;
+  for (Denial& denial : denials) {
+    PrivilegeAction& action = denial.privilege.action;
+    if (action == kAllOnDatabase) action = kAccess;
+    if (action == kAllOnGraph || action == kMerge) action = kMatch;
+    if (action == kAccess || covers(kMatch, action)) hiding.push_back(std::move(denial));
+  }
+  return hiding;
+}
+
 }  // namespace
 
 Denials denials_of(const GraphView& records, const std::string& database) {
@@ -56,15 +69,14 @@ Denials denials_of(const GraphView& records, const std::string& database) {
 }
 
 Denials denials_for_copy(const GraphView& records, const std::string& database) {
-  using enum PrivilegeAction;
-  Denials hiding;
-  for (Denial& denial : denials_of(records, database)) {
-    PrivilegeAction& action = denial.privilege.action;
-    if (action == kAllOnDatabase) action = kAccess;
-    if (action == kAllOnGraph || action == kMerge) action = kMatch;
-    if (action == kAccess || covers(kMatch, action)) hiding.push_back(std::move(denial));
-  }
-  return hiding;
+  return hiding_parts_of(denials_of(records, database));
+}
+
+Denials denials_for_copy_of_dropped(const GraphView& records, const std::string& database) {
+  const std::vector<KeptGraph> dropped = dropped_databases(records, database);
+  if (dropped.empty() || dropped.back().owner == kEarlierState) return {};
+  return hiding_parts_of(
+      decode_denials(records.system_record(kept_denials_key(dropped.back().number))).value_or(Denials()));
 }
 
 Status inherit_denials(const GraphView& records, const Denials& denials, const std::string& source,

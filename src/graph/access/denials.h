@@ -16,7 +16,6 @@
 
 namespace graft::graph {
 
-inline constexpr uint8_t kFormatWithKeptDenials = 10;
 inline constexpr std::string_view kKeptDenialsPrefix = "database-denials/";
 
 struct Denial {
@@ -29,6 +28,8 @@ using Denials = std::vector<Denial>;
 Denials denials_of(const GraphView& records, const std::string& database);
 // What a copy inherits: the denials of ACCESS, TRAVERSE, READ and MATCH, also where they are part of a wider one.
 Denials denials_for_copy(const GraphView& records, const std::string& database);
+// The same for the last dropped database with that name, if it can still be undropped.
+Denials denials_for_copy_of_dropped(const GraphView& records, const std::string& database);
 
 // Gives the denials of the database `source` to the database `target`, through `set`. Roles that do not exist are
 // passed over. Fails with kArgument if a role would exceed its limits.

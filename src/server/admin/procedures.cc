@@ -208,9 +208,6 @@ void add_export_procedure(cypher::ProcedureRegistry& registry) {
       throw cypher::QueryError{ErrorCode::kForbidden, "db.exportCatalog is for users who may read the whole graph."};
     const graph::Denials denials =
         graph::denials_for_copy(view.unrecorded(), graph::database_of(view).value_or(graph::DatabaseRecord()).name);
-    if (!denials.empty() && call.caller.rights != nullptr &&
-        !call.caller.rights->allows(graph::PrivilegeAction::kShowPrivilege))
-      throw cypher::QueryError{ErrorCode::kForbidden, "db.exportCatalog needs SHOW PRIVILEGE in this database."};
     return cypher::make_rows(
         {{Value::bytes(view.catalog_data().encode()), Value::string(graph::state_sums(view).to_string()),
           Value::string(absl::Base64Escape(graph::encode_denials(denials)))}});

@@ -239,9 +239,13 @@ Status BackupCommands::create(const CreateOptions& options) {
   GRAFT_TRY_ASSIGN(Client client, Client::connect(options.target, Client::Mode::kRead));
   const env::Duration begun = clock_.monotonic();
   // This procedure pins the member's newest state, whatever the client's bookmark, so it has to confirm that itself.
-  GRAFT_TRY_ASSIGN(const graph::Value session,
-                   call_backup(client, "CALL dbms.backup.begin($confirm)",
-                               {{"confirm", graph::Value::boolean(!client.is_stale())}}, graph::ValueType::kString));
+  graph::Value session;
+  GRAFT_TRY(client.on_any_member([&]() -> Status {
+    GRAFT_TRY_ASSIGN(session,
+                     call_backup(client, "CALL dbms.backup.begin($confirm)",
+                                 {{"confirm", graph::Value::boolean(!client.is_stale())}}, graph::ValueType::kString));
+    return {};
+  }));
   const auto ask = [&](std::string_view request) -> Result<std::string> {
     graph::Map parameters{{"request", graph::Value::bytes(request)}, {"session", session}};
     const auto answer = call_backup(client, "CALL dbms.backup.read($session, $request)", std::move(parameters),

@@ -21,9 +21,15 @@ Result<std::string> last_neo4j_commit(Client& client) {
   return client.bookmark();
 }
 
-// A trigger would never fire in the copy for the commits of its backlog. So this waits for a version without any.
+Result<int64_t> last_commit(Client& client) {
+  GRAFT_TRY_ASSIGN(const auto rows, client.rows("CALL db.history() YIELD txId RETURN txId LIMIT 1"));
+  return rows.empty() ? 0 : rows[0][0].as_integer();
+}
+
+// A trigger would never fire in the copy for the commits of its backlog. So this waits for a version in which the
+// triggers have processed all commits from before the copy began. Under steady writes, no version may be without any.
 Status read_when_triggers_have_caught_up(Client& client, const std::function<Status()>& read) {
-  constexpr const char* kBehind = "CALL apoc.trigger.list() YIELD name, backlog WHERE backlog > 0 RETURN name";
+  constexpr const char* kBehind = "CALL apoc.trigger.list() YIELD name, backlog WHERE backlog > 0 RETURN name, backlog";
   // The past has no backlogs, and the export of a user who may not list triggers has no triggers.
   if (client.target().allow_stale || client.target().database.find('@') != std::string::npos)
     return client.transaction(read);
@@ -31,10 +37,15 @@ Status read_when_triggers_have_caught_up(Client& client, const std::function<Sta
     return listed.error().code == ErrorCode::kForbidden ? client.transaction(read) : listed;
   const env::PosixClock clock;
   const env::Duration deadline = clock.monotonic() + std::chrono::seconds(10);
+  const Result<int64_t> first = last_commit(client);  // the user may lack the right to see it
   std::vector<graph::List> behind;
   while (clock.monotonic() < deadline) {
     GRAFT_TRY(client.transaction([&]() -> Status {
       GRAFT_TRY_ASSIGN(behind, client.rows(kBehind));
+      if (!behind.empty() && first.ok()) {
+        GRAFT_TRY_ASSIGN(const int64_t last, last_commit(client));
+        std::erase_if(behind, [&](const graph::List& trigger) { return trigger[1].as_integer() <= last - *first; });
+      }
       return behind.empty() ? read() : Status();
     }));
     if (behind.empty()) return {};
@@ -42,7 +53,8 @@ Status read_when_triggers_have_caught_up(Client& client, const std::function<Sta
   }
   return Error{ErrorCode::kConflict,
                fmt::format("the trigger {} has not processed all commits, and would not fire for them in a copy. Let "
-                           "it catch up (see apoc.trigger.list()), take a backup, which keeps the backlog, or give "
+                           "it catch up (see apoc.trigger.list() and apoc.trigger.resume), take a backup, which keeps "
+                           "the backlog, or give "
                            "up those runs with --allow-stale",
                            graph::to_text(behind.at(0).at(0)))};
 }

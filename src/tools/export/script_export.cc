@@ -3,6 +3,9 @@
 
 #include <fmt/core.h>
 
+#include "graph/value/cypher_text.h"
+#include "graph/value/nested_value.h"
+#include "tables/answer_parts.h"
 #include "tools/export/exporter.h"
 #include "tools/export/stored_statements.h"
 #include "tools/formats/compressed_file.h"
@@ -13,10 +16,24 @@ namespace {
 
 constexpr size_t kScriptStatementBytes = 64 << 10;
 
-// A run that has stopped halfway leaves its constraint and its nodes behind, which the next run takes away.
-constexpr const char* kScriptPreamble =
-    "CREATE CONSTRAINT _graft_export IF NOT EXISTS FOR (n:_GraftExport) REQUIRE n._graft_export_id IS UNIQUE;\n"
-    "MATCH (n:_GraftExport) CALL { WITH n DETACH DELETE n } IN TRANSACTIONS;\n";
+// Reads the graph an extra time, but only in a database that may hold such values.
+Result<bool> has_nested_values(Client& client) {
+  if (!client.is_graft()) return false;
+  Client other = client.session_in(client.target().database);
+  const auto names = other.rows("CALL db.info() YIELD name");
+  if (!names.ok() || names->empty()) return false;
+  const auto option = other.rows(fmt::format("SHOW DATABASE {} YIELD options RETURN options.nestedProperties",
+                                             graph::cypher_name(text_of(names->front()[0]))));
+  if (!option.ok() || option->empty() || text_of(option->front()[0]) != "ON") return false;
+  bool found = false;
+  const auto look = [&](const ExportedEntity& entity) {
+    for (const auto& [key, value] : entity.properties.as_map()) found = found || graph::is_nested(value);
+    return Status();
+  };
+  GRAFT_TRY(read_entities(client, graph::EntityKind::kNode, "nodes", look));
+  if (!found) GRAFT_TRY(read_entities(client, graph::EntityKind::kRelationship, "relationships", look));
+  return found;
+}
 
 std::string script_statement(bool nodes, const std::string& labels, const std::string& rows) {
   if (nodes)
@@ -52,8 +69,11 @@ Result<ExportCounts> export_script(env::FileSystem& files, Client& client, const
                                    const ExportManifest& manifest) {
   const std::string unfinished = options.directory + "/unfinished." + options.extension();
   GRAFT_TRY_ASSIGN(OutputFile file, OutputFile::create(files, unfinished));
+  // A database that refuses nested values has to say so before the script has changed anything.
+  GRAFT_TRY_ASSIGN(const bool is_nested, has_nested_values(client));
+  if (is_nested) GRAFT_TRY(file.write("CREATE (n:_GraftExport {_graft_export_id: {}}) DELETE n;\n"));
+  GRAFT_TRY(file.write("CREATE CONSTRAINT _graft_export FOR (n:_GraftExport) REQUIRE n._graft_export_id IS UNIQUE;\n"));
   if (!manifest.denials.empty()) GRAFT_TRY(file.write(denying_statement(manifest.denials) + ";\n"));
-  GRAFT_TRY(file.write(kScriptPreamble));
   ExportCounts counts;
   GRAFT_TRY_ASSIGN(counts.nodes, write_script_entities(client, graph::EntityKind::kNode, &file));
   GRAFT_TRY_ASSIGN(counts.relationships, write_script_entities(client, graph::EntityKind::kRelationship, &file));

@@ -44,7 +44,9 @@ void print_installed(const graph::CatalogData& catalog) {
     if (stored->kind == StoredStatement::Kind::kTrigger) ++triggers;
     if (stored->kind == StoredStatement::Kind::kJob && !is_finished_job(*stored)) ++jobs;
   }
-  if (triggers != 0) fmt::print("Installed {}.\n", counted(triggers, "trigger"));
+  if (triggers != 0)
+    fmt::print("Installed {}. apoc.trigger.list() shows whether the owners have the rights to run them here.\n",
+               counted(triggers, "trigger"));
   if (jobs != 0) fmt::print("Installed {}, paused until you call apoc.periodic.resume.\n", counted(jobs, "job"));
 }
 

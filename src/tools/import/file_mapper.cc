@@ -63,7 +63,9 @@ Status FileMapper::apply_key_options() {
     for (ImportSource& source : plan_.sources) {
       const bool is_named =
           key.table.empty() ? source.nodes() : key.table == first_name_of(source) || key.table == stem_of(source);
-      if (!is_named || !includes_columns(source.stored_names(), key.columns)) continue;
+      std::vector<std::string> columns = source.stored_names();
+      if (!source.nodes() && source.header_kind == ImportSource::Header::kConfigured) columns = source.header;
+      if (!is_named || !includes_columns(columns, key.columns)) continue;
       source.key = key.columns;
       is_used = true;
     }

@@ -130,6 +130,7 @@ Status Importer::load_sources(ImportPlan& plan) {
   FileMapper mapper(files_, reader_, sink_, *linker_, plan, options_.merges);
   GRAFT_TRY(mapper.map_all());
   GRAFT_TRY(check_named_columns(plan.sources));
+  if (matcher_) GRAFT_TRY(matcher_->prepare_tables(plan.sources, &*linker_));
   if (options_.has_id_type && std::ranges::all_of(plan.sources, &ImportSource::plain))
     warn("--id-type has no effect without a column :ID. In a plain header, write id:string or id:long.");
   bool is_settled = false;
@@ -323,6 +324,11 @@ Status Importer::add_links(const ImportSource& source, ImportBatch* batch) {
   const std::string& path = source.paths.front();
   const size_t all = batch->rows.size();
   if (matcher_) GRAFT_TRY(matcher_->match(graph::EntityKind::kRelationship, nullptr, batch));
+  if (matcher_ && !check_) {  // first, so that a repeated command finishes the change
+    const auto reference = std::ranges::find(source.mapping.references, batch->names[0][0], &SourceReference::type);
+    GRAFT_TRY_ASSIGN(const uint64_t replaced, matcher_->delete_moved_links(*batch, reference->reverse));
+    counts_.replaced += replaced;
+  }
   GRAFT_TRY(with_place(path, store(graph::EntityKind::kRelationship, batch)));
   counts_.relationships += all - batch->bad.size();
   return report_bad_rows(source, path, *batch);

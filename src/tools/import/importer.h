@@ -31,6 +31,7 @@ class Importer {
   struct Counts {
     uint64_t nodes = 0, relationships = 0, skipped = 0;
     std::array<uint64_t, 2> changed{}, unchanged{};  // by --merge, of the nodes and of the relationships
+    uint64_t replaced = 0;                           // the former links of changed foreign keys
   };
 
   Importer(env::FileSystem& files, env::TaskRunner& pool, ImportSink& sink, Options options)

@@ -121,7 +121,7 @@ void add_options(CLI::App& app, Arguments& a) {
       ->excludes(configuration, mapping);
   app.add_option("--key", a.tables.keys, "What identifies the rows of a label, type or table; may be repeated")
       ->option_text("NAME.COLUMN[,COLUMN]...")
-      ->excludes(configuration, mapping);
+      ->excludes(mapping);
   app.add_flag("--skip-dangling", a.importer.skips_dangling, "Leave out the relationships whose end does not exist");
   add_switch(app, "--keys-only", a.defaults.keys_only,
              "With false, relationships from a file of nodes copy its columns")
@@ -321,7 +321,11 @@ TableImport table_import(const Arguments& a, TableOrigin origin) {
 Result<ImportPlan> make_plan(env::FileSystem& files, const Arguments& a, TableOrigin origin) {
   if (origin != TableOrigin::kNone) return plan_tables(files, table_import(a, origin), a.mapping);
   if (!a.from.empty()) return plan_whole_graph(files, a.from, a.defaults);
-  if (!a.configuration.empty()) return plan_configuration(files, a.configuration, a.defaults);
+  if (!a.configuration.empty()) {
+    GRAFT_TRY_ASSIGN(ImportPlan plan, plan_configuration(files, a.configuration, a.defaults));
+    plan.key_options = a.tables.keys;
+    return plan;
+  }
   if (a.nodes.empty() && a.relationships.empty())
     return bad_input("say what to import with --nodes and --relationships, -c or --from; --help has examples");
   GRAFT_TRY_ASSIGN(ImportPlan plan, plan_arguments(files, a.nodes, a.relationships, a.ends, a.defaults));
@@ -429,6 +433,8 @@ Status print_counts(const Result<Importer::Counts>& counts, const Arguments& a, 
       fmt::print("{}: {} created, {} changed, {} unchanged.\n", kind == 0 ? "Nodes" : "Relationships",
                  count_text(all - changed - unchanged), count_text(changed), count_text(unchanged));
   }
+  if (counts->replaced != 0)
+    fmt::print("Deleted {} whose foreign key has changed.\n", counted(counts->replaced, "relationship"));
   if (counts->skipped != 0)
     fmt::print("Skipped {}: see {}.\n", counted(counts->skipped, "bad row"), a.importer.bad_rows);
   return {};
@@ -452,7 +458,14 @@ Status run_online(env::FileSystem& files, ImportPlan plan, const Arguments& a, I
   GRAFT_TRY_ASSIGN(Client client, connect_for_import(a.target));
   const std::shared_ptr<const graph::CatalogData> definitions = plan.catalog;
   if (definitions != nullptr) GRAFT_TRY(check_may_install(client, *definitions));
-  if (!plan.denials.empty()) GRAFT_TRY(client.rows_with_retries(denying_statement(plan.denials), {}));
+  if (!plan.denials.empty()) {
+    GRAFT_TRY_ASSIGN(const auto nodes, client.rows_with_retries("MATCH (n) RETURN 1 LIMIT 1", {}));
+    if (!nodes.empty() && !a.resume)
+      return bad_input(
+          "the export has denials, which would also hide the data that this database has already. Import into an "
+          "empty database, or remove \"denials\" from export.json and write the DENY commands yourself");
+    GRAFT_TRY(client.rows_with_retries(denying_statement(plan.denials), {}));
+  }
   GRAFT_TRY_ASSIGN(const auto journal, ImportJournal::open(files, std::move(client), std::move(command)));
   advise_on_interruption(*journal);
   // The journal is removed only after the success has been reported, so a killed importer leaves no doubt.

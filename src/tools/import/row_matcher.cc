@@ -2,10 +2,13 @@
 
 #include <absl/strings/str_join.h>
 
+#include <set>
+
 #include "base/checksum.h"
 #include "graph/value/cypher_text.h"
 #include "tables/answer_parts.h"
 #include "tables/bad_input.h"
+#include "tables/names.h"
 
 namespace graft::tools {
 
@@ -19,6 +22,10 @@ constexpr int kSampledValues = 1000;
 std::string pattern_of_stored(EntityKind entity, const std::string& name) {
   return entity == EntityKind::kNode ? fmt::format("(n:{})", graph::quoted_name(name))
                                      : fmt::format("(a)-[n:{}]->(b)", graph::quoted_name(name));
+}
+
+std::string link_pattern(std::string_view variable, const std::string& type, bool reverse) {
+  return fmt::format("{}[{}:{}]{}", reverse ? "<-" : "-", variable, graph::quoted_name(type), reverse ? "-" : "->");
 }
 
 uint64_t checksum_of_ends(graph::NodeId start, graph::NodeId end) {
@@ -47,7 +54,71 @@ bool is_stored_as(const Value& value, const Value& stored, const ImportBatch::Ro
          (!row.key.is_null() && identical(key_part(value), row.key) && identical(key_part(stored), row.key));
 }
 
+Result<std::vector<std::string>> first_column(Client& database, const std::string& statement) {
+  GRAFT_TRY_ASSIGN(const auto rows, database.rows_with_retries(statement, {}));
+  std::vector<std::string> texts;
+  for (const graph::List& row : rows) texts.emplace_back(text_of(row[0]));
+  return texts;
+}
+
 }  // namespace
+
+Status RowMatcher::prepare_tables(const std::vector<ImportSource>& sources, KeyLinker* linker) {
+  if (sources.empty() || !sources.front().mapping.of_table) return {};
+  GRAFT_TRY_ASSIGN(const auto labels, first_column(database_, "CALL db.labels()"));
+  GRAFT_TRY_ASSIGN(const auto types, first_column(database_, "CALL db.relationshipTypes()"));
+  std::set<std::string> indexed;  // a table may have several sources
+  for (const ImportSource& table : sources) {
+    GRAFT_TRY(check_table(table, sources, labels, types));
+    if (table.nodes() && indexed.insert(table.names.front()).second) GRAFT_TRY(index_stored_nodes(table, linker));
+  }
+  return {};
+}
+
+Status RowMatcher::check_table(const ImportSource& table, const std::vector<ImportSource>& all,
+                               const std::vector<std::string>& labels, const std::vector<std::string>& types) const {
+  const std::string& name = table.names.front();
+  // Whether a join table becomes nodes depends on its rows, and so can differ from the last import.
+  const bool may_join = table.mapping.references.size() == 2;
+  if (may_join && std::ranges::count(table.nodes() ? labels : types, name) == 0) {
+    for (const std::string& other : table.nodes() ? types : labels)
+      if (joined_name(other) == joined_name(name))
+        return bad_input(
+            "{}: these rows would become {}, but the database has them as '{}'. Write a mapping with --write-mapping, "
+            "list the table among its \"{}\", and give it with --mapping",
+            table.paths.front(), table.nodes() ? "nodes" : "relationships", other,
+            table.nodes() ? "relationships" : "nodes");
+  }
+  if (table.format == TableFormat::kDatabase) return {};
+  for (const std::string& label : labels) {
+    if (std::ranges::any_of(all, [&](const ImportSource& source) { return source.names.front() == label; })) continue;
+    for (const std::string& column : table.stored_names())
+      if (is_label_with_key(column, label) && !is_label_with_key(column, name))
+        return bad_input(
+            "{}: '{}' refers to the stored nodes '{}', but their table is missing. Add its file, of which the header "
+            "is enough, or import this file with --nodes and --link",
+            table.paths.front(), column, label);
+  }
+  return {};
+}
+
+Status RowMatcher::index_stored_nodes(const ImportSource& table, KeyLinker* linker) {
+  for (const SourceKey& key : table.mapping.keys) {
+    if (key.columns.size() != 1 || table.key != std::vector{table.columns[key.columns[0]].name}) continue;
+    IdSpace& ids = linker->index(key.name).ids;
+    const std::string statement =
+        fmt::format("MATCH {} RETURN n.{}, id(n)", pattern_of_stored(table.entity, table.names.front()),
+                    graph::quoted_name(table.key.front()));
+    const auto add = [&](const graph::List& row) {
+      const Value value = table.format == TableFormat::kDatabase ? row[0] : key_part(row[0]);
+      if (value.type() == graph::ValueType::kInteger || value.type() == graph::ValueType::kString)
+        ids.set(value, static_cast<graph::NodeId>(row[1].as_integer()));
+      return Status();
+    };
+    GRAFT_TRY(Client::repeat_until_done([&] { return database_.run(statement, {}, add); }));
+  }
+  return {};
+}
 
 Status RowMatcher::prepare(ImportSource& source) {
   const SourceColumn* id = source.column(SourceColumn::Role::kId);
@@ -152,6 +223,36 @@ Status RowMatcher::match(EntityKind entity, const ImportSource* source, ImportBa
   if (!batch->bad.empty())
     std::erase_if(batch->rows, [&](const ImportBatch::Row& row) { return batch->bad.contains(row.place); });
   return {};
+}
+
+Result<uint64_t> RowMatcher::delete_moved_links(const ImportBatch& links, bool reverse) {
+  const std::string& type = links.names.front().front();
+  GRAFT_TRY_ASSIGN(const Entries* entries,
+                   entries_of({.entity = EntityKind::kRelationship, .name = type, .has_ends = true}));
+  graph::List pairs, moved;
+  for (const ImportBatch::Row& row : links.rows)
+    if (row.stored == graph::kNoId)
+      pairs.push_back(
+          Value::list({value_of_id(reverse ? row.end : row.start), value_of_id(reverse ? row.start : row.end)}));
+  if (pairs.empty()) return 0;
+  const std::string statement = fmt::format(
+      "UNWIND $pairs AS pair MATCH (own) WHERE id(own) = pair[0] WITH own, pair WHERE COUNT {{ (own){}() }} = 1 "
+      "MATCH (own){}(old) MATCH (new) WHERE id(new) = pair[1] "
+      "WITH r WHERE keys(r) = [] AND any(label IN labels(old) WHERE label IN labels(new)) "
+      "RETURN DISTINCT id(r), id(startNode(r)), id(endNode(r))",
+      link_pattern("", type, reverse), link_pattern("r", type, reverse));
+  GRAFT_TRY_ASSIGN(const auto candidates,
+                   database_.rows_with_retries(statement, {{"pairs", Value::list(std::move(pairs))}}));
+  for (const graph::List& link : candidates) {
+    const auto entry = entries->find(hash_of_key(std::span(link).subspan(1)));
+    if (entry != entries->end() && entry->second.pass == 0) moved.push_back(link[0]);
+  }
+  const uint64_t count = moved.size();
+  if (count == 0) return count;
+  const graph::Map parameters{{"ids", Value::list(std::move(moved))}};
+  GRAFT_TRY(Client::repeat_until_done(
+      [&] { return database_.run("UNWIND $ids AS id MATCH ()-[r]->() WHERE id(r) = id DELETE r", parameters); }));
+  return count;
 }
 
 Status RowMatcher::drop_unchanged(EntityKind entity, ImportBatch* batch) {

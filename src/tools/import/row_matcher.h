@@ -4,6 +4,7 @@
 
 #include "tables/row_parser.h"
 #include "tools/client/client.h"
+#include "tools/import/key_linker.h"
 
 namespace graft::tools {
 
@@ -13,6 +14,9 @@ class RowMatcher {
  public:
   explicit RowMatcher(Client& database) : database_(database) {}
 
+  // Call this before any source of a folder or a database is read. Lets its foreign keys find the stored nodes. Fails
+  // if the tables have changed in a way that would leave rows unlinked, or store them twice.
+  Status prepare_tables(const std::vector<ImportSource>& sources, KeyLinker* linker);
   // Call this before the source's types are inferred. Settles its key, and gives its columns their stored types.
   Status prepare(ImportSource& source);
   // Sets Row::stored. Rejects and removes the rows whose key is missing, repeated or ambiguous. `source` is null for
@@ -20,6 +24,9 @@ class RowMatcher {
   Status match(graph::EntityKind entity, const ImportSource* source, ImportBatch* batch);
   // Removes the rows that would change nothing. A value that equals the stored one takes the stored form.
   Status drop_unchanged(graph::EntityKind entity, ImportBatch* batch);
+  // Deletes the relationships that the new links of a foreign key replace, and returns their number. Such a
+  // relationship has no properties, no row states it, and it is its node's only one of that type.
+  Result<uint64_t> delete_moved_links(const ImportBatch& links, bool reverse);
   void start_over() { ++pass_; }  // the rows will come again
 
  private:
@@ -39,6 +46,9 @@ class RowMatcher {
   };
   using Entries = absl::flat_hash_map<std::pair<uint64_t, uint64_t>, Entry>;  // by a hash of the key
 
+  Status check_table(const ImportSource& table, const std::vector<ImportSource>& all,
+                     const std::vector<std::string>& labels, const std::vector<std::string>& types) const;
+  Status index_stored_nodes(const ImportSource& table, KeyLinker* linker);
   Result<Entries*> entries_of(const Identity& identity);
   std::string match_row(const Identity& identity, const ImportBatch& batch, Entries* entries,
                         ImportBatch::Row* row) const;

@@ -57,7 +57,7 @@ std::vector<std::string> describe_proposals(const std::vector<SurveyedLink>& pro
     const bool dangles = std::ranges::any_of(proposals, [](const SurveyedLink& link) {
       return link.basis == SurveyedLink::Basis::kExact && link.counts.found != link.counts.values;
     });
-    lines.emplace_back("To link them, add --accept-proposals, or run this for a new directory, or with --merge:");
+    lines.emplace_back("To link them, add --accept-proposals, or run this for a new directory or an empty database:");
     lines.push_back(
         fmt::format("  {}{}{}", command, options,
                     dangles && command.find(" --skip-dangling") == std::string::npos ? " --skip-dangling" : ""));

@@ -115,9 +115,9 @@ void add_best(const RelationalSchema& schema, std::vector<SurveyedLink> links, s
 
 bool is_refused(const SurveyedLink& link, const LinkSurvey& survey) {
   const LinkCounts& counts = link.counts;
+  // A convention holds although values dangle or find several rows, so that the import stops and counts them.
+  if (link.basis == LinkBasis::kConvention) return false;
   if (survey.keys.at(link.parent_key()).repeats) return true;
-  // A convention holds although some values dangle, so that the import stops and counts them.
-  if (link.basis == LinkBasis::kConvention) return counts.found == 0 && counts.values != 0;
   if (link.basis == LinkBasis::kValues) return !counts.has_text || counts.found != counts.values;
   return counts.found == 0 || 10 * counts.found < (link.basis == LinkBasis::kExact ? 5 : 9) * counts.values;
 }
@@ -142,13 +142,8 @@ Result<std::vector<SurveyedLink>> find_undeclared_links(RelationalSchema* schema
   }
   if (run) GRAFT_TRY(run(&survey));
   std::map<std::pair<std::string, ColumnNames>, std::vector<SurveyedLink>> by_column;
-  for (const SurveyedLink& link : survey.links) {
+  for (const SurveyedLink& link : survey.links)
     if (!run || !is_refused(link, survey)) by_column[{link.table, link.key.columns}].push_back(link);
-    else if (link.basis == LinkBasis::kConvention)
-      schema->warnings.push_back(fmt::format(
-          "{}.{} is not linked to {}, because {}.", link.table, link.key.columns[0], link.key.parent,
-          survey.keys.at(link.parent_key()).repeats ? "that table repeats its key" : "no value finds a row"));
-  }
   // Of two unique columns with one name, either may refer to the other.
   for (auto& [column, links] : by_column) {
     for (SurveyedLink& link : links) {
@@ -172,7 +167,9 @@ Result<std::vector<SurveyedLink>> find_undeclared_links(RelationalSchema* schema
       const std::vector<SurveyedLink>& links = by_column[{table.name, {column.name}}];
       if (links.size() == 1 && links[0].basis == LinkBasis::kConvention) {
         table.foreign_keys.push_back(links[0].key);
-        if (links[0].counts.has_null || links[0].counts.found != links[0].counts.values) table.stays_nodes = true;
+        if (links[0].counts.has_null || links[0].counts.found != links[0].counts.values ||
+            survey.keys[links[0].parent_key()].repeats)
+          table.stays_nodes = true;
       } else {
         add_best(*schema, links, &proposals);
       }

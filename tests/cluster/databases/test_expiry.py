@@ -61,7 +61,7 @@ def test_datetimes_and_epoch_milliseconds_expire_and_nothing_else(server, sessio
         f"datetime({{datetime: {OLD}, timezone: '+14:00'}})",
         "timestamp() - 3660000",
         "timestamp() - 3.7e6",
-        "-5",
+        "0",
     ]
     stay = [
         "datetime() - duration('PT59M')",
@@ -135,7 +135,7 @@ def test_apoc_ttl(server, session):
     with pytest.raises(neo4j.exceptions.ClientError, match="CREATE INDEX") as refused:
         session.run("CREATE (s:Session) WITH s CALL apoc.ttl.expireIn(s, 1, 's') RETURN s").consume()
     session.run(refused.value.message[refused.value.message.index("CREATE INDEX") :]).consume()
-    calls = {"a": "expireIn(s, 100, 'ms')", "b": "expire(s, 1000000, 's')", "c": "expireIn(s, 1, 'h')"}
+    calls = {"a": "expireIn(s, 100, 'ms')", "b": "expire(s, 1000000000, 's')", "c": "expireIn(s, 1, 'h')"}
     for name, call in calls.items():
         session.run(f"CREATE (s:Session {{name: '{name}'}}) WITH s CALL apoc.ttl.{call} RETURN s").consume()
     wait_for(lambda: names(session) == ["c"], "two go")

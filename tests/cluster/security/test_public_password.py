@@ -86,7 +86,14 @@ def test_pages_and_proxies(standalone):
     assert post(standalone, AUTH, Origin="http://192.168.1.5:17070", Host="192.168.1.5:17070")[0] == 202
     for address in "10.1.2.3", "172.31.0.1", "100.127.0.1", "169.254.1.1", "fd00::1", "fe80::1", "::ffff:192.168.0.1":
         assert post(standalone, AUTH, X_Forwarded_For=address)[0] == 202, address
-    for address in "203.0.113.9", "172.32.0.1", "100.128.0.1", "2001:db8::1", "203.0.113.9, 10.0.0.1":
+    for address in (
+        "203.0.113.9",
+        "203.0.113.9:5555",
+        "172.32.0.1",
+        "100.128.0.1",
+        "2001:db8::1",
+        "203.0.113.9, 10.0.0.1",
+    ):
         assert "only from private networks" in post(standalone, AUTH, X_Forwarded_For=address)[1], address
 
     standalone.write(f"ALTER CURRENT USER SET PASSWORD FROM '{AUTH[1]}' TO '{CHOSEN[1]}'")

@@ -120,9 +120,27 @@ class PageKeyFinder {
     return is_node(holder) && !is_tied;
   }
 
+  // The end of a relationship often has no label in the text. Only statistics could tell its label, so all count.
+  std::vector<const graph::IndexDefinition*> indexes_of_node(Slot node) const {
+    std::vector<std::string> labels;
+    for (const Expr* e : predicates_) {
+      if (e->kind == ExprKind::kHasLabels && e->children[0]->kind == ExprKind::kVariable &&
+          e->children[0]->slot == node && e->labels->kind == LabelExprKind::kName)
+        labels.push_back(e->labels->name);
+    }
+    const auto has_node = [&](const GraphEdge& e) { return e.from == node || e.to == node; };
+    if (!labels.empty() || std::ranges::none_of(g_.edges, has_node))
+      return graph::indexes_on(draft_.catalog(), graph::EntityKind::kNode, labels);
+    std::vector<const graph::IndexDefinition*> all;
+    WorkMeter::steps(draft_.catalog().indexes().size());
+    for (const graph::IndexDefinition& index : draft_.catalog().indexes()) {
+      if (index.entity == graph::EntityKind::kNode) all.push_back(&index);
+    }
+    return all;
+  }
+
   std::vector<const graph::IndexDefinition*> indexes_of(Slot entity) const {
-    if (is_node(entity))
-      return graph::indexes_on(draft_.catalog(), graph::EntityKind::kNode, estimates_.labels_of(g_, entity));
+    if (is_node(entity)) return indexes_of_node(entity);
     const auto edge = std::ranges::find(g_.edges, entity, &GraphEdge::slot);
     if (edge == g_.edges.end() || edge->kind != EdgeKind::kSimple || edge->types.size() != 1) return {};
     return graph::indexes_on(draft_.catalog(), graph::EntityKind::kRelationship, edge->types);

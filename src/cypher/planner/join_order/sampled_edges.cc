@@ -58,17 +58,19 @@ double CardinalityEstimator::paths_from(const QueryGraph& g, const GraphEdge& e,
   return std::min(countless, degree_from(g, e, reversed));
 }
 
-// A tree has at most one relationship for each node. So may a dense core among many unconnected nodes, which only the
-// samples tell from a tree.
+// Only the samples tell a dense core from a hierarchy in which some nodes have two parents. Without them, anything with
+// more relationships than a tree counts.
 bool CardinalityEstimator::may_have_countless_paths(const QueryGraph& g, const GraphEdge& e) const {
   if (!is_long_path(e)) return false;
-  const double forward = average_degree(labels_of(g, e.from), e.types, e.direction);
-  if (std::min(forward, average_degree(labels_of(g, e.to), e.types, graph::reversed(e.direction))) > 1) return true;
+  if (!step_from(e, e.from)) {
+    return std::min(average_degree(labels_of(g, e.from), e.types, e.direction),
+                    average_degree(labels_of(g, e.to), e.types, graph::reversed(e.direction))) > 1;
+  }
   const double relationships = average_degree({}, e.types, e.direction) * nodes_with({});
   const auto are_countless_from = [&](bool reversed) {
     return !sampled_paths(g, e, reversed) || degree_from(g, e, reversed) > kPathsPerRelationship * relationships;
   };
-  return step_from(e, e.from) && (are_countless_from(false) || are_countless_from(true));
+  return are_countless_from(false) || are_countless_from(true);
 }
 
 void CardinalityEstimator::note_key(Slot node, const QueryGraph& g) {

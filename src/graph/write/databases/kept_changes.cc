@@ -68,7 +68,6 @@ void KeptChanges::put_dropped(DatabaseNo number, DatabaseRecord database, const 
        .made_ms = made_ms,
        .expires_ms = expires_ms,
        .database = database});
-  if (!may_write_format(records_, kFormatWithKeptDenials)) return;
   if (const Denials denials = denials_of(records_, database.name); !denials.empty())
     set_(kept_denials_key(number), encode_denials(denials));
 }
