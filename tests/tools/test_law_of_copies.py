@@ -253,6 +253,58 @@ def test_an_import_replaces_no_other_definition(cluster, tmp_path):
     assert value(leader, "ours", "MATCH (n) RETURN count(n)") == 0
 
 
+def test_an_imported_trigger_gains_no_rights(cluster, tmp_path):
+    leader = cluster.leader()
+    for statement in (
+        "CREATE DATABASE rented",
+        "CREATE DATABASE moved",
+        f"CREATE USER tenant SET PASSWORD '{PASSWORD}' CHANGE NOT REQUIRED",
+        "CREATE ROLE tenants",
+        "GRANT ROLE tenants TO tenant",
+        "GRANT ALL ON DATABASE rented TO tenants",
+        "GRANT ALL ON GRAPH rented TO tenants",
+        "USE rented CALL apoc.trigger.add('t', 'RETURN 1', {phase: 'before'})",
+        "USE rented CALL apoc.trigger.setOwner('t', 'tenant')",
+    ):
+        leader.write(statement)
+    run("lgraph_export", tmp_path, f"--uri {leader.bolt_uri} --database rented --to export")
+    load(tmp_path, f"--online --uri {leader.bolt_uri} --database moved --from export")
+    assert value(leader, "moved", "CALL apoc.trigger.list() YIELD owner RETURN owner") == "tenant"
+
+
+def test_an_export_ends_although_a_trigger_is_kept_busy(cluster, tmp_path):
+    leader = cluster.leader()
+    leader.write("CREATE DATABASE busy")
+    leader.write("USE busy CALL apoc.trigger.add('t', 'CALL apoc.util.sleep(20) RETURN 1', {phase: 'after'})")
+    done = threading.Event()
+
+    def write():
+        with leader.driver() as driver:
+            while not done.wait(0.01):
+                driver.execute_query("CREATE ()", database_="busy")
+
+    with concurrent.futures.ThreadPoolExecutor() as pool:
+        writer = pool.submit(write)
+        try:
+            wait_for(lambda: value(leader, "busy", "MATCH (n) RETURN count(n)") > 5, "the writes have begun")
+            run("lgraph_export", tmp_path, f"--uri {leader.bolt_uri} --database busy --to export")
+        finally:
+            done.set()
+        writer.result()
+    leader.write("DROP DATABASE busy DESTROY DATA")
+
+
+def test_an_import_hides_no_data_that_was_there_before(cluster, tmp_path):
+    leader = cluster.leader()
+    for name in "staging", "production":
+        leader.write(f"CREATE DATABASE {name}")
+        leader.write(f"USE {name} CREATE ()")
+    leader.write("DENY ACCESS ON DATABASE staging TO reader")
+    run("lgraph_export", tmp_path, f"--uri {leader.bolt_uri} --database staging --to export")
+    assert "denials" in load(tmp_path, f"--online --uri {leader.bolt_uri} --database production --from export", code=1)
+    assert not leader.query("SHOW PRIVILEGES YIELD graph WHERE graph = 'production'")
+
+
 def test_a_closed_output_loses_no_write_silently(cluster):
     leader = cluster.leader()
     leader.write("CREATE DATABASE piped")

@@ -42,6 +42,8 @@ void Evaluator::eval_rows(const Frame& frame, std::span<const uint32_t> rows, Co
     QueryContext::tick();
     at.row = rows[i];
     values[i] = eval(at);
+    if (!values[i].fits_word() && (i == 0 || values[i].address() != values[i - 1].address()))
+      frame.context.note_long_in_column(values[i], frame.batch);
   }
   out->unbox();
 }

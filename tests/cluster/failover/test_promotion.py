@@ -175,7 +175,7 @@ def test_a_forgotten_fence_is_added_and_sends_applications_to_the_new_cluster(cl
         for routing in "rw":
             assert len(driver.execute_query("MATCH (n:New) RETURN n", routing_=routing).records) == 2
     wait_for(lambda: former[0].query("CALL db.cdc.current()"), "the lost commits can be read", interval=0.2)
-    assert "1020" in shell(former[0], "MATCH (n) RETURN count(n)")
+    assert "1020" in shell(former[0], "MATCH (n) RETURN count(n)", "--allow-stale")
     shell(former[0], "CALL db.bolt.removeRaftNode(4)")
     for server in former:
         assert_cleared(server, "fenced")

@@ -33,9 +33,9 @@ Mount = Callable[[pathlib.Path | str], pathlib.Path]
 Case = Iterator[Server | None]
 
 
-def shell(server: Server, statement: str) -> str:
+def shell(server: Server, statement: str, *options: str) -> str:
     uri = server.bolt_uri.replace("bolt:", "neo4j:")
-    command = [SHELL, "--uri", uri, "--format", "table", statement]
+    command = [SHELL, "--uri", uri, "--format", "table", *options, statement]
     environment = os.environ | {"GRAFT_PASSWORD": AUTH[1]}
     return subprocess.run(command, env=environment, capture_output=True, text=True, timeout=90, check=True).stdout
 

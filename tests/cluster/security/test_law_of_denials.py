@@ -220,6 +220,15 @@ def test_the_past_needs_a_privilege_of_its_own(server):
             run(*route)
 
 
+def test_a_replaced_database_keeps_its_denials(server):
+    server.write("CREATE DATABASE reloaded")
+    name = new_user(server, "DENY READ {phone} ON GRAPH reloaded")
+    server.write("CREATE OR REPLACE DATABASE reloaded")
+    server.write("USE reloaded CREATE ({phone: 1})")
+    with server.driver(auth=(name, PASSWORD)) as driver:
+        assert driver.execute_query("MATCH (n) RETURN n.phone", database_="reloaded").records[0][0] is None
+
+
 def test_an_undropped_database_regains_the_denials_of_a_renamed_role(server):
     server.write("CREATE DATABASE gone")
     name = new_user(server, "DENY WRITE ON GRAPH gone", role="publisher")

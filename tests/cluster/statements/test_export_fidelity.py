@@ -36,7 +36,8 @@ def run(driver):
 @pytest.mark.parametrize("kind", ["cypher", "graphml", "csv"])
 def test_odd_names_stay_names(run, folder, kind):
     run("CREATE (n:`x:A` $p)-[:R $p]->(n)", p=ODD)
-    run(f"CALL apoc.export.{kind}.all('odd.1.{kind}', {{format: 'plain', bulkImport: true}})")
+    options = {"cypher": {"format": "plain"}, "graphml": {}, "csv": {"bulkImport": True}}[kind]
+    run(f"CALL apoc.export.{kind}.all('odd.1.{kind}', $options)", options=options)
     run("MATCH (n) DETACH DELETE n").consume()
     if kind == "cypher":
         for statement in (folder / "odd.1.cypher").read_text().split(";\n")[:-1]:
@@ -90,6 +91,7 @@ def test_an_export_tells_of_data_that_would_be_misread(run):
     assert "formula" not in warnings("CALL apoc.export.csv.query('RETURN -1.5 AS x', null)")
     with pytest.raises(neo4j.exceptions.ClientError, match="set arrayDelim"):
         run("CALL apoc.export.csv.all('lists.csv', {bulkImport: true})").consume()
+    run("MATCH (n:A) REMOVE n.bell")
     assert "another type" in warnings("CALL apoc.export.graphml.all(null)")
     for value, is_lost in (("[1.5]", False), ("date()", True), ("[point({x: 1, y: 2})]", True)):
         run(f"MATCH (n:A) SET n.v = {value}")
@@ -114,7 +116,8 @@ def test_a_file_may_be_larger_than_the_statements_memory(driver):
         session.run("UNWIND range(1, 20000) AS i CREATE (:A {s: $s})-[:R]->(:B)", s="x" * 100).consume()
         driver.execute_query("ALTER DATABASE large SET OPTION queryMemory 4194304")
         for kind in ("csv", "json", "graphml", "cypher", "arrow"):
-            done = session.run(f"CALL apoc.export.{kind}.all('large', {{compression: 'DEFLATE'}})").single()
+            options = {} if kind == "arrow" else {"compression": "DEFLATE"}
+            done = session.run(f"CALL apoc.export.{kind}.all('large', $options)", options=options).single()
             assert (done["nodes"], done["relationships"]) == (40_000, 20_000)
 
 
