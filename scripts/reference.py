@@ -97,7 +97,7 @@ def group_title(key: Row) -> str:
 
 def key_links(rows: list[Row], without: Collection[str] = ()) -> str:
     titles = dict.fromkeys(group_title(key) for row in rows for key in row.get("keys", []))
-    links = [f"[{t}](#keys-{t.lower().replace('.', '').replace(' ', '-')})" for t in titles if t not in without]
+    links = [f"[{t}](#keys-{re.sub('[.:]', '', t.lower()).replace(' ', '-')})" for t in titles if t not in without]
     return f" Keys: {', '.join(links)}." if links else ""
 
 

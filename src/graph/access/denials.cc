@@ -74,7 +74,7 @@ Denials denials_for_copy(const GraphView& records, const std::string& database) 
 
 Denials denials_for_copy_of_dropped(const GraphView& records, const std::string& database) {
   const std::vector<KeptGraph> dropped = dropped_databases(records, database);
-  if (dropped.empty() || dropped.back().owner == kEarlierState) return {};
+  if (dropped.empty()) return {};
   return hiding_parts_of(
       decode_denials(records.system_record(kept_denials_key(dropped.back().number))).value_or(Denials()));
 }

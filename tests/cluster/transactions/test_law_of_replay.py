@@ -103,6 +103,7 @@ def drivers(tmp_path_factory):
         for text in [
             "CREATE ROLE clerk AS COPY OF editor",
             "DENY READ {secret} ON GRAPH * TO clerk",
+            "GRANT READ HISTORY ON DATABASE * TO clerk",
             f"CREATE USER clerk SET PASSWORD '{LOGINS[1][1]}' CHANGE NOT REQUIRED",
             "GRANT ROLE clerk TO clerk",
         ]:
