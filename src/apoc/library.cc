@@ -9,15 +9,32 @@
 namespace graft::cypher {
 namespace {
 
-// Whether the value is, or lists, an entity that a trigger has got and that has been deleted since.
-bool holds_deleted(const QueryContext& context, const graph::Value& value) {
-  if (context.options().deleted_entities == nullptr) return false;
-  if (value.type() == graph::ValueType::kNode)
-    return context.last_state_of(graph::EntityKind::kNode, value.word()) != nullptr;
-  if (value.type() == graph::ValueType::kRelationship)
-    return context.last_state_of(graph::EntityKind::kRelationship, value.word()) != nullptr;
-  return value.type() == graph::ValueType::kList &&
-         std::ranges::any_of(value.items(), [&](const graph::Value& item) { return holds_deleted(context, item); });
+// Whether the value is an entity that a trigger has got, and that has been deleted since.
+bool is_gone(const QueryContext& context, const graph::Value& value) {
+  const bool is_node = value.type() == graph::ValueType::kNode;
+  return (is_node || value.type() == graph::ValueType::kRelationship) &&
+         context.last_state_of(is_node ? graph::EntityKind::kNode : graph::EntityKind::kRelationship, value.word()) !=
+             nullptr;
+}
+
+// These refactorings delete what they have moved. In a trigger, a move to a deleted entity would be left out. So a
+// merge takes only the entities that are left, and a relationship keeps its end.
+void spare_deleted_entities(ProcedureInfo* procedure) {
+  constexpr std::string_view kMoving[] = {"apoc.refactor.mergeNodes", "apoc.refactor.mergeRelationships",
+                                          "apoc.refactor.from", "apoc.refactor.to"};
+  if (std::ranges::count(kMoving, procedure->name) == 0) return;
+  GRAFT_CHECK(procedure->call != nullptr);
+  procedure->call = [call = std::move(procedure->call)](const ProcedureCall& given) {
+    if (given.query.options().deleted_entities == nullptr) return call(given);
+    const auto gone = [&](const graph::Value& value) { return is_gone(given.query, value); };
+    if (std::ranges::any_of(given.arguments, gone)) return make_rows({});
+    if (given.arguments[0].type() != graph::ValueType::kList) return call(given);
+    graph::List left = given.arguments[0].as_list();
+    std::erase_if(left, gone);
+    ProcedureCall changed = given;
+    changed.arguments[0] = graph::Value::list(std::move(left));
+    return call(changed);
+  };
 }
 
 }  // namespace
@@ -40,13 +57,7 @@ void add_apoc_library(ProcedureRegistry& registry) {
   for (const ProcedureInfo* each : own.all()) {
     ProcedureInfo procedure = *each;
     procedure.null_is_empty = true;
-    if (procedure.name.starts_with("apoc.refactor.") && procedure.call) {
-      // A refactoring deletes what it has moved. In a trigger, a move to a deleted entity would be left out.
-      procedure.call = [call = std::move(procedure.call)](const ProcedureCall& given) {
-        const auto is_gone = [&](const graph::Value& argument) { return holds_deleted(given.query, argument); };
-        return std::ranges::any_of(given.arguments, is_gone) ? make_rows({}) : call(given);
-      };
-    }
+    spare_deleted_entities(&procedure);
     registry.add(std::move(procedure));
   }
   registry.add_library({.functions = &apoc::function_table(),

@@ -172,7 +172,8 @@ Status check_source_columns(const ImportSource& source) {
       return bad_input("these are the columns of relationships: give the file with --relationships");
     if (count(ColumnRole::kId) > 1) return bad_input("only one column can be the id: join the parts into one");
   } else {
-    if (count(ColumnRole::kId) + count(ColumnRole::kLabel) != 0)
+    const bool may_have_ids = source.header_kind == ImportSource::Header::kExported;
+    if ((count(ColumnRole::kId) != 0 && !may_have_ids) || count(ColumnRole::kLabel) != 0)
       return bad_input("these are the columns of nodes: give the file with --nodes");
     if (count(ColumnRole::kStart) != 1 || count(ColumnRole::kEnd) != 1)
       return bad_input(

@@ -120,9 +120,9 @@ def test_the_stored_type_costs_no_digit(step, row):
 def test_a_changed_foreign_key_replaces_its_link(step, online_server):
     command = "--merge --nodes C=c.csv --nodes O=o.csv --link BY:O.buyer=C.id --link BY:O.payer=C.id"
     step(command, c="id\n1\n2\n3\n", o="id,buyer,payer\n1,1,\n2,,1\n3,1,\n")
-    assert "Deleted 1 relationship" in step(command, o="id,buyer,payer\n1,2,\n2,3,1\n")
+    assert "Deleted 1 relationship" in step(command, o="id,buyer,payer\n1,2,\n2,3,1\n3,,2\n")
     links = "MATCH (o)-[:BY]->(c) RETURN o.id, c.id ORDER BY o.id, c.id"
-    assert rows(online_server, links) == [(1, 2), (2, 1), (2, 3), (3, 1)]
+    assert rows(online_server, links) == [(1, 2), (2, 1), (2, 3), (3, 1), (3, 2)]
 
 
 def test_a_folder_refers_to_the_stored_nodes(step, online_server, tmp_path):
@@ -138,3 +138,14 @@ def test_a_join_table_keeps_its_form(step):
     tables = {"f/users": "id\n1\n", "f/posts": "id\n1\n", "f/likes": "id,user_id,post_id\n1,1,1\n2,1,2\n"}
     step("--from f --skip-dangling", **tables)
     assert "--write-mapping" in step("--from f --merge", 1, **{"f/likes": "id,user_id,post_id\n1,1,1\n"})
+
+
+def test_a_database_moves_a_link(step, online_server, tmp_path):
+    for script in (
+        "CREATE TABLE p (id int PRIMARY KEY, boss int REFERENCES p); INSERT INTO p VALUES (1, 2), (2, NULL), (3, NULL)",
+        "UPDATE p SET boss = 3 WHERE id = 1",
+    ):
+        with contextlib.closing(sqlite3.connect(tmp_path / "db")) as database:
+            database.executescript(script)
+        step("--from db --merge")
+    assert rows(online_server, "MATCH (a)-->(b) RETURN a.id, b.id") == [(1, 3)]

@@ -29,7 +29,8 @@ Result<int64_t> last_commit(Client& client) {
 // A trigger would never fire in the copy for the commits of its backlog. So this waits for a version in which the
 // triggers have processed all commits from before the copy began. Under steady writes, no version may be without any.
 Status read_when_triggers_have_caught_up(Client& client, const std::function<Status()>& read) {
-  constexpr const char* kBehind = "CALL apoc.trigger.list() YIELD name, backlog WHERE backlog > 0 RETURN name, backlog";
+  constexpr const char* kBehind =
+      "CALL apoc.trigger.list() YIELD name, backlog, paused WHERE backlog > 0 RETURN name, backlog, paused";
   // The past has no backlogs, and the export of a user who may not list triggers has no triggers.
   if (client.target().allow_stale || client.target().database.find('@') != std::string::npos)
     return client.transaction(read);
@@ -44,7 +45,9 @@ Status read_when_triggers_have_caught_up(Client& client, const std::function<Sta
       GRAFT_TRY_ASSIGN(behind, client.rows(kBehind));
       if (!behind.empty() && first.ok()) {
         GRAFT_TRY_ASSIGN(const int64_t last, last_commit(client));
-        std::erase_if(behind, [&](const graph::List& trigger) { return trigger[1].as_integer() <= last - *first; });
+        std::erase_if(behind, [&](const graph::List& trigger) {
+          return !trigger[2].as_boolean() && trigger[1].as_integer() <= last - *first;
+        });
       }
       return behind.empty() ? read() : Status();
     }));

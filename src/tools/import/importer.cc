@@ -102,6 +102,10 @@ Status Importer::check_and_store(const ImportPlan& plan, const std::function<Sta
   counts_ = {};
   linker_->start_over(RowCheck::kFirstProvisionalNode);
   GRAFT_TRY(create_schema(plan.schema));
+  // Before the foreign keys change, since a repeated command could no longer tell their former links.
+  if (matcher_) {
+    GRAFT_TRY_ASSIGN(counts_.replaced, matcher_->delete_former_links());
+  }
   return pass();
 }
 
@@ -320,14 +324,14 @@ Status Importer::reject_repeated_keys(const ImportSource& source, const std::str
   return {};
 }
 
-Status Importer::add_links(const ImportSource& source, ImportBatch* batch) {
+Status Importer::add_links(const ImportSource& source, const SourceReference& reference, ImportBatch* batch) {
   const std::string& path = source.paths.front();
   const size_t all = batch->rows.size();
   if (matcher_) GRAFT_TRY(matcher_->match(graph::EntityKind::kRelationship, nullptr, batch));
-  if (matcher_ && !check_) {  // first, so that a repeated command finishes the change
-    const auto reference = std::ranges::find(source.mapping.references, batch->names[0][0], &SourceReference::type);
-    GRAFT_TRY_ASSIGN(const uint64_t replaced, matcher_->delete_moved_links(*batch, reference->reverse));
-    counts_.replaced += replaced;
+  if (matcher_ && check_ && reference.columns.size() == 1) {
+    const std::vector<std::string>& key = reference.key.parts;
+    GRAFT_TRY(matcher_->find_former_links(*batch, reference.reverse, source.columns[reference.columns[0]].name,
+                                          key.empty() ? linker_->index(reference.key).nodes.key : key.front()));
   }
   GRAFT_TRY(with_place(path, store(graph::EntityKind::kRelationship, batch)));
   counts_.relationships += all - batch->bad.size();

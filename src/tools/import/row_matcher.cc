@@ -9,6 +9,7 @@
 #include "tables/answer_parts.h"
 #include "tables/bad_input.h"
 #include "tables/names.h"
+#include "tools/import/row_check.h"
 
 namespace graft::tools {
 
@@ -22,10 +23,6 @@ constexpr int kSampledValues = 1000;
 std::string pattern_of_stored(EntityKind entity, const std::string& name) {
   return entity == EntityKind::kNode ? fmt::format("(n:{})", graph::quoted_name(name))
                                      : fmt::format("(a)-[n:{}]->(b)", graph::quoted_name(name));
-}
-
-std::string link_pattern(std::string_view variable, const std::string& type, bool reverse) {
-  return fmt::format("{}[{}:{}]{}", reverse ? "<-" : "-", variable, graph::quoted_name(type), reverse ? "-" : "->");
 }
 
 uint64_t checksum_of_ends(graph::NodeId start, graph::NodeId end) {
@@ -225,34 +222,42 @@ Status RowMatcher::match(EntityKind entity, const ImportSource* source, ImportBa
   return {};
 }
 
-Result<uint64_t> RowMatcher::delete_moved_links(const ImportBatch& links, bool reverse) {
+Status RowMatcher::find_former_links(const ImportBatch& links, bool reverse, const std::string& column,
+                                     const std::string& key) {
   const std::string& type = links.names.front().front();
   GRAFT_TRY_ASSIGN(const Entries* entries,
                    entries_of({.entity = EntityKind::kRelationship, .name = type, .has_ends = true}));
-  graph::List pairs, moved;
-  for (const ImportBatch::Row& row : links.rows)
-    if (row.stored == graph::kNoId)
-      pairs.push_back(
-          Value::list({value_of_id(reverse ? row.end : row.start), value_of_id(reverse ? row.start : row.end)}));
-  if (pairs.empty()) return 0;
-  const std::string statement = fmt::format(
-      "UNWIND $pairs AS pair MATCH (own) WHERE id(own) = pair[0] WITH own, pair WHERE COUNT {{ (own){}() }} = 1 "
-      "MATCH (own){}(old) MATCH (new) WHERE id(new) = pair[1] "
-      "WITH r WHERE keys(r) = [] AND any(label IN labels(old) WHERE label IN labels(new)) "
-      "RETURN DISTINCT id(r), id(startNode(r)), id(endNode(r))",
-      link_pattern("", type, reverse), link_pattern("r", type, reverse));
-  GRAFT_TRY_ASSIGN(const auto candidates,
-                   database_.rows_with_retries(statement, {{"pairs", Value::list(std::move(pairs))}}));
-  for (const graph::List& link : candidates) {
-    const auto entry = entries->find(hash_of_key(std::span(link).subspan(1)));
-    if (entry != entries->end() && entry->second.pass == 0) moved.push_back(link[0]);
+  graph::List owners;
+  for (const ImportBatch::Row& row : links.rows) {
+    const graph::NodeId own = reverse ? row.end : row.start;
+    if (row.stored == graph::kNoId && own < RowCheck::kFirstProvisionalNode) owners.push_back(value_of_id(own));
   }
-  const uint64_t count = moved.size();
-  if (count == 0) return count;
-  const graph::Map parameters{{"ids", Value::list(std::move(moved))}};
-  GRAFT_TRY(Client::repeat_until_done(
-      [&] { return database_.run("UNWIND $ids AS id MATCH ()-[r]->() WHERE id(r) = id DELETE r", parameters); }));
-  return count;
+  if (owners.empty() || column.empty() || key.empty()) return {};
+  const std::string statement = fmt::format(
+      "UNWIND $ids AS id MATCH (own){}[r:{}]{}(old) WHERE id(own) = id AND keys(r) = [] "
+      "AND toStringOrNull(own.{}) = toStringOrNull(old.{}) RETURN id(r), id(startNode(r)), id(endNode(r))",
+      reverse ? "<-" : "-", graph::quoted_name(type), reverse ? "-" : "->", graph::quoted_name(column),
+      graph::quoted_name(key));
+  GRAFT_TRY_ASSIGN(const auto found, database_.rows_with_retries(statement, {{"ids", Value::list(std::move(owners))}}));
+  for (const graph::List& link : found)
+    former_links_.try_emplace(link[0].as_integer(), entries, hash_of_key(std::span(link).subspan(1)));
+  return {};
+}
+
+Result<uint64_t> RowMatcher::delete_former_links() {
+  constexpr size_t kLinksPerCommit = 5000;
+  graph::List ids;
+  for (const auto& [id, place] : std::exchange(former_links_, {})) {
+    const auto entry = place.first->find(place.second);
+    if (entry != place.first->end() && entry->second.pass == 0) ids.push_back(Value::integer(id));
+  }
+  for (size_t first = 0; first < ids.size(); first += kLinksPerCommit) {
+    const auto part = std::span(ids).subspan(first, std::min(kLinksPerCommit, ids.size() - first));
+    const graph::Map parameters{{"ids", Value::list(graph::List(part.begin(), part.end()))}};
+    GRAFT_TRY(Client::repeat_until_done(
+        [&] { return database_.run("UNWIND $ids AS id MATCH ()-[r]->() WHERE id(r) = id DELETE r", parameters); }));
+  }
+  return ids.size();
 }
 
 Status RowMatcher::drop_unchanged(EntityKind entity, ImportBatch* batch) {

@@ -24,9 +24,11 @@ class RowMatcher {
   Status match(graph::EntityKind entity, const ImportSource* source, ImportBatch* batch);
   // Removes the rows that would change nothing. A value that equals the stored one takes the stored form.
   Status drop_unchanged(graph::EntityKind entity, ImportBatch* batch);
-  // Deletes the relationships that the new links of a foreign key replace, and returns their number. Such a
-  // relationship has no properties, no row states it, and it is its node's only one of that type.
-  Result<uint64_t> delete_moved_links(const ImportBatch& links, bool reverse);
+  // For the new links of a foreign key, before any row is stored: notes the relationships without properties that lead
+  // to the node whose `key` equals the stored value of `column`.
+  Status find_former_links(const ImportBatch& links, bool reverse, const std::string& column, const std::string& key);
+  // Once all rows have been matched: deletes those that no row states, and returns their number.
+  Result<uint64_t> delete_former_links();
   void start_over() { ++pass_; }  // the rows will come again
 
  private:
@@ -55,6 +57,7 @@ class RowMatcher {
 
   Client& database_;
   std::map<Identity, Entries> entries_;
+  std::map<int64_t, std::pair<const Entries*, Entries::key_type>> former_links_;  // by id
   uint32_t pass_ = 1;
 };
 

@@ -119,7 +119,8 @@ bool is_refused(const SurveyedLink& link, const LinkSurvey& survey) {
   if (link.basis == LinkBasis::kConvention) return false;
   if (survey.keys.at(link.parent_key()).repeats) return true;
   if (link.basis == LinkBasis::kValues) return !counts.has_text || counts.found != counts.values;
-  return counts.found == 0 || 10 * counts.found < (link.basis == LinkBasis::kExact ? 5 : 9) * counts.values;
+  if (counts.values == 0) return link.basis != LinkBasis::kExact;
+  return 10 * counts.found < (link.basis == LinkBasis::kExact ? 5 : 9) * counts.values;
 }
 
 }  // namespace
