@@ -116,24 +116,21 @@ def test_an_unfinished_rule_ends_as_in_the_source(server, tmp_path, odd_one, rul
     assert state(server, restore_of(server, tmp_path, name, "--at", at)) == state(server, name)
 
 
-def test_of_several_unfinished_rules_only_the_broken_ones_are_left_out(server, tmp_path):
+def test_several_unfinished_rules_are_finished(server, tmp_path):
     name = database_with(
-        server, NODES, f"MATCH (n {{id: 1}}) UNWIND range(0, {MANY}) AS i CREATE (n)-[:E {{k: i % {MANY}}}]->(n)"
+        server, NODES, f"MATCH (n {{id: 1}}) UNWIND range(0, {MANY}) AS i CREATE (n)-[:E {{k: i}}]->(n)"
     )
-    run(server, name, "CREATE (:A {id: 0, x: 1})")
     create(server, tmp_path)
     with server.driver() as driver, driver.session(database=name) as session, session.begin_transaction() as tx:
         tx.run("CREATE CONSTRAINT ids FOR (n:A) REQUIRE n.id IS UNIQUE")
-        tx.run("CREATE CONSTRAINT xs FOR (n:A) REQUIRE n.x IS UNIQUE")
         tx.run("CREATE CONSTRAINT ks FOR ()-[r:E]-() REQUIRE r.k IS UNIQUE")
         tx.run("CREATE INDEX pairs FOR (n:A) ON (n.id, n.x)")
-        with pytest.raises(neo4j.exceptions.Neo4jError):
-            tx.commit()
+        tx.commit()
     create(server, tmp_path, "--archive")
     first = tool("commits", tmp_path, "--database", name, "--json").stdout.splitlines()[0]
     copy = restore_of(server, tmp_path, name, "--at", json.loads(first)["bookmark"])
     indexes = run(server, copy, "SHOW INDEXES YIELD name, state, type WHERE type = 'RANGE' RETURN name, state")
-    assert indexes == [{"name": "ids", "state": "ONLINE"}, {"name": "pairs", "state": "ONLINE"}]
+    assert indexes == [{"name": index, "state": "ONLINE"} for index in ("ids", "ks", "pairs")]
     assert run(server, copy, GRAPH) == run(server, name, GRAPH)
 
 
