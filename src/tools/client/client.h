@@ -60,14 +60,14 @@ class Client {
   bool is_graft() const { return is_graft_; }
   bool is_tugraph() const { return is_tugraph_; }
   bool sends_instants() const { return sends_instants_; }  // see BoltConnection
+  // Calls `attempt`, and after a retryable error repeats it once on each other member that the URI leads to. The client
+  // stays with the member on which the attempt has succeeded. If there is none, the first error is returned.
+  Status on_any_member(const std::function<Status()>& attempt);
 
  private:
   Client(Target target, Uri uri, std::string password, Mode mode)
       : target_(std::move(target)), uri_(std::move(uri)), password_(std::move(password)), mode_(mode) {}
   Status confirm_with_leader();
-  // Calls `attempt`, and after a retryable error repeats it once on each other member that the URI leads to. The client
-  // stays with the member on which the attempt has succeeded. If there is none, the first error is returned.
-  Status on_any_member(const std::function<Status()>& attempt);
   // Moves to the member that has applied the most commits, among those that the URI leads to.
   void move_to_furthest_member();
   Status reconnect();
