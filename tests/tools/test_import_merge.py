@@ -135,9 +135,9 @@ def test_a_folder_refers_to_the_stored_nodes(step, online_server, tmp_path):
 
 
 def test_a_join_table_keeps_its_form(step):
-    tables = {"f/users": "id\n1\n", "f/posts": "id\n1\n", "f/likes": "id,user_id,post_id\n1,1,1\n2,1,2\n"}
+    tables = {"f/users": "id\n1\n", "f/posts": "id\n1\n", "f/likes": "user_id,post_id\n1,1\n1,2\n"}
     step("--from f --skip-dangling", **tables)
-    assert "--write-mapping" in step("--from f --merge", 1, **{"f/likes": "id,user_id,post_id\n1,1,1\n"})
+    assert "--write-mapping" in step("--from f --merge", 1, **{"f/likes": "user_id,post_id\n1,1\n"})
 
 
 def test_a_database_moves_a_link(step, online_server, tmp_path):
