@@ -136,13 +136,14 @@ void for_json_numbers(std::string_view json, const VisitJsonNumber& visit) {
 template <class Test>
 std::string with_numbers_enclosed(std::string_view json, const char* before, const char* after, Test test) {
   std::string text;
-  const char* copied = json.data();
+  size_t copied = 0;
   for_json_numbers(json, [&](const std::string& path, std::string_view number) {
     if (!test(path, number)) return;
-    text.append(copied, number.data()).append(before).append(number).append(after);
-    copied = number.data() + number.size();
+    const auto start = static_cast<size_t>(number.data() - json.data());
+    text.append(json.substr(copied, start - copied)).append(before).append(number).append(after);
+    copied = start + number.size();
   });
-  return text.append(copied, json.data() + json.size());
+  return text.append(json.substr(copied));
 }
 
 }  // namespace

@@ -73,9 +73,7 @@ class GraphmlHandler final : public XmlHandler {
       data_key_ = element.attribute("key").value_or("");
     } else if (name == "node" || name == "edge") {
       begin_entity(element);
-    } else if (name == "graph") {
-      owners_.push_back(false);
-    } else if (name == "port") {
+    } else if (name == "graph" || name == "port") {
       owners_.push_back(false);
     } else if (name == "hyperedge" || name == "locator") {
       return bad_input("{}:{}: <{}> cannot be imported: replace it with nodes and edges", path_, line_, name);
