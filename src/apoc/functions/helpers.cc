@@ -1,5 +1,8 @@
 #include "apoc/functions/helpers.h"
 
+#include <fmt/format.h>
+#include <fmt/ranges.h>
+
 #include "cypher/functions/entities.h"
 #include "cypher/functions/made_entities.h"
 #include "cypher/functions/unicode.h"
@@ -47,6 +50,15 @@ Value map_of(QueryContext& context, const Value& value) {
   Value map = any_properties(context, value);
   if (map.is_null()) throw_type("Map, Node or Relationship", value);
   return map;
+}
+
+void allow_only_options(const Value& options, std::initializer_list<std::string_view> keys) {
+  if (options.type() != ValueType::kMap) return;
+  for (const auto& [key, given] : options.as_map()) {
+    if (!given.is_null() && std::ranges::count(keys, key) == 0)
+      throw_error(ErrorCode::kArgument,
+                  fmt::format("There is no option `{}`. The keys are: {}.", key, fmt::join(keys, ", ")));
+  }
 }
 
 Value option_of(const Value& options, std::string_view key) {

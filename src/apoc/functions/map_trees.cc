@@ -2,7 +2,6 @@
 #include <unordered_map>
 
 #include "apoc/functions/helpers.h"
-#include "apoc/procedures/support.h"
 #include "cypher/functions/unicode.h"
 
 namespace graft::cypher::apoc {
@@ -76,19 +75,20 @@ Value without_keys(QueryContext& context, const Value& map, Arguments keys, cons
       if (removed.find(entry.first) == nullptr) out.push_back(entry);
     return Value::map(std::move(out));
   };
-  ApocConfig(options).allow_only({"recursive"});
   const bool recursive = identical(option_of(options, "recursive"), Value::boolean(true));
   return recursive ? MapRewrite(context, change, true).run(map) : change(map);
 }
 
 Value map_remove_keys(QueryContext& context, Arguments args) {
   if (any_null(args.first(2))) return {};
+  allow_only_options(value_at(args, 2), {"recursive"});
   return without_keys(context, map_of(context, args[0]), args[1].items(), value_at(args, 2));
 }
 
 // As in APOC, nested maps are searched only if the outer map has the key.
 Value map_remove_key(QueryContext& context, Arguments args) {
   if (args[0].is_null()) return {};
+  allow_only_options(value_at(args, 2), {"recursive"});
   Value map = map_of(context, args[0]);
   if (args[1].is_null() || map.find(args[1].as_string()) == nullptr) return map;
   return without_keys(context, map, args.subspan(1, 1), value_at(args, 2));

@@ -2,7 +2,6 @@
 
 #include <absl/strings/numbers.h>
 #include <fmt/format.h>
-#include <fmt/ranges.h>
 
 #include <cmath>
 
@@ -25,12 +24,7 @@ namespace {
 }  // namespace
 
 void ApocConfig::allow_only(std::initializer_list<std::string_view> keys) const {
-  if (map_.type() != ValueType::kMap) return;
-  for (const auto& [key, given] : map_.as_map()) {
-    if (!given.is_null() && std::ranges::count(keys, key) == 0)
-      throw_error(ErrorCode::kArgument,
-                  fmt::format("There is no option `{}`. The keys are: {}.", key, fmt::join(keys, ", ")));
-  }
+  apoc::allow_only_options(map_, keys);
 }
 
 Value ApocConfig::value(std::string_view key) const { return apoc::option_of(map_, key); }

@@ -100,7 +100,11 @@ void MatchBuilder::match_page(QueryGraph* g, const std::vector<Hint>* hints, con
   }
   if (has_endless_paths)
     advise_order(key, "The pattern has paths without an upper bound, which may be too many to sort");
-  if (has_countless_paths) return match_steps(g, hints, {}, done, s);
+  if (has_countless_paths) {
+    constexpr double kAlwaysSampled = 1e9;  // samples may refute that, and rows are at stake however small the graph
+    if (!estimates_.has_samples()) estimates_.add_cost_at_stake(*g, kAlwaysSampled);
+    return match_steps(g, hints, {}, done, s);
+  }
   const PlanNode* const outside = builder_.rows_of_page_outside();
   if (outside != nullptr && shares_page(outside, key, SlotSet(outside->available.begin(), outside->available.end()))) {
     pages_outside_.try_emplace(outside, key);
