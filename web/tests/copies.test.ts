@@ -131,7 +131,7 @@ describe.skipIf(!ready)('snapshots, copies and dropped databases', () => {
     // A new cluster always has the newest format, so its answer is changed on the way.
     await at.page.routeWebSocket(/:7687/, (page) =>
       page.connectToServer().onMessage((bytes) => {
-        const older = bytes.toString('latin1').replace(/("format": ?)\d/, (_, key) => `${key}3`);
+        const older = bytes.toString('latin1').replace(/("format": ?)(\d+)/, (_, key, n) => key + '3'.padEnd(n.length));
         page.send(Buffer.from(older, 'latin1'));
       }),
     );

@@ -1,5 +1,5 @@
 // CREATE DATABASE ... AS COPY OF. The statement itself copies the current state or a snapshot, by sharing pages. For a
-// past moment, an emptied graph, or before format 4, the statement creates an unfinished database
+// past moment, or before format 4, the statement creates an unfinished database
 // (graph/write/databases/database_changes.h). Many short commits then fill that database from a pinned version of the
 // source, and a last commit opens it.
 
@@ -29,11 +29,6 @@ Status check_may_copy(const graph::AccessRights* rights) {
   if (rights == nullptr || (rights->read_access() == nullptr && rights->check_access().ok())) return {};
   return Error{ErrorCode::kForbidden,
                fmt::format("Copying the database '{}' needs the right to read all of it.", rights->database())};
-}
-
-// Its pages may hold deleted values. A copy that shared them would be a relative of all its siblings for an erasure.
-bool has_been_emptied(const graph::GraphView& source) {
-  return graph::holds_no_values(source) && source.meta().next_node_block != 0;
 }
 
 }  // namespace
@@ -116,8 +111,7 @@ static Result<std::shared_ptr<RunningCopy>> begin_copy(StatementSetting setting,
     if (const std::shared_ptr<RunningTransaction> entry = statement.entry.lock()) {
       for (cypher::Notification& warning : cypher::copy_warnings(present, moment)) entry->warn(std::move(warning));
     }
-  } else if (graph::may_write_format(graph::GraphView(version), graph::kFormatWithKeptGraphs) &&
-             !has_been_emptied(graph::GraphView(setting.bound(version)))) {
+  } else if (graph::may_write_format(graph::GraphView(version), graph::kFormatWithKeptGraphs)) {
     copy->root = source.number();
     return copy;
   } else {

@@ -240,13 +240,10 @@ def test_an_undropped_database_regains_the_denials_of_a_renamed_role(server):
         assert attempt(driver, "CREATE ()", database="open") == []
 
 
-@pytest.mark.parametrize("was_used", [False, True])
-def test_an_erasure_ends_projections_and_spares_copies_of_an_empty_graph(server, was_used):
+def test_an_erasure_ends_projections_and_spares_copies_of_an_empty_graph(server):
     template, first, second = (f"tenant{next(NUMBERS)}" for _ in range(3))
     server.write(f"CREATE DATABASE {template}")
     server.write(f"USE {template} CREATE INDEX FOR (n:A) ON (n.a)")
-    for statement in ["CREATE ({a: 0})", "MATCH (n) DELETE n"] if was_used else []:
-        server.write(f"USE {template} {statement}")
     for name in first, second:
         server.write(f"CREATE DATABASE {name} AS COPY OF {template}")
         server.write(f"USE {name} CREATE (:A {{a: 7}})")
