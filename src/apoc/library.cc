@@ -17,22 +17,23 @@ bool is_gone(const QueryContext& context, const graph::Value& value) {
              nullptr;
 }
 
-// These refactorings delete what they have moved. In a trigger, a move to a deleted entity would be left out. So a
-// merge takes only the entities that are left, and a relationship keeps its end.
+// A refactoring deletes what it has moved, and creates what it has read. In a trigger, a move to a deleted entity would
+// lose data, and a move from one would bring it back. So it gets only the entities that are left.
 void spare_deleted_entities(ProcedureInfo* procedure) {
-  constexpr std::string_view kMoving[] = {"apoc.refactor.mergeNodes", "apoc.refactor.mergeRelationships",
-                                          "apoc.refactor.from", "apoc.refactor.to"};
-  if (std::ranges::count(kMoving, procedure->name) == 0) return;
-  GRAFT_CHECK(procedure->call != nullptr);
+  const std::string& name = procedure->name;
+  if (!name.starts_with("apoc.refactor.") || name.starts_with("apoc.refactor.clone") || !procedure->call) return;
   procedure->call = [call = std::move(procedure->call)](const ProcedureCall& given) {
     if (given.query.options().deleted_entities == nullptr) return call(given);
     const auto gone = [&](const graph::Value& value) { return is_gone(given.query, value); };
-    if (std::ranges::any_of(given.arguments, gone)) return make_rows({});
-    if (given.arguments[0].type() != graph::ValueType::kList) return call(given);
-    graph::List left = given.arguments[0].as_list();
-    std::erase_if(left, gone);
     ProcedureCall changed = given;
-    changed.arguments[0] = graph::Value::list(std::move(left));
+    for (graph::Value& argument : changed.arguments) {
+      if (gone(argument)) return make_rows({});
+      if (argument.type() != graph::ValueType::kList || std::ranges::none_of(argument.items(), gone)) continue;
+      graph::List left = argument.as_list();
+      std::erase_if(left, gone);
+      if (left.empty()) return make_rows({});  // an empty list would mean all entities
+      argument = graph::Value::list(std::move(left));
+    }
     return call(changed);
   };
 }

@@ -149,3 +149,13 @@ def test_a_database_moves_a_link(step, online_server, tmp_path):
             database.executescript(script)
         step("--from db --merge")
     assert rows(online_server, "MATCH (a)-->(b) RETURN a.id, b.id") == [(1, 3)]
+
+
+def test_only_the_link_of_an_accepted_row_is_replaced(step, online_server):
+    command = "--merge --nodes C=c.csv --nodes O=o.csv --link HAS:O.buyer=C.id --continue-on-error"
+    online_server.write("CREATE CONSTRAINT FOR (o:O) REQUIRE o.code IS UNIQUE")
+    step(command, c="id\n1\n2\n", o="id,buyer,code\n1,1.0,a\n2,1.0,b\n3,,c\n")
+    online_server.write("MATCH (o:O {id: 1}) CREATE (o)-[:HAS]->(:Tag {id: 1})")
+    step(command, o="id,buyer,code\n1,2.0,a\n2,2.0,c\n")
+    links = "MATCH (o)-[:HAS]->(c) RETURN o.id, labels(c)[0] AS label, c.id ORDER BY o.id, label"
+    assert rows(online_server, links) == [(1, "C", 2), (1, "Tag", 1), (2, "C", 1)]

@@ -102,11 +102,12 @@ Status Importer::check_and_store(const ImportPlan& plan, const std::function<Sta
   counts_ = {};
   linker_->start_over(RowCheck::kFirstProvisionalNode);
   GRAFT_TRY(create_schema(plan.schema));
-  // Before the foreign keys change, since a repeated command could no longer tell their former links.
-  if (matcher_) {
-    GRAFT_TRY_ASSIGN(counts_.replaced, matcher_->delete_former_links());
-  }
-  return pass();
+  if (!matcher_) return pass();
+  // A repeated command could no longer tell the former links, so they go before the foreign keys change. But if rows
+  // may be skipped, only the end shows which keys have changed.
+  if (options_.continue_on_error) GRAFT_TRY(pass());
+  GRAFT_TRY_ASSIGN(counts_.replaced, matcher_->delete_former_links(options_.continue_on_error));
+  return options_.continue_on_error ? Status() : pass();
 }
 
 // Names all losses that no option has accepted at once, so that one more command is enough.
@@ -328,10 +329,10 @@ Status Importer::add_links(const ImportSource& source, const SourceReference& re
   const std::string& path = source.paths.front();
   const size_t all = batch->rows.size();
   if (matcher_) GRAFT_TRY(matcher_->match(graph::EntityKind::kRelationship, nullptr, batch));
+  if (matcher_ && !check_) matcher_->confirm_new_links(*batch, reference.reverse);
   if (matcher_ && check_ && reference.columns.size() == 1) {
-    const std::vector<std::string>& key = reference.key.parts;
     GRAFT_TRY(matcher_->find_former_links(*batch, reference.reverse, source.columns[reference.columns[0]].name,
-                                          key.empty() ? linker_->index(reference.key).nodes.key : key.front()));
+                                          linker_->index(reference.key).ids));
   }
   GRAFT_TRY(with_place(path, store(graph::EntityKind::kRelationship, batch)));
   counts_.relationships += all - batch->bad.size();

@@ -223,7 +223,7 @@ Status RowMatcher::match(EntityKind entity, const ImportSource* source, ImportBa
 }
 
 Status RowMatcher::find_former_links(const ImportBatch& links, bool reverse, const std::string& column,
-                                     const std::string& key) {
+                                     const IdSpace& parents) {
   const std::string& type = links.names.front().front();
   GRAFT_TRY_ASSIGN(const Entries* entries,
                    entries_of({.entity = EntityKind::kRelationship, .name = type, .has_ends = true}));
@@ -232,24 +232,40 @@ Status RowMatcher::find_former_links(const ImportBatch& links, bool reverse, con
     const graph::NodeId own = reverse ? row.end : row.start;
     if (row.stored == graph::kNoId && own < RowCheck::kFirstProvisionalNode) owners.push_back(value_of_id(own));
   }
-  if (owners.empty() || column.empty() || key.empty()) return {};
+  if (owners.empty() || column.empty()) return {};
   const std::string statement = fmt::format(
-      "UNWIND $ids AS id MATCH (own){}[r:{}]{}(old) WHERE id(own) = id AND keys(r) = [] "
-      "AND toStringOrNull(own.{}) = toStringOrNull(old.{}) RETURN id(r), id(startNode(r)), id(endNode(r))",
-      reverse ? "<-" : "-", graph::quoted_name(type), reverse ? "-" : "->", graph::quoted_name(column),
-      graph::quoted_name(key));
+      "UNWIND $ids AS id WITH DISTINCT id MATCH (own){}[r:{}]{}(old) WHERE id(own) = id AND keys(r) = [] "
+      "RETURN id(r), id(own), id(old), own.{} AS key, id(startNode(r)), id(endNode(r))",
+      reverse ? "<-" : "-", graph::quoted_name(type), reverse ? "-" : "->", graph::quoted_name(column));
   GRAFT_TRY_ASSIGN(const auto found, database_.rows_with_retries(statement, {{"ids", Value::list(std::move(owners))}}));
-  for (const graph::List& link : found)
-    former_links_.try_emplace(link[0].as_integer(), entries, hash_of_key(std::span(link).subspan(1)));
+  for (const graph::List& link : found) {
+    const auto names_old = [&](const Value& key) {
+      return (key.type() == graph::ValueType::kInteger || key.type() == graph::ValueType::kString) &&
+             parents.find(key) == static_cast<graph::NodeId>(link[2].as_integer());
+    };
+    if (!names_old(link[3]) && !names_old(key_part(link[3]))) continue;
+    former_links_.emplace(static_cast<graph::NodeId>(link[1].as_integer()),
+                          FormerLink{link[0].as_integer(), entries, hash_of_key(std::span(link).subspan(4))});
+  }
   return {};
 }
 
-Result<uint64_t> RowMatcher::delete_former_links() {
+void RowMatcher::confirm_new_links(const ImportBatch& links, bool reverse) {
+  for (const ImportBatch::Row& row : links.rows) {
+    const auto [first, last] = former_links_.equal_range(reverse ? row.end : row.start);
+    for (auto link = first; link != last; ++link) link->second.is_confirmed = true;
+  }
+}
+
+Result<uint64_t> RowMatcher::delete_former_links(bool only_confirmed) {
   constexpr size_t kLinksPerCommit = 5000;
+  std::set<int64_t> seen;  // two columns may have named one link
   graph::List ids;
-  for (const auto& [id, place] : std::exchange(former_links_, {})) {
-    const auto entry = place.first->find(place.second);
-    if (entry != place.first->end() && entry->second.pass == 0) ids.push_back(Value::integer(id));
+  for (const auto& [owner, link] : std::exchange(former_links_, {})) {
+    const auto entry = link.entries->find(link.key);
+    if (entry != link.entries->end() && entry->second.pass == 0 && (link.is_confirmed || !only_confirmed) &&
+        seen.insert(link.id).second)
+      ids.push_back(Value::integer(link.id));
   }
   for (size_t first = 0; first < ids.size(); first += kLinksPerCommit) {
     const auto part = std::span(ids).subspan(first, std::min(kLinksPerCommit, ids.size() - first));

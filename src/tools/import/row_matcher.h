@@ -25,10 +25,12 @@ class RowMatcher {
   // Removes the rows that would change nothing. A value that equals the stored one takes the stored form.
   Status drop_unchanged(graph::EntityKind entity, ImportBatch* batch);
   // For the new links of a foreign key, before any row is stored: notes the relationships without properties that lead
-  // to the node whose `key` equals the stored value of `column`.
-  Status find_former_links(const ImportBatch& links, bool reverse, const std::string& column, const std::string& key);
-  // Once all rows have been matched: deletes those that no row states, and returns their number.
-  Result<uint64_t> delete_former_links();
+  // to the one of `parents` that the stored value of `column` names.
+  Status find_former_links(const ImportBatch& links, bool reverse, const std::string& column, const IdSpace& parents);
+  // For links whose rows the database has accepted.
+  void confirm_new_links(const ImportBatch& links, bool reverse);
+  // Once all rows have been matched: deletes the former links that no row states, and returns their number.
+  Result<uint64_t> delete_former_links(bool only_confirmed);
   void start_over() { ++pass_; }  // the rows will come again
 
  private:
@@ -57,7 +59,13 @@ class RowMatcher {
 
   Client& database_;
   std::map<Identity, Entries> entries_;
-  std::map<int64_t, std::pair<const Entries*, Entries::key_type>> former_links_;  // by id
+  struct FormerLink {
+    int64_t id;
+    const Entries* entries;
+    Entries::key_type key;
+    bool is_confirmed = false;
+  };
+  std::multimap<graph::NodeId, FormerLink> former_links_;  // by the node that has the foreign key
   uint32_t pass_ = 1;
 };
 
