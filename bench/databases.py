@@ -54,7 +54,7 @@ def start(program: str, config: pathlib.Path, uri: str) -> tuple[subprocess.Pope
             with neo4j.GraphDatabase.driver(uri) as driver:
                 run(driver, "system", "CREATE DATABASE db0 IF NOT EXISTS")
             return server, time.monotonic() - begun
-        except (neo4j.exceptions.DriverError, neo4j.exceptions.Neo4jError):
+        except neo4j.exceptions.DriverError, neo4j.exceptions.Neo4jError:
             time.sleep(0.01)
     server.kill()
     raise SystemExit("the server does not start")

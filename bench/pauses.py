@@ -38,7 +38,7 @@ class Probe:
                 try:
                     with driver.session(database="default") as session:
                         self.write(session)
-                except (neo4j.exceptions.Neo4jError, neo4j.exceptions.DriverError, OSError):
+                except neo4j.exceptions.Neo4jError, neo4j.exceptions.DriverError, OSError:
                     continue
                 self.stamps.append(time.monotonic())
 

@@ -14,7 +14,7 @@ use std::io::{self, BufReader, IsTerminal, Write};
 use std::process::ExitCode;
 
 use bolt::client::Client;
-use bolt::connection::{Login, CONNECT_MS};
+use bolt::connection::{CONNECT_MS, Login};
 use bolt::failure::Failure;
 use options::{Options, Wish};
 use shell::session::Session;

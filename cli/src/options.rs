@@ -110,19 +110,11 @@ fn identity_of(certificate: &str, key: &str, security: Security) -> Result<Optio
 
 /// A file goes before the variable.
 fn token_of(file: String, variable: String) -> Option<Token> {
-    if file.is_empty() {
-        (!variable.is_empty()).then_some(Token::Variable(variable))
-    } else {
-        Some(Token::File(file))
-    }
+    if file.is_empty() { (!variable.is_empty()).then_some(Token::Variable(variable)) } else { Some(Token::File(file)) }
 }
 
 fn tugraph_uri(ip: &str, port: &str) -> String {
-    if ip.contains(':') {
-        format!("bolt://[{ip}]:{port}")
-    } else {
-        format!("bolt://{ip}:{port}")
-    }
+    if ip.contains(':') { format!("bolt://[{ip}]:{port}") } else { format!("bolt://{ip}:{port}") }
 }
 
 /// Parses the arguments after the program name. Errors are single lines for the user.
@@ -156,7 +148,7 @@ pub fn parse(arguments: impl IntoIterator<Item = String>) -> Result<Wish, String
                 }
             }
             Long("token") => {
-                return Err("others can see a token on the command line: use --token-file or GRAFT_TOKEN".to_owned())
+                return Err("others can see a token on the command line: use --token-file or GRAFT_TOKEN".to_owned());
             }
             Long("client-cert") => certificate = value_of(&mut parser)?,
             Long("client-key") => key = value_of(&mut parser)?,

@@ -57,10 +57,10 @@ impl<R: BufRead> Script<R> {
         if self.lines == 1 {
             match bytes {
                 [0xff, 0xfe, ..] | [0xfe, 0xff, ..] | [0, ..] | [_, 0, ..] => {
-                    return Err("it is in UTF-16: save it as UTF-8".to_owned())
+                    return Err("it is in UTF-16: save it as UTF-8".to_owned());
                 }
                 [0x1f, 0x8b, ..] | [0x28, 0xb5, 0x2f, 0xfd, ..] | [b'P', b'K', 3, 4, ..] => {
-                    return Err("it is compressed: unpack it, for example with zcat or zstdcat".to_owned())
+                    return Err("it is compressed: unpack it, for example with zcat or zstdcat".to_owned());
                 }
                 _ => {}
             }
@@ -129,8 +129,13 @@ mod tests {
 
     #[test]
     fn respelled_scripts_give_the_same_pieces_and_mutated_ones_end() {
-        let statements =
-            ["RETURN 'a;\nb'", "MATCH (`;`) // ;\nRETURN \"\\\"\"", ":begin", ":param {\n a: ')',\n b: [1]\n}", "RETURN 1"];
+        let statements = [
+            "RETURN 'a;\nb'",
+            "MATCH (`;`) // ;\nRETURN \"\\\"\"",
+            ":begin",
+            ":param {\n a: ')',\n b: [1]\n}",
+            "RETURN 1",
+        ];
         for seed in 1..2000u64 {
             let mut random = Random(seed.wrapping_mul(0x9E37_79B9_7F4A_7C15));
             let (mut text, mut expected) = (String::new(), Vec::new());

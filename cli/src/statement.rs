@@ -164,7 +164,7 @@ impl Splitter {
                 (Kind::Other, "(" | "[" | "{") => self.brackets += 1,
                 (Kind::Other, ")" | "]" | "}") => self.brackets = self.brackets.saturating_sub(1),
                 (Kind::Blank, blank) if is_param && self.brackets == 0 && blank.contains('\n') => {
-                    return blank.find('\n').map(|at| self.scanned + at)
+                    return blank.find('\n').map(|at| self.scanned + at);
                 }
                 _ => {}
             }

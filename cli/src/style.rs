@@ -38,11 +38,7 @@ pub fn say(text: &str) {
 
 /// `text` in an ANSI style, if `on`.
 pub fn paint(on: bool, style: &str, text: &str) -> String {
-    if on {
-        format!("\x1b[{style}m{text}\x1b[0m")
-    } else {
-        text.to_owned()
-    }
+    if on { format!("\x1b[{style}m{text}\x1b[0m") } else { text.to_owned() }
 }
 
 /// Source: https://no-color.org

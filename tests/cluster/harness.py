@@ -437,7 +437,7 @@ class Cluster:
             for server in self.alive():
                 try:
                     rows = server.raft_nodes(**impatient)
-                except (neo4j.exceptions.DriverError, neo4j.exceptions.Neo4jError, OSError):
+                except neo4j.exceptions.DriverError, neo4j.exceptions.Neo4jError, OSError:
                     continue
                 for named in (self.servers[row["node_id"]] for row in rows if row["is_leader"]):
                     if named.running() and named.is_confirmed_leader(**impatient):

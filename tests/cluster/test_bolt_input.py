@@ -22,7 +22,7 @@ def drain(sock):
     try:
         while sock.recv(65536):
             pass
-    except (ConnectionResetError, BrokenPipeError):
+    except ConnectionResetError, BrokenPipeError:
         pass
     return True
 
@@ -30,7 +30,7 @@ def drain(sock):
 def send(sock, data):
     try:
         sock.sendall(data)
-    except (ConnectionResetError, BrokenPipeError):
+    except ConnectionResetError, BrokenPipeError:
         pass
 
 
@@ -100,7 +100,7 @@ def test_an_endless_message_before_login_is_cut_off(standalone):
             while sent < (256 << 20):
                 sock.sendall(chunk)
                 sent += len(chunk)
-        except (ConnectionResetError, BrokenPipeError):
+        except ConnectionResetError, BrokenPipeError:
             pass
         assert sent < (256 << 20), "the server took 256 MiB from somebody who has not logged in"
     still_serves(standalone)

@@ -57,7 +57,7 @@ def ended(sock, seconds=20):
     try:
         while sock.recv(65536):
             pass
-    except (ConnectionResetError, BrokenPipeError):
+    except ConnectionResetError, BrokenPipeError:
         pass
     except TimeoutError:
         return False
@@ -103,7 +103,7 @@ def test_a_conversation_cut_at_each_byte(standalone, end):
             if end == "half closed":
                 sock.shutdown(socket.SHUT_WR)
                 assert ended(sock), f"{length} bytes, then the end: the server holds the connection"
-        except (ConnectionResetError, BrokenPipeError):
+        except ConnectionResetError, BrokenPipeError:
             pass
         reset(sock) if end == "reset" else sock.close()
     lets_go(standalone, before)
@@ -169,7 +169,7 @@ def test_clients_that_go_away_while_they_are_served(standalone):
             try:
                 while sock.recv(1 << 14):
                     pass
-            except (TimeoutError, ConnectionError):
+            except TimeoutError, ConnectionError:
                 pass
             if number % 2:
                 reset(sock)

@@ -56,7 +56,7 @@ class Database:
         if transaction is not None:
             try:
                 transaction.rollback()
-            except (neo4j.exceptions.Neo4jError, neo4j.exceptions.DriverError):
+            except neo4j.exceptions.Neo4jError, neo4j.exceptions.DriverError:
                 pass
             transaction.close()
 

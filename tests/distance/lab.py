@@ -66,7 +66,7 @@ def program(name):
     digest = hashlib.sha1((HERE / f"{name}.cc").read_bytes() + (HERE / "board.h").read_bytes()).hexdigest()[:10]
     path = f"{tempfile.gettempdir()}/distance-{name}-{digest}"
     if not os.path.exists(path):
-        subprocess.run(["c++", "-std=c++20", "-O2", "-o", f"{path}.{os.getpid()}", HERE / f"{name}.cc"], check=True)
+        subprocess.run(["c++", "-std=c++23", "-O2", "-o", f"{path}.{os.getpid()}", HERE / f"{name}.cc"], check=True)
         os.rename(f"{path}.{os.getpid()}", path)
     return path
 

@@ -228,7 +228,7 @@ def reads(driver):
     try:
         with driver.session(default_access_mode="READ") as session:
             return session.run("RETURN 1 AS one").single()["one"] == 1
-    except (Forbidden, neo4j.exceptions.AuthError):
+    except Forbidden, neo4j.exceptions.AuthError:
         return False
 
 

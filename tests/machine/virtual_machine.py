@@ -57,7 +57,7 @@ class Ledger:
                 with driver.session() as session:
                     session.run(self.WRITE, id=write, padding=os.urandom(padding // 2).hex()).consume()
                 self.acknowledged.add(write)
-            except (neo4j.exceptions.DriverError, neo4j.exceptions.Neo4jError, OSError):
+            except neo4j.exceptions.DriverError, neo4j.exceptions.Neo4jError, OSError:
                 ended.wait(2)
 
     @contextlib.contextmanager

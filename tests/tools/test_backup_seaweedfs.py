@@ -24,7 +24,7 @@ def has_made_bucket():
         return boto3.client("s3", config=botocore.config.Config(retries={"max_attempts": 0})).create_bucket(
             Bucket="backups"
         )
-    except (botocore.exceptions.BotoCoreError, botocore.exceptions.ClientError):
+    except botocore.exceptions.BotoCoreError, botocore.exceptions.ClientError:
         return False
 
 

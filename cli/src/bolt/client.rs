@@ -6,11 +6,11 @@ use std::sync::mpsc;
 use std::thread;
 use std::time::{Duration, Instant};
 
-use super::connection::{Connection, Login, Reply, BEGIN, COMMIT, DISCARD, PULL, ROLLBACK, RUN};
+use super::connection::{BEGIN, COMMIT, Connection, DISCARD, Login, PULL, ROLLBACK, RUN, Reply};
 use super::failure::Failure;
 use super::target::{Address, Target};
 use super::value::Value;
-use crate::statement::{tokens, Kind};
+use crate::statement::{Kind, tokens};
 
 const REPEAT_TIME: Duration = Duration::from_secs(30); // as in the official drivers
 const FIRST_PAUSE: Duration = Duration::from_millis(50);
@@ -204,7 +204,13 @@ impl Client {
         self.run_in(Mode::Autocommit, text, parameters, rows)
     }
 
-    fn run_in(&mut self, mut mode: Mode, text: &str, parameters: &Value, rows: &mut dyn Rows) -> Result<Value, Failure> {
+    fn run_in(
+        &mut self,
+        mut mode: Mode,
+        text: &str,
+        parameters: &Value,
+        rows: &mut dyn Rows,
+    ) -> Result<Value, Failure> {
         if self.in_transaction {
             return self.attempt(Mode::Inside, text, parameters, rows, &mut false);
         }

@@ -11,7 +11,7 @@ use std::time::{Duration, Instant};
 
 use super::failure::{Failure, ServerFailure};
 use super::target::{Address, Security};
-use super::tls::{certificate_refusal, Identity, Stream};
+use super::tls::{Identity, Stream, certificate_refusal};
 use super::token::Token;
 use super::value::Value;
 

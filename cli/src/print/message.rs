@@ -8,7 +8,7 @@ use unicode_width::UnicodeWidthStr;
 use crate::bolt::failure::{Failure, Position};
 use crate::bolt::value::Value;
 use crate::statement::Piece;
-use crate::style::{Look, BOLD, DIM, RED, YELLOW};
+use crate::style::{BOLD, DIM, Look, RED, YELLOW};
 
 use super::text::printable;
 

@@ -5,7 +5,7 @@ use std::io::{self, Write};
 use unicode_width::{UnicodeWidthChar, UnicodeWidthStr};
 
 use crate::bolt::value::Value;
-use crate::style::{Look, BOLD, DIM};
+use crate::style::{BOLD, DIM, Look};
 
 use super::text;
 

@@ -76,11 +76,7 @@ fn offset(seconds: i64) -> String {
     }
     let (sign, a) = (if seconds < 0 { '-' } else { '+' }, seconds.abs());
     let text = format!("{sign}{:02}:{:02}", a / 3600, a / 60 % 60);
-    if a % 60 == 0 {
-        text
-    } else {
-        format!("{text}:{:02}", a % 60)
-    }
+    if a % 60 == 0 { text } else { format!("{text}:{:02}", a % 60) }
 }
 
 /// Hours, minutes and seconds all have the sign of the whole time part.
@@ -96,11 +92,7 @@ fn duration(months: i64, days: i64, seconds: i64, nanos: i64) -> String {
             text += &format!("{sign}{}{}S", rest.abs(), fraction(nanos.abs()));
         }
     }
-    if text == "P" {
-        "PT0S".to_owned()
-    } else {
-        text
-    }
+    if text == "P" { "PT0S".to_owned() } else { text }
 }
 
 #[cfg(test)]

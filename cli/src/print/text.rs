@@ -37,11 +37,7 @@ pub fn uuid(bytes: &[u8; 16]) -> String {
 /// A name, in backticks if Cypher needs them.
 pub fn identifier(name: &str) -> String {
     let plain = name.chars().all(|c| c.is_alphanumeric() || c == '_') && !name.starts_with(|c: char| c.is_numeric());
-    if plain && !name.is_empty() {
-        name.to_owned()
-    } else {
-        format!("`{}`", printable(name).replace('`', "``"))
-    }
+    if plain && !name.is_empty() { name.to_owned() } else { format!("`{}`", printable(name).replace('`', "``")) }
 }
 
 fn escape(text: &str, quote: Option<char>, out: &mut String) {

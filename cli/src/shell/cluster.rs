@@ -10,7 +10,7 @@ use crate::bolt::value::Value;
 use crate::print::message::wrap;
 use crate::print::output::{Format, Printer};
 use crate::print::text::{cell, printable};
-use crate::style::{Look, BOLD, DIM, RED, YELLOW};
+use crate::style::{BOLD, DIM, Look, RED, YELLOW};
 use crate::terminal::Keys;
 
 use super::manual;

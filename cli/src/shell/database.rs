@@ -5,7 +5,7 @@ use std::mem;
 use crate::bolt::client::{Client, SYSTEM};
 use crate::bolt::failure::Failure;
 use crate::bolt::value::Value;
-use crate::statement::{tokens, Kind};
+use crate::statement::{Kind, tokens};
 
 use super::session::remark;
 
@@ -59,8 +59,10 @@ pub fn leave_if_dropped(client: &mut Client) {
 pub fn waits_for_members(statement: &str) -> bool {
     let spoken = tokens(statement).filter(|token| !matches!(token.kind, Kind::Blank | Kind::Comment));
     let is = |text: &str, words: &[&str]| words.iter().any(|word| text.eq_ignore_ascii_case(word));
-    let mut words = spoken.skip_while(|token| is(token.text, &["CREATE", "OR", "REPLACE", "DROP", "START", "STOP", "ALTER"]));
-    words.next().is_some_and(|token| is(token.text, &["DATABASE"])) && words.skip(1).any(|token| is(token.text, &["WAIT"]))
+    let mut words =
+        spoken.skip_while(|token| is(token.text, &["CREATE", "OR", "REPLACE", "DROP", "START", "STOP", "ALTER"]));
+    words.next().is_some_and(|token| is(token.text, &["DATABASE"]))
+        && words.skip(1).any(|token| is(token.text, &["WAIT"]))
 }
 
 #[cfg(test)]

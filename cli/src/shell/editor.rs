@@ -8,8 +8,8 @@ use rustyline::hint::{Hint, Hinter};
 use rustyline::validate::{ValidationContext, ValidationResult, Validator};
 use rustyline::{Context, Helper};
 
-use crate::statement::{is_complete, tokens, Kind};
-use crate::style::{paint, BLUE, BOLD, CYAN, DIM, GREEN};
+use crate::statement::{Kind, is_complete, tokens};
+use crate::style::{BLUE, BOLD, CYAN, DIM, GREEN, paint};
 
 use super::schema::Schema;
 use super::words;

@@ -7,7 +7,7 @@ use unicode_width::UnicodeWidthStr;
 use crate::bolt::failure::Failure;
 use crate::bolt::value::Value;
 use crate::print::text::printable;
-use crate::style::{Look, BOLD};
+use crate::style::{BOLD, Look};
 
 use super::manual;
 use super::session::Session;

@@ -19,8 +19,8 @@ use rustyline::history::{History as _, MemHistory};
 use rustyline::{CompletionType, Config, Editor};
 
 use crate::print::text::printable;
-use crate::statement::{is_plain_command, Piece, Splitter};
-use crate::style::{say, Look, BOLD};
+use crate::statement::{Piece, Splitter, is_plain_command};
+use crate::style::{BOLD, Look, say};
 use crate::terminal::Interruptible;
 
 use editor::Assistant;

@@ -9,9 +9,9 @@ use crate::bolt::failure::Failure;
 use crate::bolt::value::Value;
 use crate::print::output::Format;
 use crate::print::text::{identifier, printable};
-use crate::style::{Look, BOLD};
+use crate::style::{BOLD, Look};
 
-use super::session::{remark, Session};
+use super::session::{Session, remark};
 
 const MODEL: &str = "CALL db.schema.model() YIELD kind, name, count, details \
     WHERE kind <> 'index' OR details.type <> 'LOOKUP' RETURN details {.*, kind, name, count}";

@@ -11,8 +11,8 @@ use crate::bolt::value::Value;
 use crate::print::output::{Format, Printer};
 use crate::print::{message, plan, text};
 use crate::script::Script;
-use crate::statement::{tokens, Kind, Piece};
-use crate::style::{say, Look, DIM};
+use crate::statement::{Kind, Piece, tokens};
+use crate::style::{DIM, Look, say};
 
 use super::{commands, database};
 
@@ -97,8 +97,8 @@ impl Session {
         match other.as_mut().unwrap_or(&mut self.client).run(statement, parameters, &mut rows) {
             Err(Failure::Server(refusal)) if refusal.code.ends_with(".ProcedureNotFound") => {
                 Err(Failure::Usage(format!(
-                "the server is older than this shell, and cannot answer this command. Until its upgrade, use {instead}"
-            )))
+                    "the server is older than this shell, and cannot answer this command. Until its upgrade, use {instead}"
+                )))
             }
             outcome => outcome.map(|_| rows.into_iter().flatten().collect()),
         }
@@ -266,10 +266,6 @@ struct Shown<'a> {
 impl Rows for Shown<'_> {
     fn take(&mut self, columns: &[String], rows: Vec<Vec<Value>>) -> io::Result<()> {
         self.has_columns = !columns.is_empty();
-        if self.explains {
-            Ok(())
-        } else {
-            self.printer.take(columns, rows)
-        }
+        if self.explains { Ok(()) } else { self.printer.take(columns, rows) }
     }
 }

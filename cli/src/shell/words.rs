@@ -2,7 +2,7 @@
 
 use crate::print::output::Format;
 use crate::print::text::identifier;
-use crate::statement::{is_word, tokens, Kind, Token};
+use crate::statement::{Kind, Token, is_word, tokens};
 
 use super::commands;
 use super::schema::Names;
@@ -190,7 +190,11 @@ pub fn complete(line: &str, names: &Names, parameters: &[String]) -> (usize, Vec
     let begin = begin + dotted.rfind('.').map_or(0, |at| at + 1);
     let typed = &line[begin..];
     let plain = |candidates: &[String]| -> Vec<String> {
-        candidates.iter().filter(|name| starts_with(name, typed) && !name.contains(char::is_control)).map(|name| identifier(name)).collect()
+        candidates
+            .iter()
+            .filter(|name| starts_with(name, typed) && !name.contains(char::is_control))
+            .map(|name| identifier(name))
+            .collect()
     };
     let words = match wanted(&line[..begin]) {
         Wanted::Label => plain(&names.labels),

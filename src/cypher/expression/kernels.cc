@@ -248,7 +248,7 @@ bool negate_words(Column* column) {
   const std::span<uint64_t> words(column->words(), holds_numbers(*column) ? column->size() : 0);
   const bool floats = column->form() == Form::kFloats;
   if (words.empty() || (!floats && !all_within(61, words.data(), words.size()))) return false;
-  for (uint64_t& word : words) word = floats ? word ^ uint64_t { 1 } << 63 : -word;
+  for (uint64_t& word : words) word = floats ? word ^ uint64_t{1} << 63 : -word;
   return true;
 }
 

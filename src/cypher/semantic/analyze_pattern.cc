@@ -205,7 +205,7 @@ void Analyzer::resolve_quantified(PatternPart* part, Scope scope) {
     const SlotInfo& element = out_.slots[static_cast<size_t>(group.first)];
     scope[element.name] = {group.first, element.kind == SlotKind::kNode           ? type_of(kNodeMask)
                                         : element.kind == SlotKind::kRelationship ? type_of(kRelationshipMask)
-                                        : element.kind == SlotKind::kPath         ? type_of(kPathMask)
+                                        : element.kind == SlotKind::kPath ? type_of(kPathMask)
                                                                           : type_of(kListMask, kRelationshipMask)};
   }
   resolve_path(part->inner, scope);

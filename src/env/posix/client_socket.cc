@@ -50,7 +50,7 @@ std::optional<Error> certificate_refusal() {
 Error untrusted_server(long verdict) {
   const bool other_name = verdict == X509_V_ERR_HOSTNAME_MISMATCH || verdict == X509_V_ERR_IP_ADDRESS_MISMATCH;
   const char* const remedy = verdict == X509_V_ERR_CERT_HAS_EXPIRED ? "renew server_cert on the server"
-                             : other_name                           ? "give --uri a host that the certificate names"
+                             : other_name ? "give --uri a host that the certificate names"
                                           : "name the certificate's authority in SSL_CERT_FILE";
   return {ErrorCode::kForbidden, std::string("the server's certificate is not trusted: ") +
                                      X509_verify_cert_error_string(verdict) + "; " + remedy};

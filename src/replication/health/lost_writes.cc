@@ -86,10 +86,10 @@ class Branches {
     const ReportedBranch *kept = latest(own, true), *other = latest(own, false);
     GRAFT_CHECK(kept != nullptr);
     const std::string other_history =
-        has_leader ? fmt::format(
-                         "replace node {0} by a member with a new id and an empty directory. Begin with CALL "
-                         "db.bolt.removeRaftNode({0})",
-                         own.id)
+        has_leader         ? fmt::format(
+                                 "replace node {0} by a member with a new id and an empty directory. Begin with CALL "
+                                 "db.bolt.removeRaftNode({0})",
+                                 own.id)
         : other != nullptr ? fmt::format("start the missing voters. If they are gone, {}", recovery_text(other->id))
                            : "start the other voters";
     if (kept->has_exact_count && kept->commits == 0 && own.commits == own.unconfirmed)

@@ -2,7 +2,7 @@
 
 use std::alloc::{GlobalAlloc, Layout, System};
 
-extern "C" {
+unsafe extern "C" {
     fn graft_wait_for_memory() -> i32;
 }
 
@@ -12,25 +12,27 @@ struct Patient;
 static PATIENT: Patient = Patient;
 
 unsafe fn insist(allocate: impl Fn() -> *mut u8) -> *mut u8 {
-    loop {
-        let memory = allocate();
-        if !memory.is_null() || graft_wait_for_memory() == 0 {
-            return memory;
+    unsafe {
+        loop {
+            let memory = allocate();
+            if !memory.is_null() || graft_wait_for_memory() == 0 {
+                return memory;
+            }
         }
     }
 }
 
 unsafe impl GlobalAlloc for Patient {
     unsafe fn alloc(&self, layout: Layout) -> *mut u8 {
-        insist(|| System.alloc(layout))
+        unsafe { insist(|| System.alloc(layout)) }
     }
     unsafe fn alloc_zeroed(&self, layout: Layout) -> *mut u8 {
-        insist(|| System.alloc_zeroed(layout))
+        unsafe { insist(|| System.alloc_zeroed(layout)) }
     }
     unsafe fn realloc(&self, memory: *mut u8, layout: Layout, size: usize) -> *mut u8 {
-        insist(|| System.realloc(memory, layout, size))
+        unsafe { insist(|| System.realloc(memory, layout, size)) }
     }
     unsafe fn dealloc(&self, memory: *mut u8, layout: Layout) {
-        System.dealloc(memory, layout)
+        unsafe { System.dealloc(memory, layout) }
     }
 }

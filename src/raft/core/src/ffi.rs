@@ -30,21 +30,13 @@ impl Slice {
     }
     /// The caller guarantees that data points to size bytes.
     pub unsafe fn bytes<'a>(&self) -> &'a [u8] {
-        if self.size == 0 {
-            &[]
-        } else {
-            slice::from_raw_parts(self.data as *const u8, self.size)
-        }
+        unsafe { if self.size == 0 { &[] } else { slice::from_raw_parts(self.data as *const u8, self.size) } }
     }
 }
 
 /// As Slice::bytes, for arrays of ids.
 pub unsafe fn ids(data: *const u64, count: usize) -> Vec<u64> {
-    if count == 0 {
-        Vec::new()
-    } else {
-        slice::from_raw_parts(data, count).to_vec()
-    }
+    unsafe { if count == 0 { Vec::new() } else { slice::from_raw_parts(data, count).to_vec() } }
 }
 
 #[repr(C)]
@@ -85,15 +77,17 @@ impl CEntry {
         }
     }
     pub unsafe fn to_entry(&self) -> Entry {
-        let mut e = Entry::default();
-        e.index = self.index;
-        e.term = self.term;
-        if self.is_configuration_change != 0 {
-            e.set_entry_type(EntryType::EntryConfChange);
+        unsafe {
+            let mut e = Entry::default();
+            e.index = self.index;
+            e.term = self.term;
+            if self.is_configuration_change != 0 {
+                e.set_entry_type(EntryType::EntryConfChange);
+            }
+            e.data = self.data.bytes().to_vec().into();
+            e.context = self.context.bytes().to_vec().into();
+            e
         }
-        e.data = self.data.bytes().to_vec().into();
-        e.context = self.context.bytes().to_vec().into();
-        e
     }
 }
 
@@ -123,17 +117,19 @@ impl CSnapshot {
         }
     }
     pub unsafe fn to_snapshot(&self) -> Snapshot {
-        let mut s = Snapshot::default();
-        s.data = self.data.bytes().to_vec().into();
-        let meta = s.mut_metadata();
-        meta.index = self.index;
-        meta.term = self.term;
-        meta.set_conf_state(ConfState {
-            voters: ids(self.voters, self.voter_count),
-            learners: ids(self.learners, self.learner_count),
-            ..Default::default()
-        });
-        s
+        unsafe {
+            let mut s = Snapshot::default();
+            s.data = self.data.bytes().to_vec().into();
+            let meta = s.mut_metadata();
+            meta.index = self.index;
+            meta.term = self.term;
+            meta.set_conf_state(ConfState {
+                voters: ids(self.voters, self.voter_count),
+                learners: ids(self.learners, self.learner_count),
+                ..Default::default()
+            });
+            s
+        }
     }
 }
 

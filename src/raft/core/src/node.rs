@@ -1,9 +1,7 @@
 //! The node behind the border: the crate's RawNode, and the rules that the crate leaves to its user.
 
 use protobuf::Message as _;
-use raft::eraftpb::{
-    ConfChange, ConfChangeType, ConfState, Entry, HardState, Message, MessageType, Snapshot,
-};
+use raft::eraftpb::{ConfChange, ConfChangeType, ConfState, Entry, HardState, Message, MessageType, Snapshot};
 use raft::{Config, ProgressState, RawNode, ReadOnlyOption, ReadState, SnapshotStatus, StateRole};
 use slog::Logger;
 
@@ -92,56 +90,58 @@ fn validate(o: &Options, conf: &ConfState) -> Outcome<()> {
 
 impl Node {
     pub unsafe fn create(o: &Options, reader: Reader, logger: &Logger) -> Outcome<Node> {
-        let mut conf = ConfState::default();
-        conf.voters = ids(o.voters, o.voter_count);
-        conf.learners = ids(o.learners, o.learner_count);
-        validate(o, &conf)?;
-        let mut hard_state = HardState::default();
-        hard_state.term = o.term;
-        hard_state.vote = o.vote;
-        // The crate panics when applied > commit; applied entries are always committed.
-        hard_state.commit = o.commit.max(o.applied);
-        let config = Config {
-            id: o.id,
-            election_tick: o.election_ticks as usize,
-            heartbeat_tick: o.heartbeat_ticks as usize,
-            applied: o.applied,
-            max_size_per_msg: o.max_bytes_per_message,
-            max_inflight_msgs: o.max_inflight_messages as usize,
-            max_uncommitted_size: o.max_uncommitted_bytes,
-            max_committed_size_per_ready: MAX_COMMITTED_BYTES_PER_READY,
-            check_quorum: true,
-            pre_vote: true,
-            read_only_option: ReadOnlyOption::Safe,
-            batch_append: true,
-            skip_bcast_commit: false,
-            ..Default::default()
-        };
-        config.validate().map_err(|e| (INVALID, e.to_string()))?;
-        let tail = Tail::new(
-            reader,
-            hard_state,
-            conf,
-            o.first_index,
-            o.last_index,
-            o.first_index_predecessor_term,
-            o.tail_bytes,
-        );
-        let raw = RawNode::new(&config, tail, logger).map_err(|e| (INVALID, e.to_string()))?;
-        let mut node = Node {
-            raw,
-            max_bytes_per_message: o.max_bytes_per_message,
-            max_uncommitted_bytes: o.max_uncommitted_bytes,
-            random: o.election_seed,
-            nonce: o.election_seed,
-            marked_term: 0,
-            election_ticks: o.election_ticks as usize,
-            timeout_ticks: 0,
-            timeout_drawn_for: (u64::MAX, StateRole::Follower),
-            read_rounds: ReadRounds::default(),
-        };
-        node.settle_timeout();
-        Ok(node)
+        unsafe {
+            let mut conf = ConfState::default();
+            conf.voters = ids(o.voters, o.voter_count);
+            conf.learners = ids(o.learners, o.learner_count);
+            validate(o, &conf)?;
+            let mut hard_state = HardState::default();
+            hard_state.term = o.term;
+            hard_state.vote = o.vote;
+            // The crate panics when applied > commit; applied entries are always committed.
+            hard_state.commit = o.commit.max(o.applied);
+            let config = Config {
+                id: o.id,
+                election_tick: o.election_ticks as usize,
+                heartbeat_tick: o.heartbeat_ticks as usize,
+                applied: o.applied,
+                max_size_per_msg: o.max_bytes_per_message,
+                max_inflight_msgs: o.max_inflight_messages as usize,
+                max_uncommitted_size: o.max_uncommitted_bytes,
+                max_committed_size_per_ready: MAX_COMMITTED_BYTES_PER_READY,
+                check_quorum: true,
+                pre_vote: true,
+                read_only_option: ReadOnlyOption::Safe,
+                batch_append: true,
+                skip_bcast_commit: false,
+                ..Default::default()
+            };
+            config.validate().map_err(|e| (INVALID, e.to_string()))?;
+            let tail = Tail::new(
+                reader,
+                hard_state,
+                conf,
+                o.first_index,
+                o.last_index,
+                o.first_index_predecessor_term,
+                o.tail_bytes,
+            );
+            let raw = RawNode::new(&config, tail, logger).map_err(|e| (INVALID, e.to_string()))?;
+            let mut node = Node {
+                raw,
+                max_bytes_per_message: o.max_bytes_per_message,
+                max_uncommitted_bytes: o.max_uncommitted_bytes,
+                random: o.election_seed,
+                nonce: o.election_seed,
+                marked_term: 0,
+                election_ticks: o.election_ticks as usize,
+                timeout_ticks: 0,
+                timeout_drawn_for: (u64::MAX, StateRole::Follower),
+                read_rounds: ReadRounds::default(),
+            };
+            node.settle_timeout();
+            Ok(node)
+        }
     }
 
     /// The crate draws a new election timeout from a thread-local generator whenever its term or state changes. Ours
@@ -184,8 +184,8 @@ impl Node {
         if self.yields_to(&m) {
             self.forget_leader();
         }
-        let accepted = (m.get_msg_type() == MessageType::MsgAppendResponse && !m.reject)
-            .then_some((m.from, m.term, m.index));
+        let accepted =
+            (m.get_msg_type() == MessageType::MsgAppendResponse && !m.reject).then_some((m.from, m.term, m.index));
         let answer = (m.get_msg_type() == MessageType::MsgHeartbeatResponse).then(|| (m.from, m.context.clone()));
         let first = self.raw.raft.msgs.len();
         self.raw.step(m).map_err(|e| (INVALID, e.to_string()))?;
@@ -273,23 +273,25 @@ impl Node {
     }
 
     pub unsafe fn propose(&mut self, term: u64, entries: &[Slice]) -> Outcome<()> {
-        self.check_leader(term)?;
-        let bytes: u64 = entries.iter().map(|e| e.size as u64).sum();
-        if entries.len() > 1 && bytes > self.max_uncommitted_bytes {
-            return Err((OVERLOADED, format!("{bytes} bytes in one proposal of several entries")));
+        unsafe {
+            self.check_leader(term)?;
+            let bytes: u64 = entries.iter().map(|e| e.size as u64).sum();
+            if entries.len() > 1 && bytes > self.max_uncommitted_bytes {
+                return Err((OVERLOADED, format!("{bytes} bytes in one proposal of several entries")));
+            }
+            if entries.is_empty() || entries.iter().any(|e| e.size == 0) {
+                return invalid("an empty proposal".into());
+            }
+            let mut m = Message::default();
+            m.set_msg_type(MessageType::MsgPropose);
+            m.from = self.raw.raft.id;
+            for e in entries {
+                let mut entry = Entry::default();
+                entry.data = e.bytes().to_vec().into();
+                m.mut_entries().push(entry);
+            }
+            self.raw.raft.step(m).map_err(|_| (OVERLOADED, "too many bytes are proposed and not yet committed".into()))
         }
-        if entries.is_empty() || entries.iter().any(|e| e.size == 0) {
-            return invalid("an empty proposal".into());
-        }
-        let mut m = Message::default();
-        m.set_msg_type(MessageType::MsgPropose);
-        m.from = self.raw.raft.id;
-        for e in entries {
-            let mut entry = Entry::default();
-            entry.data = e.bytes().to_vec().into();
-            m.mut_entries().push(entry);
-        }
-        self.raw.raft.step(m).map_err(|_| (OVERLOADED, "too many bytes are proposed and not yet committed".into()))
     }
 
     pub fn propose_change(&mut self, term: u64, kind: i32, member: u64, context: &[u8]) -> Outcome<()> {
@@ -545,4 +547,3 @@ impl Node {
         out
     }
 }
-

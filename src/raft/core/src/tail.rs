@@ -11,7 +11,7 @@ use std::collections::VecDeque;
 use raft::eraftpb::{ConfState, Entry, HardState, Snapshot};
 use raft::{Error, GetEntriesContext, RaftState, Result, Storage, StorageError};
 
-use crate::ffi::{EntrySink, Reader, SnapshotSink, COMPACTED, OK};
+use crate::ffi::{COMPACTED, EntrySink, OK, Reader, SnapshotSink};
 
 /// Bytes of entries that one Ready may carry to lagging followers; the rest waits for the next one.
 const REPLICATION_BYTES_PER_READY: u64 = 4 << 20;

@@ -3,7 +3,7 @@
 use std::fmt::Write;
 use std::os::raw::c_void;
 
-use slog::{Drain, Key, Level, Logger, OwnedKVList, Record, KV};
+use slog::{Drain, KV, Key, Level, Logger, OwnedKVList, Record};
 
 use crate::ffi::{Reader, Slice};
 

@@ -3,8 +3,8 @@
 //! The `raft` crate requires protobuf 2, which skips unknown groups by recursion without a limit (RUSTSEC-2024-0437).
 //! Raft's messages have no groups, so bytes with one are refused before that parser sees them.
 
-use protobuf::wire_format::WireType;
 use protobuf::CodedInputStream;
+use protobuf::wire_format::WireType;
 
 /// The numbers of a message's fields that are messages themselves, each with its own such fields.
 pub struct Nested(&'static [(u32, Nested)]);

@@ -4,7 +4,7 @@
 mod allocator;
 
 use std::mem::MaybeUninit;
-use std::panic::{catch_unwind, AssertUnwindSafe};
+use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::slice;
 
 use fsst::{Compressor, Decompressor, Symbol};
@@ -31,22 +31,26 @@ fn or_on_panic<T>(fallback: T, work: impl FnOnce() -> T) -> T {
 }
 
 /// Leaves `out` without symbols if the training fails.
-#[no_mangle]
+#[unsafe(no_mangle)]
 unsafe extern "C" fn graft_fsst_train(sample: *const Bytes, count: usize, out: &mut Symbols) {
-    or_on_panic((), || {
-        let texts = slice::from_raw_parts(sample, count).iter();
-        let trained = Compressor::train(&texts.map(|text| slice::from_raw_parts(text.data, text.size)).collect());
-        let used = trained.n_symbols();
-        out.symbols[..used].copy_from_slice(trained.symbol_table());
-        out.lengths[..used].copy_from_slice(trained.symbol_lengths());
-        out.count = used as u8;
-    })
+    unsafe {
+        or_on_panic((), || {
+            let texts = slice::from_raw_parts(sample, count).iter();
+            let trained = Compressor::train(&texts.map(|text| slice::from_raw_parts(text.data, text.size)).collect());
+            let used = trained.n_symbols();
+            out.symbols[..used].copy_from_slice(trained.symbol_table());
+            out.lengths[..used].copy_from_slice(trained.symbol_lengths());
+            out.count = used as u8;
+        })
+    }
 }
 
 /// Safe for any codes, provided that no length in the table exceeds 8. Returns the size of the text.
-#[no_mangle]
+#[unsafe(no_mangle)]
 unsafe extern "C" fn graft_fsst_decode(table: &Symbols, codes: Bytes, out: *mut MaybeUninit<u8>, room: usize) -> usize {
-    let codes = slice::from_raw_parts(codes.data, codes.size);
-    let decoder = Decompressor::new(&table.symbols, &table.lengths);
-    or_on_panic(FAILED, || decoder.decompress_into(codes, slice::from_raw_parts_mut(out, room)))
+    unsafe {
+        let codes = slice::from_raw_parts(codes.data, codes.size);
+        let decoder = Decompressor::new(&table.symbols, &table.lengths);
+        or_on_panic(FAILED, || decoder.decompress_into(codes, slice::from_raw_parts_mut(out, room)))
+    }
 }

@@ -6,8 +6,8 @@ mod read;
 mod write;
 
 use std::cell::RefCell;
-use std::ffi::{c_char, c_void, CString};
-use std::panic::{catch_unwind, AssertUnwindSafe};
+use std::ffi::{CString, c_char, c_void};
+use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::ptr::{null, null_mut};
 use std::slice::from_raw_parts;
 
@@ -82,12 +82,12 @@ fn boxed<T>(object: Option<T>) -> *mut T {
     object.map_or(null_mut(), |object| Box::into_raw(Box::new(object)))
 }
 
-#[no_mangle]
+#[unsafe(no_mangle)]
 extern "C" fn graft_parquet_error() -> *const c_char {
     ERROR.with_borrow(|error| error.as_ptr())
 }
 
-#[no_mangle]
+#[unsafe(no_mangle)]
 extern "C" fn graft_parquet_open(
     file: usize,
     read: read::Callback,
@@ -98,39 +98,40 @@ extern "C" fn graft_parquet_open(
     rows: &mut u64,
 ) -> *mut Reader {
     boxed(guarded(|| {
-        let reader = Reader::open(Input { file, read, size, position: 0 }, nested, &|i, cell| visit(context, i, &cell))?;
+        let reader =
+            Reader::open(Input { file, read, size, position: 0 }, nested, &|i, cell| visit(context, i, &cell))?;
         *rows = reader.rows();
         Ok(reader)
     }))
 }
 
-#[no_mangle]
+#[unsafe(no_mangle)]
 extern "C" fn graft_parquet_read(reader: &mut Reader, context: *mut c_void, visit: Visit) -> bool {
     guarded(|| reader.read(&|i, cell| visit(context, i, &cell))).is_some()
 }
 
-#[no_mangle]
+#[unsafe(no_mangle)]
 extern "C" fn graft_parquet_free_reader(_: Option<Box<Reader>>) {}
 
-#[no_mangle]
+#[unsafe(no_mangle)]
 unsafe extern "C" fn graft_parquet_create(
     file: usize,
     write: write::Callback,
     columns: *const Column,
     count: usize,
 ) -> *mut Writer {
-    boxed(guarded(|| Writer::create(Output { file, write }, from_raw_parts(columns, count))))
+    unsafe { boxed(guarded(|| Writer::create(Output { file, write }, from_raw_parts(columns, count)))) }
 }
 
-#[no_mangle]
+#[unsafe(no_mangle)]
 unsafe extern "C" fn graft_parquet_write(writer: &mut Writer, cells: *const Cell, count: usize) -> bool {
-    guarded(|| writer.write(from_raw_parts(cells, count))).is_some()
+    unsafe { guarded(|| writer.write(from_raw_parts(cells, count))).is_some() }
 }
 
-#[no_mangle]
+#[unsafe(no_mangle)]
 extern "C" fn graft_parquet_finish(writer: &mut Writer) -> bool {
     guarded(|| writer.finish()).is_some()
 }
 
-#[no_mangle]
+#[unsafe(no_mangle)]
 extern "C" fn graft_parquet_free_writer(_: Option<Box<Writer>>) {}

@@ -11,7 +11,7 @@ use parquet::file::reader::{ChunkReader, FileReader, Length, SerializedFileReade
 use parquet::schema::types::ColumnDescriptor;
 
 use crate::arrow_schema::annotations;
-use crate::nested::{assemble, Leaf, OwnedCell};
+use crate::nested::{Leaf, OwnedCell, assemble};
 use crate::{Cell, Kind, Result};
 
 const BATCH_ROWS: usize = 2048;
@@ -110,7 +110,9 @@ impl Reader {
                 }
                 _ => true,
             };
-            let is_unsupported = own.iter().any(|values| values.logical_type_ref() == Some(&LogicalType::Float16) || values.type_precision() > 38);
+            let is_unsupported = own
+                .iter()
+                .any(|values| values.logical_type_ref() == Some(&LogicalType::Float16) || values.type_precision() > 38);
             if own.is_empty() || is_unsupported {
                 visit(column, Cell::number(Kind::Null, 0));
             } else if is_nested && !nested {
@@ -139,14 +141,20 @@ impl Reader {
             let mut readers = self.readers.iter_mut();
             for Readable { column, leaves, is_nested, duration_unit } in &self.readable {
                 let emit = |cell: Cell| match duration_unit {
-                    Some(unit) if cell.kind == Kind::Integer => visit(*column, seconds(Kind::Duration, cell.integer, *unit)),
+                    Some(unit) if cell.kind == Kind::Integer => {
+                        visit(*column, seconds(Kind::Duration, cell.integer, *unit))
+                    }
                     _ => visit(*column, cell),
                 };
                 let mut parts = Vec::new();
                 for (&leaf, reader) in leaves.iter().zip(readers.by_ref()) {
                     let part = RefCell::new(Leaf::default());
                     let keep = |cell| part.borrow_mut().cells.push_back(OwnedCell::new(cell));
-                    let target = if *is_nested { Target { emit: &keep, leaf: Some(&part) } } else { Target { emit: &emit, leaf: None } };
+                    let target = if *is_nested {
+                        Target { emit: &keep, leaf: Some(&part) }
+                    } else {
+                        Target { emit: &emit, leaf: None }
+                    };
                     rows += read_column(reader, &schema.column(leaf), target)?;
                     parts.push(part.into_inner());
                 }
