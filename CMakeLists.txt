@@ -52,6 +52,7 @@ if(CMAKE_CXX_COMPILER_ID STREQUAL "GNU")  # GCC spends a tenth of its time on ga
   add_compile_options(--param=ggc-min-heapsize=1000000)
   # These warnings depend on inlining, and are often wrong about unions and std::string.
   add_compile_options(-Wno-maybe-uninitialized -Wno-restrict)
+  add_compile_options(-Wno-cpp)  # Debian's Abseil includes <ciso646>, which warns that it is obsolete
 endif()
 if(NOT CMAKE_SYSTEM_PROCESSOR STREQUAL "x86_64")  # members on different processors must compute the same results
   add_compile_options(-fsigned-char -ffp-contract=off)

@@ -18,7 +18,7 @@ set(GRAFT_CARGO_TARGET_DIR ${cargo_default} CACHE PATH "Where cargo builds")
 # Sets <package>_CARGO_OPTIONS for further cargo commands.
 function(graft_crate package folder output)
   set(source ${CMAKE_SOURCE_DIR}/${folder})
-  set(target ${GRAFT_CARGO_TARGET_DIR}/${package})  # one per crate, because cargo locks it
+  set(target ${GRAFT_CARGO_TARGET_DIR}/${package}/target)  # one per crate, because cargo locks it
   set(options --release --locked --quiet --target-dir ${target} --manifest-path ${source}/Cargo.toml)
   file(GLOB_RECURSE inputs CONFIGURE_DEPENDS ${source}/src/*.rs)
   add_custom_command(
