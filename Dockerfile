@@ -1,6 +1,6 @@
 # docs/start/install.md tells how to use the image. tests/packaging runs the steps after the compilation.
-FROM rust:1-bookworm AS build
-COPY --from=node:24-bookworm-slim /usr/local/ /usr/local/
+FROM rust:1.100-bookworm AS build
+COPY --from=node:26-bookworm-slim /usr/local/ /usr/local/
 WORKDIR /graft
 # The packages come before the sources, so that a changed source does not install them again.
 COPY scripts/setup scripts/apt-install scripts/toolchain scripts/conda-install scripts/packages.txt scripts/
@@ -8,8 +8,9 @@ RUN scripts/setup
 COPY . .
 # The number of compilers that run at once. The default depends on cores and memory.
 ARG JOBS
-RUN --mount=type=cache,target=/root/.cache --mount=type=cache,target=/root/.npm \
-    --mount=type=cache,target=/usr/local/cargo/registry make programs
+# A mount of all /root/.cache would hide the GCC, CMake and Python that scripts/setup has put there.
+RUN --mount=type=cache,target=/root/.cache/ccache --mount=type=cache,target=/root/.cache/graft/cargo \
+    --mount=type=cache,target=/root/.npm --mount=type=cache,target=/usr/local/cargo/registry make programs
 RUN make -o programs install DESTDIR=/stage \
  && install -D -t /stage/usr/local/sbin packaging/docker/graft-* \
  && for name in cli backup import export; do ln -s graft-client /stage/usr/local/sbin/lgraph_$name; done \

@@ -3,7 +3,7 @@
 .PHONY: programs install uninstall packaged deb dist test-packaging test-upgrade bench-loops test-distance
 .PHONY: test-machine test-arm64 bench-standard bench-venv check check-programs docs lint
 
-# scripts/toolchain links Python, Rust or Node.js into this folder if the machine has no suitable version.
+# scripts/toolchain links Python, Node.js, Rust, CMake or GCC into this folder if the machine has no suitable version.
 export PATH := $(CURDIR)/build/toolchain:$(PATH)
 
 MAKEFLAGS += --no-print-directory
@@ -47,11 +47,12 @@ programs: configure
 install: $(if $(SUDO_USER),,programs)
 	cmake --install build --prefix $(PREFIX)
 	strip --strip-debug $(INSTALLED)
+	packaging/add-runtime $(DESTDIR)$(PREFIX)
 
 # Leaves the configuration and the data.
 uninstall:
 	rm -f $(INSTALLED)
-	rm -rf $(DESTDIR)$(PREFIX)/share/doc/graft $(DESTDIR)$(PREFIX)/share/graft
+	rm -rf $(DESTDIR)$(PREFIX)/share/doc/graft $(DESTDIR)$(PREFIX)/share/graft $(DESTDIR)$(PREFIX)/lib/graft
 
 # The programs for the packages, in build/packaged/bin. Their server is laid out by a profile.
 packaged: programs
@@ -69,7 +70,7 @@ dist: packaged
 # The manual as a site with navigation and search, which works without a network or a web server. A server that
 # starts afterwards serves the same site.
 docs:
-	@command -v npm >/dev/null || scripts/setup
+	@scripts/toolchain --docs
 	@scripts/docs/package build
 
 # Three members on 127.0.0.2-4, until Ctrl-C. Keeps its data. The first run shows a client and kills the leader.
@@ -190,8 +191,10 @@ bench-standard: programs bench-venv
 	build/bench-venv/bin/python bench/standard/standard.py $(STANDARD)
 	build/bench-venv/bin/python bench/standard/retrieval.py $(RETRIEVAL)
 
+# NeuG has no build for Python 3.15.
 bench-venv:
-	@[ -x build/bench-venv/bin/pip ] || python3 -m venv build/bench-venv
+	@scripts/conda-install build/bench-python python=3.14
+	@[ -x build/bench-venv/bin/python3.14 ] || build/bench-python/bin/python3 -m venv --clear build/bench-venv
 	@build/bench-venv/bin/pip install -q --disable-pip-version-check -r bench/peers/requirements.txt
 
 # Against loops over plain arrays.

@@ -33,7 +33,7 @@ def key():
 def build(folder):
     npm = shutil.which("npm")
     if npm is None:
-        raise OSError("npm is not installed (Node 20)")
+        raise OSError("npm is not installed (Node.js 26)")
     subprocess.run([pathlib.Path(__file__).resolve().parents[1] / "scripts/npm-install", WEB], check=True)
     with tempfile.TemporaryDirectory(dir=CACHE) as temporary:
         made = pathlib.Path(temporary) / "dist"

@@ -8,7 +8,6 @@ import sys
 import tempfile
 from pathlib import Path
 
-from glibc import needed_glibc
 from notices import ROOT, Notice, compiled_in, conda_package, debian_owners, debian_packages, output, render
 
 PROGRAMS = ["lgraph_server", "lgraph_cli", "lgraph_backup", "lgraph_import", "lgraph_export"]
@@ -18,9 +17,9 @@ BUNDLED = """lib/graft holds files of the following packages. Some of these libr
 they are linked dynamically, and you may replace them. The commands fetch their sources, on the system that built this
 archive. A release has them in graft-library-sources.tar. The conda-forge packages are built from the releases of GCC
 and Expat with the stated versions."""
-OLDEST_GLIBC = (2, 34)  # RHEL 9 and Amazon Linux 2023
-# Debian 12's builds of these libraries need a newer glibc. The values are conda-forge's packages of them.
-PORTABLE = {"libstdc++.so.6": "libstdcxx=15", "libgcc_s.so.1": "libgcc=15", "libexpat.so.1": "libexpat=2"}
+# The values are conda-forge's packages of these libraries. Debian 12's builds need a newer glibc than 2.34, which RHEL 9
+# and Amazon Linux 2023 have, and its libstdc++ is older than the compiler.
+PORTABLE = {"libstdc++.so.6": "libstdcxx>=16", "libgcc_s.so.1": "libgcc>=16", "libexpat.so.1": "libexpat=2"}
 
 
 def copy_portable_libraries(folder: Path) -> list[Notice]:
@@ -30,7 +29,7 @@ def copy_portable_libraries(folder: Path) -> list[Notice]:
         output(ROOT / "scripts/conda-install", prefix, *PORTABLE.values())
         for library, package in PORTABLE.items():
             output("strip", "--strip-unneeded", "-o", folder / library, prefix / "lib" / library)
-            notices += conda_package(prefix, package.split("=")[0])
+            notices += conda_package(prefix, re.split("[>=]", package)[0])
     return notices
 
 
@@ -38,15 +37,11 @@ def copy_libraries(programs: list[Path], folder: Path) -> list[Notice]:
     loaded = output("ldd", *programs)
     if missing := re.findall(r"(\S+) => not found", loaded):
         sys.exit(f"{missing[0]} is not installed: bundle the programs on the system that built them")
-    owners = debian_owners(map(Path, re.findall(r"=> (/\S+)", loaded)))
+    owners = debian_owners(Path(path) for name, path in re.findall(r"(\S+) => (/\S+)", loaded) if name not in PORTABLE)
     bundled = {library: package for library, package in owners.items() if package.split(":")[0] != "libc6"}
-    others = {library: package for library, package in bundled.items() if library.name not in PORTABLE}
-    notices = []
-    if needed_glibc([*programs, *others]) <= OLDEST_GLIBC:  # a build on a newer system would gain nothing
-        bundled, notices = others, copy_portable_libraries(folder)
     for library in bundled:
         shutil.copy(library, folder)
-    return [*notices, *debian_packages(bundled.values())]
+    return [*copy_portable_libraries(folder), *debian_packages(bundled.values())]
 
 
 def bundle(programs: Path, out: Path) -> None:

@@ -97,6 +97,13 @@ def conda_package(prefix: Path, name: str) -> Iterator[Notice]:
         yield f"conda-forge {name} {record['version']} {record['build']} ({record['license']})", read(path)
 
 
+def gcc_runtime() -> str:
+    """The libraries that add-runtime installs. Debian's package of another version has the same license."""
+    name = f"libstdc++ and libgcc_s of GCC {output('c++', '-dumpfullversion').strip()}"
+    texts = [Path("/usr/share/doc/libstdc++6/copyright"), COMMON_LICENSES / "GPL-3"]
+    return render("lib/graft holds the compiler's run-time libraries.", [(name, read(path)) for path in texts])
+
+
 def render(introduction: str, notices: Iterable[Notice]) -> str:
     """Each text once, under the names of all that have it."""
     names: dict[str, set[str]] = {}
@@ -119,4 +126,4 @@ def compiled_in() -> str:
 
 
 if __name__ == "__main__":
-    Path(sys.argv[1]).write_text(compiled_in(), encoding="utf-8")
+    Path(sys.argv[1]).write_text(compiled_in() + gcc_runtime(), encoding="utf-8")

@@ -27,5 +27,8 @@ jobs:
     timeout-minutes: 10
     steps:
       - uses: actions/checkout@v5
+      - uses: actions/setup-node@v6
+        with:
+          node-version: 26
       - run: npm audit --package-lock-only --omit=dev
         working-directory: web

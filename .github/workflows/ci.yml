@@ -15,12 +15,13 @@ concurrency:
 jobs:
   build:  # each file by itself; the other jobs use unity builds
     runs-on: ubuntu-latest
-    container: rust:1-bookworm
+    container: rust:1.100-bookworm
     timeout-minutes: 60
     steps:
       - uses: actions/checkout@v5
       - run: apt-get update -qq && apt-get install -y -qq --no-install-recommends git make python3
-      - run: scripts/setup --unit && cmake --preset dev && cmake --build build/dev
+      - run: scripts/setup --unit
+      - run: export PATH=$PWD/build/toolchain:$PATH && cmake --preset dev && cmake --build build/dev
 
   newcomer:  # an ordinary user with sudo, on the systems that docs/start/install.md names
     strategy:
@@ -45,7 +46,7 @@ jobs:
   test:
     runs-on: ubuntu-latest
     container:
-      image: rust:1-bookworm
+      image: rust:1.100-bookworm
       options: --privileged  # tests mount file systems, make namespaces and use ptrace
     env:
       GRAFT_NO_SKIPS: 1
@@ -56,11 +57,15 @@ jobs:
           fetch-depth: 0  # for the commit in .ci/passed-commit
       - uses: actions/setup-node@v6
         with:
-          node-version: 24
+          node-version: 26
       - uses: actions/setup-go@v6
         with:
           go-version-file: examples/go/go.mod
-      - run: apt-get update -qq && apt-get install -y -qq --no-install-recommends git make python3 default-jdk-headless maven
+      - run: apt-get update -qq && apt-get install -y -qq --no-install-recommends git make python3
+      - name: Install Java and Maven, which are too old in Debian
+        run: |
+          scripts/conda-install /opt/java openjdk=25 maven
+          ln -s /opt/java/bin/java /opt/java/bin/mvn /usr/local/bin
       - run: git config --global --add safe.directory "$GITHUB_WORKSPACE"
       - run: git clone --depth 1 https://github.com/opencypher/openCypher /tmp/openCypher
       - run: GRAFT_TCK=/tmp/openCypher/tck .ci/run
@@ -68,7 +73,7 @@ jobs:
 
   sanitizers:
     runs-on: ubuntu-latest
-    container: rust:1-bookworm
+    container: rust:1.100-bookworm
     timeout-minutes: 120
     strategy:
       fail-fast: false
@@ -77,4 +82,4 @@ jobs:
     steps:
       - uses: actions/checkout@v5
       - run: apt-get update -qq && apt-get install -y -qq --no-install-recommends git make python3
-      - run: make setup && scripts/run-sanitizers ${{ matrix.sanitizer }}
+      - run: make setup && PATH=$PWD/build/toolchain:$PATH scripts/run-sanitizers ${{ matrix.sanitizer }}

@@ -14,7 +14,7 @@ jobs:
         machine: [ubuntu-24.04, ubuntu-24.04-arm]
     runs-on: ${{ matrix.machine }}
     container:
-      image: rust:1-bookworm  # only a build on Debian 12 runs on glibc 2.34
+      image: rust:1.100-bookworm  # only a build on Debian 12 runs on glibc 2.34
       options: --privileged  # the tests make namespaces
     env:
       GRAFT_NO_SKIPS: 1
@@ -23,7 +23,7 @@ jobs:
       - uses: actions/checkout@v5
       - uses: actions/setup-node@v6
         with:
-          node-version: 24
+          node-version: 26
       - name: Check that the tag is the version
         run: grep -F "project(graft VERSION ${GITHUB_REF_NAME#v} " CMakeLists.txt
       - name: Take the newest libraries, whose sources are still to be had
@@ -31,6 +31,7 @@ jobs:
           sed -i 's/^Types: deb$/Types: deb deb-src/' /etc/apt/sources.list.d/debian.sources
           apt-get update -qq && apt-get upgrade -y -qq
       - run: make setup dist deb && cp build/graft_*.deb build/dist
+      - run: echo "$PWD/build/toolchain" >>"$GITHUB_PATH"
       - run: GRAFT_DIST=build/dist .venv/bin/python -m pytest -q --timeout 1800 tests/packaging/test_dist.py
       - name: Collect the libraries' sources, which the LGPL wants beside the archive and the wheel
         working-directory: build
