@@ -131,7 +131,7 @@ def main() -> None:
     parser.add_argument("--roles", action="store_true", help="also print the CPU time of each of Graft's roles")
     options = parser.parse_args()
     if PROGRAMS is None or shutil.which("go") is None:
-        raise SystemExit("This benchmark needs Debian's package postgresql, and Go 1.25 or later.")
+        raise SystemExit("This benchmark needs Debian's package postgresql, and Go 1.27 or later.")
     subprocess.run(["go", "build", "-o", CLIENTS], cwd=HERE, check=True)
 
     ratios = {}

@@ -9,8 +9,8 @@ import (
 	"github.com/jackc/pgx/v5"
 	"github.com/jackc/pgx/v5/pgconn"
 	"github.com/jackc/pgx/v5/pgxpool"
-	"github.com/neo4j/neo4j-go-driver/v5/neo4j"
-	"github.com/neo4j/neo4j-go-driver/v5/neo4j/config"
+	"github.com/neo4j/neo4j-go-driver/v6/neo4j"
+	"github.com/neo4j/neo4j-go-driver/v6/neo4j/config"
 )
 
 // Transact runs the work in a serializable transaction, and repeats the work after a conflict.
@@ -32,7 +32,7 @@ func attempt(work func(Run), query func(Statement, []int64) (int64, error)) (err
 // openBolt uses managed transactions, with the driver's default delays between attempts.
 func openBolt(uri string, connections int) Transact {
 	login := neo4j.BasicAuth(os.Getenv("BOLT_USER"), os.Getenv("BOLT_PASSWORD"), "")
-	driver, err := neo4j.NewDriverWithContext(uri, login, func(c *config.Config) { c.MaxConnectionPoolSize = connections })
+	driver, err := neo4j.NewDriver(uri, login, func(c *config.Config) { c.MaxConnectionPoolSize = connections })
 	check(err)
 	return func(work func(Run)) {
 		session := driver.NewSession(background, neo4j.SessionConfig{DatabaseName: "default"})

@@ -1,5 +1,5 @@
 module graft.example/friends
 
-go 1.24
+go 1.27
 
-require github.com/neo4j/neo4j-go-driver/v6 v6.0.0
+require github.com/neo4j/neo4j-go-driver/v6 v6.4.0
