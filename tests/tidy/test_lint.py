@@ -8,7 +8,8 @@ from concurrent.futures import ThreadPoolExecutor
 import pytest
 from test_tree import ROOT, SRC, is_test, sources
 
-FLAGS = [f"-I{SRC}"]  # the others are in .clang-tidy
+GCC = os.path.dirname(subprocess.check_output(["g++", "-print-libgcc-file-name"], text=True))  # the build's headers
+FLAGS = [f"-I{SRC}", f"--gcc-install-dir={GCC}"]  # the others are in .clang-tidy
 MOST_AT_ONCE = 40  # files, which share the time that the headers take
 
 
