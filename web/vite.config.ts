@@ -2,12 +2,11 @@ import { defineConfig } from 'vitest/config';
 
 export default defineConfig({
   base: './',
-  esbuild: { jsx: 'automatic', jsxImportSource: 'preact' },
   build: {
     target: 'es2022',
     assetsInlineLimit: 0, // the Content-Security-Policy allows no data: addresses
     modulePreload: { polyfill: false },
-    chunkSizeWarningLimit: 1100,
+    chunkSizeWarningLimit: 1200,
   },
   server: { fs: { allow: ['.', '../examples/shop.cypher'] } },
   worker: { format: 'es' },

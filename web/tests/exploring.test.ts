@@ -12,11 +12,11 @@ describe.skipIf(!ready)('the graph', () => {
      MATCH (a:Node {id: pair[0]}), (b:Node {id: pair[1]}) CREATE (a)-[:ACTED_IN]->(b)`,
   ]);
 
-  // The patches of colour in a screenshot of the nodes' layer. Nodes that touch make one patch.
+  // The patches of colour in a screenshot of sigma's canvas. Nodes that touch make one patch; relationships are grey.
   const patches = async () => {
     const stage = at.page.locator('.stage[data-drawn]');
     const showOthers = (shown: boolean) =>
-      at.page.locator('.graph > :not(.stage), .stage > :not(.sigma-nodes), .toast').evaluateAll((all, shown) => {
+      at.page.locator('.graph > :not(.stage), .stage > :not(.sigma-stage), .toast').evaluateAll((all, shown) => {
         for (const element of all) element.style.opacity = shown ? '' : '0';
       }, shown);
     await stage.waitFor();
@@ -29,9 +29,9 @@ describe.skipIf(!ready)('the graph', () => {
       const context = new OffscreenCanvas(width, height).getContext('2d')!;
       context.drawImage(image, 0, 0);
       const { data } = context.getImageData(0, 0, width, height);
-      const ground = data[4 * (8 * width + 8)];
+      const chroma = (rgb: Uint8ClampedArray) => Math.max(...rgb) - Math.min(...rgb);
       const open = new Set<number>();
-      for (let i = 0; i < width * height; i++) if (Math.abs(data[4 * i] - ground) > 12) open.add(i);
+      for (let i = 0; i < width * height; i++) if (chroma(data.subarray(4 * i, 4 * i + 3)) > 24) open.add(i);
       const found: { x: number; area: number; colour: string }[] = [];
       for (const first of open) {
         const patch = [first];

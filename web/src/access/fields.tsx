@@ -74,6 +74,7 @@ export const Field = ({ label, set, first, ...input }: FieldProps) => (
     {label}
     <input
       {...input}
+      type="text"
       autocomplete="off"
       autocapitalize="none"
       spellcheck={false}

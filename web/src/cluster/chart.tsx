@@ -64,7 +64,7 @@ const optionsOf = ({ members, format, steps }: Props): uPlot.Options => {
 export const Chart = (props: Props) => {
   const { title, format, members, columns, marks } = props;
   const box = useRef<HTMLDivElement>(null);
-  const plot = useRef<uPlot>();
+  const plot = useRef<uPlot>(undefined);
   const shownMarks = useRef(marks);
   shownMarks.current = marks;
   const [pointed, setPointed] = useState<number | null>(null);

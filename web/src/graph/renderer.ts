@@ -1,9 +1,8 @@
 // The graph on a canvas, by sigma.
-import { createEdgeCurveProgram } from '@sigma/edge-curve';
 import Graph from 'graphology';
 import Sigma from 'sigma';
-import { createEdgeArrowProgram } from 'sigma/rendering';
-import type { NodeDisplayData } from 'sigma/types';
+import { extremityArrow, pathCurved, pathLine } from 'sigma/rendering';
+import type { EdgeDisplayData, NodeDisplayData } from 'sigma/types';
 import { captionOf } from '../query/cell';
 import { lookOf } from '../schema/look';
 import { Captions, captionWidth, type Caption } from './captions';
@@ -22,9 +21,14 @@ const mostCaptioned = 100; // relationships; among more, only those of the selec
 const mostSpared = 1000; // nodes; among more, a caption may cover some
 const reach = 6; // px between the pointer and a relationship that it hits
 const mostHovered = 2000; // relationships that are searched on every move of the pointer
-const arrow = { lengthToThicknessRatio: 5, widenessToThicknessRatio: 4 };
+const captionCell = 70; // px; among more than mostSpared nodes, each such square has at most one caption
+const leastCaptioned = 4; // px, the radius that a node needs there for a caption
 
-const discOf = ({ x, y, size }: Point & { size: number }): Disc => ({ x, y, radius: size });
+// A node on the screen.
+interface Shown extends Disc {
+  id: string;
+  label: string;
+}
 
 interface Events {
   select: (id: string | null) => void;
@@ -43,39 +47,41 @@ export class GraphRenderer {
   private hovered: string | null = null; // a node
   private leastScale = 0; // where the data dictates the places, two close nodes must not shrink all others
   private readonly container: HTMLElement;
-  private captions: Captions | null = null; // of this frame
+  private readonly overlay: CanvasRenderingContext2D; // captions, rings and loops, above sigma's canvas
 
   constructor(container: HTMLElement, events: Events) {
     this.container = container;
     this.sigma = new Sigma(this.graph, container, {
-      allowInvalidContainer: true,
-      defaultEdgeType: 'arrow',
-      edgeProgramClasses: {
-        arrow: createEdgeArrowProgram(arrow),
-        curve: createEdgeCurveProgram({ arrowHead: { extremity: 'target', ...arrow } }),
+      primitives: {
+        edges: {
+          paths: [pathLine(), pathCurved()],
+          extremities: [extremityArrow({ lengthRatio: 8, widthRatio: 6.5 })],
+          defaultHead: 'arrow',
+        },
       },
-      // The hover layer draws the captions of the selected node and of the node under the pointer.
-      defaultDrawNodeLabel: (context, data) => {
-        const caption = this.captionsOfFrame().claim(data.key, discOf(data), data.label ?? '');
-        if (caption && data.key !== this.selected && data.key !== this.hovered)
-          this.drawCaption(context, data, caption, false);
+      styles: {
+        nodes: { x: { attribute: 'x' }, y: { attribute: 'y' } },
+        edges: {
+          path: { attribute: 'path', defaultValue: 'straight' },
+          visibility: { attribute: 'visibility', defaultValue: 'visible' },
+        },
       },
-      defaultDrawNodeHover: (context, data) =>
-        this.drawCaption(context, data, this.captionsOfFrame().force(data.key, discOf(data), data.label ?? ''), true),
-      nodeReducer: (id, data) => this.node(id, data),
-      edgeReducer: (id, data) => this.edge(id, data),
-      zIndex: true,
-      labelRenderedSizeThreshold: 4,
-      labelDensity: 1.6,
-      labelGridCellSize: 90,
-      minCameraRatio: 0.02,
-      maxCameraRatio: 8,
-      minEdgeThickness: 1.35, // arrowheads grow with it
-      stagePadding: 0,
-      zoomToSizeRatioFunction: (ratio) => Math.max(ratio, Math.sqrt(ratio)), // nodes never grow faster than their gaps
+      nodeReducer: (id, _look, attributes) => this.node(id, attributes),
+      edgeReducer: (id, _look, attributes) => this.edge(id, attributes),
+      settings: {
+        allowInvalidContainer: true,
+        itemSizesReference: 'screen',
+        renderLabels: false,
+        minCameraRatio: 0.02,
+        maxCameraRatio: 8,
+        minEdgeThickness: 1.35, // arrowheads grow with it
+        stagePadding: 0,
+        zoomToSizeRatioFunction: (ratio) => Math.max(ratio, Math.sqrt(ratio)), // nodes never grow faster than their gaps
+      },
     });
-    this.sigma.on('beforeRender', () => (this.captions = null));
-    this.sigma.on('afterRender', () => this.drawRelationships());
+    this.overlay = this.sigma.createCanvas('overlay', { afterLayer: 'stage', style: { inset: '0' } }).getContext('2d')!;
+    this.sigma.resize(true); // gives the new layer its size
+    this.sigma.on('afterRender', () => this.drawOverlay());
     this.sigma.on('clickNode', ({ node }) => events.select(node));
     this.sigma.on('clickStage', ({ event }) => events.select(this.relationshipAt(event)));
     const hover = (node: string | null) => {
@@ -86,7 +92,7 @@ export class GraphRenderer {
     this.sigma.on('leaveNode', () => hover(null));
     this.sigma.getMouseCaptor().on('mousemove', (event) => {
       const hit = this.hovered || (this.graph.size <= mostHovered && this.relationshipAt(event));
-      container.style.cursor = hit ? 'pointer' : '';
+      this.sigma.getMouseLayer().style.cursor = hit ? 'pointer' : '';
     });
     // The wheel scrolls the page's parts everywhere else: here it zooms, as on a map.
   }
@@ -109,11 +115,9 @@ export class GraphRenderer {
     return best;
   }
 
-  // Loops and types, on a layer that sigma clears for each frame. A type is left out where it would cover a node or a
-  // caption.
-  private drawRelationships() {
-    const { graph, selected, sigma } = this;
-    const context = sigma.getCanvases().edgeLabels.getContext('2d')!;
+  // Loops and types. A type is left out where it would cover a node or a caption.
+  private drawRelationships(captions: Captions) {
+    const { graph, selected, sigma, overlay: context } = this;
     for (const id of this.loops) {
       const look = sigma.getEdgeDisplayData(id);
       if (look) drawArrow(context, this.courseOf(id), sigma.scaleSize(look.size), look.color);
@@ -124,8 +128,7 @@ export class GraphRenderer {
     if (this.data?.path) named = [...this.data.path];
     if (selected) named = graph.hasNode(selected) ? graph.edges(selected) : [selected];
     const taken: Point[] = [];
-    const isFree = (p: Point) =>
-      taken.every(({ x, y }) => Math.hypot(x - p.x, y - p.y) >= 10) && this.captionsOfFrame().isFree(p);
+    const isFree = (p: Point) => taken.every(({ x, y }) => Math.hypot(x - p.x, y - p.y) >= 10) && captions.isFree(p);
     const captionedStars = new Set<string>();
     for (const id of named.slice(0, mostCaptioned)) {
       if (!graph.hasEdge(id) || !sigma.getEdgeDisplayData(id)) continue;
@@ -168,40 +171,57 @@ export class GraphRenderer {
     return !graph.hasNode(selected) || graph.areNeighbors(node, selected);
   }
 
-  private captionsOfFrame(): Captions {
-    return (this.captions ??= this.placeCaptions());
+  private onScreen(id: string): Shown {
+    const { sigma } = this;
+    const node = sigma.getNodeDisplayData(id)!;
+    const label = this.graph.getNodeAttribute(id, 'label');
+    return { id, label, ...sigma.framedGraphToViewport(node), radius: sigma.scaleSize(node.size) };
   }
 
-  // The selected node always has its caption. Larger nodes choose before smaller ones.
-  private placeCaptions(): Captions {
-    const { graph, sigma, selected } = this;
-    const onScreen = (id: string) => {
-      const node = sigma.getNodeDisplayData(id);
-      if (!node) return [];
-      return [
-        { id, label: node.label ?? '', ...sigma.framedGraphToViewport(node), radius: sigma.scaleSize(node.size) },
-      ];
-    };
-    const nodes = graph.order > mostSpared ? [] : graph.nodes().flatMap(onScreen);
-    const captions = new Captions(sigma.getDimensions(), nodes);
-    if (selected && graph.hasNode(selected))
-      for (const node of onScreen(selected)) captions.force(node.id, node, node.label);
-    for (const node of nodes.toSorted((a, b) => b.radius - a.radius)) captions.claim(node.id, node, node.label);
-    return captions;
+  // Of too many nodes for a caption each, the largest in each cell of the view.
+  private largestPerCell(nodes: Shown[]): Shown[] {
+    const { width, height } = this.sigma.getDimensions();
+    const cells = new Map<string, Shown>();
+    for (const node of nodes) {
+      const { x, y, radius } = node;
+      if (radius < leastCaptioned || x < 0 || x > width || y < 0 || y > height) continue;
+      const cell = `${Math.floor(x / captionCell)} ${Math.floor(y / captionCell)}`;
+      if (radius > (cells.get(cell)?.radius ?? 0)) cells.set(cell, node);
+    }
+    return [...cells.values()];
   }
 
-  private drawCaption(
-    context: CanvasRenderingContext2D,
-    data: Partial<NodeDisplayData> & { x: number; y: number; size: number },
-    caption: Caption,
-    ring: boolean,
-  ) {
-    const { palette } = this;
+  // The selected node and the node under the pointer always have their captions. Larger nodes choose before smaller ones.
+  private drawOverlay() {
+    const { graph, sigma, overlay, selected, hovered } = this;
+    const view = sigma.getDimensions();
+    const { width, height } = sigma.getStageCanvas();
+    if (overlay.canvas.width !== width || overlay.canvas.height !== height)
+      Object.assign(overlay.canvas, { width, height });
+    overlay.setTransform(width / view.width, 0, 0, height / view.height, 0, 0);
+    overlay.clearRect(0, 0, view.width, view.height);
+
+    const nodes = graph.mapNodes((id) => this.onScreen(id));
+    const few = nodes.length <= mostSpared;
+    const captions = new Captions(view, few ? nodes : []);
+    const ringed = nodes.filter(({ id }) => id === selected || id === hovered);
+    for (const node of ringed) if (node.id === selected) captions.force(node.id, node, node.label);
+    const claims = (few ? nodes : this.largestPerCell(nodes))
+      .toSorted((a, b) => b.radius - a.radius)
+      .map((node) => ({ node, caption: captions.claim(node.id, node, node.label) }));
+    this.drawRelationships(captions);
+    for (const { node, caption } of claims)
+      if (caption && !ringed.includes(node)) this.drawCaption(node, caption, captions, false);
+    for (const node of ringed) this.drawCaption(node, captions.force(node.id, node, node.label), captions, true);
+  }
+
+  private drawCaption(node: Shown, caption: Caption, captions: Captions, ring: boolean) {
+    const { palette, overlay: context } = this;
     if (ring) {
       context.beginPath();
-      context.arc(data.x, data.y, data.size + 4, 0, 2 * Math.PI);
+      context.arc(node.x, node.y, node.radius + 4, 0, 2 * Math.PI);
       context.lineWidth = 2.5;
-      context.strokeStyle = (data as { marked?: boolean }).marked ? palette.accent : palette.line;
+      context.strokeStyle = node.id === this.selected ? palette.accent : palette.line;
       context.stroke();
     }
     context.font = `${ring ? 700 : 500} ${captionSize}px ${palette.font}`;
@@ -212,9 +232,9 @@ export class GraphRenderer {
     const baseline = caption.y + captionSize / 3;
     // The font may be wider than the estimate by which the caption was placed.
     const half = context.measureText(caption.text).width / 2;
-    const { x } = this.captionsOfFrame().withinView({ ...caption, half }, discOf(data));
+    const { x } = captions.withinView({ ...caption, half }, node);
     context.strokeText(caption.text, x, baseline);
-    context.fillStyle = (data as { faded?: boolean }).faded ? fade(palette.ink, palette.ground, 0.45) : palette.ink;
+    context.fillStyle = this.isNearSelection(node.id) ? palette.ink : fade(palette.ink, palette.ground, 0.45);
     context.fillText(caption.text, x, baseline);
     context.textAlign = 'start';
   }
@@ -222,19 +242,14 @@ export class GraphRenderer {
   private node(id: string, data: Record<string, unknown>): Partial<NodeDisplayData> {
     const colour = data.colour as string;
     const near = this.isNearSelection(id);
-    const marked = id === this.selected;
     return {
-      ...data,
       size: (data.radius as number) * this.scale,
       color: near ? colour : fade(colour, this.palette.ground),
-      zIndex: near ? 1 : 0,
-      highlighted: marked,
-      marked,
-      faded: !near,
-    } as Partial<NodeDisplayData>;
+      zIndex: id === this.selected ? 2 : near ? 1 : 0,
+    };
   }
 
-  private edge(id: string, data: Record<string, unknown>) {
+  private edge(id: string, data: Record<string, unknown>): Partial<EdgeDisplayData> {
     const { palette, selected } = this;
     const path = this.data?.path;
     const near = selected ? id === selected || this.graph.hasExtremity(id, selected) : path?.has(id);
@@ -242,7 +257,6 @@ export class GraphRenderer {
     const plain = own ? 1 : this.graph.size > 1000 ? 0.5 : 0.8; // many relationships overlap
     const color = near ? own || palette.ink : fade(own || palette.line, palette.ground, selected || path ? 0.3 : plain);
     return {
-      ...data,
       color: id === selected ? palette.accent : color,
       size: (near ? 2 : own ? 1.8 : 0.4 + 1.3 * this.scale) * (data.width as number),
       zIndex: near ? 1 : 0,
@@ -310,7 +324,6 @@ export class GraphRenderer {
         radius: styles.radius(node, degrees.get(node.elementId) ?? 0),
         colour: styles.colour(node),
         label: captionOf(node.labels, node.properties),
-        forceLabel: data.nodes.size <= mostSpared,
       });
     }
     const lineStyles = relationshipStylesOf(drawn, lookOf, this.palette);
@@ -322,10 +335,10 @@ export class GraphRenderer {
       between.set(pair, nth + 1);
       // The second relationship between two nodes bends one way, the third the other way.
       const way = (nth % 2 ? 1 : -1) * (ends[0] < ends[1] ? 1 : -1);
-      const bend = nth === 0 ? {} : { type: 'curve', curvature: way * 0.25 * Math.ceil(nth / 2) };
+      const bend = nth === 0 ? {} : { path: 'curved', curvature: way * 0.25 * Math.ceil(nth / 2) };
       const isLoop = ends[0] === ends[1];
       if (isLoop) this.loops.push(r.elementId);
-      const shape = isLoop ? { hidden: true, nth } : bend;
+      const shape = isLoop ? { visibility: 'hidden', nth } : bend;
       graph.addEdgeWithKey(r.elementId, ends[0], ends[1], { ...lineStyles.of(r), ...shape });
     }
   }
@@ -352,12 +365,12 @@ export class GraphRenderer {
 
   fit(animated = true) {
     this.reframe();
-    if (animated) void this.sigma.getCamera().animatedReset();
+    if (animated) void this.sigma.getCamera().reset();
     else this.sigma.getCamera().setState({ x: 0.5, y: 0.5, ratio: 1, angle: 0 });
   }
 
   zoom(by: number) {
-    void this.sigma.getCamera().animatedZoom({ factor: by });
+    void this.sigma.getCamera().zoomIn({ factor: by });
   }
 
   select(id: string | null) {
@@ -410,8 +423,8 @@ export class GraphRenderer {
 
   // The graph as it is on the screen.
   picture(): Promise<Blob> {
-    this.sigma.refresh(); // WebGL's layers can be read only right after they are drawn
-    const layers = Object.values(this.sigma.getCanvases());
+    this.sigma.refresh(); // WebGL's canvas can be read only right after it is drawn
+    const layers = [this.sigma.getStageCanvas(), this.overlay.canvas];
     const canvas = document.createElement('canvas');
     canvas.width = layers[0].width;
     canvas.height = layers[0].height;

@@ -1,11 +1,11 @@
-// Computes the course of a relationship on the screen, in pixels. The library sigma cannot draw loops or keep captions
-// from overlapping, and detects the pointer only on a relationship's exact pixels. The page uses these courses instead.
+// Computes the course of a relationship on the screen, in pixels. The page needs it to draw loops, to keep captions
+// from overlapping, and to find the relationship nearest to the pointer.
 import type { Point } from './layout';
 
 const pieces = 24;
 const sample = (at: (t: number) => Point) => Array.from({ length: pieces + 1 }, (_, i) => at(i / pieces));
 
-// The quadratic curve that @sigma/edge-curve draws.
+// The quadratic curve that sigma draws.
 export const curve = (a: Point, b: Point, curvature: number): Point[] => {
   if (!curvature) return [a, b];
   const c = { x: (a.x + b.x) / 2 + (b.y - a.y) * curvature, y: (a.y + b.y) / 2 - (b.x - a.x) * curvature };

@@ -3,7 +3,18 @@ import type { Plan } from 'neo4j-driver-lite';
 import { connections } from '../app/session';
 import type { Parameters } from '../bolt/connections';
 
-const figures = ['calls', 'errors', 'conflicts', 'rows', 'totalMs', 'meanMs', 'p99Ms', 'maxMs', 'maxMemory', 'waitMs'] as const;
+const figures = [
+  'calls',
+  'errors',
+  'conflicts',
+  'rows',
+  'totalMs',
+  'meanMs',
+  'p99Ms',
+  'maxMs',
+  'maxMemory',
+  'waitMs',
+] as const;
 export type Figure = (typeof figures)[number];
 
 export interface Cost extends Record<Figure, number> {

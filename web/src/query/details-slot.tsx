@@ -1,5 +1,5 @@
 // The place of the details panel. Dragging its left edge changes its width, which the browser remembers.
-import type { ComponentChildren, JSX } from 'preact';
+import type { ComponentChildren, TargetedPointerEvent } from 'preact';
 import { useRef, useState } from 'preact/hooks';
 import { load, store } from '../app/storage';
 
@@ -14,7 +14,7 @@ export const DetailsSlot = ({ children }: { children: ComponentChildren }) => {
     setWidth(allowed);
     store('detailsWidth', allowed);
   };
-  const drag = (event: JSX.TargetedPointerEvent<HTMLElement>) => {
+  const drag = (event: TargetedPointerEvent<HTMLElement>) => {
     if (event.currentTarget.hasPointerCapture(event.pointerId))
       resize(slot.current!.getBoundingClientRect().right - event.clientX);
   };
