@@ -29,16 +29,17 @@ describe.skipIf(!ready)('the graph', () => {
       const context = new OffscreenCanvas(width, height).getContext('2d')!;
       context.drawImage(image, 0, 0);
       const { data } = context.getImageData(0, 0, width, height);
-      const chroma = (rgb: Uint8ClampedArray) => Math.max(...rgb) - Math.min(...rgb);
+      const rgb = (i: number) => data.subarray(4 * i, 4 * i + 3);
+      const chroma = (i: number) => Math.max(...rgb(i)) - Math.min(...rgb(i));
       const open = new Set<number>();
-      for (let i = 0; i < width * height; i++) if (chroma(data.subarray(4 * i, 4 * i + 3)) > 24) open.add(i);
+      for (let i = 0; i < width * height; i++) if (chroma(i) > 24) open.add(i);
       const found: { x: number; area: number; colour: string }[] = [];
       for (const first of open) {
         const patch = [first];
         open.delete(first);
         for (const i of patch) patch.push(...[i - 1, i + 1, i - width, i + width].filter((next) => open.delete(next)));
-        const darkest = patch.reduce((a, b) => (data[4 * b] < data[4 * a] ? b : a));
-        const colour = data.slice(4 * darkest, 4 * darkest + 3).join();
+        const purest = patch.reduce((a, b) => (chroma(b) > chroma(a) ? b : a));
+        const colour = ['red', 'green', 'blue'][rgb(purest).indexOf(Math.max(...rgb(purest)))]; // small nodes are paler
         if (patch.length > 4) found.push({ x: (first % width) / width, area: patch.length, colour });
       }
       return found.filter(({ x }) => x > 0.01); // without the ring of the keyboard's focus

@@ -51,16 +51,17 @@ export class GraphRenderer {
 
   constructor(container: HTMLElement, events: Events) {
     this.container = container;
+    const curved = { ...pathCurved(), spread: undefined }; // sigma would replace the curvature of parallel relationships
     this.sigma = new Sigma(this.graph, container, {
       primitives: {
         edges: {
-          paths: [pathLine(), pathCurved()],
+          paths: [pathLine(), curved],
           extremities: [extremityArrow({ lengthRatio: 8, widthRatio: 6.5 })],
           defaultHead: 'arrow',
         },
       },
       styles: {
-        nodes: { x: { attribute: 'x' }, y: { attribute: 'y' } },
+        nodes: { x: { attribute: 'x' }, y: { attribute: 'y' }, cursor: 'pointer' },
         edges: {
           path: { attribute: 'path', defaultValue: 'straight' },
           visibility: { attribute: 'visibility', defaultValue: 'visible' },
@@ -92,7 +93,7 @@ export class GraphRenderer {
     this.sigma.on('leaveNode', () => hover(null));
     this.sigma.getMouseCaptor().on('mousemove', (event) => {
       const hit = this.hovered || (this.graph.size <= mostHovered && this.relationshipAt(event));
-      this.sigma.getMouseLayer().style.cursor = hit ? 'pointer' : '';
+      container.style.cursor = hit ? 'pointer' : '';
     });
     // The wheel scrolls the page's parts everywhere else: here it zooms, as on a map.
   }
