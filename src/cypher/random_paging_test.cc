@@ -117,6 +117,16 @@ class RandomPages {
                  ? "CALL () { " + text + rows
                  : "UNWIND [1, 0] AS half CALL (half) { " + text + " WITH * WHERE u.id % 2 = half" + rows;
     }
+    // The bound stands behind a subquery, or in each branch of a UNION.
+    if ((key == "p.seq" || key == "p.no" || key == "id(p)") && head.empty() && !has_friends && one_in(2)) {
+      const std::string bound = bound_of(key, last, &loop), step = "(u)-[w:WROTE]->(p:Note)";
+      const auto branch = [&](const char* test) {
+        return "MATCH " + step + " WHERE u.id % 2 " + test + " AND " + bound + " RETURN p, w, u";
+      };
+      text = one_in(2) ? "MATCH (u:Member) CALL (u) { MATCH " + step + " RETURN p, w } WITH * WHERE " + bound
+                       : pick({"", "UNWIND [1, 1] AS twice WITH DISTINCT twice "}) + "CALL () { " + branch("= 0") +
+                             pick({" UNION ", " UNION ALL "}) + branch("= 1") + " }";
+    }
     const std::string identity = has_friends ? "1000 * id(p) + f.id AS row" : "id(p) AS row";
     const std::string column = "toInteger(" + key + ") AS seq, ";
     loop.text = text +

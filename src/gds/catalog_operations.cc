@@ -18,7 +18,7 @@ RowSource project_natively(const Call& call) {
   Config config(call.arguments[3]);
   Job job(call.query, "graph.project", config.common("readConcurrency", user_of(call.query)));
   const ProjectionSpec spec = ProjectionSpec::parse(call.arguments[1], call.arguments[2], &config);
-  config.flag("validateRelationships");
+  const bool validate = config.flag("validateRelationships");
   config.finish();
   const graph::Map described{{"nodeProjection", spec.described_nodes()},
                              {"relationshipProjection", spec.described_relationships()}};
@@ -26,7 +26,9 @@ RowSource project_natively(const Call& call) {
   require_free_name(call.query, call.graph_name());
   const graph::GraphView view = call.query.view().unrecorded();
   Projections(call.query).require_room(expected_size(view, spec).bytes, true);
-  return keep_projection(call, project(call.query, view, spec, &job), config, &watch, described);
+  Projection projection = project(call.query, view, spec, &job);
+  if (validate) require_all_ends(view, spec, projection);
+  return keep_projection(call, std::move(projection), config, &watch, described);
 }
 
 RowSource estimate_projection(const Call& call) {

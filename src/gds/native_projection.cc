@@ -3,6 +3,7 @@
 #include <fmt/format.h>
 
 #include <bit>
+#include <ranges>
 
 #include "gds/statement_workers.h"
 #include "graph/read/neighbour_batch.h"
@@ -268,6 +269,28 @@ algorithms::Aggregation aggregation_for(Merging merging) {
   return merging == Merging::kMin   ? Aggregation::kMin
          : merging == Merging::kMax ? Aggregation::kMax
                                     : Aggregation::kFirst;
+}
+
+void require_all_ends(const GraphView& view, const ProjectionSpec& spec, const Projection& projection) {
+  IdRanks ranks;
+  for (const uint64_t id : *projection.ids) ranks.add(id);
+  const std::vector<uint64_t> nodes = ranks.rank();
+  for (const TypeSpec& type : spec.types) {
+    const TypeSpec plain{.type = type.type};
+    const TypeProjector projector(view, plain, ranks);
+    uint64_t inside = 0, all = type.type == kEverything ? view.relationship_count() : 0;
+    for (const graph::TypeId id : type_ids(view, plain)) all += view.relationship_count(id);
+    for (const auto chunk : nodes | std::views::chunk(algorithms::kChunkNodes)) {
+      Adjacency part;
+      projector.fill(view, chunk, &part);
+      inside += part.targets.size();
+    }
+    if (inside < all)
+      refuse(
+          fmt::format("{} relationships of `{}` have an end that is not among the projected nodes. Project those "
+                      "nodes too, or set `validateRelationships` to false.",
+                      all - inside, type.name));
+  }
 }
 
 ProjectionSize expected_size(const GraphView& view, const ProjectionSpec& spec) {

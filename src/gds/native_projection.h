@@ -43,6 +43,9 @@ struct ProjectionSpec {
   Value described_relationships() const;
 };
 
+// Fails if a relationship of a projected type has an end that the projection lacks.
+void require_all_ends(const graph::GraphView& view, const ProjectionSpec& spec, const Projection& projection);
+
 struct ProjectionSize {
   uint64_t nodes = 0, relationships = 0, bytes = 0;
 };

@@ -272,6 +272,18 @@ def test_an_imported_trigger_gains_no_rights(cluster, tmp_path):
     assert value(leader, "moved", "CALL apoc.trigger.list() YIELD owner RETURN owner") == "tenant"
 
 
+def test_the_denials_of_an_export_follow_a_renamed_role(cluster, tmp_path):
+    leader = cluster.leader()
+    for statement in "CREATE DATABASE early", "CREATE ROLE interns", "DENY READ {phone} ON GRAPH early TO interns":
+        leader.write(statement)
+    run("lgraph_export", tmp_path, f"--uri {leader.bolt_uri} --database early --to export")
+    for statement in "RENAME ROLE interns TO trainees", "RENAME ROLE trainees TO juniors", "CREATE DATABASE late":
+        leader.write(statement)
+    load(tmp_path, f"--online --uri {leader.bolt_uri} --database late --from export")
+    denied = "SHOW PRIVILEGES YIELD graph, role WHERE graph = 'late' RETURN DISTINCT role"
+    assert value(leader, "system", denied) == "juniors"
+
+
 def test_an_export_ends_although_a_trigger_is_kept_busy(cluster, tmp_path):
     leader = cluster.leader()
     leader.write("CREATE DATABASE busy")

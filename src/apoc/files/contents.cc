@@ -3,6 +3,7 @@
 #define ZLIB_CONST
 #include <zlib.h>
 
+#include "apoc/functions/helpers.h"
 #include "cypher/runtime/import_file.h"
 #include "env/input/decompressor.h"
 #include "env/input/input_file.h"
@@ -44,14 +45,14 @@ std::string decompressed(QueryContext& context, std::string_view bytes, std::str
 
 Value util_compress(QueryContext& context, Arguments args) {
   const ApocConfig config(value_at(args, 1));
-  config.allow_only({"charset", "compression"});
+  allow_only_options(value_at(args, 1), {"charset", "compression"});
   return Value::bytes(compressed(context, to_charset(context, args[0].as_string(), config.text("charset", "UTF-8")),
                                  config.text("compression", "GZIP")));
 }
 
 Value util_decompress(QueryContext& context, Arguments args) {
   const ApocConfig config(value_at(args, 1));
-  config.allow_only({"charset", "compression"});
+  allow_only_options(value_at(args, 1), {"charset", "compression"});
   std::string bytes;
   if (args[0].type() == ValueType::kBytes) {
     bytes = args[0].as_bytes();

@@ -8,6 +8,7 @@
 
 #include "apoc/files/contents.h"
 #include "apoc/files/field_types.h"
+#include "apoc/functions/helpers.h"
 #include "base/utf8.h"
 #include "cypher/executor/csv_reader.h"
 #include "cypher/expression/data_error.h"
@@ -110,8 +111,10 @@ class LoadedCsvRows final : public ProcedureRows {
     for (size_t i = 0; i < texts_.size(); ++i) {
       context_.tick();
       const std::string name(texts_[i].as_string());
-      const ApocConfig mapping(map_of(context_, mappings.contains(name) ? mappings.at(name) : Value()));
-      mapping.allow_only({"type", "name", "array", "arraySep", "timezone", "optionalData", "nullValues", "ignore"});
+      const Value given = map_of(context_, mappings.contains(name) ? mappings.at(name) : Value());
+      const ApocConfig mapping(given);
+      allow_only_options(given,
+                         {"type", "name", "array", "arraySep", "timezone", "optionalData", "nullValues", "ignore"});
       if (ignored.contains(name) || mapping.flag("ignore", false)) continue;
       const std::string type = csv_type(mapping.text("type"));
       const ApocConfig defaults(map_of(context_, mapping.value("optionalData")));

@@ -56,6 +56,7 @@ List selected_xml(QueryContext& context, Arguments args, bool loads) {
 }
 
 Value xml_parse(QueryContext& context, Arguments args) {
+  allow_only_options(value_at(args, 2), {"failOnError"});
   return args[0].is_null() ? Value() : value_at(selected_xml(context, args, false), 0);
 }
 

@@ -162,6 +162,7 @@ Value is_dense(QueryContext& context, Arguments args) {
 
 // Without includeRels a node counts once for each of its labels, as in APOC.
 Value count_nodes(QueryContext& context, Arguments args) {
+  allow_only_options(value_at(args, 1), {"includeRels", "rels"});
   Value types = option_of(value_at(args, 1), "includeRels");
   if (types.is_null()) types = option_of(value_at(args, 1), "rels");
   const graph::GraphView& view = context.view();

@@ -104,7 +104,8 @@ Value call_function(QueryContext& context, std::string_view name, const List& ar
 Value map_of(QueryContext& context, const Value& value);
 // An entry of a map of options; null if there is none.
 Value option_of(const Value& options, std::string_view key);
-// Fails if a map has another key whose value is not null.
+// Fails if the map has another key whose value is not null. For the maps of functions and for inner maps, which
+// help.ini does not describe.
 void allow_only_options(const Value& options, std::initializer_list<std::string_view> keys);
 
 inline void push(QueryContext& context, Value item, List* out) {

@@ -215,6 +215,8 @@ class CypherText {
 };
 
 Value text_to_cypher(QueryContext& context, Arguments args) {
+  allow_only_options(value_at(args, 1),
+                     {"node", "relationship", "start", "end", "keepKeys", "skipKeys", "keepValues", "skipValues"});
   return Value::string(CypherText(context, value_at(args, 1)).write(args[0]));
 }
 

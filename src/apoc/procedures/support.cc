@@ -23,10 +23,6 @@ namespace {
 
 }  // namespace
 
-void ApocConfig::allow_only(std::initializer_list<std::string_view> keys) const {
-  apoc::allow_only_options(map_, keys);
-}
-
 Value ApocConfig::value(std::string_view key) const { return apoc::option_of(map_, key); }
 
 int64_t ApocConfig::integer(std::string_view key, int64_t otherwise) const {

@@ -30,8 +30,6 @@ class ApocConfig {
  public:
   explicit ApocConfig(graph::Value map) : map_(std::move(map)) {}
 
-  // For the maps of functions and for inner maps, which help.ini does not describe.
-  void allow_only(std::initializer_list<std::string_view> keys) const;
   graph::Value value(std::string_view key) const;
   int64_t integer(std::string_view key, int64_t otherwise) const;  // also converts a float or a string
   bool flag(std::string_view key, bool otherwise) const;           // also converts a number or a string

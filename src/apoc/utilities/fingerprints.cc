@@ -6,6 +6,7 @@
 #include <map>
 #include <set>
 
+#include "apoc/functions/helpers.h"
 #include "apoc/procedures/subgraph.h"
 #include "base/utf8.h"
 #include "cypher/functions/entities.h"
@@ -16,7 +17,8 @@ namespace {
 class Fingerprints {
  public:
   Fingerprints(QueryContext& context, const Value& options) : context_(context), config_(map_of(context, options)) {
-    config_.allow_only({"digestAlgorithm", "strategy", "nodeAllowMap", "relAllowMap", "nodeDisallowMap",
+    allow_only_options(map_of(context, options),
+                       {"digestAlgorithm", "strategy", "nodeAllowMap", "relAllowMap", "nodeDisallowMap",
                         "relDisallowMap", "mapAllowList", "mapDisallowList", "allNodesAllowList", "allRelsAllowList",
                         "allNodesDisallowList", "allRelsDisallowList"});
   }

@@ -78,9 +78,7 @@ void check_is_enforced(QueryContext& context, const Privilege& denial, const std
            failure);
   }
   const std::optional<graph::DatabaseRecord> database = graph::find_database(context.view(), denial.database);
-  const bool needs_no_graph = denial.action == kAccess || denial.action == kAllOnDatabase || denial.action == kStart ||
-                              denial.action == kStop || graph::covers(kTransactionManagement, denial.action);
-  if (database && database->name == denial.database && database->composite && !needs_no_graph) {
+  if (database && database->name == denial.database && database->composite && graph::needs_graph(denial.action)) {
     reject(
         "{}: The composite database '{}' has no graph of its own. Deny this on the databases that its aliases stand "
         "for, or deny ACCESS to it.",
@@ -292,6 +290,7 @@ void AccessEditor::rename_role(const std::string& name, const std::string& to, b
     reject("Failed to rename the specified role '{}' to '{}': Role '{}' already exists.", name, to, to);
   put_role(to, *role);
   replace_role(name, to);
+  context_.writer().set_system_record(std::string(graph::kRenamedRolePrefix) + name, to);
   erase_role(name);
 }
 

@@ -62,14 +62,6 @@ void refuse_clearing_field(const graph::GraphView& view, const Value& entity, co
   }
 }
 
-bool ignores_labels(const Expr* e) {
-  using enum ExprKind;
-  const bool is_plain = e->function != nullptr
-                            ? e->function->name == "toString"
-                            : is_arithmetic(e) || is_one_of(e, {kLiteral, kParameter, kVariable, kProperty, kIndex});
-  return is_plain && std::ranges::all_of(e->children, ignores_labels);
-}
-
 }  // namespace
 
 LateToken& PropertyKeys::token(std::string_view name) {

@@ -4,6 +4,7 @@
 #include <tuple>
 
 #include "cypher/functions/registry.h"
+#include "cypher/plan/expression_traits.h"
 #include "cypher/plan/failure.h"
 #include "cypher/plan/key_lookup.h"
 #include "cypher/plan/multiway_join.h"
@@ -529,6 +530,14 @@ bool AccessReader::is_value(const Expr* e) const {
 
 bool AccessReader::are_values(const std::vector<Expr*>& expressions) const {
   return std::ranges::all_of(expressions, [&](const Expr* e) { return e == nullptr || is_value(e); });
+}
+
+bool ignores_labels(const Expr* e) {
+  using enum ExprKind;
+  const bool is_plain = e->function != nullptr
+                            ? e->function->effects.reads == GraphReach::kNothing
+                            : is_arithmetic(e) || is_one_of(e, {kLiteral, kParameter, kVariable, kProperty, kIndex});
+  return is_plain && std::ranges::all_of(e->children, ignores_labels);
 }
 
 }  // namespace graft::cypher

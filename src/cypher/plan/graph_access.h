@@ -112,4 +112,7 @@ class AccessReader {
   bool assumes_entities_ = false;
 };
 
+// Whether the value certainly does not depend on the labels of any node.
+bool ignores_labels(const Expr* e);
+
 }  // namespace graft::cypher

@@ -39,6 +39,8 @@ class MatchBuilder {
   // Call after an OPTIONAL MATCH or a subquery that has run for the rows of `input`. Sorts the rows of all runs if they
   // share a page (plan_page.cc).
   void order_page_outside(const PlanNode* input, std::span<Clause* const> following, PlanStream* s);
+  // Call after a WITH whose WHERE no MATCH has taken over. Sorts the rows if that condition has a page key.
+  void order_filtered_page(Expr* where, std::span<Clause* const> following, PlanStream* s);
   std::vector<Notification> take_notifications() { return std::move(notifications_); }
 
  private:
@@ -63,6 +65,7 @@ class MatchBuilder {
   // ---- Pages without ORDER BY (plan_page.cc)
   void match_page(QueryGraph* g, const std::vector<Hint>* hints, const std::vector<PageKey>& keys, MatchDone* done,
                   PlanStream* s);
+  const PageKey& choose_page_key(const std::vector<PageKey>& keys);
   bool shares_page(const PlanNode* input, const PageKey& key, const SlotSet& bound);
   void put_in_order(std::vector<OrderKey> keys, const SlotSet& ties, PlanStream* s);
   void advise_order(const PageKey& key, const std::string& reason);

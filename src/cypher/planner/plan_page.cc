@@ -1,4 +1,4 @@
-// A MATCH before a LIMIT without ORDER BY. If its pattern has a page key (join_order/page_key.h), it is planned as if
+// A MATCH or a WHERE before a LIMIT without ORDER BY. If it has a page key (join_order/page_key.h), it is planned as if
 // it had an ORDER BY on that key and on the ids of its entities, whatever that costs.
 
 #include <algorithm>
@@ -42,7 +42,12 @@ void follow_column(const PlanNode* top, const PlanNode* input, std::vector<Order
   for (const PlanNode* n = top; n != nullptr && n != input; n = n->left) {
     if (n->op == PlanOp::kProjection) follow_items(static_cast<const PlanProjection*>(n)->items, column);
     if (n->op == PlanOp::kEagerAggregation) follow_items(static_cast<const PlanAggregation*>(n)->grouping, column);
-    follow_column(n->right, input, column);
+    if (n->op != PlanOp::kUnion) {
+      follow_column(n->right, input, column);
+    } else if (const auto* both = static_cast<const PlanUnion*>(n); !column->empty()) {  // the first branch has the key
+      const auto place = std::ranges::find(both->slots, column->front().slot);
+      if (place != both->slots.end()) column->front().slot = both->left_slots[place - both->slots.begin()];
+    }
   }
 }
 
@@ -68,6 +73,13 @@ SlotSet slots_that_show(const QueryGraph& g, std::span<Clause* const> following)
   return slots;
 }
 
+// Entities sort by their ids.
+std::vector<OrderKey> order_with_id(const PageKey& key) {
+  std::vector<OrderKey> order = key.order;
+  if (order.back().access->kind == ExprKind::kProperty) order.push_back({.slot = order[0].slot});
+  return order;
+}
+
 Notification page_warning(const PageKey& key, std::string description) {
   return {.code = "Neo.ClientNotification.Statement.UnorderedPageWarning",
           .title = "The rows before a LIMIT may come in any order.",
@@ -79,12 +91,34 @@ Notification page_warning(const PageKey& key, std::string description) {
 
 }  // namespace
 
+const PageKey& MatchBuilder::choose_page_key(const std::vector<PageKey>& keys) {
+  if (keys[0].skips_ties) warn_of_ties(keys[0]);
+  if (keys.size() > 1 && keys[1].is_unique == keys[0].is_unique) warn_of_rival(keys[0], keys[1]);
+  return keys[0];
+}
+
+void MatchBuilder::order_filtered_page(Expr* where, std::span<Clause* const> following, PlanStream* s) {
+  QueryGraph g;
+  for (const Slot slot : slots_of(where, s->bound)) {
+    const SlotKind kind = draft_.plan().slots[slot].kind;
+    if (kind == SlotKind::kNode || kind == SlotKind::kRelationship) g.introduced.insert(slot);
+  }
+  std::vector<Expr*> conditions;
+  split_conjunction(where, &conditions);
+  for (Expr* condition : conditions) g.predicates.push_back({condition, slots_of(condition, g.introduced)});
+  const std::vector<PageKey> keys = page_keys_of(g, {}, following, estimates_, &draft_);
+  if (keys.empty() || !options_.uses(Optimisation::kJoinOrder) || !shares_page(s->top, keys[0], {})) return;
+  const PageKey& key = choose_page_key(keys);
+  SlotSet ties = slots_read_by(following);
+  ties.erase(key.order[0].slot);
+  put_in_order(order_with_id(key), ties, s);
+  ordered_pages_.try_emplace(s->top, key);
+}
+
 void MatchBuilder::match_page(QueryGraph* g, const std::vector<Hint>* hints, const std::vector<PageKey>& keys,
                               MatchDone* done, PlanStream* s) {
-  const PageKey& key = keys[0];
+  const PageKey& key = choose_page_key(keys);
   SlotSet ties = slots_that_show(*g, builder_.following_clauses());
-  if (key.skips_ties) warn_of_ties(key);
-  if (keys.size() > 1 && keys[1].is_unique == key.is_unique) warn_of_rival(key, keys[1]);
   // A sort lists all paths. So paths without an upper bound are searched after the sort if an earlier clause has the
   // key.
   int after_sort = INT_MAX;
@@ -106,7 +140,10 @@ void MatchBuilder::match_page(QueryGraph* g, const std::vector<Hint>* hints, con
     return match_steps(g, hints, {}, done, s);
   }
   const PlanNode* const outside = builder_.rows_of_page_outside();
-  if (outside != nullptr && shares_page(outside, key, SlotSet(outside->available.begin(), outside->available.end()))) {
+  // The branches of a UNION share the page even if there is only one row outside.
+  if (outside != nullptr &&
+      (has_at_most_one_row(outside) ||
+       shares_page(outside, key, SlotSet(outside->available.begin(), outside->available.end())))) {
     pages_outside_.try_emplace(outside, key);
     return match_steps(g, hints, {}, done, s);
   }
@@ -121,9 +158,7 @@ void MatchBuilder::match_page(QueryGraph* g, const std::vector<Hint>* hints, con
                     [&](Slot node) { return s->bound.contains(node) || draft_.clause_of(node) < after_sort; });
   const WantedOrder wanted{
       .keys = key.order, .rows = builder_.page_rows(), .of_page = true, .keeps_key = builder_.statement_writes()};
-  std::vector<OrderKey> order = key.order;
-  // Entities sort by their ids.
-  if (order.back().access->kind == ExprKind::kProperty) order.push_back({.slot = order[0].slot});
+  const std::vector<OrderKey> order = order_with_id(key);
   ties.erase(order[0].slot);
   if (shares_page(s->top, key, s->bound)) {
     match_steps(&sorted, hints, wanted, done, s);
@@ -166,7 +201,8 @@ void MatchBuilder::order_page_outside(const PlanNode* input, std::span<Clause* c
   std::vector<OrderKey> order;
   for (const OrderKey& part : page.mapped().order) {
     const std::optional<OrderKey> returned = returned_key(part, *s, input);
-    if (!returned) return advise_order(page.mapped(), "The subquery runs for several rows, and returns no such column");
+    if (!returned)
+      return advise_order(page.mapped(), "The subquery has several runs or branches, and returns no such column");
     order.push_back(*returned);
   }
   put_in_order(std::move(order), slots_read_by(following), s);

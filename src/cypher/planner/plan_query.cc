@@ -29,6 +29,14 @@ bool runs_for_each_row(const Clause& c) {
          (c.kind == ClauseKind::kMatch && static_cast<const MatchClause&>(c).optional);
 }
 
+bool is_union(const Clause& c) {
+  return c.kind == ClauseKind::kCallSubquery && static_cast<const CallSubqueryClause&>(c).query->parts.size() > 1;
+}
+
+Expr* where_of_with(const Clause& c) {
+  return c.kind == ClauseKind::kWith ? static_cast<const ProjectionClause&>(c).where : nullptr;
+}
+
 // Whether the clause may change the properties or labels of existing entities.
 bool may_overwrite(const Clause* c) {
   if (c->kind == ClauseKind::kMerge) return !static_cast<const MergeClause*>(c)->on_match.empty();
@@ -147,12 +155,18 @@ PlanStream PlanBuilder::single_query(SingleQuery& part, PlanStream s, const Slot
       i += procedure_input(std::span(part.clauses).subspan(i), &s, fixed) - 1;
       continue;
     }
+    const bool unites = page_rows_ > 0 && rows_of_page_outside_ == nullptr && is_union(*part.clauses[i]);
+    if (unites) draft_.leaf_or_top(&s);
     const PlanNode* const input = s.top;
-    const bool repeats = page_rows_ > 0 && runs_for_each_row(*part.clauses[i]) && !has_at_most_one_row(input);
+    const bool repeats =
+        unites || (page_rows_ > 0 && runs_for_each_row(*part.clauses[i]) && !has_at_most_one_row(input));
     if (repeats) rows_of_page_outside_ = input;
     following_clauses_ = following;
     clause(*part.clauses[i], &s, fixed);
     if (repeats) match_.order_page_outside(input, following, &s);
+    if (Expr* where = where_of_with(*part.clauses[i]);
+        where && returns_rows_ && unsorted_page_rows(following, outer_page_rows) > 0)
+      match_.order_filtered_page(where, following, &s);
   }
   few_rows_wanted_ = before;
   page_rows_ = outer_page_rows;

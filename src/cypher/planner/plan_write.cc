@@ -5,6 +5,7 @@
 
 #include "cypher/plan/determinism.h"
 #include "cypher/plan/expression_traits.h"
+#include "cypher/plan/graph_access.h"
 #include "cypher/planner/plan_builder.h"
 
 namespace graft::cypher {
@@ -307,6 +308,14 @@ void PlanBuilder::delete_clause(const DeleteClause& c, PlanStream* s) {
   draft_.push(s, del, s->rows);
 }
 
+static bool changes_only_computed_labels(const Clause& c) {
+  if (c.kind != ClauseKind::kSet && c.kind != ClauseKind::kRemove) return false;
+  const std::vector<SetItem>& items =
+      c.kind == ClauseKind::kSet ? static_cast<const SetClause&>(c).items : static_cast<const RemoveClause&>(c).items;
+  return items.size() == 1 && !items[0].dynamic_labels.empty() &&
+         std::ranges::all_of(items[0].dynamic_labels, ignores_labels);
+}
+
 void PlanBuilder::foreach_clause(const ForeachClause& c, PlanStream* s, const SlotSet& fixed) {
   note_writes(QueryType::kReadWrite);
   PlanForeach* each = draft_.node<PlanForeach>();
@@ -317,6 +326,15 @@ void PlanBuilder::foreach_clause(const ForeachClause& c, PlanStream* s, const Sl
   compute_first(sources, &draft_, s);
   PlanStream inner;
   inner.bound = s->bound;
+  if (c.body.size() == 1 && changes_only_computed_labels(*c.body[0])) {
+    // The writer joins the label changes of neighbouring rows, which spares it storing each combination in between.
+    PlanUnwind* items = draft_.node<PlanUnwind>();
+    items->slot = std::exchange(each->slot, kNoSlot);
+    items->list = std::exchange(each->list, nullptr);
+    draft_.leaf_or_top(&inner);
+    inner.bound.insert(c.slot);
+    draft_.push(&inner, items, inner.rows);
+  }
   inner.bound.insert(c.slot);
   draft_.leaf_or_top(&inner);
   for (const Clause* body : c.body) clause(*body, &inner, fixed);

@@ -96,8 +96,11 @@ std::unique_ptr<ProcedureRows> inherit_given_denials(const ProcedureCall& call) 
   const bool is_base64 = absl::Base64Unescape(std::string(call.arguments[0].as_string()), &bytes);
   std::optional<graph::Denials> denials = graph::decode_denials(bytes);
   if (!is_base64 || !denials) throw_error(ErrorCode::kArgument, "The denials are not as Graft's tools write them.");
-  for (graph::Denial& denial : *denials) denial.privilege.immutable = false;  // no user may make an immutable one
   const graph::GraphView& view = call.query.view();
+  for (graph::Denial& denial : *denials) {
+    denial.role = graph::present_name_of_role(view, denial.role);
+    denial.privilege.immutable = false;  // no user may make an immutable one
+  }
   const std::string name(call.arguments[1].as_string()), source(call.arguments[2].as_string());
   const std::optional<graph::DatabaseRecord> target =
       name.empty() ? graph::database_by_number(view, call.caller.database) : graph::find_database(view, name);

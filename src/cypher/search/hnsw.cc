@@ -61,7 +61,7 @@ std::vector<HnswGraph::Neighbour> select_neighbours(Hnswlib& graph, std::vector<
   constexpr size_t kEnoughLinks = 32;
   std::vector<HnswGraph::Neighbour> chosen;
   while (!candidates.empty() && chosen.size() < std::min(most, kEnoughLinks)) {
-    HnswQueue queue({}, candidates);
+    HnswQueue queue(HnswQueue::value_compare(), candidates);
     graph.getNeighborsByHeuristic2(queue, most - chosen.size());
     const std::vector<HnswGraph::Neighbour> round = nearest_first(std::move(queue));
     chosen.insert(chosen.end(), round.begin(), round.end());

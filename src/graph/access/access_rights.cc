@@ -1,4 +1,5 @@
 #include "graph/access/access_rights.h"
+#include "graph/access/denials.h"
 #include "graph/read/stored_format.h"
 #include "graph/value/cypher_text.h"
 
@@ -120,7 +121,9 @@ bool AccessRights::hold_in(const GraphView& view) const {
   if (access_version(view) != version_) return false;
   const uint64_t databases = database_version(view);
   if (databases == home_version_) return true;
-  if (own_database_name(view, given_home_) != home_) return false;
+  const std::optional<DatabaseRecord> home = find_database(view.unrecorded(), given_home_);
+  if ((home ? home->name : given_home_) != home_ || (home && home->composite))
+    return false;  // it may have other aliases
   home_version_ = databases;
   return true;
 }
@@ -129,11 +132,17 @@ void AccessRights::read_roles(const GraphView& view, const UserRecord& user) {
   roles_ = user.roles;
   roles_.emplace_back(kPublicRole);
   std::sort(roles_.begin(), roles_.end());
+  const auto add = [&](const Privilege& p) { (concerns(p, database_) ? privileges_ : elsewhere_).push_back(p); };
   for (const std::string& name : roles_) {
     const std::optional<RoleRecord> role = find_role(view, name);
     if (!role || role->disabled) continue;
     for (const Privilege& p : role->privileges) {
-      if (!is_system_database(p.database)) (concerns(p, database_) ? privileges_ : elsewhere_).push_back(p);
+      if (!is_system_database(p.database)) add(p);
+      if (!p.deny || p.database != "HOME" || !needs_graph(p.action)) continue;
+      for (Privilege each = p; std::string& database : constituents_of(view.unrecorded(), home_)) {
+        each.database = std::move(database);
+        add(each);
+      }
     }
   }
 }

@@ -13,18 +13,20 @@
 namespace graft::graph {
 namespace {
 
-// The roles that a user has whose home is the database. Any role may be that of a user from an identity provider, whose
-// home is `default`.
-std::set<std::string> roles_at_home_in(const GraphView& records, const std::string& database) {
+// The roles of the users who are at home in the database, or with `in_composite`, in a composite database that stands
+// for it. Any role may be that of a user from an identity provider, whose home is `default`.
+std::set<std::string> roles_at_home_in(const GraphView& records, const std::string& database, bool in_composite) {
   std::set<std::string> roles;
-  if (database == kDefaultDatabase) {
+  if (database == kDefaultDatabase && !in_composite) {
     for (const auto& [name, role] : all_roles(records)) roles.insert(name);
     return roles;
   }
   for (const auto& [name, user] : all_users(records)) {
     const std::optional<DatabaseRecord> home =
         find_database(records, user.home_database.empty() ? kDefaultDatabase : std::string_view(user.home_database));
-    if (!home || home->name != database) continue;
+    if (!home) continue;
+    if (in_composite ? !std::ranges::contains(constituents_of(records, home->name), database) : home->name != database)
+      continue;
     roles.insert(user.roles.begin(), user.roles.end());
     roles.emplace(kPublicRole);
   }
@@ -53,16 +55,32 @@ Denials hiding_parts_of(Denials denials) {
 
 }  // namespace
 
+bool needs_graph(PrivilegeAction action) {
+  using enum PrivilegeAction;
+  return action != kAccess && action != kAllOnDatabase && action != kStart && action != kStop &&
+         !covers(kTransactionManagement, action);
+}
+
+std::vector<std::string> constituents_of(const GraphView& records, const std::string& home) {
+  std::vector<std::string> names;
+  if (const std::optional<DatabaseRecord> database = find_database(records, home); database && database->composite)
+    for (const auto& [alias, target] : aliases_within(records, database->name)) names.push_back(target);
+  return names;
+}
+
 Denials denials_of(const GraphView& records, const std::string& database) {
   Denials denials;
-  std::optional<std::set<std::string>> at_home;  // reads all users, so only on demand
+  std::optional<std::set<std::string>> at_home, in_composite;  // these read all users, so only on demand
   for (const auto& [name, role] : all_roles(records)) {
     for (const Privilege& privilege : role.privileges) {
       if (!privilege.deny) continue;
-      const bool is_on_home = privilege.database == "HOME";
-      if (is_on_home && !at_home) at_home = roles_at_home_in(records, database);
-      if (privilege.database == database || (is_on_home && at_home && at_home->contains(name)))
-        denials.push_back({name, privilege});
+      bool applies = privilege.database == database;
+      if (privilege.database == "HOME") {
+        if (!at_home) at_home = roles_at_home_in(records, database, false);
+        if (!in_composite) in_composite = roles_at_home_in(records, database, true);
+        applies = at_home->contains(name) || (needs_graph(privilege.action) && in_composite->contains(name));
+      }
+      if (applies) denials.push_back({name, privilege});
     }
   }
   return denials;
@@ -110,6 +128,14 @@ Status inherit_denials(const GraphView& records, const Denials& denials, const s
     set(role_key(name), record);
   }
   return {};
+}
+
+std::string present_name_of_role(const GraphView& records, std::string role) {
+  for (std::set<std::string> seen; !find_role(records, role) && seen.insert(role).second;) {
+    if (std::string next = records.system_record(std::string(kRenamedRolePrefix) + role); !next.empty())
+      role = std::move(next);
+  }
+  return role;
 }
 
 std::string kept_denials_key(DatabaseNo root) { return fmt::format("{}{}", kKeptDenialsPrefix, root); }

@@ -17,12 +17,19 @@
 namespace graft::graph {
 
 inline constexpr std::string_view kKeptDenialsPrefix = "database-denials/";
+// The system record role-renamed/NAME has the role's next name, so that the denials in an older backup still find it.
+inline constexpr std::string_view kRenamedRolePrefix = "role-renamed/";
 
 struct Denial {
   std::string role;
   Privilege privilege;
 };
 using Denials = std::vector<Denial>;
+
+// Whether the action concerns a graph or its schema, neither of which a composite database has.
+bool needs_graph(PrivilegeAction action);
+// The databases to which a denial ON HOME applies besides the home itself: those that a composite home stands for.
+std::vector<std::string> constituents_of(const GraphView& records, const std::string& home);
 
 // The denials that name the database, and those ON HOME of roles for which it may be the home.
 Denials denials_of(const GraphView& records, const std::string& database);
@@ -36,6 +43,9 @@ Denials denials_for_copy_of_dropped(const GraphView& records, const std::string&
 Status inherit_denials(const GraphView& records, const Denials& denials, const std::string& source,
                        const std::string& target,
                        absl::FunctionRef<void(std::string_view key, std::string_view value)> set);
+
+// Returns `role`, unless no role has that name because of a RENAME ROLE.
+std::string present_name_of_role(const GraphView& records, std::string role);
 
 std::string kept_denials_key(DatabaseNo root);
 std::string encode_denials(const Denials& denials);               // empty if there are none

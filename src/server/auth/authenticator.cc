@@ -5,6 +5,8 @@
 
 #include <algorithm>
 #include <cstring>
+#include <set>
+#include <utility>
 
 #include "base/codec.h"
 #include "env/printable.h"
@@ -27,6 +29,7 @@ constexpr env::Duration kLongestDelay = milliseconds(2000);
 constexpr size_t kMaxVerified = 4096;
 constexpr size_t kMaxSources = 10000;
 constexpr ptrdiff_t kMaxChecks = 256, kMaxChecksOfSource = 8;
+constexpr size_t kMaxSourcesOfUnverifiedProxy = 3;
 constexpr size_t kMaxAttemptsOfCheck = 4096;
 constexpr size_t kLongestPassword = 4096;
 constexpr int kKeyBytes = 32;
@@ -64,7 +67,10 @@ bool is_this_machine(const std::string& host) {
   return host.starts_with("127.") || host == "[::1]" || host.starts_with("[::ffff:127.");
 }
 
-std::string source_of(const LoginAttempt& attempt) { return attempt.name + '\0' + host_of(attempt.client); }
+std::string source_prefix(const LoginAttempt& attempt) {
+  return attempt.name + '\0' + (attempt.unverified_proxy.empty() ? "" : host_of(attempt.unverified_proxy) + '\0');
+}
+std::string source_of(const LoginAttempt& attempt) { return source_prefix(attempt) + host_of(attempt.client); }
 
 User user_of(const LoginAttempt& attempt) { return {attempt.name, attempt.password.view() == kDefaultPassword}; }
 
@@ -113,6 +119,8 @@ void Authenticator::admit(LoginAttempt attempt) {
   std::string key = keyed_hash(attempt);
   if (remembered(key)) return attempt.done(user_of(attempt));
   if (!graph::decode_user(attempt.record)) key.clear();
+  if (!attempt.unverified_proxy.empty() && !may_tell_apart(attempt))
+    attempt.client = std::exchange(attempt.unverified_proxy, "");
   if (join(key, attempt)) return;
   std::string source = source_of(attempt);
   if (!has_room_for(source)) return attempt.done(too_many());
@@ -158,6 +166,18 @@ bool Authenticator::join(const std::string& key, LoginAttempt& attempt) {
     return true;
   }
   return false;
+}
+
+// A guesser who forges a new address for each password must not escape the delay. So only a few failing addresses
+// behind such a proxy have delays of their own, and all further ones share that of the proxy.
+bool Authenticator::may_tell_apart(const LoginAttempt& attempt) const {
+  const std::string prefix = source_prefix(attempt);
+  std::set<std::string> failing;
+  for (auto it = sources_.lower_bound(prefix); it != sources_.end() && it->first.starts_with(prefix); ++it)
+    if (clock_.monotonic() - it->second.last_failure <= kForgiven) failing.insert(it->first);
+  for (const Check& check : checks_)
+    if (check.source.starts_with(prefix)) failing.insert(check.source);
+  return failing.size() < kMaxSourcesOfUnverifiedProxy || failing.contains(source_of(attempt));
 }
 
 bool Authenticator::has_room_for(const std::string& source) const {

@@ -34,6 +34,8 @@ struct LoginAttempt {
   // to 2 s; kAuthRateLimit when too many passwords wait to be checked.
   std::function<void(Result<User>)> done;
   std::optional<Error> refusal = std::nullopt;  // the answer without a check, if this client may not use this password
+  // The peer that has forwarded `client`, if nobody has configured it as a proxy. It may pass on a forged address.
+  std::string unverified_proxy = {};
 };
 
 // One for all io roles, so that its limits hold for the server. Must outlive its posted tasks: stop the runners first.
@@ -63,6 +65,7 @@ class Authenticator {
   void admit(LoginAttempt attempt);
   void report_outcome(LoginAttempt* attempt);
   bool join(const std::string& key, LoginAttempt& attempt);
+  bool may_tell_apart(const LoginAttempt& attempt) const;
   bool has_room_for(const std::string& source) const;
   void start_waiting();
   void start(Checks::iterator check);

@@ -20,7 +20,8 @@ class AuthenticatorTest : public testing::Test {
                             } else {
                               ++(user.error().code == ErrorCode::kUnauthorized ? wrong_ : refused_);
                             }
-                          }});
+                          },
+                          std::nullopt, proxy_});
     io_.run();
   }
   // Gives how many passwords were hashed.
@@ -40,7 +41,7 @@ class AuthenticatorTest : public testing::Test {
   ManualRunner io_{clock_}, hashing_{clock_};
   Authenticator authenticator_{clock_, random_, io_, hashing_};
   const std::string record_ = default_user_record(random_);
-  std::string client_ = "127.0.0.1:5000";
+  std::string client_ = "127.0.0.1:5000", proxy_;
   bool wanted_ = true;
   int right_ = 0, wrong_ = 0, refused_ = 0;
 };
@@ -77,6 +78,17 @@ TEST_F(AuthenticatorTest, WrongPasswordsWaitLongerEachTimeAndAreBounded) {
   EXPECT_EQ(settle(), 1);
   clock_.now += std::chrono::milliseconds(100);
   EXPECT_EQ(settle(), 0);
+}
+
+TEST_F(AuthenticatorTest, ForgedAddressesDoNotEscapeTheDelay) {
+  proxy_ = "127.0.0.1:5000";
+  int hashed = 0;
+  for (int i = 0; i < 10; ++i) {
+    client_ = "203.0.113." + std::to_string(i);
+    log_in("admin", "guess " + std::to_string(i));
+    hashed += settle();
+  }
+  EXPECT_EQ(hashed, 4) << "three addresses, and the first of those that share the proxy's delay";
 }
 
 TEST_F(AuthenticatorTest, WhoIsGoneIsNotChecked) {

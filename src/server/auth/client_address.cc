@@ -13,13 +13,16 @@ std::vector<std::string> listed_addresses(std::string_view list) {
   return absl::StrSplit(std::string(list), absl::ByAnyChar(", \t"), absl::SkipEmpty());
 }
 
+bool is_configured_proxy(std::string_view peer, const std::vector<std::string>& proxies) {
+  const std::string ip = env::ip_of_peer(peer);
+  return std::ranges::any_of(proxies, [&](const std::string& subnet) { return env::is_in_subnet(ip, subnet); });
+}
+
 std::string client_address(std::string peer, std::string_view forwarded_for, const std::vector<std::string>& proxies) {
   std::vector<std::string> chain = listed_addresses(forwarded_for);
   for (bool is_peer = true; !chain.empty(); is_peer = false, chain.pop_back()) {
-    const std::string ip = env::ip_of_peer(peer), forwarded = env::canonical_ip(chain.back());
-    const bool is_proxy = (is_peer && env::is_loopback(ip)) || std::ranges::any_of(proxies, [&](const auto& subnet) {
-                            return env::is_in_subnet(ip, subnet);
-                          });
+    const std::string forwarded = env::canonical_ip(chain.back());
+    const bool is_proxy = (is_peer && env::is_loopback(env::ip_of_peer(peer))) || is_configured_proxy(peer, proxies);
     if (!is_proxy || forwarded.empty()) break;
     peer = forwarded.find(':') == std::string::npos ? forwarded : "[" + forwarded + "]";
   }

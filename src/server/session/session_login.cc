@@ -171,6 +171,8 @@ void SessionLogin::check_password(const AuthToken& token, std::function<void(Res
     const Status allowed = services_.check_public_password(channel_.peer(), channel_.web_headers());
     if (!allowed.ok()) attempt.refusal = allowed.error();
   }
+  if (attempt.client != channel_.peer() && !is_configured_proxy(channel_.peer(), services_.trusted_proxies))
+    attempt.unverified_proxy = channel_.peer();
   services_.authenticator.check(std::move(attempt));
 }
 

@@ -220,6 +220,24 @@ def test_the_past_needs_a_privilege_of_its_own(server):
             run(*route)
 
 
+def test_a_denial_on_a_composite_home_reaches_its_databases_and_their_copies(server):
+    name = new_user(server, "DENY READ {phone} ON HOME GRAPH")
+    for statement in (
+        "CREATE COMPOSITE DATABASE offices",
+        f"ALTER USER {name} SET HOME DATABASE offices",
+        "CREATE DATABASE north",
+        "USE north CREATE ({phone: 1})",
+    ):
+        server.write(statement)
+    with server.driver(auth=(name, PASSWORD)) as driver:
+        assert attempt(driver, "MATCH (n) RETURN n.phone", database="north") == [[1]]
+        server.write("CREATE ALIAS offices.north FOR DATABASE north")
+        server.write("CREATE DATABASE south AS COPY OF north")
+        assert attempt(driver, "USE offices.north MATCH (n) RETURN n.phone") == [[None]]
+        for database in "north", "south":
+            assert attempt(driver, "MATCH (n) RETURN n.phone", database=database) == [[None]]
+
+
 def test_a_replaced_database_keeps_its_denials(server):
     server.write("CREATE DATABASE reloaded")
     name = new_user(server, "DENY READ {phone} ON GRAPH reloaded")

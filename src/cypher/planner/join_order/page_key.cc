@@ -105,12 +105,14 @@ class PageKeyFinder {
   }
 
   bool is_node(Slot slot) const { return std::ranges::count(g_.nodes, slot) > 0; }
+  bool is_end(Slot node) const {
+    return std::ranges::any_of(g_.edges, [&](const GraphEdge& e) { return e.from == node || e.to == node; });
+  }
 
   // A node that stores a loop's position is singled out by a value, or stands apart from the pattern. Other comparisons
   // between two nodes, as in `a.mail = b.mail AND id(a) < id(b)`, only relate the nodes of one match.
   bool can_be_found_first(Slot holder) const {
-    bool is_tied =
-        std::ranges::any_of(g_.edges, [&](const GraphEdge& e) { return e.from == holder || e.to == holder; });
+    bool is_tied = is_end(holder);
     for (const Expr* e : predicates_) {
       const SlotSet entities = slots_of(e, g_.introduced);
       if (e->kind != ExprKind::kEqual || !entities.contains(holder)) continue;
@@ -120,30 +122,30 @@ class PageKeyFinder {
     return is_node(holder) && !is_tied;
   }
 
-  // The end of a relationship often has no label in the text. Only statistics could tell its label, so all count.
-  std::vector<const graph::IndexDefinition*> indexes_of_node(Slot node) const {
+  // The end of a relationship often has no label in the text, nor has a variable that a WITH passes on. Only statistics
+  // could tell its label, so the indexes of all labels count.
+  std::vector<const graph::IndexDefinition*> indexes_of(Slot entity) const {
+    using enum graph::EntityKind;
+    const auto edge = std::ranges::find(g_.edges, entity, &GraphEdge::slot);
+    if (edge != g_.edges.end()) {
+      if (edge->kind != EdgeKind::kSimple || edge->types.size() != 1) return {};
+      return graph::indexes_on(draft_.catalog(), kRelationship, edge->types);
+    }
     std::vector<std::string> labels;
     for (const Expr* e : predicates_) {
-      if (e->kind == ExprKind::kHasLabels && e->children[0]->kind == ExprKind::kVariable &&
-          e->children[0]->slot == node && e->labels->kind == LabelExprKind::kName)
-        labels.push_back(e->labels->name);
+      if (is_label_test(e) && e->children[0]->slot == entity) labels.push_back(e->labels->name);
     }
-    const auto has_node = [&](const GraphEdge& e) { return e.from == node || e.to == node; };
-    if (!labels.empty() || std::ranges::none_of(g_.edges, has_node))
-      return graph::indexes_on(draft_.catalog(), graph::EntityKind::kNode, labels);
+    const SlotKind kind = draft_.plan().slots[entity].kind;
+    if (kind != SlotKind::kNode && kind != SlotKind::kRelationship) return {};
+    const graph::EntityKind entities = kind == SlotKind::kNode ? kNode : kRelationship;
+    if (!labels.empty() || (is_node(entity) && !is_end(entity)))
+      return graph::indexes_on(draft_.catalog(), entities, labels);
     std::vector<const graph::IndexDefinition*> all;
     WorkMeter::steps(draft_.catalog().indexes().size());
     for (const graph::IndexDefinition& index : draft_.catalog().indexes()) {
-      if (index.entity == graph::EntityKind::kNode) all.push_back(&index);
+      if (index.entity == entities) all.push_back(&index);
     }
     return all;
-  }
-
-  std::vector<const graph::IndexDefinition*> indexes_of(Slot entity) const {
-    if (is_node(entity)) return indexes_of_node(entity);
-    const auto edge = std::ranges::find(g_.edges, entity, &GraphEdge::slot);
-    if (edge == g_.edges.end() || edge->kind != EdgeKind::kSimple || edge->types.size() != 1) return {};
-    return graph::indexes_on(draft_.catalog(), graph::EntityKind::kRelationship, edge->types);
   }
 
   std::function<bool(const Expr*)> is_known_before(Slot entity) const {
