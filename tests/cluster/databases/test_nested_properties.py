@@ -72,3 +72,12 @@ def test_concurrent_changes_of_different_keys_all_survive_a_failover(tmp_path):
             list(pool.map(add_keys, range(12)))
         expected = {str(client): {str(step): True for step in range(10)} for client in range(12)}
         assert len(driver.execute_query("MATCH (d:Doc {seen: $seen}) RETURN d", seen=expected).records) == 1
+
+
+@pytest.mark.parametrize("clause", ["FOREACH (l IN $labels | SET d:$(l))", "UNWIND $labels AS l SET d:$(trim(l))"])
+def test_labels_that_come_one_by_one_fit_into_little_memory(clause):
+    with Server.standalone(query_memory_mb=32) as server:
+        server.wait_serving().write(f"CREATE (d) WITH d {clause}", {"labels": [f"L{i}" for i in range(5000)]})
+        assert server.write("MATCH (d) RETURN size(labels(d)) AS n") == [{"n": 5000}]
+        server.write("MATCH (d) FOREACH (l IN labels(d) | REMOVE d:$(l))")
+        assert server.write("MATCH (d) RETURN labels(d) AS labels") == [{"labels": []}]
