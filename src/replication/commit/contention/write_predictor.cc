@@ -52,7 +52,10 @@ int8_t& WritePredictor::Lessons::find_or_add(uint64_t key, int8_t first) {
 WritePredictor::Lessons& WritePredictor::make_room(graph::DatabaseNo database) {
   if (databases_.size() == kMaxDatabases && !databases_.contains(database))
     databases_.erase(std::ranges::min_element(databases_, {}, [](const auto& each) { return each.second.last_use; }));
+#pragma GCC diagnostic push
+#pragma GCC diagnostic ignored "-Wfree-nonheap-object"  // GCC overlooks that an empty flat_hash_map frees nothing
   Lessons& lessons = databases_[database];
+#pragma GCC diagnostic pop
   lessons.last_use = ++uses_;
   if (lessons.young.size() >= std::min(kGeneration, kAllGenerations / databases_.size()))
     lessons.old = std::exchange(lessons.young, {});
