@@ -5,6 +5,7 @@ import random
 from concurrent.futures import ThreadPoolExecutor
 
 import neo4j
+import pytest
 from harness import Cluster, Server, wait_for
 
 ALLOW_NESTING = "ALTER DATABASE default SET OPTION nestedProperties 'ON'"
