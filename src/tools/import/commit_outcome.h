@@ -1,6 +1,6 @@
 #pragma once
 
-// Finds out whether a transaction was committed, although its client got no answer. docs/internals/mechanisms.md
+// Finds out whether a transaction was committed, although its client got no answer. docs/migrate/import.md
 
 #include "tools/client/client.h"
 
