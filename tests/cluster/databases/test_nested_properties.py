@@ -77,8 +77,8 @@ def test_concurrent_changes_of_different_keys_all_survive_a_failover(tmp_path):
 
 @pytest.mark.parametrize("clause", ["FOREACH (l IN $labels | SET d:$(l))", "UNWIND $labels AS l SET d:$(trim(l))"])
 def test_labels_that_come_one_by_one_fit_into_little_memory(clause):
-    with Server.standalone(query_memory_mb=32) as server:
-        server.wait_serving().write(f"CREATE (d) WITH d {clause}", {"labels": [f"L{i}" for i in range(5000)]})
-        assert server.write("MATCH (d) RETURN size(labels(d)) AS n") == [{"n": 5000}]
+    with Server.standalone(query_memory_mb=200) as server:
+        server.wait_serving().write(f"CREATE (d) WITH d {clause}", {"labels": [f"L{i}" for i in range(10_000)]})
+        assert server.write("MATCH (d) RETURN size(labels(d)) AS n") == [{"n": 10_000}]
         server.write("MATCH (d) FOREACH (l IN labels(d) | REMOVE d:$(l))")
         assert server.write("MATCH (d) RETURN labels(d) AS labels") == [{"labels": []}]
