@@ -126,7 +126,7 @@ HttpAnswer Site::page_file(const env::HttpReader& request, std::string_view name
   const Page::File* file = page_.find(name);
   if (file == nullptr) {
     return {404, "text/plain; charset=utf-8",
-            name.empty() ? "This program was built without Graft Browser, which needs Node 20.\n"
+            name.empty() ? "This program was built without Graft Browser, which needs Node.js 26.\n"
                          : "There is nothing here.\n"};
   }
   // File names under assets/ contain a content hash.
