@@ -123,7 +123,13 @@ class RandomPages {
       const auto branch = [&](const char* test) {
         return "MATCH " + step + " WHERE u.id % 2 " + test + " AND " + bound + " RETURN p, w, u";
       };
-      text = one_in(2) ? "MATCH (u:Member) CALL (u) { MATCH " + step + " RETURN p, w } WITH * WHERE " + bound
+      const std::string rows =
+          pick({"MATCH (u:Member) CALL (u) { MATCH " + step + " RETURN p, w }",
+                "MATCH (u:Member) OPTIONAL MATCH (u)-[w:WROTE]->(q:Note) WITH u, w, q AS p",
+                "CALL () { MATCH " + step + " WHERE p.late RETURN p, w, u UNION MATCH " + step + " RETURN p, w, u }"});
+      const std::string of_column = absl::StrReplaceAll(bound, {{key, "k"}});
+      text = one_in(2) ? rows + pick({" WITH * WHERE " + bound, " MATCH (p)<-[:WROTE]-(:Member) WHERE " + bound,
+                                      " WITH DISTINCT p, w, u, " + key + " AS k WHERE " + of_column})
                        : pick({"", "UNWIND [1, 1] AS twice WITH DISTINCT twice "}) + "CALL () { " + branch("= 0") +
                              pick({" UNION ", " UNION ALL "}) + branch("= 1") + " }";
     }

@@ -279,9 +279,10 @@ def test_the_denials_of_an_export_follow_a_renamed_role(cluster, tmp_path):
     run("lgraph_export", tmp_path, f"--uri {leader.bolt_uri} --database early --to export")
     for statement in "RENAME ROLE interns TO trainees", "RENAME ROLE trainees TO juniors", "CREATE DATABASE late":
         leader.write(statement)
+    leader.write("CREATE ROLE interns")
     load(tmp_path, f"--online --uri {leader.bolt_uri} --database late --from export")
-    denied = "SHOW PRIVILEGES YIELD graph, role WHERE graph = 'late' RETURN DISTINCT role"
-    assert value(leader, "system", denied) == "juniors"
+    denied = "SHOW PRIVILEGES YIELD graph, role WHERE graph = 'late' RETURN collect(DISTINCT role)"
+    assert sorted(value(leader, "system", denied)) == ["interns", "juniors"]
 
 
 def test_an_export_ends_although_a_trigger_is_kept_busy(cluster, tmp_path):

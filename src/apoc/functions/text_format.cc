@@ -180,9 +180,10 @@ class CypherText {
   }
 
   Value chosen_entries(const Value& map) const {
+    const bool skips_null = identical(option_of(options_, "skipNull"), Value::boolean(true));
     Map out;
     for (const auto& entry : map.as_map())
-      if (passes(Value::string(entry.first), "keepKeys", "skipKeys") &&
+      if (!(skips_null && entry.second.is_null()) && passes(Value::string(entry.first), "keepKeys", "skipKeys") &&
           passes(entry.second, "keepValues", "skipValues"))
         out.push_back(entry);
     sort_stably(context_, &out, [](const auto& a, const auto& b) { return a.first < b.first; });
@@ -216,7 +217,7 @@ class CypherText {
 
 Value text_to_cypher(QueryContext& context, Arguments args) {
   allow_only_options(value_at(args, 1),
-                     {"node", "relationship", "start", "end", "keepKeys", "skipKeys", "keepValues", "skipValues"});
+                     {"node", "relationship", "start", "end", "keepKeys", "skipKeys", "keepValues", "skipValues", "skipNull"});
   return Value::string(CypherText(context, value_at(args, 1)).write(args[0]));
 }
 

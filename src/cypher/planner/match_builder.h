@@ -39,8 +39,8 @@ class MatchBuilder {
   // Call after an OPTIONAL MATCH or a subquery that has run for the rows of `input`. Sorts the rows of all runs if they
   // share a page (plan_page.cc).
   void order_page_outside(const PlanNode* input, std::span<Clause* const> following, PlanStream* s);
-  // Call after a WITH whose WHERE no MATCH has taken over. Sorts the rows if that condition has a page key.
-  void order_filtered_page(Expr* where, std::span<Clause* const> following, PlanStream* s);
+  // Call after a clause with a WHERE. Sorts the rows if that has a page key in the columns of `earlier` clauses.
+  void order_filtered_page(Expr* where, const SlotSet& earlier, std::span<Clause* const> following, PlanStream* s);
   std::vector<Notification> take_notifications() { return std::move(notifications_); }
 
  private:
@@ -117,7 +117,7 @@ class MatchBuilder {
   const PlannerOptions options_;
   std::vector<Notification> notifications_;
   std::map<const PlanNode*, PageKey> ordered_pages_;  // by the operator from which on the rows have the key's order
-  std::map<const PlanNode*, PageKey> pages_outside_;  // by the `input` of order_page_outside()
+  std::map<const PlanNode*, std::vector<PageKey>> pages_outside_;  // by the `input` of order_page_outside()
 };
 
 // The relationships that this one must differ from, of those that are done.

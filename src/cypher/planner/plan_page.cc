@@ -3,6 +3,7 @@
 
 #include <algorithm>
 #include <climits>
+#include <map>
 #include <optional>
 
 #include <fmt/format.h>
@@ -10,6 +11,7 @@
 
 #include "cypher/plan/describe.h"
 #include "cypher/plan/operator_traits.h"
+#include "cypher/plan/path_search.h"
 #include "cypher/planner/join_order/key_use.h"
 #include "cypher/planner/plan_builder.h"
 
@@ -37,32 +39,109 @@ bool has_own_values(const PlanNode* rows, SlotSet slots) {
   return has_at_most_one_row(rows->left) && !std::ranges::includes(rows->left->available, slots);
 }
 
-// Restates a column of the plan in terms of the entity that it is computed from. Drops it if that is not possible.
-void follow_column(const PlanNode* top, const PlanNode* input, std::vector<OrderKey>* column) {
+// Restates columns of the plan in terms of the entities that they are computed from, with one origin for each branch of
+// a UNION. An origin that is computed in another way loses its slot.
+void follow_to_origins(const PlanNode* top, const PlanNode* input, std::vector<OrderKey>* origins) {
+  const auto follow = [&](const std::vector<SlotExpr>& items) {
+    for (OrderKey& origin : *origins) {
+      WorkMeter::steps(items.size());
+      const auto item = std::ranges::find(items, origin.slot, &SlotExpr::slot);
+      if (item != items.end() && !origin.follow(*item->expression)) origin = {};
+    }
+  };
   for (const PlanNode* n = top; n != nullptr && n != input; n = n->left) {
-    if (n->op == PlanOp::kProjection) follow_items(static_cast<const PlanProjection*>(n)->items, column);
-    if (n->op == PlanOp::kEagerAggregation) follow_items(static_cast<const PlanAggregation*>(n)->grouping, column);
+    if (n->op == PlanOp::kProjection) follow(static_cast<const PlanProjection*>(n)->items);
+    if (n->op == PlanOp::kDistinct) follow(static_cast<const PlanDistinct*>(n)->grouping);
+    if (n->op == PlanOp::kEagerAggregation) follow(static_cast<const PlanAggregation*>(n)->grouping);
     if (n->op != PlanOp::kUnion) {
-      follow_column(n->right, input, column);
-    } else if (const auto* both = static_cast<const PlanUnion*>(n); !column->empty()) {  // the first branch has the key
-      const auto place = std::ranges::find(both->slots, column->front().slot);
-      if (place != both->slots.end()) column->front().slot = both->left_slots[place - both->slots.begin()];
+      follow_to_origins(n->right, input, origins);
+      continue;
+    }
+    const auto* both = static_cast<const PlanUnion*>(n);
+    std::vector<OrderKey> right;
+    for (OrderKey& origin : *origins) {
+      const auto place = std::ranges::find(both->slots, origin.slot) - both->slots.begin();
+      if (place == std::ssize(both->slots)) continue;
+      right.push_back({.slot = both->right_slots[place], .access = origin.access});
+      origin.slot = both->left_slots[place];
+    }
+    follow_to_origins(n->right, input, &right);
+    for (const OrderKey& other : right) {
+      const auto is_same = [&](const OrderKey& key) { return key.slot == other.slot && key.access == other.access; };
+      if (std::ranges::none_of(*origins, is_same)) origins->push_back(other);
     }
   }
 }
 
-// The key in terms of the columns that a subquery returns.
-std::optional<OrderKey> returned_key(const OrderKey& key, const PlanStream& s, const PlanNode* input) {
-  for (const Slot slot : s.bound) {
-    std::vector<OrderKey> column = {{.slot = slot}};
-    follow_column(s.top, input, &column);
-    if (column.empty() || column[0].slot != key.slot) continue;
-    const Expr* access = column[0].access;
-    if (access == nullptr) return OrderKey{.slot = slot, .access = key.access};
-    if (access->kind == key.access->kind && access->name == key.access->name) return OrderKey{.slot = slot};
+using Origins = std::map<Slot, std::vector<OrderKey>>;  // by column
+
+Origins origins_of(const PlanStream& s, const PlanNode* input) {
+  Origins origins;
+  for (const Slot column : s.bound) follow_to_origins(s.top, input, &(origins[column] = {{.slot = column}}));
+  return origins;
+}
+
+// The key in terms of the column, if that holds the key or its entity.
+std::optional<OrderKey> as_column(const OrderKey& key, Slot column, const OrderKey& origin) {
+  if (origin.slot != key.slot) return std::nullopt;
+  if (origin.access == nullptr) return OrderKey{.slot = column, .access = key.access};
+  if (origin.access->kind != key.access->kind || origin.access->name != key.access->name) return std::nullopt;
+  return OrderKey{.slot = column};
+}
+
+// One part of the first key, in terms of a column that holds that part of some key in each branch.
+std::optional<OrderKey> returned_part(const std::vector<PageKey>& keys, size_t part, const Origins& columns) {
+  for (const auto& [column, origins] : columns) {
+    const std::optional<OrderKey> returned = as_column(keys[0].order[part], column, origins[0]);
+    const auto has_key = [&](const OrderKey& origin) {
+      return std::ranges::any_of(keys, [&](const PageKey& key) {
+        const auto own = part < key.order.size() ? as_column(key.order[part], column, origin) : std::nullopt;
+        if (!own || own->access == nullptr || returned->access == nullptr) return own && own->access == returned->access;
+        return own->access->name == returned->access->name;
+      });
+    };
+    if (returned && std::ranges::all_of(origins, has_key)) return returned;
   }
   return std::nullopt;
 }
+
+// Whether the clauses may return or store the key, as it stands in a column or may have gone into one.
+bool may_pass_on_column(const OrderKey& key, const Origins& columns, std::span<Clause* const> following,
+                        const std::vector<SlotInfo>& slots) {
+  return std::ranges::any_of(columns, [&](const auto& entry) {
+    const auto& [column, origins] = entry;
+    const OrderKey& origin = origins[0];
+    if (const std::optional<OrderKey> own = as_column(key, column, origin)) return may_pass_on(*own, {}, following);
+    const bool is_unrelated = origin.slot != kNoSlot && origins.size() == 1 &&
+                              (origin.access != nullptr || slots[origin.slot].kind == SlotKind::kNode);
+    return !is_unrelated && may_pass_on({.slot = column}, {}, following);
+  });
+}
+
+// The condition, with the first origins of the columns in place of their variables.
+Expr* in_terms_of_origins(Expr* e, const Origins& columns, Arena* arena) {
+  if (e == nullptr) return nullptr;
+  WorkMeter::steps(1);
+  if (e->kind == ExprKind::kVariable) {
+    const auto column = columns.find(e->slot);
+    return column == columns.end() || column->second[0].slot == kNoSlot ? e : expression_of(column->second[0], arena);
+  }
+  Expr* copy = arena->make<Expr>(*e);
+  for (Expr*& child : copy->children) child = in_terms_of_origins(child, columns, arena);
+  return copy;
+}
+
+bool lists_endless_paths(const PlanNode* n) {
+  for (; n != nullptr; n = n->left) {
+    const auto* search = n->op == PlanOp::kPathSearch ? static_cast<const PlanPathSearch*>(n) : nullptr;
+    if (search != nullptr && search->selection.kind == PathSelection::kAll && search->pattern.max_length() == kUnbounded)
+      return true;
+    if (lists_endless_paths(n->right)) return true;
+  }
+  return false;
+}
+
+constexpr const char* kEndlessPaths = "The pattern has paths without an upper bound, which may be too many to sort";
 
 // Rows that differ only in other slots look the same to the later clauses, and so need no order.
 SlotSet slots_that_show(const QueryGraph& g, std::span<Clause* const> following) {
@@ -74,9 +153,9 @@ SlotSet slots_that_show(const QueryGraph& g, std::span<Clause* const> following)
 }
 
 // Entities sort by their ids.
-std::vector<OrderKey> order_with_id(const PageKey& key) {
-  std::vector<OrderKey> order = key.order;
-  if (order.back().access->kind == ExprKind::kProperty) order.push_back({.slot = order[0].slot});
+std::vector<OrderKey> order_with_id(std::vector<OrderKey> order) {
+  const Expr* last = order.back().access;
+  if (last != nullptr && last->kind == ExprKind::kProperty) order.push_back({.slot = order.back().slot});
   return order;
 }
 
@@ -97,21 +176,39 @@ const PageKey& MatchBuilder::choose_page_key(const std::vector<PageKey>& keys) {
   return keys[0];
 }
 
-void MatchBuilder::order_filtered_page(Expr* where, std::span<Clause* const> following, PlanStream* s) {
+void MatchBuilder::order_filtered_page(Expr* where, const SlotSet& earlier, std::span<Clause* const> following,
+                                       PlanStream* s) {
+  const SlotSet read = slots_of(where, earlier);
+  if (read.empty() || !options_.uses(Optimisation::kJoinOrder)) return;
+  const Origins columns = origins_of(*s, nullptr);
+  const auto column_for = [&](const OrderKey& part) -> std::optional<OrderKey> {
+    for (const Slot column : read) {
+      if (const auto found = as_column(part, column, columns.at(column)[0])) return found;
+    }
+    return std::nullopt;
+  };
   QueryGraph g;
-  for (const Slot slot : slots_of(where, s->bound)) {
-    const SlotKind kind = draft_.plan().slots[slot].kind;
-    if (kind == SlotKind::kNode || kind == SlotKind::kRelationship) g.introduced.insert(slot);
+  for (const auto& [column, origins] : columns) {
+    const SlotKind kind = origins[0].slot == kNoSlot ? SlotKind::kValue : draft_.plan().slots[origins[0].slot].kind;
+    if (kind == SlotKind::kNode || kind == SlotKind::kRelationship) g.introduced.insert(origins[0].slot);
   }
   std::vector<Expr*> conditions;
-  split_conjunction(where, &conditions);
+  split_conjunction(in_terms_of_origins(where, columns, draft_.arena()), &conditions);
   for (Expr* condition : conditions) g.predicates.push_back({condition, slots_of(condition, g.introduced)});
-  const std::vector<PageKey> keys = page_keys_of(g, {}, following, estimates_, &draft_);
-  if (keys.empty() || !options_.uses(Optimisation::kJoinOrder) || !shares_page(s->top, keys[0], {})) return;
+  std::vector<PageKey> keys = page_keys_of(g, {}, {}, estimates_, &draft_);
+  std::erase_if(keys, [&](const PageKey& key) {
+    return !column_for(key.order[0]) || !may_pass_on_column(key.order[0], columns, following, draft_.plan().slots);
+  });
+  if (keys.empty() || !shares_page(s->top, keys[0], {})) return;
   const PageKey& key = choose_page_key(keys);
+  if (lists_endless_paths(s->top)) return advise_order(key, kEndlessPaths);
+  std::vector<OrderKey> order;
+  for (const OrderKey& part : key.order) {
+    if (const std::optional<OrderKey> column = column_for(part)) order.push_back(*column);
+  }
   SlotSet ties = slots_read_by(following);
-  ties.erase(key.order[0].slot);
-  put_in_order(order_with_id(key), ties, s);
+  ties.erase(order.back().slot);
+  put_in_order(order_with_id(std::move(order)), ties, s);
   ordered_pages_.try_emplace(s->top, key);
 }
 
@@ -132,8 +229,7 @@ void MatchBuilder::match_page(QueryGraph* g, const std::vector<Hint>* hints, con
       has_countless_paths |= estimates_.may_have_countless_paths(*g, e);
     }
   }
-  if (has_endless_paths)
-    advise_order(key, "The pattern has paths without an upper bound, which may be too many to sort");
+  if (has_endless_paths) advise_order(key, kEndlessPaths);
   if (has_countless_paths) {
     constexpr double kAlwaysSampled = 1e9;  // samples may refute that, and rows are at stake however small the graph
     if (!estimates_.has_samples()) estimates_.add_cost_at_stake(*g, kAlwaysSampled);
@@ -144,7 +240,7 @@ void MatchBuilder::match_page(QueryGraph* g, const std::vector<Hint>* hints, con
   if (outside != nullptr &&
       (has_at_most_one_row(outside) ||
        shares_page(outside, key, SlotSet(outside->available.begin(), outside->available.end())))) {
-    pages_outside_.try_emplace(outside, key);
+    pages_outside_[outside].push_back(key);
     return match_steps(g, hints, {}, done, s);
   }
   filters(g, &done->predicates, s, false);
@@ -158,7 +254,7 @@ void MatchBuilder::match_page(QueryGraph* g, const std::vector<Hint>* hints, con
                     [&](Slot node) { return s->bound.contains(node) || draft_.clause_of(node) < after_sort; });
   const WantedOrder wanted{
       .keys = key.order, .rows = builder_.page_rows(), .of_page = true, .keeps_key = builder_.statement_writes()};
-  const std::vector<OrderKey> order = order_with_id(key);
+  const std::vector<OrderKey> order = order_with_id(key.order);
   ties.erase(order[0].slot);
   if (shares_page(s->top, key, s->bound)) {
     match_steps(&sorted, hints, wanted, done, s);
@@ -198,15 +294,19 @@ bool MatchBuilder::shares_page(const PlanNode* input, const PageKey& key, const 
 void MatchBuilder::order_page_outside(const PlanNode* input, std::span<Clause* const> following, PlanStream* s) {
   const auto page = pages_outside_.extract(input);
   if (page.empty()) return;
+  const PageKey& key = page.mapped()[0];
+  const Origins columns = origins_of(*s, input);
+  if (!may_pass_on_column(key.order[0], columns, following, draft_.plan().slots)) return;
   std::vector<OrderKey> order;
-  for (const OrderKey& part : page.mapped().order) {
-    const std::optional<OrderKey> returned = returned_key(part, *s, input);
-    if (!returned)
-      return advise_order(page.mapped(), "The subquery has several runs or branches, and returns no such column");
+  for (size_t part = 0; part < key.order.size(); ++part) {
+    const std::optional<OrderKey> returned = returned_part(page.mapped(), part, columns);
+    if (!returned) return advise_order(key, "The subquery has several runs or branches, and not all return such a key");
     order.push_back(*returned);
   }
+  const bool is_union = columns.at(order[0].slot).size() > 1;
+  if (is_union && lists_endless_paths(s->top)) return advise_order(key, kEndlessPaths);
   put_in_order(std::move(order), slots_read_by(following), s);
-  ordered_pages_.try_emplace(s->top, page.mapped());
+  ordered_pages_.try_emplace(s->top, key);
 }
 
 void MatchBuilder::put_in_order(std::vector<OrderKey> keys, const SlotSet& ties, PlanStream* s) {

@@ -33,7 +33,9 @@ bool is_union(const Clause& c) {
   return c.kind == ClauseKind::kCallSubquery && static_cast<const CallSubqueryClause&>(c).query->parts.size() > 1;
 }
 
-Expr* where_of_with(const Clause& c) {
+// The condition that filters the rows of earlier clauses.
+Expr* where_of(const Clause& c) {
+  if (c.kind == ClauseKind::kMatch && !runs_for_each_row(c)) return static_cast<const MatchClause&>(c).where;
   return c.kind == ClauseKind::kWith ? static_cast<const ProjectionClause&>(c).where : nullptr;
 }
 
@@ -162,11 +164,12 @@ PlanStream PlanBuilder::single_query(SingleQuery& part, PlanStream s, const Slot
         unites || (page_rows_ > 0 && runs_for_each_row(*part.clauses[i]) && !has_at_most_one_row(input));
     if (repeats) rows_of_page_outside_ = input;
     following_clauses_ = following;
+    Expr* const where = has_at_most_one_row(input) ? nullptr : where_of(*part.clauses[i]);
+    const bool filters_page = where != nullptr && returns_rows_ && unsorted_page_rows(following, outer_page_rows) > 0;
+    const SlotSet earlier = filters_page ? s.bound : SlotSet();
     clause(*part.clauses[i], &s, fixed);
     if (repeats) match_.order_page_outside(input, following, &s);
-    if (Expr* where = where_of_with(*part.clauses[i]);
-        where && returns_rows_ && unsorted_page_rows(following, outer_page_rows) > 0)
-      match_.order_filtered_page(where, following, &s);
+    if (filters_page) match_.order_filtered_page(where, matches ? earlier : s.bound, following, &s);
   }
   few_rows_wanted_ = before;
   page_rows_ = outer_page_rows;

@@ -97,9 +97,10 @@ std::unique_ptr<ProcedureRows> inherit_given_denials(const ProcedureCall& call) 
   std::optional<graph::Denials> denials = graph::decode_denials(bytes);
   if (!is_base64 || !denials) throw_error(ErrorCode::kArgument, "The denials are not as Graft's tools write them.");
   const graph::GraphView& view = call.query.view();
-  for (graph::Denial& denial : *denials) {
-    denial.role = graph::present_name_of_role(view, denial.role);
+  for (graph::Denial& denial : std::exchange(*denials, {})) {
     denial.privilege.immutable = false;  // no user may make an immutable one
+    for (const std::string& role : graph::possible_names_of_role(view, denial.role))
+      denials->push_back({role, denial.privilege});
   }
   const std::string name(call.arguments[1].as_string()), source(call.arguments[2].as_string());
   const std::optional<graph::DatabaseRecord> target =

@@ -130,15 +130,14 @@ Status inherit_denials(const GraphView& records, const Denials& denials, const s
   return {};
 }
 
-std::string present_name_of_role(const GraphView& records, std::string role) {
-  for (std::set<std::string> seen; !find_role(records, role) && seen.insert(role).second;) {
-    if (std::string next = records.system_record(std::string(kRenamedRolePrefix) + role); !next.empty())
-      role = std::move(next);
-  }
-  return role;
+std::set<std::string> possible_names_of_role(const GraphView& records, std::string role) {
+  std::set<std::string> names;
+  while (!role.empty() && names.insert(role).second)
+    role = records.system_record(std::string(kRenamedRolePrefix) + role);
+  return names;
 }
 
-std::string kept_denials_key(DatabaseNo root) { return fmt::format("{}{}", kKeptDenialsPrefix, root); }
+std::string kept_denials_keystd::string kept_denials_key(DatabaseNo root) { return fmt::format("{}{}", kKeptDenialsPrefix, root); }
 
 std::string encode_denials(const Denials& denials) {
   std::string bytes;

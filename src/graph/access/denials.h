@@ -4,6 +4,7 @@
 // database-denials/N keeps those of the dropped database with the root N.
 
 #include <optional>
+#include <set>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -44,8 +45,9 @@ Status inherit_denials(const GraphView& records, const Denials& denials, const s
                        const std::string& target,
                        absl::FunctionRef<void(std::string_view key, std::string_view value)> set);
 
-// Returns `role`, unless no role has that name because of a RENAME ROLE.
-std::string present_name_of_role(const GraphView& records, std::string role);
+// Returns `role` and the names that RENAME ROLE has given to roles of that name. If the name is in use again, nothing
+// tells which role an older denial means, so it applies to both.
+std::set<std::string> possible_names_of_role(const GraphView& records, std::string role);
 
 std::string kept_denials_key(DatabaseNo root);
 std::string encode_denials(const Denials& denials);               // empty if there are none

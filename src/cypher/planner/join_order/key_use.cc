@@ -10,7 +10,7 @@ namespace {
 
 class KeyUse {
  public:
-  KeyUse(const OrderKey& key, const QueryGraph& g) : key_(*key.access), carriers_(g.introduced) {
+  KeyUse(const OrderKey& key, const QueryGraph& g) : key_(key.access), carriers_(g.introduced) {
     for (const Slot node : g.nodes) carriers_.erase(node);
     carriers_.insert(key.slot);
   }
@@ -68,16 +68,16 @@ class KeyUse {
     if (e == nullptr) return false;
     WorkMeter::steps(1);
     if (e->kind == ExprKind::kProperty && is_carrier(e->children[0]))
-      return key_.kind == ExprKind::kProperty && e->name == key_.name;
+      return key_ == nullptr || (key_->kind == ExprKind::kProperty && e->name == key_->name);
     if (e->function != nullptr && (e->function->name == "id" || e->function->name == "elementId") &&
         is_carrier(e->children[0]))
-      return key_.kind != ExprKind::kProperty;
+      return key_ == nullptr || key_->kind != ExprKind::kProperty;
     if (e->function != nullptr && e->function->aggregate == AggregateKind::kCount) return false;
     return is_carrier(e) || e->pattern != nullptr || e->query != nullptr ||
            std::ranges::any_of(e->children, [this](const Expr* child) { return is_in(child); });
   }
 
-  const Expr& key_;   // a property, or id()
+  const Expr* key_;   // a property or id(), or null for the value itself
   SlotSet carriers_;  // the key's entity under each of its names, and the paths and relationships that may lead to it
 };
 
