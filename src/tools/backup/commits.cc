@@ -13,6 +13,7 @@
 #include "base/user_text.h"
 #include "tools/backup/change_counts.h"
 #include "tools/backup/restore.h"
+#include "tools/formats/shell_word.h"
 
 namespace graft::tools {
 namespace {
@@ -30,13 +31,6 @@ struct ArchivedCommit {
 
 std::string json_string(const std::string& text) {
   return nlohmann::json(text).dump(-1, ' ', false, nlohmann::json::error_handler_t::replace);
-}
-
-std::string pasteable(const std::string& text) {
-  if (text.find_first_of(" \t\n\"'\\$`&|;<>()*?[]{}#~!") == std::string::npos) return text;
-  std::string quoted = "'";
-  for (const char c : text) quoted += c == '\'' ? std::string("'\\''") : std::string(1, c);
-  return quoted + "'";
 }
 
 Result<env::Duration> time_option(const char* name, const std::string& text, env::Duration otherwise) {
@@ -137,7 +131,7 @@ class CommitPrinter {
   }
 
   void print_advice() const {
-    const std::string location = pasteable(repository_.store().location());
+    const std::string location = shell_word(repository_.store().location());
     if (!example_) {
       fmt::print(
           "No such commits are archived. To archive the newest, run:\n  lgraph_backup create --archive --to {}\n",
@@ -152,7 +146,7 @@ class CommitPrinter {
     fmt::print(
         "Or only that database, into the running cluster:\n  lgraph_backup restore {} --database {} --as restored --at "
         "{}\n",
-        location, pasteable(escape_controls(example_->counts.database)), example_->bookmark_before());
+        location, shell_word(escape_controls(example_->counts.database)), example_->bookmark_before());
   }
 
   backup::Repository& repository_;

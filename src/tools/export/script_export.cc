@@ -5,8 +5,8 @@
 
 #include "graph/value/cypher_text.h"
 #include "graph/value/nested_value.h"
-#include "tables/answer_parts.h"
 #include "tools/export/exporter.h"
+#include "tools/export/nesting_option.h"
 #include "tools/export/stored_statements.h"
 #include "tools/formats/compressed_file.h"
 #include "tools/formats/cypher_text.h"
@@ -20,11 +20,7 @@ constexpr size_t kScriptStatementBytes = 64 << 10;
 Result<bool> has_nested_values(Client& client) {
   if (!client.is_graft()) return false;
   Client other = client.session_in(client.target().database);
-  const auto names = other.rows("CALL db.info() YIELD name");
-  if (!names.ok() || names->empty()) return false;
-  const auto option = other.rows(fmt::format("SHOW DATABASE {} YIELD options RETURN options.nestedProperties",
-                                             graph::cypher_name(text_of(names->front()[0]))));
-  if (!option.ok() || option->empty() || text_of(option->front()[0]) != "ON") return false;
+  if (const auto option = read_nesting_option(other); !option || !option->is_on) return false;
   bool found = false;
   const auto look = [&](const ExportedEntity& entity) {
     for (const auto& [key, value] : entity.properties.as_map()) found = found || graph::is_nested(value);

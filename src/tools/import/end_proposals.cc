@@ -2,8 +2,8 @@
 
 #include "tables/header_field.h"
 #include "tables/names.h"
+#include "tools/formats/shell_word.h"
 #include "tools/import/key_scan.h"
-#include "tools/relational/link_option.h"
 
 namespace graft::tools {
 namespace {

@@ -11,15 +11,9 @@ namespace graft::tools {
 class FileMapper {
  public:
   // With `merges`, the files may repeat the ids of stored nodes.
-  FileMapper(env::FileSystem& files, SourceReader& reader, ImportSink& sink, KeyLinker& linker, ImportPlan& plan,
-             bool merges)
-      : files_(files),
-        reader_(reader),
-        sink_(sink),
-        linker_(linker),
-        plan_(plan),
-        merges_(merges),
-        known_(sink, plan.sources) {}
+  FileMapper(env::FileSystem& files, SourceReader& reader, ImportSink& sink, KeyLinker& linker, KnownNodes& known,
+             ImportPlan& plan, bool merges)
+      : files_(files), reader_(reader), sink_(sink), linker_(linker), known_(known), plan_(plan), merges_(merges) {}
 
   // Call this before any node is added. If a link is open, the error has the options that would declare it.
   Status map_all();
@@ -55,9 +49,9 @@ class FileMapper {
   SourceReader& reader_;
   ImportSink& sink_;
   KeyLinker& linker_;
+  KnownNodes& known_;
   ImportPlan& plan_;
   const bool merges_;
-  KnownNodes known_;
   std::vector<std::pair<ImportSource*, LinkOption>> links_;
   std::map<const ImportSource*, Ends> ends_;
   std::map<std::string, std::set<std::pair<std::string, std::string>>>

@@ -7,8 +7,8 @@
 #include "tables/bad_input.h"
 #include "tables/columns.h"
 #include "tables/in_memory.h"
+#include "tools/formats/shell_word.h"
 #include "tools/import/importer.h"
-#include "tools/relational/link_option.h"
 
 namespace graft::tools {
 namespace {

@@ -132,10 +132,11 @@ Status Importer::load_sources(ImportPlan& plan) {
   for (bool nodes : {true, false})
     for (ImportSource& source : plan.sources)
       if (source.nodes() == nodes) sources.push_back(&source);
-  FileMapper mapper(files_, reader_, sink_, *linker_, plan, options_.merges);
+  KnownNodes known(sink_, plan.sources);
+  FileMapper mapper(files_, reader_, sink_, *linker_, known, plan, options_.merges);
   GRAFT_TRY(mapper.map_all());
   GRAFT_TRY(check_named_columns(plan.sources));
-  if (matcher_) GRAFT_TRY(matcher_->prepare_tables(plan.sources, &*linker_));
+  if (matcher_) GRAFT_TRY(matcher_->prepare_tables(plan.sources, known, &*linker_));
   if (options_.has_id_type && std::ranges::all_of(plan.sources, &ImportSource::plain))
     warn("--id-type has no effect without a column :ID. In a plain header, write id:string or id:long.");
   bool is_settled = false;

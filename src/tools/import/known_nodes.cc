@@ -8,10 +8,8 @@ namespace graft::tools {
 using graph::quoted_name;
 using graph::Value;
 
-namespace {
-
-// A user may import without the right to list names.
-Result<std::vector<std::string>> listed_names(ImportJournal& journal, const std::string& statement) {
+Result<std::vector<std::string>> KnownNodes::listed_names(const std::string& statement) {
+  ImportJournal& journal = *sink_.journal();
   return journal.recall(statement, [&]() -> Result<std::vector<std::string>> {
     const auto rows = journal.client().rows_with_retries(statement, {});
     if (!rows.ok() && rows.error().code != ErrorCode::kForbidden) return rows.error();
@@ -22,16 +20,14 @@ Result<std::vector<std::string>> listed_names(ImportJournal& journal, const std:
   });
 }
 
-}  // namespace
-
 Status KnownNodes::read_stored_names() {
   for (const ImportSource& source : sources_)
     if (source.nodes()) labels_.insert(source.names.begin(), source.names.end());
   if (!sink_.online()) return {};
-  GRAFT_TRY_ASSIGN(const auto labels, listed_names(*sink_.journal(), "CALL db.labels()"));
+  GRAFT_TRY_ASSIGN(const auto labels, listed_names("CALL db.labels()"));
   stored_labels_ = {labels.begin(), labels.end()};
   labels_.insert(labels.begin(), labels.end());
-  GRAFT_TRY_ASSIGN(stored_keys_, listed_names(*sink_.journal(), "CALL db.propertyKeys()"));
+  GRAFT_TRY_ASSIGN(stored_keys_, listed_names("CALL db.propertyKeys()"));
   return {};
 }
 
@@ -52,10 +48,9 @@ Result<std::vector<std::string>> KnownNodes::keys(const std::string& label, cons
       if (is_wanted(key)) found.push_back(key);
   for (const std::string& key : stored_keys_) {
     if (!is_stored(label) || !is_wanted(key)) continue;
-    GRAFT_TRY_ASSIGN(
-        const auto rows,
-        listed_names(*sink_.journal(), fmt::format("MATCH (n:{}) WHERE n.{} IS NOT NULL RETURN 'yes' LIMIT 1",
-                                                   quoted_name(label), quoted_name(key))));
+    GRAFT_TRY_ASSIGN(const auto rows,
+                     listed_names(fmt::format("MATCH (n:{}) WHERE n.{} IS NOT NULL RETURN 'yes' LIMIT 1",
+                                              quoted_name(label), quoted_name(key))));
     if (!rows.empty()) found.push_back(key);
   }
   return found;

@@ -21,6 +21,9 @@ class KnownNodes {
   Result<std::vector<std::string>> keys(const std::string& label, const NameTest& test);
   Result<bool> has_key(const EndNodes& nodes);
 
+  // Returns the first column of a statement's answer, or nothing if the user lacks the right, which imports do not
+  // need.
+  Result<std::vector<std::string>> listed_names(const std::string& statement);
   // Passes the database's nodes of that label, each with a value that may be null. After a failover, they come again.
   Status scan_database(const EndNodes& nodes, const std::function<void(const graph::Value&, graph::NodeId)>& use);
   // Fails if two of the database's nodes have the same value.

@@ -24,12 +24,12 @@
 #include "tools/export/stored_statements.h"
 #include "tools/follow/follower.h"
 #include "tools/follow/messages.h"
+#include "tools/formats/shell_word.h"
 #include "tools/import/importer.h"
 #include "tools/import/plan.h"
 #include "tools/import/script_import.h"
 #include "tools/import/server_copy.h"
 #include "tools/import/table_import.h"
-#include "tools/relational/link_option.h"
 
 namespace graft::tools {
 namespace {

@@ -9,6 +9,7 @@
 #include "graph/write/entity_rules.h"
 #include "tables/answer_parts.h"
 #include "tables/bad_input.h"
+#include "tools/export/nesting_option.h"
 
 namespace graft::tools {
 
@@ -210,16 +211,12 @@ Status RowCheck::reject_stored_keys(const Owner& owner, Rules* rules, ImportBatc
 // A user who may not see the option learns of it from the server, at the first nested value.
 Status RowCheck::check_nesting_allowed() {
   has_checked_nesting_ = true;
-  const auto names = database_.rows_with_retries("CALL db.info() YIELD name", {});
-  if (!names.ok() || names->empty()) return {};
-  const std::string name = graph::cypher_name(text_of(names->front()[0]));
-  const auto rows = database_.rows_with_retries(
-      fmt::format("SHOW DATABASE {} YIELD options RETURN options.nestedProperties", name), {});
-  if (!rows.ok() || rows->empty() || text_of(rows->front()[0]) == "ON") return {};
+  const std::optional<NestingOption> option = read_nesting_option(database_);
+  if (!option || option->is_on) return {};
   return bad_input(
       "the rows have maps or nested lists, which the database does not accept yet. Run ALTER DATABASE {} SET OPTION "
       "nestedProperties 'ON', and repeat the command",
-      name);
+      option->database);
 }
 
 Status RowCheck::add(EntityKind entity, ImportBatch* batch) {

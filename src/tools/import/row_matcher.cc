@@ -51,23 +51,31 @@ bool is_stored_as(const Value& value, const Value& stored, const ImportBatch::Ro
          (!row.key.is_null() && identical(key_part(value), row.key) && identical(key_part(stored), row.key));
 }
 
-Result<std::vector<std::string>> first_column(Client& database, const std::string& statement) {
-  GRAFT_TRY_ASSIGN(const auto rows, database.rows_with_retries(statement, {}));
-  std::vector<std::string> texts;
-  for (const graph::List& row : rows) texts.emplace_back(text_of(row[0]));
-  return texts;
+Status index_stored_nodes(const ImportSource& table, KnownNodes& known, KeyLinker* linker) {
+  for (const SourceKey& key : table.mapping.keys) {
+    if (key.columns.size() != 1 || table.key != std::vector{table.columns[key.columns[0]].name}) continue;
+    IdSpace& ids = linker->index(key.name).ids;
+    GRAFT_TRY(
+        known.scan_database({table.names.front(), table.key.front()}, [&](const Value& stored, graph::NodeId node) {
+          const Value value = table.format == TableFormat::kDatabase ? stored : key_part(stored);
+          if (value.type() == graph::ValueType::kInteger || value.type() == graph::ValueType::kString)
+            ids.set(value, node);
+        }));
+  }
+  return {};
 }
 
 }  // namespace
 
-Status RowMatcher::prepare_tables(const std::vector<ImportSource>& sources, KeyLinker* linker) {
+Status RowMatcher::prepare_tables(const std::vector<ImportSource>& sources, KnownNodes& known, KeyLinker* linker) {
   if (sources.empty() || !sources.front().mapping.of_table) return {};
-  GRAFT_TRY_ASSIGN(const auto labels, first_column(database_, "CALL db.labels()"));
-  GRAFT_TRY_ASSIGN(const auto types, first_column(database_, "CALL db.relationshipTypes()"));
+  GRAFT_TRY_ASSIGN(const auto labels, known.listed_names("CALL db.labels()"));
+  GRAFT_TRY_ASSIGN(const auto types, known.listed_names("CALL db.relationshipTypes()"));
   std::set<std::string> indexed;  // a table may have several sources
   for (const ImportSource& table : sources) {
     GRAFT_TRY(check_table(table, sources, labels, types));
-    if (table.nodes() && indexed.insert(table.names.front()).second) GRAFT_TRY(index_stored_nodes(table, linker));
+    if (table.nodes() && indexed.insert(table.names.front()).second)
+      GRAFT_TRY(index_stored_nodes(table, known, linker));
   }
   return {};
 }
@@ -95,24 +103,6 @@ Status RowMatcher::check_table(const ImportSource& table, const std::vector<Impo
             "{}: '{}' refers to the stored nodes '{}', but their table is missing. Add its file, of which the header "
             "is enough, or import this file with --nodes and --link",
             table.paths.front(), column, label);
-  }
-  return {};
-}
-
-Status RowMatcher::index_stored_nodes(const ImportSource& table, KeyLinker* linker) {
-  for (const SourceKey& key : table.mapping.keys) {
-    if (key.columns.size() != 1 || table.key != std::vector{table.columns[key.columns[0]].name}) continue;
-    IdSpace& ids = linker->index(key.name).ids;
-    const std::string statement =
-        fmt::format("MATCH {} RETURN n.{}, id(n)", pattern_of_stored(table.entity, table.names.front()),
-                    graph::quoted_name(table.key.front()));
-    const auto add = [&](const graph::List& row) {
-      const Value value = table.format == TableFormat::kDatabase ? row[0] : key_part(row[0]);
-      if (value.type() == graph::ValueType::kInteger || value.type() == graph::ValueType::kString)
-        ids.set(value, static_cast<graph::NodeId>(row[1].as_integer()));
-      return Status();
-    };
-    GRAFT_TRY(Client::repeat_until_done([&] { return database_.run(statement, {}, add); }));
   }
   return {};
 }

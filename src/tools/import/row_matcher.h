@@ -4,7 +4,7 @@
 
 #include "tables/row_parser.h"
 #include "tools/client/client.h"
-#include "tools/import/key_linker.h"
+#include "tools/import/known_nodes.h"
 
 namespace graft::tools {
 
@@ -16,7 +16,7 @@ class RowMatcher {
 
   // Call this before any source of a folder or a database is read. Lets its foreign keys find the stored nodes. Fails
   // if the tables have changed in a way that would leave rows unlinked, or store them twice.
-  Status prepare_tables(const std::vector<ImportSource>& sources, KeyLinker* linker);
+  Status prepare_tables(const std::vector<ImportSource>& sources, KnownNodes& known, KeyLinker* linker);
   // Call this before the source's types are inferred. Settles its key, and gives its columns their stored types.
   Status prepare(ImportSource& source);
   // Sets Row::stored. Rejects and removes the rows whose key is missing, repeated or ambiguous. `source` is null for
@@ -52,7 +52,6 @@ class RowMatcher {
 
   Status check_table(const ImportSource& table, const std::vector<ImportSource>& all,
                      const std::vector<std::string>& labels, const std::vector<std::string>& types) const;
-  Status index_stored_nodes(const ImportSource& table, KeyLinker* linker);
   Result<Entries*> entries_of(const Identity& identity);
   std::string match_row(const Identity& identity, const ImportBatch& batch, Entries* entries,
                         ImportBatch::Row* row) const;

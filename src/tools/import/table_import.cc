@@ -4,10 +4,10 @@
 
 #include "tables/bad_input.h"
 #include "tables/progress.h"
+#include "tools/formats/shell_word.h"
 #include "tools/import/folder_tables.h"
 #include "tools/import/key_scan.h"
 #include "tools/import/mapping_plan.h"
-#include "tools/relational/link_option.h"
 
 namespace graft::tools {
 namespace {

@@ -1,6 +1,5 @@
 #include "tools/relational/link_option.h"
 
-#include <absl/strings/str_replace.h>
 #include <absl/strings/str_split.h>
 #include <re2/re2.h>
 
@@ -30,11 +29,6 @@ Result<LinkOption> parse_link_option(const std::string& text, const std::set<std
 KeyOption parse_key_option(const std::string& text, const std::set<std::string>& tables) {
   const EndNodes parts = split_after_table(text, tables).value_or(EndNodes{"", text});
   return {parts.label, absl::StrSplit(parts.key, ',')};
-}
-
-std::string shell_word(const std::string& text) {
-  static const RE2 kHarmless(R"([\pL\pN_@%+=:,./-]+)");
-  return RE2::FullMatch(text, kHarmless) ? text : fmt::format("'{}'", absl::StrReplaceAll(text, {{"'", R"('\'')"}}));
 }
 
 }  // namespace graft::tools

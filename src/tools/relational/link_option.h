@@ -25,7 +25,4 @@ struct KeyOption {
 // [TABLE.]COLUMN[,COLUMN]...
 KeyOption parse_key_option(const std::string& text, const std::set<std::string>& tables);
 
-// Quotes a word for a shell, if it needs that.
-std::string shell_word(const std::string& text);
-
 }  // namespace graft::tools

@@ -5,6 +5,7 @@
 
 #include "tables/bad_input.h"
 #include "tables/names.h"
+#include "tools/formats/shell_word.h"
 #include "tools/relational/link_option.h"
 
 namespace graft::tools {
