@@ -99,12 +99,20 @@ def test_changes_of_the_schema(follower, check):
     ):
         check(script)
     assert follower.values("MATCH (p:people {own: 1}) RETURN p.no") == [1]
-    follower.catch_up("CREATE TABLE loose AS SELECT 1 AS n")
-    follower.wait_until(lambda: "the new table loose is not followed yet" in follower.output())
+    follower.postgres.run("CREATE TABLE loose AS SELECT 1 AS n")
+    follower.wait_until(lambda: "ALTER TABLE public.loose ADD PRIMARY KEY" in follower.output())
     follower.postgres.run("ALTER TABLE orders DROP CONSTRAINT orders_pkey")
     follower.wait_until(lambda: "ALTER TABLE public.orders ADD PRIMARY KEY" in follower.output())
     follower.postgres.run("UPDATE loose SET n = 2; DELETE FROM orders")
     check("ALTER TABLE orders ADD PRIMARY KEY (id); ALTER TABLE loose ADD PRIMARY KEY (n)")
+
+
+def test_a_new_table_stays_out_only_by_an_option(follower, check):
+    follower.start().catch_up()
+    follower.postgres.run("CREATE TABLE late (id int PRIMARY KEY DEFERRABLE); INSERT INTO late VALUES (1)")
+    assert "--skip-table" in follower.ends_with(1)
+    follower.start("--skip-table late --resync")
+    check("", "--skip-table late")
 
 
 def test_migrations_keep_the_users_properties(follower):
@@ -322,14 +330,16 @@ def test_an_edited_mapping(follower, check, tmp_path):
     load(tmp_path, f"--from {follower.source} --accept-proposals --write-mapping m.json")
     path = tmp_path / "m.json"
     path.write_text(path.read_text().replace('"ORDER"', '"HAS", "reverse": true'))
-    follower.start("--mapping m.json").catch_up("INSERT INTO notes VALUES (1, 9)")
-    check("INSERT INTO orders VALUES (9)", "--mapping m.json --skip-column twice")
-    assert follower.values("MATCH (o)-[:HAS]->() RETURN o.id") == [9] and "notes.twice is left out" in follower.output()
+    assert "--skip-column notes.twice" in follower.start("--mapping m.json").ends_with(1)
+    options = "--mapping m.json --skip-column notes.twice"
+    follower.start(options).catch_up("INSERT INTO notes VALUES (1, 9)")
+    check("INSERT INTO orders VALUES (9)", options)
+    assert follower.values("MATCH (o)-[:HAS]->() RETURN o.id") == [9]
     follower.stop()
     path.write_text(path.read_text().replace('"label": "orders"', '"label": "O", "rename": {"id": "no"}'))
-    assert "--resync" in follower.start("--mapping m.json").ends_with(1)
-    follower.start("--mapping m.json --resync")
-    check("", "--mapping m.json --skip-column twice")
+    assert "--resync" in follower.start(options).ends_with(1)
+    follower.start(options + " --resync")
+    check("", options)
 
 
 def test_nothing_is_created_for_unfit_tables(follower):

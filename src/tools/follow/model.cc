@@ -6,6 +6,7 @@
 #include "tools/follow/messages.h"
 #include "tools/follow/selection.h"
 #include "tools/follow/table_checks.h"
+#include "tools/formats/shell_word.h"
 #include "tools/relational/sql_tables.h"
 
 namespace graft::tools::follow {
@@ -20,7 +21,9 @@ Places places_of(const FollowedTable& table, const ColumnNames& names) {
   return places;
 }
 
-void skip_generated_columns(Model* model) {
+// The first start demands an option that names the loss.
+Status skip_generated_columns(bool is_first_start, Model* model) {
+  std::string options;
   for (MappedTable& mapped : model->mapping.tables)
     for (const RelationalColumn& column : model->catalog.schema.table(mapped.table)->columns) {
       if (!column.generated || !mapped.stores(column.name)) continue;
@@ -28,7 +31,10 @@ void skip_generated_columns(Model* model) {
       if (includes_columns(mapped.key, {column.name})) mapped.key.clear();
       model->warnings.push_back(qualified_columns(mapped.table, {column.name}) +
                                 " is left out, because the stream lacks generated columns.");
+      options += " --skip-column " + shell_word(qualified_columns(mapped.table, {column.name}));
     }
+  if (!is_first_start || options.empty()) return {};
+  return bad_input("generated columns cannot be followed. To leave them out, give{}", options);
 }
 
 FollowedTable make_table(const RelationalTable& source, const MappedTable& mapped, const ColumnNames& identity) {
@@ -146,14 +152,14 @@ Result<Model> make_model(const Catalog& catalog, MappingOptions options, const P
   Predecessors predecessors = find_predecessors(position, catalog.schema);
   std::set<std::string> former_joins;
   std::vector<std::string> left_out;
-  const auto leave_out = [&](const std::string& table, const Error& problem) {
-    options.skipped_tables.push_back(table);
-    left_out.push_back(fmt::format("the new table {} is not followed yet: {}", table, problem.message));
-  };
   const bool extends = !options.given && !position.footprint.empty();
-  if (extends)
-    for (const auto& [table, problem] : tables_with_skipped_data(catalog, options, position.skipped))
-      if (!predecessors.contains(table)) leave_out(table, problem);
+  if (extends) {
+    for (const auto& [table, problem] : tables_with_skipped_data(catalog, options, position.skipped)) {
+      if (predecessors.contains(table)) continue;
+      options.skipped_tables.push_back(table);
+      left_out.push_back(fmt::format("the new table {} is not followed yet: {}", table, problem.message));
+    }
+  }
   while (true) {
     RelationalSchema schema = catalog.schema;
     for (RelationalTable& table : schema.tables)
@@ -166,7 +172,7 @@ Result<Model> make_model(const Catalog& catalog, MappingOptions options, const P
     if (choice.mapping.tables.empty() && !position.slot.empty()) return try_again("there is no table to follow");
     GRAFT_TRY(check_mapping(choice.mapping, catalog.schema));
     Model model{.catalog = catalog, .mapping = std::move(choice.mapping), .warnings = std::move(choice.warnings)};
-    skip_generated_columns(&model);
+    GRAFT_TRY(skip_generated_columns(position.footprint.empty(), &model));
     const Problems problems = add_tables(&model, extends ? extend_mapping(position, predecessors, &model) : Problems());
     if (problems.empty()) {
       link_tables(&model);
@@ -174,15 +180,11 @@ Result<Model> make_model(const Catalog& catalog, MappingOptions options, const P
       model.warnings.insert(model.warnings.end(), left_out.begin(), left_out.end());
       return model;
     }
-    const size_t remedies = left_out.size() + former_joins.size();
-    for (const auto& [table, problem] : problems) {
-      if (extends && !predecessors.contains(table) && !former_joins.contains(table)) {
-        leave_out(table, problem);
-      } else if (extends && resync && predecessors.contains(table) && !predecessors.at(table)->is_nodes()) {
+    const size_t remedies = former_joins.size();
+    for (const auto& [table, problem] : problems)
+      if (extends && resync && predecessors.contains(table) && !predecessors.at(table)->is_nodes())
         predecessors.erase(*former_joins.insert(table).first);
-      }
-    }
-    if (left_out.size() + former_joins.size() == remedies) return refusal(problems, !position.footprint.empty());
+    if (former_joins.size() == remedies) return refusal(problems, !position.footprint.empty());
   }
 }
 
