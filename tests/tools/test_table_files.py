@@ -1,5 +1,7 @@
 """Files from a relational database give the right joins or an error, although every table numbers its rows from 1."""
 
+import re
+
 import pyarrow as pa
 import pyarrow.parquet as pq
 import pytest
@@ -89,6 +91,22 @@ def test_a_folder_with_an_unclear_key_is_not_linked(tmp_path):
     files = {"f/vans.csv": "id,van_id\n1,2\n2,1\n", "f/trips.csv": "id,van_id\n1,1\n"}
     output = load(tmp_path, "--to data --from f", files)
     assert "--link trips.van_id=vans." in output and "and 0 relationships" in output
+
+
+@pytest.mark.parametrize(
+    "files, proposals",
+    [
+        ({"makers": "code\n1\n2\n", "goods": "code\n2\n1\n"}, []),
+        ({"loans": "cust_no\n1\n2\n", "cards": "cust_no\n1\n3\n", "calls": "n,cust_no\n1,1\n2,1\n"}, []),
+        (
+            {"campuses": "id\n1\n2\n", "fees": "campus\n1\n2\n", "degrees": "year,campus\n7,1\n7,1\n"},
+            ["degrees.campus=campuses.id", "fees.campus=campuses.id"],
+        ),
+    ],
+)
+def test_fellow_children_are_not_proposed_as_parents(tmp_path, files, proposals):
+    output = load(tmp_path, "--from f --write-mapping m.json", {f"f/{name}.csv": text for name, text in files.items()})
+    assert re.findall(r"--link (\S+)  \(finds", output) == proposals
 
 
 def test_a_given_key_with_a_repeated_value_is_refused(tmp_path):

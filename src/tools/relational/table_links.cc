@@ -4,6 +4,7 @@
 #include <re2/re2.h>
 
 #include <optional>
+#include <set>
 
 #include "tables/conventions.h"
 #include "tables/names.h"
@@ -96,17 +97,19 @@ std::vector<SurveyedLink> candidates_for(const RelationalSchema& schema, const R
   return conventional.size() == 1 && !is_label_with_key(column.name, child.label) ? conventional : all;
 }
 
-// Keeps the best candidates for one column. If several are equally good, none counts as exact.
+// Keeps the best candidates for one column. If several are equally good, none counts as exact. If the column does not
+// even name their tables, they are most often fellow children of a third table, and none is proposed.
 void add_best(const RelationalSchema& schema, std::vector<SurveyedLink> links, std::vector<SurveyedLink>* best) {
   const auto rank = [&](const SurveyedLink& link) {
     const RelationalTable& parent = *schema.table(link.key.parent);
     return std::tuple(
-        link.basis, mentions_table(link.key.columns[0], parent),
+        mentions_table(link.key.columns[0], parent), link.basis,
         link.key.parent_columns[0] == main_key_of(parent) || parent.column(link.key.columns[0]) != nullptr);
   };
   if (links.empty()) return;
   const auto highest = rank(*std::ranges::max_element(links, {}, rank));
   std::erase_if(links, [&](const SurveyedLink& link) { return rank(link) != highest; });
+  if (links.size() > 1 && !std::get<0>(highest)) return;
   for (SurveyedLink& link : links) {
     if (links.size() > 1) link.basis = std::min(link.basis, LinkBasis::kSimilar);
     best->push_back(std::move(link));
@@ -142,18 +145,20 @@ Result<std::vector<SurveyedLink>> find_undeclared_links(RelationalSchema* schema
     }
   }
   if (run) GRAFT_TRY(run(&survey));
-  std::map<std::pair<std::string, ColumnNames>, std::vector<SurveyedLink>> by_column;
-  for (const SurveyedLink& link : survey.links)
-    if (!run || !is_refused(link, survey)) by_column[{link.table, link.key.columns}].push_back(link);
-  // Of two unique columns with one name, either may refer to the other.
-  for (auto& [column, links] : by_column) {
-    for (SurveyedLink& link : links) {
-      const auto back = by_column.find(link.parent_key());
-      if (link.basis == LinkBasis::kExact && back != by_column.end() &&
-          std::ranges::count(back->second, column, &SurveyedLink::parent_key) != 0 &&
-          !is_same_noun(subject_of(column.second[0]), joined_name(schema->table(link.key.parent)->label)))
+  if (run) std::erase_if(survey.links, [&](const SurveyedLink& link) { return is_refused(link, survey); });
+  std::set<std::pair<LinkSurvey::Key, LinkSurvey::Key>> directions;
+  for (const SurveyedLink& link : survey.links) directions.insert({{link.table, link.key.columns}, link.parent_key()});
+  std::map<LinkSurvey::Key, std::vector<SurveyedLink>> by_column;
+  for (SurveyedLink& link : survey.links) {
+    // If two unique columns may each refer to the other, only a table's name can tell the direction.
+    const LinkSurvey::Key column{link.table, link.key.columns};
+    if (directions.contains({link.parent_key(), column})) {
+      const RelationalTable& parent = *schema->table(link.key.parent);
+      if (!mentions_table(link.key.columns[0], parent)) continue;
+      if (link.basis == LinkBasis::kExact && !is_same_noun(subject_of(link.key.columns[0]), joined_name(parent.label)))
         link.basis = LinkBasis::kSimilar;
     }
+    by_column[column].push_back(link);
   }
   std::vector<SurveyedLink> proposals;
   for (RelationalTable& table : schema->tables) {
