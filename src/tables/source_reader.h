@@ -62,7 +62,6 @@ Status SourceReader::read(ImportSource& source, const std::string& path, const s
     if (!more) break;
     if (shows_progress_) progress.advance(reader->position() - position);
   }
-  if (const std::string warning = reader->warning(); !warning.empty()) warn_(warning);
   for (const std::string& warning : reader->column_warnings()) warn_(warning);
   note_long_decimals(*reader, &source);
   return {};

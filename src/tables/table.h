@@ -45,11 +45,10 @@ class TableReader {
   virtual void skip_header() {}
   virtual Result<std::unique_ptr<TableBlock>> next() = 0;    // null at the end; blocks must not outlive the reader
   virtual uint64_t position() const = 0;                     // bytes of the file that have been read
-  virtual std::string warning() const { return ""; }         // about what has been read; it names the place
   virtual LongDecimals long_decimals() const { return {}; }  // in what has been read
   // After the last block: the columns with values that could not be converted.
   virtual std::vector<std::string> column_warnings() const { return {}; }
-  // Why all values of a column read as null, and the remedy; empty if they do not.
+  // Why the values of a column cannot be read, and the remedy; empty if they can.
   virtual std::string column_problem(size_t /*column*/) const { return ""; }
 };
 

@@ -8,7 +8,7 @@ import sqlite3
 import pyarrow as pa
 import pyarrow.parquet as pq
 import pytest
-from transfer import graph_of, load_online
+from transfer import graph_of, load, load_online
 
 LONG = "12345678901234567.89"
 AS_TEXT = [f"(:P {{id: 1, x: '{LONG}'}})", "(:P {id: 2, x: '1.50'})"]
@@ -124,3 +124,10 @@ def test_what_needs_no_option(online_server, tmp_path, text, graph):
 def test_a_late_gap_keeps_the_first_column(online_server, tmp_path):
     text = ",n\n" + "".join(f"{i},{'x' * 50}\n" for i in [*range(3000), 3001])
     assert "index:long" in load_online(online_server, tmp_path, N, {"p": text})
+
+
+def test_an_unknown_time_zone_is_not_dropped(tmp_path):
+    times = pa.array([0], pa.timestamp("us", "Mars/Olympus"))
+    pq.write_table(pa.table({"id": [1], "at": times}), tmp_path / "p.parquet")
+    assert "unknown time zone 'Mars/Olympus'" in load(tmp_path, "--to data --nodes P=p.parquet", code=1)
+    load(tmp_path, "--to data --nodes P=p.parquet --skip-column at")

@@ -226,7 +226,6 @@ class ParquetTableReader final : public TableReader {
   uint64_t position() const override {
     return rows_read_ >= rows_ ? size_ : static_cast<uint64_t>(static_cast<double>(rows_read_) / rows_ * size_);
   }
-  std::string warning() const override { return warning_; }
   LongDecimals long_decimals() const override { return long_decimals_; }
   std::string column_problem(size_t column) const override { return notes_[column].problem; }
 
@@ -248,8 +247,7 @@ class ParquetTableReader final : public TableReader {
     } else if (const auto zone = cypher::find_zone(text)) {
       notes_.back().zone = *zone;
     } else {
-      warning_ = fmt::format("{}: the time zone '{}' of column '{}' is unknown, so its instants are shown in UTC",
-                             path_, excerpt(text), header_.back());
+      notes_.back().problem = fmt::format("has the unknown time zone '{}': convert it to another", excerpt(text));
     }
   }
 
@@ -262,7 +260,6 @@ class ParquetTableReader final : public TableReader {
   std::vector<std::string> header_;
   std::vector<ParquetColumnNotes> notes_;
   uint64_t size_ = 0, rows_ = 0, rows_read_ = 0;
-  std::string warning_;
 };
 
 class ParquetTableWriter final : public TableWriter {
