@@ -5,7 +5,6 @@
 
 #include "base/work_meter.h"
 #include "graph/catalog/schema_check.h"
-#include "graph/value/nested_value.h"
 #include "tables/bad_input.h"
 #include "tables/bracketed_list.h"
 #include "tables/column_survey.h"
@@ -54,18 +53,6 @@ bool is_list_of_strings(std::string_view text, const ImportSource& source) {
   if (!text.starts_with('[') || source.header_kind == ImportSource::Header::kExported) return false;
   const auto items = split_bracketed_list(text);
   return items && std::ranges::all_of(*items, &ListItem::quoted);
-}
-
-// Cypher stores a list of integers and floats as floats, which may not keep the digits of an integer.
-Result<Value> nested_value(const Value& value, const std::string& column, DecimalForm form) {
-  GRAFT_TRY_ASSIGN(Value nested, nested_field(value));
-  if (nested.type() != ValueType::kList || is_plain(nested) || !std::ranges::all_of(nested.items(), &Value::is_number))
-    return nested;
-  if (form == DecimalForm::kUnchosen) return check_long_decimals({{column, to_text(nested)}}).error();
-  graph::List items;
-  for (const Value& item : nested.items())
-    items.push_back(form == DecimalForm::kText ? Value::string(to_text(item)) : Value::floating(item.as_number()));
-  return Value::list(std::move(items));
 }
 
 // The type of the stored property must not cost a whole number a digit, as it would in 01067 or +4930.
@@ -165,8 +152,7 @@ Result<Value> RowParser::convert(const Field& field, ColumnType type) const {
     type.form = ColumnType::Form::kBracketed;
   if (source_.nested && column.role == SourceColumn::Role::kProperty) {
     if (type.form == ColumnType::Form::kJson) type.form = ColumnType::Form::kNested;
-    if (!type.declared() && field.value != nullptr && !is_string)
-      return nested_value(*field.value, column.name, source_.decimals.of(column.name));
+    if (!type.declared() && field.value != nullptr && !is_string) return nested_field(*field.value);
   }
   if (type.form == ColumnType::Form::kJson || type.form == ColumnType::Form::kNested)
     if (!first_rounded_number(text).empty()) return convert_json_text(text, column, type);
@@ -204,6 +190,9 @@ Status RowParser::parse_column(const Field& field, ImportBatch* batch, Parts* pa
   if (value.is_null() && column.is_end() && source_.mapping.optional_ends) return {};
   if (value.is_null())
     return column.role != kProperty || (column.field && !column.field->optional) ? bad_input("it is empty") : Status();
+  if (value.type() == ValueType::kList) {
+    GRAFT_TRY_ASSIGN(value, source_.decimals.apply(column.name, std::move(value)));
+  }
   if (column.type.element == ValueType::kPoint && source_.header_kind != ImportSource::Header::kExported)
     GRAFT_TRY(fit_points_to_globe(&value));
   if (column.field) GRAFT_TRY(graph::fit_field(*column.field, &value));

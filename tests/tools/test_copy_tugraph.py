@@ -93,6 +93,12 @@ def test_names_that_tugraph_takes_for_keywords(tugraph, tmp_path):
         assert rows(server, "MATCH (p:Profile)-[c:CALL]->(t) RETURN p.join, c.start, t.id") == [("yes", 7, 2)]
 
 
+def test_a_float_under_a_keyword_is_not_rounded_unasked(tugraph, tmp_path):
+    tugraph.add_label("span", {"id": "INT8", "start": "FLOAT"}, [{"id(e)": 3, "id": 1, "start": 1e-7}], primary="id")
+    assert "the decimals of span.start" in load(tmp_path, f"--to data --from bolt://{tugraph.address}", code=1)
+    assert not list(tmp_path.glob("data/*"))
+
+
 @pytest.mark.parametrize("changed", ["value", "schema"])
 def test_a_concurrent_write_leaves_nothing(tugraph, tmp_path, changed):
     def write(statement):

@@ -88,6 +88,26 @@ def test_no_number_is_rounded_and_no_document_stays_text(nested, tmp_path):
     assert nested("--from db") == [{"body": {"n": 6.02e23}}]
 
 
+MIXED = "[1767225600123456789, 21.5]"
+MIXED_AS = {"text": ["1767225600123456789", "21.5"], "float": [1767225600123456789.0, 21.5]}
+
+
+@pytest.mark.parametrize(
+    "source", ["--from db", "--nodes P=p.parquet", "--nodes P=json.csv", "--nodes P=nested.csv", "--from graph.json"]
+)
+def test_a_whole_list_of_integers_and_floats_is_not_rounded_unasked(nested, online_server, tmp_path, source):
+    with contextlib.closing(sqlite3.connect(tmp_path / "db")) as database:
+        database.executescript(f"CREATE TABLE t (n JSON); INSERT INTO t VALUES ('{MIXED}')")
+    pq.write_table(pa.table({"n": pa.array([MIXED], pa.json_())}), tmp_path / "p.parquet")
+    files = {f"{kind}.csv": f'id,n:{kind}\n1,"{MIXED}"\n' for kind in ("json", "nested")}
+    files["graph.json"] = f'{{"nodes": [{{"id": 1, "n": {MIXED}}}], "links": []}}'
+    online_server.write(ALLOW_NESTING)
+    assert "--decimals text" in load_online(online_server, tmp_path, f"--nested {source}", files, code=1)
+    assert "--decimals text" in load(tmp_path, f"--to data --nested {source}", code=1)
+    for form, expected in MIXED_AS.items():
+        assert [node["n"] for node in nested(f"{source} --decimals {form}")] == [expected]
+
+
 @pytest.mark.parametrize(
     "arguments",
     [
@@ -131,6 +151,20 @@ def test_a_follower_gives_the_answers_of_postgres(tmp_path):
             follower.start("--nested --resync")
             check()
             assert not re.search("docs: .* to change", follower.output())
+
+
+@pytest.mark.skipif(PROGRAMS is None, reason="PostgreSQL is not installed: run `make setup`")
+def test_no_list_of_postgres_is_rounded_unasked(tmp_path):
+    insert = f"INSERT INTO docs VALUES ({{}}, '{MIXED}')".format
+    with running_postgres(wal_level="logical") as postgres, serving(tmp_path) as server, server.driver() as driver:
+        postgres.replace(f"{MARK_TABLE} CREATE TABLE docs (id int PRIMARY KEY, body jsonb); {insert(1)}")
+        server.write(ALLOW_NESTING)
+        with Follower(postgres, server.bolt_uri, driver, tmp_path).start("--nested --decimals text") as follower:
+            follower.catch_up()
+            follower.catch_up(insert(2))
+            assert follower.values("MATCH (d:docs) RETURN d.body") == [MIXED_AS["text"]] * 2
+        for target in ("--to other", f"--online --uri {server.bolt_uri} --merge"):
+            assert "--decimals text" in load(tmp_path, f"{target} --nested --from {postgres.uri()}", code=1)
 
 
 @pytest.mark.skipif(PROGRAMS is None, reason="PostgreSQL is not installed: run `make setup`")

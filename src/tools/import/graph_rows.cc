@@ -190,6 +190,7 @@ Status GraphRows::convert(GraphRecord* record) const {
         options_.nested && is_nested(restored) ? nested_field(restored) : convert_field(restored, {}, kArrayDelimiter);
     if (column != texts_.end() && column->second.type != ColumnType{ValueType::kString})
       stored = convert_field(value, column->second.type, kArrayDelimiter);
+    if (stored.ok()) stored = options_.decimals.apply(key, std::move(*stored));
     if (!stored.ok()) return bad_input("'{}': {}", key, stored.error().message);
     if (stored->is_null()) continue;
     if (!keys.insert(key).second) return bad_input("it has two values for '{}'", key);

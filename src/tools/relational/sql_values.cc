@@ -160,8 +160,10 @@ Value sql_text_value(std::string_view text, const SqlField& field, SqlDialect di
   if (type.form == ColumnType::Form::kNested) {
     const bool quotes = field.decimals != DecimalForm::kFloat && !first_rounded_number(text).empty();
     Result<Value> value = parse_field(quotes ? with_rounded_numbers_quoted(text) : text, type, kArrayDelimiter);
+    const bool is_long_list = value.ok() && is_long_number_list(*value);
+    if (is_long_list) value = long_number_list_as(field.decimals, *value);
     if (!value.ok()) *loss = SqlLoss::kUnconverted;
-    else if (quotes && field.decimals == DecimalForm::kUnchosen) *loss = SqlLoss::kLongDecimal;
+    else if ((quotes || is_long_list) && field.decimals == DecimalForm::kUnchosen) *loss = SqlLoss::kLongDecimal;
     // No constraint can hold a nested value, so a key stays text.
     if (value.ok() && !field.is_key) return std::move(value).value();
   } else if (type.declared() && type != ColumnType{ValueType::kString}) {
