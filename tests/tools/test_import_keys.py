@@ -24,11 +24,11 @@ def links(server):
 
 
 @pytest.mark.parametrize("options", ["", "--ends id,{}", "--create-nodes"])
-@pytest.mark.parametrize("key, column", [("id", "customer_id"), ("id", "main_customer_id")])
+@pytest.mark.parametrize("key, column", [("id", "customer_id"), ("id", "main_customer_id"), ("id", "buyer")])
 def test_a_foreign_key_to_a_stored_label_needs_that_label(step, online_server, key, column, options):
     step("--nodes Customer=c.csv", c=f"{key},name\n1,Ann\n2,Bo\n")
     arguments = "--nodes Order=o.csv --relationships PLACED{}=o.csv --keys-only " + options.format(column)
-    assert "PLACED:Order:Customer=o.csv" in step(arguments.format(""), 1, o=f"id,{column},name\n1,2,a\n2,1,b\n")
+    assert "PLACED:START_LABEL:END_LABEL=o.csv" in step(arguments.format(""), 1, o=f"id,{column},name\n1,2,a\n2,1,b\n")
     assert f"{column}:END_ID(Customer.{key})" in step(
         arguments.format(":Order:Customer")
         + f" --ends id,{column}" * (column != "customer_id" and "--ends" not in options)

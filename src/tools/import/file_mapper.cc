@@ -24,10 +24,9 @@ std::string stem_of(const ImportSource& source) {
   return EndNodes::parse(path.substr(path.rfind('/') + 1)).label;
 }
 
-Error ask_for_labels(const ImportSource& source, const std::string& reason, const std::string& start = "START_LABEL",
-                     const std::string& end = "END_LABEL") {
-  return bad_input("{0}: {1}name the labels of its ends: --relationships {2}:{3}:{4}={0}", source.paths.front(), reason,
-                   source.names.empty() ? "TYPE" : source.names.front(), start, end);
+Error ask_for_labels(const ImportSource& source, const std::string& reason) {
+  return bad_input("{0}: {1}name the labels of its ends: --relationships {2}:START_LABEL:END_LABEL={0}",
+                   source.paths.front(), reason, source.names.empty() ? "TYPE" : source.names.front());
 }
 
 }  // namespace
@@ -247,45 +246,25 @@ Status FileMapper::check_labels(const ImportSource& source, const Ends& ends) {
   const auto is_labelled = [](const ImportSource* nodes) { return !nodes->names.empty() && nodes->plain; };
   if (labels[0].empty() && (spaces_.size() > 1 || std::ranges::any_of(known_.files_of(""), is_labelled)))
     return ask_for_labels(source, "");
-  if (source.column(kEndRoles[0]) == nullptr) {
-    if (!source.start.empty() || labels[0].empty()) return {};
-    for (const std::string& name : source.stored_names())
-      for (const std::string& ending : endings_of_name(name))
-        for (const std::string& label : known_.labels())
-          if (label != labels[0] && is_label_with_key(ending, label))
-            return ask_for_labels(source, fmt::format("'{}' may refer to {}, so ", name, label), labels[0], label);
-    return {};
-  }
-  const std::array names{source.column(kEndRoles[0])->name, source.column(kEndRoles[1])->name};
+  std::array<std::string, 2> names;  // empty if the link is open
+  for (const size_t side : {0U, 1U})
+    if (const SourceColumn* end = source.column(kEndRoles[side])) names[side] = end->name;
   for (const size_t side : {0U, 1U}) {
     const KnownEnd& other = ends.known[1 - side];
-    if (labels[0] != labels[1] && other.is_own_row && names[side] == other.own_key &&
+    if (labels[0] != labels[1] && other.is_own_row && !other.own_key.empty() && names[side] == other.own_key &&
         ends.known[side].nodes.key.empty() && !ends.known[side].is_own_row)
       return bad_input(
           "{}: '{}' would refer to {}, but that column is the id of {}: give --ends {},{}, or exchange the labels",
           source.paths.front(), names[side], labels[side], labels[1 - side], names[1], names[0]);
-    if (!source.start.empty() || source.has_invented_names() || is_word_for_end(names[side]) || is_own_id(names[side]))
-      continue;
-    for (const std::string& label : known_.labels()) {
-      const auto is_named = [&](const std::string& ending) {
-        return is_label_with_key(ending, label) || is_same_noun(ending, joined_name(label));
-      };
-      if (std::ranges::count(labels, label) != 0 || !known_.is_stored(label) || !known_.files_of(label).empty())
-        continue;
-      GRAFT_TRY_ASSIGN(const bool has_column, known_.has_key({label, names[side]}));
-      if ((has_column && names[side] != ends.known[side].own_key) ||
-          std::ranges::any_of(endings_of_name(names[side]), is_named))
-        return ask_for_labels(source, fmt::format("'{}' may refer to {}, so ", names[side], label),
-                              side == 0           ? label
-                              : labels[0].empty() ? "START_LABEL"
-                                                  : labels[0],
-                              side == 1           ? label
-                              : labels[1].empty() ? "END_LABEL"
-                                                  : labels[1]);
-    }
   }
-  if (!source.start.empty() || labels[0] != labels[1] || source.trust_header || !has_two_kinds_of_ends(source))
-    return {};
+  if (!source.start.empty() || labels[0] != labels[1]) return {};
+  const auto may_refer_elsewhere = [&](const std::string& name) {
+    return !source.has_invented_names() && !is_word_for_end(name) && !absl::StartsWithIgnoreCase(name, labels[0] + '.');
+  };
+  for (const std::string& label : known_.labels())
+    if (known_.files_of(label).empty() && label != labels[0] && std::ranges::any_of(names, may_refer_elsewhere))
+      return ask_for_labels(source, fmt::format("the database also has the label {}, so ", label));
+  if (names[0].empty() || source.trust_header || !has_two_kinds_of_ends(source)) return {};
   return ask_for_labels(source, fmt::format("'{}' and '{}' may be two kinds of nodes, so ", names[0], names[1]));
 }
 
