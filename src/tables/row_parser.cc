@@ -288,6 +288,7 @@ void RowParser::add_ends(Parts parts, uint32_t* place, ImportBatch* batch) {
 
 ImportBatch RowParser::parse(std::unique_ptr<TableBlock> block) const {
   ImportBatch batch{.block = std::move(block), .keys = keys_, .names = {source_.names}};
+  batch.has_true_nulls = source_.format == TableFormat::kDatabase;
   std::map<std::vector<std::string>, uint32_t> name_places{{source_.names, 0}};
   uint32_t place = 0;
   for (TableRow in; batch.block->next(&in);) {

@@ -37,10 +37,16 @@ struct ImportBatch {
   std::map<uint32_t, BadRow> bad;               // by place
   uint64_t without_end = 0;                     // rows that are left out because an end is empty
   bool text_starts = false, text_ends = false;  // whether any end was a string in a format that has types
-  std::vector<graph::Value> row_keys;           // each relationship's start and end; for mapped nodes, see row_keys.h
+  bool has_true_nulls = false;  // the rows come from a database, so an update removes the properties that they lack
+  std::vector<graph::Value> row_keys;  // each relationship's start and end; for mapped nodes, see row_keys.h
 
   std::span<graph::Value> properties(const Row& row) {
     return std::span(values).subspan(row.first_value, row.value_count);
+  }
+  graph::Value property(const Row& row, const std::string& key) const {  // null if the row has none
+    for (size_t at = row.first_value; at < row.first_value + row.value_count; ++at)
+      if ((*keys)[value_keys[at]] == key) return values[at];
+    return {};
   }
   void reject(const Row& row, std::string reason) {
     bad.emplace(row.place, BadRow{row.line, row.source, std::move(reason)});

@@ -78,6 +78,9 @@ struct SourceReference {
   bool reverse = false;
   bool lenient = false;             // the text "2.0" also finds the key 2
   std::string title, parent_title;  // for messages
+  // How a foreign key's parent is stored: its label, and the property for each of `columns`.
+  std::string parent_label;
+  std::vector<std::string> parent_properties;
 };
 
 // Tells the linker how a source's rows connect. Mapping files, options and headers all end in this form.

@@ -120,6 +120,16 @@ def random_foreign_key(draw, name, child, parent):
     return Link(name, child, (End(child.id, child, child.id), end))
 
 
+def change_foreign_keys(draw, schema):
+    """Gives some rows other parents, fewer parents or a dangling reference. No cell becomes empty."""
+    for link in schema.links:
+        end = link.ends[1]
+        for row in draw.sample(link.table.rows, 0 if link.is_join() else 2):
+            values = list({random_value(draw, end) for _ in range(draw.randint(0, 2))})
+            has_lists = any(isinstance(other[end.column], list) for other in link.table.rows)
+            row[end.column] = values if has_lists else draw.choice([*values, 777])
+
+
 def random_join_table(draw, name, start, end):
     ends = random_end(draw, start), random_end(draw, end)
     rows = [{end.column: random_value(draw, end) for end in ends} for _ in range(draw.randint(2, 5))]

@@ -1,7 +1,8 @@
 """The law of import: the graph is true and complete, or nothing is stored. Once the links are declared, the import succeeds.
 
 A command that the importer prints for pasting must not make a false link either. In a folder, a column may stay unlinked
-until it is declared. GRAFT_IMPORT_ROUNDS=N runs N seeds, and GRAFT_IMPORT_SEED says where they begin.
+until it is declared. After --merge, the graph is that of the new files.
+GRAFT_IMPORT_ROUNDS=N runs N seeds, and GRAFT_IMPORT_SEED says where they begin.
 """
 
 import collections
@@ -13,7 +14,7 @@ import shutil
 import subprocess
 
 import pytest
-from import_schemas import random_schema, random_schema_with_decoys, random_schema_without_headers
+from import_schemas import change_foreign_keys, random_schema, random_schema_with_decoys, random_schema_without_headers
 from transfer import AUTH, BUILD, serving
 
 FIRST_SEED = int(os.environ.get("GRAFT_IMPORT_SEED", "0"))
@@ -207,3 +208,25 @@ def test_a_folder_has_no_false_link(start, seed):
     ends = [(link, end) for link in schema.links for end in link.ends[not link.is_join() :]]
     assert trial.run(" ".join([command + dangling, *(link_option(link, end, stem) for link, end in ends)]))[0]
     assert links_by_row() == truth, "the graph is wrong"
+
+
+@pytest.mark.parametrize("seed", SEEDS)
+def test_a_merge_gives_the_graph_of_the_new_files(start, seed):
+    draw = random.Random(seed)
+    schema = random_schema(draw)
+    schema.links = [link for link in schema.links if not link.is_join()]  # their repeated rows would have no key
+    trial = start(schema, True)
+    is_folder = draw.random() < 0.5
+    name = stem if is_folder else lambda table: table.label
+    options = [trial.target, "--merge", "--from f" if is_folder else nodes(schema.tables)]
+    options += [f"--key {name(table)}.{table.id}" for table in schema.tables]
+    options += [link_option(link, link.ends[1], name) for link in schema.links]
+    for _ in range(3):
+        for path, text in schema.files().items():
+            (trial.directory / path).write_text(text)
+        if any(link.dangles() for link in schema.links):
+            assert not trial.run(" ".join(options))[0], "a dangling reference was dropped"
+        assert trial.run(" ".join([*options, "--skip-dangling"]))[0]
+        names, pairs = schema.graph()
+        assert trial.graph() == (names, collections.Counter(pairs)), "the graph is wrong"
+        change_foreign_keys(draw, schema)

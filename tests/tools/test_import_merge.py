@@ -1,6 +1,7 @@
 """lgraph_import --merge brings today's files into yesterday's graph."""
 
 import contextlib
+import json
 import random
 import sqlite3
 
@@ -19,6 +20,11 @@ def step(online_server, tmp_path):
         {f"{name}.csv": text for name, text in files.items()},
         code,
     )
+
+
+def change_database(directory, script):
+    with contextlib.closing(sqlite3.connect(directory / "db")) as database:
+        database.executescript(script)
 
 
 def last_commit(server):
@@ -91,10 +97,15 @@ def test_declared_keys(step, online_server):
     assert found == [(True, 1, 1), (True, 2, 9), (False, 2, 1)]
 
 
+def test_a_key_names_ends_that_have_no_column_names(step):
+    files = {"p": "id:ID\n1\n2\n", "r": ":START_ID,:END_ID,day\n1,2,a\n1,2,b\n2,1,a\n"}
+    step(COMMAND, **files)
+    assert "0 created, 0 changed, 3 unchanged" in step(COMMAND + " --merge --key R.START,END,day")
+
+
 def test_a_database_is_merged(step, online_server, tmp_path):
     def change(script):
-        with contextlib.closing(sqlite3.connect(tmp_path / "db")) as database:
-            database.executescript(script)
+        change_database(tmp_path, script)
         return step("--from db --merge")
 
     change("""CREATE TABLE p (id int PRIMARY KEY, name text, boss int REFERENCES p);
@@ -145,8 +156,7 @@ def test_a_database_moves_a_link(step, online_server, tmp_path):
         "CREATE TABLE p (id int PRIMARY KEY, boss int REFERENCES p); INSERT INTO p VALUES (1, 2), (2, NULL), (3, NULL)",
         "UPDATE p SET boss = 3 WHERE id = 1",
     ):
-        with contextlib.closing(sqlite3.connect(tmp_path / "db")) as database:
-            database.executescript(script)
+        change_database(tmp_path, script)
         step("--from db --merge")
     assert rows(online_server, "MATCH (a)-->(b) RETURN a.id, b.id") == [(1, 3)]
 
@@ -159,3 +169,74 @@ def test_only_the_link_of_an_accepted_row_is_replaced(step, online_server):
     step(command, o="id,buyer,code\n1,2.0,a\n2,2.0,c\n")
     links = "MATCH (o)-[:HAS]->(c) RETURN o.id, labels(c)[0] AS label, c.id ORDER BY o.id, label"
     assert rows(online_server, links) == [(1, "C", 2), (1, "Tag", 1), (2, "C", 1)]
+
+
+@pytest.mark.parametrize("seed", range(8))
+def test_a_merged_database_equals_its_first_import(step, online_server, tmp_path, seed):
+    """Rows come and change, but none is deleted. Any value may become null, and a key may move to another row."""
+    draw = random.Random(seed)
+    change_database(
+        tmp_path,
+        """CREATE TABLE shops (town int, no int, code int UNIQUE, PRIMARY KEY (town, no));
+        CREATE TABLE p (id int PRIMARY KEY, pay int, boss int REFERENCES p, code int REFERENCES shops (code),
+                        town int, no int, FOREIGN KEY (town, no) REFERENCES shops);
+        CREATE TABLE likes (a int REFERENCES p, b int REFERENCES p, n int, PRIMARY KEY (a, b))""",
+    )
+
+    def value():
+        return draw.choice(["1", "1", "2", "NULL"])
+
+    for count in (4, 5, 6):
+        shops = zip(("1, 1", "1, 2", "2, 1", "2, 2"), draw.sample(range(1, 5), 4), strict=True)
+        script = "DELETE FROM shops; DELETE FROM p; DELETE FROM likes;"
+        script += "".join(f"INSERT INTO shops VALUES ({key}, {code});" for key, code in shops)
+        for key in range(1, count):
+            script += f"INSERT INTO p VALUES ({key}, {', '.join(value() for _ in range(5))});"
+            script += f"INSERT INTO likes VALUES ({key}, 1, {value()});"
+        change_database(tmp_path, script)
+        step("--from db --merge")
+    merged, commit = graph_of(online_server), last_commit(online_server)
+    assert step("--from db --merge").count("0 created, 0 changed") == 2 and last_commit(online_server) == commit
+    online_server.write("CALL db.dropDB()")
+    step("--from db")
+    assert merged == graph_of(online_server)
+
+
+def test_a_null_that_a_constraint_forbids_stores_nothing(step, online_server, tmp_path):
+    change_database(tmp_path, "CREATE TABLE p (id int PRIMARY KEY, n int); INSERT INTO p VALUES (1, 1), (2, 1)")
+    step("--from db")
+    online_server.write("CREATE CONSTRAINT FOR (x:p) REQUIRE x.n IS NOT NULL")
+    change_database(tmp_path, "UPDATE p SET n = nullif(3 * id, 6)")
+    assert "requires the property 'n'" in step("--from db --merge", 1)
+    assert rows(online_server, "MATCH (x) RETURN x.n") == [(1,), (1,)]
+
+
+def test_a_further_label_doubles_no_node(step, online_server):
+    step("--nodes P=p.csv", p="id\n1\n")
+    assert "name the label P first" in step("--merge --nodes Emp:P=p.csv", 1)
+    step("--merge --nodes P:Emp=p.csv")
+    step("--merge --nodes Emp:P=p.csv", p="id\n1\n2\n")
+    assert graph_of(online_server) == ["(:Emp:P {id: 1})", "(:Emp:P {id: 2})"]
+
+
+@pytest.mark.parametrize("key", ["acted.SRC_ID,DST_ID,role", "acted.START,END,role", "acted.role"])
+def test_a_key_tells_the_parallel_relationships_of_a_configuration_apart(step, online_server, tmp_path, key):
+    def label(name, kind, fields, **others):
+        properties = [{"name": field, "type": field_type} for field, field_type in fields.items()]
+        return {"label": name, "type": kind, "properties": properties, **others}
+
+    schema = [
+        label("p", "VERTEX", {"id": "INT32"}, primary="id"),
+        label("acted", "EDGE", {"role": "STRING", "n": "INT8"}),
+    ]
+    ends = {"SRC_ID": "p", "DST_ID": "p", "columns": ["SRC_ID", "DST_ID", "role", "n"]}
+    files = [
+        {"path": "p.csv", "format": "CSV", "label": "p", "columns": ["id"]},
+        {"path": "r.csv", "format": "CSV", "label": "acted", **ends},
+    ]
+    (tmp_path / "c.json").write_text(json.dumps({"schema": schema, "files": files}))
+    step("-c c.json", p="1\n2\n", r="1,2,a,1\n1,2,b,1\n")
+    assert "--key acted.START,END,COLUMN" in step("-c c.json --merge", 1)
+    output = step(f"-c c.json --merge --key {key}", r="1,2,a,1\n1,2,b,2\n1,2,c,3\n")
+    assert "Relationships: 1 created, 1 changed, 1 unchanged" in output
+    assert rows(online_server, "MATCH ()-[r]->() RETURN r.role, r.n ORDER BY r.role") == [("a", 1), ("b", 2), ("c", 3)]

@@ -63,7 +63,7 @@ Status FileMapper::apply_key_options() {
       const bool is_named =
           key.table.empty() ? source.nodes() : key.table == first_name_of(source) || key.table == stem_of(source);
       std::vector<std::string> columns = source.stored_names();
-      if (!source.nodes() && source.header_kind == ImportSource::Header::kConfigured) columns = source.header;
+      if (!source.nodes()) columns.insert(columns.end(), {"START", "END", "SRC_ID", "DST_ID"});
       if (!is_named || !includes_columns(columns, key.columns)) continue;
       source.key = key.columns;
       is_used = true;
@@ -161,7 +161,9 @@ Status FileMapper::plan_link(ImportSource& source, const LinkOption& link) {
        .columns = {static_cast<size_t>(column - source.columns.begin())},
        .type = link.type.empty() ? type_of_link(link.from.key, link.to.label) : link.type,
        .title = key_title(link.from),
-       .parent_title = key_title(link.to)});
+       .parent_title = key_title(link.to),
+       .parent_label = link.to.label,
+       .parent_properties = {link.to.key}});
   return {};
 }
 

@@ -98,6 +98,7 @@ Status Importer::check_and_store(const ImportPlan& plan, const std::function<Sta
   GRAFT_TRY(pass());
   GRAFT_TRY(check_losses(plan));
   check_ = nullptr;
+  if (matcher_) GRAFT_TRY(matcher_->find_former_links());
   if (matcher_) matcher_->start_over();
   counts_ = {};
   linker_->start_over(RowCheck::kFirstProvisionalNode);
@@ -300,6 +301,7 @@ Status Importer::add(const ImportSource& source, const std::string& path, Import
     GRAFT_TRY(with_place(
         path, source.nodes() ? linker_->add_nodes(source.mapping.keys, &batch) : store(source.entity, &batch)));
   (source.nodes() ? counts_.nodes : counts_.relationships) += all - batch.bad.size();
+  if (source.nodes() && matcher_) matcher_->note_foreign_keys(source, batch);
   if (source.nodes()) GRAFT_TRY(linker_->link_nodes(source, batch));
   return report_bad_rows(source, path, batch);
 }
@@ -326,15 +328,10 @@ Status Importer::reject_repeated_keys(const ImportSource& source, const std::str
   return {};
 }
 
-Status Importer::add_links(const ImportSource& source, const SourceReference& reference, ImportBatch* batch) {
+Status Importer::add_links(const ImportSource& source, ImportBatch* batch) {
   const std::string& path = source.paths.front();
   const size_t all = batch->rows.size();
   if (matcher_) GRAFT_TRY(matcher_->match(graph::EntityKind::kRelationship, nullptr, batch));
-  if (matcher_ && !check_) matcher_->confirm_new_links(*batch, reference.reverse);
-  if (matcher_ && check_ && reference.columns.size() == 1) {
-    GRAFT_TRY(matcher_->find_former_links(*batch, reference.reverse, source.columns[reference.columns[0]].name,
-                                          linker_->index(reference.key).ids));
-  }
   GRAFT_TRY(with_place(path, store(graph::EntityKind::kRelationship, batch)));
   counts_.relationships += all - batch->bad.size();
   return report_bad_rows(source, path, *batch);

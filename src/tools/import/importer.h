@@ -60,7 +60,7 @@ class Importer {
   Status store_changes(graph::EntityKind entity, ImportBatch* batch);
   Status add(const ImportSource& source, const std::string& path, ImportBatch batch);
   Status reject_repeated_keys(const ImportSource& source, const std::string& path, ImportBatch* batch);
-  Status add_links(const ImportSource& source, const SourceReference& reference, ImportBatch* batch);
+  Status add_links(const ImportSource& source, ImportBatch* batch);
   Status report_bad_rows(const ImportSource& source, const std::string& path, const ImportBatch& batch);
   void report_stored(const std::string& text) const;
   void warn(const std::string& text);

@@ -157,7 +157,7 @@ Status KeyLinker::link(const Waiting& waiting) {
                             .end = reference.reverse ? referrer.node : parent});
   }
   const size_t count = batch.rows.size();
-  if (count != 0) GRAFT_TRY(add_relationships_(*waiting.source, reference, &batch));
+  if (count != 0) GRAFT_TRY(add_relationships_(*waiting.source, &batch));
   tally.linked += count - batch.bad.size();
   return {};
 }

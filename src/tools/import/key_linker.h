@@ -15,8 +15,7 @@ Status add_unique_key(const EndNodes& nodes, const graph::Value& key, graph::Nod
 class KeyLinker {
  public:
   using AddNodes = std::function<Status(ImportBatch* batch)>;  // sets Row::node
-  using AddRelationships =
-      std::function<Status(const ImportSource& source, const SourceReference& reference, ImportBatch* batch)>;
+  using AddRelationships = std::function<Status(const ImportSource& source, ImportBatch* batch)>;
   struct Index {
     IdSpace ids;
     EndNodes nodes;          // describes the nodes that are created for unknown ids

@@ -84,6 +84,11 @@ class MappingPlanner {
                                             .reverse = reverse,
                                             .title = qualified_columns(mapped.table, key.columns),
                                             .parent_title = qualified_columns(key.parent, key.parent_columns)});
+      const MappedTable& parent = *mapping_.nodes_of(key.parent);
+      SourceReference& reference = source->mapping.references.back();
+      reference.parent_label = parent.name;
+      for (const std::string& column : key.parent_columns)
+        reference.parent_properties.push_back(parent.property(column));
     }
     if (mapped.is_join_table) return {};
     for (const ColumnNames& names : referenced_[mapped.table]) {

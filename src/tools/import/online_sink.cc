@@ -169,6 +169,9 @@ class OnlineSink final : public ImportSink {
       graph::Map properties;
       for (size_t at = row.first_value; at < row.first_value + row.value_count; ++at)
         properties.emplace_back((*batch.keys)[batch.value_keys[at]], batch.values[at]);
+      const auto given = std::span(batch.value_keys).subspan(row.first_value, row.value_count);
+      for (uint32_t key = 0; batch.has_true_nulls && key < batch.keys->size(); ++key)
+        if (!std::ranges::contains(given, key)) properties.emplace_back((*batch.keys)[key], Value());
       by_names[row.names].push_back(
           Value::list({Value::integer(static_cast<int64_t>(row.stored)), Value::map(std::move(properties))}));
     }

@@ -18,12 +18,6 @@ using graph::Value;
 
 namespace {
 
-Value property_of_row(const ImportBatch& batch, const ImportBatch::Row& row, const std::string& key) {
-  for (size_t at = row.first_value; at < row.first_value + row.value_count; ++at)
-    if ((*batch.keys)[batch.value_keys[at]] == key) return batch.values[at];
-  return {};
-}
-
 // To a constraint, 7 equals 7.0 but not '7'.
 std::string text_of_unique_key(const graph::List& parts) {
   return absl::StrJoin(parts, ", ", [](std::string* out, const Value& part) {
@@ -97,7 +91,7 @@ Status RowCheck::check_unique(const Owner& owner, Rules* rules, const ImportBatc
       values.is_covered = owner.first == EntityKind::kNode && properties.size() == 1 &&
                           linker_.has_index_of({owner.second, properties.front()});
     graph::List parts;
-    for (const std::string& property : properties) parts.push_back(property_of_row(batch, row, property));
+    for (const std::string& property : properties) parts.push_back(batch.property(row, property));
     if (std::ranges::any_of(parts, &Value::is_null)) continue;
     if (std::ranges::any_of(parts, graph::is_nested))
       return bad_input("'{}' must be unique, and therefore cannot hold a map or a nested list",
@@ -129,10 +123,12 @@ Status RowCheck::check_properties(EntityKind entity, const ImportBatch& batch, c
     GRAFT_TRY(graph::check_property_rules(*catalog_, entity, tokens,
                                           catalog_->property_key(name).value_or(graph::kNoToken), name, &value));
   }
-  for (size_t i = 0; i < tokens.size() && row.stored == graph::kNoId; ++i) {  // an update removes no property
+  for (size_t i = 0; i < tokens.size(); ++i) {
     GRAFT_TRY(graph::check_required_keys(*catalog_, entity, tokens[i], [&](graph::PropertyKeyId key) -> Status {
       const std::string& name = catalog_->property_key_name(key);
-      if (!property_of_row(batch, row, name).is_null()) return {};
+      const bool stays =
+          row.stored != graph::kNoId && !(batch.has_true_nulls && std::ranges::contains(*batch.keys, name));
+      if (stays || !batch.property(row, name).is_null()) return {};
       return bad_input("the schema of {} requires the property '{}'", names[i], name);
     }));
   }

@@ -2,6 +2,7 @@
 
 #include <absl/strings/str_join.h>
 
+#include <ranges>
 #include <set>
 
 #include "base/checksum.h"
@@ -9,7 +10,6 @@
 #include "tables/answer_parts.h"
 #include "tables/bad_input.h"
 #include "tables/names.h"
-#include "tools/import/row_check.h"
 
 namespace graft::tools {
 
@@ -19,14 +19,13 @@ using graph::Value;
 namespace {
 
 constexpr int kSampledValues = 1000;
+constexpr int kLinksPerStatement = 5000;
+constexpr size_t kOverlappingLookups = 256;
+constexpr size_t kFirstComparedField = 2;
 
 std::string pattern_of_stored(EntityKind entity, const std::string& name) {
   return entity == EntityKind::kNode ? fmt::format("(n:{})", graph::quoted_name(name))
                                      : fmt::format("(a)-[n:{}]->(b)", graph::quoted_name(name));
-}
-
-uint64_t checksum_of_ends(graph::NodeId start, graph::NodeId end) {
-  return checksum64({reinterpret_cast<const char*>(&start), sizeof start}, end);
 }
 
 // As for ids, 7, 7.0 and '7' are one key.
@@ -44,11 +43,34 @@ std::pair<uint64_t, uint64_t> hash_of_key(std::span<const Value> parts) {
 }
 
 Value value_of_id(uint64_t id) { return Value::integer(static_cast<int64_t>(id)); }
+uint64_t id_of_value(const Value& id) { return static_cast<uint64_t>(id.as_integer()); }
+
+bool names_key(const Value& foreign_key, const Value& key) {
+  const auto is_key = [&](const Value& value) { return !value.is_null() && identical(key_part(value), key_part(key)); };
+  return is_key(foreign_key) || std::ranges::any_of(items_of(foreign_key), is_key);
+}
 
 // 3.0 does not change a stored 3, and the key '7' does not change a stored 7.
 bool is_stored_as(const Value& value, const Value& stored, const ImportBatch::Row& row) {
   return equivalent(value, stored) ||
          (!row.key.is_null() && identical(key_part(value), row.key) && identical(key_part(stored), row.key));
+}
+
+// Each of $rows has its place, the entity's id and a value for each of the batch's keys. The answer has the place, the
+// labels and the stored values, but only for rows that may differ, because an answer costs more than a comparison.
+std::string statement_for_differences(EntityKind entity, const ImportBatch& batch, bool compares_labels) {
+  std::vector<std::string> conditions{compares_labels ? "false" : "true"};
+  std::string values;
+  for (size_t i = 0; i < batch.keys->size(); ++i) {
+    const std::string stored = "n." + graph::quoted_name((*batch.keys)[i]);
+    const std::string given = fmt::format("row[{}]", kFirstComparedField + i);
+    conditions.push_back(fmt::format("coalesce({0} = {1}, {1} IS NULL{2})", stored, given,
+                                     batch.has_true_nulls ? " AND " + stored + " IS NULL" : ""));
+    values += fmt::format(", {} AS value{}", stored, i);
+  }
+  return fmt::format("UNWIND $rows AS row MATCH {} WHERE id(n) = row[1] AND false IN [{}] RETURN row[0], {}{}",
+                     entity == EntityKind::kNode ? "(n)" : "()-[n]->()", absl::StrJoin(conditions, ", "),
+                     compares_labels ? "labels(n)" : "null", values);
 }
 
 Status index_stored_nodes(const ImportSource& table, KnownNodes& known, KeyLinker* linker) {
@@ -139,52 +161,74 @@ Result<RowMatcher::Entries*> RowMatcher::entries_of(const Identity& identity) {
   Entries& entries = found->second;
   if (!is_new) return &entries;
   const bool nodes = identity.entity == EntityKind::kNode;
-  std::string statement = fmt::format("MATCH {} RETURN id(n){}", pattern_of_stored(identity.entity, identity.name),
-                                      nodes ? "" : ", id(a), id(b)");
+  const std::string match = "MATCH " + pattern_of_stored(identity.entity, identity.name);
+  std::string statement = match + (nodes ? " RETURN id(n)" : " RETURN id(n), id(a), id(b)");
   for (size_t i = 0; i < identity.properties.size(); ++i)
     statement += fmt::format(", n.{} AS key{}", graph::quoted_name(identity.properties[i]), i);
+  // The lookups have a loop of their own, so that their cache misses overlap.
+  std::vector<std::pair<Entries::key_type, Entry>> pending;
+  const auto flush = [&] {
+    for (const auto& [key, entry] : pending) entries.prefetch(key);
+    for (const auto& [key, entry] : pending)
+      if (const auto [place, is_first] = entries.try_emplace(key, entry); !is_first) place->second.is_ambiguous = true;
+    pending.clear();
+  };
   const auto add = [&](const graph::List& row) {
-    const auto parts = std::span(row).subspan(nodes || identity.has_ends ? 1 : 3);
-    const auto [entry, is_first] = entries.try_emplace(hash_of_key(parts));
-    entry->second = {.id = static_cast<uint64_t>(row[0].as_integer()),
-                     .ends = nodes ? 0 : checksum_of_ends(row[1].as_integer(), row[2].as_integer()),
-                     .is_ambiguous = !is_first};
+    pending.emplace_back(hash_of_key(std::span(row).subspan(nodes || identity.has_ends ? 1 : 3)),
+                         Entry{.id = id_of_value(row[0]),
+                               .start = nodes ? graph::kNoId : id_of_value(row[1]),
+                               .end = nodes ? graph::kNoId : id_of_value(row[2])});
+    if (pending.size() == kOverlappingLookups) flush();
     return Status();
   };
+  GRAFT_TRY_ASSIGN(const auto count, database_.rows_with_retries(match + " RETURN count(n)", {}));
   GRAFT_TRY(Client::repeat_until_done([&] {
+    pending.clear();
     entries.clear();
+    entries.reserve(id_of_value(count.at(0)[0]));
     return database_.run(statement, {}, add);
   }));
+  flush();
   return &entries;
 }
 
 // Returns why the row is bad, or the empty string.
-std::string RowMatcher::match_row(const Identity& identity, const ImportBatch& batch, Entries* entries,
+std::string RowMatcher::match_row(const Identity& identity, const ImportBatch& batch, Entry* entry,
                                   ImportBatch::Row* row) const {
-  graph::List parts;
-  if (identity.has_ends) parts = {value_of_id(row->start), value_of_id(row->end)};
-  for (const std::string& property : identity.properties) {
-    size_t at = row->first_value;
-    while (at < row->first_value + row->value_count && (*batch.keys)[batch.value_keys[at]] != property) ++at;
-    if (at == row->first_value + row->value_count) return fmt::format("the key '{}' is empty", property);
-    parts.push_back(batch.values[at]);
-  }
-  Entry& entry = (*entries)[hash_of_key(parts)];
-  const bool is_repeated = std::exchange(entry.pass, pass_) == pass_;
-  if (is_repeated || entry.is_ambiguous) {
+  const bool is_repeated = std::exchange(entry->pass, pass_) == pass_;
+  if (is_repeated || entry->is_ambiguous) {
     const char* const other = is_repeated ? "another row has" : "several stored entities have";
     if (identity.properties.empty())
       return fmt::format("{} the same ends and type. To tell them apart, give --key {}.START,END,COLUMN", other,
-                         identity.name);
-    return fmt::format("{} the key {} in '{}'", other, excerpt(to_text(parts.back())),
+                         batch.names[row->names].front());
+    return fmt::format("{} the key {} in '{}'", other,
+                       excerpt(to_text(batch.property(*row, identity.properties.back()))),
                        absl::StrJoin(identity.properties, "', '"));
   }
-  if (entry.id != graph::kNoId && identity.entity != EntityKind::kNode &&
-      entry.ends != checksum_of_ends(row->start, row->end))
+  if (entry->id != graph::kNoId && (entry->start != row->start || entry->end != row->end))
     return fmt::format("the stored relationship with this '{}' has other ends, which cannot change",
                        identity.properties.front());
-  row->stored = entry.id;
+  row->stored = entry->id;
   return "";
+}
+
+// Labels may number their nodes separately, so nothing tells whether a node of a further label is the row's node.
+Status RowMatcher::check_other_labels(const Identity& identity, ImportBatch* batch) {
+  for (const ImportBatch::Row& row : batch->rows) {
+    if (row.stored != graph::kNoId || batch->bad.contains(row.place)) continue;
+    for (const std::string& label : batch->names[row.names]) {
+      if (label == identity.name) continue;
+      GRAFT_TRY_ASSIGN(const Entries* entries, entries_of({EntityKind::kNode, label, identity.properties}));
+      graph::List parts;
+      for (const std::string& property : identity.properties) parts.push_back(batch->property(row, property));
+      if (const auto entry = entries->find(hash_of_key(parts));
+          entry != entries->end() && entry->second.id != graph::kNoId)
+        batch->reject(row, fmt::format("a stored {0} has the key {2}, but is no {1}. If it is the same node, name the "
+                                       "label {0} first. Otherwise merge the rows once without the label {0}",
+                                       label, identity.name, excerpt(to_text(parts.back()))));
+    }
+  }
+  return {};
 }
 
 Status RowMatcher::match(EntityKind entity, const ImportSource* source, ImportBatch* batch) {
@@ -198,68 +242,92 @@ Status RowMatcher::match(EntityKind entity, const ImportSource* source, ImportBa
   identity.has_ends =
       entity != EntityKind::kNode && (identity.properties.empty() || identity.properties.size() < source->key.size());
   Entries* entries = nullptr;
+  graph::List parts;
+  std::vector<std::tuple<ImportBatch::Row*, Entries*, Entries::key_type>> lookups;
   for (ImportBatch::Row& row : batch->rows) {
     const std::string& name = entity == EntityKind::kNode ? source->names.front() : batch->names[row.names].front();
     if (entries == nullptr || name != identity.name) {
       identity.name = name;
       GRAFT_TRY_ASSIGN(entries, entries_of(identity));
     }
-    if (std::string problem = match_row(identity, *batch, entries, &row); !problem.empty())
-      batch->reject(row, std::move(problem));
+    parts.clear();
+    if (identity.has_ends) parts = {value_of_id(row.start), value_of_id(row.end)};
+    for (const std::string& property : identity.properties)
+      if (parts.emplace_back(batch->property(row, property)).is_null())
+        batch->reject(row, fmt::format("the key '{}' is empty", property));
+    if (std::ranges::none_of(parts, &Value::is_null)) lookups.emplace_back(&row, entries, hash_of_key(parts));
   }
+  for (const auto part : lookups | std::views::chunk(kOverlappingLookups)) {
+    for (const auto& [row, own, key] : part) own->prefetch(key);
+    for (const auto& [row, own, key] : part)
+      if (std::string problem = match_row(identity, *batch, &(*own)[key], row); !problem.empty())
+        batch->reject(*row, std::move(problem));
+  }
+  if (entity == EntityKind::kNode) GRAFT_TRY(check_other_labels(identity, batch));
   if (!batch->bad.empty())
     std::erase_if(batch->rows, [&](const ImportBatch::Row& row) { return batch->bad.contains(row.place); });
   return {};
 }
 
-Status RowMatcher::find_former_links(const ImportBatch& links, bool reverse, const std::string& column,
-                                     const IdSpace& parents) {
-  const std::string& type = links.names.front().front();
-  GRAFT_TRY_ASSIGN(const Entries* entries,
-                   entries_of({.entity = EntityKind::kRelationship, .name = type, .has_ends = true}));
-  graph::List owners;
-  for (const ImportBatch::Row& row : links.rows) {
-    const graph::NodeId own = reverse ? row.end : row.start;
-    if (row.stored == graph::kNoId && own < RowCheck::kFirstProvisionalNode) owners.push_back(value_of_id(own));
+void RowMatcher::note_foreign_keys(const ImportSource& source, const ImportBatch& batch) {
+  for (const SourceReference& reference : source.mapping.references) {
+    StatedKey& key = stated_keys_[&reference];
+    key.properties.clear();
+    for (const size_t column : reference.columns) key.properties.push_back(source.columns[column].name);
+    for (const ImportBatch::Row& row : batch.rows) {
+      const auto has_value = [&](const std::string& name) { return !batch.property(row, name).is_null(); };
+      if (row.stored != graph::kNoId && row.node != graph::kNoId &&
+          (batch.has_true_nulls || std::ranges::all_of(key.properties, has_value)))
+        key.owners.insert(row.stored);
+    }
   }
-  if (owners.empty() || column.empty()) return {};
-  const std::string statement = fmt::format(
-      "UNWIND $ids AS id WITH DISTINCT id MATCH (own){}[r:{}]{}(old) WHERE id(own) = id AND keys(r) = [] "
-      "RETURN id(r), id(own), id(old), own.{} AS key, id(startNode(r)), id(endNode(r))",
-      reverse ? "<-" : "-", graph::quoted_name(type), reverse ? "-" : "->", graph::quoted_name(column));
-  GRAFT_TRY_ASSIGN(const auto found, database_.rows_with_retries(statement, {{"ids", Value::list(std::move(owners))}}));
-  for (const graph::List& link : found) {
-    const auto names_old = [&](const Value& key) {
-      return (key.type() == graph::ValueType::kInteger || key.type() == graph::ValueType::kString) &&
-             parents.find(key) == static_cast<graph::NodeId>(link[2].as_integer());
-    };
-    if (!names_old(link[3]) && !names_old(key_part(link[3]))) continue;
-    former_links_.emplace(static_cast<graph::NodeId>(link[1].as_integer()),
-                          FormerLink{link[0].as_integer(), entries, hash_of_key(std::span(link).subspan(4))});
+}
+
+Status RowMatcher::find_former_links() {
+  for (auto& [reference, key] : stated_keys_) {
+    if (!key.owners.empty() && !std::ranges::contains(key.properties, ""))
+      GRAFT_TRY(find_former_links(*reference, &key));
+    key.owners.clear();
   }
   return {};
 }
 
-void RowMatcher::confirm_new_links(const ImportBatch& links, bool reverse) {
-  for (const ImportBatch::Row& row : links.rows) {
-    const auto [first, last] = former_links_.equal_range(reverse ? row.end : row.start);
-    for (auto link = first; link != last; ++link) link->second.is_confirmed = true;
+Status RowMatcher::find_former_links(const SourceReference& reference, StatedKey* key) {
+  GRAFT_TRY_ASSIGN(const Entries* entries,
+                   entries_of({.entity = EntityKind::kRelationship, .name = reference.type, .has_ends = true}));
+  std::set<graph::NodeId> owners;
+  for (const auto& [hash, link] : *entries)
+    if (const graph::NodeId own = reference.reverse ? link.end : link.start;
+        link.pass == 0 && key->owners.contains(own))
+      owners.insert(own);
+  std::string statement = fmt::format(
+      "UNWIND $ids AS id MATCH (own){}[r:{}]{}(old:{}) WHERE id(own) = id AND keys(r) = [] "
+      "RETURN id(startNode(r)), id(endNode(r)), id(r), id",
+      reference.reverse ? "<-" : "-", graph::quoted_name(reference.type), reference.reverse ? "-" : "->",
+      graph::quoted_name(reference.parent_label));
+  for (size_t i = 0; i < key->properties.size(); ++i)
+    statement += fmt::format(", own.{1} AS own{0}, old.{2} AS old{0}", i, graph::quoted_name(key->properties[i]),
+                             graph::quoted_name(reference.parent_properties[i]));
+  for (const auto part : owners | std::views::transform(value_of_id) | std::views::chunk(kLinksPerStatement)) {
+    const graph::Map parameters{{"ids", Value::list(std::ranges::to<graph::List>(part))}};
+    GRAFT_TRY_ASSIGN(const auto found, database_.rows_with_retries(statement, parameters));
+    for (const graph::List& link : found) {
+      const auto entry = entries->find(hash_of_key(std::span(link).first(2)));
+      bool is_former = entry != entries->end() && entry->second.pass == 0;
+      for (size_t i = 4; i < link.size(); i += 2) is_former = is_former && names_key(link[i], link[i + 1]);
+      if (is_former) key->former_links.emplace_back(link[2].as_integer(), id_of_value(link[3]));
+    }
   }
+  return {};
 }
 
-Result<uint64_t> RowMatcher::delete_former_links(bool only_confirmed) {
-  constexpr size_t kLinksPerCommit = 5000;
-  std::set<int64_t> seen;  // two columns may have named one link
-  graph::List ids;
-  for (const auto& [owner, link] : std::exchange(former_links_, {})) {
-    const auto entry = link.entries->find(link.key);
-    if (entry != link.entries->end() && entry->second.pass == 0 && (link.is_confirmed || !only_confirmed) &&
-        seen.insert(link.id).second)
-      ids.push_back(Value::integer(link.id));
-  }
-  for (size_t first = 0; first < ids.size(); first += kLinksPerCommit) {
-    const auto part = std::span(ids).subspan(first, std::min(kLinksPerCommit, ids.size() - first));
-    const graph::Map parameters{{"ids", Value::list(graph::List(part.begin(), part.end()))}};
+Result<uint64_t> RowMatcher::delete_former_links(bool only_noted) {
+  std::set<int64_t> ids;  // two columns may have named one link
+  for (const auto& [reference, key] : stated_keys_)
+    for (const auto& [link, owner] : key.former_links)
+      if (!only_noted || key.owners.contains(owner)) ids.insert(link);
+  for (const auto part : ids | std::views::transform(&Value::integer) | std::views::chunk(kLinksPerStatement)) {
+    const graph::Map parameters{{"ids", Value::list(std::ranges::to<graph::List>(part))}};
     GRAFT_TRY(Client::repeat_until_done(
         [&] { return database_.run("UNWIND $ids AS id MATCH ()-[r]->() WHERE id(r) = id DELETE r", parameters); }));
   }
@@ -267,42 +335,44 @@ Result<uint64_t> RowMatcher::delete_former_links(bool only_confirmed) {
 }
 
 Status RowMatcher::drop_unchanged(EntityKind entity, ImportBatch* batch) {
-  const bool nodes = entity == EntityKind::kNode;
   // An entity was found by its first label, so only a further one needs a look.
-  const bool compares_labels =
-      nodes && std::ranges::any_of(batch->names, [](const auto& names) { return names.size() > 1; });
-  std::map<uint64_t, const ImportBatch::Row*> compared;
-  graph::List ids;
-  for (const ImportBatch::Row& row : batch->rows) {
-    if (row.stored == graph::kNoId || (row.value_count == 0 && !compares_labels)) continue;
-    compared.emplace(row.stored, &row);
-    ids.push_back(value_of_id(row.stored));
+  const bool compares_labels = entity == EntityKind::kNode &&
+                               std::ranges::any_of(batch->names, [](const auto& names) { return names.size() > 1; });
+  graph::List rows;
+  for (const auto& [place, row] : std::views::enumerate(batch->rows)) {
+    if (row.stored == graph::kNoId || (batch->keys->empty() && !compares_labels)) continue;
+    graph::List fields(kFirstComparedField + batch->keys->size());
+    fields[0] = Value::integer(place);
+    fields[1] = value_of_id(row.stored);
+    for (size_t at = row.first_value; at < row.first_value + row.value_count; ++at)
+      fields[kFirstComparedField + batch->value_keys[at]] = batch->values[at];
+    rows.push_back(Value::list(std::move(fields)));
   }
-  std::string statement = fmt::format("UNWIND $ids AS id MATCH {} WHERE id(n) = id RETURN id, {}",
-                                      nodes ? "(n)" : "()-[n]->()", compares_labels ? "labels(n)" : "null");
-  for (size_t i = 0; i < batch->keys->size(); ++i)
-    statement += fmt::format(", n.{} AS value{}", graph::quoted_name((*batch->keys)[i]), i);
-  const graph::Map parameters{{"ids", Value::list(std::move(ids))}};
+  std::vector<bool> is_changed(batch->rows.size());
   const auto compare = [&](const graph::List& stored) {
-    const auto found = compared.find(static_cast<uint64_t>(stored[0].as_integer()));
-    if (found == compared.end()) return Status();
-    const ImportBatch::Row& row = *found->second;
+    const ImportBatch::Row& row = batch->rows.at(id_of_value(stored[0]));
+    const auto olds = std::span(stored).subspan(kFirstComparedField);
     bool is_same = !compares_labels || std::ranges::all_of(batch->names[row.names], [&](const std::string& label) {
-      return std::ranges::count(items_of(stored[1]), label, text_of) != 0;
+      return std::ranges::contains(items_of(stored[1]), label, text_of);
     });
+    if (batch->has_true_nulls && std::ranges::count(olds, false, &Value::is_null) != row.value_count) is_same = false;
     for (size_t at = row.first_value; at < row.first_value + row.value_count; ++at) {
-      const Value& old = stored[2 + batch->value_keys[at]];
+      const Value& old = olds[batch->value_keys[at]];
       if (is_stored_as(batch->values[at], old, row)) batch->values[at] = old;
       else is_same = false;
     }
-    if (is_same) compared.erase(found);
+    is_changed[id_of_value(stored[0])] = !is_same;
     return Status();
   };
-  if (!compared.empty())
+  if (!rows.empty()) {
+    const std::string statement = statement_for_differences(entity, *batch, compares_labels);
+    const graph::Map parameters{{"rows", Value::list(std::move(rows))}};
     GRAFT_TRY(Client::repeat_until_done([&] { return database_.run(statement, parameters, compare); }));
-  std::erase_if(batch->rows, [&](const ImportBatch::Row& row) {
-    return row.stored != graph::kNoId && !compared.contains(row.stored);
-  });
+  }
+  std::vector<ImportBatch::Row> written;
+  for (auto&& [row, has_changed] : std::views::zip(batch->rows, is_changed))
+    if (row.stored == graph::kNoId || has_changed) written.push_back(std::move(row));
+  batch->rows = std::move(written);
   return {};
 }
 

@@ -1,6 +1,7 @@
 #pragma once
 
 #include <absl/container/flat_hash_map.h>
+#include <absl/container/flat_hash_set.h>
 
 #include "tables/row_parser.h"
 #include "tools/client/client.h"
@@ -24,13 +25,13 @@ class RowMatcher {
   Status match(graph::EntityKind entity, const ImportSource* source, ImportBatch* batch);
   // Removes the rows that would change nothing. A value that equals the stored one takes the stored form.
   Status drop_unchanged(graph::EntityKind entity, ImportBatch* batch);
-  // For the new links of a foreign key, before any row is stored: notes the relationships without properties that lead
-  // to the one of `parents` that the stored value of `column` names.
-  Status find_former_links(const ImportBatch& links, bool reverse, const std::string& column, const IdSpace& parents);
-  // For links whose rows the database has accepted.
-  void confirm_new_links(const ImportBatch& links, bool reverse);
-  // Once all rows have been matched: deletes the former links that no row states, and returns their number.
-  Result<uint64_t> delete_former_links(bool only_confirmed);
+  // For the rows of nodes that the sink has accepted: notes the stored nodes whose foreign keys they state.
+  void note_foreign_keys(const ImportSource& source, const ImportBatch& batch);
+  // Once all rows have been matched, and before any is stored: finds the former links of the noted nodes. Such a link
+  // has no properties, leads to the parent that the stored foreign key names, and is stated by no row.
+  Status find_former_links();
+  // Deletes the former links, and returns their number. With `only_noted`, their nodes must have been noted again.
+  Result<uint64_t> delete_former_links(bool only_noted);
   void start_over() { ++pass_; }  // the rows will come again
 
  private:
@@ -44,27 +45,28 @@ class RowMatcher {
   };
   struct Entry {
     uint64_t id = graph::kNoId;  // of the stored entity
-    uint64_t ends = 0;           // their checksum
-    uint32_t pass = 0;           // the last one in which a row had the key
+    graph::NodeId start = graph::kNoId, end = graph::kNoId;
+    uint32_t pass = 0;  // the last one in which a row had the key
     bool is_ambiguous = false;
   };
   using Entries = absl::flat_hash_map<std::pair<uint64_t, uint64_t>, Entry>;  // by a hash of the key
+  // A foreign key for which rows have values.
+  struct StatedKey {
+    std::vector<std::string> properties;
+    absl::flat_hash_set<graph::NodeId> owners;                    // the stored nodes of those rows
+    std::vector<std::pair<int64_t, graph::NodeId>> former_links;  // each with its owner
+  };
 
+  Status find_former_links(const SourceReference& reference, StatedKey* key);
+  Status check_other_labels(const Identity& identity, ImportBatch* batch);
   Status check_table(const ImportSource& table, const std::vector<ImportSource>& all,
                      const std::vector<std::string>& labels, const std::vector<std::string>& types) const;
   Result<Entries*> entries_of(const Identity& identity);
-  std::string match_row(const Identity& identity, const ImportBatch& batch, Entries* entries,
-                        ImportBatch::Row* row) const;
+  std::string match_row(const Identity& identity, const ImportBatch& batch, Entry* entry, ImportBatch::Row* row) const;
 
   Client& database_;
   std::map<Identity, Entries> entries_;
-  struct FormerLink {
-    int64_t id;
-    const Entries* entries;
-    Entries::key_type key;
-    bool is_confirmed = false;
-  };
-  std::multimap<graph::NodeId, FormerLink> former_links_;  // by the node that has the foreign key
+  std::map<const SourceReference*, StatedKey> stated_keys_;
   uint32_t pass_ = 1;
 };
 
