@@ -98,6 +98,7 @@ Status Importer::check_and_store(const ImportPlan& plan, const std::function<Sta
   GRAFT_TRY(pass());
   GRAFT_TRY(check_losses(plan));
   check_ = nullptr;
+  if (matcher_) GRAFT_TRY(matcher_->find_former_links());
   if (matcher_) matcher_->start_over();
   counts_ = {};
   linker_->start_over(RowCheck::kFirstProvisionalNode);
@@ -132,10 +133,11 @@ Status Importer::load_sources(ImportPlan& plan) {
   for (bool nodes : {true, false})
     for (ImportSource& source : plan.sources)
       if (source.nodes() == nodes) sources.push_back(&source);
-  FileMapper mapper(files_, reader_, sink_, *linker_, plan, options_.merges);
+  KnownNodes known(sink_, plan.sources);
+  FileMapper mapper(files_, reader_, sink_, *linker_, known, plan, options_.merges);
   GRAFT_TRY(mapper.map_all());
   GRAFT_TRY(check_named_columns(plan.sources));
-  if (matcher_) GRAFT_TRY(matcher_->prepare_tables(plan.sources, &*linker_));
+  if (matcher_) GRAFT_TRY(matcher_->prepare_tables(plan.sources, known, &*linker_));
   if (options_.has_id_type && std::ranges::all_of(plan.sources, &ImportSource::plain))
     warn("--id-type has no effect without a column :ID. In a plain header, write id:string or id:long.");
   bool is_settled = false;
@@ -299,6 +301,7 @@ Status Importer::add(const ImportSource& source, const std::string& path, Import
     GRAFT_TRY(with_place(
         path, source.nodes() ? linker_->add_nodes(source.mapping.keys, &batch) : store(source.entity, &batch)));
   (source.nodes() ? counts_.nodes : counts_.relationships) += all - batch.bad.size();
+  if (source.nodes() && matcher_) matcher_->note_foreign_keys(source, batch);
   if (source.nodes()) GRAFT_TRY(linker_->link_nodes(source, batch));
   return report_bad_rows(source, path, batch);
 }
@@ -325,15 +328,10 @@ Status Importer::reject_repeated_keys(const ImportSource& source, const std::str
   return {};
 }
 
-Status Importer::add_links(const ImportSource& source, const SourceReference& reference, ImportBatch* batch) {
+Status Importer::add_links(const ImportSource& source, ImportBatch* batch) {
   const std::string& path = source.paths.front();
   const size_t all = batch->rows.size();
   if (matcher_) GRAFT_TRY(matcher_->match(graph::EntityKind::kRelationship, nullptr, batch));
-  if (matcher_ && !check_) matcher_->confirm_new_links(*batch, reference.reverse);
-  if (matcher_ && check_ && reference.columns.size() == 1) {
-    GRAFT_TRY(matcher_->find_former_links(*batch, reference.reverse, source.columns[reference.columns[0]].name,
-                                          linker_->index(reference.key).ids));
-  }
   GRAFT_TRY(with_place(path, store(graph::EntityKind::kRelationship, batch)));
   counts_.relationships += all - batch->bad.size();
   return report_bad_rows(source, path, *batch);

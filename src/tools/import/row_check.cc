@@ -9,6 +9,7 @@
 #include "graph/write/entity_rules.h"
 #include "tables/answer_parts.h"
 #include "tables/bad_input.h"
+#include "tools/export/nesting_option.h"
 
 namespace graft::tools {
 
@@ -16,12 +17,6 @@ using graph::EntityKind;
 using graph::Value;
 
 namespace {
-
-Value property_of_row(const ImportBatch& batch, const ImportBatch::Row& row, const std::string& key) {
-  for (size_t at = row.first_value; at < row.first_value + row.value_count; ++at)
-    if ((*batch.keys)[batch.value_keys[at]] == key) return batch.values[at];
-  return {};
-}
 
 // To a constraint, 7 equals 7.0 but not '7'.
 std::string text_of_unique_key(const graph::List& parts) {
@@ -96,7 +91,7 @@ Status RowCheck::check_unique(const Owner& owner, Rules* rules, const ImportBatc
       values.is_covered = owner.first == EntityKind::kNode && properties.size() == 1 &&
                           linker_.has_index_of({owner.second, properties.front()});
     graph::List parts;
-    for (const std::string& property : properties) parts.push_back(property_of_row(batch, row, property));
+    for (const std::string& property : properties) parts.push_back(batch.property(row, property));
     if (std::ranges::any_of(parts, &Value::is_null)) continue;
     if (std::ranges::any_of(parts, graph::is_nested))
       return bad_input("'{}' must be unique, and therefore cannot hold a map or a nested list",
@@ -128,10 +123,12 @@ Status RowCheck::check_properties(EntityKind entity, const ImportBatch& batch, c
     GRAFT_TRY(graph::check_property_rules(*catalog_, entity, tokens,
                                           catalog_->property_key(name).value_or(graph::kNoToken), name, &value));
   }
-  for (size_t i = 0; i < tokens.size() && row.stored == graph::kNoId; ++i) {  // an update removes no property
+  for (size_t i = 0; i < tokens.size(); ++i) {
     GRAFT_TRY(graph::check_required_keys(*catalog_, entity, tokens[i], [&](graph::PropertyKeyId key) -> Status {
       const std::string& name = catalog_->property_key_name(key);
-      if (!property_of_row(batch, row, name).is_null()) return {};
+      const bool stays =
+          row.stored != graph::kNoId && !(batch.has_true_nulls && std::ranges::contains(*batch.keys, name));
+      if (stays || !batch.property(row, name).is_null()) return {};
       return bad_input("the schema of {} requires the property '{}'", names[i], name);
     }));
   }
@@ -210,16 +207,12 @@ Status RowCheck::reject_stored_keys(const Owner& owner, Rules* rules, ImportBatc
 // A user who may not see the option learns of it from the server, at the first nested value.
 Status RowCheck::check_nesting_allowed() {
   has_checked_nesting_ = true;
-  const auto names = database_.rows_with_retries("CALL db.info() YIELD name", {});
-  if (!names.ok() || names->empty()) return {};
-  const std::string name = graph::cypher_name(text_of(names->front()[0]));
-  const auto rows = database_.rows_with_retries(
-      fmt::format("SHOW DATABASE {} YIELD options RETURN options.nestedProperties", name), {});
-  if (!rows.ok() || rows->empty() || text_of(rows->front()[0]) == "ON") return {};
+  const std::optional<NestingOption> option = read_nesting_option(database_);
+  if (!option || option->is_on) return {};
   return bad_input(
       "the rows have maps or nested lists, which the database does not accept yet. Run ALTER DATABASE {} SET OPTION "
       "nestedProperties 'ON', and repeat the command",
-      name);
+      option->database);
 }
 
 Status RowCheck::add(EntityKind entity, ImportBatch* batch) {
