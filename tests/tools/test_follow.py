@@ -99,20 +99,12 @@ def test_changes_of_the_schema(follower, check):
     ):
         check(script)
     assert follower.values("MATCH (p:people {own: 1}) RETURN p.no") == [1]
-    follower.postgres.run("CREATE TABLE loose AS SELECT 1 AS n")
-    follower.wait_until(lambda: "ALTER TABLE public.loose ADD PRIMARY KEY" in follower.output())
+    follower.catch_up("CREATE TABLE loose AS SELECT 1 AS n")
+    follower.wait_until(lambda: "the new table loose is not followed yet" in follower.output())
     follower.postgres.run("ALTER TABLE orders DROP CONSTRAINT orders_pkey")
     follower.wait_until(lambda: "ALTER TABLE public.orders ADD PRIMARY KEY" in follower.output())
     follower.postgres.run("UPDATE loose SET n = 2; DELETE FROM orders")
     check("ALTER TABLE orders ADD PRIMARY KEY (id); ALTER TABLE loose ADD PRIMARY KEY (n)")
-
-
-def test_a_new_table_stays_out_only_by_an_option(follower, check):
-    follower.start().catch_up()
-    follower.postgres.run("CREATE TABLE late (id int PRIMARY KEY DEFERRABLE); INSERT INTO late VALUES (1)")
-    assert "--skip-table" in follower.ends_with(1)
-    follower.start("--skip-table late --resync")
-    check("", "--skip-table late")
 
 
 def test_migrations_keep_the_users_properties(follower):

@@ -216,8 +216,8 @@ class CypherText {
 };
 
 Value text_to_cypher(QueryContext& context, Arguments args) {
-  allow_only_options(value_at(args, 1),
-                     {"node", "relationship", "start", "end", "keepKeys", "skipKeys", "keepValues", "skipValues", "skipNull"});
+  allow_only_options(value_at(args, 1), {"node", "relationship", "start", "end", "keepKeys", "skipKeys", "keepValues",
+                                         "skipValues", "skipNull"});
   return Value::string(CypherText(context, value_at(args, 1)).write(args[0]));
 }
 

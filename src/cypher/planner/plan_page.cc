@@ -96,7 +96,8 @@ std::optional<OrderKey> returned_part(const std::vector<PageKey>& keys, size_t p
     const auto has_key = [&](const OrderKey& origin) {
       return std::ranges::any_of(keys, [&](const PageKey& key) {
         const auto own = part < key.order.size() ? as_column(key.order[part], column, origin) : std::nullopt;
-        if (!own || own->access == nullptr || returned->access == nullptr) return own && own->access == returned->access;
+        if (!own || own->access == nullptr || returned->access == nullptr)
+          return own && own->access == returned->access;
         return own->access->name == returned->access->name;
       });
     };
@@ -134,7 +135,8 @@ Expr* in_terms_of_origins(Expr* e, const Origins& columns, Arena* arena) {
 bool lists_endless_paths(const PlanNode* n) {
   for (; n != nullptr; n = n->left) {
     const auto* search = n->op == PlanOp::kPathSearch ? static_cast<const PlanPathSearch*>(n) : nullptr;
-    if (search != nullptr && search->selection.kind == PathSelection::kAll && search->pattern.max_length() == kUnbounded)
+    if (search != nullptr && search->selection.kind == PathSelection::kAll &&
+        search->pattern.max_length() == kUnbounded)
       return true;
     if (lists_endless_paths(n->right)) return true;
   }

@@ -152,14 +152,14 @@ Result<Model> make_model(const Catalog& catalog, MappingOptions options, const P
   Predecessors predecessors = find_predecessors(position, catalog.schema);
   std::set<std::string> former_joins;
   std::vector<std::string> left_out;
+  const auto leave_out = [&](const std::string& table, const Error& problem) {
+    options.skipped_tables.push_back(table);
+    left_out.push_back(fmt::format("the new table {} is not followed yet: {}", table, problem.message));
+  };
   const bool extends = !options.given && !position.footprint.empty();
-  if (extends) {
-    for (const auto& [table, problem] : tables_with_skipped_data(catalog, options, position.skipped)) {
-      if (predecessors.contains(table)) continue;
-      options.skipped_tables.push_back(table);
-      left_out.push_back(fmt::format("the new table {} is not followed yet: {}", table, problem.message));
-    }
-  }
+  if (extends)
+    for (const auto& [table, problem] : tables_with_skipped_data(catalog, options, position.skipped))
+      if (!predecessors.contains(table)) leave_out(table, problem);
   while (true) {
     RelationalSchema schema = catalog.schema;
     for (RelationalTable& table : schema.tables)
@@ -180,11 +180,15 @@ Result<Model> make_model(const Catalog& catalog, MappingOptions options, const P
       model.warnings.insert(model.warnings.end(), left_out.begin(), left_out.end());
       return model;
     }
-    const size_t remedies = former_joins.size();
-    for (const auto& [table, problem] : problems)
-      if (extends && resync && predecessors.contains(table) && !predecessors.at(table)->is_nodes())
+    const size_t remedies = left_out.size() + former_joins.size();
+    for (const auto& [table, problem] : problems) {
+      if (extends && !predecessors.contains(table) && !former_joins.contains(table)) {
+        leave_out(table, problem);
+      } else if (extends && resync && predecessors.contains(table) && !predecessors.at(table)->is_nodes()) {
         predecessors.erase(*former_joins.insert(table).first);
-    if (former_joins.size() == remedies) return refusal(problems, !position.footprint.empty());
+      }
+    }
+    if (left_out.size() + former_joins.size() == remedies) return refusal(problems, !position.footprint.empty());
   }
 }
 
