@@ -38,7 +38,7 @@ def test_the_last_term_that_numbers_large_transactions(standalone: Server) -> No
     large = "UNWIND range(1, 40) AS i CREATE ({text: $word})"
     wait_format(standalone.wait_serving()).stop()
     vote = f"graft vote 1\nterm {2**27 - 2}\nvote 0\n"
-    checksum = xxhash.xxh3_64_hexdigest(vote)
+    checksum = xxhash.xxh3_64_hexdigest(vote.encode())
     pathlib.Path(standalone.config["directory"], "vote").write_text(f"{vote}checksum {checksum}\n")
     with Graph(standalone.start().wait_serving()) as db:
         db.write(large, True, word="x" * 200_000)
