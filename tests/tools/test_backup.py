@@ -167,7 +167,7 @@ def test_nothing_is_pruned_while_a_backup_may_be_running(source, repository):
     assert len(listed(repository)) == 2
     (lease,) = (repository / "leases").iterdir()
     expired = "graft lease 1\nexpires 1\n"
-    lease.write_text(f"{expired}checksum {xxhash.xxh3_64_hexdigest(expired)}\n")
+    lease.write_text(f"{expired}checksum {xxhash.xxh3_64_hexdigest(expired.encode())}\n")
     assert "removed: 2" in create(source, repository, "--keep", 1).stdout
     assert not lease.exists() and not list(repository.glob("*/*.tmp"))
 

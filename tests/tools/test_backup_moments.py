@@ -48,7 +48,7 @@ def edit_manifest(file, **values):
     values = {key.replace("_", "-"): value for key, value in values.items()}
     lines = [line.split(" ", 1) for line in file.read_text().splitlines()[:-1]]
     text = "".join(f"{key} {values.get(key, value)}\n" for key, value in lines if values.get(key, value) is not None)
-    file.write_text(f"{text}checksum {xxhash.xxh3_64_hexdigest(text)}\n")
+    file.write_text(f"{text}checksum {xxhash.xxh3_64_hexdigest(text.encode())}\n")
     return file.rename(file.with_name(values.get("name", file.name)))
 
 

@@ -137,9 +137,7 @@ std::set<std::string> possible_names_of_role(const GraphView& records, std::stri
   return names;
 }
 
-std::string kept_denials_keystd::string kept_denials_key(DatabaseNo root) {
-  return fmt::format("{}{}", kKeptDenialsPrefix, root);
-}
+std::string kept_denials_key(DatabaseNo root) { return fmt::format("{}{}", kKeptDenialsPrefix, root); }
 
 std::string encode_denials(const Denials& denials) {
   std::string bytes;
