@@ -126,6 +126,7 @@ class RandomPages {
       const std::string rows =
           pick({"MATCH (u:Member) CALL (u) { MATCH " + step + " RETURN p, w }",
                 "MATCH (u:Member) OPTIONAL MATCH (u)-[w:WROTE]->(q:Note) WITH u, w, q AS p",
+                "MATCH " + step + " WITH collect(p) AS notes UNWIND notes AS p MATCH (u)-[w:WROTE]->(p)",
                 "CALL () { MATCH " + step + " WHERE p.late RETURN p, w, u UNION MATCH " + step + " RETURN p, w, u }"});
       const std::string of_column = absl::StrReplaceAll(bound, {{key, "k"}});
       text = one_in(2) ? rows + pick({" WITH * WHERE " + bound, " MATCH (p)<-[:WROTE]-(:Member) WHERE " + bound,

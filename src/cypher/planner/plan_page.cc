@@ -9,6 +9,7 @@
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
+#include "cypher/functions/registry.h"
 #include "cypher/plan/describe.h"
 #include "cypher/plan/operator_traits.h"
 #include "cypher/plan/path_search.h"
@@ -39,6 +40,20 @@ bool has_own_values(const PlanNode* rows, SlotSet slots) {
   return has_at_most_one_row(rows->left) && !std::ranges::includes(rows->left->available, slots);
 }
 
+// The argument of the collect() that the list comes from, or null.
+Expr* collected_in(const Expr* list, const PlanNode* n) {
+  for (; n != nullptr && list->kind == ExprKind::kVariable; n = n->left) {
+    if (n->op != PlanOp::kProjection && n->op != PlanOp::kEagerAggregation) continue;
+    const std::vector<SlotExpr>& items = n->op == PlanOp::kProjection
+                                             ? static_cast<const PlanProjection*>(n)->items
+                                             : static_cast<const PlanAggregation*>(n)->aggregations;
+    WorkMeter::steps(items.size());
+    if (const auto item = std::ranges::find(items, list->slot, &SlotExpr::slot); item != items.end())
+      list = item->expression;
+  }
+  return list->function != nullptr && list->function->name == "collect" ? list->children[0] : nullptr;
+}
+
 // Restates columns of the plan in terms of the entities that they are computed from, with one origin for each branch of
 // a UNION. An origin that is computed in another way loses its slot.
 void follow_to_origins(const PlanNode* top, const PlanNode* input, std::vector<OrderKey>* origins) {
@@ -53,6 +68,10 @@ void follow_to_origins(const PlanNode* top, const PlanNode* input, std::vector<O
     if (n->op == PlanOp::kProjection) follow(static_cast<const PlanProjection*>(n)->items);
     if (n->op == PlanOp::kDistinct) follow(static_cast<const PlanDistinct*>(n)->grouping);
     if (n->op == PlanOp::kEagerAggregation) follow(static_cast<const PlanAggregation*>(n)->grouping);
+    if (n->op == PlanOp::kUnwind) {
+      const auto* unwind = static_cast<const PlanUnwind*>(n);
+      if (Expr* item = collected_in(unwind->list, n->left)) follow({{unwind->slot, item}});
+    }
     if (n->op != PlanOp::kUnion) {
       follow_to_origins(n->right, input, origins);
       continue;
