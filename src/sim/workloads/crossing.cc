@@ -341,14 +341,15 @@ void CrossingWorkload::drop_next() {
   });
   const bool is_last_step = statements.empty();
   if (is_last_step && last_steps_.empty()) return await_freed(Duration(0));
-  driver(0).execute(
-      is_last_step ? last_steps_.front() : Transaction{.queries = {{statements[random().below(statements.size())]}}},
-      [=, this](const Completion& completion) {
-        if (completion.outcome != Outcome::kCommitted) return later([this] { drop_next(); });
-        acknowledged_ = std::max(acknowledged_, completion.index);
-        if (is_last_step) last_steps_.pop_front();
-        drop_next();
-      });
+  Transaction next;
+  if (is_last_step) next = last_steps_.front();
+  else next.queries = {{statements[random().below(statements.size())]}};
+  driver(0).execute(next, [=, this](const Completion& completion) {
+    if (completion.outcome != Outcome::kCommitted) return later([this] { drop_next(); });
+    acknowledged_ = std::max(acknowledged_, completion.index);
+    if (is_last_step) last_steps_.pop_front();
+    drop_next();
+  });
 }
 
 void CrossingWorkload::await_freed(Duration waited) {
