@@ -62,7 +62,7 @@ class Job:
     name: str
     command: list[str]
     pool: Pool
-    needs: "Job | None" = None  # has to pass first
+    needs: Job | None = None  # has to pass first
     env: dict[str, str] = field(default_factory=dict)
     quiet: bool = False  # its output is shown only if it fails
     limit_s: float = 3600

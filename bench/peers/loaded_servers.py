@@ -87,7 +87,7 @@ class Target:
         return neo4j.GraphDatabase.driver(uri, auth=self.auth, notifications_min_severity="OFF")
 
     @contextmanager
-    def filled(self, nodes: int, clean_up: bool = False) -> Iterator["Target"]:
+    def filled(self, nodes: int, clean_up: bool = False) -> Iterator[Target]:
         """Gives a Bolt server nodes with a unique id. At the end it must have each node that it has acknowledged."""
         self.nodes = nodes
         count = "MATCH (n:ShortBench) RETURN count(n)"

@@ -7,7 +7,6 @@ import tempfile
 import time
 from dataclasses import dataclass
 from pathlib import Path
-from typing import TypeAlias
 
 import faiss
 import neo4j
@@ -15,7 +14,7 @@ import numpy as np
 from numpy.typing import NDArray
 from sides import Server, cpu_seconds, wait_for
 
-Vectors: TypeAlias = NDArray[np.float32]
+type Vectors = NDArray[np.float32]
 
 HITS = 10
 WANTED_RECALL = 0.99

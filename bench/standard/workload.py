@@ -2,7 +2,7 @@
 
 import dataclasses
 from pathlib import Path
-from typing import Any, TypeAlias
+from typing import Any
 
 import numpy as np
 import pyarrow as pa
@@ -10,7 +10,7 @@ import pyarrow.csv
 import pyarrow.parquet
 
 DAY = 86_400_000  # milliseconds
-Array: TypeAlias = np.ndarray
+type Array = np.ndarray
 Parameters = dict[str, Any]
 
 

@@ -36,10 +36,10 @@ class Cost(NamedTuple):
     def __str__(self) -> str:
         return ",".join(map(str, self))
 
-    def lowest(self, other: "Cost") -> "Cost":
+    def lowest(self, other: Cost) -> Cost:
         return Cost(*map(min, self, other))
 
-    def is_within(self, record: "Cost") -> bool:
+    def is_within(self, record: Cost) -> bool:
         return self.hits <= 2 * record.hits + 500 and self.rows <= 2 * record.rows + 2000 and self.scans <= record.scans
 
 
@@ -63,7 +63,7 @@ class Records:
     statements: list[Statement] = field(default_factory=list)
 
     @classmethod
-    def read(cls, path: pathlib.Path) -> "Records":
+    def read(cls, path: pathlib.Path) -> Records:
         records, section = cls(), ""
         comments: list[str] = []
         for line in filter(None, path.read_text().splitlines()):

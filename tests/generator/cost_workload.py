@@ -95,7 +95,7 @@ class Shape:
     optional_indexes: list[str]
 
     @classmethod
-    def drawn(cls, rng: random.Random) -> "Shape":
+    def drawn(cls, rng: random.Random) -> Shape:
         indexes = ["Order(day, id)", "Order(region, ref)", "Buyer(tier)", "Post(lang)", "Product(price)", "Post(likes)"]
         return cls(
             buyers=rng.choice([5000, 8000, 10000]),
@@ -251,12 +251,12 @@ class Pattern:
     def any_node(self) -> Node:
         return self.rng.choice(self.nodes)
 
-    def with_key(self) -> "Pattern":
+    def with_key(self) -> Pattern:
         node = self.nodes[0] if self.rng.random() < 0.6 else self.any_node()
         node.key = self.rng.choice(KEYS[node.label])
         return self
 
-    def with_filters(self, least: int, most: int) -> "Pattern":
+    def with_filters(self, least: int, most: int) -> Pattern:
         for _ in range(self.rng.randint(least, most)):
             node = self.any_node()
             condition = self.rng.choice(FILTERS[node.label]).replace("@", node.variable)

@@ -23,6 +23,12 @@ def links(server):
     return sorted(text for (text,) in rows(server, "MATCH (a)-->(b) RETURN a.name + ' ' + b.name"))
 
 
+def test_nodes_without_a_label_are_linked_beside_a_stored_label(step, online_server):
+    step("--nodes Customer=c.csv", c="id,name\n7,Ann\n")
+    step("--nodes n.csv --relationships R=r.csv", n="id\n1\n2\n", r="a,b\n1,2\n")
+    assert rows(online_server, "MATCH (a)-[:R]->(b) RETURN a.id, b.id") == [(1, 2)]
+
+
 @pytest.mark.parametrize("options", ["", "--ends id,{}", "--create-nodes"])
 @pytest.mark.parametrize("key, column", [("id", "customer_id"), ("id", "main_customer_id"), ("id", "buyer")])
 def test_a_foreign_key_to_a_stored_label_needs_that_label(step, online_server, key, column, options):

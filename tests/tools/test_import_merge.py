@@ -145,6 +145,14 @@ def test_a_folder_refers_to_the_stored_nodes(step, online_server, tmp_path):
     assert rows(online_server, "MATCH (o)-->(c) RETURN o.id, c.id ORDER BY o.id") == [(4, 1), (5, 2), (6, 3), (7, 1)]
 
 
+def test_a_parent_that_the_files_lack_keeps_its_links(step, online_server):
+    command = "--from f --link orders.customer=customers.code"
+    step(command, **{"f/customers": "id,code\n1,A\n", "f/orders": "id,customer\n10,A\n11,A\n"})
+    today = {"f/customers": "id,code\n", "f/orders": "id,customer\n10,A\n11,B\n"}
+    step(command + " --merge --skip-dangling", **today)
+    assert rows(online_server, "MATCH (o)-->(c) RETURN o.id, c.code") == [(10, "A")]
+
+
 def test_a_join_table_keeps_its_form(step):
     tables = {"f/users": "id\n1\n", "f/posts": "id\n1\n", "f/likes": "user_id,post_id\n1,1\n1,2\n"}
     step("--from f --skip-dangling", **tables)

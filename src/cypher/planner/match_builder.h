@@ -39,8 +39,8 @@ class MatchBuilder {
   // Call after an OPTIONAL MATCH or a subquery that has run for the rows of `input`. Sorts the rows of all runs if they
   // share a page (plan_page.cc).
   void order_page_outside(const PlanNode* input, std::span<Clause* const> following, PlanStream* s);
-  // Call after a clause with a WHERE. Sorts the rows if that has a page key in the columns of `earlier` clauses.
-  void order_filtered_page(Expr* where, const SlotSet& earlier, std::span<Clause* const> following, PlanStream* s);
+  // Call before a MATCH, or after a WITH. Sorts the rows if that clause's WHERE has a page key in their columns.
+  void order_filtered_page(Expr* where, std::span<Clause* const> following, PlanStream* s);
   std::vector<Notification> take_notifications() { return std::move(notifications_); }
 
  private:

@@ -151,6 +151,12 @@ Expr* in_terms_of_origins(Expr* e, const Origins& columns, Arena* arena) {
   return copy;
 }
 
+const PlanNode* input_that_gives_order(const PlanNode& n) {
+  if (n.op == PlanOp::kNodeHashJoin || n.op == PlanOp::kValueHashJoin)
+    return static_cast<const PlanHashJoin&>(n).keeps_left_order ? n.left : n.right;
+  return n.op == PlanOp::kApply && has_at_most_one_row(n.left) ? n.right : n.left;
+}
+
 bool lists_endless_paths(const PlanNode* n) {
   for (; n != nullptr; n = n->left) {
     const auto* search = n->op == PlanOp::kPathSearch ? static_cast<const PlanPathSearch*>(n) : nullptr;
@@ -197,10 +203,9 @@ const PageKey& MatchBuilder::choose_page_key(const std::vector<PageKey>& keys) {
   return keys[0];
 }
 
-void MatchBuilder::order_filtered_page(Expr* where, const SlotSet& earlier, std::span<Clause* const> following,
-                                       PlanStream* s) {
-  const SlotSet read = slots_of(where, earlier);
-  if (read.empty() || !options_.uses(Optimisation::kJoinOrder)) return;
+void MatchBuilder::order_filtered_page(Expr* where, std::span<Clause* const> following, PlanStream* s) {
+  const SlotSet read = slots_of(where, s->bound);
+  if (read.empty() || has_at_most_one_row(s->top) || !options_.uses(Optimisation::kJoinOrder)) return;
   const Origins columns = origins_of(*s, nullptr);
   const auto column_for = [&](const OrderKey& part) -> std::optional<OrderKey> {
     for (const Slot column : read) {
@@ -208,13 +213,15 @@ void MatchBuilder::order_filtered_page(Expr* where, const SlotSet& earlier, std:
     }
     return std::nullopt;
   };
+  where = in_terms_of_origins(where, columns, draft_.arena());
   QueryGraph g;
-  for (const auto& [column, origins] : columns) {
-    const SlotKind kind = origins[0].slot == kNoSlot ? SlotKind::kValue : draft_.plan().slots[origins[0].slot].kind;
-    if (kind == SlotKind::kNode || kind == SlotKind::kRelationship) g.introduced.insert(origins[0].slot);
-  }
+  collect_slots(where, &g.introduced);
+  std::erase_if(g.introduced, [&](Slot slot) {
+    const SlotKind kind = draft_.plan().slots[slot].kind;
+    return kind != SlotKind::kNode && kind != SlotKind::kRelationship;
+  });
   std::vector<Expr*> conditions;
-  split_conjunction(in_terms_of_origins(where, columns, draft_.arena()), &conditions);
+  split_conjunction(where, &conditions);
   for (Expr* condition : conditions) g.predicates.push_back({condition, slots_of(condition, g.introduced)});
   std::vector<PageKey> keys = page_keys_of(g, {}, {}, estimates_, &draft_);
   std::erase_if(keys, [&](const PageKey& key) {
@@ -237,15 +244,14 @@ void MatchBuilder::match_page(QueryGraph* g, const std::vector<Hint>* hints, con
                               MatchDone* done, PlanStream* s) {
   const PageKey& key = choose_page_key(keys);
   SlotSet ties = slots_that_show(*g, builder_.following_clauses());
-  // A sort lists all paths. So paths without an upper bound are searched after the sort if an earlier clause has the
-  // key.
+  // A sort lists all paths. So they are searched after the sort if an earlier clause has the key.
   int after_sort = INT_MAX;
   bool has_endless_paths = false, has_countless_paths = false;  // before the sort
   for (const GraphEdge& e : g->edges) {
-    if (!is_long_path(e) || e.length.max) continue;
+    if (!is_long_path(e)) continue;
     if (e.clause > draft_.clause_of(key.order[0].slot)) {
       after_sort = std::min(after_sort, e.clause);
-    } else {
+    } else if (!e.length.max) {
       has_endless_paths = true;
       has_countless_paths |= estimates_.may_have_countless_paths(*g, e);
     }
@@ -296,8 +302,7 @@ void MatchBuilder::match_page(QueryGraph* g, const std::vector<Hint>* hints, con
 bool MatchBuilder::shares_page(const PlanNode* input, const PageKey& key, const SlotSet& bound) {
   if (has_at_most_one_row(input) || has_own_values(input, slots_of(key.bound, bound))) return false;
   bool is_limited = false;  // the LIMIT has ended the page of an earlier key
-  for (const PlanNode* n = input; !has_at_most_one_row(n);
-       n = n->op == PlanOp::kApply && has_at_most_one_row(n->left) ? n->right : n->left) {
+  for (const PlanNode* n = input; !has_at_most_one_row(n); n = input_that_gives_order(*n)) {
     if (const auto earlier = ordered_pages_.find(n); earlier != ordered_pages_.end()) {
       if (is_limited || (key.is_unique && !earlier->second.is_unique)) return true;
       if (key.is_unique == earlier->second.is_unique) warn_of_rival(earlier->second, key);

@@ -164,12 +164,12 @@ PlanStream PlanBuilder::single_query(SingleQuery& part, PlanStream s, const Slot
         unites || (page_rows_ > 0 && runs_for_each_row(*part.clauses[i]) && !has_at_most_one_row(input));
     if (repeats) rows_of_page_outside_ = input;
     following_clauses_ = following;
-    Expr* const where = has_at_most_one_row(input) ? nullptr : where_of(*part.clauses[i]);
+    Expr* const where = where_of(*part.clauses[i]);
     const bool filters_page = where != nullptr && returns_rows_ && unsorted_page_rows(following, outer_page_rows) > 0;
-    const SlotSet earlier = filters_page ? s.bound : SlotSet();
+    if (filters_page && matches) match_.order_filtered_page(where, following, &s);
     clause(*part.clauses[i], &s, fixed);
     if (repeats) match_.order_page_outside(input, following, &s);
-    if (filters_page) match_.order_filtered_page(where, matches ? earlier : s.bound, following, &s);
+    if (filters_page && !matches) match_.order_filtered_page(where, following, &s);
   }
   few_rows_wanted_ = before;
   page_rows_ = outer_page_rows;

@@ -205,7 +205,9 @@ class Mirror {
   void catch_up(const GraphView& view, std::string* cursor) {
     for (bool more = true; more;) {
       ChangeStream stream(view, parse_cursor(*cursor, view, 0).value(), {});
-      for (int i = 0; i < 5 && (more = stream.next().value()); ++i) {
+      for (int i = 0; i < 5; ++i) {
+        more = stream.next().value();
+        if (!more) break;
         apply(event_value(view, stream.event(), stream.mode()), stream.mode());
         ASSERT_LT(*cursor, stream.cursor().text());
         *cursor = stream.cursor().text();

@@ -264,7 +264,8 @@ Status FileMapper::check_labels(const ImportSource& source, const Ends& ends) {
     return !source.has_invented_names() && !is_word_for_end(name) && !absl::StartsWithIgnoreCase(name, labels[0] + '.');
   };
   for (const std::string& label : known_.labels())
-    if (known_.files_of(label).empty() && label != labels[0] && std::ranges::any_of(names, may_refer_elsewhere))
+    if (!labels[0].empty() && label != labels[0] && known_.files_of(label).empty() &&
+        std::ranges::any_of(names, may_refer_elsewhere))
       return ask_for_labels(source, fmt::format("the database also has the label {}, so ", label));
   if (names[0].empty() || source.trust_header || !has_two_kinds_of_ends(source)) return {};
   return ask_for_labels(source, fmt::format("'{}' and '{}' may be two kinds of nodes, so ", names[0], names[1]));

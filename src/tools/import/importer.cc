@@ -48,7 +48,10 @@ Result<std::unique_ptr<TableReader>> open_typed_table(env::FileSystem& files, co
 Result<Importer::Counts> Importer::run(ImportPlan plan) {
   linker_.emplace(std::bind_front(&Importer::store, this, graph::EntityKind::kNode),
                   std::bind_front(&Importer::add_links, this));
-  if (options_.merges) matcher_.emplace(*sink_.database());
+  if (options_.merges) {
+    matcher_.emplace(*sink_.database());
+    linker_->on_dangling(std::bind_front(&RowMatcher::note_dangling, &*matcher_));
+  }
   const Status done = run_steps(plan);
   const Status closed = bad_rows_ ? bad_rows_->close() : Status();
   GRAFT_TRY(done);

@@ -150,6 +150,7 @@ Status KeyLinker::link(const Waiting& waiting) {
     if (referrer.key.is_null()) ++tally.null;
     else if (parent == graph::kNoId && tally.unmatched++ == 0)
       tally.first_miss = describe_miss(waiting.source->paths.front(), referrer.line, reference, referrer.key);
+    if (parent == graph::kNoId && !referrer.key.is_null() && dangles_) dangles_(reference, referrer.node);
     if (parent != graph::kNoId)
       batch.rows.push_back({.line = referrer.line,
                             .place = static_cast<uint32_t>(batch.rows.size()),

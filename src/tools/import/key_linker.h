@@ -16,6 +16,7 @@ class KeyLinker {
  public:
   using AddNodes = std::function<Status(ImportBatch* batch)>;  // sets Row::node
   using AddRelationships = std::function<Status(const ImportSource& source, ImportBatch* batch)>;
+  using Dangles = std::function<void(const SourceReference& reference, graph::NodeId referrer)>;
   struct Index {
     IdSpace ids;
     EndNodes nodes;          // describes the nodes that are created for unknown ids
@@ -34,6 +35,8 @@ class KeyLinker {
   bool has_index_of(const EndNodes& nodes) const;
   // A constraint will have the rows skipped that repeat this key, so only the first of them is indexed.
   void allow_repetitions(EndNodes nodes) { constrained_keys_.push_back(std::move(nodes)); }
+  // The function learns of each node that has a dangling reference.
+  void on_dangling(Dangles dangles) { dangles_ = std::move(dangles); }
   // Call expect() for all sources before the first batch, and finish() after each source's last batch.
   void expect(const ImportSource& source);
   Status finish(const ImportSource& source);
@@ -84,6 +87,7 @@ class KeyLinker {
 
   const AddNodes add_nodes_;
   const AddRelationships add_relationships_;
+  Dangles dangles_;
   std::vector<EndNodes> constrained_keys_;
   std::map<IndexName, Index> indexes_;
   std::map<IndexName, std::deque<Waiting>> waiting_;

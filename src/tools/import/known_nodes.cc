@@ -1,5 +1,7 @@
 #include "tools/import/known_nodes.h"
 
+#include <fmt/format.h>
+
 #include "graph/value/cypher_text.h"
 #include "tables/answer_parts.h"
 

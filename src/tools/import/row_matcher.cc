@@ -275,10 +275,11 @@ void RowMatcher::note_foreign_keys(const ImportSource& source, const ImportBatch
     key.properties.clear();
     for (const size_t column : reference.columns) key.properties.push_back(source.columns[column].name);
     for (const ImportBatch::Row& row : batch.rows) {
-      const auto has_value = [&](const std::string& name) { return !batch.property(row, name).is_null(); };
-      if (row.stored != graph::kNoId && row.node != graph::kNoId &&
-          (batch.has_true_nulls || std::ranges::all_of(key.properties, has_value)))
-        key.owners.insert(row.stored);
+      if (row.stored == graph::kNoId || row.node == graph::kNoId) continue;
+      graph::List values;
+      for (const std::string& name : key.properties) values.push_back(batch.property(row, name));
+      if (batch.has_true_nulls || std::ranges::none_of(values, &Value::is_null))
+        key.owners.try_emplace(row.stored, std::move(values));
     }
   }
 }
@@ -314,8 +315,14 @@ Status RowMatcher::find_former_links(const SourceReference& reference, StatedKey
     for (const graph::List& link : found) {
       const auto entry = entries->find(hash_of_key(std::span(link).first(2)));
       bool is_former = entry != entries->end() && entry->second.pass == 0;
-      for (size_t i = 4; i < link.size(); i += 2) is_former = is_former && names_key(link[i], link[i + 1]);
-      if (is_former) key->former_links.emplace_back(link[2].as_integer(), id_of_value(link[3]));
+      const graph::NodeId owner = id_of_value(link[3]);
+      bool is_still_named = key->dangling.contains(owner);
+      for (const auto& [i, given] : std::views::enumerate(key->owners.at(owner))) {
+        const Value &stored = link[4 + 2 * i], &of_parent = link[5 + 2 * i];
+        is_former = is_former && names_key(stored, of_parent);
+        is_still_named = is_still_named && names_key(given, of_parent);
+      }
+      if (is_former && !is_still_named) key->former_links.emplace_back(link[2].as_integer(), owner);
     }
   }
   return {};

@@ -27,8 +27,12 @@ class RowMatcher {
   Status drop_unchanged(graph::EntityKind entity, ImportBatch* batch);
   // For the rows of nodes that the sink has accepted: notes the stored nodes whose foreign keys they state.
   void note_foreign_keys(const ImportSource& source, const ImportBatch& batch);
+  void note_dangling(const SourceReference& reference, graph::NodeId node) {
+    stated_keys_[&reference].dangling.insert(node);
+  }
   // Once all rows have been matched, and before any is stored: finds the former links of the noted nodes. Such a link
-  // has no properties, leads to the parent that the stored foreign key names, and is stated by no row.
+  // has no properties, leads to the parent that the stored foreign key names, and is stated by no row. A dangling
+  // key states the link that it names, since the files may leave out a stored parent.
   Status find_former_links();
   // Deletes the former links, and returns their number. With `only_noted`, their nodes must have been noted again.
   Result<uint64_t> delete_former_links(bool only_noted);
@@ -53,7 +57,8 @@ class RowMatcher {
   // A foreign key for which rows have values.
   struct StatedKey {
     std::vector<std::string> properties;
-    absl::flat_hash_set<graph::NodeId> owners;                    // the stored nodes of those rows
+    absl::flat_hash_map<graph::NodeId, graph::List> owners;  // the stored nodes of those rows, with the rows' values
+    absl::flat_hash_set<graph::NodeId> dangling;
     std::vector<std::pair<int64_t, graph::NodeId>> former_links;  // each with its owner
   };
 
