@@ -244,14 +244,15 @@ void MatchBuilder::match_page(QueryGraph* g, const std::vector<Hint>* hints, con
                               MatchDone* done, PlanStream* s) {
   const PageKey& key = choose_page_key(keys);
   SlotSet ties = slots_that_show(*g, builder_.following_clauses());
-  // A sort lists all paths. So they are searched after the sort if an earlier clause has the key.
+  // A sort lists all paths. So paths without an upper bound are searched after the sort if an earlier clause has the
+  // key.
   int after_sort = INT_MAX;
   bool has_endless_paths = false, has_countless_paths = false;  // before the sort
   for (const GraphEdge& e : g->edges) {
-    if (!is_long_path(e)) continue;
+    if (!is_long_path(e) || e.length.max) continue;
     if (e.clause > draft_.clause_of(key.order[0].slot)) {
       after_sort = std::min(after_sort, e.clause);
-    } else if (!e.length.max) {
+    } else {
       has_endless_paths = true;
       has_countless_paths |= estimates_.may_have_countless_paths(*g, e);
     }
