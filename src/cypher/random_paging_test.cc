@@ -129,7 +129,9 @@ class RandomPages {
                 "MATCH " + step + " WITH collect(p) AS notes UNWIND notes AS p MATCH (u)-[w:WROTE]->(p)",
                 "CALL () { MATCH " + step + " WHERE p.late RETURN p, w, u UNION MATCH " + step + " RETURN p, w, u }"});
       const std::string of_column = absl::StrReplaceAll(bound, {{key, "k"}});
+      const std::string of_start = absl::StrReplaceAll(bound, {{"$last", "s.at + $last"}});
       text = one_in(2) ? rows + pick({" WITH * WHERE " + bound, " MATCH (p)<-[:WROTE]-(:Member) WHERE " + bound,
+                                      " MATCH (s:Start) WHERE " + (loop.starts_with_null ? bound : of_start),
                                       " WITH DISTINCT p, w, u, " + key + " AS k WHERE " + of_column})
                        : pick({"", "UNWIND [1, 1] AS twice WITH DISTINCT twice "}) + "CALL () { " + branch("= 0") +
                              pick({" UNION ", " UNION ALL "}) + branch("= 1") + " }";

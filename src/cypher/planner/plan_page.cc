@@ -213,8 +213,12 @@ void MatchBuilder::order_filtered_page(Expr* where, std::span<Clause* const> fol
     }
     return std::nullopt;
   };
-  where = in_terms_of_origins(where, columns, draft_.arena());
   QueryGraph g;
+  collect_slots(where, &g.introduced);
+  for (const Slot slot : g.introduced) {  // a node of the coming MATCH may hold the loop's position
+    if (!read.contains(slot) && draft_.plan().slots[slot].kind == SlotKind::kNode) g.nodes.push_back(slot);
+  }
+  where = in_terms_of_origins(where, columns, draft_.arena());
   collect_slots(where, &g.introduced);
   std::erase_if(g.introduced, [&](Slot slot) {
     const SlotKind kind = draft_.plan().slots[slot].kind;
@@ -302,8 +306,13 @@ void MatchBuilder::match_page(QueryGraph* g, const std::vector<Hint>* hints, con
 // bound, or if the rows have an order that takes precedence: that of an ORDER BY, a procedure or an earlier key.
 bool MatchBuilder::shares_page(const PlanNode* input, const PageKey& key, const SlotSet& bound) {
   if (has_at_most_one_row(input) || has_own_values(input, slots_of(key.bound, bound))) return false;
-  bool is_limited = false;  // the LIMIT has ended the page of an earlier key
-  for (const PlanNode* n = input; !has_at_most_one_row(n); n = input_that_gives_order(*n)) {
+  bool is_limited = false;    // the LIMIT has ended the page of an earlier key
+  bool is_collected = false;  // a list carries the order of the rows through one row
+  for (const PlanNode* n = input; n != nullptr && (is_collected || !has_at_most_one_row(n));
+       n = input_that_gives_order(*n)) {
+    if (n->op == PlanOp::kEagerAggregation) is_collected = false;
+    if (n->op == PlanOp::kUnwind && collected_in(static_cast<const PlanUnwind*>(n)->list, n->left) != nullptr)
+      is_collected = true;
     if (const auto earlier = ordered_pages_.find(n); earlier != ordered_pages_.end()) {
       if (is_limited || (key.is_unique && !earlier->second.is_unique)) return true;
       if (key.is_unique == earlier->second.is_unique) warn_of_rival(earlier->second, key);
