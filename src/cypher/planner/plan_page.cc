@@ -92,7 +92,8 @@ void follow_to_origins(const PlanNode* top, const PlanNode* input, std::vector<O
   }
 }
 
-using Origins = std::map<Slot, std::vector<OrderKey>>;  // by column
+// What each column is computed from. A column has several origins if it comes from the branches of a UNION.
+using Origins = std::map<Slot, std::vector<OrderKey>>;
 
 Origins origins_of(const PlanStream& s, const PlanNode* input) {
   Origins origins;
@@ -108,24 +109,27 @@ std::optional<OrderKey> as_column(const OrderKey& key, Slot column, const OrderK
   return OrderKey{.slot = column};
 }
 
+bool has_same_access(const OrderKey& a, const OrderKey& b) {
+  return a.access == nullptr || b.access == nullptr ? a.access == b.access : a.access->name == b.access->name;
+}
+
 // One part of the first key, in terms of a column that holds that part of some key in each branch.
 std::optional<OrderKey> returned_part(const std::vector<PageKey>& keys, size_t part, const Origins& columns) {
   for (const auto& [column, origins] : columns) {
     const std::optional<OrderKey> returned = as_column(keys[0].order[part], column, origins[0]);
+    if (!returned) continue;
     const auto has_key = [&](const OrderKey& origin) {
       return std::ranges::any_of(keys, [&](const PageKey& key) {
         const auto own = part < key.order.size() ? as_column(key.order[part], column, origin) : std::nullopt;
-        if (!own || own->access == nullptr || returned->access == nullptr)
-          return own && own->access == returned->access;
-        return own->access->name == returned->access->name;
+        return own && has_same_access(*own, *returned);
       });
     };
-    if (returned && std::ranges::all_of(origins, has_key)) return returned;
+    if (std::ranges::all_of(origins, has_key)) return returned;
   }
   return std::nullopt;
 }
 
-// Whether the clauses may return or store the key, as it stands in a column or may have gone into one.
+// Whether the clauses may return or store the key. A computed column counts too, because it may contain the key.
 bool may_pass_on_column(const OrderKey& key, const Origins& columns, std::span<Clause* const> following,
                         const std::vector<SlotInfo>& slots) {
   return std::ranges::any_of(columns, [&](const auto& entry) {
@@ -138,7 +142,7 @@ bool may_pass_on_column(const OrderKey& key, const Origins& columns, std::span<C
   });
 }
 
-// The condition, with the first origins of the columns in place of their variables.
+// The condition, with each column replaced by its first origin. Only for finding page keys; it is never evaluated.
 Expr* in_terms_of_origins(Expr* e, const Origins& columns, Arena* arena) {
   if (e == nullptr) return nullptr;
   WorkMeter::steps(1);
@@ -213,7 +217,7 @@ void MatchBuilder::order_filtered_page(Expr* where, std::span<Clause* const> fol
     }
     return std::nullopt;
   };
-  QueryGraph g;
+  QueryGraph g;  // a pattern without edges, so that page_keys_of() can judge the condition
   collect_slots(where, &g.introduced);
   for (const Slot slot : g.introduced) {  // a node of the coming MATCH may hold the loop's position
     if (!read.contains(slot) && draft_.plan().slots[slot].kind == SlotKind::kNode) g.nodes.push_back(slot);
@@ -307,7 +311,7 @@ void MatchBuilder::match_page(QueryGraph* g, const std::vector<Hint>* hints, con
 bool MatchBuilder::shares_page(const PlanNode* input, const PageKey& key, const SlotSet& bound) {
   if (has_at_most_one_row(input) || has_own_values(input, slots_of(key.bound, bound))) return false;
   bool is_limited = false;    // the LIMIT has ended the page of an earlier key
-  bool is_collected = false;  // a list carries the order of the rows through one row
+  bool is_collected = false;  // collect() yields one row, but its list keeps the order of the rows below
   for (const PlanNode* n = input; n != nullptr && (is_collected || !has_at_most_one_row(n));
        n = input_that_gives_order(*n)) {
     if (n->op == PlanOp::kEagerAggregation) is_collected = false;

@@ -122,8 +122,8 @@ class PageKeyFinder {
     return is_node(holder) && !is_tied;
   }
 
-  // The end of a relationship often has no label in the text, nor has a variable that a WITH passes on. Only statistics
-  // could tell its label, so the indexes of all labels count.
+  // The text often gives no label for the end of a relationship, or for a variable that a WITH passes on. Only
+  // statistics could tell the label, so the indexes of all labels count.
   std::vector<const graph::IndexDefinition*> indexes_of(Slot entity) const {
     using enum graph::EntityKind;
     const auto edge = std::ranges::find(g_.edges, entity, &GraphEdge::slot);
