@@ -161,6 +161,25 @@ const PlanNode* input_that_gives_order(const PlanNode& n) {
   return n.op == PlanOp::kApply && has_at_most_one_row(n.left) ? n.right : n.left;
 }
 
+bool chooses_order(const PlanNode& n) {
+  return n.op == PlanOp::kSort || n.op == PlanOp::kTop || n.op == PlanOp::kProcedureCall;
+}
+
+bool any_chooses_order(const PlanNode* n) {
+  for (; n != nullptr; n = n->left) {
+    WorkMeter::steps(1);
+    if (chooses_order(*n) || any_chooses_order(n->right)) return true;
+  }
+  return false;
+}
+
+// A UNION, and a list that earlier clauses have computed, can pass on the order of any operator below them.
+bool may_have_chosen_order(const PlanNode& n) {
+  SlotSet read_by_list;
+  if (n.op == PlanOp::kUnwind) collect_slots(static_cast<const PlanUnwind&>(n).list, &read_by_list);
+  return n.op == PlanOp::kUnion || !read_by_list.empty() ? any_chooses_order(&n) : chooses_order(n);
+}
+
 bool lists_endless_paths(const PlanNode* n) {
   for (; n != nullptr; n = n->left) {
     const auto* search = n->op == PlanOp::kPathSearch ? static_cast<const PlanPathSearch*>(n) : nullptr;
@@ -310,19 +329,14 @@ void MatchBuilder::match_page(QueryGraph* g, const std::vector<Hint>* hints, con
 // bound, or if the rows have an order that takes precedence: that of an ORDER BY, a procedure or an earlier key.
 bool MatchBuilder::shares_page(const PlanNode* input, const PageKey& key, const SlotSet& bound) {
   if (has_at_most_one_row(input) || has_own_values(input, slots_of(key.bound, bound))) return false;
-  bool is_limited = false;    // the LIMIT has ended the page of an earlier key
-  bool is_collected = false;  // collect() yields one row, but its list keeps the order of the rows below
-  for (const PlanNode* n = input; n != nullptr && (is_collected || !has_at_most_one_row(n));
-       n = input_that_gives_order(*n)) {
-    if (n->op == PlanOp::kEagerAggregation) is_collected = false;
-    if (n->op == PlanOp::kUnwind && collected_in(static_cast<const PlanUnwind*>(n)->list, n->left) != nullptr)
-      is_collected = true;
+  bool is_limited = false;  // the LIMIT has ended the page of an earlier key
+  for (const PlanNode* n = input; !has_at_most_one_row(n); n = input_that_gives_order(*n)) {
     if (const auto earlier = ordered_pages_.find(n); earlier != ordered_pages_.end()) {
       if (is_limited || (key.is_unique && !earlier->second.is_unique)) return true;
       if (key.is_unique == earlier->second.is_unique) warn_of_rival(earlier->second, key);
       return false;
     }
-    if (n->op == PlanOp::kSort || n->op == PlanOp::kTop || n->op == PlanOp::kProcedureCall) {
+    if (may_have_chosen_order(*n)) {
       advise_order(key, "The page keeps the order of an earlier ORDER BY or procedure");
       return false;
     }
