@@ -13,6 +13,7 @@
 #include "cypher/plan/describe.h"
 #include "cypher/plan/operator_traits.h"
 #include "cypher/plan/path_search.h"
+#include "cypher/plan/plan_slots.h"
 #include "cypher/planner/join_order/key_use.h"
 #include "cypher/planner/plan_builder.h"
 
@@ -165,19 +166,27 @@ bool chooses_order(const PlanNode& n) {
   return n.op == PlanOp::kSort || n.op == PlanOp::kTop || n.op == PlanOp::kProcedureCall;
 }
 
-bool any_chooses_order(const PlanNode* n) {
-  for (; n != nullptr; n = n->left) {
-    WorkMeter::steps(1);
-    if (chooses_order(*n) || any_chooses_order(n->right)) return true;
-  }
-  return false;
+bool any_chooses_order(const PlanNode* n);
+
+bool collects_in_chosen_order(const Expr* e) {
+  return e != nullptr && ((e->kind == ExprKind::kCollectSubquery && any_chooses_order(e->plan)) ||
+                          std::ranges::any_of(e->children, collects_in_chosen_order));
 }
 
-// A UNION, and a list that earlier clauses have computed, can pass on the order of any operator below them.
+bool any_chooses_order(const PlanNode* n) {
+  bool found = false;
+  for (; n != nullptr && !found; n = n->left) {
+    WorkMeter::steps(1);
+    found = chooses_order(*n) || any_chooses_order(n->right);
+    each_expression(*n, [&](const Expr* e) { found = found || collects_in_chosen_order(e); });
+  }
+  return found;
+}
+
+// A subquery, a UNION and an unwound list can pass on the order of any operator below them.
 bool may_have_chosen_order(const PlanNode& n) {
-  SlotSet read_by_list;
-  if (n.op == PlanOp::kUnwind) collect_slots(static_cast<const PlanUnwind&>(n).list, &read_by_list);
-  return n.op == PlanOp::kUnion || !read_by_list.empty() ? any_chooses_order(&n) : chooses_order(n);
+  if (n.op == PlanOp::kApply && !has_at_most_one_row(n.left)) return any_chooses_order(n.right);
+  return n.op == PlanOp::kUnion || n.op == PlanOp::kUnwind ? any_chooses_order(&n) : chooses_order(n);
 }
 
 bool lists_endless_paths(const PlanNode* n) {
