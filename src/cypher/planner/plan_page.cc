@@ -183,10 +183,10 @@ bool any_chooses_order(const PlanNode* n) {
   return found;
 }
 
-// A subquery, a UNION and an unwound list can pass on the order of any operator below them.
-bool may_have_chosen_order(const PlanNode& n) {
+// A subquery, a UNION and an unwound list can pass on the order of other operators. `n` is part of the plan `top`.
+bool may_have_chosen_order(const PlanNode& n, const PlanNode* top) {
   if (n.op == PlanOp::kApply && !has_at_most_one_row(n.left)) return any_chooses_order(n.right);
-  return n.op == PlanOp::kUnion || n.op == PlanOp::kUnwind ? any_chooses_order(&n) : chooses_order(n);
+  return n.op == PlanOp::kUnion || n.op == PlanOp::kUnwind ? any_chooses_order(top) : chooses_order(n);
 }
 
 bool lists_endless_paths(const PlanNode* n) {
@@ -345,7 +345,7 @@ bool MatchBuilder::shares_page(const PlanNode* input, const PageKey& key, const 
       if (key.is_unique == earlier->second.is_unique) warn_of_rival(earlier->second, key);
       return false;
     }
-    if (may_have_chosen_order(*n)) {
+    if (may_have_chosen_order(*n, input)) {
       advise_order(key, "The page keeps the order of an earlier ORDER BY or procedure");
       return false;
     }
