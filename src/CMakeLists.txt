@@ -15,13 +15,14 @@ target_sources(graft_base PRIVATE ${CMAKE_CURRENT_BINARY_DIR}/version.cc)
 # The users of libcurl have a unit of their own, so that its macros reach no other file.
 graft_layer(env DEPS base
   LIBS boost_context spdlog::spdlog OpenSSL::SSL OpenSSL::Crypto curl minizip z zstd icuuc absl::symbolize absl::civil_time
+    absl::strings
   UNITS "cold posix/aws_* posix/curl_*"
         "cold checked_text crash/crash_record crash/stack_trace host input/downloader input/zip_entry key_pair
               posix/certificate posix/crash_* posix/machine posix/process posix/service posix/supervisor posix/temporary
               posix/terminal posix/trace posix/sql/*")
 if(NOT CMAKE_BUILD_TYPE STREQUAL "Release")
   set_source_files_properties(env/posix/aws_client.cc env/posix/aws_signature.cc env/posix/curl_downloader.cc
-    PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON)
+    env/posix/curl_percent_encoding.cc PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON)
 endif()
 graft_layer(testing DEPS env base LIBS gtest UNITS "warm **")  # all tests link it
 graft_layer(storage DEPS env base UNITS "core **")

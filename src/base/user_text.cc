@@ -1,43 +1,33 @@
 #include "base/user_text.h"
 
 #include <fmt/core.h>
+#include <unicode/utf8.h>
 
 #include <algorithm>
 #include <cstdint>
 
-#include "base/utf8.h"
-
 namespace graft {
 namespace {
 
-// The length in bytes of the first character, or 0 if the character is malformed.
-size_t first_character_bytes(std::string_view text) {
-  const auto lead = static_cast<uint8_t>(text[0]);
-  if (lead < 0x80) return 1;
-  const size_t length = lead < 0xE0 ? 2 : lead < 0xF0 ? 3 : 4;
-  if (lead < 0xC2 || lead > 0xF4 || length > text.size()) return 0;
-  for (size_t i = 1; i < length; ++i)
-    if (!is_utf8_continuation(text[i])) return 0;
-  const auto second = static_cast<uint8_t>(text[1]);
-  const bool overlong = (lead == 0xE0 && second < 0xA0) || (lead == 0xF0 && second < 0x90);
-  const bool surrogate = lead == 0xED && second > 0x9F, beyond_unicode = lead == 0xF4 && second > 0x8F;
-  return overlong || surrogate || beyond_unicode ? 0 : length;
+// Returns the code point at *at, and moves past it. A malformed sequence gives a negative number.
+UChar32 take_character(std::string_view text, size_t* at) {
+  UChar32 code = 0;
+  U8_NEXT(text.data(), *at, text.size(), code);
+  return code;
 }
 
 std::string with_escapes(std::string_view text, std::string_view line_feed) {
   std::string out;
-  while (!text.empty()) {
-    const size_t length = first_character_bytes(text);
-    const auto lead = static_cast<uint8_t>(text[0]);
-    // The code point, if it is below U+00C0.
-    const auto code = static_cast<uint8_t>(length == 2 && lead == 0xC2 ? text[1] : text[0]);
-    if (length == 0) out += fmt::format("\\x{:02X}", lead);
-    else if (code == '\n') out += line_feed;
+  for (size_t begin = 0, end = 0; begin < text.size(); begin = end) {
+    const UChar32 code = take_character(text, &end);
+    const std::string_view bytes = text.substr(begin, end - begin);
+    if (code < 0) {
+      for (const char byte : bytes) out += fmt::format("\\x{:02X}", static_cast<uint8_t>(byte));
+    } else if (code == '\n') out += line_feed;
     else if (code == '\r') out += "\\r";
     else if (code == '\t') out += "\\t";
     else if (code < 0x20 || (code >= 0x7F && code < 0xA0)) out += fmt::format("\\u{:04X}", code);
-    else out += text.substr(0, length);
-    text.remove_prefix(std::max<size_t>(length, 1));
+    else out += bytes;
   }
   return out;
 }
@@ -45,13 +35,9 @@ std::string with_escapes(std::string_view text, std::string_view line_feed) {
 }  // namespace
 
 size_t valid_utf8_bytes(std::string_view text) {
-  size_t at = 0;
-  while (at < text.size()) {
-    const size_t length = static_cast<uint8_t>(text[at]) < 0x80 ? 1 : first_character_bytes(text.substr(at));
-    if (length == 0) break;
-    at += length;
-  }
-  return at;
+  size_t valid = 0;
+  for (size_t end = 0; valid < text.size() && take_character(text, &end) >= 0;) valid = end;
+  return valid;
 }
 
 bool is_utf16(std::string_view start) {

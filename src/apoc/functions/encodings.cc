@@ -13,6 +13,7 @@
 #include "cypher/functions/operators.h"
 #include "cypher/functions/unicode.h"
 #include "cypher/regex/regex_search.h"
+#include "env/percent_encoding.h"
 
 namespace graft::cypher::apoc {
 namespace {
@@ -69,21 +70,11 @@ Value url_encode(QueryContext& context, Arguments args) {
 }
 
 Value url_decode(QueryContext& context, Arguments args) {
-  const std::string_view text = args[0].as_string();
-  std::string bytes;
-  for (size_t i = 0; i < text.size(); ++i) {
-    context.tick();
-    if (text[i] != '%') {
-      bytes += text[i] == '+' ? ' ' : text[i];
-      continue;
-    }
-    const std::string digits(text.substr(i + 1, 2));
-    if (digits.size() < 2 || !std::ranges::all_of(digits, absl::ascii_isxdigit))
-      throw_error(ErrorCode::kArgument, "In an encoded URL, % must be followed by two hexadecimal digits");
-    bytes += absl::HexStringToBytes(digits);
-    i += 2;
-  }
-  return decoded_text(context, bytes);
+  std::string text(args[0].as_string());
+  std::ranges::replace(text, '+', ' ');
+  const std::optional<std::string> bytes = env::strictly_percent_decoded(text);
+  if (!bytes) throw_error(ErrorCode::kArgument, "In an encoded URL, % must be followed by two hexadecimal digits");
+  return decoded_text(context, *bytes);
 }
 
 // A character that the set lacks becomes a question mark.

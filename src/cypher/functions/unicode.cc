@@ -4,6 +4,7 @@
 #include <unicode/normalizer2.h>
 #include <unicode/uchar.h>
 #include <unicode/unistr.h>
+#include <unicode/utf8.h>
 
 #include <algorithm>
 #include <cstring>
@@ -37,29 +38,13 @@ const icu::Normalizer2* normalizer(NormalForm form) {
   return nullptr;
 }
 
-// Bytes that the sequence starting with `lead` should have; 1 for malformed leads.
-size_t sequence_length(unsigned char lead) {
-  if (lead < 0xC2) return 1;
-  if (lead < 0xE0) return 2;
-  if (lead < 0xF0) return 3;
-  return lead < 0xF5 ? 4 : 1;
-}
-
 constexpr size_t kPiece = size_t{8} << 10;  // the part of a long text that is passed to a library at once
 
 // The code point at `at`. Moves `at` past it.
 uint32_t next_code_point(std::string_view text, size_t* at) {
-  auto lead = static_cast<unsigned char>(text[*at]);
-  size_t n = sequence_length(lead);
-  if (lead < 0x80) return ++*at, lead;
-  if (n == 1 || *at + n > text.size()) return ++*at, 0xFFFD;
-  uint32_t c = lead & (0xFF >> (n + 1));
-  for (size_t i = 1; i < n; ++i) {
-    if (!is_utf8_continuation(text[*at + i])) return *at += i, 0xFFFD;
-    c = c << 6 | (static_cast<unsigned char>(text[*at + i]) & 0x3F);
-  }
-  *at += n;
-  return c;
+  UChar32 code = 0;
+  U8_NEXT_OR_FFFD(text.data(), *at, text.size(), code);
+  return static_cast<uint32_t>(code);
 }
 
 // Where a piece that begins here can end without its normal form depending on what follows. Sorting the accents of one
@@ -108,11 +93,10 @@ std::vector<uint32_t> decode_utf8(std::string_view text) {
 }
 
 void append_utf8(uint32_t c, std::string* out) {
-  auto put = [&](uint32_t byte) { out->push_back(static_cast<char>(byte)); };
-  if (c < 0x80) return put(c);
-  if (c < 0x800) return put(0xC0 | c >> 6), put(0x80 | (c & 0x3F));
-  if (c < 0x10000) return put(0xE0 | c >> 12), put(0x80 | (c >> 6 & 0x3F)), put(0x80 | (c & 0x3F));
-  put(0xF0 | c >> 18), put(0x80 | (c >> 12 & 0x3F)), put(0x80 | (c >> 6 & 0x3F)), put(0x80 | (c & 0x3F));
+  char bytes[U8_MAX_LENGTH];
+  size_t length = 0;
+  U8_APPEND_UNSAFE(bytes, length, c);
+  out->append(bytes, length);
 }
 
 size_t find_text(std::string_view text, std::string_view part, size_t from) {

@@ -10,35 +10,13 @@
 #include "cypher/runtime/import_hosts.h"
 #include "cypher/runtime/kept_effects.h"
 #include "cypher/runtime/query_context.h"
+#include "env/percent_encoding.h"
 #include "graph/access/access_rights.h"
 
 namespace graft::cypher {
 namespace {
 
 [[noreturn]] void refuse_import(const std::string& message) { throw_error(ErrorCode::kExternalResource, message); }
-
-int hex_digit(char c) {
-  if (c >= '0' && c <= '9') return c - '0';
-  if (c >= 'a' && c <= 'f') return c - 'a' + 10;
-  return c >= 'A' && c <= 'F' ? c - 'A' + 10 : -1;
-}
-
-std::string percent_decoded(const std::string& text, const std::string& url) {
-  std::string out;
-  for (size_t i = 0; i < text.size(); ++i) {
-    if (text[i] != '%') {
-      out.push_back(text[i]);
-      continue;
-    }
-    const int high = i + 2 < text.size() ? hex_digit(text[i + 1]) : -1,
-              low = i + 2 < text.size() ? hex_digit(text[i + 2]) : -1;
-    if (high < 0 || low < 0 || high * 16 + low == 0)
-      refuse_import("Invalid URL '" + url + "': '%' must be followed by two hexadecimal digits");
-    out.push_back(static_cast<char>(high * 16 + low));
-    i += 2;
-  }
-  return out;
-}
 
 // The part of a file URL that names the file, relative to the import directory.
 std::string path_of(const std::string& url) {
@@ -60,7 +38,10 @@ std::string path_of(const std::string& url) {
   }
   if (rest.find('?') != std::string::npos)
     refuse_import("Cannot load from URL '" + url + "': file URL may not contain a query component");
-  return percent_decoded(rest, url);
+  std::optional<std::string> path = env::strictly_percent_decoded(rest);
+  if (!path || path->contains('\0'))
+    refuse_import("Invalid URL '" + url + "': '%' must be followed by two hexadecimal digits");
+  return *std::move(path);
 }
 
 // Throws if .. leads out of the directory.

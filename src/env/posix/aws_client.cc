@@ -11,6 +11,7 @@
 #include <utility>
 #include <vector>
 
+#include <absl/strings/escaping.h>
 #include <fmt/format.h>
 
 #include "env/posix/aws_signature.h"
@@ -19,18 +20,12 @@ namespace graft::env {
 namespace {
 
 // Empty if OpenSSL does not offer MD5, as in FIPS mode.
-std::vector<unsigned char> md5_of(std::string_view bytes) {
-  std::vector<unsigned char> out(EVP_MAX_MD_SIZE);
+std::string md5_of(std::string_view bytes) {
+  std::string out(EVP_MAX_MD_SIZE, '\0');
   unsigned size = 0;
-  const bool done = EVP_Digest(bytes.data(), bytes.size(), out.data(), &size, EVP_md5(), nullptr) == 1;
-  out.resize(done ? size : 0);
+  auto* const digest = reinterpret_cast<unsigned char*>(out.data());
+  out.resize(EVP_Digest(bytes.data(), bytes.size(), digest, &size, EVP_md5(), nullptr) == 1 ? size : 0);
   return out;
-}
-
-std::string base64(const std::vector<unsigned char>& bytes) {
-  std::vector<unsigned char> text(2 * bytes.size() + 4);
-  const int size = EVP_EncodeBlock(text.data(), bytes.data(), static_cast<int>(bytes.size()));
-  return {text.begin(), text.begin() + size};
 }
 
 // Failures that come from the configuration, and so would recur.
@@ -105,7 +100,7 @@ Result<AwsClient::Response> AwsClient::send(const Request& request, const AwsCre
   HttpHeaders content;
   if (!request.body.empty()) {
     // Buckets with Object Lock refuse uploads without it.
-    if (const std::vector<unsigned char> md5 = md5_of(request.body); !md5.empty()) content["content-md5"] = base64(md5);
+    if (const std::string md5 = md5_of(request.body); !md5.empty()) content["content-md5"] = absl::Base64Escape(md5);
     content["content-type"] = "application/octet-stream";
     curl_easy_setopt(curl_, CURLOPT_POSTFIELDSIZE_LARGE, static_cast<curl_off_t>(request.body.size()));
     curl_easy_setopt(curl_, CURLOPT_POSTFIELDS, request.body.data());

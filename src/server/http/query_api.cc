@@ -9,6 +9,7 @@
 #include <vector>
 
 #include "base/user_text.h"
+#include "env/percent_encoding.h"
 #include "server/http/accept.h"
 
 namespace graft::server {
@@ -33,15 +34,7 @@ std::vector<std::string_view> split(std::string_view text, char separator) {
 
 // RFC 3986. A % that begins no escape stands for itself. Nothing: the result is no text.
 std::optional<std::string> decoded_segment(std::string_view segment) {
-  std::string out;
-  for (size_t i = 0; i < segment.size(); ++i) {
-    const std::string_view digits = segment.substr(i + 1, 2);
-    uint8_t byte = 0;
-    const bool escape = segment[i] == '%' && digits.size() == 2 &&
-                        std::from_chars(digits.data(), digits.data() + 2, byte, 16).ptr == digits.data() + 2;
-    out += escape ? static_cast<char>(byte) : segment[i];
-    if (escape) i += 2;
-  }
+  const std::string out = env::percent_decoded(segment);
   return valid_utf8_bytes(out) == out.size() ? std::optional(out) : std::nullopt;
 }
 

@@ -7,6 +7,7 @@
 #include <charconv>
 #include <set>
 
+#include "env/percent_encoding.h"
 #include "server/bolt/packstream.h"
 #include "tables/answer_parts.h"
 #include "tables/bad_input.h"
@@ -20,19 +21,6 @@ namespace graft::tools {
 using graph::EntityKind;
 
 namespace {
-
-std::string percent_unescaped(std::string_view text) {
-  std::string out;
-  for (size_t i = 0; i < text.size(); ++i) {
-    uint8_t byte = 0;
-    const char* digits = text.data() + i + 1;
-    const bool escape =
-        text[i] == '%' && i + 2 < text.size() && std::from_chars(digits, digits + 2, byte, 16).ptr == digits + 2;
-    out += escape ? static_cast<char>(byte) : text[i];
-    if (escape) i += 2;
-  }
-  return out;
-}
 
 // A directory expands to its files, except hidden ones and Spark's _SUCCESS, and to those of its folders KEY=VALUE.
 // Source: Apache Hive, "Partitioned Tables".
@@ -56,8 +44,8 @@ Status add_source_path(env::FileSystem& files, const std::string& path, ImportSo
     if (files.list(inner).ok()) {
       if (equals == std::string::npos)
         return bad_input("{} is a folder, and no partition KEY=VALUE: name the files or folders to import", inner);
-      const std::string key = percent_unescaped(name.substr(0, equals)),
-                        value = percent_unescaped(name.substr(equals + 1));
+      const std::string key = env::percent_decoded(name.substr(0, equals)),
+                        value = env::percent_decoded(name.substr(equals + 1));
       if (!server::is_valid_utf8(key) || !server::is_valid_utf8(value))
         return bad_input("the name of {} is not UTF-8", inner);
       if (value != "__HIVE_DEFAULT_PARTITION__") properties.emplace_back(key, graph::Value::string(value));
