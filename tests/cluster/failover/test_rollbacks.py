@@ -186,7 +186,9 @@ def test_a_member_serves_again_when_the_right_directory_is_back(tmp_path, restar
         if restarts:
             standby.stop()
             standby.start()
-        write(voter.start().wait_serving(), "Kept", 1)
+        # A standby that was still starting when the voter asked makes the voter ask again, which refuses writes briefly.
+        voter.start()
+        wait_for(lambda: voter.write("MERGE (n:Kept {last: true}) RETURN n"), "the voter takes a write")
         wait_for(lambda: standby.query("MATCH (n) RETURN count(n) AS n") == [{"n": 21}], "the standby follows", 60)
         assert_cleared(voter, "lost_writes")
         assert not (data_of(standby) / "diverged").exists()
