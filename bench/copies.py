@@ -56,7 +56,7 @@ def import_items(folder: pathlib.Path, megabytes: int) -> pathlib.Path:
 
 
 def wait_ready(server: Server) -> Server:
-    wait_for(lambda: server.wait_serving(120).raft_status()["format"] >= 4, "format 4")
+    server.wait_serving(120)
     return server
 
 

@@ -22,7 +22,7 @@ import neo4j
 from memory import ROOT, Sampler, repeating
 
 sys.path[:0] = [str(ROOT / "tests" / "cluster")]
-from harness import BUILD, Cluster, Server, wait_for
+from harness import BUILD, Cluster, Server
 
 DEGREE = 30
 PAUSE = 0.02  # between two small writes
@@ -122,7 +122,6 @@ def main() -> int:
         shutil.rmtree(folder / "data")
         os.sync()  # or the members' first syncs would wait for these files
         with Cluster(folder, memory_limit_mb=budget) as cluster:
-            wait_for(lambda: cluster.leader().raft_status()["format"] >= 4, "format 4")
             term, sampler = cluster.leader().raft_status()["term"], Sampler(cluster, budget)
             print(f"{f'MiB; node {cluster.leader().node_id} leads':<44}{'s':>7}{'node 1':>8}{'node 2':>8}{'node 3':>8}")
             with repeating(sampler.sample):

@@ -104,9 +104,7 @@ class BackupWriter {
   }
 
   Status update(const Slice& slice, const PageKey& until) {
-    // The slice may be another cluster's. This backup has to be readable by all programs that read its format.
-    const bool too_new = slice.has_pack_named_by_pages && manifest_.format < kFormatWithPacksNamedByPages;
-    if (too_new || !has_blobs_of(slice)) return copy(slice.first, until);
+    if (!has_blobs_of(slice)) return copy(slice.first, until);
     GRAFT_TRY_ASSIGN(const Source::Listing listing, source_.list(slice.first, until, slice.list));
     if (listing.end != until) return copy(slice.first, until);
     if (listing.unchanged) return add(slice);
@@ -149,9 +147,9 @@ class BackupWriter {
     Slice& slice = fetched.slice;
     if (fetched.pack) {
       const Source::Pack& pack = *fetched.pack;
-      GRAFT_TRY(add_blob(pack.name, pack.content, pack.version));
+      GRAFT_TRY(add_blob(pack.name, pack.content, FileVersion::kPackNamedByPages));
       slice.packs.push_back(pack.name);
-      slice.has_pack_named_by_pages |= pack.version == FileVersion::kPackNamedByPages;
+      slice.has_pack_named_by_pages = true;
     }
     slice.list = blob_name(fetched.listing.list);
     GRAFT_TRY(add_blob(slice.list, fetched.listing.list, FileVersion::kOriginal));

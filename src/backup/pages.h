@@ -52,9 +52,8 @@ Result<std::vector<ListedPage>> decode_page_list(std::string_view list);
 // A pack is a run of pages' contents, each with its length.
 Result<std::vector<storage::PageView>> decode_pack(std::string_view pack);
 // Names a pack by the concatenated hashes of its pages, so that a backup need not hash their content again.
+// Before format 7, a pack has the blob_name() of its content.
 std::string pack_name(std::string_view page_hashes);
-// In older formats a pack has the blob_name() of its content, so that the programs of those formats can read it.
-inline constexpr uint8_t kFormatWithPacksNamedByPages = 7;
 
 using PageOrLink = std::variant<storage::PageView, storage::Link>;
 using PageVisitor = std::function<Status(const PageKey&, const PageOrLink&)>;

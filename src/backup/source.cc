@@ -9,7 +9,6 @@
 #include "graph/access/database_records.h"
 #include "graph/access/denials.h"
 #include "graph/erasure/origins.h"
-#include "graph/read/stored_format.h"
 #include "graph/write/databases/kept_backlog.h"
 #include "replication/members/member_records.h"
 #include "storage/private_version.h"
@@ -17,17 +16,10 @@
 namespace graft::backup {
 namespace {
 
-constexpr uint8_t kProtocolVersion = 1;
-constexpr uint8_t kProtocolWithCheckedRequests = 2;  // the checksum of an answer covers the request too
-enum class RequestKind : uint8_t {
-  kHeader = 1,
-  kList = 2,
-  kPack = 3,
-  kLog = 4,
-  kOneDatabase = 5,
-  kListWithLinks = 6,
-  kWarnings = 7
-};
+constexpr uint8_t kProtocolVersion = 2;
+// The checksum of the answer does not cover the request. The tool of 0.10.0 begins a backup with such a request.
+constexpr uint8_t kUncheckedProtocol = 1;
+enum class RequestKind : uint8_t { kHeader = 1, kPack = 3, kLog = 4, kOneDatabase = 5, kList = 6, kWarnings = 7 };
 
 constexpr uint64_t kSliceBytes = 4 << 20;
 constexpr uint64_t kSlicePages = 4096;
@@ -38,7 +30,7 @@ std::string begin_request(RequestKind kind) { return {static_cast<char>(kProtoco
 
 // TCP's checksum is too weak for this much data.
 uint64_t answer_checksum(std::string_view request, std::string_view answer) {
-  const bool covers_request = request.starts_with(static_cast<char>(kProtocolWithCheckedRequests));
+  const bool covers_request = request.starts_with(static_cast<char>(kProtocolVersion));
   return checksum64(answer, covers_request ? checksum64(request) : 0);
 }
 
@@ -122,11 +114,10 @@ Result<std::string> PinnedVersion::answer(std::string_view request) const {
 }
 
 Result<std::string> PinnedVersion::dispatch(ByteReader* in, const Selection& selection) const {
-  if (const uint8_t version = in->u8(); version == kProtocolVersion || version == kProtocolWithCheckedRequests) {
+  if (const uint8_t version = in->u8(); version == kProtocolVersion || version == kUncheckedProtocol) {
     switch (static_cast<RequestKind>(in->u8())) {
       case RequestKind::kHeader: return header(selection);
-      case RequestKind::kList: return list(in, selection, false);
-      case RequestKind::kListWithLinks: return list(in, selection, selection.only() == nullptr);
+      case RequestKind::kList: return list(in, selection);
       case RequestKind::kPack: return pack(in, selection);
       case RequestKind::kLog: return selection.only() == nullptr ? log(in) : std::string();
       case RequestKind::kWarnings: return warnings(selection);
@@ -149,9 +140,7 @@ Result<std::string> PinnedVersion::dispatch(ByteReader* in, const Selection& sel
 // A backup of one database leaves the history behind, as a copy does, so it takes the triggers' backlogs along.
 storage::VersionRef PinnedVersion::without_history(graph::DatabaseNo database) const {
   const graph::GraphView present(state_.version.in(database));
-  if (!graph::may_write_format(present, graph::kFormatWithKeptBacklogs) ||
-      !graph::has_background_statements(present.catalog_data()))
-    return state_.version;
+  if (!graph::has_background_statements(present.catalog_data())) return state_.version;
   const MutexLock lock(separated_->mutex);
   if (!separated_->version || separated_->version.root() != database) {
     std::unique_ptr<storage::Fork> fork = storage::PrivateVersion::fork(state_.version.in(database));
@@ -188,7 +177,7 @@ std::string PinnedVersion::header(const Selection& selection) const {
   return encode_manifest(header);
 }
 
-std::string PinnedVersion::list(ByteReader* in, const Selection& selection, bool with_links) {
+std::string PinnedVersion::list(ByteReader* in, const Selection& selection) {
   const PageKey from = read_key(in);
   PageKey end = read_key(in);
   const std::string_view known = in->bytes();
@@ -216,7 +205,8 @@ std::string PinnedVersion::list(ByteReader* in, const Selection& selection, bool
       const auto add_link = [&](storage::PageNo no, const storage::Link& link) {
         return add({table, no, root}, link, 0);
       };
-      if (with_links) selection.version(root).for_each_part(table, first ? from.number : 0, add_page, add_link);
+      if (selection.only() == nullptr)
+        selection.version(root).for_each_part(table, first ? from.number : 0, add_page, add_link);
       else reader.for_each_page(table, first ? from.number : 0, add_page);
     }
   };
@@ -274,8 +264,7 @@ Result<Source> Source::open(Ask carry, bool confirmed, std::string_view database
 }
 
 Result<std::string> Source::ask(std::string_view request) const {
-  std::string sent = prefix_ + std::string(request);
-  if (checks_requests()) sent.front() = static_cast<char>(kProtocolWithCheckedRequests);
+  const std::string sent = prefix_ + std::string(request);
   GRAFT_TRY_ASSIGN(std::string answer, carry_(sent));
   ByteReader in(answer);
   const std::string_view body = in.raw(answer.size() - sizeof(uint64_t));
@@ -286,8 +275,7 @@ Result<std::string> Source::ask(std::string_view request) const {
 }
 
 Result<Source::Listing> Source::list(const PageKey& from, const PageKey& until, const std::string& known) const {
-  std::string request =
-      begin_request(header_.format >= graph::kFormatWithKeptGraphs ? RequestKind::kListWithLinks : RequestKind::kList);
+  std::string request = begin_request(RequestKind::kList);
   ByteWriter out(&request);
   write_key(from, &out);
   write_key(until, &out);
@@ -306,17 +294,11 @@ Result<Source::Pack> Source::pack(const std::vector<ListedPage>& pages) const {
   for (const ListedPage& page : pages) write_key(page.key, &out);
   GRAFT_TRY_ASSIGN(std::string pack, ask(request));
   GRAFT_TRY_ASSIGN(const std::vector<storage::PageView> contents, decode_pack(pack));
-  // If no checksum covers the request, only the hashes reveal that a damaged key has fetched another page.
-  const auto matches = [this](const ListedPage& page, storage::PageView content) {
-    return page.bytes == content.size() && (checks_requests() || page.hash == content_hash(content));
-  };
-  if (!std::ranges::equal(pages, contents, matches))
+  if (!std::ranges::equal(pages, contents, {}, &ListedPage::bytes, std::ranges::size))
     return Error{ErrorCode::kCorruption, "the member sent other pages than it had listed"};
-  if (header_.format < kFormatWithPacksNamedByPages)
-    return Pack{blob_name(pack), FileVersion::kOriginal, std::move(pack)};
   std::string hashes;
   for (const ListedPage& page : pages) hashes += page.hash;
-  return Pack{pack_name(hashes), FileVersion::kPackNamedByPages, std::move(pack)};
+  return Pack{pack_name(hashes), std::move(pack)};
 }
 
 Result<std::vector<raft::LogEntry>> Source::log(raft::LogIndex first) const {

@@ -38,7 +38,7 @@ class PinnedVersion {
   storage::VersionRef without_history(graph::DatabaseNo database) const;
   Result<std::string> dispatch(ByteReader* in, const Selection& selection) const;
   std::string header(const Selection& selection) const;
-  static std::string list(ByteReader* in, const Selection& selection, bool with_links);
+  static std::string list(ByteReader* in, const Selection& selection);
   static std::string pack(ByteReader* in, const Selection& selection);
   Result<std::string> log(ByteReader* in) const;
   std::string warnings(const Selection& selection) const;
@@ -69,19 +69,17 @@ class Source {
   Result<Listing> list(const PageKey& from, const PageKey& until, const std::string& known) const;
   struct Pack {
     std::string name;  // in the repository
-    FileVersion version = FileVersion::kOriginal;
     std::string content;
   };
   // Fetches pages of one listing. Fails with kCorruption if the request or the answer was damaged in transit.
   Result<Pack> pack(const std::vector<ListedPage>& pages) const;
   // Some entries from `first` on, which must not be after the pinned version. None: the member has removed them.
   Result<std::vector<raft::LogEntry>> log(raft::LogIndex first) const;
-  // What a backup of one database lacks, for the operator. A member of release 0.8.0 or earlier answers with an error.
+  // What a backup of one database lacks, for the operator.
   Result<std::vector<std::string>> warnings() const;
 
  private:
   Source(Ask carry, std::string prefix) : carry_(std::move(carry)), prefix_(std::move(prefix)) {}
-  bool checks_requests() const { return header_.format >= kFormatWithPacksNamedByPages; }
   Result<std::string> ask(std::string_view request) const;
 
   Ask carry_;

@@ -1,10 +1,8 @@
 #pragma once
 
-#include <optional>
 #include <string_view>
 
 #include "base/codec.h"
-#include "raft/log_end.h"
 #include "raft/raft_node.h"
 
 namespace graft::raft {
@@ -20,20 +18,6 @@ inline LogIndex heartbeat_commit(std::string_view message) {
     const uint64_t tag = in.varint(), value = in.varint();
     if (!in.ok() || (tag & kWireTypeMask) != 0) return 0;
     if (tag == kCommitTag) return value;
-  }
-}
-
-// If the message is an append: the entry of the leader's log that precedes the appended ones. Reads only the header.
-inline std::optional<LogEnd> entry_before_append(std::string_view message) {
-  constexpr uint64_t kTypeTag = 1 << 3, kLogTermTag = 5 << 3, kIndexTag = 6 << 3, kAppend = 3;
-  ByteReader in(message);
-  if (in.varint() != kTypeTag || in.varint() != kAppend) return std::nullopt;
-  LogEnd entry;
-  while (true) {
-    const uint64_t tag = in.varint(), value = in.varint();
-    if (!in.ok() || tag > kIndexTag) return std::nullopt;
-    if (tag == kLogTermTag) entry.term = value;
-    if (tag == kIndexTag) return LogEnd{entry.term, value};
   }
 }
 

@@ -113,7 +113,6 @@ class ReplicaHandle final : public Replica {
     const Running running(*life_);
     return running && running->clients().leads_alone();
   }
-  FormatVersion format() const override { return life_->core()->board().format(); }
   bool routes_may_be_stale() const override { return life_->core()->board().routes_may_be_stale(); }
   QuorumLatency latency() const override { return life_->core()->board().latency(); }
   std::optional<env::Duration> cluster_time() const override { return life_->core()->board().cluster_time(); }

@@ -116,7 +116,6 @@ class Replica {
   virtual ClusterProblems problems() const = 0;
   virtual raft::MemberId leader_hint() const = 0;
   virtual bool leads_alone() const = 0;          // as the only voter
-  virtual FormatVersion format() const = 0;      // that the cluster writes
   virtual bool routes_may_be_stale() const = 0;  // see StatusBoard
   virtual QuorumLatency latency() const = 0;
   virtual std::optional<env::Duration> cluster_time() const = 0;  // see StatusBoard

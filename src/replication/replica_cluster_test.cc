@@ -506,16 +506,21 @@ TEST_F(RealClusterTest, ANewcomerIsFilledWhileWritesGoOn) {
 
 TEST_F(ClusterTest, TheFormatRisesWhenAllProgramsReadIt) {
   for (raft::MemberId id = 1; id <= 3; ++id) {
-    TestNode& n = add(id, members(3));
-    if (id == 3) n.newest_format = kOldestFormat;
-    ASSERT_TRUE(n.start().ok());
+    add(id, members(3)).newest_format = kPreviousFormat;
+    ASSERT_TRUE(nodes_.back()->start().ok());
+  }
+  ASSERT_TRUE(eventually([&] { return node(2).replica().status().format == kPreviousFormat; }));
+  for (const int upgraded : {0, 1}) {
+    node(upgraded).stop();
+    node(upgraded).newest_format = kNewestFormat;
+    ASSERT_TRUE(node(upgraded).start().ok());
   }
   for (int i = 0; i < 20; ++i) write_somewhere(i);
   ASSERT_TRUE(all_equal(20));
-  EXPECT_EQ(leader().replica().status().format, kOldestFormat);
+  EXPECT_EQ(leader().replica().status().format, kPreviousFormat);
   node(2).kill();
   write_somewhere(20);
-  EXPECT_EQ(leader().replica().status().format, kOldestFormat);  // nobody knows what the third comes back with
+  EXPECT_EQ(leader().replica().status().format, kPreviousFormat);  // nobody knows what the third comes back with
   node(2).newest_format = kNewestFormat;
   ASSERT_TRUE(node(2).start().ok());
   ASSERT_TRUE(eventually([&] { return node(2).replica().status().format == kNewestFormat; }));
@@ -525,14 +530,15 @@ TEST_F(ClusterTest, TheFormatRisesWhenAllProgramsReadIt) {
   // An older program cannot join any more, nor go back to a directory in the new format.
   ASSERT_TRUE(add_member(member(4)).ok());
   TestNode& late = add(4, members(4));
-  late.newest_format = kOldestFormat;
+  late.newest_format = kPreviousFormat;
   ASSERT_TRUE(late.start().ok());
   EXPECT_TRUE(eventually([&] {
-    return late.replica().status().reason.find("reads formats up to 1") != std::string::npos;
+    return late.replica().status().reason.find("reads formats up to " + std::to_string(kPreviousFormat)) !=
+           std::string::npos;
   })) << late.replica().status().reason;
   TestNode& back = node(leader().id() == 1 ? 1 : 0);
   back.stop();
-  back.newest_format = kOldestFormat;
+  back.newest_format = kPreviousFormat;
   Status started = back.start();
   ASSERT_FALSE(started.ok());
   EXPECT_NE(started.error().message.find("install"), std::string::npos) << started.error().message;

@@ -311,7 +311,6 @@ void ReplicaCore::reach_member(raft::MemberId id, std::string client, bool use_s
   const ReplicaStatus status = board_.status();
   const Member* member = find_member(status.members, id);
   if (member == nullptr) return done(Error{ErrorCode::kUnavailable, "there is no such member"});
-  use_spare &= status.format >= kFormatWithContinuations;
   role(roles_.raft)
       .post([this, member = *member, client = std::move(client), use_spare, &io, handler = std::move(handler),
              done = std::move(done)] {

@@ -10,10 +10,10 @@ namespace {
 
 class DoubtTest : public ReplicaTest {
  protected:
-  // Programs that read the first format only, and a graph of five nodes.
+  // Programs of the previous release, and a graph of five nodes.
   void start_three() {
     for (raft::MemberId id = 1; id <= 3; ++id) {
-      add(id, members(3)).newest_format = kOldestFormat;
+      add(id, members(3)).newest_format = kPreviousFormat;
       ASSERT_TRUE(nodes_.back()->start().ok());
     }
     for (int i = 0; i < 5; ++i) write_somewhere(i);

@@ -46,8 +46,12 @@ ClusterWatch::Options cluster_options(const MemberContext& context) {
   founders[identity.id] = identity.incarnation;
   // A node that listens on all addresses and is in no list does not know its own address.
   const bool knows_ip = options.initial_peers.size() > 1 || options.self.ip == options.raft_listen.host;
-  return {options.self, knows_ip, std::move(founders), options.default_password_record,
-          options.default_password_is_public};
+  return {options.self,
+          knows_ip,
+          std::move(founders),
+          options.default_password_record,
+          options.default_password_is_public,
+          options.newest_format};
 }
 
 }  // namespace
@@ -146,7 +150,7 @@ void RunningMember::catch_up() {
   });
 }
 
-// The first client of a new cluster must not be told that its statement needs a newer format.
+// The first client after an upgrade must not be told that its statement needs a newer format.
 void RunningMember::become_ready(env::Duration deadline) {
   const bool upgrading =
       is_format_upgrade_due(context_.board.cluster(), maintenance_.peer_programs(), context_.options.newest_format);

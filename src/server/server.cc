@@ -166,7 +166,6 @@ Status Server::start(replication::ReplicaOptions options, std::string_view first
   options.commit_hook = before_triggers;
   options.server_job = std::make_shared<BackgroundStatements>(owner_sessions_, before_triggers, roles_.background,
                                                               options.metrics->registry, problems_);
-  const bool has_old_exports = may_have_exported(doors_.files, config_);
   GRAFT_TRY_ASSIGN(replica_, replication::Replica::start(options, roles_, doors_.clock, doors_.random, doors_.files,
                                                          doors_.members));
   auto dialect = config_.dialect == "tugraph" ? cypher::Dialect::kTuGraph : cypher::Dialect::kCypher;
@@ -198,7 +197,7 @@ Status Server::start(replication::ReplicaOptions options, std::string_view first
   add_dbms_procedures(*registry, config_, services.transactions, services.connections);
   add_pools_procedure(*registry, *memory_, *tenants_);
   cypher::allow_exports(*registry, export_services({config_, doors_.files, *export_files_, doors_.disk, options.metrics,
-                                                    services.transactions, audit_log(), has_old_exports}));
+                                                    services.transactions, audit_log()}));
   GRAFT_TRY(start_backups(options.metrics->registry));
   ActivityHistory& activity = activity_.emplace(ActivityHistory::Sources{
       doors_.clock, roles_.watch, *replica_, memory_->process, options.metrics, services.metrics});

@@ -6,7 +6,7 @@ from pathlib import Path
 
 import pytest
 from harness import PROGRAM, ROOT, Cluster, Server
-from kept import PEOPLE, QUESTIONS, UPHEAVAL, Graph, assert_equal_members, reader, wait_format
+from kept import PEOPLE, QUESTIONS, UPHEAVAL, Graph, assert_equal_members, reader
 
 ARM64 = ROOT / "build/arm64"
 # Pointer authentication, which newer processors have, is slow to emulate.
@@ -27,7 +27,6 @@ def emulated_server(tmp_path: Path) -> Path:
 
 
 def fill(server: Server) -> None:
-    wait_format(server)
     with Graph(server, "default") as graph:
         graph.furnish()
         graph.each("CREATE INDEX FOR (n:Delicate) ON (n.v)", DELICATE)

@@ -11,7 +11,6 @@ ANN = {"GRAFT_USER": "ann", "GRAFT_PASSWORD": "a long secret"}
 
 @pytest.fixture(scope="module", autouse=True)
 def databases(server):
-    wait_for(lambda: server.raft_status()["format"] >= 3, "format 3")
     script = """
         CREATE DATABASE sales; CREATE DATABASE `my-db`; CREATE DATABASE halted; STOP DATABASE halted;
         USE sales CREATE (:Invoice); USE sales CREATE (:Invoice); USE `my-db` CREATE (:Inventory);

@@ -1,7 +1,6 @@
 """The shell's commands :schema and :help NAME."""
 
 import pytest
-from harness import wait_for
 from test_cli import ask, rows
 
 CLERK = {"GRAFT_USER": "clerk", "GRAFT_PASSWORD": "a long secret"}
@@ -9,7 +8,6 @@ CLERK = {"GRAFT_USER": "clerk", "GRAFT_PASSWORD": "a long secret"}
 
 @pytest.fixture(scope="module", autouse=True)
 def shop(server):
-    wait_for(lambda: server.raft_status()["format"] >= 3, "format 3")
     script = """
         CREATE DATABASE shop; CREATE DATABASE odd;
         CREATE USER clerk SET PASSWORD 'a long secret' CHANGE NOT REQUIRED; CREATE ROLE clerk; GRANT ROLE clerk TO clerk;

@@ -9,7 +9,7 @@ import re
 
 from bolt import BEGIN, COMMIT, ROLLBACK
 from harness import AUTH, Cluster, files_below, wait_for
-from test_idempotency import WORD, Client, wait_format
+from test_idempotency import WORD, Client
 
 NUMBERS = itertools.count()
 NOT_FOUND, TAKEN, FULL = "DatabaseNotFound", "ExistingDatabaseFound", "DatabaseLimitReached"
@@ -170,9 +170,8 @@ def assert_equal_members(cluster):
 
 @contextlib.contextmanager
 def steady(directory, **keys):
-    """A cluster in the newest format, whose members have to be equal at the end."""
+    """A cluster whose members have to be equal at the end."""
     with Cluster(directory, **keys) as cluster:
-        wait_format(cluster.leader())
         yield cluster
         assert len(cluster.alive()) == len(cluster.servers)
         assert_equal_members(cluster)

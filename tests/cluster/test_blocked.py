@@ -12,7 +12,6 @@ import neo4j
 import pytest
 from bolt import PULL, RESET, RUN, SUCCESS, Bolt
 from harness import AUTH, wait_for
-from test_idempotency import wait_format
 
 PTRACE_DETACH, PTRACE_SEIZE, PTRACE_INTERRUPT, WAIT_FOR_THREADS = 17, 0x4206, 0x4207, 0x40000000
 libc = ctypes.CDLL(None, use_errno=True)
@@ -128,7 +127,7 @@ def test_a_member_that_cannot_write_its_log_is_not_relied_on(cluster):
 
 @pytest.mark.parametrize("text, database", [("", "default@s1"), ("USE `default@s1` ", "default")])
 def test_a_follower_that_is_behind_does_not_deny_a_new_snapshot(cluster, text, database):
-    leader, follower = wait_format(cluster.leader()), cluster.followers()[0].wait_serving()
+    leader, follower = cluster.leader(), cluster.followers()[0].wait_serving()
     with blocked(follower, "apply"):
         leader.write("CREATE (:Write)")
         leader.write("CALL db.snapshot.create('s1')")

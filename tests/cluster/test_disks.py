@@ -15,7 +15,6 @@ import neo4j
 import pytest
 from harness import AUTH, Cluster, Server, wait_for
 from kept import Graph
-from test_idempotency import wait_format
 
 SIZE_MB = 192
 
@@ -258,7 +257,7 @@ def test_a_huge_commit_that_the_followers_cannot_store_is_refused_alone(tmp_path
     create = "UNWIND range(1, $n) AS i CREATE (:Big {value: $value})"
     with cluster:
         wait_for(lambda: cluster.leader().node_id == 1, "the member with the large disk leads")
-        leader = wait_format(cluster.leader())
+        leader = cluster.leader()
         huge = {"text": create, "parameters": {"n": 300, "value": os.urandom(100_000)}}
         if kind == "old values in the history":
             for _ in range(15):
@@ -280,7 +279,7 @@ def test_the_pages_of_an_open_transaction_do_not_count_against_the_followers(tmp
     disks = [small_disk(cluster.servers[node].config["directory"]) for node in (2, 3)]
     with cluster:
         wait_for(lambda: cluster.leader().node_id == 1, "the member with the large disk leads")
-        leader = wait_format(cluster.leader())
+        leader = cluster.leader()
         fill_until_reported(leader, disks, 28)
         with leader.driver() as driver, driver.session() as large, driver.session() as small:
             for _ in range(5):  # the leader measures its pages only now and then
@@ -298,7 +297,7 @@ def test_huge_commits_that_fit_are_accepted(tmp_path, small_disk):
         server.stop()  # the last checkpoint ends all changes of the files
         with open(disk / "filler", "wb") as filler:
             os.posix_fallocate(filler.fileno(), 0, shutil.disk_usage(disk).free - (megabytes << 20))
-        wait_format(server.start().wait_serving())
+        server.start().wait_serving()
 
     disk = small_disk(tmp_path / "disk", 512)
     server = Server.standalone(tmp_path / "server", temp_directory=str(tmp_path / "temp"), query_memory_mb=64)
@@ -344,7 +343,7 @@ def test_a_full_btrfs_disk_fails_a_huge_transaction_and_nothing_else(
     server = Server.standalone(tmp_path / "server", query_memory_mb=8)
     server.config["directory"] = str(btrfs / "data")
     server.write_config()
-    with server, Graph(wait_format(server.wait_serving())) as db:
+    with server, Graph(server.wait_serving()) as db:
         db.plain("CREATE (:written {id: 1})")
         # The server's periodic check of the disk may end the transaction before a write to a mapped page fails.
         with db.refused("OutOfMemoryError", "temp_directory"), db.begun() as run:

@@ -2,12 +2,10 @@
 
 import neo4j
 import pytest
-from harness import wait_for
 
 
 @pytest.fixture(scope="module")
 def driver(cluster):
-    wait_for(lambda: cluster.leader().raft_status()["format"] >= 3, "format 3")
     with cluster.driver() as routing:
         yield routing
 

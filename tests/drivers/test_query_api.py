@@ -183,7 +183,6 @@ def test_refusals(standalone, request_of, status, wanted):
 
 
 def test_the_name_in_the_path_is_decoded(standalone):
-    wait_for(lambda: standalone.raft_status()["format"] >= 3, "format 3")
     standalone.write("CREATE ()")
     count = {"statement": "MATCH (n) RETURN count(n)"}
     now = rows(standalone, count["statement"])

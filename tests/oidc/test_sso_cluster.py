@@ -33,7 +33,6 @@ def cluster(provider, tmp_path_factory):
     steady = {"bolt_raft_tick_interval": 20, "bolt_raft_election_tick": 100}
     oidc = [provider.settings(group_to_role_mapping=MAPPING)]
     with Cluster(tmp_path_factory.mktemp("cluster"), oidc=oidc, **keys, **steady) as running:
-        wait_for(lambda: running.leader().raft_status()["format"] >= 4, "format 4")
         administer(
             running,
             *[f"CREATE DATABASE {name}" for name in ("sales", "pay", "secrets")],

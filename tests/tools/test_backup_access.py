@@ -3,7 +3,7 @@
 import neo4j
 import pytest
 from backups import create
-from harness import Server, wait_for
+from harness import Server
 from test_backup_databases import names, restore
 
 COLOUR = "MATCH (n) RETURN n.colour AS colour"
@@ -12,7 +12,7 @@ COLOUR = "MATCH (n) RETURN n.colour AS colour"
 @pytest.fixture(scope="module")
 def server(tmp_path_factory):
     with Server.standalone(tmp_path_factory.mktemp("access")) as server:
-        wait_for(lambda: server.wait_serving().raft_status()["format"] >= 3, "format 3")
+        server.wait_serving()
         for name in "blue", "green":
             server.write(f"CREATE DATABASE {name}")
             server.write(f"USE {name} CREATE ({{colour: '{name}'}})")

@@ -21,7 +21,7 @@ GRAPH = (
 @pytest.fixture(scope="module")
 def source(tmp_path_factory):
     with Server.standalone(tmp_path_factory.mktemp("source")) as server:
-        wait_for(lambda: server.wait_serving().raft_status()["format"] >= 3, "format 3")
+        server.wait_serving()
         server.write(f"CREATE USER ann SET PASSWORD '{ANN[1]}' CHANGE NOT REQUIRED")
         server.write("CREATE (:Plain {text: 'of the default database'})")
         yield server
@@ -68,7 +68,7 @@ def unpacked(repository):
 def test_pages_and_log_of_all_databases_are_restored(tmp_path):
     repository = tmp_path / "repository"
     with Server.standalone(tmp_path / "source") as server:
-        wait_for(lambda: server.wait_serving().raft_status()["format"] >= 3, "format 3")
+        server.wait_serving()
         for names in (("first", "gone"), ("second",)):
             for name in names:
                 server.write(f"CREATE DATABASE {name}")
@@ -174,7 +174,7 @@ def test_a_replaced_database_keeps_its_grants_and_aliases(source, tmp_path, name
 
 def test_a_backup_of_one_database_has_nothing_of_the_others(tmp_path):
     with Server.standalone(tmp_path / "source") as server:
-        wait_for(lambda: server.wait_serving().raft_status()["format"] >= 3, "format 3")
+        server.wait_serving()
         server.write("CREATE USER bartholomew SET PASSWORD 'a long secret'")
         server.write("CREATE (:Plain {text: 'of default'})")
         make_database(server, "leaving", 100)
@@ -268,7 +268,6 @@ def test_a_restore_goes_on_after_a_failover(source, tmp_path):
     sums = "CALL db.bolt.getRaftStatus()"
     with Cluster(tmp_path / "cluster") as cluster:
         leader = cluster.leader()
-        wait_for(lambda: leader.raft_status()["format"] >= 3, "format 3")
         begun = leader.raft_status()["commit"]
         command = [BUILD / "bin/lgraph_backup", "restore", tmp_path / "repository", "--database", "large"]
         command += ["--uri", leader.bolt_uri.replace("bolt", "neo4j")]

@@ -6,14 +6,13 @@ from pathlib import Path
 import pytest
 from backups import create, fill, tool
 from damaged_transfers import DAMAGES, check_refused, write_marked_pages
-from harness import Server, wait_for
+from harness import Server
 
 
 @pytest.fixture(scope="module")
 def source() -> Iterator[Server]:
     with Server.standalone() as server:
         fill(server.wait_serving(), 100)
-        wait_for(lambda: server.raft_status()["format"] >= 7, "format 7")
         write_marked_pages(server)
         yield server
 

@@ -24,7 +24,7 @@ RULES = (
 @pytest.fixture(scope="module")
 def server(tmp_path_factory):
     with Server.standalone(tmp_path_factory.mktemp("states"), backup_log_keep_mb=256) as server:
-        wait_for(lambda: server.wait_serving().raft_status()["format"] >= 3, "format 3")
+        server.wait_serving()
         yield server
 
 

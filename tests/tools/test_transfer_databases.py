@@ -3,7 +3,7 @@
 import json
 
 import pytest
-from transfer import load, rows, run, serving, wait_for
+from transfer import load, rows, run, serving
 
 FILES = {"p.csv": "id,name\n1,Ada\n2,Charles\n", "k.csv": "from,to\n1,2\n"}
 PEOPLE = "--nodes person=p.csv --relationships KNOWS=k.csv"
@@ -13,7 +13,6 @@ COUNT = "MATCH (n) RETURN count(n)"
 @pytest.fixture(scope="module")
 def server(tmp_path_factory):
     with serving(tmp_path_factory.mktemp("server")) as one:
-        wait_for(lambda: one.raft_status()["format"] >= 3, "format 3")
         one.write("CREATE INDEX elsewhere FOR (n:Other) ON (n.secret)")
         yield one
 

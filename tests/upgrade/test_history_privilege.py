@@ -18,7 +18,6 @@ def test_a_reader_gets_the_past_by_one_grant(tmp_path, old):
 
     with server:
         server.wait_serving()
-        wait_for(lambda: server.raft_status()["format"] >= 9, "format 9")
         for statement in (
             "CREATE ({ssn: 1})",
             "CALL db.snapshot.create('old')",

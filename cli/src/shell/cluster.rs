@@ -99,7 +99,7 @@ fn select<T: Clone>(row: &[T], positions: &[usize]) -> Vec<T> {
     positions.iter().map(|&at| row[at].clone()).collect()
 }
 
-/// Writes the headline and the cluster's problems. An older server sends neither.
+/// Writes the headline and the cluster's problems.
 fn write_problems(rows: &[Vec<Value>], manual_url: Option<&str>, look: Look, out: &mut impl Write) -> io::Result<()> {
     let Some(headline) = rows.first().and_then(|row| row[HEADLINE].as_text()) else { return Ok(()) };
     writeln!(out, "{}", look.paint(BOLD, &wrap(headline, 0, look)))?;

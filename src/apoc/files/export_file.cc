@@ -7,6 +7,7 @@
 
 #include "base/user_text.h"
 #include "base/utf8.h"
+#include "env/percent_encoding.h"
 
 namespace graft::cypher::apoc {
 namespace {
@@ -16,14 +17,7 @@ constexpr size_t kMaxExportPathBytes = 4096;
 // A percent sign that begins no escape stands for itself.
 std::string path_in_export_url(std::string_view name) {
   if (!name.starts_with("file:") && !name.starts_with("FILE:")) return std::string(name);
-  std::string path;
-  for (name.remove_prefix(name.find(':') + 1); !name.empty();) {
-    const bool escape =
-        name.size() >= 3 && name[0] == '%' && absl::ascii_isxdigit(name[1]) && absl::ascii_isxdigit(name[2]);
-    path += escape ? absl::HexStringToBytes(std::string(name.substr(1, 2)))[0] : name[0];
-    name.remove_prefix(escape ? 3 : 1);
-  }
-  return path;
+  return env::percent_decoded(name.substr(name.find(':') + 1));
 }
 
 // An ending such as .csv.gz counts as one extension.
@@ -100,7 +94,7 @@ Status ExportFile::check_owner() const {
   const graph::AccessRights* rights = context_.options().procedure_context.rights;
   if (rights == nullptr) return {};
   const ExportOwners owners(state_->services.files, folder_, *rights, context_.view());
-  GRAFT_TRY_ASSIGN(const bool allowed, owners.may_write(name_, state_->services.unclaimed.contains(path_)));
+  GRAFT_TRY_ASSIGN(const bool allowed, owners.may_write(name_));
   if (allowed) return {};
   return Error{ErrorCode::kForbidden,
                fmt::format("The export's file exists and belongs to somebody else, so {} may not replace it. Choose "

@@ -13,8 +13,6 @@ namespace graft::cypher {
 struct ExportServices {
   env::FileSystem& files;  // refuses the server's own files
   std::string directory;   // empty: exports are only returned to the client
-  // The files from before owners were recorded, relative to `directory`. The next export to such a file claims it.
-  std::set<std::string> unclaimed;
   // Whether so many more bytes in the folder leave the space that commits need.
   std::function<bool(const std::string& folder, uint64_t bytes)> has_room;
   std::function<void(const ExecutionOptions& statement, const std::string& file, const Status& outcome)> audit;

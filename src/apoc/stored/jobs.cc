@@ -8,7 +8,6 @@
 #include "cypher/query.h"
 #include "cypher/runtime/nested_statement.h"
 #include "graph/access/owner.h"
-#include "graph/read/stored_format.h"
 
 namespace graft::cypher::apoc {
 namespace {
@@ -134,7 +133,7 @@ Rows schedule_job(const ProcedureCall& call, StoredStatement::Occasion occasion,
   job.interval_seconds = static_cast<uint64_t>(seconds);
   job.parameters = ApocConfig(config).map("params");
   graph::JobOptions options{.name = job.name, .commits_batches = check_job_text(call, job.text, ApocConfig(config))};
-  options.is_waiting = graph::may_write_format(call.query.view().unrecorded(), graph::kFormatWithWaitingJobs);
+  options.is_waiting = true;
   take_place_in_queue(call, &job, &options);
   job.selector = options.encode();
   drop_oldest_finished_jobs(call);

@@ -25,8 +25,6 @@ using graph::UserRecord;
 namespace {
 
 constexpr size_t kLongestName = 128, kLongestPassword = 4096;
-// Older programs would not apply the privileges ON HOME DATABASE to a home that is an alias.
-constexpr uint8_t kFormatWithHomeAliases = 4;
 
 template <class... Parts>
 [[noreturn]] void reject(fmt::format_string<Parts...> text, Parts&&... parts) {
@@ -171,8 +169,7 @@ void AccessEditor::apply(const UserSettings& settings, UserRecord* user) {
   const std::string& home = *settings.home_database;
   user->home_database = home.empty() ? home : checked_database(view(), home, "Failed to set the home database");
   // An alias is resolved at each use.
-  if (graph::alias_target(view(), home) && graph::may_write_format(view(), kFormatWithHomeAliases))
-    user->home_database = absl::AsciiStrToLower(home);
+  if (graph::alias_target(view(), home)) user->home_database = absl::AsciiStrToLower(home);
 }
 
 void AccessEditor::create_user(const std::string& name, const UserSettings& settings, IfThere if_there) {
@@ -186,10 +183,8 @@ void AccessEditor::create_user(const std::string& name, const UserSettings& sett
   }
   UserRecord user{.password_change_required = true};
   apply(settings, &user);
-  if (graph::may_write_format(view(), graph::kFormatWithUserIdentities)) {
-    const uint64_t high = context_.random(), low = context_.random();
-    user.identity = fmt::format("{:016x}{:016x}", high, low);
-  }
+  const uint64_t high = context_.random(), low = context_.random();
+  user.identity = fmt::format("{:016x}{:016x}", high, low);
   put_user(name, user);
 }
 
@@ -229,10 +224,8 @@ void AccessEditor::rename_user(const std::string& name, const std::string& to, b
   if (!user) reject("Failed to rename the specified user '{}' to '{}': The user '{}' does not exist.", name, to, name);
   if (!view().system_record(graph::user_key(to)).empty())
     reject("Failed to rename the specified user '{}' to '{}': User '{}' already exists.", name, to, to);
-  if (graph::may_write_format(view(), graph::kFormatWithUserIdentities)) {
-    user->identity = graph::user_identity(name, *user);
-    if (std::ranges::count(user->former_names, name) == 0) user->former_names.push_back(name);
-  }
+  user->identity = graph::user_identity(name, *user);
+  if (std::ranges::count(user->former_names, name) == 0) user->former_names.push_back(name);
   put_user(to, *user);
   context_.writer().set_system_record(graph::user_key(name), "");
 }
@@ -368,12 +361,8 @@ void AccessEditor::grant(const std::vector<Privilege>& privileges, const std::st
   const bool deny = privileges.front().deny;
   require(PrivilegeAction::kAssignPrivilege, deny ? "DENY" : "GRANT");
   refuse_immutable(privileges.front());
-  if (privileges.front().action == PrivilegeAction::kImpersonate)
-    require_format(context_, graph::kFormatWithImpersonation, "IMPERSONATE");
   if (privileges.front().action == PrivilegeAction::kReadHistory)
     require_format(context_, graph::kFormatWithHistoryPrivilege, "READ HISTORY");
-  if (privileges.front().action >= PrivilegeAction::kCreateDatabase)
-    require_format(context_, graph::kFormatWithDatabases, "This privilege");
   const std::string failure = fmt::format("Failed to {} privilege to role '{}'", deny ? "deny" : "grant", role);
   std::optional<RoleRecord> record = graph::find_role(view(), role);
   if (!record) reject("{}: Role does not exist.", failure);

@@ -79,18 +79,6 @@ void require_format(const QueryContext& context, uint8_t format, std::string_vie
                           what, format));
 }
 
-void require_format_for(const QueryContext& context, const graph::DatabaseOptions& options) {
-  if (options.cypher25) require_format(context, graph::kFormatWithDefaultLanguage, "The default language CYPHER 25");
-  if (options.nested_properties)
-    require_format(context, graph::kFormatWithNestedProperties, "Setting nestedProperties");
-  if (options.max_snapshots) require_format(context, graph::kFormatWithKeptGraphs, "Setting maxSnapshots");
-  if (options.expiry != graph::ExpiryOptions())
-    require_format(context, graph::kFormatWithExpiry, "Setting expiry or idempotencyWindow");
-  if (options.limits == graph::TenantLimits()) return;
-  require_format(context, graph::kFormatWithTenantLimits,
-                 "Setting maxConcurrentTransactions, queryThreads, totalQueryMemory or transactionTimeout");
-}
-
 graph::Dropping dropping_now(const QueryContext& context) {
   ServerInformation* const server = context.options().server;
   const env::Duration own = context.now(), start = server == nullptr ? own : server->retention_start();
@@ -137,10 +125,7 @@ uint64_t DatabaseEditor::now_ms() const {
   return static_cast<uint64_t>(context_.options().clock->wall() / std::chrono::milliseconds(1));
 }
 
-graph::GraphMutations& DatabaseEditor::writer() {
-  require_format(context_, graph::kFormatWithDatabases, "Changing databases and aliases");
-  return context_.writer();
-}
+graph::GraphMutations& DatabaseEditor::writer() { return context_.writer(); }
 
 // `before` is the database that has the name now, if any. Returns false if IF NOT EXISTS makes the command a no-op.
 bool DatabaseEditor::may_create(const std::optional<DatabaseRecord>& before, const std::string& name, IfThere if_there,
@@ -167,7 +152,6 @@ void DatabaseEditor::require_outside_composites(const std::string& name) const {
 
 graph::DatabaseNo DatabaseEditor::add(DatabaseRecord database) {
   require_outside_composites(database.name);
-  require_format_for(context_, database.options);
   graph::DatabaseCounts counts = graph::database_counts(view());
   if (counts.last_number == std::numeric_limits<graph::DatabaseNo>::max() - 1)
     throw_error(ErrorCode::kDatabaseFull, "This cluster has used up its numbers for databases.");
@@ -200,7 +184,6 @@ void DatabaseEditor::create(const std::string& name, graph::DatabaseOptions opti
 void DatabaseEditor::create_composite(const std::string& name, graph::DatabaseOptions options, IfThere if_there) {
   const std::optional<DatabaseRecord> before = graph::find_database(view(), name);
   if (!may_create(before, name, if_there, true)) return;
-  require_format(context_, graph::kFormatWithComposites, "A composite database");
   if (before) drop(name, false, false);
   if (!graph::aliases_within(view(), name).empty() || !view().system_records(graph::database_key(name) + ".").empty())
     refuse_database_name(name, fmt::format("the name of a database or alias already begins with '{}.'", name));
@@ -281,7 +264,6 @@ void DatabaseEditor::undrop(const std::string& name, const std::optional<std::st
   const graph::AccessRights* rights = context_.options().procedure_context.rights;
   if (rights != nullptr && !rights->may_read_everything())
     throw_error(ErrorCode::kForbidden, "UNDROP DATABASE needs an administrator who is denied no reading.");
-  require_format(context_, graph::kFormatWithKeptGraphs, "UNDROP DATABASE");
   const std::optional<graph::KeptGraph> dropped = find_dropped(name, id);
   if (!dropped) refuse_unknown_dropped(name, id);
   const std::string& wanted = new_name.empty() ? dropped->name : new_name;
@@ -297,7 +279,6 @@ void DatabaseEditor::undrop(const std::string& name, const std::optional<std::st
 
 void DatabaseEditor::purge(const std::string& name, const std::optional<std::string>& id, bool if_exists) {
   require_privilege(context_, PrivilegeAction::kDropDatabase, "PURGE DATABASE");
-  require_format(context_, graph::kFormatWithKeptGraphs, "PURGE DATABASE");
   const std::optional<graph::KeptGraph> dropped = find_dropped(name, id);
   if (dropped) graph::KeptChanges(writer()).purge(*dropped);
   else if (!if_exists) refuse_unknown_dropped(name, id);
@@ -350,7 +331,6 @@ void DatabaseEditor::alter(const std::string& name, bool if_exists, std::optiona
   DatabaseRecord database = *before;
   database.read_only = read_only.value_or(database.read_only);
   if (change_options) change_options(&database.options);
-  require_format_for(context_, database.options);
   if (database != *before) graph::put_database(writer(), database);
 }
 
@@ -374,7 +354,6 @@ void DatabaseEditor::put_alias_properties(const std::string& alias, const graph:
   constexpr size_t kMaxBytes = 16 << 10;
   if (properties.is_null()) return;
   if (properties.type() != graph::ValueType::kMap) throw_type("Map", properties);
-  require_format(context_, graph::kFormatWithComposites, "An alias with properties");
   std::string record;
   if (graph::is_storable(properties)) graph::encode_value(properties, &record);
   if (record.empty() || record.size() > kMaxBytes)

@@ -10,15 +10,12 @@
 
 #include "cypher/access/access_editor.h"
 #include "graph/access/database_records.h"
-#include "graph/read/stored_format.h"
 #include "graph/write/databases/kept_changes.h"
 
 namespace graft::cypher {
 
 // Throws kUnsupported if the cluster's format is older than `format`. `what` names the feature in the message.
 void require_format(const QueryContext& context, uint8_t format, std::string_view what);
-// Calls require_format() for each option that needs a newer format.
-void require_format_for(const QueryContext& context, const graph::DatabaseOptions& options);
 graph::Dropping dropping_now(const QueryContext& context);  // describes a drop by the statement's user at this time
 
 // Validate a new name and return its stored form. checked_database_name() follows Neo4j's rules and folds to lower

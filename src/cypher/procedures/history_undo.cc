@@ -21,13 +21,12 @@ using graph::Operation;
 using graph::StatementUndo;
 using graph::Value;
 
-graph::TxId commit_to_undo(const ProcedureCall& call, const graph::GraphView& view) {
-  if (!graph::has_history(view.reader())) require_format(call.query, graph::kFormatWithDatabases, "The history");
+graph::TxId commit_to_undo(const ProcedureCall& call) {
   return static_cast<graph::TxId>(call.arguments[0].as_integer());
 }
 
 graph::UndoPlan undo_plan(const ProcedureCall& call, const graph::GraphView& view) {
-  return unwrap(graph::UndoPlan::make(view, commit_to_undo(call, view), history_time_us(call)));
+  return unwrap(graph::UndoPlan::make(view, commit_to_undo(call), history_time_us(call)));
 }
 
 Row undone_counts(const graph::EventCounts& undone) {
@@ -148,8 +147,8 @@ std::unique_ptr<ProcedureRows> undo_statement(const ProcedureCall& call) {
                  ErrorDetail::kNeedsAutocommit});
   }
   const auto undo =
-      unwrap(StatementUndo::make(start, commit_to_undo(call, start), history_time_us(call),
-                                 StatementUndo::Purpose::kUndo, call.query.options().memory_budget_bytes));
+      unwrap(StatementUndo::make(start, commit_to_undo(call), history_time_us(call), StatementUndo::Purpose::kUndo,
+                                 call.query.options().memory_budget_bytes));
   require_ended(call, *undo);
   return make_rows({StatementUndoRun(call, *undo).run()});
 }
@@ -173,7 +172,7 @@ class UndoPreviewRows : public ProcedureRows {
 
   explicit UndoPreviewRows(const ProcedureCall& call)
       : view_(whole_graph(call)),
-        tx_(commit_to_undo(call, view_)),
+        tx_(commit_to_undo(call)),
         now_us_(history_time_us(call)),
         shows_states_(call.yielded == nullptr || (*call.yielded)[kNow] || (*call.yielded)[kThen]) {}
 

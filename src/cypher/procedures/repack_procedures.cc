@@ -6,7 +6,6 @@
 #include "cypher/access/database_editor.h"
 #include "cypher/procedures/builtin.h"
 #include "graph/history/event_values.h"
-#include "graph/read/stored_format.h"
 #include "graph/write/maintenance/repack.h"
 
 namespace graft::cypher {
@@ -24,7 +23,6 @@ std::unique_ptr<ProcedureRows> show_repack(const ProcedureCall& call) {
 }
 
 std::unique_ptr<ProcedureRows> order_repack(const ProcedureCall& call) {
-  require_format(call.query, graph::kFormatWithCompactTexts, "db.repack.start");
   graph::start_repack(writer_of(call), dropping_now(call.query).time_ms);
   return show_repack(call);
 }

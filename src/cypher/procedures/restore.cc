@@ -32,7 +32,6 @@ void check_may_fill(const ProcedureCall& call, const std::string& name) {
 
 std::vector<std::vector<graph::Value>> begin_restore(const ProcedureCall& call) {
   const graph::GraphView& view = call.query.view();
-  require_format(call.query, graph::kFormatWithDatabases, "Restoring one database");
   const Result<std::string> name = stored_database_name(call.arguments[0].as_string());
   if (!name.ok()) throw_error(name.error().code, name.error().message);
   const std::optional<graph::DatabaseRecord> replaced = graph::find_database(view, *name);
@@ -73,7 +72,6 @@ std::vector<std::vector<graph::Value>> finish_restore(const ProcedureCall& call)
     database = **replaced;
   }
   check_may_fill(call, database.name);
-  require_format_for(call.query, database.options);
   database.created_ms = static_cast<uint64_t>(call.query.options().clock->wall() / std::chrono::milliseconds(1));
   database.started_ms = database.created_ms;
   const graph::GraphView content(view.version().in(number));

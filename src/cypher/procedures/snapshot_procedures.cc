@@ -13,7 +13,6 @@
 #include "cypher/procedures/warnings.h"
 #include "graph/history/event_values.h"
 #include "graph/history/history_table.h"
-#include "graph/read/stored_format.h"
 #include "graph/write/databases/kept_changes.h"
 
 namespace graft::cypher {
@@ -45,7 +44,6 @@ std::string snapshot_name(const ProcedureCall& call) {
 
 // The database, if the call may change its snapshots.
 graph::DatabaseRecord snapshot_owner(const ProcedureCall& call, std::string_view procedure) {
-  require_format(call.query, graph::kFormatWithKeptGraphs, procedure);
   // A snapshot can be copied or restored, which would expose data that the user's read privileges hide.
   if (call.query.view().access() != nullptr)
     throw_error(ErrorCode::kForbidden, fmt::format("{} needs the right to read the whole graph.", procedure));

@@ -68,7 +68,7 @@ Status ExportOwners::check_not_reserved(std::string_view path) {
   return {};
 }
 
-// A member of an earlier release may share the folder, so both forms can exist.
+// The first form is still read, because every user could load an old export that seemed to have no record.
 Result<std::vector<ExportOwners::Record>> ExportOwners::records_of(const std::string& name,
                                                                    const std::string& fingerprint) const {
   std::vector<Record> records;
@@ -105,11 +105,9 @@ std::shared_ptr<const graph::AccessRights> ExportOwners::rights_in_source(const 
   return graph::Owner::of(&user_, user_.user()).current_rights(view_, source->name);
 }
 
-Result<bool> ExportOwners::may_write(const std::string& name, bool is_unclaimed) const {
+Result<bool> ExportOwners::may_write(const std::string& name) const {
   GRAFT_TRY_ASSIGN(const bool exists, files_.exists(folder_ + name));
   if (!exists || user_.is_administrator()) return true;
-  GRAFT_TRY_ASSIGN(const std::vector<Record> known, records_of(name));
-  if (known.empty()) return is_unclaimed;
   GRAFT_TRY_ASSIGN(const auto file, files_.open(folder_ + name, env::OpenMode::kRead));
   GRAFT_TRY_ASSIGN(const std::optional<Record> record, record_of(name, *file));
   if (!record) return false;

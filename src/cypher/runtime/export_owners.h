@@ -22,8 +22,7 @@ class ExportOwners {
                const graph::GraphView& view)
       : files_(files), folder_(folder + "/"), user_(user), view_(view.everything().unrecorded()) {}
 
-  // `is_unclaimed` is the answer for an existing file that has never had a record.
-  Result<bool> may_write(const std::string& name, bool is_unclaimed) const;
+  Result<bool> may_write(const std::string& name) const;
   Result<bool> may_read(const std::string& name, env::File& opened) const;
   // Renames the file at the path `finished` to `name`, after its owner has been recorded durably.
   Status publish(const std::string& name, const std::string& finished) const;

@@ -31,9 +31,7 @@ struct UserRecord {
   bool operator==(const UserRecord&) const = default;
 };
 
-inline constexpr uint8_t kFormatWithUserIdentities = 6;
-
-// Identifies the owner of stored things. From kFormatWithUserIdentities on, the identity survives RENAME USER, and no
+// Identifies the owner of stored things. From format 6 on, the identity survives RENAME USER, and no
 // later user gets the same identity. A user who is older than that format is identified by the name of that time, and
 // so is a user from an identity provider.
 inline std::string user_identity(const std::string& name, const UserRecord& user) {

@@ -42,7 +42,6 @@ struct HistoryWindow {
 };
 
 // A database's resource limits on each member; nullopt means not set. The comments give the options' names in Cypher.
-// Storing any of them requires kFormatWithTenantLimits.
 struct TenantLimits {
   std::optional<uint64_t> memory_bytes;  // totalQueryMemory
   std::optional<uint64_t> transactions;  // maxConcurrentTransactions
@@ -51,17 +50,13 @@ struct TenantLimits {
   bool operator==(const TenantLimits&) const = default;
 };
 
-// Options for the automatic deletion of expired data and receipts. Storing them requires kFormatWithExpiry.
+// Options for the automatic deletion of expired data and receipts.
 struct ExpiryOptions {
   static constexpr uint64_t kUsualWindowMs = 3'600'000;
   std::optional<uint64_t> idempotency_window_ms;  // idempotencyWindow
   bool paused = false;  // the option `expiry`; pauses the expiry of nodes and relationships, but not of receipts
   bool operator==(const ExpiryOptions&) const = default;
 };
-
-inline constexpr uint8_t kFormatWithDefaultLanguage = 6;
-inline constexpr uint8_t kFormatWithNestedProperties = 9;
-inline constexpr uint8_t kFormatWithComposites = 9;  // and with the properties of aliases
 
 // The options of CREATE and ALTER DATABASE; nullopt means not set. The comments give the options' names in Cypher.
 struct DatabaseOptions {
@@ -72,9 +67,9 @@ struct DatabaseOptions {
   HistoryWindow history;
   TenantLimits limits;
   ExpiryOptions expiry;
-  std::optional<uint64_t> max_snapshots;  // maxSnapshots; from kFormatWithKeptGraphs on
-  bool cypher25 = false;                  // defaultLanguage; from kFormatWithDefaultLanguage on
-  bool nested_properties = false;         // nestedProperties; from kFormatWithNestedProperties on
+  std::optional<uint64_t> max_snapshots;  // maxSnapshots
+  bool cypher25 = false;                  // defaultLanguage
+  bool nested_properties = false;         // nestedProperties
   bool operator==(const DatabaseOptions&) const = default;
 };
 

@@ -76,7 +76,7 @@ enum class PrivilegeAction : uint8_t {
   kShowSettings = 121,
   kAllOnDbms = 122,
   kLoad = 123,
-  // On the DBMS, from kFormatWithDatabases on
+  // On the DBMS
   kCreateDatabase = 124,
   kDropDatabase = 125,
   kAlterDatabase = 126,
@@ -87,7 +87,7 @@ enum class PrivilegeAction : uint8_t {
   kAlterAlias = 131,
   kShowAlias = 132,
   kAliasManagement = 133,
-  // On the DBMS, from kFormatWithImpersonation on
+  // On the DBMS
   kImpersonate = 134,
 };
 

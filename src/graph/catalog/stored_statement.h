@@ -19,7 +19,7 @@ struct JobOptions {
   std::string name;   // as the user gave it
   int64_t place = 0;  // in the queue of that name
   bool commits_batches = false;
-  // The job is known not to have ended, so nobody has to read its progress for that. Needs kFormatWithWaitingJobs.
+  // The job is known not to have ended, so nobody has to read its progress for that.
   bool is_waiting = false;
 
   static JobOptions of(const StoredStatement& job);

@@ -12,7 +12,7 @@ Result<RecordedBatch> read_batch(HistoryCursor& history, TxId tx) {
 }
 
 Result<BatchOrigin> BatchOrigins::begin_batch(const storage::PageReader& version) {
-  if (origin_.token == 0 || origin_.first_tx != 0) return origin_;
+  if (origin_.first_tx != 0) return origin_;
   HistoryCursor history(version);
   const HistoryState& state = history.state();
   const TxId searched_tx = std::exchange(searched_tx_, state.last_tx);

@@ -20,7 +20,7 @@ Result<RecordedBatch> read_batch(HistoryCursor& history, TxId tx);
 // the txId of its first batch from the history.
 class BatchOrigins {
  public:
-  explicit BatchOrigins(uint64_t token) : origin_{.token = token} {}  // 0: the batches record nothing
+  explicit BatchOrigins(uint64_t token) : origin_{.token = token} {}
 
   // Returns the origin of a batch that begins on a version with all earlier batches of the statement.
   Result<BatchOrigin> begin_batch(const storage::PageReader& version);

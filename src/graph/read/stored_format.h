@@ -2,6 +2,9 @@
 
 // Which of the cluster's formats (replication/members/format.h) a graph may be written in. Every member derives index
 // entries by itself, so a new way to derive them has to wait until the programs of all members know it.
+//
+// No statement runs in the formats below. They decide how the log of an older release is replayed: that has to give the
+// state sums which the log records, and pages which that release can still read.
 
 #include <cstdint>
 #include <string>
@@ -16,10 +19,6 @@ inline constexpr std::string_view kClusterFormatKey = "cluster/format";
 
 inline constexpr uint8_t kFormatWithAnalysisVersions = 3;
 inline constexpr uint8_t kFormatWithLongKeys = 3;
-inline constexpr uint8_t kFormatWithPairUniqueIndexes = 3;
-inline constexpr uint8_t kFormatWithInnerProduct = 3;
-inline constexpr uint8_t kFormatWithVectorFilters = 3;
-inline constexpr uint8_t kFormatWithShapeFields = 3;
 inline constexpr uint8_t kFormatWithDatabases = 3;
 inline constexpr uint8_t kFormatWithHistory = 3;
 inline constexpr uint8_t kFormatWithPackedPostings = 4;
@@ -27,29 +26,19 @@ inline constexpr uint8_t kFormatWithIndexOptionsInHistory = 4;
 inline constexpr uint8_t kFormatWithSparedRecords = 4;
 inline constexpr uint8_t kFormatWithRowPages = 4;
 inline constexpr uint8_t kFormatWithPackedPages = 4;
-inline constexpr uint8_t kFormatWithImpersonation = 4;
-inline constexpr uint8_t kFormatWithTenantLimits = 4;
-inline constexpr uint8_t kFormatWithReceipts = 4;
-inline constexpr uint8_t kFormatWithExpiry = 4;
 inline constexpr uint8_t kFormatWithCopiedReceipts = 5;
 inline constexpr uint8_t kFormatWithManyDropped = 5;
-inline constexpr uint8_t kFormatWithErasure = 5;
 inline constexpr uint8_t kFormatWithOrigins = 6;
-inline constexpr uint8_t kFormatWithHistoryAcrossErasures = 6;
-inline constexpr uint8_t kFormatWithKeptGraphs = 4;
 inline constexpr uint8_t kFormatWithSearchTerms = 5;
 inline constexpr uint8_t kFormatWithDateTimeWords = 5;
 inline constexpr uint8_t kFormatWithBytesAsLists = 5;
 inline constexpr uint8_t kFormatWithLuceneTerms = 5;
-inline constexpr uint8_t kFormatWithStoredStatements = 6;
 inline constexpr uint8_t kFormatWithCompactTexts = 7;
 inline constexpr uint8_t kFormatWithShortLeaves = 7;
 inline constexpr uint8_t kFormatWithSortedBuilds = 7;
 inline constexpr uint8_t kFormatWithProvenRulesInHistory = 8;
 inline constexpr uint8_t kFormatWithKeptBacklogs = 8;
-inline constexpr uint8_t kFormatWithWaitingJobs = 8;
 inline constexpr uint8_t kFormatWithSymbolCensus = 8;
-inline constexpr uint8_t kFormatWithBatchOrigins = 9;
 inline constexpr uint8_t kFormatWithTightExtents = 9;
 
 // A graph that has never belonged to a cluster, such as one being imported, has no older programs to wait for.

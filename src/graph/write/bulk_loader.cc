@@ -3,7 +3,6 @@
 #include <algorithm>
 
 #include "graph/pages/column.h"
-#include "graph/read/stored_format.h"
 #include "graph/search/analysis_version.h"
 #include "graph/value/nested_value.h"
 #include "graph/write/transaction.h"
@@ -44,7 +43,7 @@ BulkLoader::BulkLoader(storage::Store& store, const CatalogData& catalog, env::T
     : store_(store), pool_(pool), options_(options), writer_(store.fork(store.head())), checkpoint_(pool) {
   Meta& meta = writer_->edit_meta();
   GRAFT_CHECK(meta.node_count == 0);
-  if (may_write_format(GraphView(store.head()), kFormatWithTightExtents)) store.allow_tight_extents();
+  store.allow_tight_extents();
   meta.next_label = catalog.label_tokens().end();
   meta.next_type = catalog.type_tokens().end();
   meta.next_key = catalog.key_tokens().end();

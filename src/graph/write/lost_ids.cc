@@ -5,7 +5,6 @@
 
 #include "graph/access/kept_graphs.h"
 #include "graph/read/dense_ids.h"
-#include "graph/read/stored_format.h"
 #include "graph/write/counter_limits.h"
 #include "graph/write/writer.h"
 
@@ -28,7 +27,6 @@ void skip_lost_entity_ids(storage::Fork& fork) {
 
 void skip_lost_database_numbers(GraphMutations& transaction) {
   constexpr DatabaseNo kSkipped = 1 << 18, kLast = std::numeric_limits<DatabaseNo>::max() - 1;
-  if (!may_write_format(transaction.view(), kFormatWithDatabases)) return;
   DatabaseCounts counts = database_counts(transaction.view());
   counts.last_number = std::min(counts.last_number, kLast - kSkipped) + kSkipped;
   transaction.set_system_record(kDatabaseCountsKey, encode_database_counts(counts));

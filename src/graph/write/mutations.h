@@ -118,12 +118,12 @@ class GraphMutations {
   Status drop_label_schema(EntityKind entity, uint32_t label_or_type);
   // Replaces a schema (its primary field stays). New writes must comply; the caller takes care of existing data.
   Status alter_label_schema(LabelSchema schema);
-  // If `dropping` is given, the old graph is kept as a dropped database, provided that format and options allow that.
+  // If `dropping` is given, the old graph is kept as a dropped database, provided that its options allow that.
   Status drop_all(const Dropping* dropping = nullptr);       // nodes, relationships, tokens and schema
   Status drop_entities(const Dropping* dropping = nullptr);  // nodes and relationships only
 
-  // Copy or exchange whole graphs in constant time (ADR 0028). Both require kFormatWithKeptGraphs, and a system record
-  // for the other root. `to` must be a new root. With `whole`, the history is copied too.
+  // Copy or exchange whole graphs in constant time (ADR 0028). Both require a system record for the other root.
+  // `to` must be a new root. With `whole`, the history is copied too.
   Status copy_graph(DatabaseNo from, DatabaseNo to, bool whole = false);
   Status exchange_graph(DatabaseNo other, GraphExchange how);  // only before any change of the graph
   bool has_changed_graph() const;                              // changes to system records and other roots do not count
@@ -131,11 +131,11 @@ class GraphMutations {
 
   // Receipts (pages/receipt_table.h). They go with the graph in drop_all and drop_entities.
   std::optional<Receipt> receipt(const ReceiptId& id) const;
-  Status add_receipt(Receipt receipt);  // needs kFormatWithReceipts. Error: receipt_conflict()
+  Status add_receipt(Receipt receipt);  // Error: receipt_conflict()
   void drop_receipt(const ReceiptId& id);
 
   // Stored statements (catalog/stored_statement.h). The caller checks privileges. A statement replaces the one of the
-  // same kind and name. Errors: the format is too old, or the database has too many statements.
+  // same kind and name. Error: the database has too many statements.
   Status put_stored_statement(const StoredStatement& statement);
   void restore_stored_statement(const std::shared_ptr<const StoredStatement>& statement);  // for a copy
   void drop_stored_statement(const std::shared_ptr<const StoredStatement>& statement);     // with its progress

@@ -317,7 +317,7 @@ TEST_F(SchemaTest, UndoingAWriteDuringABuildLeavesNothing) {
   EXPECT_EQ(state_sums(t_->view()).to_string(), recompute_state_sums(t_->view()).to_string());
 }
 
-TEST_F(SchemaTest, WhatOlderProgramsDoNotKnowWaitsForFormat3) {
+TEST_F(SchemaTest, TakesPairUniqueAndFilteredIndexesAndShapeFields) {
   IndexDefinition pairs{.entity = EntityKind::kRelationship, .labels_or_types = {lives_}, .keys = {id_}};
   make_pair_unique(&pairs);
   IndexDefinition vectors{.kind = IndexKind::kVector, .labels_or_types = {person_}, .keys = {id_}};
@@ -327,14 +327,6 @@ TEST_F(SchemaTest, WhatOlderProgramsDoNotKnowWaitsForFormat3) {
   const IndexDefinition filtered{
       .kind = IndexKind::kVector, .labels_or_types = {city_}, .keys = {id_, t_->property_key("year")}};
   const LabelSchema shapes{.label_or_type = city_, .fields = {{"area", "POLYGON", true}}};
-  t_->set_system_record(kClusterFormatKey, "\2");
-  EXPECT_EQ(code(t_->create_index(two_labels)), ErrorCode::kUnsupported);
-  EXPECT_EQ(code(t_->create_index(filtered)), ErrorCode::kUnsupported);
-  EXPECT_EQ(code(t_->create_index(pairs)), ErrorCode::kUnsupported);
-  EXPECT_EQ(code(t_->create_index(vectors)), ErrorCode::kUnsupported);
-  EXPECT_EQ(code(t_->create_label_schema(shapes)), ErrorCode::kUnsupported);
-  EXPECT_EQ(code(t_->alter_label_schema(shapes)), ErrorCode::kUnsupported);
-  t_->set_system_record(kClusterFormatKey, "\3");
   EXPECT_TRUE(t_->create_index(pairs).ok());
   EXPECT_TRUE(t_->create_index(vectors).ok());
   EXPECT_TRUE(t_->create_index(two_labels).ok());

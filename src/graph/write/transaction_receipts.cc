@@ -1,6 +1,5 @@
 // Receipts of transactions that have an idempotency key.
 
-#include "graph/read/stored_format.h"
 #include "graph/write/transaction_state.h"
 
 namespace graft::graph {
@@ -34,10 +33,7 @@ std::optional<Receipt> GraphMutations::receipt(const ReceiptId& id) const {
   return ReceiptReader(state_->writer.reader(), state_->writer.meta()).find(id);
 }
 
-Status GraphMutations::add_receipt(Receipt receipt) {
-  GRAFT_CHECK(state_->writer.may_write(kFormatWithReceipts));
-  return state_->add_receipt(std::move(receipt));
-}
+Status GraphMutations::add_receipt(Receipt receipt) { return state_->add_receipt(std::move(receipt)); }
 
 void GraphMutations::drop_receipt(const ReceiptId& id) { state_->drop_receipt(id); }
 

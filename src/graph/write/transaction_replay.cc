@@ -15,13 +15,6 @@ struct GraphMutations::State::Replayer {
 
   static Error malformed_value() { return {ErrorCode::kCorruption, "change set: malformed property value"}; }
 
-  // A restore brings entities from another cluster. Statements need the option nestedProperties, and so its format.
-  Status check_format_of(const PropertyList& properties) const {
-    const auto has_nested_value = [](const auto& property) { return is_nested(property.second); };
-    if (!s.is_checked() || std::ranges::none_of(properties, has_nested_value)) return {};
-    return s.check_format(kFormatWithNestedProperties, "A map or a nested list in a property");
-  }
-
   // With check, the changes become part of another commit, which gets a header of its own.
   Status operator()(const change::Header& c) const {
     if (s.applying_staged) return Error{ErrorCode::kCorruption, "change set: a header within parts"};
@@ -43,13 +36,11 @@ struct GraphMutations::State::Replayer {
   Status operator()(const change::CreateNode& c) const {
     const std::optional<PropertyList> properties = decode_changed_properties(c.properties);
     if (!properties) return malformed_value();
-    GRAFT_TRY(check_format_of(*properties));
     return s.create_node(c.id, {c.labels.begin(), c.labels.end()}, *properties);
   }
   Status operator()(const change::CreateRelationship& c) const {
     const std::optional<PropertyList> properties = decode_changed_properties(c.properties);
     if (!properties) return malformed_value();
-    GRAFT_TRY(check_format_of(*properties));
     return s.create_relationship(c.id, c.record.type, c.record.start, c.record.end, *properties);
   }
   Status operator()(const change::Delete& c) const {

@@ -83,8 +83,7 @@ Status GraphTransaction::rewind(const GraphView& present, TxId tx, absl::Functio
     GRAFT_TRY(s.rewind_schema(*std::move(changes)));
     --reached;
   }
-  if (s.writer.may_write(kFormatWithKeptBacklogs))  // for a copy of this moment
-    keep_trigger_backlogs(s.writer.fork(), present.reader(), present.database(), tx);
+  keep_trigger_backlogs(s.writer.fork(), present.reader(), present.database(), tx);  // for a copy of this moment
   rewind_history(s.writer.fork(), present.reader(), tx);
   return {};
 }

@@ -1,6 +1,5 @@
 // Changes of whole graphs: copies, exchanges, and keeping one that is about to be dropped (ADR 0028).
 
-#include "graph/read/stored_format.h"
 #include "graph/write/databases/database_changes.h"
 #include "graph/write/databases/kept_changes.h"
 #include "graph/write/transaction_state.h"
@@ -75,7 +74,7 @@ Status GraphMutations::State::keep_graph(const change::KeepGraph& keep) {
 }
 
 Status GraphMutations::State::keep_before_drop(const Dropping* dropping) {
-  if (dropping == nullptr || !writer.may_write(kFormatWithKeptGraphs)) return {};
+  if (dropping == nullptr) return {};
   const std::optional<DatabaseRecord> database = database_of(view);
   const std::optional<uint64_t> expires_ms = database ? purge_time_ms(*database, dropping->time_ms) : std::nullopt;
   // In the middle of a statement the graph may violate its constraints, and then cannot be kept as a database.

@@ -86,10 +86,8 @@ Status GraphMutations::State::check_tokens(EntityKind entity, const std::vector<
 Status GraphMutations::State::apply_create_index(IndexDefinition definition) {
   GRAFT_TRY(check_tokens(definition.entity, definition.labels_or_types, definition.keys));
   if (has_pages(definition)) GRAFT_TRY(check_shape(definition));
-  if (search_terms_of(definition) != SearchTerms::kAbsent) {
-    GRAFT_TRY(check_format(kFormatWithSearchTerms, "An index with search terms"));
+  if (search_terms_of(definition) != SearchTerms::kAbsent)
     set_search_terms(SearchTerms::kComplete, &definition);  // the history may bring back an unfinished backfill
-  }
   for (const IndexDefinition& d : writer.catalog().indexes()) {
     if (d.name == definition.name || d.id == definition.id)
       return Error{ErrorCode::kIndexAlreadyExists, "There already exists an index called `" + d.name + "`"};
@@ -167,18 +165,6 @@ Status GraphMutations::State::apply_drop_constraint(std::string name) {
                 [&](const ConstraintDefinition& c) { return c.name == name; });
   record(ChangeKind::kDropConstraint, [&](ByteWriter& w) { w.bytes(name); });
   ++counters.constraints_removed;
-  return {};
-}
-
-Status GraphMutations::State::check_format(uint8_t format, std::string_view feature) const {
-  if (may_write_format(GraphView(writer.graph(), nullptr), format)) return {};
-  return Error{ErrorCode::kUnsupported, std::string(feature) + " needs format " + std::to_string(format) +
-                                            ": upgrade all members, and call db.bolt.releaseFormat() if it is held"};
-}
-
-Status GraphMutations::State::check_field_format(const LabelSchema& schema) const {
-  for (const SchemaField& field : schema.fields)
-    if (is_shape_type(field.type)) GRAFT_TRY(check_format(kFormatWithShapeFields, "The type " + field.type));
   return {};
 }
 
@@ -296,16 +282,8 @@ Result<IndexId> GraphMutations::create_index(IndexDefinition definition) {
     return Error{ErrorCode::kConstraintAlreadyExists,
                  "There already exists a constraint called `" + definition.name + "`"};
   const bool pair_unique = is_pair_unique(definition);
-  if (pair_unique) GRAFT_TRY(state_->check_format(kFormatWithPairUniqueIndexes, "A pair-unique index"));
-  if (vector_options_of(definition).similarity == VectorSimilarity::kInnerProduct)
-    GRAFT_TRY(state_->check_format(kFormatWithInnerProduct, "A vector index by inner product"));
-  if (definition.kind == IndexKind::kVector && (definition.keys.size() > 1 || definition.labels_or_types.size() > 1))
-    GRAFT_TRY(state_->check_format(kFormatWithVectorFilters, "A vector index with filter keys or several labels"));
   const bool expires = expire_after_ms(definition).has_value();
-  if (expires) {
-    GRAFT_TRY(state_->check_format(kFormatWithExpiry, "An index with expireAfter"));
-    if (state_->privileges.applies()) GRAFT_TRY(state_->privileges.may_expire(definition));
-  }
+  if (expires && state_->privileges.applies()) GRAFT_TRY(state_->privileges.may_expire(definition));
   if (definition.kind == IndexKind::kFulltext) {
     const AnalysisVersion cluster = cluster_analysis(GraphView(state_->writer.graph(), nullptr));
     const bool is_copy = definition.id != kNoToken;
@@ -399,7 +377,6 @@ Status GraphMutations::join_build(const ConstraintDefinition& constraint, const 
   State& s = *state_;
   const auto is_own = [&](const SchemaTask& task) { return task.constraint == constraint.name && !task.joined; };
   if (is_proven(s.writer.catalog(), constraint) || std::ranges::any_of(s.counters.unfinished, is_own)) return answer;
-  GRAFT_TRY(s.check_format(kFormatWithHistory, "Waiting for a constraint that is being built"));
   for (SchemaTask& task : schema_tasks(s.writer.catalog())) {
     if (task.constraint != constraint.name) continue;
     task.joined = answer.ok() ? SchemaTask::Joined()
@@ -435,7 +412,6 @@ Status GraphMutations::create_label_schema(LabelSchema schema) {
   if (state_->privileges.applies()) [[unlikely]]
     GRAFT_TRY(state_->privileges.may_schema(PrivilegeAction::kCreateConstraint));
   State& s = *state_;
-  GRAFT_TRY(s.check_field_format(schema));
   State::Mark mark = s.here();
   for (const SchemaField& field : schema.fields)
     if (property_key(field.name) == kNoToken) return name_error();
@@ -476,7 +452,6 @@ Status GraphMutations::alter_label_schema(LabelSchema schema) {
     GRAFT_TRY(state_->privileges.may_schema(PrivilegeAction::kCreateConstraint));
   for (const SchemaField& field : schema.fields)
     if (property_key(field.name) == kNoToken) return name_error();
-  GRAFT_TRY(state_->check_field_format(schema));
   return state_->apply_alter_schema(std::move(schema));
 }
 

@@ -149,8 +149,6 @@ struct GraphMutations::State {  // many methods: each kind of change is checked,
   Status apply_drop_constraint(std::string name);
   Status apply_create_schema(LabelSchema schema);
   void apply_drop_schema(EntityKind entity, uint32_t label_or_type);
-  Status check_format(uint8_t format, std::string_view feature) const;
-  Status check_field_format(const LabelSchema& schema) const;
   Status check_schema(const LabelSchema& schema, bool is_new) const;
   Status apply_alter_schema(LabelSchema schema);
   Status check_tokens(EntityKind entity, const std::vector<uint32_t>& labels_or_types,

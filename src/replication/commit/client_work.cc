@@ -5,7 +5,6 @@
 
 #include <fmt/format.h>
 
-#include "graph/read/stored_format.h"
 #include "replication/commit/commit_errors.h"
 
 namespace graft::replication {
@@ -126,7 +125,7 @@ Result<std::unique_ptr<ForkTransaction>> ClientWork::fork_transaction(Chain::Sta
       std::make_unique<ForkTransaction>(std::move(now.store), std::move(now.leadership), now.applied,
                                         position_at(now.applied.index), reservations_, std::move(reservation));
   transaction->reads_ahead = now.is_ahead;
-  if (board_.format() >= graph::kFormatWithKeptGraphs) transaction->allow_huge(limits_.huge_bytes);
+  transaction->allow_huge(limits_.huge_bytes);
   return transaction;
 }
 

@@ -1,28 +1,10 @@
 #include "replication/commit/handover_record.h"
 
-#include <optional>
 #include <utility>
 
 #include "base/codec.h"
 
 namespace graft::replication {
-
-namespace {
-
-// Returns nullopt if the record belongs to another handover, as it does after the handover of an older program.
-std::optional<HolderCounts> read_holders(const graph::GraphView& view, raft::Term term, uint64_t total) {
-  const std::string bytes = view.system_record(HandoverRecord::kHoldersKey);
-  ByteReader in(bytes);
-  if (in.varint() != term) return std::nullopt;
-  HolderCounts holders;
-  while (in.ok() && !in.done()) {
-    const auto database = static_cast<graph::DatabaseNo>(in.varint());
-    holders[database] = in.varint();
-  }
-  return in.ok() && total_of(holders) == total ? std::optional(holders) : std::nullopt;
-}
-
-}  // namespace
 
 uint64_t total_of(const HolderCounts& holders) {
   uint64_t total = 0;
@@ -34,8 +16,14 @@ HandoverRecord HandoverRecord::read(const graph::GraphView& view) {
   const std::string bytes = view.system_record(kKey);
   ByteReader in(bytes);
   HandoverRecord record{.term = in.varint()};
-  if (const uint64_t total = in.varint(); total != 0)
-    record.holders = read_holders(view, record.term, total).value_or(HolderCounts{{kUnknownDatabase, total}});
+  in.varint();  // the total of the holders, which 0.10.0 reads
+  const std::string holders = view.system_record(kHoldersKey);
+  if (ByteReader counts(holders); counts.varint() == record.term) {
+    while (counts.ok() && !counts.done()) {
+      const auto database = static_cast<graph::DatabaseNo>(counts.varint());
+      record.holders[database] = counts.varint();
+    }
+  }
   while (in.ok() && !in.done()) {
     record.given.push_back({{in.varint(), in.varint(), in.varint()},
                             static_cast<graph::DatabaseNo>(in.varint()),

@@ -30,14 +30,12 @@ struct IdPeriod {
 
 // The number of transactions that hold data, for each database that has any.
 using HolderCounts = std::map<graph::DatabaseNo, uint64_t>;
-// Stands for all databases, if a leader of release 0.9.0 or earlier has recorded only the total.
-inline constexpr graph::DatabaseNo kUnknownDatabase = UINT32_MAX - 1;
 uint64_t total_of(const HolderCounts& holders);
 
 struct HandoverRecord {
   static constexpr std::string_view kKey = "cluster/handover";
   static constexpr std::string_view kLessonsKey = "cluster/lessons";  // a record of its own: see WritePredictor
-  static constexpr std::string_view kHoldersKey = "cluster/holders";  // likewise, since older programs do not know it
+  static constexpr std::string_view kHoldersKey = "cluster/holders";
   // A transaction that holds data moves at each change of the leader, so older entries are of no use.
   static constexpr raft::Term kTermsKept = 16;
 

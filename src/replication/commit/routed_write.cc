@@ -165,9 +165,7 @@ class ClientWork::RoutedWrite : public std::enable_shared_from_this<RoutedWrite>
         database_, change_set_, [interruption] { return interruption().has_value(); }, fetched);
   }
 
-  WriteRoute next() const {
-    return next_route(progress_, work_.limits_.large_bytes, work_.board_.format() >= kFormatWithParts);
-  }
+  WriteRoute next() const { return next_route(progress_, work_.limits_.large_bytes); }
 
   void enter(WriteRoute route) {
     progress_.route = route;

@@ -35,11 +35,9 @@ std::string failure_key(const SchemaTask& task) {
 // Rebuilds come last: nobody waits for them.
 std::vector<SchemaTask> tasks_left(const graph::GraphView& view) {
   std::vector<SchemaTask> tasks = graph::schema_tasks(view.catalog());
-  if (cluster_format(view) >= graph::kFormatWithAnalysisVersions) {
-    const graph::AnalysisVersion wanted = graph::cluster_analysis(view);
-    for (const graph::IndexDefinition* index : view.catalog().indexes_of_kind(graph::IndexKind::kFulltext))
-      if (graph::successor_of(*index) || graph::needs_successor(*index, wanted)) tasks.push_back({.index = index->id});
-  }
+  const graph::AnalysisVersion wanted = graph::cluster_analysis(view);
+  for (const graph::IndexDefinition* index : view.catalog().indexes_of_kind(graph::IndexKind::kFulltext))
+    if (graph::successor_of(*index) || graph::needs_successor(*index, wanted)) tasks.push_back({.index = index->id});
   for (const graph::IndexKind kind : {graph::IndexKind::kText, graph::IndexKind::kPoint})
     for (const graph::IndexDefinition* index : view.catalog().indexes_of_kind(kind))
       if (graph::needs_backfill(view, *index)) tasks.push_back({.index = index->id});

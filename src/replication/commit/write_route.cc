@@ -8,14 +8,14 @@
 
 namespace graft::replication {
 
-WriteRoute next_route(const WriteProgress& write, uint64_t large_bytes, bool has_parts) {
+WriteRoute next_route(const WriteProgress& write, uint64_t large_bytes) {
   using enum WriteRoute;
   GRAFT_CHECK(write.route <= kShadow);  // the other values are not states
   if (write.route == kFork && (write.has_one_run || write.writes_records)) return kLane;
   if (write.route != kWorker) return kWorker;
   if (write.huge) return kShadow;
   const bool fits_an_entry = write.change_bytes <= large_bytes;
-  return !has_parts || (fits_an_entry && write.replay_cost <= kMaxReplayCost) ? kFork : kParts;
+  return fits_an_entry && write.replay_cost <= kMaxReplayCost ? kFork : kParts;
 }
 
 RouteCounters::RouteCounters(prometheus::Registry& registry) {

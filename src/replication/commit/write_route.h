@@ -59,8 +59,8 @@ struct WriteProgress {
 };
 
 // Returns the next state after a run on a worker, or after the current route has failed. RerunPolicy decides whether a
-// write runs again at all after a conflict. `has_parts` says whether the cluster's format supports commits in parts.
-WriteRoute next_route(const WriteProgress& write, uint64_t large_bytes, bool has_parts);
+// write runs again at all after a conflict.
+WriteRoute next_route(const WriteProgress& write, uint64_t large_bytes);
 
 // Routes other than kLane are logged at debug level under this component, so the simulator can count across crashes.
 inline constexpr std::string_view kRouteComponent = "route";

@@ -14,10 +14,10 @@ using RouteList = std::vector<WriteRoute>;
 constexpr uint64_t kLarge = 1000;
 
 // The next six routes, if every one of them fails the write.
-RouteList next_routes(WriteProgress write, bool has_parts = true) {
+RouteList next_routes(WriteProgress write) {
   RouteList routes;
   while (routes.size() < 6) {
-    routes.push_back(write.route = next_route(write, kLarge, has_parts));
+    routes.push_back(write.route = next_route(write, kLarge));
     write.has_one_run &= write.route != kLane && write.route != kWorker;
   }
   return routes;
@@ -38,10 +38,9 @@ TEST(WriteRoute, AWriteOfSystemRecordsReturnsToTheLaneAfterEachConflict) {
   EXPECT_EQ(next_routes({.writes_records = true}), (RouteList{kWorker, kFork, kLane, kWorker, kFork, kLane}));
 }
 
-TEST(WriteRoute, ACostlyTransactionGoesInPartsWhereTheFormatHasThem) {
+TEST(WriteRoute, ACostlyTransactionGoesInParts) {
   const WriteProgress costly{.route = kWorker, .replay_cost = 2 * kMaxReplayCost};
   EXPECT_EQ(next_routes(costly).at(0), kParts);
-  EXPECT_EQ(next_routes(costly, false).at(0), kFork);
 }
 
 }  // namespace

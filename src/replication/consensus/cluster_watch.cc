@@ -56,12 +56,15 @@ void ClusterWatch::on_leadership() {
     changes_.change_address(configured(cluster.members.front()), [](const Status&) {});
 }
 
-// Genesis, the first entry of a new cluster, records its identity.
+// Genesis, the first entry of a new cluster, records its identity and its format.
 void ClusterWatch::found_cluster() {
   auto genesis = [this, id = random_hex128(random_)](graph::GraphTransaction& transaction) -> Status {
     const ClusterRecord before = cluster_record(transaction.view());
     if (!before.id.empty()) return {};
     set_cluster_record(transaction, {id, before.epoch + 1});
+    // A restored cluster keeps the hold of its backup, if it can be served in that format.
+    if (cluster_format(transaction.view()) < kPreviousFormat) set_format_held(transaction, false);
+    if (!format_held(transaction.view())) set_cluster_format(transaction, options_.newest_format);
     for (Member member : members_of(transaction.view())) {
       const auto founder = options_.founders.find(member.id);
       if (founder == options_.founders.end()) continue;

@@ -25,6 +25,7 @@ class ClusterWatch {
     Founders founders;                    // including this member
     std::string default_password_record;  // value of kDefaultUserKey
     bool default_password_is_public = false;
+    FormatVersion newest_format = kNewestFormat;
   };
   ClusterWatch(Options options, Chain& chain, Lane& lane, StatusBoard& board, MembershipChanges& changes,
                env::Random& random, env::RoleHandle apply_role)

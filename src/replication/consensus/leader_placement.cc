@@ -40,7 +40,6 @@ std::optional<Advice> compare_with_successor(const MemberSpeed& own, const Membe
 
 bool leads_better(const MemberSpeed& a, const MemberSpeed& b) {
   const auto rank = [](const MemberSpeed& member) {
-    // An older program reports no commit time. Preferring newer programs saves a handover during an upgrade.
     const env::Duration commit = member.profile.commit_time.value_or(env::Duration::max());
     return std::tuple(member.fit, member.profile.leader_priority, -(commit / kCommitTimeResolution));
   };

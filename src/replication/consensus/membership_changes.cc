@@ -16,7 +16,6 @@ constexpr raft::LogIndex kCloseBehind = 1000;
 constexpr uint32_t kHeartbeatsClose = 3;
 constexpr env::Duration kChangeTimeout = std::chrono::seconds(5);
 
-// Earlier versions do not know `force` and ignore it.
 std::string encode_removal(raft::MemberId id, bool force) {
   std::string bytes;
   ByteWriter writer(&bytes);
@@ -341,8 +340,8 @@ void MembershipChanges::bind(const Member& record, const Hello& hello, std::func
 void MembershipChanges::answer_remove(const std::string& bytes, Respond respond) {
   ByteReader reader(bytes);
   raft::MemberId id = reader.varint();
+  const bool force = reader.u8() == 1;
   if (!reader.ok() || id == options_.self) return;  // a former leader asks for its own removal
-  const bool force = reader.remaining() > 0 && reader.u8() == 1;
   remove_departed({id, force}, [respond](Status status) { respond(status.ok() ? "" : status.error().message); });
 }
 

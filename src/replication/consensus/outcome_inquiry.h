@@ -2,7 +2,7 @@
 
 // Determines the outcome of the commits that were in flight when this member lost leadership. Usually the member's own
 // log shows the outcome within milliseconds, but not if its disk hangs or the new leader cannot reach it. The member
-// then asks the new leader where the old term ended. Older releases do not answer this request. Runs on the raft role.
+// then asks the new leader where the old term ended. Runs on the raft role.
 
 #include <string>
 #include <string_view>

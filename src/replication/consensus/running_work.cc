@@ -43,7 +43,7 @@ bool RunningWork::admits(const Work& work) const {
   const bool has_bound_work = open_[static_cast<size_t>(WorkKind::kBound)] != 0;
   if (stage_ == Stage::kHoldsNewBoundWork && work.intents == Intents::kFirst && !has_bound_work) return false;
   if (work.is_arriving || work.kind == WorkKind::kCommit) return true;
-  return awaited_ && !awaited_->contains(work.database) && !awaited_->contains(kUnknownDatabase);
+  return awaited_ && !awaited_->contains(work.database);
 }
 
 void RunningWork::count(const Work& work, int change) {
@@ -80,7 +80,7 @@ void RunningWork::take_back(const WorkTicket& ticket) {
   count(work, -1);
   present_ -= is_awaited(work.kind) && ticket.epoch_ < epoch_ ? 1 : 0;
   if (work.kind != WorkKind::kArrival || !awaited_) return;
-  const auto awaited = awaited_->find(awaited_->contains(kUnknownDatabase) ? kUnknownDatabase : work.database);
+  const auto awaited = awaited_->find(work.database);
   if (awaited != awaited_->end() && --awaited->second == 0) awaited_->erase(awaited);
 }
 

@@ -31,6 +31,8 @@ enum class Intents : uint8_t {
   kHeld,
 };
 
+inline constexpr graph::DatabaseNo kUnknownDatabase = UINT32_MAX - 1;
+
 struct Work {
   WorkKind kind = WorkKind::kBound;
   bool is_new = true;        // nobody can be waiting for it yet, so holding it back causes no deadlock

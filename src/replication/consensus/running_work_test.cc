@@ -73,15 +73,6 @@ TEST(RunningWork, ANewLeaderAdmitsADatabasesWorkAfterItsLastArrival) {
   EXPECT_TRUE(admits_write(*work, 1));
 }
 
-TEST(RunningWork, HoldersOfUnknownDatabasesHoldUpAll) {
-  const auto work = std::make_shared<RunningWork>();
-  work->await_arrivals();
-  work->expect_arrivals({{kUnknownDatabase, 2}});
-  arrive(*work, 1);
-  arrive(*work, 2);
-  EXPECT_TRUE(admits_write(*work, 3));
-}
-
 TEST(RunningWork, AWriterThatHasLostItsDataIsNoHolder) {
   const auto work = std::make_shared<RunningWork>();
   std::optional<WorkTicket> ticket = work->issue({.kind = WorkKind::kMovable, .has_written = true, .database = 7});

@@ -37,16 +37,13 @@ TEST_F(ProblemsTest, AnIncidentEndsByItself) {
   }
 }
 
-TEST_F(ProblemsTest, ReportsAreBoundedAndAnOlderReportHasNoProblems) {
+TEST_F(ProblemsTest, ReportsAreBounded) {
   for (int i = 0; i < 100; ++i)
     problems_.raise(ProblemKind::kBackup, "fails", std::string(9000, '\n'), std::to_string(i));
   const std::string bytes = encode_self_report({.wall = clock_.wall(), .problems = problems_.list()});
   EXPECT_LT(bytes.size(), 2000U);
   EXPECT_EQ(decode_self_report(bytes).problems, problems_.list());
   EXPECT_TRUE(decode_problems(encode_problems(problems_.list()).substr(0, 600)).empty());
-  std::string older = encode_self_report({.term = 7, .wall = clock_.wall()});
-  older.resize(older.size() - 3);  // no problems, version or stuck members
-  EXPECT_EQ(decode_self_report(older).term, 7U);
 }
 
 TEST_F(ProblemsTest, TheListAddsWhatHealthImpliesAndMergesClusterWideProblems) {

@@ -151,10 +151,8 @@ void explain_lost_writes(const std::vector<MemberHealth>& members, bool has_lead
       if (own->unconfirmed != 0) problem.cause += fmt::format(", {} of them unconfirmed", own->unconfirmed);
       problem.advice = branches.advice_for(*own, has_leader);
     } else {
-      problem.advice = fmt::format(
-          "Node {} has not reported its log. Keep its directory, upgrade it if it runs 0.9.0, and read this remedy "
-          "again",
-          problem.member);
+      problem.advice = fmt::format("Node {} has not reported its log. Keep its directory, and read this remedy again",
+                                   problem.member);
     }
     list->push_back(std::move(problem));
   }

@@ -52,8 +52,7 @@ std::string encode_self_report(const SelfReport& report) {
   out.u64(report.leader);
   out.u8(report.ready ? 1 : 0);
   out.u8(report.cut_off ? 1 : 0);
-  if (!report.wall) return bytes;
-  out.zigzag(report.wall->count());
+  out.zigzag(report.wall.value_or(env::Duration(0)).count());
   out.bytes(report.profile.zone);
   out.u32(report.profile.leader_priority);
   write_latency(&out, report.profile.fsync);
@@ -78,29 +77,22 @@ std::string encode_self_report(const SelfReport& report) {
 SelfReport decode_self_report(std::string_view bytes) {
   ByteReader in(bytes);
   SelfReport report{static_cast<Health>(in.u8()), in.u64(), in.u64(), env::printable(in.bytes())};
-  if (!in.done()) {
-    report.leader = in.u64();
-    report.ready = in.u8() != 0;
-    report.cut_off = in.u8() != 0;
-  }
-  if (!in.done()) report.wall = env::Duration(std::clamp<int64_t>(in.zigzag(), 0, INT64_MAX / 2));
-  if (!in.done())
-    report.profile = {env::printable(in.bytes()), in.u32(), read_latency(&in), in.u8() != 0, read_latency(&in)};
-  if (!in.done()) report.profile.erasure = in.varint();
-  if (!in.done()) report.quarantine = in.bytes();
-  if (!in.done()) {
-    report.profile.leftovers = env::printable(in.bytes());
-    report.profile.archived = in.varint();
-    report.profile.spare_bytes = in.varint();
-    report.fence = in.bytes();
-    report.profile.may_doubt = in.u8() != 0;
-  }
-  if (!in.done()) report.problems = decode_problems(in.bytes());
-  if (!in.done()) {
-    report.version = env::printable(in.bytes());
-    for (uint64_t left = in.varint(); left > 0 && in.ok(); --left) report.profile.stuck.push_back(in.varint());
-  }
-  if (!in.done() && in.u8() != 0) report.branch = Branch::read(&in);
+  report.leader = in.u64();
+  report.ready = in.u8() != 0;
+  report.cut_off = in.u8() != 0;
+  report.wall = env::Duration(std::clamp<int64_t>(in.zigzag(), 0, INT64_MAX / 2));
+  report.profile = {env::printable(in.bytes()), in.u32(), read_latency(&in), in.u8() != 0, read_latency(&in)};
+  report.profile.erasure = in.varint();
+  report.quarantine = in.bytes();
+  report.profile.leftovers = env::printable(in.bytes());
+  report.profile.archived = in.varint();
+  report.profile.spare_bytes = in.varint();
+  report.fence = in.bytes();
+  report.profile.may_doubt = in.u8() != 0;
+  report.problems = decode_problems(in.bytes());
+  report.version = env::printable(in.bytes());
+  for (uint64_t left = in.varint(); left > 0 && in.ok(); --left) report.profile.stuck.push_back(in.varint());
+  if (in.u8() != 0) report.branch = Branch::read(&in);
   if (!in.ok() || report.health > Health::kFailed) return {};
   return report;
 }

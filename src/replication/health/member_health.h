@@ -52,7 +52,7 @@ struct SelfReport {
   raft::MemberId leader = 0;  // see MemberReport
   bool ready = true;
   bool cut_off = false;
-  std::optional<env::Duration> wall;   // its clock when it sent the report
+  std::optional<env::Duration> wall;   // its clock when it sent the report; nothing without a report
   MemberProfile profile;               // sent only together with `wall`
   std::string quarantine = {};         // likewise; see encode_quarantine. Empty: there are no entries
   std::string fence = {};              // likewise; the certificate by which the member is fenced, if it is
@@ -61,7 +61,7 @@ struct SelfReport {
   std::optional<Branch> branch = {};   // likewise
 };
 std::string encode_self_report(const SelfReport& report);
-// What an older program leaves out has its default, as has all of a malformed report.
+// A malformed report gives the defaults.
 SelfReport decode_self_report(std::string_view bytes);
 
 // Derives one member's health from its messages. Times are monotonic.

@@ -1,6 +1,5 @@
 #pragma once
 
-#include "graph/read/stored_format.h"
 #include "replication/maintenance/maintenance_job.h"
 
 namespace graft::replication {
@@ -11,7 +10,7 @@ class AnalysisJob final : public MaintenanceJob {
  public:
   explicit AnalysisJob(raft::MemberId self) : self_(self) {}
 
-  Needs needs() const override { return {.format = graph::kFormatWithAnalysisVersions, .time = false}; }
+  Needs needs() const override { return {.time = false}; }
   env::Duration poll(const MaintenanceRound& round) override;
 
  private:

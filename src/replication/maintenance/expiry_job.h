@@ -8,7 +8,6 @@
 #include <set>
 #include <vector>
 
-#include "graph/read/stored_format.h"
 #include "graph/write/maintenance/expiry.h"
 #include "replication/commit/stepped/slice_driver.h"
 #include "replication/maintenance/maintenance_job.h"
@@ -19,7 +18,6 @@ class ExpiryJob final : public MaintenanceJob {
  public:
   ExpiryJob(SliceDriver& slices, const StatusBoard& board, const env::Clock& clock, prometheus::Registry& metrics);
 
-  Needs needs() const override { return {.format = graph::kFormatWithExpiry}; }
   env::Duration poll(const MaintenanceRound& round) override;
   void on_leadership_lost() override;
 

@@ -7,10 +7,11 @@
 namespace graft::replication {
 namespace {
 
-// Returns the oldest format while a member is away. A member that has not registered yet is checked when it registers.
+// A member that is away may return with the previous release, but with no older one. A member that has not registered
+// yet is checked when it registers.
 FormatVersion format_read_by_all(const std::vector<PeerProgram>& peers, FormatVersion newest) {
   for (const PeerProgram& peer : peers) {
-    if (!peer.member.incarnation.empty()) newest = std::min(newest, peer.newest_format.value_or(kOldestFormat));
+    if (!peer.member.incarnation.empty()) newest = std::min(newest, peer.newest_format.value_or(kPreviousFormat));
   }
   return newest;
 }
@@ -18,7 +19,7 @@ FormatVersion format_read_by_all(const std::vector<PeerProgram>& peers, FormatVe
 }  // namespace
 
 bool is_format_upgrade_due(const ClusterView& cluster, const std::vector<PeerProgram>& peers, FormatVersion newest) {
-  return cluster.record.id.empty() || (!cluster.format_held && format_read_by_all(peers, newest) > cluster.format);
+  return !cluster.format_held && format_read_by_all(peers, newest) > cluster.format;
 }
 
 env::Duration FormatUpgradeJob::poll(const MaintenanceRound& round) {

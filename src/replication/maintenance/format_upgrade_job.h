@@ -7,8 +7,8 @@
 
 namespace graft::replication {
 
-// Whether a leader is about to found the cluster or to raise its format, as far as this member can tell. `newest` is
-// the newest format that this program reads.
+// Whether a leader is about to raise the cluster's format, as far as this member can tell. `newest` is the newest
+// format that this program reads.
 bool is_format_upgrade_due(const ClusterView& cluster, const std::vector<PeerProgram>& peers, FormatVersion newest);
 
 // Raises the format that the cluster writes as soon as the programs of all members read a newer one (members/format.h),
@@ -18,7 +18,7 @@ class FormatUpgradeJob final : public MaintenanceJob {
   FormatUpgradeJob(raft::MemberId self, FormatVersion newest, const StatusBoard& board)
       : self_(self), newest_(newest), board_(board) {}
 
-  Needs needs() const override { return {.time = false}; }
+  Needs needs() const override { return {.format = kOldestFormat, .time = false}; }
   env::Duration poll(const MaintenanceRound& round) override;
 
  private:

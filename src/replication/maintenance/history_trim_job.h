@@ -4,7 +4,6 @@
 #include <optional>
 #include <vector>
 
-#include "graph/read/stored_format.h"
 #include "replication/commit/lane.h"
 #include "replication/maintenance/maintenance_job.h"
 
@@ -16,7 +15,6 @@ class HistoryTrimJob final : public MaintenanceJob {
  public:
   explicit HistoryTrimJob(const Lane& lane) : lane_(lane) {}
 
-  Needs needs() const override { return {.format = graph::kFormatWithHistory}; }
   env::Duration poll(const MaintenanceRound& round) override;
 
  private:

@@ -39,13 +39,13 @@ struct MaintenanceRound {
 class MaintenanceJob {
  public:
   struct Needs {
-    FormatVersion format = kOldestFormat;
+    FormatVersion format = kPreviousFormat;
     // The job waits while the cluster's time is unknown. No job may act on one member's clock, which can be wrong.
     bool time = true;
   };
 
   virtual ~MaintenanceJob() = default;
-  virtual Needs needs() const = 0;
+  virtual Needs needs() const { return {}; }
   // Called only on the leader. Returns the time until the next call, which comes at a tick of Raft.
   virtual env::Duration poll(const MaintenanceRound& round) = 0;
   virtual void on_leadership_lost() {}

@@ -3,7 +3,6 @@
 #include <optional>
 
 #include "base/checksum.h"
-#include "graph/read/stored_format.h"
 #include "replication/disk/disk_room.h"
 #include "replication/maintenance/maintenance_job.h"
 #include "replication/members/status_board.h"
@@ -18,7 +17,6 @@ class PurgeJob final : public MaintenanceJob {
   PurgeJob(const StatusBoard& board, const DiskRoom& room, const env::Clock& clock)
       : board_(board), room_(room), clock_(clock) {}
 
-  Needs needs() const override { return {.format = graph::kFormatWithKeptGraphs}; }
   env::Duration poll(const MaintenanceRound& round) override;
   void on_leadership_lost() override { rescue_at_.reset(); }
 

@@ -3,7 +3,6 @@
 #include <optional>
 #include <vector>
 
-#include "graph/read/stored_format.h"
 #include "replication/commit/stepped/slice_driver.h"
 #include "replication/maintenance/maintenance_job.h"
 #include "replication/members/status_board.h"
@@ -15,7 +14,7 @@ class RepackJob final : public MaintenanceJob {
  public:
   RepackJob(SliceDriver& slices, const StatusBoard& board) : slices_(slices), board_(board) {}
 
-  Needs needs() const override { return {.format = graph::kFormatWithCompactTexts, .time = false}; }
+  Needs needs() const override { return {.time = false}; }
   env::Duration poll(const MaintenanceRound& round) override;
 
  private:

@@ -2,7 +2,8 @@
 
 // The format of persistent data exchanged between members: Raft entries, change sets, and pages in snapshots. Each
 // program reads all formats up to its newest one. The cluster writes in the one that its state names (cluster_format);
-// the leader raises that when every member's program can read more. docs/internals/adr/0011-format-versions.md
+// the leader raises that when every member's program can read more. Clients are served only from kPreviousFormat on, so
+// older formats matter only to the replay of old logs. docs/internals/adr/0011-format-versions.md
 //
 //   1  the initial format
 //   2  entries carry a timestamp, and commits their user and graph; large change sets come in parts
@@ -16,16 +17,25 @@
 //   8  the history records a rule when it is proven; copies keep the backlogs of triggers; jobs are marked as waiting;
 //      unused symbol tables are freed; open transactions continue on the next leader
 //   9  the history records which statement a batch belongs to; properties hold maps and nested lists
+//  10  an undo protects the history; the privilege READ HISTORY
 
 #include <cstdint>
+#include <string>
+
+#include "base/error.h"
 
 namespace graft::replication {
 
 using FormatVersion = uint8_t;
 
 inline constexpr FormatVersion kOldestFormat = 1;
+// The format of the previous release, which is the oldest release whose members can run beside this one.
+inline constexpr FormatVersion kPreviousFormat = 9;
 extern const FormatVersion kNewestFormat;  // that this program reads and writes
-inline constexpr FormatVersion kFormatWithParts = 2;
-inline constexpr FormatVersion kFormatWithContinuations = 8;
+
+// Explains that a program which reads formats up to `newest` is too old to be a member, and gives the steps.
+std::string describe_old_program(FormatVersion newest);
+// The error for a cluster that is held in a format before kPreviousFormat, with the steps.
+Error held_old_format(FormatVersion format);
 
 }  // namespace graft::replication

@@ -16,7 +16,7 @@ namespace graft::replication {
 // No log archive is waiting for entries: there is none, or it is failing.
 inline constexpr uint64_t kNoArchive = UINT64_MAX;
 
-// Members that run an older release send no profile, and get these defaults.
+// A member that has not reported yet has these defaults.
 struct MemberProfile {
   std::string zone;
   uint32_t leader_priority = 1;

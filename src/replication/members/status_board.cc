@@ -21,6 +21,14 @@ Error stopped_serving(const std::string& reason) {
   return Error{ErrorCode::kUnavailable, "this member has stopped serving: " + reason};
 }
 
+std::string describe_old_format(const ClusterView& cluster) {
+  if (cluster.format_held) return held_old_format(cluster.format).message;
+  return fmt::format(
+      "the data has format {}, and is served once a majority of the members runs this version: stop all members, "
+      "install this version on each, and start them again (docs/operate/upgrade.md#from-an-older-release)",
+      cluster.format);
+}
+
 }  // namespace
 
 const Absence* ReplicaStatus::absence(raft::MemberId id) const {
@@ -261,7 +269,7 @@ raft::MemberId StatusBoard::reported_leader(env::Duration now) const {
 }
 
 raft::MemberId StatusBoard::reachable_leader() const {
-  if (cluster_.record.id.empty()) return 0;
+  if (!cluster_.takes_clients()) return 0;
   if (leader_ == self_) return self_;
   const env::Duration now = clock_.monotonic();
   if (const raft::MemberId present = present_leader(now); present != 0 || halted_) return present;
@@ -368,8 +376,8 @@ void StatusBoard::set_cluster(ClusterView cluster, const std::string& remark) {
     const bool removed = std::ranges::find(cluster.removed, self_) != cluster.removed.end();
     cluster_ = std::move(cluster);
     if (!removed && !cluster_.record.id.empty() && !halted_) {
-      state_ = ReplicaState::kServing;
-      if (!in_doubt_) reason_ = remark;
+      if (cluster_.takes_clients()) state_ = ReplicaState::kServing;
+      if (!in_doubt_) reason_ = cluster_.takes_clients() ? remark : describe_old_format(cluster_);
     }
   }
   settle_waiters();

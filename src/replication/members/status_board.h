@@ -103,6 +103,9 @@ struct ClusterView {
   std::vector<Member> members;  // sorted by id
   std::vector<raft::MemberId> removed;
   bool format_held = false;
+
+  // False until the cluster is founded, and while the data of an older release has not risen to a current format.
+  bool takes_clients() const { return !record.id.empty() && format >= kPreviousFormat; }
 };
 
 // Thread-safe; callbacks run outside the lock.

@@ -127,7 +127,23 @@ std::optional<Refusal> IncomingPeers::judge(const Hello& hello) {
     return Refusal{RefusalCode::kOther, "this node takes no clients"};
   if (std::optional<Refusal> refusal = shared_->handler->judge(hello)) return refusal;
   if (!is_newest(hello)) return Refusal{RefusalCode::kOther, "a newer connection is open"};
-  return std::nullopt;
+  return judge_program(hello);
+}
+
+// A program that is too old also gets no Raft messages, which would change its files. Only a connection for Raft has
+// proved which member it comes from.
+std::optional<Refusal> IncomingPeers::judge_program(const Hello& hello) {
+  const bool is_too_old = hello.newest_format < kPreviousFormat;
+  if (hello.purpose == Purpose::kRaft) {
+    const MutexLock lock(shared_->mutex);
+    if (is_too_old) shared_->too_old.insert(hello.from.id);
+    else shared_->too_old.erase(hello.from.id);
+  }
+  if (!is_too_old) return std::nullopt;
+  const Error reason{ErrorCode::kUnsupported, describe_old_program(hello.newest_format)};
+  if (hello.purpose == Purpose::kRaft)
+    shared_->handler->on_peer_unreachable(hello.from.id, Direction::kIncoming, reason);
+  return Refusal{RefusalCode::kOther, reason.message};
 }
 
 bool IncomingPeers::is_newest(const Hello& hello) const {
@@ -194,7 +210,7 @@ void IncomingPeers::welcome(const Hello& hello, const std::shared_ptr<FrameConne
     case Purpose::kSnapshot:
       forget(connection.get());
       connection->set_handler(nullptr, nullptr);
-      if (hello.decompresses) compress_while_far(shared_, hello.from.id, connection);
+      compress_while_far(shared_, hello.from.id, connection);
       shared_->handler->on_snapshot_connection(hello, connection);
       break;
     case Purpose::kClient: serve_client(hello, connection); break;
@@ -202,8 +218,7 @@ void IncomingPeers::welcome(const Hello& hello, const std::shared_ptr<FrameConne
   // A caller may be a stranger.
   const std::string cluster_id = hello.purpose == Purpose::kCall ? std::string() : o.cluster_id;
   const std::string proof = prove_secret(o.cluster_secret, o.self.incarnation, hello.from.incarnation);
-  connection->send(FrameType::kWelcome,
-                   encode_welcome({.cluster_id = cluster_id, .id = o.self.id, .proof = proof, .decompresses = true}));
+  connection->send(FrameType::kWelcome, encode_welcome({.cluster_id = cluster_id, .id = o.self.id, .proof = proof}));
 }
 
 void IncomingPeers::serve_raft(const Hello& hello, const std::shared_ptr<FrameConnection>& connection) {

@@ -50,6 +50,7 @@ class IncomingPeers : public std::enable_shared_from_this<IncomingPeers> {
   void make_room();
   void greet(const std::shared_ptr<FrameConnection>& connection, const Frame& frame);
   std::optional<Refusal> judge(const Hello& hello);
+  std::optional<Refusal> judge_program(const Hello& hello);
   bool is_newest(const Hello& hello) const;
   void log_refusal(const Hello& hello, const std::string& host, const Refusal& refusal);
   void welcome(const Hello& hello, const std::shared_ptr<FrameConnection>& connection);

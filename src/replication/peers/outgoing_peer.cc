@@ -124,7 +124,6 @@ void OutgoingPeer::welcome(const Frame& frame) {
   connection_->keep_buffers();
   opened_at_ = last_heard_;
   unanswered_pings_ = pongs_until_sample_ = 0;
-  peer_decompresses_ = decode_welcome(frame.body)->decompresses;
   shared_->add_round_trip(member_.id, last_heard_ - timed_since_);  // so an estimate exists before the first election
   retry_ = shared_->options.first_retry;
   refused_retry_ = env::Duration(0);
@@ -212,7 +211,7 @@ void OutgoingPeer::ping() {
         {ErrorCode::kUnavailable, "silent for " + std::to_string(silence / std::chrono::milliseconds(1)) + " ms"});
   }
   if (state_ != State::kOpen) return;
-  connection_->set_compression(peer_decompresses_ && shared_->is_far(member_.id));
+  connection_->set_compression(shared_->is_far(member_.id));
   ++unanswered_pings_;
   if (pongs_until_sample_ == 0) {
     pongs_until_sample_ = unanswered_pings_;

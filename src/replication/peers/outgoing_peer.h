@@ -55,7 +55,6 @@ class OutgoingPeer : public std::enable_shared_from_this<OutgoingPeer> {
   std::shared_ptr<FrameConnection> connection_;
   env::Duration last_heard_{0};
   env::Duration opened_at_{0};
-  bool peer_decompresses_ = false;
   // Pongs come in the order of the pings. As in TCP, one ping at a time is timed, so that one stall is one sample.
   uint64_t unanswered_pings_ = 0;
   uint64_t pongs_until_sample_ = 0;  // 0: no ping is being timed

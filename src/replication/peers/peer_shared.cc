@@ -68,8 +68,7 @@ Status PeerShared::greet(FrameConnection& connection, Purpose purpose, const Mem
                     .proof = prove_secret(options.cluster_secret, options.self.incarnation, key),
                     .client = client,
                     .text_libraries = graph::text_libraries(),
-                    .advertised = options.advertised,
-                    .decompresses = true};
+                    .advertised = options.advertised};
   connection.send(FrameType::kHello, encode_hello(hello));
   return {};
 }

@@ -5,6 +5,7 @@
 #include <list>
 #include <map>
 #include <memory>
+#include <set>
 
 #include "base/mutex.h"
 #include "env/role_handle.h"
@@ -44,6 +45,7 @@ struct PeerShared {
   };
   Mutex mutex;
   std::map<std::pair<raft::MemberId, Purpose>, Open> open ABSL_GUARDED_BY(mutex);  // kRaft and kUrgent; any role
+  std::set<raft::MemberId> too_old ABSL_GUARDED_BY(mutex);  // the members that run a release before the previous one
 
   bool is_congested(raft::MemberId id);  // any role
 

@@ -145,7 +145,7 @@ void PeerTransportImpl::send(const std::vector<raft::OutgoingMessage>& messages)
     for (const raft::OutgoingMessage& m : messages) {
       if (key == std::pair(m.to, m.urgent && has_urgent ? Purpose::kUrgent : Purpose::kRaft)) bytes.push_back(m.bytes);
     }
-    if (bytes.empty()) continue;
+    if (bytes.empty() || shared_->too_old.contains(key.first)) continue;
     FrameConnection& connection = *open.connection;
     size_t unsent = connection.unsent_bytes();
     if (unsent <= shared_->options.max_queued_bytes) send_frame(connection, bytes);

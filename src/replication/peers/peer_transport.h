@@ -60,7 +60,7 @@ class PeerHandler {
                                const Refusal& refusal) = 0;  // the peer rejected us; retried after 1 s or more
   // The member's send queue has become congested (see RaftNode::set_window), or has recovered.
   virtual void on_peer_congested(raft::MemberId id, bool congested) = 0;
-  // The status sent in each pong: this member's, and a peer's. Older programs send none.
+  // The status sent in each pong: this member's, and a peer's.
   virtual std::string self_report() const { return {}; }
   virtual void on_peer_report(raft::MemberId /*from*/, std::string_view /*report*/) {}
   // The certificate that this cluster shows to the cluster that it has replaced, and one received from a stranger.

@@ -175,6 +175,18 @@ TEST(PeerTransport, AnotherDataDirectoryUnderAKnownIdIsNotSpokenTo) {
   EXPECT_FALSE(a.transport->connected(2));
 }
 
+TEST(PeerTransport, AProgramThatIsTooOldGetsTheStepsAndNoMessages) {
+  Peer a(1, "c"), old(2, "c", 0, [](PeerOptions& options) { options.newest_format = kPreviousFormat - 1; });
+  a.know({old.self});
+  old.know({a.self});
+  ASSERT_TRUE(a.connected_to(2));
+  ASSERT_TRUE(old.until([](Peer& p) { return p.refusals[1].text.contains("stop all members"); }));
+  a.say(2, "an entry");
+  a.transport->set_applied(7);  // a ping brings this on the same connection, behind the message
+  ASSERT_TRUE(old.until([](Peer& p) { return p.applied[1] == 7; }));
+  EXPECT_TRUE(old.until([](Peer& p) { return p.messages.empty(); }));
+}
+
 TEST(PeerTransport, SomebodyElseAtTheAddressIsRefused) {
   Peer a(1, "c"), b(2, "c");
   a.know({member(3, b.self.bolt_raft_port, b.self.incarnation)});

@@ -12,6 +12,7 @@ namespace graft::replication {
 namespace {
 
 constexpr uint16_t kCompressedFlag = 1;
+constexpr uint8_t kReadsCompressedFrames = 1;  // ends Hello and Welcome; 0.10.0 does not compress without it
 
 Error malformed_frame(const char* what) {
   return {ErrorCode::kInvalidArgument, std::string("malformed ") + what + " from a member"};
@@ -101,9 +102,9 @@ std::string encode_hello(const Hello& hello) {
   }
   writer.bytes(hello.proof);
   if (hello.purpose == Purpose::kClient) writer.bytes(hello.client);
-  writer.bytes(hello.text_libraries);  // older programs end before these fields, and ignore them
+  writer.bytes(hello.text_libraries);
   writer.bytes(hello.advertised);
-  writer.u8(hello.decompresses ? 1 : 0);
+  writer.u8(kReadsCompressedFrames);
   return out;
 }
 
@@ -122,9 +123,10 @@ Result<Hello> decode_hello(std::string_view body) {
   if (!reader.ok() || purpose < 1 || purpose > 5) return malformed_frame("hello");
   hello.purpose = static_cast<Purpose>(purpose);
   if (hello.purpose == Purpose::kClient) hello.client = env::printable(reader.bytes());
-  if (reader.ok() && !reader.done()) hello.text_libraries = env::printable(reader.bytes());
-  if (reader.ok() && !reader.done()) hello.advertised = env::printable(reader.bytes());
-  if (reader.ok() && !reader.done()) hello.decompresses = reader.u8() != 0;
+  if (hello.newest_format >= kPreviousFormat) {  // an older program's Hello may end here, and gets a refusal
+    hello.text_libraries = env::printable(reader.bytes());
+    hello.advertised = env::printable(reader.bytes());
+  }
   if (!reader.ok()) return malformed_frame("hello");
   GRAFT_TRY_ASSIGN(hello.from, decode_member(member));
   if (hello.from.id == 0 || !env::is_host(hello.from.ip)) return malformed_frame("hello");
@@ -137,7 +139,7 @@ std::string encode_welcome(const Welcome& welcome) {
   writer.bytes(welcome.cluster_id);
   writer.u64(welcome.id);
   writer.bytes(welcome.proof);
-  writer.u8(welcome.decompresses ? 1 : 0);
+  writer.u8(kReadsCompressedFrames);
   return out;
 }
 
@@ -147,7 +149,6 @@ Result<Welcome> decode_welcome(std::string_view body) {
   welcome.cluster_id = reader.bytes();
   welcome.id = reader.u64();
   welcome.proof = reader.bytes();
-  if (reader.ok() && !reader.done()) welcome.decompresses = reader.u8() != 0;
   if (!reader.ok()) return malformed_frame("welcome");
   return welcome;
 }

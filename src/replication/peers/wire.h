@@ -68,18 +68,17 @@ enum class Purpose : uint8_t { kRaft = 1, kCall = 2, kSnapshot = 3, kUrgent = 4,
 
 struct Hello {
   Purpose purpose = Purpose::kRaft;
-  std::string cluster_id;                       // empty: not known yet
-  Member from;                                  // its incarnation is the fingerprint of the connection's key
-  raft::MemberId to = 0;                        // the receiver
-  uint64_t start = 0;                           // random per start of the process
-  uint64_t serial = 0;                          // of the connection within the start
-  FormatVersion newest_format = kOldestFormat;  // that the sender's program reads
-  std::optional<StartHistory> history;          // nothing before the sender's files are open
-  std::string proof;                            // see prove_secret
-  std::string client;                           // kClient: the client's "address:port"
-  std::string text_libraries;                   // see graph::text_libraries; empty: the sender's program does not say
-  std::string advertised;                       // "host:port" at which clients reach the sender; empty: as recorded
-  bool decompresses = false;                    // the sender reads compressed frames
+  std::string cluster_id;                         // empty: not known yet
+  Member from;                                    // its incarnation is the fingerprint of the connection's key
+  raft::MemberId to = 0;                          // the receiver
+  uint64_t start = 0;                             // random per start of the process
+  uint64_t serial = 0;                            // of the connection within the start
+  FormatVersion newest_format = kPreviousFormat;  // that the sender's program reads
+  std::optional<StartHistory> history;            // nothing before the sender's files are open
+  std::string proof;                              // see prove_secret
+  std::string client;                             // kClient: the client's "address:port"
+  std::string text_libraries;                     // see graph::text_libraries
+  std::string advertised;                         // "host:port" at which clients reach the sender; empty: as recorded
 };
 std::string encode_hello(const Hello& hello);
 Result<Hello> decode_hello(std::string_view body);
@@ -87,8 +86,7 @@ Result<Hello> decode_hello(std::string_view body);
 struct Welcome {
   std::string cluster_id;  // empty: not known yet, or the answer to a call
   raft::MemberId id = 0;
-  std::string proof;          // see prove_secret
-  bool decompresses = false;  // as in Hello
+  std::string proof;  // see prove_secret
 };
 std::string encode_welcome(const Welcome& welcome);
 Result<Welcome> decode_welcome(std::string_view body);

@@ -25,12 +25,6 @@ std::optional<LogHistory> HistoryComparison::own() const {
   return history;
 }
 
-void HistoryComparison::on_connected(raft::MemberId id) {
-  informed_.erase(id);
-  peers_[id].may_be_silent = true;
-  silent_leader_.on_connected();
-}
-
 void HistoryComparison::announce(std::vector<raft::OutgoingMessage>* messages) {
   const auto is_informed = [this](const raft::OutgoingMessage& message) { return informed_.contains(message.to); };
   if (std::ranges::all_of(*messages, is_informed)) return;
@@ -56,7 +50,6 @@ bool HistoryComparison::admits(raft::MemberId from, std::string_view message) {
   Peer& peer = peers_[from];
   if (std::optional<LogHistory> history = LogHistory::decode(message)) {
     peer.history = std::move(*history);
-    peer.may_be_silent = false;
     const bool was_known = peer.first_contradiction.has_value();
     compare(&peer);
     if (peer.first_contradiction && !was_known) {
@@ -68,9 +61,7 @@ bool HistoryComparison::admits(raft::MemberId from, std::string_view message) {
     return false;
   }
   if (peer.first_contradiction || peer.first_lacking) return admits_from_differing(from, peer, message);
-  if (from != driver_.state().leader) return true;
-  leader_heard_at_ = clock_.monotonic();
-  if (peer.may_be_silent && driver_.running()) silent_leader_.on_message(from, message);
+  if (from == driver_.state().leader) leader_heard_at_ = clock_.monotonic();
   return true;
 }
 
@@ -83,13 +74,13 @@ bool HistoryComparison::admits_from_differing(raft::MemberId from, const Peer& p
   // The sender may have been paused, and not know yet that its majority has gone over to this member's history.
   const bool has_own_leader =
       driver_.leads() || (leader_heard_at_ && clock_.monotonic() - *leader_heard_at_ < driver_.election_timeout());
-  if (sends_as_leader && !has_own_leader) stop_for(from, peer.first_lacking);
+  if (sends_as_leader && !has_own_leader) stop_for(from, *peer.first_lacking);
   return false;
 }
 
-void HistoryComparison::stop_for(raft::MemberId leader, std::optional<raft::LogIndex> first_lacking) {
-  diverged_(fmt::format("node {} {}{} to {}, which the leader, node {}, lacks", self_, kBeforeFirstEntry,
-                        first_lacking ? std::to_string(*first_lacking) : "up", log_.last_index(), leader));
+void HistoryComparison::stop_for(raft::MemberId leader, raft::LogIndex first_lacking) {
+  diverged_(fmt::format("node {} {}{} to {}, which the leader, node {}, lacks", self_, kBeforeFirstEntry, first_lacking,
+                        log_.last_index(), leader));
 }
 
 raft::LogIndex HistoryComparison::first_entry_named_in(std::string_view cause) {

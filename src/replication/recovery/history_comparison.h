@@ -18,28 +18,21 @@
 
 #include "replication/consensus/raft_driver.h"
 #include "replication/recovery/log_history.h"
-#include "replication/recovery/silent_leader_check.h"
 
 namespace graft::replication {
 
 class HistoryComparison {
  public:
   // diverged: stops serving, and leaves the files as they are.
-  HistoryComparison(raft::MemberId self, const Chain& chain, const raft::LogFile& log, RaftDriver& driver,
+  HistoryComparison(raft::MemberId self, const Chain& chain, const raft::LogFile& log, const RaftDriver& driver,
                     const env::Clock& clock, std::function<void(const std::string& cause)> diverged)
-      : self_(self),
-        chain_(chain),
-        log_(log),
-        driver_(driver),
-        clock_(clock),
-        diverged_(std::move(diverged)),
-        silent_leader_(driver, clock, [this](raft::MemberId leader) { stop_for(leader, std::nullopt); }) {}
+      : self_(self), chain_(chain), log_(log), driver_(driver), clock_(clock), diverged_(std::move(diverged)) {}
 
   std::optional<LogHistory> own() const;
 
   // ---- sending
   void on_raft_state() { informed_.clear(); }
-  void on_connected(raft::MemberId id);
+  void on_connected(raft::MemberId id) { informed_.erase(id); }
   // Puts this member's history ahead of the messages to members that do not have it yet.
   void announce(std::vector<raft::OutgoingMessage>* messages);
 
@@ -61,13 +54,12 @@ class HistoryComparison {
  private:
   struct Peer {
     LogHistory history;
-    bool may_be_silent = true;  // its present process may run a release that announces nothing
     std::optional<raft::LogIndex> first_contradiction = {};
     std::optional<raft::LogIndex> first_lacking = {};  // only of a leader
   };
   void compare(Peer* peer) const;
   bool admits_from_differing(raft::MemberId from, const Peer& peer, std::string_view message);
-  void stop_for(raft::MemberId leader, std::optional<raft::LogIndex> first_lacking);
+  void stop_for(raft::MemberId leader, raft::LogIndex first_lacking);
 
   const raft::MemberId self_;
   const Chain& chain_;
@@ -75,7 +67,6 @@ class HistoryComparison {
   const RaftDriver& driver_;
   const env::Clock& clock_;
   const std::function<void(const std::string&)> diverged_;
-  SilentLeaderCheck silent_leader_;
   std::set<raft::MemberId> informed_;
   std::map<raft::MemberId, Peer> peers_;
   std::optional<env::Duration> leader_heard_at_;

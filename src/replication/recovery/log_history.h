@@ -26,7 +26,7 @@ struct LogHistory {
   // The first entry that this log would lose, or wrongly keep, if it followed that leader.
   std::optional<raft::LogIndex> first_entry_lacking_in(const LogHistory& leader) const;
 
-  // The bytes are no valid Raft message, so they can travel among those: earlier releases drop them.
+  // The bytes are no valid Raft message, so they can travel among those.
   std::string encode() const;
   static std::optional<LogHistory> decode(std::string_view bytes);  // nullopt: any other message
 };

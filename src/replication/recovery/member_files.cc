@@ -8,6 +8,7 @@
 #include "base/newer_format.h"
 #include "env/trace.h"
 #include "replication/members/member_records.h"
+#include "storage/page_file_format.h"
 #include "storage/store_flush.h"
 
 namespace graft::replication {
@@ -34,6 +35,7 @@ Status MemberFiles::identify(env::Random& random) {
   GRAFT_TRY_ASSIGN(start_, StartFile::open(fs_, options_.disk, options_.directory));
   start_number_ = random.next();
   GRAFT_TRY_ASSIGN(std::optional<Identity> identity, directory_->identity());
+  if (identity && !identity->cluster_id.empty()) GRAFT_TRY(refuse_held_old_format());
   if (!identity) {
     key_ = env::KeyPair::generate(random);
     GRAFT_TRY(directory_->write_key(*key_));
@@ -45,6 +47,21 @@ Status MemberFiles::identify(env::Random& random) {
   if (!key_) GRAFT_TRY(load_key(random));
   GRAFT_TRY(directory_->remove_keys_except(identity_.incarnation));
   return directory_->remove_clean_stop();
+}
+
+// Runs before anything is written, so that the former version finds its files as it has left them. A store that cannot
+// be read is left to open_store().
+Status MemberFiles::refuse_held_old_format() const {
+  if (!directory_->stores_damage().ok()) return {};
+  const std::string folder = directory_->stores().current();
+  GRAFT_TRY_ASSIGN(const bool exists, fs_.exists(fmt::format("{}/{}", folder, storage::kPageFileName)));
+  if (!exists) return {};
+  const Result<std::unique_ptr<storage::Store>> store = storage::Store::open(fs_, folder, {});
+  if (!store.ok()) return {};
+  const storage::VersionRef version = (*store)->applied();
+  const FormatVersion format = cluster_format(version);
+  if (format < kPreviousFormat && format_held(graph::GraphView(version))) return held_old_format(format);
+  return {};
 }
 
 Status MemberFiles::load_key(env::Random& random) {

@@ -121,6 +121,7 @@ class MemberFiles {
   bool is_member() const;  // it may have promised something
   Status identify(env::Random& random);
   Status identify_copy(env::Random& random, raft::MemberId owner);
+  Status refuse_held_old_format() const;
   Status load_key(env::Random& random);
   Status make_key(env::Random& random);
   Status open_log();

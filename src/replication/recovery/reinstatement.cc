@@ -33,7 +33,7 @@ Result<ReinstateRequest> decode_reinstate_request(std::string_view bytes) {
   const std::string_view self = reader.bytes();
   request.start = reader.u64();
   request.binding = reader.u8() == 1;
-  if (reader.ok() && !reader.done()) request.history = LogHistory::decode(reader.bytes()).value_or(LogHistory());
+  request.history = LogHistory::decode(reader.bytes()).value_or(LogHistory());
   if (!reader.ok()) return malformed_reinstate("question");
   GRAFT_TRY_ASSIGN(request.self, decode_member(self));
   return request;
@@ -68,7 +68,7 @@ Result<ReinstateAnswer> decode_reinstate_answer(std::string_view bytes) {
   answer.promises.term = reader.u64();
   answer.promises.log.term = reader.u64();
   answer.promises.log.index = reader.u64();
-  answer.waits_too = reader.ok() && !reader.done() && reader.u8() == 1;
+  answer.waits_too = reader.u8() == 1;
   if (!reader.ok() || kind < 1 || kind > 5) return malformed_reinstate("answer");
   answer.kind = static_cast<ReinstateAnswer::Kind>(kind);
   return answer;

@@ -28,7 +28,7 @@ struct ReinstateRequest {
   Member self;  // with incarnation
   uint64_t start = 0;
   bool binding = false;
-  LogHistory history = {};  // of the member's files; empty without a log, and from a release before 0.9.0
+  LogHistory history = {};  // of the member's files; empty without a log
 };
 std::string encode_reinstate_request(const ReinstateRequest& request);
 Result<ReinstateRequest> decode_reinstate_request(std::string_view bytes);

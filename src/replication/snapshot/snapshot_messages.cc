@@ -105,8 +105,7 @@ std::string encode_snapshot_name(const SnapshotName& name) {
 
 Result<SnapshotName> decode_snapshot_name(std::string_view data) {
   ByteReader reader(data);
-  SnapshotName name{reader.u64()};
-  if (reader.remaining() != 0) name.bytes = reader.u64();  // earlier versions do not send it
+  const SnapshotName name{.id = reader.u64(), .bytes = reader.u64()};
   if (!reader.ok()) return malformed_snapshot("name");
   return name;
 }

@@ -1,7 +1,6 @@
 #include "server/admin/erasure_procedures.h"
 
 #include "graph/erasure/erasure_records.h"
-#include "graph/read/stored_format.h"
 #include "server/admin/erasure_report.h"
 #include "server/statement/refusals.h"
 #include "server/statement/requester.h"
@@ -31,11 +30,6 @@ struct ErasureCall {
   // attempt reads those pages from the file.
   void rewrite(std::unique_ptr<replication::ForkTransaction> transaction, int attempt) const {
     constexpr int kAttempts = 3;
-    if (!graph::may_write_format(transaction->graph().view(), graph::kFormatWithErasure)) {
-      return done(
-          Error{ErrorCode::kUnsupported,
-                "An erasure needs format 5: upgrade all members, and call db.bolt.releaseFormat() if it is held"});
-    }
     transaction->use(setting.database->number());
     transaction->author = author_of(setting, {});
     transaction->requester = requester;

@@ -19,12 +19,8 @@ struct ExportSupport {
   env::DiskMeter& disk;
   std::shared_ptr<replication::MemberMetrics> metrics;
   std::shared_ptr<TransactionRegistry> transactions;
-  AuditLog* audit = nullptr;       // null: there is no audit log
-  bool may_have_exported = false;  // the result of the function below
+  AuditLog* audit = nullptr;  // null: there is no audit log
 };
-
-// Whether an earlier run of this member may have left files in the export directory. Call before the replica starts.
-bool may_have_exported(env::FileSystem& files, const Config& config);
 
 // Call while the replica holds the data directory.
 cypher::ExportServices export_services(const ExportSupport& support);

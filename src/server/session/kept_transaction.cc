@@ -107,7 +107,6 @@ void KeptTransaction::forget() {
   begin_ = std::string();
   answered_ = std::vector<Exchange>();
   told_ = replayed_ = {};
-  gets_notes_ = true;
   database_.reset();
   bookmark_.clear();
   replays_ = 0;
@@ -210,7 +209,7 @@ void KeptTransaction::compare_reply(std::string_view reply) {
 
 void KeptTransaction::keep_reply(std::string_view reply) {
   if (request_.empty()) return;
-  if (!gets_notes_ || (!is_request(request_, "RUN") && !is_fetch(request_))) return forget();
+  if (!is_request(request_, "RUN") && !is_fetch(request_)) return forget();
   if (answered_.empty()) answered_.reserve(8);  // a few statements, each with its PULL
   const Exchange& kept = answered_.emplace_back(Exchange{std::exchange(request_, {}), records_, std::string(reply)});
   charge(kBytesOfKeptRequest + kept.request.size() + kept.reply.size());

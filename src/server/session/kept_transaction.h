@@ -39,8 +39,6 @@ class KeptTransaction final : public BoltChannel::Filter {
   bool holds_data() const { return told_.holds_data; }
   const std::string& bookmark() const { return bookmark_; }  // see TransactionNote
   Continuation continuation(env::Duration now) const;        // for the BEGIN
-  // A leader that gets no continuation never forbids a move, so the transaction is kept only until its first answer.
-  void expect_no_notes() { gets_notes_ = false; }
 
   // Whether a replay may follow the failure of the current request. That request must have had no effect.
   bool can_replay() const;
@@ -77,8 +75,7 @@ class KeptTransaction final : public BoltChannel::Filter {
   std::string begin_;  // empty: nothing is kept
   env::Duration begun_{0};
   std::vector<Exchange> answered_;
-  Continuation told_;  // by the notes of the present leader
-  bool gets_notes_ = true;
+  Continuation told_;                          // by the notes of the present leader
   std::optional<graph::DatabaseNo> database_;  // another database may have got the name by the time of a replay
   std::string bookmark_;
   std::string request_;  // the client's current one

@@ -85,17 +85,6 @@ TEST_F(KeptTransactionTest, OtherRowsFailTheClientsRequest) {
   EXPECT_FALSE(kept_.is_kept());
 }
 
-TEST_F(KeptTransactionTest, WithoutNotesNoAnswerIsRepeated) {
-  kept_.begin(begin(), {});
-  kept_.expect_no_notes();
-  channel_.succeed();
-  kept_.take_request(run("q"));
-  EXPECT_TRUE(kept_.can_replay());
-  channel_.succeed();
-  kept_.take_request(pull(1));
-  EXPECT_FALSE(kept_.can_replay());
-}
-
 TEST_F(KeptTransactionTest, OtherCountersAreADifference) {
   replay({1, 2}, {{"stats", Value::map({{"nodes-created", Value::integer(1)}})}});
   EXPECT_TRUE(kept_.take_divergence());

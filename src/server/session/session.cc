@@ -6,7 +6,6 @@
 #include "cypher/runtime/spill_space.h"
 #include "env/trace_limited.h"
 #include "graph/read/hidden_values.h"
-#include "graph/read/stored_format.h"
 #include "server/auth/token_claims.h"
 #include "server/statement/failure_cause.h"
 #include "server/statement/keyed_transaction.h"
@@ -282,10 +281,7 @@ void Session::drop_work() {
 
 Error Session::client_error(const Error& symptom) const {
   if (login_.has_expired() && symptom.code == ErrorCode::kAuthorizationExpired) return login_expired_error();
-  // Under an older format the leader may be a program that ignores keys.
-  if (keyed_ && symptom.code == ErrorCode::kUnknownOutcome &&
-      services_.replica.status().format >= graph::kFormatWithReceipts)
-    return retryable_with_key(symptom);
+  if (keyed_ && symptom.code == ErrorCode::kUnknownOutcome) return retryable_with_key(symptom);
   Error cause = failure_cause(symptom, services_.replica, entry_.get());
   if (statement_ != nullptr && is_retryable(cause.code)) cause = statement_->abort_error(std::move(cause));
   // Much data is checked in the background, without anybody's rights.

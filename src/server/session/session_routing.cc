@@ -122,15 +122,11 @@ void SessionRouting::keep_begin() {
   if (!for_leader_.empty() && !kept_.is_replaying()) kept_.begin(for_leader_, services_.clock.monotonic());
 }
 
-// Under an older format, another member may not know the messages of continuation.h.
 std::optional<Continuation> SessionRouting::take_continuation() {
   is_kept_elsewhere_ = announced_.has_value();
   if (announced_) return std::exchange(announced_, std::nullopt);
   if (!kept_.is_kept()) return std::nullopt;
-  if (services_.replica.format() >= replication::kFormatWithContinuations)
-    return kept_.continuation(services_.clock.monotonic());
-  kept_.expect_no_notes();
-  return std::nullopt;
+  return kept_.continuation(services_.clock.monotonic());
 }
 
 void SessionRouting::tell_keeper(int64_t result) {

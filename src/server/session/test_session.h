@@ -112,7 +112,6 @@ class FakeReplica final : public replication::Replica {
   replication::ClusterProblems problems() const override { return {}; }
   raft::MemberId leader_hint() const override { return leader; }
   bool leads_alone() const override { return false; }
-  replication::FormatVersion format() const override { return replication::kFormatWithContinuations; }
   bool routes_may_be_stale() const override { return false; }
   void erase_deleted(std::unique_ptr<replication::ForkTransaction>, bool, std::function<void(Status)>) override {}
   replication::QuorumLatency latency() const override { return {}; }

@@ -10,7 +10,6 @@
 #include "graph/access/owner.h"
 #include "graph/history/history_table.h"
 #include "graph/read/read_access.h"
-#include "graph/read/stored_format.h"
 #include "graph/write/databases/kept_backlog.h"
 #include "replication/members/member_records.h"
 
@@ -84,14 +83,6 @@ Error key_used_otherwise() {
   return {ErrorCode::kAlreadyCommitted,
           "A transaction with this idempotency key has been committed, but with other statements or parameters, so "
           "this one has had no effect. Give other work another key, and compute parameters before the first try."};
-}
-
-// Unless the format is held, the error is retryable, because a new cluster raises its format within moments.
-Status check_receipt_format(const graph::GraphView& view) {
-  if (graph::may_write_format(view, graph::kFormatWithReceipts)) return {};
-  return Error{replication::format_held(view) ? ErrorCode::kUnsupported : ErrorCode::kUnavailable,
-               "An idempotency key needs format 4: upgrade and start all members, and call db.bolt.releaseFormat() if "
-               "it is held"};
 }
 
 // Finds the receipts of commits in the history, which records the author's name and not the author's identity.
@@ -190,7 +181,6 @@ Result<std::optional<FirstAnswer>> KeyedTransaction::first_answer(const graph::G
                                                                   const Statement& statement) {
   digest_ = digest_of(statement);
   if (!first_) {
-    if (statements_ == 0) GRAFT_TRY(check_receipt_format(transaction.view().everything().unrecorded()));
     const std::optional<graph::Receipt> receipt = transaction.receipt(id_);
     if (!receipt) return std::optional<FirstAnswer>();
     if (statements_ != 0) return graph::receipt_conflict();

@@ -3,7 +3,6 @@
 #include "env/printable.h"
 #include "env/trace_limited.h"
 #include "graph/access/owner.h"
-#include "graph/read/stored_format.h"
 
 namespace graft::server {
 namespace {
@@ -63,9 +62,7 @@ void report_orphan(const StatementSetting& setting, const Statement& statement, 
 }  // namespace
 
 void OrphanWatch::Index::update(const storage::VersionRef& version) {
-  const graph::GraphView first(version.in(0));
-  if (!graph::may_write_format(first, graph::kFormatWithStoredStatements)) return;
-  read_triggers_of(first, &triggers);
+  read_triggers_of(graph::GraphView(version.in(0)), &triggers);
   for (const graph::DatabaseNo changed : version.changed_roots(&roots))
     read_triggers_of(graph::GraphView(version.in(changed)), &triggers);
 }

@@ -8,7 +8,6 @@
 #include "graph/history/moment.h"
 #include "graph/read/lost_pin.h"
 #include "graph/read/read_access.h"
-#include "graph/read/stored_format.h"
 #include "graph/write/databases/snapshot_view.h"
 #include "server/statement/statement.h"
 #include "storage/private_version.h"
@@ -136,11 +135,6 @@ Result<PastVersions::View> PastVersions::at(const StatementSetting& setting, con
                                             const storage::VersionRef& present, env::Duration now) {
   const env::Clock& clock = setting.services->clock;
   const auto view = std::make_shared<const graph::GraphView>(present);
-  if (!graph::may_write_format(*view, graph::kFormatWithHistory)) {
-    return Error{ErrorCode::kUnsupported, fmt::format("The history needs format {}: upgrade all members, and call "
-                                                      "db.bolt.releaseFormat() if it is held",
-                                                      graph::kFormatWithHistory)};
-  }
   const auto now_us = static_cast<uint64_t>(now / std::chrono::microseconds(1));
   const bool snapshot = setting.database->is_snapshot();
   graph::TxId tx = 0;

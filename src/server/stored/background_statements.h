@@ -5,7 +5,6 @@
 #include <prometheus/gauge.h>
 #include <prometheus/registry.h>
 
-#include "graph/read/stored_format.h"
 #include "server/stored/background_task.h"
 #include "server/stored/before_triggers.h"
 
@@ -21,7 +20,6 @@ class BackgroundStatements final : public replication::MaintenanceJob,
                        std::shared_ptr<replication::Problems> problems);
   ~BackgroundStatements() override { release_roots(); }
 
-  Needs needs() const override { return {.format = graph::kFormatWithStoredStatements}; }
   env::Duration poll(const replication::MaintenanceRound& round) override;
   void on_leadership_lost() override;
 

@@ -1,6 +1,5 @@
 #include "server/transaction/autocommit_batches.h"
 
-#include "graph/read/stored_format.h"
 #include "server/statement/admission.h"
 #include "server/statement/requester.h"
 
@@ -103,9 +102,7 @@ void AutocommitStatement::Batches::run() {
 
 void AutocommitStatement::Batches::start(replication::ReadVersion version) {
   owner_.position_ = version.position;
-  // The format at the start decides for all batches, so that the history never shows a part of them as the whole.
-  const bool is_recorded = graph::may_write_format(graph::GraphView(version.version), graph::kFormatWithBatchOrigins);
-  const uint64_t token = is_recorded ? owner_.services_.random.next() | 1 : 0;
+  const uint64_t token = owner_.services_.random.next() | 1;
   origins_ = std::make_shared<graph::BatchOrigins>(token);
   announce(token);
   auto work = [this, owner = owner_.shared_from_this(), version = std::move(version)]() -> Status {

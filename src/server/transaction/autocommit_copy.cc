@@ -1,13 +1,11 @@
 // CREATE DATABASE ... AS COPY OF. The statement itself copies the current state or a snapshot, by sharing pages. For a
-// past moment, or before format 4, the statement creates an unfinished database
-// (graph/write/databases/database_changes.h). Many short commits then fill that database from a pinned version of the
-// source, and a last commit opens it.
+// past moment, the statement creates an unfinished database (graph/write/databases/database_changes.h). Many short
+// commits then fill that database from a pinned version of the source, and a last commit opens it.
 
 #include <fmt/format.h>
 
 #include "cypher/access/copy_warnings.h"
 #include "graph/history/history_table.h"
-#include "graph/read/stored_format.h"
 #include "graph/write/databases/database_changes.h"
 #include "graph/write/databases/graph_copy.h"
 #include "server/statement/keyed_transaction.h"
@@ -103,19 +101,16 @@ static Result<std::shared_ptr<RunningCopy>> begin_copy(StatementSetting setting,
     GRAFT_TRY_ASSIGN(copy->root, snapshot_root(graph::GraphView(version), source));
     return copy;
   }
-  if (source.is_past()) {
-    GRAFT_TRY_ASSIGN(copy->source, past_for_copy(setting, statement, setting.bound(version)));
-    const graph::TxId moment = graph::read_history_state(copy->source->reader()).last_tx;
-    const graph::GraphView present(setting.bound(version));
-    GRAFT_TRY_ASSIGN(copy->receipts, receipts_up_to(present, moment));
-    if (const std::shared_ptr<RunningTransaction> entry = statement.entry.lock()) {
-      for (cypher::Notification& warning : cypher::copy_warnings(present, moment)) entry->warn(std::move(warning));
-    }
-  } else if (graph::may_write_format(graph::GraphView(version), graph::kFormatWithKeptGraphs)) {
+  if (!source.is_past()) {
     copy->root = source.number();
     return copy;
-  } else {
-    copy->source = std::make_shared<const graph::GraphView>(setting.bound(version));
+  }
+  GRAFT_TRY_ASSIGN(copy->source, past_for_copy(setting, statement, setting.bound(version)));
+  const graph::TxId moment = graph::read_history_state(copy->source->reader()).last_tx;
+  const graph::GraphView present(setting.bound(version));
+  GRAFT_TRY_ASSIGN(copy->receipts, receipts_up_to(present, moment));
+  if (const std::shared_ptr<RunningTransaction> entry = statement.entry.lock()) {
+    for (cypher::Notification& warning : cypher::copy_warnings(present, moment)) entry->warn(std::move(warning));
   }
   copy->source_name = source.record.name;
   copy->denials = graph::denials_for_copy(graph::GraphView(version), source.record.name);

@@ -28,11 +28,14 @@ Result<graph::Value> only_value(const Result<std::vector<graph::List>>& rows, gr
 
 uint64_t entities_in(const graph::GraphView& view) { return view.meta().node_count + view.meta().relationship_count; }
 
-// The copy's indexes must be those that the cluster would make, however old the backup is. They get no search
-// terms, because the cluster may hold an earlier format. The cluster backfills the terms as soon as it may.
-Status set_scratch_format(replication::SeedWriter& scratch) {
+// Sets up the database `copy` like the unfinished one in the cluster, however old the backup is. Both then make the
+// same indexes, and accept the same data.
+Status prepare_copy(replication::SeedWriter& scratch, graph::DatabaseNo copy) {
   replication::ForkWriter writer(scratch.fork());
-  replication::set_cluster_format(writer.in(0), graph::kFormatWithSearchTerms - 1);
+  replication::set_cluster_format(writer.in(0), replication::kPreviousFormat);
+  const graph::DatabaseRecord record{.name = std::string(graph::kCopyingSuffix), .number = copy, .copying = true};
+  graph::put_database(writer.in(0), record);
+  writer.in(0).set_system_record(graph::database_number_key(copy), record.name);
   return scratch.commit(writer.release_fork());
 }
 
@@ -93,13 +96,10 @@ Status DatabaseRestore::learn_names(const std::string& given) {
 }
 
 Status DatabaseRestore::send(replication::SeedWriter& scratch, graph::DatabaseNo source) {
-  // The server that made an older backup may still be running, and would refuse receipts.
-  const bool with_receipts =
-      graph::may_write_format(graph::GraphView(scratch.store().applied()), graph::kFormatWithCopiedReceipts);
   GRAFT_TRY(separate_from_history(scratch, source));
-  GRAFT_TRY(set_scratch_format(scratch));
   const auto view_of = [&](graph::DatabaseNo number) { return graph::GraphView(scratch.store().applied().in(number)); };
   const graph::DatabaseNo copy = graph::database_counts(view_of(0)).last_number + 1;
+  GRAFT_TRY(prepare_copy(scratch, copy));
   graph::IdAllocator ids(view_of(copy));
   Progress progress("sending", Progress::Unit::kRows, entities_in(view_of(source)));
   env::ThreadRunner sender("sender");
@@ -107,8 +107,7 @@ Status DatabaseRestore::send(replication::SeedWriter& scratch, graph::DatabaseNo
   for (graph::CopyPosition at; at.phase != graph::CopyPosition::Phase::kDone;) {
     graph::GraphTransaction transaction(scratch.store().fork(scratch.store().applied().in(copy)), ids, nullptr);
     const uint64_t before = entities_in(transaction.view());
-    GRAFT_TRY_ASSIGN(
-        at, graph::copy_step(view_of(source), at, transaction, [&](graph::Receipt*) { return with_receipts; }));
+    GRAFT_TRY_ASSIGN(at, graph::copy_step(view_of(source), at, transaction, nullptr));
     if (!transaction.has_changes()) continue;
     progress.advance(entities_in(transaction.view()) - before);
     graph::Map step{{"changes", graph::Value::bytes(transaction.take_change_set())},

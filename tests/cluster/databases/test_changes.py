@@ -41,10 +41,6 @@ def changes(driver, database, cursor, selectors=()):
     return run(driver, database, text, neo4j.READ_ACCESS, cursor=cursor, selectors=list(selectors))
 
 
-def wait_for_format(cluster):
-    wait_for(lambda: cluster.leader().raft_status()["format"] >= 3, "format 3")
-
-
 def assert_equal_members(cluster):
     def sums():
         cluster.wait_applied()
@@ -57,7 +53,6 @@ def assert_equal_members(cluster):
 @pytest.fixture(scope="module")
 def shared(tmp_path_factory):
     with Cluster(tmp_path_factory.mktemp("changes")) as cluster:
-        wait_for_format(cluster)
         yield cluster
         assert_equal_members(cluster)
 
@@ -225,7 +220,6 @@ class Mirror:
 
 
 def test_a_consumer_on_random_members_rebuilds_the_graph_across_a_failover(cluster):
-    wait_for_format(cluster)
     stop, written = threading.Event(), []
     small = [
         "MATCH (n:Item {id: $i}) SET n.text = 'small', n.count = $i",

@@ -8,7 +8,6 @@ from harness import Server, wait_for
 from kept import Graph, assert_equal_members, new_database, reader, user_with
 from page_file import COLUMN_PARTS, SYMBOL_TABLE_BYTES, SYMBOL_TABLES, extents
 from test_healing import data
-from test_idempotency import wait_format
 from test_sharing import busy
 
 pytestmark = pytest.mark.sanitized
@@ -34,7 +33,7 @@ def wait_repacked(db):
 
 
 def test_operators_keep_decoded_texts_beyond_their_batch(tmp_path):
-    with Server.standalone(tmp_path) as server, Graph(wait_format(server.wait_serving())) as db:
+    with Server.standalone(tmp_path) as server, Graph(server.wait_serving()) as db:
         texts = store_texts(db, 5000)
         assert db.column("MATCH (t:Text) RETURN t.text AS text ORDER BY text") == sorted(texts)
         assert db.column("MATCH (t:Text) RETURN t.text AS text ORDER BY text LIMIT 7") == sorted(texts)[:7]
@@ -48,7 +47,7 @@ def test_operators_keep_decoded_texts_beyond_their_batch(tmp_path):
 
 @pytest.mark.parametrize("table", [COLUMN_PARTS, SYMBOL_TABLES])
 def test_a_damaged_part_or_symbol_table_heals(cluster, table):
-    with Graph(wait_format(cluster.leader())) as db:
+    with Graph(cluster.leader()) as db:
         texts = store_texts(db, 1000)
     cluster.wait_applied()
     server = cluster.followers()[0]
@@ -66,7 +65,7 @@ def test_a_damaged_part_or_symbol_table_heals(cluster, table):
 
 
 def test_a_repacking_goes_on_beside_writers_and_after_a_failover(cluster):
-    leader = wait_format(cluster.leader())
+    leader = cluster.leader()
     with Graph(leader) as db:
         texts = store_texts(db, 5000)
         db.plain("CREATE (n:Wide) SET n = $keys", keys={f"key{i}": i for i in range(20)})

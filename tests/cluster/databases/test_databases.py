@@ -33,10 +33,6 @@ def create(driver, options=""):
     return name
 
 
-def wait_for_format(cluster):
-    wait_for(lambda: cluster.leader().raft_status()["format"] >= 3, "format 3")
-
-
 def assert_equal_members(cluster):
     def sums():
         cluster.wait_applied()
@@ -51,7 +47,6 @@ def assert_equal_members(cluster):
 @pytest.fixture(scope="module")
 def shared(tmp_path_factory):
     with Cluster(tmp_path_factory.mktemp("databases")) as cluster:
-        wait_for_format(cluster)
         yield cluster
         assert_equal_members(cluster)
 
@@ -266,7 +261,6 @@ def test_large_commits_batches_and_index_builds_beside_other_databases(shared, d
 
 
 def test_failover_snapshot_and_restart(cluster):
-    wait_for_format(cluster)
     with cluster.driver() as driver:
         names = [create(driver) for _ in range(3)]
         driver.execute_query("CREATE ()")

@@ -5,7 +5,7 @@ import itertools
 import neo4j
 import pytest
 from harness import Cluster
-from test_changes import assert_equal_members, refusal, run, wait_for_format
+from test_changes import assert_equal_members, refusal, run
 
 NUMBERS = itertools.count()
 DROPS = ["CALL db.dropDB()", "CALL db.dropAllVertex()"]
@@ -15,7 +15,6 @@ GONE = "has left the history's window"
 @pytest.fixture(scope="module")
 def shared(tmp_path_factory):
     with Cluster(tmp_path_factory.mktemp("dropped")) as cluster:
-        wait_for_format(cluster)
         yield cluster
         assert len(cluster.alive()) == 3
         assert_equal_members(cluster)

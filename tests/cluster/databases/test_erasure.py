@@ -8,7 +8,6 @@ from backups import create, tool
 from harness import Server, files_below, wait_for
 from kept import Graph, new_database, reader, steady, user_with
 from page_file import decompressed, symbol_tables
-from test_idempotency import wait_format
 from test_sharing import busy
 
 pytestmark = pytest.mark.sanitized
@@ -109,7 +108,7 @@ def test_a_compressed_secret_is_found_before_the_erasure_and_not_afterwards(tmp_
         return [s for table in symbol_tables(pages.read_bytes()) for s in table if len(s) >= 4 and s in MARKER]
 
     with Server.standalone(tmp_path / "server") as server:
-        with Graph(wait_format(server.wait_serving())) as db:
+        with Graph(server.wait_serving()) as db:
             db.admin("ALTER DATABASE `DB` SET OPTION history 0")
             db.plain("UNWIND range(1, 2000) AS i CREATE (:Letter {i: i})")
             db.plain(COMPRESSIBLE, who=MARKER)
@@ -128,7 +127,6 @@ def test_a_compressed_secret_is_found_before_the_erasure_and_not_afterwards(tmp_
 
 def test_an_erasure_names_the_places_that_it_cannot_reach(tmp_path):
     with Server.standalone(tmp_path) as server, Graph(server.wait_serving()) as connection:
-        wait_format(server)
         db = new_database(connection)
         db.plain("CREATE ({t: $t})", t=MARKER)
         db.admin("CREATE DATABASE trial AS COPY OF DB")

@@ -13,7 +13,6 @@ import pytest
 from erasing import delete_and_erase, follow, follow_until_clean, open_rows, store_marker
 from kept import Graph, assert_equal_members
 from test_erasure import files_with_marker
-from test_idempotency import wait_format
 
 SEED = int(os.environ.get("GRAFT_ERASURE_SEED", "1"))
 
@@ -110,7 +109,7 @@ class Operator:
     "rounds", [2, pytest.param(int(os.environ.get("GRAFT_ERASURE_ROUNDS", "25")), marks=pytest.mark.slow)]
 )
 def test_no_file_has_the_marker_when_the_report_is_clean(cluster, rounds):
-    with Graph(wait_format(cluster.leader())) as connection:
+    with Graph(cluster.leader()) as connection:
         operator = Operator(cluster, connection, SEED + rounds)
         for _ in range(rounds):
             operator.round()

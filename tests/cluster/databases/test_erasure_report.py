@@ -12,7 +12,6 @@ from harness import Server, wait_for
 from kept import Graph, new_database, reader, steady
 from test_disks import small_disk  # noqa: F401 (a fixture)
 from test_erasure import MARKER, files_with_marker, holders
-from test_idempotency import wait_format
 
 FREE_SPACE = ("free space", "of a removed snapshot or database")
 
@@ -20,7 +19,7 @@ FREE_SPACE = ("free space", "of a removed snapshot or database")
 @pytest.fixture
 def server(tmp_path):
     with Server.standalone(tmp_path / "server", reservation_timeout_ms=600_000) as server:
-        yield wait_format(server.wait_serving())
+        yield server.wait_serving()
 
 
 @pytest.fixture
@@ -178,7 +177,7 @@ def test_an_erasure_can_be_cancelled(server, db):
 
 def test_an_erasure_that_does_not_fit_is_refused_at_once(tmp_path, small_disk):  # noqa: F811
     data = small_disk(tmp_path / "data")
-    with Server.standalone(tmp_path) as server, Graph(wait_format(server.wait_serving())) as db:
+    with Server.standalone(tmp_path) as server, Graph(server.wait_serving()) as db:
         for _ in range(10):
             db.plain("UNWIND range(1, 10) AS i CREATE ({text: $t + i})", t="x" * 100_000)
         server.stop()
@@ -198,7 +197,7 @@ def test_an_erasure_that_does_not_fit_is_refused_at_once(tmp_path, small_disk): 
 
 @pytest.mark.slow
 def test_an_erasure_just_after_a_load_needs_little_memory(tmp_path):
-    with Server.standalone(tmp_path, memory_limit_mb=128) as server, Graph(wait_format(server.wait_serving())) as db:
+    with Server.standalone(tmp_path, memory_limit_mb=128) as server, Graph(server.wait_serving()) as db:
         for batches in 100, 12:  # the pages of the last batches are still in memory
             for _ in range(batches):
                 db.plain("UNWIND range(1, 100) AS i CREATE ({t: $t})", t=bytes(10_000))

@@ -22,15 +22,10 @@ def names(session):
     return value(session, "MATCH (s:Session) WITH s ORDER BY s.name RETURN collect(s.name)")
 
 
-def has_format_4(server):
-    wait_for(lambda: server.raft_status()["format"] >= 4, "format 4")
-    return server
-
-
 @pytest.fixture(scope="module")
 def server(tmp_path_factory):
     with Server.standalone(tmp_path_factory.mktemp("expiry")) as made:
-        yield has_format_4(made.wait_serving())
+        yield made.wait_serving()
 
 
 @pytest.fixture
@@ -182,7 +177,7 @@ def test_a_pause_lets_an_undo_stay_and_a_copy_begins_paused(server, database, se
 
 def test_a_restore_begins_paused(tmp_path):
     with Server.standalone(tmp_path / "first") as first:
-        has_format_4(first.wait_serving()).write("CREATE DATABASE shop")
+        first.wait_serving().write("CREATE DATABASE shop")
         with first.driver() as driver, driver.session(database="shop") as session:
             session.run(SESSIONS).consume()
             session.run("CREATE (:Session {seen: timestamp()})").consume()
@@ -201,7 +196,7 @@ def test_a_restore_begins_paused(tmp_path):
 
 
 def test_a_new_leader_goes_on_and_change_streams_follow(cluster):
-    leader = has_format_4(cluster.leader())
+    leader = cluster.leader()
     leader.write("ALTER DATABASE neo4j SET OPTION txLogEnrichment 'DIFF'")
     leader.write(SESSIONS)
     cursor = leader.query("CALL db.cdc.current()")[0]["id"]

@@ -2,7 +2,6 @@
 
 import neo4j
 import pytest
-from harness import wait_for
 from test_changes import refusal, run
 
 BOB = ("bob", "a long password")
@@ -11,7 +10,6 @@ BOB = ("bob", "a long password")
 @pytest.mark.parametrize("scheme", ["bolt", "neo4j"])
 def test_the_home_and_its_privileges_follow_the_alias(cluster, scheme):
     leader = cluster.leader()
-    wait_for(lambda: leader.raft_status()["format"] >= 4, "format 4")
     for text in (
         "CREATE DATABASE blue",
         "CREATE DATABASE green",

@@ -7,7 +7,7 @@ import threading
 import neo4j
 import pytest
 from harness import Cluster, wait_for
-from test_changes import assert_equal_members, refusal, run, wait_for_format
+from test_changes import assert_equal_members, refusal, run
 
 pytestmark = pytest.mark.sanitized
 
@@ -31,7 +31,6 @@ def last_commit(driver, database):
 @pytest.fixture(scope="module")
 def shared(tmp_path_factory):
     with Cluster(tmp_path_factory.mktemp("past")) as cluster:
-        wait_for_format(cluster)
         yield cluster
         assert_equal_members(cluster)
 

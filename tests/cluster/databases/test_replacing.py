@@ -9,7 +9,7 @@ import sys
 import neo4j
 import pytest
 from harness import AUTH, Cluster, wait_for
-from test_changes import assert_equal_members, refusal, run, wait_for_format
+from test_changes import assert_equal_members, refusal, run
 
 NUMBERS = itertools.count()
 ANN = ("ann", "a long password")
@@ -22,7 +22,6 @@ COUNT = "MATCH (n) RETURN count(n) AS n"
 @pytest.fixture(scope="module")
 def shared(tmp_path_factory):
     with Cluster(tmp_path_factory.mktemp("replacing"), receive_timeout_s=120) as c:
-        wait_for_format(c)
         for text in (
             f"CREATE USER ann SET PASSWORD '{ANN[1]}' CHANGE NOT REQUIRED",
             "GRANT ROLE reader TO ann",

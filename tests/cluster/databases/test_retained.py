@@ -4,7 +4,6 @@ import pytest
 from backups import create, restored
 from harness import Server
 from kept import Graph, new_database, user_with
-from test_idempotency import wait_format
 
 READ = "GRANT MATCH {*} ON GRAPH DB"
 
@@ -12,7 +11,7 @@ READ = "GRANT MATCH {*} ON GRAPH DB"
 @pytest.fixture(scope="module")
 def server(tmp_path_factory):
     with Server.standalone(tmp_path_factory.mktemp("retained")) as started:
-        wait_format(started.wait_serving())
+        started.wait_serving()
         yield started
 
 

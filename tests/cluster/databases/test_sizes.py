@@ -9,7 +9,6 @@ from bolt import Failure
 from harness import Server, wait_for
 from kept import Graph, new_database
 from test_disks import fill_all_but_reserve, refused, small_disk  # noqa: F401 (a fixture)
-from test_idempotency import wait_format
 
 Mount = Callable[[pathlib.Path], pathlib.Path]
 # Each of these values takes a page of its own, which fills only two thirds of its extent.
@@ -25,7 +24,7 @@ def allocated_bytes(server: Server) -> int:
 def test_size_on_disk_counts_extents_and_max_size_counts_data(tmp_path: pathlib.Path, small_disk: Mount) -> None:  # noqa: F811
     small_disk(tmp_path / "data")
     with Server.standalone(tmp_path) as server:
-        with Graph(wait_format(server.wait_serving())) as db:
+        with Graph(server.wait_serving()) as db:
             for _ in range(10):
                 db.plain(LISTS, n=1000)
         assert server.stop() == 0
@@ -40,7 +39,7 @@ def test_size_on_disk_counts_extents_and_max_size_counts_data(tmp_path: pathlib.
 
 def test_a_commit_whose_pages_do_not_fit_is_refused(tmp_path: pathlib.Path, small_disk: Mount) -> None:  # noqa: F811
     data = small_disk(tmp_path / "data")
-    with Server.standalone(tmp_path) as server, Graph(wait_format(server.wait_serving())) as db:
+    with Server.standalone(tmp_path) as server, Graph(server.wait_serving()) as db:
         db.each(*(f"CREATE INDEX FOR (n:{label}) ON (n.url)" for label in "ABCDEF"))
         wait_for(lambda: (data / "reserve").stat().st_size >= 3 << 20, "the reserve is taken")
         (data / "filler").write_bytes(bytes(shutil.disk_usage(data).free - (14 << 20)))
@@ -53,7 +52,7 @@ def test_a_commit_whose_pages_do_not_fit_is_refused(tmp_path: pathlib.Path, smal
 def test_a_checkpoint_leaves_the_reserve_to_a_drop(tmp_path: pathlib.Path, small_disk: Mount) -> None:  # noqa: F811
     small_disk(tmp_path / "data")
     with Server.standalone(tmp_path) as server:
-        with Graph(wait_format(server.wait_serving())) as system:
+        with Graph(server.wait_serving()) as system:
             db = new_database(system)
             for _ in range(20):
                 db.plain(TEXTS, t="x" * 100_000)
@@ -69,10 +68,7 @@ def test_a_checkpoint_leaves_the_reserve_to_a_drop(tmp_path: pathlib.Path, small
 
 def test_space_can_be_freed_while_the_audit_log_has_none(tmp_path: pathlib.Path, small_disk: Mount) -> None:  # noqa: F811
     audit = small_disk(tmp_path / "audit")
-    with (
-        Server.standalone(tmp_path, audit_log_dir=str(audit)) as server,
-        Graph(wait_format(server.wait_serving())) as system,
-    ):
+    with Server.standalone(tmp_path, audit_log_dir=str(audit)) as server, Graph(server.wait_serving()) as system:
         db, other = new_database(system), new_database(system)
         other.plain("CREATE ()")
         db.each("CREATE INDEX i FOR (n:A) ON (n.a)", "CREATE (:A)", "CALL db.snapshot.create('s')")

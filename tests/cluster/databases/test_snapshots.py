@@ -26,7 +26,7 @@ from kept import (
     store_bytes,
     user_with,
 )
-from test_idempotency import both_ways, wait_format
+from test_idempotency import both_ways
 from test_routes import taken
 
 pytestmark = pytest.mark.sanitized
@@ -578,7 +578,7 @@ def family_content(server, names):
 
 @pytest.mark.slow
 def test_failover_and_restart(cluster):
-    with Graph(wait_format(cluster.leader())) as db:
+    with Graph(cluster.leader()) as db:
         db.furnish()
         db.plain(BULK, n=300)
         names = found_family(db, 3)
@@ -603,7 +603,7 @@ def test_failover_and_restart(cluster):
 def family(tmp_path_factory):
     """A cluster of one with 5 MB of data, ten copies and ten snapshots; their names; a backup from before those."""
     directory = tmp_path_factory.mktemp("family")
-    with Cluster(directory, size=1) as cluster, Graph(wait_format(cluster.leader())) as db:
+    with Cluster(directory, size=1) as cluster, Graph(cluster.leader()) as db:
         db.furnish()
         db.plain(BULK, n=5000)
         create(cluster.leader(), directory / "alone")

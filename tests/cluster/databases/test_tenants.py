@@ -24,7 +24,6 @@ class Member:
     def __init__(self, server, stack):
         self.server, self.stack = server, stack
         self.admin = self.connect()
-        wait_for(lambda: server.raft_status()["format"] >= 4, "format 4")
         for name in ("loud", "calm"):
             for text in (
                 "CREATE DATABASE {0}",

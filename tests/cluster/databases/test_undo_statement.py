@@ -415,5 +415,4 @@ def delete_and_undo_across_a_failover(cluster, bikes, rows):
 @pytest.mark.parametrize(("bikes", "rows"), [(4000, 20), pytest.param(1_000_000, 1000, marks=pytest.mark.slow)])
 def test_the_same_call_continues_after_the_leader_was_killed(tmp_path, bikes, rows):
     with Cluster(tmp_path, query_memory_mb=32) as cluster:
-        wait_for(lambda: cluster.leader().raft_status()["format"] >= 9, "the new cluster has raised its format")
         delete_and_undo_across_a_failover(cluster, bikes, rows)

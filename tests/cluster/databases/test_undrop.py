@@ -24,7 +24,7 @@ from kept import (
     user_with,
 )
 from test_disks import fill_all_but_reserve, refused, small_disk  # noqa: F401 (a fixture)
-from test_idempotency import both_ways, wait_format
+from test_idempotency import both_ways
 
 pytestmark = pytest.mark.sanitized
 
@@ -347,7 +347,7 @@ def test_through_followers_and_with_routing(shared, db):
 
 @pytest.mark.parametrize("name", ["default", "former"])
 def test_the_first_database_which_shares_its_root_with_the_users(standalone, name):
-    with Graph(wait_format(standalone)) as db:
+    with Graph(standalone) as db:
         content = db.furnish()
         db.admin("CREATE ROLE earlier")
         db.admin("DROP DATABASE default CASCADE ALIASES")
@@ -375,7 +375,7 @@ def test_the_first_database_which_shares_its_root_with_the_users(standalone, nam
 
 @pytest.mark.slow
 def test_failover_restart_and_a_new_member(cluster):
-    with Graph(wait_format(cluster.leader())) as db:
+    with Graph(cluster.leader()) as db:
         content, other = db.furnish(), new_database(db)
         other.furnish()
         db.plain("CALL db.dropDB()")
@@ -398,11 +398,11 @@ def test_failover_restart_and_a_new_member(cluster):
 
 def test_backups_have_it_and_a_restore_keeps_what_it_replaces(standalone, tmp_path):
     def rescued(server):
-        with Graph(wait_format(server)) as db:
+        with Graph(server) as db:
             return undropped(db).content()
 
     repository = tmp_path / "backups"
-    with Graph(wait_format(standalone)) as db:
+    with Graph(standalone) as db:
         content = db.furnish()
         create(standalone, repository, "--archive")
         db.plain("CALL db.dropDB()")
@@ -420,7 +420,7 @@ def test_backups_have_it_and_a_restore_keeps_what_it_replaces(standalone, tmp_pa
 @pytest.mark.slow
 @pytest.mark.timeout(300)
 def test_a_purge_gives_the_space_back(standalone):
-    with Graph(wait_format(standalone)) as connection:
+    with Graph(standalone) as connection:
         db = new_database(connection)
         db.plain(BULK, n=30_000)
         db.admin("DROP DATABASE DB")
@@ -435,7 +435,7 @@ def test_a_purge_gives_the_space_back(standalone):
 
 def test_a_dropped_database_is_purged_early_to_rescue_a_full_disk(tmp_path, small_disk):  # noqa: F811
     with Server.standalone(small_disk(tmp_path / "small")) as server:
-        with Graph(wait_format(server.wait_serving())) as db:
+        with Graph(server.wait_serving()) as db:
             db.each("CREATE ()", "CALL db.snapshot.create('stays')")
             other = new_database(db)
             for _ in range(8):
@@ -451,7 +451,7 @@ def test_a_dropped_database_is_purged_early_to_rescue_a_full_disk(tmp_path, smal
 
 
 def test_a_full_disk_loses_no_snapshot(tmp_path, small_disk):  # noqa: F811
-    with Server.standalone(small_disk(tmp_path / "small")) as server, Graph(wait_format(server.wait_serving())) as db:
+    with Server.standalone(small_disk(tmp_path / "small")) as server, Graph(server.wait_serving()) as db:
         content = db.furnish()
         db.plain("CALL db.snapshot.create('one')")
         filler = fill_all_but_reserve(server)

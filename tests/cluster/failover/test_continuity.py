@@ -22,7 +22,6 @@ STORED = "MATCH (n)-[r:HAS]->(:Part) WHERE elementId(n) = $id RETURN elementId(n
 @contextlib.contextmanager
 def running(directory):
     with Cluster(directory, disable_auth=True) as cluster:
-        wait_for(lambda: all(s.raft_status()["format"] >= 8 for s in cluster.alive()), "format 8")
         yield cluster
 
 

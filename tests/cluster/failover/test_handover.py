@@ -9,7 +9,6 @@ from concurrent.futures import ThreadPoolExecutor
 import neo4j
 import pytest
 from harness import wait_for
-from test_changes import wait_for_format
 
 pytestmark = [pytest.mark.sanitized, pytest.mark.concurrent]
 
@@ -115,7 +114,6 @@ def working_clients(driver, server):
 
 @pytest.mark.parametrize("route", ["routing", "leader", "successor", pytest.param("other", marks=pytest.mark.races)])
 def test_a_transfer_fails_no_working_client(cluster, route):
-    wait_for(lambda: all(s.raft_status()["format"] >= 8 for s in cluster.alive()), "format 8")
     leader, (successor, other) = cluster.leader(), cluster.followers()
     leader.write("CREATE (b:Batch:Log {nested: 1, writes: 1, late: 1}) DELETE b")
     target = {"routing": cluster, "leader": leader, "successor": successor, "other": other}[route]
@@ -162,7 +160,6 @@ def test_a_stop_waits_for_a_client_that_works_through_its_rows(cluster):
 
 
 def test_a_waiting_consumer_holds_up_neither_a_transfer_nor_a_stop(cluster):
-    wait_for_format(cluster)
     first, second = cluster.leader(), cluster.followers()[0]
     first.write("CREATE DATABASE sales OPTIONS {txLogEnrichment: 'DIFF'} WAIT")
 

@@ -213,7 +213,6 @@ def crashing_statement(cluster: Cluster, _: Mount) -> Case:
 def failing_job(cluster: Cluster, _: Mount) -> Case:
     yield
     leader = cluster.leader()
-    wait_for(lambda: leader.raft_status()["format"] >= 6, "the format with jobs")
     leader.write("CREATE DATABASE shop WAIT")
     with leader.driver() as driver:
         job = "CALL apoc.periodic.repeat($name, 'UNWIND [0] AS i CREATE ({x: 1 / i})', 1)"

@@ -34,7 +34,6 @@ def server(tmp_path_factory):
 @pytest.fixture
 def database(server, request):
     name = f"db{abs(hash(request.node.name))}"
-    wait_for(lambda: server.raft_status()["format"] >= 4, "format 4")
     server.write(f"CREATE DATABASE {name}")
     return name
 

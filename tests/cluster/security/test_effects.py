@@ -17,7 +17,7 @@ BOTH = pytest.mark.parametrize("explicit", [False, True], ids=["auto-commit", "e
 @pytest.fixture(scope="module")
 def server(tmp_path_factory):
     with Server.standalone(tmp_path_factory.mktemp("effects")) as server:
-        wait_for(lambda: server.wait_serving().raft_status()["format"] >= 3, "format 3")
+        server.wait_serving()
         server.write("CREATE (:Pay {s: 'secret'})")
         server.write("CREATE INDEX pay FOR (n:Pay) ON (n.s)")
         yield server

@@ -11,7 +11,7 @@ import re
 
 import pytest
 from bolt import BEGIN, COMMIT, FAILURE, PULL, RECORD, RESET, RUN, SUCCESS, Bolt, framed
-from harness import AUTH, Server, wait_for
+from harness import AUTH, Server
 
 SECRET = "Sesame"
 PASSWORD = "a long password"
@@ -134,7 +134,7 @@ def audited_numbers(server):
 def test_nothing_passes_a_guard(tmp_path, name, stride):
     guard = GUARDS[name]
     with Server.standalone(tmp_path) as server:
-        wait_for(lambda: server.wait_serving().raft_status()["format"] >= 3, "format 3")
+        server.wait_serving()
         for text in [
             "CREATE (:Doc {t: 'public'})",
             f"CREATE (:Doc:{SECRET}Label {{t: '{SECRET}'}})-[:{SECRET}Type {{{SECRET}Key: 1}}]->()",

@@ -6,7 +6,7 @@ import itertools
 import neo4j
 import pytest
 from harness import Cluster, wait_for
-from test_changes import assert_equal_members, refusal, run, wait_for_format
+from test_changes import assert_equal_members, refusal, run
 
 NUMBERS = itertools.count()
 PASSWORD = "a long password"
@@ -37,7 +37,6 @@ QUESTIONS = [
 @pytest.fixture(scope="module")
 def shared(tmp_path_factory):
     with Cluster(tmp_path_factory.mktemp("hidden")) as cluster:
-        wait_for_format(cluster)
         yield cluster
         assert_equal_members(cluster)
 
@@ -176,7 +175,6 @@ def test_a_time_that_is_set_limits_an_idle_database(shared, driver, then):
 
 def test_a_member_without_a_leader_keeps_to_the_time(tmp_path):
     with Cluster(tmp_path, size=2) as cluster:
-        wait_for_format(cluster)
         leader, (follower,) = cluster.leader(), cluster.followers()
         leader.write("ALTER DATABASE default SET OPTION history '2s'")
         leader.write("CREATE ()")

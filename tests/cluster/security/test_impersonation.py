@@ -33,7 +33,6 @@ def administer(cluster, *commands):
 @pytest.fixture(scope="module")
 def shared(tmp_path_factory):
     with Cluster(tmp_path_factory.mktemp("impersonation"), enable_audit_log=True) as cluster:
-        wait_for(lambda: cluster.leader().raft_status()["format"] >= 4, "format 4")
         administer(
             cluster,
             "CREATE DATABASE sales OPTIONS {txLogEnrichment: 'DIFF'}",

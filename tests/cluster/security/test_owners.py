@@ -4,7 +4,7 @@ import pytest
 from bolt import RESET, Failure
 from harness import Server, wait_for
 from kept import Graph, user_with
-from test_idempotency import WORD, wait_format
+from test_idempotency import WORD
 from test_stored_statements import ENDLESS, WRITER
 
 RUNNING = "SHOW TRANSACTIONS YIELD transactionId, metaData WHERE metaData.`graft.job` = 'j' RETURN transactionId"
@@ -33,7 +33,7 @@ def possessions(client):
 def test_a_namesake_gets_nothing(tmp_path, change):
     (tmp_path / "files").mkdir()
     folders = dict.fromkeys(["export_directory", "import_directory"], str(tmp_path / "files"))
-    with Server.standalone(tmp_path, **folders) as server, Graph(wait_format(server.wait_serving())) as db:
+    with Server.standalone(tmp_path, **folders) as server, Graph(server.wait_serving()) as db:
         with user_with(server, db, *WRITER) as ann:
             ann.each(
                 "CREATE (:Salary)", "CALL gds.graph.project('g', '*', '*')", "CALL apoc.export.csv.all('own.csv', {})"

@@ -7,7 +7,6 @@ import neo4j
 import pytest
 from backups import create, tool
 from harness import Cluster, Server, wait_for
-from test_changes import wait_for_format
 
 pytestmark = pytest.mark.sanitized
 
@@ -18,7 +17,6 @@ COUNT = "MATCH (n:New) RETURN count(n)"
 @pytest.fixture(scope="module")
 def shared(tmp_path_factory):
     with Cluster(tmp_path_factory.mktemp("calls")) as cluster:
-        wait_for_format(cluster)
         yield cluster
 
 

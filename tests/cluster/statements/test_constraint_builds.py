@@ -7,7 +7,6 @@ import pytest
 from bolt import Failure
 from harness import Server, wait_for
 from kept import Graph, new_database
-from test_idempotency import wait_format
 
 NODES = "UNWIND range(1, 20000) AS i CREATE (:U {mail: i})"
 LISTED = "SHOW CONSTRAINTS YIELD name"
@@ -16,7 +15,7 @@ LISTED = "SHOW CONSTRAINTS YIELD name"
 @pytest.fixture(scope="module")
 def server(tmp_path_factory):
     with Server.standalone(tmp_path_factory.mktemp("builds")) as server:
-        yield wait_format(server.wait_serving())
+        yield server.wait_serving()
 
 
 @pytest.fixture

@@ -11,7 +11,6 @@ ALL = "WITH 5 AS all RETURN all - 1 AS x"  # Cypher 25 reads this as RETURN ALL 
 @pytest.fixture(scope="module")
 def members(tmp_path_factory):
     with Cluster(tmp_path_factory.mktemp("commands")) as cluster:
-        wait_for(lambda: cluster.leader().raft_status()["format"] >= 6, "format 6")
         yield cluster
 
 

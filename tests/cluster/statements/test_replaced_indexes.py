@@ -4,7 +4,7 @@ import itertools
 
 import neo4j
 import pytest
-from harness import Cluster, wait_for
+from harness import Cluster
 from test_changes import assert_equal_members, run
 
 NUMBERS = itertools.count()
@@ -33,7 +33,6 @@ CASES = {
 @pytest.fixture(scope="module")
 def shared(tmp_path_factory):
     with Cluster(tmp_path_factory.mktemp("indexes")) as cluster:
-        wait_for(lambda: cluster.leader().raft_status()["format"] >= 4, "format 4")
         yield cluster
         assert_equal_members(cluster)
 

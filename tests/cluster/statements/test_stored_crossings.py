@@ -6,7 +6,6 @@ from collections.abc import Iterator
 import pytest
 from harness import Server, wait_for
 from kept import BULK, FULL, Graph, new_database, user_with
-from test_idempotency import wait_format
 from test_stored_statements import COUNT, OWNER, REFUSED, install, wait_column, wait_count, wait_state
 
 PAUSE, RESUME = "CALL apoc.trigger.pause('t')", "CALL apoc.trigger.resume('t')"
@@ -18,7 +17,7 @@ ITERATE = "CALL apoc.periodic.iterate('UNWIND [1, -1, 2] AS v RETURN v', 'CREATE
 @pytest.fixture(scope="module")
 def server(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Server]:
     with Server.standalone(tmp_path_factory.mktemp("crossings"), slow_query_ms=20, audit_log_statements=True) as s:
-        wait_format(s.wait_serving())
+        s.wait_serving()
         yield s
 
 
@@ -200,7 +199,7 @@ def test_a_job_commits_in_batches_on_request(db: Graph) -> None:
 def test_an_interrupted_run_repeats_no_batch(tmp_path: pathlib.Path) -> None:
     job = "UNWIND [0, 600000] AS ms CALL (ms) { CALL apoc.util.sleep(ms) CREATE () } IN TRANSACTIONS OF 1 ROW"
     with Server.standalone(tmp_path) as server:
-        wait_format(server.wait_serving())
+        server.wait_serving()
         with Graph(server) as db:
             submit(db, job)
             wait_for(db.nodes, "the first batch")

@@ -190,7 +190,7 @@ def test_members_with_different_dialects_hold_the_same_graph(cluster):
     member.write_config()
     member.start().wait_serving()
     wait_for(lambda: cluster.leader().write(f"CALL db.bolt.transferRaftLeader({member.node_id})") == [], "a transfer")
-    wait_for(lambda: cluster.leader() is member and member.raft_status()["format"] >= 3, "the member leads")
+    wait_for(lambda: cluster.leader() is member, "the member leads")
     for statement in (
         LABEL,
         "CALL db.addEdgeIndex('k', 'w', false, true)",

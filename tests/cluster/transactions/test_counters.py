@@ -7,14 +7,13 @@ import pytest
 import xxhash
 from harness import Cluster, Server
 from kept import Graph, assert_equal_members, new_database, reader
-from test_idempotency import wait_format
 
 DROPS = "UNWIND range(1, $n) AS i CALL db.dropDB() WITH count(*) AS n CREATE (:P {k: 1})"
 
 
 def test_thousands_of_drops_lose_no_later_write(cluster: Cluster) -> None:
     names = []
-    with Graph(wait_format(cluster.leader())) as connection:
+    with Graph(cluster.leader()) as connection:
         for counts, explicit in ([4095], False), ([1, 4095], True), ([1400] * 3, False):
             db = new_database(connection)
             for count in counts:
@@ -36,7 +35,7 @@ def test_thousands_of_drops_lose_no_later_write(cluster: Cluster) -> None:
 
 def test_the_last_term_that_numbers_large_transactions(standalone: Server) -> None:
     large = "UNWIND range(1, 40) AS i CREATE ({text: $word})"
-    wait_format(standalone.wait_serving()).stop()
+    standalone.wait_serving().stop()
     vote = f"graft vote 1\nterm {2**27 - 2}\nvote 0\n"
     checksum = xxhash.xxh3_64_hexdigest(vote.encode())
     pathlib.Path(standalone.config["directory"], "vote").write_text(f"{vote}checksum {checksum}\n")
@@ -52,10 +51,7 @@ def test_the_last_term_that_numbers_large_transactions(standalone: Server) -> No
 
 @pytest.mark.slow
 def test_a_change_that_no_frame_can_carry_is_not_proposed(tmp_path: pathlib.Path) -> None:
-    with (
-        Cluster(tmp_path, query_memory_mb=1500, total_query_memory_mb=2000) as cluster,
-        Graph(wait_format(cluster.leader())) as db,
-    ):
+    with Cluster(tmp_path, query_memory_mb=1500, total_query_memory_mb=2000) as cluster, Graph(cluster.leader()) as db:
         with db.refused("TransactionOutOfMemoryError", "150 MiB"):
             db.write("CREATE ({texts: [i IN range(1, 170) | $word]})", True, word="x" * 2**20)
         db.plain("CREATE ()")

@@ -12,7 +12,7 @@ from backups import create, metric, restored
 from bolt import BEGIN, COMMIT, Failure
 from harness import SLOWDOWN, STEADY_KEYS, Cluster, Server, wait_for
 from kept import FULL, PEOPLE, Graph, assert_equal_members, new_database, reader, restart, steady
-from test_idempotency import both_ways, wait_format
+from test_idempotency import both_ways
 from test_large import taken
 
 pytestmark = pytest.mark.sanitized
@@ -396,10 +396,7 @@ def test_a_history_that_is_switched_off_and_on_during_the_commit_stays_purged(sh
 
 @pytest.mark.parametrize("limit, words", [(2, "temp_limit_mb"), (0, "IN TRANSACTIONS")])
 def test_the_limit_of_temporary_files(tmp_path, limit, words):
-    with (
-        Server.standalone(tmp_path, temp_limit_mb=limit, **MEMORY) as server,
-        Graph(wait_format(server.wait_serving())) as db,
-    ):
+    with Server.standalone(tmp_path, temp_limit_mb=limit, **MEMORY) as server, Graph(server.wait_serving()) as db:
         for explicit in (False, True):
             with db.refused(NO_MEMORY, words):
                 db.write(CREATE, explicit)
@@ -411,7 +408,7 @@ def test_the_limit_of_temporary_files(tmp_path, limit, words):
 
 @pytest.mark.slow
 def test_memory_does_not_grow_with_the_size(tmp_path):
-    with Server.standalone(tmp_path, query_memory_mb=16) as server, Graph(wait_format(server.wait_serving())) as db:
+    with Server.standalone(tmp_path, query_memory_mb=16) as server, Graph(server.wait_serving()) as db:
         db.plain(INDEX)
         with through_shadows(server, 4):
             db.each(CREATE.replace(str(N), str(15 * N)), SET, DELETE)
@@ -421,7 +418,7 @@ def test_memory_does_not_grow_with_the_size(tmp_path):
 
 @pytest.mark.slow
 def test_more_than_64_mib_of_changes_in_ample_memory(tmp_path):
-    with Server.standalone(tmp_path, query_memory_mb=1024) as server, Graph(wait_format(server.wait_serving())) as db:
+    with Server.standalone(tmp_path, query_memory_mb=1024) as server, Graph(server.wait_serving()) as db:
         with through_shadows(server):
             db.plain("UNWIND range(1, 7000) AS i CREATE (:Item {text: $filling + i})", filling="x" * 10_000)
         assert db.value("MATCH (n:Item) WHERE size(n.text) > 10000 RETURN count(n)") == 7000
@@ -433,7 +430,7 @@ def test_restarts_and_the_archived_log_in_the_first_database(tmp_path):
             return state(db), db.roots(), db.admin("SHOW ROLES YIELD role WHERE role = 'ours'")
 
     with Cluster(tmp_path, size=1, **MEMORY) as cluster:
-        with Graph(server := wait_format(cluster.leader())) as db:
+        with Graph(server := cluster.leader()) as db:
             db.admin("CREATE ROLE ours")
             create(server, tmp_path / "backups", "--archive")
             db.once("a write with a bookmark", CREATE)

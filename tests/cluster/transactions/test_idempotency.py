@@ -87,15 +87,9 @@ def equal_sums(cluster, database="default"):
     return wait_for(lambda: len(set(map(sums, cluster.alive()))) == 1, "equal state sums")
 
 
-def wait_format(server):
-    wait_for(lambda: server.raft_status()["format"] >= 4, "format 4")
-    return server
-
-
 @pytest.fixture(scope="module")
 def shared(tmp_path_factory):
     with Cluster(tmp_path_factory.mktemp("keys")) as cluster:
-        wait_format(cluster.leader())
         yield cluster
 
 
@@ -311,7 +305,6 @@ def test_keys_follow_a_renamed_user(shared, leader, client):
             assert connection.once(key, explicit=True) == answer
             return answer
 
-    wait_for(lambda: leader.raft_status()["format"] >= 6, "format 6")
     create_payer()
     first = pay("payer")
     [[moment]] = client.plain(f"SHOW DATABASE {client.database} YIELD lastCommittedTxn")
@@ -523,11 +516,11 @@ def test_failover_and_restart(cluster):
 
 def test_backup_and_restore(standalone, tmp_path):
     def answers(server, database="default"):
-        with Client(wait_format(server), database) as client:
+        with Client(server, database) as client:
             return [client.once(key) for key in ("in the pages", "in the log")], client.orders()
 
     repository = tmp_path / "backups"
-    with Client(wait_format(standalone)) as client:
+    with Client(standalone) as client:
         client.once("in the pages")
         create(standalone, repository, "--archive")
         client.once("in the log")

@@ -13,7 +13,7 @@ import time
 
 import neo4j
 import pytest
-from harness import AUTH, Cluster, Server, wait_for
+from harness import AUTH, Cluster, Server
 
 FIRST_SEED = int(os.environ.get("GRAFT_PROGRESS_SEED", "0"))
 ROUNDS = int(os.environ.get("GRAFT_PROGRESS_ROUNDS", "6"))
@@ -129,7 +129,6 @@ def cluster(tmp_path_factory):
     # No pause of a busy machine reaches this reservation timeout.
     keys = {"reservation_timeout_ms": 60_000, "bolt_raft_election_tick": 20}
     with Cluster(tmp_path_factory.mktemp("progress"), **keys) as started:
-        wait_for(lambda: all(server.raft_status()["format"] >= 8 for server in started.alive()), "format 8")
         add_clerk(started.leader())
         started.wait_applied()
         yield started

@@ -20,7 +20,7 @@ def transient(call, message):
 @pytest.fixture(scope="module")
 def driver(tmp_path_factory):
     with Server.standalone(tmp_path_factory.mktemp("replaced")) as server, server.driver() as driver:
-        wait_for(lambda: server.wait_serving().raft_status()["format"] >= 3, "format 3")
+        server.wait_serving()
         yield driver
 
 
@@ -84,7 +84,6 @@ def test_a_driver_repeats_it_unless_the_database_is_gone(driver):
     ids=["column", "entity", "error", "history", "past", "catalog", "record"],
 )
 def test_a_read_that_meets_damage(standalone, damaged, database, text):
-    wait_for(lambda: standalone.raft_status()["format"] >= 3, "format 3")
     for statement in (
         "UNWIND range(1, 2000) AS i CREATE (:Old {text: 'erased ' + i})",
         "MATCH (n:Old) DELETE n",

@@ -16,7 +16,7 @@ from harness import Server, wait_for
 from kept import FULL, Graph, new_database, user_with
 from test_disks import fill_all_but_reserve
 from test_huge import assert_no_files
-from test_idempotency import WORD, wait_format
+from test_idempotency import WORD
 
 TEXT = base64.b85encode(os.urandom(8000)).decode()  # too random to be compressed
 ROWS, ADD = "UNWIND range(1, $n) AS i", "CREATE (:Data {text: $t + i})"
@@ -71,7 +71,7 @@ def server(tmp_path_factory):
     mounted = subprocess.run(command, capture_output=True, check=False).returncode == 0
     try:
         with Server.standalone(directory, query_memory_mb=32, temp_directory=str(directory / "temp")) as started:
-            wait_format(started.wait_serving())
+            started.wait_serving()
             yield started
     finally:
         if mounted:

@@ -11,7 +11,7 @@ from bolt import BEGIN, COMMIT, ROLLBACK, RUN
 from harness import Server, wait_for
 from kept import Graph, new_database
 from test_huge import NO_MEMORY, assert_no_files
-from test_idempotency import both_ways, wait_format
+from test_idempotency import both_ways
 
 INCREMENT = "MATCH (c:C) SET c.n = c.n + 1 RETURN c.n"
 EXPIRY = "CREATE INDEX FOR (s:Session) ON s.seen OPTIONS {expireAfter: 0}"
@@ -22,7 +22,7 @@ SORT = "UNWIND range(1, $n) AS i WITH i, $t + i AS text ORDER BY -i RETURN i, te
 def server(tmp_path_factory):
     keys = {"query_memory_mb": 8, "total_query_memory_mb": 32, "temp_limit_mb": 100}
     with Server.standalone(tmp_path_factory.mktemp("sharing"), **keys) as started:
-        wait_format(started.wait_serving())
+        started.wait_serving()
         yield started
 
 
@@ -135,7 +135,7 @@ def test_the_pauses_of_a_client_do_not_add_up_while_another_waits(server, db):
 
 def test_waiting_background_jobs_do_not_hold_up_other_databases(tmp_path):
     with Server.standalone(tmp_path, reservation_timeout_ms=600_000) as server, contextlib.ExitStack() as stack:
-        wait_format(server.wait_serving())
+        server.wait_serving()
         free, *held = (new_database(stack.enter_context(Graph(server)), "OPTIONS {expiry: 'PAUSED'}") for _ in range(6))
         for db in free, *held:
             db.each(EXPIRY, "CREATE (:Session {seen: 10^12 + 1})")

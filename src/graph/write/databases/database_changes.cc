@@ -9,7 +9,6 @@
 #include "graph/catalog/stored_statement.h"
 #include "graph/erasure/erasure_records.h"
 #include "graph/pages/receipt_table.h"
-#include "graph/read/stored_format.h"
 #include "graph/read/stored_size.h"
 #include "graph/write/maintenance/expiry.h"
 
@@ -21,22 +20,20 @@ namespace {
 void erase_database_number(GraphMutations& transaction, const DatabaseRecord& database, const Dropping* dropping) {
   const GraphView& view = transaction.view().everything();
   const DatabaseNo number = database.number;
-  if (may_write_format(view, kFormatWithKeptGraphs)) {
-    auto expires_ms = dropping != nullptr ? purge_time_ms(database, dropping->time_ms) : std::nullopt;
-    if (dropping != nullptr && dropping->spares_snapshots) {
-      for (const KeptGraph& snapshot : snapshots_of(view, number))
-        expires_ms =
-            expires_ms == 0 || snapshot.expires_ms == 0 ? 0 : std::max(expires_ms.value_or(0), snapshot.expires_ms);
-    }
-    KeptChanges changes(transaction);
-    if (expires_ms) {
-      changes.put_dropped(number, database, *dropping, *expires_ms);
-    } else {
-      changes.purge_snapshots(number);
-      Origin origin = origin_of(view, number);
-      origin.lineage.add(database.name);  // the name's record may be gone already
-      changes.remove_origin(number, origin);
-    }
+  auto expires_ms = dropping != nullptr ? purge_time_ms(database, dropping->time_ms) : std::nullopt;
+  if (dropping != nullptr && dropping->spares_snapshots) {
+    for (const KeptGraph& snapshot : snapshots_of(view, number))
+      expires_ms =
+          expires_ms == 0 || snapshot.expires_ms == 0 ? 0 : std::max(expires_ms.value_or(0), snapshot.expires_ms);
+  }
+  KeptChanges changes(transaction);
+  if (expires_ms) {
+    changes.put_dropped(number, database, *dropping, *expires_ms);
+  } else {
+    changes.purge_snapshots(number);
+    Origin origin = origin_of(view, number);
+    origin.lineage.add(database.name);  // the name's record may be gone already
+    changes.remove_origin(number, origin);
   }
   transaction.set_system_record(database_number_key(number), number == 0 ? kDroppedRecord : "");
   DatabaseCounts counts = database_counts(transaction.view());

@@ -5,7 +5,6 @@
 
 #include "graph/history/history_table.h"
 #include "graph/history/history_writer.h"
-#include "graph/read/stored_format.h"
 #include "graph/write/change_reader.h"
 #include "graph/write/databases/erasure_evidence.h"
 #include "graph/write/databases/kept_changes.h"
@@ -84,15 +83,7 @@ void add_unconfirmed(const GraphView& records, uint64_t begun_ms, Erasure* erasu
   erasure->unconfirmed_ms = std::move(times);
 }
 
-// In format 5 the exchange takes a txId of its own, and the whole history goes.
-Status erase_history(GraphTransaction& transaction, Erasure* erasure) {
-  const TxId tx = erasure->tx.value_or(0);
-  if (!may_write_format(transaction.view(), kFormatWithHistoryAcrossErasures)) {
-    if (tx == read_history_state(transaction.view().reader()).last_tx) erasure->tx = tx + 1;
-    erasure->current_cursors_us.clear();
-    transaction.trim_history(true);
-    return {};
-  }
+Status erase_history(GraphTransaction& transaction, TxId tx) {
   if (!has_history(transaction.view().reader())) return {};
   GRAFT_TRY(check_triggers_caught_up(transaction.view(), last_commit_to_erase(transaction.view().reader(), tx)));
   std::string change_set{static_cast<char>(kChangeSetFormat), static_cast<char>(ChangeKind::kEraseHistory)};
@@ -117,14 +108,9 @@ Erasure plan_erasure(const GraphView& source, bool confirmed, uint64_t now_ms) {
   return erasure;
 }
 
-GraphExchange exchange_for_erasure(const GraphView& records) {
-  return may_write_format(records, kFormatWithHistoryAcrossErasures) ? GraphExchange::kRewrite
-                                                                     : GraphExchange::kRestore;
-}
-
 Status order_erasure(GraphTransaction& transaction, const GraphView& source, Erasure planned, bool confirmed,
                      uint64_t now_ms) {
-  GRAFT_TRY(erase_history(transaction, &planned));
+  GRAFT_TRY(erase_history(transaction, planned.tx.value_or(0)));
   const GraphView& records = transaction.view();
   const DatabaseNo database = records.database();
   const auto set = [&](std::string_view key, std::string_view value) { transaction.set_system_record(key, value); };
@@ -153,9 +139,7 @@ Status order_erasure(GraphTransaction& transaction, const GraphView& source, Era
   }
   changes.put_origin(database, {origin.lineage, planned.begun_ms});
   for (const DatabaseNo root : possible_holders(records, planned)) {
-    if (root == database) continue;
-    if (!may_write_format(records, kFormatWithOrigins)) planned.holders.insert(root);
-    else if (is_erased_twin(records, root, source))
+    if (root != database && is_erased_twin(records, root, source))
       changes.put_origin(root, {origin_of(records, root).lineage, planned.begun_ms});
   }
   planned.time_ms = std::max({now_ms, planned.begun_ms, newest_erasure(records) + 1});

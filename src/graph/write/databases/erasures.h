@@ -13,9 +13,6 @@ namespace graft::graph {
 // Describes an erasure of the values that were removed up to `source`. May read the database's whole history.
 Erasure plan_erasure(const GraphView& source, bool confirmed, uint64_t now_ms);
 
-// How the rewritten graph replaces the database in the cluster's format.
-GraphExchange exchange_for_erasure(const GraphView& records);
-
 // Call in the commit that makes that exchange. Erases the history, and orders all members to wipe their files.
 Status order_erasure(GraphTransaction& transaction, const GraphView& source, Erasure planned, bool confirmed,
                      uint64_t now_ms);

@@ -7,7 +7,6 @@
 #include "graph/read/block_sequence.h"
 #include "graph/read/lost_pin.h"
 #include "graph/read/read_set.h"
-#include "graph/read/stored_format.h"
 #include "graph/write/copied_rules.h"
 
 namespace graft::graph {
@@ -46,7 +45,6 @@ Result<uint64_t> copy_entities(const GraphView& source, EntityKind kind, uint64_
 Result<uint64_t> copy_receipts(const GraphView& source, std::optional<Receipt>* last, GraphTransaction& target,
                                const ReceiptFilter& filter) {
   constexpr size_t kReceiptBytesPerStep = 256 << 10, kBytesOfAnId = 256;
-  if (!may_write_format(target.view().unrecorded(), kFormatWithReceipts)) return kNoId;
   const ReceiptReader receipts(source.reader(), source.meta());
   for (size_t bytes = 0; bytes < kReceiptBytesPerStep;) {
     *last = receipts.next(*last ? &**last : nullptr);

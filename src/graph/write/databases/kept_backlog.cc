@@ -7,7 +7,6 @@
 
 #include "graph/history/deletion_finder.h"
 #include "graph/history/event_values.h"
-#include "graph/read/stored_format.h"
 
 namespace graft::graph {
 namespace {
@@ -165,7 +164,6 @@ void keep_trigger_backlogs(storage::Fork& fork, const storage::PageReader& prese
 std::vector<std::string> backlog_warnings(const GraphView& present, std::string_view separated,
                                           std::optional<TxId> tx) {
   std::vector<std::string> warnings;
-  if (!may_write_format(present, kFormatWithKeptBacklogs)) return warnings;
   const storage::PageReader pages = present.reader();
   for (const auto& [trigger, backlog] :
        collect_backlogs(pages, present.database(), tx.value_or(read_history_state(pages).last_tx))) {

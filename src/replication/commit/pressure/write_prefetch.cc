@@ -10,7 +10,6 @@
 namespace graft::replication {
 namespace {
 
-constexpr FormatVersion kFormatWithPrefetch = 6;
 // A chunk is one call to another member, so a chunk has to fit a small frame, and its reads a call's timeout.
 constexpr size_t kChangesOfChunk = graph::ChangePrefetcher::kEntitiesAtOnce,
                  kBytesOfChunk = kMaxStrangerFrameBytes / 4 * 3;
@@ -115,7 +114,7 @@ void WritePrefetch::before_commit(graph::DatabaseNo database, std::string_view c
   const auto reader_done = [readers, done] {
     if (--*readers == 0) done();
   };
-  bool may_announce = services_.board.format() >= kFormatWithPrefetch;
+  bool may_announce = true;
   uint64_t pages = 0, bytes = 0;
   for (size_t i = 0; i < chunks.size() && !gives_up(); ++i) {
     const WarmWrites::FaultWatch watch(services_.warm_writes, database);

@@ -184,7 +184,7 @@ Result<LaneJob::Next> GraphRewrite::exchange(graph::GraphTransaction& transactio
     on_worker([this] { send_next(); });
     return LaneJob::Next::kHandedOn;
   }
-  GRAFT_TRY(exchange_shadow(transaction, graph::exchange_for_erasure(transaction.view())));
+  GRAFT_TRY(exchange_shadow(transaction, graph::GraphExchange::kRewrite));
   GRAFT_TRY(graph::order_erasure(transaction, source(), erasure_, confirmed_, now_ms()));
   return LaneJob::Next::kFinish;
 }
