@@ -14,7 +14,7 @@ from collections.abc import Callable
 import neo4j
 
 ROOT = pathlib.Path(__file__).resolve().parents[1]
-sys.path[:0] = [str(ROOT / "tests" / "cluster")]
+sys.path[:0] = [str(ROOT / "tests" / folder) for folder in ("cluster", "cluster/transactions")]
 from harness import Cluster, Server, wait_for
 from test_large import LARGE, REMOVALS, SHAPES, TEXT, start_writers
 from write_load import described

@@ -3,7 +3,7 @@
 A section of a help.ini describes the procedure that its title names, with these entries:
 
   procedures = a.{b,c}.* !a.b.x   The section describes these procedures instead, and its title is a heading.
-  example = CALL ...              tests/drivers/test_procedure_help.py runs the examples in the file's order.
+  example = CALL ...              tests/procedures/test_procedure_help.py runs the examples in the file's order.
   given = ...; ...                That test runs these statements first. Their columns become parameters.
   ARGUMENT.KEY = DEFAULT | TEXT   A key of a map. Without ARGUMENT, the map is the procedure's last one. The KEY `*` stands
                                   for keys that the caller chooses. `DEFAULT |` is optional, and may be `required |`.

@@ -1,4 +1,5 @@
-"""Set-up for all pytest suites: their helper modules, the order of a parallel run, GRAFT_SLOWDOWN and GRAFT_NO_SKIPS."""
+"""Set-up for all pytest suites: their helper modules, shared servers, the order of a parallel run, GRAFT_SLOWDOWN and
+GRAFT_NO_SKIPS."""
 
 import gc
 import os
@@ -9,7 +10,9 @@ import pytest
 
 TESTS = pathlib.Path(__file__).resolve().parent
 MODULES = [*TESTS.glob("*/test_*.py"), *TESTS.glob("cluster/*/test_*.py")]
-sys.path[:0] = sorted({str(module.parent) for module in MODULES})
+sys.path[:0] = sorted({str(module.parent) for module in MODULES} | {str(TESTS / "cluster")})
+
+from harness import Cluster, Server, tls_keys  # noqa: E402 (its folder has just joined the path)
 
 # At its default threshold, the garbage collector takes an eighth of the time that Python needs for these tests.
 gc.set_threshold(50_000)
@@ -17,23 +20,41 @@ gc.set_threshold(50_000)
 # The slowest modules start first, so that no worker begins a slow module near the end of the run.
 LONGEST = [
     "cluster/operations/test_tutorial.py",
-    "cluster/test_failover.py",
-    "drivers/test_statements.py",
-    "cluster/test_acid.py",
+    "cluster/failover/test_failover.py",
+    "limits/test_statements.py",
+    "cluster/transactions/test_acid.py",
     "tools/test_backup.py",
     "tools/test_backup_cluster.py",
-    "cluster/test_upgrade.py",
-    "cluster/test_story.py",
+    "cluster/members/test_upgrade.py",
+    "cluster/members/test_story.py",
     "generator/test_law_of_cost.py",
-    "cluster/test_large.py",
-    "cluster/test_manual.py",
-    "cluster/test_disks.py",
+    "cluster/transactions/test_large.py",
+    "cluster/operations/test_manual.py",
+    "cluster/members/test_disks.py",
     "cluster/failover/test_cut_off.py",
-    "drivers/test_one_client.py",
+    "limits/test_one_client.py",
     "tools/test_backup_databases.py",
     "tools/test_backup_moments.py",
     "tools/test_backup_s3.py",
 ]
+
+
+@pytest.fixture(scope="session")
+def certificate(tmp_path_factory):
+    return tls_keys(tmp_path_factory.mktemp("tls"))
+
+
+# The tests of a module share these two. In tests/cluster, whose tests stop servers, each test gets its own.
+@pytest.fixture(scope="module")
+def standalone(tmp_path_factory):
+    with Server.standalone(tmp_path_factory.mktemp("standalone")) as server:
+        yield server.wait_serving()
+
+
+@pytest.fixture(scope="module")
+def cluster(tmp_path_factory):
+    with Cluster(tmp_path_factory.mktemp("cluster")) as started:
+        yield started
 
 
 def lengthen_time_limit(item, factor):

@@ -1,5 +1,5 @@
 import pytest
-from harness import PROGRAM, Cluster, Server, tls_keys
+from harness import PROGRAM, Cluster, Server
 from neo4j import ManagedTransaction
 
 
@@ -26,8 +26,3 @@ def cluster(tmp_path):
 def standalone(tmp_path):
     with Server.standalone(tmp_path) as server:
         yield server.wait_serving()
-
-
-@pytest.fixture(scope="session")
-def certificate(tmp_path_factory):
-    return tls_keys(tmp_path_factory.mktemp("tls"))

@@ -84,7 +84,7 @@ class HttpTarget final : public Target {
                            "includeCounters": true, "accessMode": "READ", "bookmarks": ["graft:c:1:4"],
                            "impersonatedUser": "ann", "maxExecutionTime": 5, "txMetadata": {"k": 1}})")};
     // Each text of the API's tests as a value of each type.
-    const Inputs texts = literals_of_tests("tests/drivers", "test_query_api.py", "\"");
+    const Inputs texts = literals_of_tests("tests/http_api", "test_query_api.py", "\"");
     for (size_t i = 0; i + 2 < texts.size(); i++) {
       if (texts[i].empty() || std::isupper(static_cast<unsigned char>(texts[i][0])) == 0) continue;
       for (const std::string& value : {texts[i + 1], texts[i + 2]}) {

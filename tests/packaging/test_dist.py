@@ -22,10 +22,10 @@ GLIBC = {"libc", "libm", "libresolv", "libdl", "libpthread", "librt"}
 # Exceptions, also inside fibers, and signals depend on the tables that BOLT rewrites.
 TESTS_OF_REAL_SERVERS = [
     "tests/cluster/operations/test_process.py",
-    "tests/cluster/test_story.py",
+    "tests/cluster/members/test_story.py",
     "tests/drivers/test_batches.py",
     "tests/drivers/test_certificates.py",
-    "tests/drivers/test_nesting.py",
+    "tests/limits/test_nesting.py",
 ]
 built_on_debian_12 = pytest.mark.skipif(platform.libc_ver()[1] != "2.36", reason="releases are built on Debian 12")
 

@@ -1,4 +1,5 @@
-// A huge transaction whose disk refuses a store into its mapped file. tests/cluster/test_disks.py uses real Btrfs.
+// A huge transaction whose disk refuses a store into its mapped file. tests/cluster/members/test_disks.py uses real
+// Btrfs.
 
 #include <signal.h>
 #include <sys/syscall.h>

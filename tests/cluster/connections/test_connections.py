@@ -6,16 +6,13 @@ import random
 import socket
 import ssl
 import struct
-import sys
 import threading
 import time
-import pathlib
 
 import pytest
 from harness import AUTH, Server, wait_for
 
-sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "drivers"))
-from bolt import BEGIN, DISCARD, HELLO, LOGON, MAGIC, PULL, RESET, RUN, Structure, pack  # noqa: E402
+from bolt import BEGIN, DISCARD, HELLO, LOGON, MAGIC, PULL, RESET, RUN, Structure, pack
 
 pytestmark = [pytest.mark.sanitized, pytest.mark.concurrent]
 

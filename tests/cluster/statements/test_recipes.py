@@ -95,7 +95,7 @@ def find_recipes():
         r"\b(CREATE|INSERT) \w* ?=? ?\(|\b(MERGE|DELETE|REMOVE) [\w(]|\bSET \w+ ?[.:=+\[]|DATABASE \S+ AS COPY OF|"
         + "|".join(re.escape(name + "(") for name in procedures)
     )
-    # The reference of procedures has single calls, which tests/drivers/test_documentation.py runs.
+    # The reference of procedures has single calls, which tests/procedures/test_documentation.py runs.
     pages = [page for page in sorted(DOCS.rglob("*.md")) if page.parent.name not in ("procedures", "internals")]
     return [
         f"{page.relative_to(DOCS)}#{anchor}"
