@@ -108,7 +108,7 @@ def record_held(work, programs):
 def portable(entry):
     if pathlib.PurePath(entry.name).name in LEFT_OUT or not (entry.isfile() or entry.isdir()):
         return None
-    return entry.replace(uid=0, gid=0, uname="", gname="")
+    return entry.replace(uid=0, gid=0, uname="", gname="", deep=False)
 
 
 def main():
