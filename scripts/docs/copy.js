@@ -1,14 +1,18 @@
 // Gives each example a button that copies it.
 
 // A command follows a prompt, and goes on after a backslash or to the end of its here-document.
-const command = /^\w*\$ (.*<<'?EOF'?\n[^]*?\nEOF$|(?:.*\\\n)*.*)/gm;
+const command = /^(\w*)\$ (.*<<'?EOF'?\n[^]*?\nEOF$|(?:.*\\\n)*.*)/gm;
 
-// Of a terminal session, only the commands are copied, without their prompts.
-const textToCopy = (block) => {
+// Of a terminal session, only the commands are copied, without their prompts. Commands for different machines are never
+// copied together: each stretch on one machine is a part of its own.
+const partsToCopy = (block) => {
   const text = block.querySelector('pre').textContent.trimEnd();
-  if (!block.closest('.highlight-console')) return text;
-  const commands = [...text.matchAll(command)].map((found) => found[1]);
-  return commands.length ? commands.join('\n') : text;
+  const parts = [];
+  for (const [, machine, line] of block.closest('.highlight-console') ? text.matchAll(command) : []) {
+    if (parts.at(-1)?.machine === machine) parts.at(-1).text += `\n${line}`;
+    else parts.push({ machine, text: line });
+  }
+  return parts.length ? parts : [{ machine: '', text }];
 };
 
 // A member usually serves plain HTTP, where navigator.clipboard does not exist.
@@ -24,10 +28,16 @@ const copy = (text) => {
 };
 
 for (const block of document.querySelectorAll('div:not(.highlight-text) > div.highlight')) {
-  const button = Object.assign(document.createElement('button'), { className: 'copy', textContent: 'Copy' });
-  button.addEventListener('click', () => {
-    button.textContent = copy(textToCopy(block)) ? 'Copied' : 'Not copied';
-    setTimeout(() => (button.textContent = 'Copy'), 2000);
+  const parts = partsToCopy(block);
+  const buttons = Object.assign(document.createElement('div'), { className: 'copy' });
+  parts.forEach(({ machine, text }, i) => {
+    const caption = parts.length > 1 ? `Copy ${i + 1}${machine && ` for ${machine}`}` : 'Copy';
+    const button = Object.assign(document.createElement('button'), { textContent: caption });
+    button.addEventListener('click', () => {
+      button.textContent = copy(text) ? 'Copied' : 'Not copied';
+      setTimeout(() => (button.textContent = caption), 2000);
+    });
+    buttons.append(button);
   });
-  block.append(button);
+  block.append(buttons);
 }

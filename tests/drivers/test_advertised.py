@@ -79,10 +79,6 @@ def test_an_advertised_port_goes_with_the_host_that_was_asked(tmp_path):
         document = discovery(server.wait_serving(), Host="db.example:17070")
         assert document["bolt_direct"] == "bolt://db.example:17687"
         assert document["query"].startswith("http://db.example:17070/")
-        assert (
-            "ws://db.example:17687"
-            in get(server, "/", Accept="text/html", Host="db.example:17070")[1]["Content-Security-Policy"]
-        )
         assert roles(server.address, {"address": "graft:7687"})["WRITE"] == ["graft:7687"]
 
 
@@ -117,8 +113,6 @@ def test_a_cluster_behind_mapped_ports(tmp_path):
         mapped = sorted(port.text for port in ports.values())
         for server in cluster.servers.values():
             wait_for(lambda s=server: ready_roles(s).get("ROUTE") == mapped, "the mapped addresses")
-            policy = get(server, "/", Accept="text/html")[1]["Content-Security-Policy"]
-            assert all(f"ws://{address} " in policy for address in mapped)
             assert sorted(row["advertised_address"] for row in server.query("CALL db.bolt.listRaftHealth()")) == mapped
 
         follower, leader = cluster.followers()[0], ports[cluster.leader().node_id]

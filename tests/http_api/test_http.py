@@ -82,7 +82,7 @@ def test_the_page_and_its_files(standalone):
     status, headers, page = get(standalone, "/", Accept="text/html,application/json")
     assert status == 200 and b"<title>Graft</title>" in page
     policy = headers["Content-Security-Policy"]
-    assert f"ws://127.0.0.1:{standalone.config['bolt_port']}" in policy and "frame-ancestors 'none'" in policy
+    assert "connect-src 'self' ws: wss:;" in policy and "frame-ancestors 'none'" in policy
     assert headers["X-Content-Type-Options"] == "nosniff" and headers["Cache-Control"] == "no-cache"
     assert get(standalone, "/", Accept="text/html", If_None_Match=headers["ETag"])[0] == 304
     names = re.findall(r'(?:src|href)="\./(assets/[^"]+)"', page.decode())

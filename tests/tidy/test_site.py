@@ -68,15 +68,17 @@ def best_match(site: Path, query: str) -> tuple[str, str]:
     return re.findall(r'<dt><a href="(.*?)".*?<dd>(.*?)</dd>', html)[0]
 
 
-def test_the_button_copies_whole_commands_without_their_output(tmp_path: Path) -> None:
+def test_the_button_copies_whole_commands_of_one_machine(tmp_path: Path) -> None:
     commands = ["cat <<'EOF'\none\n$ two\nEOF", "ls \\\n  -l", "true"]
-    session = f"$ {commands[0]}\n# output\nnode1$ {commands[1]}\n$ {commands[2]}\nmore output"
+    session = f"$ {commands[0]}\n# output\nnode1$ {commands[1]}\nnode1$ {commands[2]}\nmore output"
     (tmp_path / "page.html").write_text(
         f'<div class="highlight-console"><div class="highlight"><pre>{escape(session)}</pre></div></div>'
         f'<script src="{ROOT.as_uri()}/scripts/docs/copy.js"></script>'
-        "<script>document.body.textContent = textToCopy(document.querySelector('.highlight'))</script>"
+        "<script>const parts = partsToCopy(document.querySelector('.highlight'));"
+        "document.body.textContent = parts.map(({ machine, text }) => `${machine}: ${text}`).join(' | ')</script>"
     )
-    assert "<body>{}</body>".format(escape("\n".join(commands), quote=False)) in render(tmp_path, "page.html")
+    copied = f": {commands[0]} | node1: {commands[1]}\n{commands[2]}"
+    assert f"<body>{escape(copied, quote=False)}</body>" in render(tmp_path, "page.html")
 
 
 def test_a_small_manual(tmp_path: Path) -> None:

@@ -12,8 +12,8 @@ const types = {
 };
 const folder = process.env.GRAFT_WEB ?? fileURLToPath(new URL('../dist/', import.meta.url));
 
-export const policy = (members) =>
-  `default-src 'self'; connect-src 'self' ${members.map((m) => `ws://${m} wss://${m}`).join(' ')}; ` +
+export const policy =
+  "default-src 'self'; connect-src 'self' ws: wss:; " +
   "object-src 'none'; base-uri 'none'; form-action 'none'; frame-ancestors 'none'";
 
 export const discovery = (bolt) => ({
@@ -23,7 +23,7 @@ export const discovery = (bolt) => ({
   neo4j_edition: 'community',
 });
 
-// members: the Bolt addresses that the page may open, its own first.
+// members: the Bolt addresses of the members, the page's own first.
 export const servePages = (port, members, host = '127.0.0.1') =>
   new Promise((resolve, reject) => {
     const server = http.createServer((request, response) => {
@@ -39,7 +39,7 @@ export const servePages = (port, members, host = '127.0.0.1') =>
       }
       response.writeHead(200, {
         'Content-Type': types[path.extname(file)] ?? 'application/octet-stream',
-        'Content-Security-Policy': policy(members),
+        'Content-Security-Policy': policy,
         'X-Content-Type-Options': 'nosniff',
         'Cache-Control': asked === '/' ? 'no-cache' : 'public, max-age=31536000, immutable',
       });

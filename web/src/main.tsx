@@ -22,6 +22,7 @@ import './app/keys';
 import { LoginPage } from './app/login';
 import { session } from './app/session';
 import './app/theme';
+import { openSocketsUnderOwnPath } from './bolt/discovery';
 import { Overlays } from './ui/overlay';
 
 const skip = (event: Event) => {
@@ -44,4 +45,5 @@ const App = () => (
 // These parts are not needed for the first screen, but the member that has them may be dead at their first use.
 void Promise.allSettled([import('./graph/renderer'), import('./import/dialog')]);
 
+openSocketsUnderOwnPath();
 render(<App />, document.getElementById('app')!);

@@ -32,7 +32,7 @@ describe('the verdict', () => {
     expect(title(look(0, 1, member(1), member(2), member(3)))).toBe('All three members are well');
     expect(title(look(0, 1, member(1), member(2), member(3, away)))).toBe('Member 3 has been away for 38 s');
     expect(title(look(0, null, member(1), member(2, away), member(3, away)))).toBe(
-      'Writes are waiting: two of three voters are away',
+      'Writes fail: two of three voters are away',
     );
     expect(title(look(0, null, member(1), member(2), member(3, away)))).toBe('A leader is being elected');
     expect(title(look(0, 1, member(1), member(2), member(3, { health: 'failed' })))).toBe(

@@ -1,7 +1,7 @@
 // Snapshots, copies and dropped databases on the History page. The page is the one in dist/.
 import { describe, expect, it } from 'vitest';
 import { tokenize } from '../src/cypher/tokens';
-import { snapshotInUse, snapshotOf } from '../src/database/name';
+import { snapshotOf } from '../src/database/name';
 import { faults, run, signIn, summary } from './pages';
 import { patient, ready, usePage } from './signed-in';
 
@@ -9,10 +9,6 @@ it('tells a snapshot from a moment', () => {
   for (const name of ['before-1.2', 'Prod', 'PTA', 'p1']) expect(snapshotOf(`sales@${name}`)).toBe(name);
   for (const name of ['sales', 'sales@41', 'sales@-PT10M', 'sales@PT-10M', 'sales@P-1D', 'sales@2026-01-31T12:00Z'])
     expect(snapshotOf(name)).toBeUndefined();
-  for (const use of ["USE sales AT 'one'", 'USE `sales@one`', 'USE sales at $at', 'USE graph.byName($name)'])
-    expect(snapshotInUse(use, { at: 'one', name: 'sales@one' })).toBe('one');
-  for (const use of ['USE sales', 'USE sales AT $at', "USE sales AT datetime('2026-01-31T12:00Z')"])
-    expect(snapshotInUse(use, { at: 41n })).toBeUndefined();
 });
 
 it('knows the words for dropped databases', () => {

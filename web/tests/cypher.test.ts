@@ -1,6 +1,5 @@
 import { describe, expect, it } from 'vitest';
 import { complete } from '../src/cypher/complete';
-import { useClause } from '../src/cypher/script';
 import { parametersOf, quoted, tokenize } from '../src/cypher/tokens';
 import type { Names } from '../src/schema/names';
 
@@ -86,19 +85,6 @@ describe('completion', () => {
     expect(complete('MATCH (a:App', 'MATCH (a:App', names)?.from).toBe('MATCH (a:'.length);
     expect(complete('CALL db.la', 'CALL db.la', names)?.from).toBe('CALL '.length);
   });
-});
-
-it('finds the USE clause with which a statement begins', () => {
-  for (const use of [
-    'USE sales',
-    'use `a-b@4`',
-    'USE a.b AT 41',
-    'USE graph.byName($name) AT $then',
-    "USE sales AT duration('-PT10M')",
-    "USE sales AT '2026-01-31T12:00Z'",
-  ])
-    expect(useClause(`PROFILE CYPHER 5 /* why */ ${use}\nMATCH (n) RETURN n`)).toBe(use);
-  expect(useClause("MATCH (use) RETURN 'USE sales'")).toBeUndefined();
 });
 
 it('keeps a Unicode escape in a name as text', () => {

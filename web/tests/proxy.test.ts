@@ -20,6 +20,7 @@ describe.skipIf(!ready)('behind nginx', () => {
   const documented = /```nginx\n([^`]*)```/.exec(manual)![1];
   const withoutBolt = (text: string) => text.replace(':7687', ':7070');
   const withoutTls = (text: string) => text.replace(' ssl;', ';');
+  const underPath = (text: string) => text.replace('location / {', 'location /graft/ { rewrite ^/graft(.*) $1 break;');
   let browser: Browser;
   beforeAll(async () => {
     const request = 'req -x509 -newkey rsa:2048 -nodes -subj /CN=proxy -keyout graft.key -out graft.crt';
@@ -37,6 +38,7 @@ describe.skipIf(!ready)('behind nginx', () => {
     ['with the configuration of the manual', documented, 'https', true],
     ['without TLS', withoutTls(documented), 'http', true],
     ['if the proxy passes only HTTP', withoutTls(withoutBolt(documented)), 'http', true],
+    ['under a path', underPath(documented), 'https', true],
     ['or names the missing TLS', withoutBolt(documented), 'https', false],
   ])(
     'signs in %s',
@@ -56,7 +58,7 @@ describe.skipIf(!ready)('behind nginx', () => {
       const page = await browser.newPage({ ignoreHTTPSErrors: true });
       try {
         page.setDefaultTimeout(slow);
-        await until('nginx serves', () => page.goto(`${scheme}://${address}/`));
+        await until('nginx serves', () => page.goto(`${scheme}://${address}${/location (\S+)/.exec(site)![1]}`));
         await signIn(page);
         if (succeeds) {
           await run(page, 'RETURN 1 AS one');

@@ -119,7 +119,16 @@ export class Sample {
     if (/\baple\b/.test(text)) return { failure: unknown(text) };
     if (explained)
       return { summary: { plan: profile, type: /CREATE|MERGE|DELETE|CALL db.bolt/.test(text) ? 'w' : 'r' } };
-    if (text.startsWith('SHOW HOME DATABASE')) return table(['name'], [['default']]);
+    if (text.startsWith('SHOW HOME DATABASE') || text.includes('ORDER BY home')) return table(['name'], [['default']]);
+    if (text.startsWith('SHOW USER PRIVILEGES'))
+      return records(
+        ['graph_actions', 'database_actions', 'dbms_actions'].map((action) => ({
+          access: 'GRANTED',
+          action,
+          graph: '*',
+        })),
+      );
+    if (text.includes('listRaftNodes')) return records([]);
     if (text.includes('listRaftHealth')) return records(this.health(member));
     if (/listActivity|listBackupStatus|apoc\.(trigger|periodic)\.list/.test(text)) return table([], []);
     if (text.includes('listRaftEvents')) {

@@ -113,7 +113,6 @@ describe.skipIf(!ready)('exploring without Cypher', () => {
     await page.keyboard.press('Escape');
     await find('Oslo');
     await expect.poll(() => page.locator('.bundles li').allTextContents(), patient).toEqual(['← RAIL0 of 1']);
-    await edit('name', 'Christiania');
-    await page.getByRole('alert').getByText('not allowed').waitFor();
+    await page.getByText('You may not change properties').waitFor();
   });
 });

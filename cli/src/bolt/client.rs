@@ -45,6 +45,8 @@ pub struct Client {
     connection: Option<Connection>,
     bookmark: Option<String>,
     in_transaction: bool,
+    /// The running statement is the shell's own.
+    is_internal: bool,
     /// The last search for the leader has found it.
     found_leader: bool,
     /// Tells the user why a statement takes long, or that its result may be old.
@@ -75,6 +77,7 @@ impl Client {
             connection: None,
             bookmark: None,
             in_transaction: false,
+            is_internal: false,
             found_leader: false,
             remark,
         }
@@ -189,7 +192,9 @@ impl Client {
     fn extra(&self, mode: Mode) -> Value {
         let access = Value::text(if mode == Mode::Read { "r" } else { "w" });
         let database = if self.database.is_empty() { Value::Null } else { Value::text(&self.database) };
-        Value::map([("db", database), ("bookmarks", self.bookmarks()), ("mode", access)])
+        let metadata =
+            if self.is_internal { Value::map([("graft.internal", Value::Boolean(true))]) } else { Value::Null };
+        Value::map([("db", database), ("bookmarks", self.bookmarks()), ("mode", access), ("tx_metadata", metadata)])
     }
 
     /// Runs one statement and returns its summary. Outside the user's transactions it is retried while the cluster
@@ -197,6 +202,14 @@ impl Client {
     /// that only reads is answered without a leader.
     pub fn run(&mut self, text: &str, parameters: &Value, rows: &mut dyn Rows) -> Result<Value, Failure> {
         self.run_in(Mode::Managed, text, parameters, rows)
+    }
+
+    /// The same, for a read of the shell's own, which the server leaves out of its statistics.
+    pub fn run_internal(&mut self, text: &str, parameters: &Value, rows: &mut dyn Rows) -> Result<Value, Failure> {
+        self.is_internal = true;
+        let result = self.run(text, parameters, rows);
+        self.is_internal = false;
+        result
     }
 
     /// The same, for a statement that does less in an explicit transaction.

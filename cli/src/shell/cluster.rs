@@ -32,7 +32,7 @@ const COLUMNS: [&str; 14] = [
     "headline",
     "version",
 ];
-/// Without YIELD, because an older server lacks the last columns. Columns keep their positions in all releases.
+/// Columns keep their positions in all releases.
 const QUESTION: &str = "CALL db.bolt.listRaftHealth()";
 /// The positions of COLUMNS in the answer. The address takes two: host and port.
 const POSITIONS: [usize; 15] = [0, 1, 2, 5, 6, 7, 10, 11, 12, 14, 16, 17, 18, 20, 21];

@@ -68,7 +68,7 @@ fn list_heading(name: &str) -> String {
 
 pub fn show(session: &mut Session, name: &str) -> Result<(), Failure> {
     let parameters = Value::map([("name", Value::text(name))]);
-    let entries = session.look_up(ENTRIES, &parameters, "SHOW PROCEDURES YIELD * or SHOW FUNCTIONS YIELD *")?;
+    let entries = session.look_up(ENTRIES, &parameters)?;
     let (look, mut out) = (Look::of(&io::stdout()), io::stdout().lock());
     match entries.first().map(|entry| entry.get("exact")) {
         None => Err(Failure::Usage(format!(

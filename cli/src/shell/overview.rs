@@ -116,8 +116,7 @@ pub fn show(session: &mut Session) -> Result<(), Failure> {
     if session.client.database.eq_ignore_ascii_case(SYSTEM) {
         return Err(Failure::Usage("the database system has no graph; :use chooses another database".to_owned()));
     }
-    let instead = "CALL apoc.meta.data(), SHOW INDEXES and SHOW CONSTRAINTS";
-    let model = session.look_up(MODEL, &Value::Map(vec![]), instead)?;
+    let model = session.look_up(MODEL, &Value::Map(vec![]))?;
     let of_kind = |kind: &'static str| model.iter().filter(move |item| item.text_at("kind") == kind);
     if session.format == Format::Table {
         let (look, mut out) = (Look::of(&io::stdout()), io::stdout().lock());

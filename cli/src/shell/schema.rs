@@ -30,7 +30,7 @@ pub struct Schema {
 fn names(client: &mut Client, database: &str, statement: &str) -> Result<Vec<String>, Failure> {
     let mut rows: Vec<Vec<Value>> = Vec::new();
     database.clone_into(&mut client.database);
-    match client.run(statement, &Value::Map(vec![]), &mut rows) {
+    match client.run_internal(statement, &Value::Map(vec![]), &mut rows) {
         Err(failure) if failure.is_repeatable() => Err(failure),
         _ => Ok(rows.iter().filter_map(|row| row.first()?.as_text().map(str::to_owned)).collect()),
     }

@@ -89,19 +89,13 @@ impl Session {
         Printer::new(self.format, Look::of(&io::stdout()), io::stdout())
     }
 
-    /// Runs a command's statement, which returns one column. `instead` is the advice for a member without the procedure.
-    pub fn look_up(&mut self, statement: &str, parameters: &Value, instead: &str) -> Result<Vec<Value>, Failure> {
+    /// Runs a command's statement, which returns one column.
+    pub fn look_up(&mut self, statement: &str, parameters: &Value) -> Result<Vec<Value>, Failure> {
         // An error would roll back the user's transaction, so an open transaction calls for another connection.
         let mut other = self.client.in_transaction().then(|| self.client.another());
         let mut rows: Vec<Vec<Value>> = Vec::new();
-        match other.as_mut().unwrap_or(&mut self.client).run(statement, parameters, &mut rows) {
-            Err(Failure::Server(refusal)) if refusal.code.ends_with(".ProcedureNotFound") => {
-                Err(Failure::Usage(format!(
-                    "the server is older than this shell, and cannot answer this command. Until its upgrade, use {instead}"
-                )))
-            }
-            outcome => outcome.map(|_| rows.into_iter().flatten().collect()),
-        }
+        other.as_mut().unwrap_or(&mut self.client).run_internal(statement, parameters, &mut rows)?;
+        Ok(rows.into_iter().flatten().collect())
     }
 
     /// Runs each statement as soon as it has been read, until one fails. `name`: of the script, for messages.

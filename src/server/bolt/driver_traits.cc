@@ -27,7 +27,10 @@ constexpr KnownDriver kKnownDrivers[] = {
 DriverTraits driver_traits(const HelloRequest& hello) {
   for (const std::string* agent : {&hello.driver, &hello.user_agent}) {
     for (const KnownDriver& known : kKnownDrivers) {
-      if (agent->starts_with(known.product)) return known.traits;
+      if (!agent->starts_with(known.product)) continue;
+      DriverTraits traits = known.traits;
+      traits.reads_graph_of_result = hello.user_agent.starts_with("graft-browser/");
+      return traits;
     }
   }
   // Without bolt_agent this may be an older JavaScript driver under its application's name.

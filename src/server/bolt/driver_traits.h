@@ -24,6 +24,8 @@ struct DriverTraits {
   // Each request is a new session, so connections to the leader are pooled (cluster/leader_pool.h).
   bool session_per_request = false;
   bool reads_whole_entities = false;  // see ValueFormat
+  // A summary's `db` has the moment of a past state, and is null if a read has used several graphs.
+  bool reads_graph_of_result = false;
 };
 
 // The bolt_agent of the Query API, whose user_agent is that of its HTTP client.

@@ -94,7 +94,7 @@ HttpAnswer Site::answer(const env::HttpReader& request, const BaseUrl& base) con
   if (path == "/docs") return {.status = 301, .headers = "Location: docs/\r\n"};
   if (path.starts_with(kManualPath)) return manual_file(request, path.substr(kManualPath.size()));
   if (path.starts_with("/db/")) return {.status = 404};  // py2neo probes /db/data/, and reads any body as JSON
-  return page_file(request, path.substr(path.starts_with('/') ? 1 : 0), bolt);
+  return page_file(request, path.substr(path.starts_with('/') ? 1 : 0));
 }
 
 HttpAnswer Site::discovery(const std::string& bolt, const std::string& http) const {
@@ -122,7 +122,7 @@ HttpAnswer Site::discovery(const std::string& bolt, const std::string& http) con
   return json_answer(200, document);
 }
 
-HttpAnswer Site::page_file(const env::HttpReader& request, std::string_view name, const std::string& bolt) const {
+HttpAnswer Site::page_file(const env::HttpReader& request, std::string_view name) const {
   const Page::File* file = page_.find(name);
   if (file == nullptr) {
     return {404, "text/plain; charset=utf-8",
@@ -131,7 +131,7 @@ HttpAnswer Site::page_file(const env::HttpReader& request, std::string_view name
   }
   // File names under assets/ contain a content hash.
   return file_answer(request, *file, name.starts_with("assets/") ? "public, max-age=31536000, immutable" : "no-cache",
-                     policy(bolt));
+                     policy());
 }
 
 HttpAnswer Site::manual_file(const env::HttpReader& request, std::string_view name) const {
@@ -146,18 +146,17 @@ HttpAnswer Site::manual_file(const env::HttpReader& request, std::string_view na
                           : "The manual has no such page. Its index and its search are at /docs/.\n"};
 }
 
-// The page may talk to all members, by Bolt over WebSocket; to the founders while there is no cluster yet. And to
-// the identity providers that it offers.
-std::string Site::policy(const std::string& bolt) const {
-  std::string members = fmt::format("ws://{0} wss://{0}", bolt);
-  for (const std::string& address : member_addresses(sources_)) members += fmt::format(" ws://{0} wss://{0}", address);
+// The page speaks Bolt over WebSocket to members that may join later, and to any address that its user enters. It also
+// talks to the identity providers that it offers.
+std::string Site::policy() const {
+  std::string targets = "ws: wss:";
   for (const OidcProvider& provider : sources_.config.oidc) {
     for (const std::string& url : {provider.issuer, provider.discovery_uri, provider.token_endpoint}) {
       const std::string origin = secure_origin(url);
-      if (!provider.client_id.empty() && !origin.empty()) members += " " + origin;
+      if (!provider.client_id.empty() && !origin.empty()) targets += " " + origin;
     }
   }
-  return "default-src 'self'; connect-src 'self' " + members +
+  return "default-src 'self'; connect-src 'self' " + targets +
          "; object-src 'none'; base-uri 'none'; form-action 'none'; frame-ancestors 'none'";
 }
 

@@ -28,9 +28,9 @@ class Site {
  private:
   // bolt, http: this member's addresses as seen by the client.
   HttpAnswer discovery(const std::string& bolt, const std::string& http) const;
-  HttpAnswer page_file(const env::HttpReader& request, std::string_view name, const std::string& bolt) const;
+  HttpAnswer page_file(const env::HttpReader& request, std::string_view name) const;
   HttpAnswer manual_file(const env::HttpReader& request, std::string_view name) const;
-  std::string policy(const std::string& bolt) const;
+  std::string policy() const;
   HttpAnswer leader() const;
 
   const Sources sources_;

@@ -23,15 +23,23 @@ const char* type_text(cypher::QueryType type) {
   }
 }
 
+graph::Value graph_of_result(const cypher::PreparedQuery& prepared, const DatabaseChoice& database,
+                             const DriverTraits& driver) {
+  if (!driver.reads_graph_of_result) return graph::Value::string(database.name());
+  const bool reads_several =
+      prepared.type() == cypher::QueryType::kRead && prepared.effects().has(cypher::Effect::kHasParts);
+  return reads_several ? graph::Value() : graph::Value::string(database.full_name());
+}
+
 // The metadata of a result's last SUCCESS. took: since RUN.
-graph::Map summary(const StatementResult& result, std::string_view database, env::Duration took,
+graph::Map summary(const StatementResult& result, graph::Value database, env::Duration took,
                    const NotificationFilter& notifications, BoltVersion version, RunningTransaction& entry) {
   using graph::Value;
   const cypher::PreparedQuery& prepared = *result.prepared();
   graph::Map metadata;
   metadata.reserve(6);
   metadata.emplace_back("type", Value::string(type_text(prepared.type())));
-  metadata.emplace_back("db", Value::string(database));
+  metadata.emplace_back("db", std::move(database));
   metadata.emplace_back("t_last", Value::integer(std::chrono::duration_cast<std::chrono::milliseconds>(took).count()));
   if (result.counters().contains_updates() || result.counters().contains_system_updates())
     metadata.emplace_back("stats", stats_value(result.counters()));
@@ -98,9 +106,9 @@ void Session::end_fetch() {
   meter_.fetched(now - last_request_, result.rows_told(), result.exhausted() ? entry_.get() : nullptr);
   if (transaction_ != nullptr) routing_.tell_keeper(fetch.qid);
   if (!result.exhausted()) return channel_.succeed({{"has_more", graph::Value::boolean(true)}});
-  graph::Map metadata =
-      summary(result, (transaction_ != nullptr ? transaction_->database() : statement_->database()).name(),
-              now - meter_.begun(), notifications_, channel_.version(), *entry_);
+  const DatabaseChoice& database = transaction_ != nullptr ? transaction_->database() : statement_->database();
+  graph::Map metadata = summary(result, graph_of_result(*result.prepared(), database, driver_), now - meter_.begun(),
+                                notifications_, channel_.version(), *entry_);
   if (transaction_ == nullptr) {
     metadata.emplace_back("bookmark", graph::Value::string(statement_->bookmark()));
     statement_ = nullptr;

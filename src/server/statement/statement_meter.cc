@@ -85,11 +85,17 @@ void StatementMeter::close_all(const RunningTransaction* transaction) {
   working_ = false;
 }
 
+// Graft Browser and the shell mark what they read for themselves, which would crowd out the applications' statements.
+static bool is_internal_read(const StatementRun& run, const TransactionOrigin& origin) {
+  const auto is_mark = [](const auto& entry) { return entry.first == "graft.internal"; };
+  return std::ranges::any_of(origin.metadata, is_mark) && run.prepared->type() == cypher::QueryType::kRead;
+}
+
 void StatementMeter::end(std::shared_ptr<StatementRun> run, std::optional<ErrorCode> error,
                          const RunningTransaction& transaction) {
   if (run->prepared == nullptr || !is_measured(*run->prepared) || is_sent_elsewhere(error)) return;
   const TransactionOrigin& origin = transaction.origin();
-  if (services_.statistics_shard != nullptr)
+  if (services_.statistics_shard != nullptr && !is_internal_read(*run, origin))
     services_.statistics_shard->record(*run, origin.identity, error, origin.wall);
   log_if_slow("statement", *run, run->time, error, transaction);
   if (result_ != -1 && run->prepared->type() != cypher::QueryType::kRead) last_write_ = std::move(run);

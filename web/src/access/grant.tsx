@@ -14,7 +14,7 @@ const verbs = [
 ] as const;
 
 const Form = ({ role }: { role: string }) => {
-  const [grant, setGrant] = useState<Grant>({
+  const [chosen, setGrant] = useState<Grant>({
     verb: 'GRANT',
     choice: Object.keys(bundles)[0],
     database: database.value === system ? '' : presentOf(database.value),
@@ -23,6 +23,8 @@ const Form = ({ role }: { role: string }) => {
     properties: '',
   });
   const set = (part: Partial<Grant>) => setGrant((before) => ({ ...before, ...part }));
+  // A set of privileges can only be granted, and stays chosen for the return to Grant.
+  const grant = chosen.verb === 'DENY' && chosen.choice in bundles ? { ...chosen, choice: offers[0].name } : chosen;
   const offer = offers.find(({ name }) => name === grant.choice);
   const granting = grant.verb === 'GRANT';
   const complete = offer?.on === 'DBMS' || grant.database.trim();
@@ -41,7 +43,7 @@ const Form = ({ role }: { role: string }) => {
               name="verb"
               checked={grant.verb === verb}
               data-autofocus={verb === 'GRANT' || undefined}
-              onChange={() => set({ verb, choice: offer?.name ?? offers[0].name })}
+              onChange={() => set({ verb })}
             />
             <span>
               <b>{text}</b>

@@ -115,10 +115,10 @@ const Strip = () => {
   if (!state)
     return (
       <footer class="strip">
-        <span>{lost.value ? 'No member answers' : 'Asking the cluster'}</span>
+        <span>{lost.value || 'Asking the cluster'}</span>
       </footer>
     );
-  const verdict = lost.value ? { tone: 'bad', text: 'No member answers' } : shortVerdict(state);
+  const verdict = lost.value ? { tone: 'bad', text: lost.value } : shortVerdict(state);
   return (
     <footer class="strip">
       <a href="#/cluster" class={verdict.tone}>

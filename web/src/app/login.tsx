@@ -3,7 +3,7 @@ import { discover, type Provider } from '../bolt/discovery';
 import { readFailure } from '../bolt/errors';
 import { Mark } from '../cluster/sign';
 import { Button } from '../ui/controls';
-import { endedBefore, tokenEnded } from './expiry';
+import { endedBefore, signInEnded } from './expiry';
 import { backFromProvider, goToProvider } from './oidc';
 import { NewPassword } from './password';
 import { authDisabled, signIn } from './session';
@@ -48,11 +48,13 @@ const reasonOf = (error: unknown, address: string): string => {
 const finishSingleSignOn = async (): Promise<string | undefined> => {
   let address = '';
   try {
-    const login = await backFromProvider(() => (tokenEnded.value = true));
+    const login = await backFromProvider(
+      () => (signInEnded.value = 'Your sign-in has expired. Sign in again to go on.'),
+    );
     address = login?.address ?? '';
     if (login) await signIn(login);
   } catch (error) {
-    tokenEnded.value = false;
+    signInEnded.value = '';
     const { code, message } = readFailure(error);
     return /\.Security\./.test(code)
       ? `Graft does not accept the provider’s token. ${message}`
@@ -68,7 +70,7 @@ export const LoginPage = () => {
   useEffect(() => document.querySelector<HTMLInputElement>('[name=next]')?.focus(), [expired]);
   const [shown, setShown] = useState(false);
   const [providers, setProviders] = useState<Provider[]>([]);
-  const [notice, setNotice] = useState(endedBefore ? 'Your sign-in has expired. Sign in again to go on.' : '');
+  const [notice, setNotice] = useState(endedBefore?.reason ?? '');
   useEffect(() => {
     void discover().then(async (found) => {
       authDisabled.value = found.authDisabled;
@@ -97,7 +99,7 @@ export const LoginPage = () => {
     } catch (error) {
       setBusy(false);
       if (/CredentialsExpired/.test(readFailure(error).code)) return setExpired(true);
-      setProblem(reasonOf(error, address));
+      setProblem(reasonOf(error, field('address') || address));
       (form.elements.namedItem('password') as HTMLInputElement).select();
     }
   };
@@ -128,7 +130,7 @@ export const LoginPage = () => {
             <input
               name="user"
               required
-              defaultValue="admin"
+              defaultValue={providers.length ? 'admin' : (endedBefore?.user ?? 'admin')}
               autocomplete="username"
               onInput={() => setExpired(false)}
             />

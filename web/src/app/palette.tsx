@@ -4,6 +4,7 @@ import { addMember, transfer } from '../cluster/dialogs';
 import { alive } from '../cluster/facts';
 import { cluster } from '../cluster/state';
 import { openChooser } from '../database/chooser';
+import { database } from '../database/state';
 import { openFinder } from '../graph/finder';
 import { chooseFile } from '../import/open';
 import { examples, runExample } from '../query/examples';
@@ -14,6 +15,7 @@ import { closeDialog, dialogOpen, openDialog } from '../ui/overlay';
 import { Picker } from '../ui/picker';
 import { openManual } from './manual';
 import { openPassword } from './password';
+import { mayChange } from './rights';
 import { go } from './routes';
 import { authDisabled, hasPassword, session, signOut } from './session';
 import { openShortcuts } from './shortcuts';
@@ -50,7 +52,7 @@ const commands = (): Command[] => [
   { group: 'Go to', text: 'Cluster', keys: 'G C', run: () => go('cluster') },
   { group: 'Go to', text: 'Another database…', keys: 'D', run: openChooser },
   { group: 'Run', text: 'Find a node…', keys: 'F', run: openFinder },
-  { group: 'Run', text: 'Import a CSV file…', run: chooseFile },
+  ...(mayChange('create', database.value) ? [{ group: 'Run', text: 'Import a CSV file…', run: chooseFile }] : []),
   ...saved.value.map((query) => ({
     group: 'Run',
     text: query.title,

@@ -7,7 +7,7 @@ import neo4j, {
   type ResultSummary,
   type Session,
 } from 'neo4j-driver-lite';
-import { leaderIn, MovedError } from './errors';
+import { isLostConnection, leaderIn, MovedError, UnansweredWrite } from './errors';
 
 export interface TokenSource {
   current: () => Promise<string>;
@@ -40,6 +40,13 @@ export interface Statement {
 // Holds no graph, and answers every user about users, databases and the cluster, whatever state other databases are in.
 export const system = 'system';
 
+// Keeps the page's own reads out of the statistics of statements.
+export const internal = { 'graft.internal': true };
+
+const failWrite = (error: unknown): never => {
+  throw isLostConnection(error) ? new UnansweredWrite() : error;
+};
+
 // The driver asks before each use of a connection, and logs in again if the token is a new one.
 const bearerOf = (tokens: TokenSource): AuthTokenManager => ({
   getToken: async () => neo4j.auth.bearer(await tokens.current()),
@@ -71,6 +78,17 @@ export class Connections {
   // The server makes the user's name of the token's claims.
   async learnUser() {
     this.tokenUser = String((await this.ask(system, 'SHOW CURRENT USER YIELD user'))[0].user);
+  }
+  // Whether the server refuses a new login with these credentials. An open connection gets vaguer errors.
+  async isRefused(): Promise<boolean> {
+    const fresh = new Connections(this.login);
+    return fresh
+      .ask(system, 'CALL db.ping()')
+      .then(
+        () => false,
+        ({ code }: { code?: string }) => /Unauthorized|CredentialsExpired/.test(code ?? ''),
+      )
+      .finally(() => fresh.close());
   }
   moveTo(address: string) {
     this.login = { ...this.login, address };
@@ -127,10 +145,12 @@ export class Connections {
         onCompleted: resolve,
         onError: reject,
       });
-    }).finally(() => {
-      if (mode === 'WRITE') this.bookmarks = session.lastBookmarks();
-      void stop();
-    });
+    })
+      .catch((error) => (mode === 'WRITE' ? failWrite(error) : Promise.reject(error)))
+      .finally(() => {
+        if (mode === 'WRITE') this.bookmarks = session.lastBookmarks();
+        void stop();
+      });
     return { done, stop };
   }
 
@@ -147,7 +167,8 @@ export class Connections {
     let names: string[] = [];
     const row = (values: unknown[]) => rows.push(Object.fromEntries(names.map((name, i) => [name, values[i]])));
     const receiver: Receiver = { keys: (keys) => (names = keys), row };
-    const summary = await this.stream(database, address, mode, text, parameters, receiver, config).done;
+    const marked = mode === 'READ' ? { ...config, metadata: internal } : config;
+    const summary = await this.stream(database, address, mode, text, parameters, receiver, marked).done;
     return { rows, summary };
   }
 
@@ -181,7 +202,7 @@ export class Connections {
       try {
         const transaction = await session.beginTransaction();
         for (const { text, parameters } of statements) await transaction.run(text, parameters);
-        await transaction.commit();
+        await transaction.commit().catch(failWrite);
         this.bookmarks = session.lastBookmarks();
       } finally {
         await session.close();

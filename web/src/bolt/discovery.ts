@@ -26,6 +26,20 @@ export const addressIn = (uri: string | undefined): string | undefined => /:\/\/
 
 const patience = 2500; // ms
 
+// A proxy that serves the page under a path passes WebSockets to Bolt only there. The driver's addresses have no path.
+export const openSocketsUnderOwnPath = () => {
+  const ownPath = (address: string | URL) => {
+    const url = new URL(address);
+    if (url.host === location.host) url.pathname = new URL('.', location.href).pathname;
+    return url;
+  };
+  window.WebSocket = class extends WebSocket {
+    constructor(address: string | URL, protocols?: string | string[]) {
+      super(ownPath(address), protocols);
+    }
+  };
+};
+
 // The probe carries no credentials.
 const answers = (address: string): Promise<boolean> =>
   new Promise<boolean>((resolve) => {
@@ -51,7 +65,7 @@ const firstThatAnswers = async ([first, ...others]: string[]): Promise<string> =
 const readDocument = (): Promise<Discovery> =>
   fetch('./', { headers: { Accept: 'application/json' } })
     .then((answer) => answer.json() as Promise<Discovery>)
-    .catch(() => ({})); // an older server, or a file server in front
+    .catch(() => ({})); // a file server in front
 
 // address: "host:port"; brackets around an IPv6 host stay.
 export const discover = async (): Promise<{ address: string; authDisabled: boolean; providers: Provider[] }> => {

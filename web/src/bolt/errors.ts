@@ -7,6 +7,7 @@ export interface Failure {
   code: string;
   status: string; // GQLSTATUS, may be empty
   detail?: string; // tells apart the failures of one code
+  effect?: string; // how much the request has changed: none, partial or unknown
   line?: number; // from 1
   column?: number; // from 1
   offset?: number; // from 0, in the statement
@@ -39,13 +40,30 @@ export const readFailure = (error: unknown): Failure => {
   return { ...failure, offset: Math.max(0, failure.offset - error.by), column };
 };
 
+// An error that the driver has made, because no answer of a member came.
+export const isLostConnection = (error: unknown): boolean => {
+  const { name, code = '' } = error as { name?: string; code?: string };
+  return name === 'Neo4jError' && !code.startsWith('Neo.');
+};
+
+// The connection was lost after a write may have been sent.
+export class UnansweredWrite extends Error {
+  readonly code = 'ServiceUnavailable';
+  readonly diagnosticRecord = { _effect: 'unknown' };
+  constructor() {
+    super('The connection was lost before the answer came. The change may have been made: look before you repeat it.');
+  }
+}
+
 const read = (error: unknown): Failure => {
+  if (isLostConnection(error))
+    return { message: 'The member cannot be reached. Try again in a moment.', code: 'ServiceUnavailable', status: '' };
   const {
     message = String(error),
     code = '',
     gqlStatus = '',
     diagnosticRecord,
-  } = error as { message?: string; code?: string; gqlStatus?: string; diagnosticRecord?: { _detail?: string } };
+  } = error as { message?: string; code?: string; gqlStatus?: string; diagnosticRecord?: Record<string, string> };
   const at = place.exec(message);
   const [text, hint] = (at ? message.slice(0, at.index) : message).trim().split('\nHint: ');
   const near = /[`'"]([^`'"]+)[`'"](?: not defined| registered [^:]*)?: did you mean [`'"]([^`'"]+)[`'"]\?/.exec(text);
@@ -55,6 +73,7 @@ const read = (error: unknown): Failure => {
     code,
     status: gqlStatus,
     ...(diagnosticRecord?._detail && { detail: diagnosticRecord._detail }),
+    ...(diagnosticRecord?._effect && { effect: diagnosticRecord._effect }),
     ...(at && { line: Number(at[1]), column: Number(at[2]), offset: Number(at[3]) }),
     ...(near && { wrong: near[1], suggestion: near[2] }),
   };
@@ -118,15 +137,13 @@ export const noticesOf = (summary?: ResultSummary): Failure[] =>
     return notice ? [{ ...notice, ...(offset !== undefined && { offset: Number(offset) }) }] : [];
   });
 
-// Whether the failed statement changed data. This is unknown only if the connection was lost during a write.
+// What the failed statement has changed, as the server reports it.
 export const consequenceOf = (failure: Failure, wrote: boolean): string => {
+  if (failure.effect === 'partial') return 'What it had committed before the failure stays.';
+  if (failure.effect === 'unknown') return 'Whether its changes were committed is not known.';
   if (/SyntaxError|SemanticError|ProcedureNotFound|ParameterMissing/.test(failure.code))
     return 'Nothing was read or written.';
-  if (!wrote) return 'Nothing was written.';
-  if (/ServiceUnavailable|SessionExpired|TransactionCommitFailed/.test(failure.code)) {
-    return 'What it wrote is there whole or not at all: look before you run it again.';
-  }
-  return 'Its changes were undone.';
+  return wrote ? 'Its changes were undone.' : 'Nothing was written.';
 };
 
 // Members forward writes to the leader. One configured not to (server_side_routing) names the leader instead.

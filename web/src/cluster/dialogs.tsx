@@ -99,9 +99,10 @@ const Confirmation = ({ title, act, call, after, points, danger, done, children 
 
 const open = (change: Change) => openDialog(change.title, <Confirmation {...change} />);
 
+// What a cluster of this size can lose, whoever is away at the moment.
 const voterText = (members: Member[]) => {
-  const { voters, spare, majority } = factsOf(members);
-  return { voters, spare, majority, even: voters % 2 === 0 };
+  const { voters, majority } = factsOf(members);
+  return { voters, spare: voters - majority, majority, even: voters % 2 === 0 };
 };
 
 export const transfer = (to: Member) => {
@@ -146,7 +147,7 @@ export const promote = (member: Member) => {
 export const remove = (member: Member) => {
   const now = cluster.value!;
   const members = now.members.filter((m) => m.id !== member.id);
-  const { voters, spare } = voterText(members);
+  const { voters, spare } = factsOf(members);
   const leads = now.leader === member.id;
   const heir = members.find((m) => m.voter && alive(m));
   open({
@@ -165,7 +166,7 @@ export const remove = (member: Member) => {
               warn:
                 voters === 1
                   ? 'One voter remains: if it fails, nothing is read or written.'
-                  : `The remaining ${voters} voters need each other: if one fails, writes wait.`,
+                  : `The remaining ${voters} voters need each other: if one fails, so do writes.`,
             }),
       `The id ${member.id} is never used again. To bring the machine back, empty its directory and add it ` +
         'under a new id.',

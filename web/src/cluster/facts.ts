@@ -33,6 +33,7 @@ export const roleOf = (state: ClusterState, member: Member): string => {
   if (member.health === 'filling') return 'Being filled';
   if (member.health === 'healing') return 'Healing';
   if (member.health === 'lagging') return 'Lagging';
+  if (member.promoting) return 'Becoming a voter';
   return member.voter ? 'Follower' : 'Learner';
 };
 
@@ -61,9 +62,9 @@ const withoutLeader = (state: ClusterState, facts: Facts): Verdict => {
   }
   return {
     tone: 'bad',
-    title: `Writes are waiting: ${word(awayVoters.length)} of ${word(facts.voters)} voters are away`,
+    title: `Writes fail: ${word(awayVoters.length)} of ${word(facts.voters)} voters are away`,
     text:
-      `Reads go on from member ${state.here}. Writes continue as soon as ${nodes(awayVoters, 'or')} is back; ` +
+      `Reads go on from member ${state.here}. Writes work again as soon as ${nodes(awayVoters, 'or')} is back; ` +
       'nothing that was acknowledged is lost.',
   };
 };
@@ -76,7 +77,7 @@ const spareText = (facts: Facts): string => {
 
 const lasted = (state: ClusterState, member: Member) => duration(Math.max(1000, state.at - (member.since ?? state.at)));
 
-// Without a leader writes wait rather than fail, which has a verdict of its own.
+// The lack of a leader has a verdict of its own.
 const refusalOf = (state: ClusterState) =>
   state.problems.find((problem) => problem.stopsWrites && problem.kind !== 'no_leader');
 const toneOf = (state: ClusterState) => (state.problems.some((problem) => problem.critical) ? 'bad' : 'warn');
@@ -100,7 +101,7 @@ export const verdictOf = (state: ClusterState): Verdict => {
       text:
         facts.spare > 0
           ? 'Reads and writes go on.'
-          : 'Reads and writes go on. If another voter is lost, writes will wait until one returns.',
+          : 'Reads and writes go on. If another voter is lost, writes will fail until one returns.',
     };
   }
   const slow = state.members.find((member) => member.health === 'lagging');
@@ -138,7 +139,8 @@ export const verdictOf = (state: ClusterState): Verdict => {
 export const shortVerdict = (state: ClusterState): { tone: Verdict['tone']; text: string } => {
   const facts = factsOf(state.members);
   if (refusalOf(state)) return { tone: 'bad', text: 'Writes are refused' };
-  if (state.leader === null) return { tone: 'bad', text: 'No leader, writes wait' };
+  if (state.leader === null)
+    return { tone: 'bad', text: facts.spare < 0 ? 'No quorum, writes fail' : 'No leader, writes wait' };
   if (facts.away.length)
     return {
       tone: 'warn',

@@ -38,7 +38,7 @@ const lagText = (member: Member, entries: number | null) => {
 };
 
 const actions = (event: Event, state: ClusterState, member: Member) => {
-  const waits = state.leader === null ? 'Changes wait for a leader' : undefined;
+  const waits = state.leader === null ? 'Changes need a leader' : undefined;
   openMenu(event, [
     member.voter &&
       state.leader !== member.id && {
@@ -46,7 +46,7 @@ const actions = (event: Event, state: ClusterState, member: Member) => {
         disabled: waits ?? (alive(member) ? undefined : 'It is away'),
         run: () => transfer(member),
       },
-    !member.voter && { text: 'Give it a vote…', disabled: waits, run: () => promote(member) },
+    !member.voter && !member.promoting && { text: 'Give it a vote…', disabled: waits, run: () => promote(member) },
     {
       text: 'Remove it from the cluster…',
       bad: true,

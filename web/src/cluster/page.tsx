@@ -36,7 +36,7 @@ const Facts = ({ state }: { state: ClusterState }) => {
       <Fact name="Term" value={number(state.term)} />
       <Fact name="Log committed to" value={number(state.commit)} />
       {state.leader === null ? (
-        <Fact name="Writes waiting for" value={since ? duration(state.at - since) : '–'} />
+        <Fact name="Without a leader for" value={since ? duration(state.at - since) : '–'} />
       ) : (
         <Fact name="Last write pause" value={pause === undefined ? 'none' : duration(pause)} />
       )}
@@ -50,13 +50,13 @@ export const ClusterPage = () => {
   if (!state)
     return (
       <main class="page" id="main">
-        <h1>{lost.value ? 'No member answers' : 'Asking the members'}</h1>
+        <h1>{lost.value || 'Asking the members'}</h1>
       </main>
     );
   const verdict = lost.value
     ? {
         tone: 'bad' as const,
-        title: 'No member answers',
+        title: lost.value,
         text: 'Graft Browser goes on asking. What you see below is the last answer.',
       }
     : verdictOf(state);

@@ -10,15 +10,16 @@ export interface Member {
   ip: string;
   boltPort: number;
   raftPort: number;
-  advertised?: string; // where browsers reach it; older members do not tell
+  advertised?: string; // where browsers reach it
   voter: boolean;
+  promoting?: boolean; // it gets a vote when it has caught up
   health: Health;
   since?: number; // of this health
   reason?: string;
   applied?: number; // not known before it has been heard
   lag?: number;
   zone?: string;
-  version?: string; // older members do not tell
+  version?: string;
   roundTripMs?: number; // from the member that this page talks to
   fsyncMs?: number;
 }
@@ -82,12 +83,10 @@ const eventOf = (row: Parameters): ClusterEvent => ({
   detail: aboutMembers(row.detail),
 });
 
-// Every row repeats the problems of the whole cluster. Older members send no problems.
+// Every row repeats the problems of the whole cluster.
 const problemsOf = (health: Parameters[]): Problem[] =>
   health
-    .flatMap((row) =>
-      ((row.problems ?? []) as Parameters[]).filter((problem) => problem.node_id !== null || row.is_self),
-    )
+    .flatMap((row) => (row.problems as Parameters[]).filter((problem) => problem.node_id !== null || row.is_self))
     .map((problem) => ({
       kind: String(problem.kind),
       id: optional(problem.node_id),
@@ -101,7 +100,7 @@ const problemsOf = (health: Parameters[]): Problem[] =>
 
 const stateOf = (health: Parameters[], events: Parameters[]): ClusterState => {
   const self = health.find((row) => row.is_self);
-  if (!self) throw new Error('This server is no member of a cluster');
+  if (!self) throw new Error('This server has been removed from the cluster. Open Graft Browser on a member.');
   const members = health.map(memberOf);
   return {
     at: time(self.last_seen),
@@ -119,13 +118,17 @@ export const addressOf = ({ ip, boltPort, advertised }: Member) =>
   advertised ?? `${ip.includes(':') ? `[${ip}]` : ip}:${boltPort}`;
 
 const within = <T>(ms: number, promise: Promise<T>): Promise<T> =>
-  Promise.race([promise, new Promise<T>((_, reject) => setTimeout(() => reject(new Error('No answer')), ms))]);
+  Promise.race([promise, new Promise<T>((_, reject) => setTimeout(() => reject(new Error('No member answers')), ms))]);
 
-const ask = async (connections: Connections, address: string): Promise<ClusterState> =>
-  stateOf(
-    await connections.ask(system, 'CALL db.bolt.listRaftHealth()', {}, address),
-    await connections.ask(system, 'CALL db.bolt.listRaftEvents()', {}, address),
-  );
+const ask = async (connections: Connections, address: string): Promise<ClusterState> => {
+  const call = (procedure: string) => connections.ask(system, `CALL db.bolt.${procedure}()`, {}, address);
+  const state = stateOf(await call('listRaftHealth'), await call('listRaftEvents'));
+  const learners = state.members.filter(({ voter }) => !voter);
+  const nodes = learners.length ? await call('listRaftNodes') : [];
+  for (const member of learners)
+    member.promoting = nodes.some((row) => Number(row.node_id) === member.id && !row.is_learner);
+  return state;
+};
 
 // Asks the home member. Another one becomes the home if it does not answer, or has been without a leader since the
 // last poll while that one has a leader. Rejects when no member answers.

@@ -65,16 +65,3 @@ export const replaceAt = (statement: string, offset: number, wrong: string, righ
   statement.slice(offset).startsWith(wrong)
     ? statement.slice(0, offset) + right + statement.slice(offset + wrong.length)
     : statement.replace(wrong, right);
-
-const quote = '`[^`]*`|\'[^\']*\'|"[^"]*"';
-const operand = String.raw`(?:[\p{L}\p{N}_$.-]|${quote})+(?:\s*\((?:${quote}|[^()]|\([^()]*\))*\))?`;
-const options = String.raw`(?:(?:EXPLAIN|PROFILE|CYPHER|[\d.]+|\w+\s*=\s*\w+)\s+)*`;
-const use = new RegExp(String.raw`^\s*${options}(USE\b\s*${operand}(?:\s+AT\b\s*${operand})?)`, 'iu');
-
-// The `USE name [AT moment]` with which a statement begins.
-export const useClause = (statement: string): string | undefined =>
-  use.exec(
-    tokenize(statement)
-      .map((token) => (token.kind === 'comment' ? ' ' : token.text))
-      .join(''),
-  )?.[1];

@@ -4,7 +4,3 @@ export const presentOf = (name: string) => name.split('@')[0];
 export const momentOf = (name: string): string | undefined => name.split('@')[1];
 // A snapshot's name begins with a letter, and not like a duration.
 export const snapshotOf = (name: string): string | undefined => /@((?!PT?(?![A-Za-z]))[A-Za-z][\w.-]*)/.exec(name)?.[1];
-
-// Returns the snapshot that a USE clause names after AT or @, literally or in a parameter.
-export const snapshotInUse = (use: string, parameters: Record<string, unknown>) =>
-  snapshotOf(use.replace(/\$(\w+)/g, (_, key) => `'${parameters[key]}'`).replace(/\sAT\s*['"]/i, '@'));

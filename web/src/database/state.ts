@@ -1,11 +1,12 @@
 // The database that the page works in, and whether it can be used.
 import { batch, signal } from '@preact/signals';
+import { isGranted, readRights } from '../app/rights';
 import { load, store } from '../app/storage';
-import { system, type Connections, type Parameters } from '../bolt/connections';
+import { system, type Connections } from '../bolt/connections';
 import { readFailure, type Failure } from '../bolt/errors';
 import { forgetNames, refreshNames } from '../schema/names';
 import { toast } from '../ui/overlay';
-import { isPast, presentOf, snapshotInUse, snapshotOf } from './name';
+import { isPast, presentOf, snapshotOf } from './name';
 
 export const database = signal(system);
 // Why the database is unusable: stopped, dropped, forbidden, or at a moment outside the history.
@@ -19,14 +20,12 @@ const isAboutDatabase = (failure: Failure) => /Database|Forbidden|ArgumentError/
 
 // Resolves an alias to the database's name, and a time to a commit. Otherwise "ten minutes ago" would mean a different
 // state for each statement. A snapshot keeps its name, because a snapshot outlives its commit's record in the history.
-// `use` is a USE clause, which overrides `name`.
-export const resolve = async (connections: Connections, name: string, use = '', parameters: Parameters = {}) => {
-  if (!use && name.toLowerCase() === system) return system;
-  const past = use ? /\sAT\b|@/i.test([use, ...Object.values(parameters)].join(' ')) : isPast(name);
-  const snapshot = use ? snapshotInUse(use, parameters) : snapshotOf(name);
-  const question = past && !snapshot ? 'CALL db.history.window() YIELD lastTxId RETURN lastTxId' : 'RETURN 1';
-  const { rows, summary } = await connections.answer(name, `${use} ${question}`.trim(), parameters);
-  return `${summary.database.name ?? presentOf(name)}${past ? `@${snapshot ?? rows[0].lastTxId}` : ''}`;
+export const resolve = async (connections: Connections, name: string): Promise<string> => {
+  if (name.toLowerCase() === system) return system;
+  const snapshot = snapshotOf(name);
+  const question = isPast(name) && !snapshot ? 'CALL db.history.window() YIELD lastTxId RETURN lastTxId' : 'RETURN 1';
+  const { rows, summary } = await connections.answer(name, question);
+  return `${presentOf(summary.database.name ?? name)}${isPast(name) ? `@${snapshot ?? rows[0].lastTxId}` : ''}`;
 };
 
 // Updates `trouble` with the reason why the database refuses statements, or clears it if the database works again.
@@ -43,6 +42,7 @@ export const checkDatabase = async () => {
 
 export const refreshDatabase = async () => {
   const name = database.peek();
+  if (open) void readRights(open).catch(() => {});
   if (!open || name === system) return;
   await (trouble.peek() ? checkDatabase() : refreshNames(open, name).catch(checkDatabase));
 };
@@ -80,14 +80,15 @@ export const chooseDatabase = async (connections: Connections, wanted: string): 
   return name;
 };
 
-// Falls back to another database if the user's home database is dropped or forbidden.
+// Every user has access to the default home database, but may be allowed to read only another one.
 export const homeDatabase = async (connections: Connections): Promise<string> => {
-  const first = async (statement: string) => (await connections.ask(system, statement))[0]?.name as string | undefined;
-  return (
-    (await first('SHOW HOME DATABASE YIELD name')) ??
-    (await first("SHOW DATABASES YIELD name, type WHERE type <> 'system' RETURN name LIMIT 1")) ??
-    system
+  await readRights(connections).catch(() => {});
+  const all = await connections.ask(
+    system,
+    "SHOW DATABASES YIELD name, type, home WHERE type <> 'system' RETURN name, type ORDER BY home DESC, name",
   );
+  const readable = all.find(({ name, type }) => type === 'composite' || isGranted('read', String(name)));
+  return String((readable ?? all[0])?.name ?? system);
 };
 
 export const openFirstDatabase = async (connections: Connections) => {

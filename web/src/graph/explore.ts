@@ -1,11 +1,12 @@
 // Adds neighbours, relationships and paths to the graph of a result, and hides nodes.
 import { connections } from '../app/session';
 import type { Parameters } from '../bolt/connections';
-import type { Node, Path, Relationship } from '../bolt/values';
+import { forEachEntity, type Node, type Path, type Relationship } from '../bolt/values';
 import { quoted } from '../cypher/tokens';
-import { ownColumn } from '../performance/own';
+import { kept } from '../query/kept';
 import { result, setGraph, type Result } from '../query/run';
 import { mostConnecting, type GraphData } from './data';
+import { besideEntity, homeOf, ownId, type Homes } from './homes';
 
 export const mostExpanded = 200; // the maximum number of relationships that one expansion adds
 const timeout = 10_000; // ms
@@ -17,17 +18,26 @@ export interface Bundle {
   count: number;
 }
 
-const ask = async (database: string, text: string, parameters: Parameters) =>
-  (await connections().answer(database, text, parameters, undefined, 'READ', { timeout })).rows;
+// Asks the graph that holds the node `id`, which is the parameter $id there. A virtual node has no neighbours.
+const ask = async (homes: Homes, id: string, text: string, parameters: Parameters = {}) => {
+  const home = homeOf(homes, id);
+  if (!home) return [];
+  const all = { ...parameters, id: ownId(id) };
+  return besideEntity(id, (await connections().answer(home, text, all, undefined, 'READ', { timeout })).rows);
+};
 
 const among =
   'MATCH (a) WHERE elementId(a) IN $ids WITH collect(a) AS nodes ' +
   'UNWIND nodes AS a MATCH (a)-[r]->(b) WHERE b IN nodes RETURN r LIMIT $most';
 
-const readConnecting = async (database: string, graph: GraphData) => {
-  const ids = graph.allNodes().map((node) => node.elementId);
-  const rows = await connections().ask(database, among, { ids, most: BigInt(mostConnecting) });
-  graph.connecting = rows.map((row) => row.r as Relationship);
+const readConnecting = async (homes: Homes, graph: GraphData) => {
+  const nodes = graph.allNodes().map((node) => node.elementId);
+  const found: Relationship[] = [];
+  for (const ids of Map.groupBy(nodes, (id) => homeOf(homes, id)).values()) {
+    const most = BigInt(mostConnecting - found.length);
+    for (const { r } of await ask(homes, ids[0], among, { ids: ids.map(ownId), most })) found.push(r as Relationship);
+  }
+  graph.connecting = found;
 };
 
 // Shows or hides all relationships among the nodes.
@@ -37,7 +47,7 @@ export const connect = async (on: boolean) => {
   const graph = shown.graph.copy();
   graph.connecting = null;
   try {
-    if (on) await readConnecting(shown.source, graph);
+    if (on) await readConnecting(shown.homes, graph);
   } finally {
     setGraph(shown, graph);
   }
@@ -45,11 +55,11 @@ export const connect = async (on: boolean) => {
 
 // Applies a change to the latest graph, so that two overlapping steps both take effect. Returns the number of new
 // nodes.
-export const amend = async ({ rows, source }: Result, to: (graph: GraphData) => GraphData): Promise<number> => {
+export const amend = async ({ rows, homes }: Result, to: (graph: GraphData) => GraphData): Promise<number> => {
   for (let shown = result.value; shown?.rows === rows; shown = result.value) {
     const graph = to(shown.graph);
     const added = graph.nodes.size - shown.graph.nodes.size;
-    if (graph.connecting && added) await readConnecting(source, graph);
+    if (graph.connecting && added) await readConnecting(homes, graph);
     if (result.value !== shown) continue;
     setGraph(shown, graph);
     return added;
@@ -57,15 +67,27 @@ export const amend = async ({ rows, source }: Result, to: (graph: GraphData) => 
   return 0;
 };
 
+// Shows the new properties of an entity in the graph, and in the rows of all results that the page still has.
+export const showEdit = async (shown: Result, entity: Node | Relationship) => {
+  const isAffected = (each: Result) => homeOf(each.homes, entity.elementId) === homeOf(shown.homes, entity.elementId);
+  for (const each of [shown, ...kept.value.flatMap(({ results }) => results)].filter(isAffected)) {
+    forEachEntity(each.rows, (old) => {
+      if (old.elementId !== entity.elementId) return;
+      old.properties = entity.properties;
+      each.edited = true;
+    });
+  }
+  if (result.value?.rows === shown.rows) result.value.edited = true;
+  await amend(shown, (graph) => graph.replacing(entity));
+};
+
 const stepOf = ({ type, outgoing }: Omit<Bundle, 'count'>, name = ''): string =>
   outgoing ? `-[${name}:${quoted(type)}]->` : `<-[${name}:${quoted(type)}]-`;
 
 // With a fixed type and direction, the server counts without reading the relationships.
-export const bundlesOf = async (database: string, id: string): Promise<Bundle[]> => {
+export const bundlesOf = async (homes: Homes, id: string): Promise<Bundle[]> => {
   const listOf = async (list: string) =>
-    (await ask(database, `MATCH (a) WHERE elementId(a) = $id RETURN ${list} AS ${ownColumn}`, { id })).flatMap(
-      (row) => row[ownColumn],
-    );
+    (await ask(homes, id, `MATCH (a) WHERE elementId(a) = $id RETURN ${list} AS list`)).flatMap((row) => row.list);
   const types = (await listOf('apoc.node.relationship.types(a)')).map(String);
   const kinds = types.flatMap((type) => [true, false].map((outgoing) => ({ type, outgoing })));
   const counts = await listOf(`[${kinds.map((kind) => `COUNT { (a)${stepOf(kind)}() }`).join(', ')}]`);
@@ -77,22 +99,27 @@ export const expand = async (id: string, bundle?: Bundle): Promise<number> => {
   const shown = result.value;
   if (!shown) return 0;
   const step = bundle ? stepOf(bundle, 'r') : '-[r]-';
-  const known = shown.graph.drawn().flatMap((r) => (r.type === bundle?.type ? r.elementId : []));
+  const isBeside = (r: Relationship) => r.startNodeElementId === id || r.endNodeElementId === id;
+  const known = shown.graph.drawn().flatMap((r) => (r.type === bundle?.type && isBeside(r) ? ownId(r.elementId) : []));
   const rows = await ask(
-    shown.source,
+    shown.homes,
+    id,
     `MATCH (n)${step}(m) WHERE elementId(n) = $id AND NOT elementId(r) IN $known RETURN r, m LIMIT ${mostExpanded}`,
-    { id, known },
+    { known },
   );
   return amend(shown, (graph) => graph.expanded(id, rows.flatMap(Object.values)));
 };
 
 // Adds and highlights a path with the fewest relationships. Returns false if no path exists.
 export const showPath = async (shown: Result, from: Node, to: Node, directed: boolean): Promise<boolean> => {
+  if (homeOf(shown.homes, from.elementId) !== homeOf(shown.homes, to.elementId))
+    throw new Error('The two nodes are from different databases or moments, so no path joins them.');
   const [row] = await ask(
-    shown.source,
-    'MATCH (a) WHERE elementId(a) = $from MATCH (b) WHERE elementId(b) = $to ' +
+    shown.homes,
+    from.elementId,
+    'MATCH (a) WHERE elementId(a) = $id MATCH (b) WHERE elementId(b) = $to ' +
       `MATCH p = shortestPath((a)-[*]-${directed ? '>' : ''}(b)) RETURN p`,
-    { from: from.elementId, to: to.elementId },
+    { to: ownId(to.elementId) },
   );
   if (!row) return false;
   const steps = (row.p as Path).segments.flatMap(({ relationship, end }) => [relationship.elementId, end.elementId]);

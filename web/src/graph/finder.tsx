@@ -9,6 +9,7 @@ import { phase, result, run, view } from '../query/run';
 import { closeDialog, openDialog, toast } from '../ui/overlay';
 import { Picker, type Option } from '../ui/picker';
 import { amend } from './explore';
+import { homeOf } from './homes';
 import { distinguishingKey, type Group, type Hit } from './matching';
 import { search, type Findings } from './search';
 import { found } from './selection';
@@ -22,7 +23,12 @@ const show = async (node: Node) => {
   closeDialog();
   go('query');
   found.value = node.elementId;
-  if (shown?.source === database.value && view.value === 'graph' && phase.value.name === 'idle')
+  if (
+    shown &&
+    homeOf(shown.homes, node.elementId) === database.value &&
+    view.value === 'graph' &&
+    phase.value.name === 'idle'
+  )
     await amend(shown, (graph) => graph.including(node));
   else await run(`MATCH (found) WHERE elementId(found) = '${node.elementId}' RETURN found`, { show: 'graph' });
 };

@@ -28,7 +28,7 @@ interface Body extends Point {
 }
 type Pairs = [number, number][];
 
-const carefulNodes = 90;
+export const carefulNodes = 90;
 const spreadNodes = 1000;
 const captionHeight = 62; // of a node with the caption below it
 const spring = 104;

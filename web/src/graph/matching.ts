@@ -1,5 +1,5 @@
 // How a typed text matches a node's values, and how the matching nodes are ranked and grouped.
-import { toText, type Node } from '../bolt/values';
+import { toText, typeOfInput, type Node } from '../bolt/values';
 
 export const mostFound = 20; // of one label
 const fewestShown = 4; // of each label, however many labels have hits
@@ -33,15 +33,18 @@ export const patternsOf = (text: string): string[] =>
 export interface Hit {
   node: Node;
   key: string; // the property that matches best
-  value: string; // its value, or the matching element of a list
+  value: string; // its value, or the matching part of a list or map
   rank: number; // 0 for an equal value, and higher for looser matches
 }
+
+const leavesOf = (value: unknown): unknown[] =>
+  /^(list|map)$/.test(typeOfInput(value)) ? Object.values(value as object).flatMap(leavesOf) : [value];
 
 export const hitOf = (node: Node, text: string): Hit => {
   const [wanted, words] = [fold(text), wordsOf(text)];
   let best: Hit = { node, key: '', value: '', rank: Infinity };
   for (const [key, values] of Object.entries(node.properties)) {
-    for (const value of [values].flat().map(toText)) {
+    for (const value of leavesOf(values).map(toText)) {
       const folded = fold(value);
       const closeness = [folded === wanted, folded.startsWith(wanted), folded.includes(wanted), true].indexOf(true);
       const rank = closeness + words.filter((word) => !folded.includes(word)).length;

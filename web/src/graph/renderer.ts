@@ -3,14 +3,16 @@ import Graph from 'graphology';
 import Sigma from 'sigma';
 import { extremityArrow, pathCurved, pathLine } from 'sigma/rendering';
 import type { EdgeDisplayData, NodeDisplayData } from 'sigma/types';
+import type { Relationship } from '../bolt/values';
 import { captionOf } from '../query/cell';
 import { lookOf } from '../schema/look';
+import { bendsOf } from './bends';
 import { Captions, captionWidth, type Caption } from './captions';
 import { fade, readPalette, type Palette } from './colours';
 import { byCoordinates, coordinatesOf } from './coordinates';
 import type { GraphData } from './data';
 import { frameOf, nodeScale, roomIn, zoomOf, type Disc, type Frame, type Size } from './frame';
-import { grow, type Box, type Line, type Places, type Point } from './layout';
+import { carefulNodes, grow, type Box, type Line, type Places, type Point } from './layout';
 import { cancelLayout, layOutByForces } from './layout-client';
 import { byLevels } from './levels';
 import { curve, distanceTo, drawAlong, drawArrow, loop } from './shapes';
@@ -34,12 +36,16 @@ interface Events {
   select: (id: string | null) => void;
 }
 
+const linesOf = (relationships: Relationship[]): Line[] =>
+  relationships.map((r) => ({ from: r.startNodeElementId, to: r.endNodeElementId }));
+
 export class GraphRenderer {
   private graph = new Graph({ multi: true });
   private sigma: Sigma;
   private palette: Palette = readPalette();
   private places: Places = {};
   private frame: Frame = { x: [0, 1], y: [0, 1] }; // what the view shows before the user moves or zooms it
+  private focus?: Set<string>; // the nodes that the frame has to contain, if not all
   private scale = 1; // of nodes
   private data: GraphData | null = null; // what is drawn
   private loops: string[] = [];
@@ -267,7 +273,8 @@ export class GraphRenderer {
   // Shows a result. `keep`: it is the previous one with more or fewer nodes, which stay in place.
   async show(data: GraphData, keep: boolean): Promise<void> {
     this.palette = readPalette();
-    const lines: Line[] = data.drawn().map((r) => ({ from: r.startNodeElementId, to: r.endNodeElementId }));
+    const lines = linesOf(data.drawn());
+    const hasNewPath = !!data.path && data.path !== this.data?.path;
     const boxes: Box[] = [...data.nodes.values()].map((n) => ({
       id: n.elementId,
       width: Math.max(36, captionWidth(captionOf(n.labels, n.properties)) + 8),
@@ -281,16 +288,18 @@ export class GraphRenderer {
       data.layout === 'levels' ? byLevels(boxes, lines, aspect) : locate && byCoordinates(nodes, locate, room);
     this.leastScale = fixed ? Math.min(0.6, Math.max(0.15, 4 / Math.sqrt(nodes.length))) : 0;
     if (fixed) {
-      const moved = !keep || this.graph.order !== nodes.length;
+      const moved = !keep || hasNewPath || this.graph.order !== nodes.length;
       this.places = fixed;
       this.fill(data);
       return moved ? this.fit(false) : this.reframe();
     }
-    if (keep) {
+    // The nodes of a path need room between its ends, which only a new layout gives. A large graph would take too long.
+    if (keep && !(hasNewPath && boxes.length <= carefulNodes)) {
       this.places = grow(this.places, boxes, lines);
       this.fill(data);
       const within = (value: number, [low, high]: [number, number]) => value > low && value < high;
-      if (this.nodes().every(({ x, y }) => within(x, this.frame.x) && within(y, this.frame.y))) this.rescale();
+      if (hasNewPath) this.fit(false, data.path);
+      else if (this.nodes().every(({ x, y }) => within(x, this.frame.x) && within(y, this.frame.y))) this.rescale();
       else this.fit();
       return;
     }
@@ -328,16 +337,15 @@ export class GraphRenderer {
       });
     }
     const lineStyles = relationshipStylesOf(drawn, lookOf, this.palette);
-    const between = new Map<string, number>();
-    for (const r of drawn) {
+    const places = Object.fromEntries([...data.nodes.keys()].map((id) => [id, this.places[id]]));
+    const bends = bendsOf(places, linesOf(drawn), (at) => data.path?.has(drawn[at].elementId) ?? false);
+    const loopsAt = new Map<string, number>();
+    for (const [at, r] of drawn.entries()) {
       const ends = [r.startNodeElementId, r.endNodeElementId];
-      const pair = [...ends].sort().join(' ');
-      const nth = between.get(pair) ?? 0;
-      between.set(pair, nth + 1);
-      // The second relationship between two nodes bends one way, the third the other way.
-      const way = (nth % 2 ? 1 : -1) * (ends[0] < ends[1] ? 1 : -1);
-      const bend = nth === 0 ? {} : { path: 'curved', curvature: way * 0.25 * Math.ceil(nth / 2) };
+      const bend = bends[at] ? { path: 'curved', curvature: bends[at] } : {};
       const isLoop = ends[0] === ends[1];
+      const nth = loopsAt.get(ends[0]) ?? 0;
+      if (isLoop) loopsAt.set(ends[0], nth + 1);
       if (isLoop) this.loops.push(r.elementId);
       const shape = isLoop ? { visibility: 'hidden', nth } : bend;
       graph.addEdgeWithKey(r.elementId, ends[0], ends[1], { ...lineStyles.of(r), ...shape });
@@ -359,12 +367,15 @@ export class GraphRenderer {
 
   private reframe() {
     if (!this.graph.order) return;
-    const { x, y } = (this.frame = frameOf(this.nodes(), this.view()));
+    const focused = this.graph.filterNodes((id) => this.focus?.has(id) ?? false).map((id) => this.places[id]);
+    const { x, y } = (this.frame = frameOf(focused.length ? focused : this.nodes(), this.view()));
     this.sigma.setCustomBBox({ x, y: [-y[1], -y[0]] });
     this.rescale();
   }
 
-  fit(animated = true) {
+  // Brings the nodes of `focus` into view, or else all nodes.
+  fit(animated = true, focus?: Set<string>) {
+    this.focus = focus;
     this.reframe();
     if (animated) void this.sigma.getCamera().reset();
     else this.sigma.getCamera().setState({ x: 0.5, y: 0.5, ratio: 1, angle: 0 });

@@ -1,17 +1,18 @@
 // Finds nodes by a typed value. Indexes answer first. The scans that follow take one label at a time, so that a label
 // with many hits or many nodes cannot hide the hits of another label.
 import { connections } from '../app/session';
+import { internal } from '../bolt/connections';
 import { readFailure } from '../bolt/errors';
 import type { Node } from '../bolt/values';
 import { quoted } from '../cypher/tokens';
-import { ownColumn } from '../performance/own';
 import { names } from '../schema/names';
 import { foldInCypher, groupByLabels, hitOf, mostFound, patternsOf, type Group, type Hit } from './matching';
 
 const mostNamedKeys = 100;
 const mostFloats = 32; // a longer list of floats is an embedding, whose digits would match every number
 const passTime = 3000; // ms of the server's time for each pass over the labels
-const returned = `RETURN n AS ${ownColumn} LIMIT ${mostFound + 1}`; // the extra node shows that there are more
+const returned = `RETURN n LIMIT ${mostFound + 1}`; // the extra node shows that there are more
+const jsonKey = String.raw`"(?:[^"\\]|\\.)*":`;
 const lateScan = `Not all nodes could be searched within ${passTime / 1000} s. An index on the property finds them at once.`;
 const lateWordScan = 'All nodes were searched for the text as typed, but not all for lists and other spellings.';
 
@@ -49,18 +50,19 @@ const literalScan = (label: string, keys: string[], test: string): string => {
   return `MATCH (n:${label}) WHERE ${named || `any(key IN keys(n) WHERE ${fits('n[key]')})`} ${returned}`;
 };
 
-// This slower scan ignores accents and the order of the words, and looks inside lists.
+// This slower scan ignores accents and the order of the words, and looks inside lists and maps.
 const wordScan = (label: string): string => `MATCH (n:${label})
   WITH n, [items IN [key IN keys(n) | [] + n[key]] WHERE size(items) <= ${mostFloats} OR NOT items[0] IS :: FLOAT] AS lists
   WITH n, reduce(text = '', items IN lists |
-    text + reduce(part = '', item IN items | part + ' ' + coalesce(toStringOrNull(item), ''))) AS text
+    text + reduce(part = '', item IN items | part + ' ' + CASE WHEN item IS :: MAP | LIST<ANY>
+      THEN apoc.text.replace(apoc.convert.toJson(item), $jsonKey, '') ELSE coalesce(toStringOrNull(item), '') END)) AS text
   WITH n, ${foldInCypher('text')} AS folded
   WHERE all(pattern IN $patterns WHERE folded =~ pattern) ${returned}`;
 
 const parametersFor = (text: string) => {
   const isInteger = /^-?\d+$/.test(text) && BigInt.asIntN(64, BigInt(text)) === BigInt(text);
   const number = isInteger ? BigInt(text) : Number(text) || null;
-  return { text, number, lower: text.toLowerCase(), patterns: patternsOf(text) };
+  return { text, number, lower: text.toLowerCase(), patterns: patternsOf(text), jsonKey };
 };
 
 // Reports the findings whenever they change, until the signal aborts the search.
@@ -86,7 +88,15 @@ export const search = async (
         counts[i]++;
       };
       const { home } = connections();
-      const stream = connections().stream(database, home, 'READ', statement, parameters, { row }, { timeout });
+      const stream = connections().stream(
+        database,
+        home,
+        'READ',
+        statement,
+        parameters,
+        { row },
+        { timeout, metadata: internal },
+      );
       signal.onabort = () => void stream.stop().catch(() => {});
       try {
         const { resultAvailableAfter, resultConsumedAfter } = await stream.done;

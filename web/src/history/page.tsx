@@ -1,6 +1,7 @@
 // The History view lists the database's commits, newest first. The user can view the graph before a commit, or undo the
 // commit. All batches of a statement share one row. Further tabs list the snapshots and the dropped databases.
 import { useEffect, useState } from 'preact/hooks';
+import { mayChange } from '../app/rights';
 import { go } from '../app/routes';
 import { system } from '../bolt/connections';
 import { isForbidden, type Failure } from '../bolt/errors';
@@ -117,14 +118,16 @@ const Row = ({ database, commit, schema, undos, earliest, undone }: RowProps) =>
         >
           See before
         </Button>
-        <Button
-          aria-label={`Undo ${kind} ${txId}…`}
-          disabled={!undoable}
-          title={undoable ? 'Shows what would change first' : 'An undo leaves indexes and constraints as they are'}
-          onClick={() => openUndo({ database, target, isIncomplete, done: undone })}
-        >
-          Undo…
-        </Button>
+        {mayChange('write', database) && (
+          <Button
+            aria-label={`Undo ${kind} ${txId}…`}
+            disabled={!undoable}
+            title={undoable ? 'Shows what would change first' : 'An undo leaves indexes and constraints as they are'}
+            onClick={() => openUndo({ database, target, isIncomplete, done: undone })}
+          >
+            Undo…
+          </Button>
+        )}
       </div>
     </li>
   );
@@ -154,7 +157,7 @@ const Empty = ({ database, window }: { database: string; window: Window }) => (
     {window.last === 0 ? (
       <div class="row">
         <p>Nothing has been committed here yet. Each commit will be listed here, and can be undone.</p>
-        <Button onClick={() => go('query')}>Write something</Button>
+        {mayChange('create', database) && <Button onClick={() => go('query')}>Write something</Button>}
       </div>
     ) : (
       <>

@@ -1,6 +1,7 @@
 // The snapshots of a database: making, opening, copying, restoring and dropping them.
 import { useState } from 'preact/hooks';
 import { Field } from '../access/fields';
+import { isGranted } from '../app/rights';
 import { go } from '../app/routes';
 import { connections, session } from '../app/session';
 import { tell, toPresent } from '../database/banner';
@@ -99,7 +100,9 @@ const Acts = (props: OneProps) => {
       <Button aria-label={`Open ${name}`} title={`Reads it as the database ${state}`} onClick={open}>
         Open
       </Button>
-      <IconButton icon="more" class="quiet" label={`Actions for ${name}`} aria-haspopup="menu" onClick={actions} />
+      {isGranted('copy', props.database) && (
+        <IconButton icon="more" class="quiet" label={`Actions for ${name}`} aria-haspopup="menu" onClick={actions} />
+      )}
     </>
   );
 };
@@ -112,14 +115,16 @@ export const Snapshots = ({ database }: { database: string }) => {
     <>
       <div class="verdict">
         <p>A snapshot keeps a state of “{database}” under a name, to be read, copied or restored.</p>
-        <div class="row">
-          <Button icon="copy" onClick={() => openCopy(database)}>
-            Copy the database…
-          </Button>
-          <Button icon="plus" disabled={!all} onClick={() => openDialog('New snapshot', <NewSnapshot {...props} />)}>
-            New snapshot…
-          </Button>
-        </div>
+        {isGranted('copy', database) && (
+          <div class="row">
+            <Button icon="copy" onClick={() => openCopy(database)}>
+              Copy the database…
+            </Button>
+            <Button icon="plus" disabled={!all} onClick={() => openDialog('New snapshot', <NewSnapshot {...props} />)}>
+              New snapshot…
+            </Button>
+          </div>
+        )}
       </div>
       <section>
         {failure && <p role="alert">{failure.message}</p>}

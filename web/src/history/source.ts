@@ -1,7 +1,6 @@
 // Reads a database's commits, and previews the changes of an undo.
 import { connections } from '../app/session';
 import type { Parameters } from '../bolt/connections';
-import { readFailure } from '../bolt/errors';
 import type { Node } from '../bolt/values';
 import { standingUndos, undoProcedure, type Target } from './undos';
 
@@ -63,22 +62,21 @@ export const readWindow = async (database: string): Promise<Window> => {
 
 const countsOf = (row: Parameters) => Object.fromEntries(counters.map((name) => [name, Number(row[name])]));
 
-// Runs `rest` on the commits before $before. Members of 0.9.0 lack the column `newer`, which is null there.
-const askHistory = (database: string, columns: string, newer: string, rest: string, parameters: Parameters) => {
-  const ask = (ending: string) =>
-    connections().ask(database, `CALL db.history($before) YIELD ${columns}${ending} ${rest}`, parameters);
-  return ask(`, ${newer} WITH *`).catch((error) => {
-    if (!readFailure(error).message.includes(newer)) throw error;
-    return ask(` WITH *, null AS ${newer}`);
-  });
+// Runs `rest` on the commits before $before.
+const askHistory = (database: string, columns: string, rest: string, parameters: Parameters) =>
+  connections().ask(database, `CALL db.history($before) YIELD ${columns} WITH * ${rest}`, parameters);
+
+// A batch is undone with its whole statement, because that statement's undo would fail after the undo of one batch.
+export const targetOf = async (database: string, txId: number): Promise<Target> => {
+  const [row] = await askHistory(database, 'statementId', 'RETURN * LIMIT 1', { before: BigInt(txId + 1) });
+  return row?.statementId ? { kind: 'statement', txId: Number(row.statementId) } : { kind: 'commit', txId };
 };
 
 // Reads the next commits, up to and including the first batch of a statement that is not listed yet.
 const readUpToBatch = async (database: string, { before, listed }: Start, onlyDeletions: boolean) => {
   const rows = await askHistory(
     database,
-    `txId, time, user, metadata, schemaChanged, ${counters.join(', ')}`,
-    'statementId',
+    `txId, time, user, metadata, schemaChanged, statementId, ${counters.join(', ')}`,
     `WHERE (statementId IS NULL OR NOT statementId IN $listed)
      ${onlyDeletions ? 'AND nodesDeleted + relationshipsDeleted > 0' : ''} RETURN * LIMIT ${pageSize + 1}`,
     { before: BigInt(before), listed: listed.map(BigInt) },
@@ -143,8 +141,7 @@ export const readCommits = async (
 export const readUndos = async (database: string, oldest: number, last: number): Promise<Map<number, number>> => {
   const rows = await askHistory(
     database,
-    'txId, metadata',
-    'undoneTxId',
+    'txId, metadata, undoneTxId',
     `LIMIT $count WITH * WHERE coalesce(undoneTxId, metadata.undoes) IS NOT NULL RETURN txId, metadata, undoneTxId`,
     { before: BigInt(last + 1), count: BigInt(last - oldest) },
   );

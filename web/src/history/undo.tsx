@@ -1,7 +1,7 @@
 // The undo dialog: previews the changes or names the conflicting later commits, and runs the undo.
 import { connections } from '../app/session';
-import { toJsonText } from '../bolt/values';
-import { toPresent } from '../database/banner';
+import { toLiteral } from '../bolt/values';
+import { tell, toPresent } from '../database/banner';
 import { isPast } from '../database/name';
 import { database as chosen, refreshDatabase } from '../database/state';
 import { captionOf } from '../query/cell';
@@ -9,14 +9,15 @@ import { changesOf } from '../query/changes';
 import { Label } from '../schema/label';
 import { Action, Points } from '../ui/action';
 import { Button } from '../ui/controls';
+import { Folded } from '../ui/folded';
 import { useLoaded } from '../ui/load';
 import { openDialog } from '../ui/overlay';
 import { capital, list, number, plural } from '../ui/text';
 import { lookBefore } from './before';
-import { readPreview, type Change, type Entity, type Preview, type Total } from './source';
+import { readPreview, targetOf, type Change, type Entity, type Preview, type Total } from './source';
 import { metadataFor, undoStatement, type Target } from './undos';
 
-const longest = 120; // the maximum number of characters that are shown of a value
+const longest = 120; // the maximum number of characters that are shown of a node's name
 const mostInTheWay = 5; // the maximum number of conflicting commits that the dialog names
 
 const cut = (text: string) => (text.length > longest ? `${text.slice(0, longest)}…` : text);
@@ -58,10 +59,17 @@ const Difference = ({ now, then }: { now: Entity; then: Entity }) => {
   const fields = ({ labels, properties }: Entity) =>
     new Map([
       [':labels', labels?.map((label) => `:${label}`).join('') || undefined],
-      ...Object.entries(properties).map(([key, value]) => [key, toJsonText(value)] as const),
+      ...Object.entries(properties).map(([key, value]) => [key, toLiteral(value)] as const),
     ]);
   const [from, to] = [fields(now), fields(then)];
-  const value = (text?: string) => (text === undefined ? <i>none</i> : <code>{cut(text)}</code>);
+  const value = (text?: string) =>
+    text === undefined ? (
+      <i>none</i>
+    ) : (
+      <code>
+        <Folded text={text} />
+      </code>
+    );
   return (
     <>
       {[...new Set([...from.keys(), ...to.keys()])]
@@ -82,7 +90,11 @@ const Values = ({ change: { now, then, conflict } }: { change: Change }) => {
     );
   if (now && then) return <Difference now={now} then={then} />;
   const properties = Object.entries((now ?? then)?.properties ?? {});
-  return <code>{cut(properties.map(([key, value]) => `${key}: ${toJsonText(value)}`).join(', '))}</code>;
+  return (
+    <code>
+      <Folded text={properties.map(([key, value]) => `${key}: ${toLiteral(value)}`).join(', ')} />
+    </code>
+  );
 };
 
 const Changes = ({ preview: { changes, totals, nodes } }: { preview: Preview }) => (
@@ -135,7 +147,11 @@ const Conflicts = ({ totals, ...props }: Props & { totals: Total[] }) => {
           ? 'They changed the same data later. Undo them first, the newest first.'
           : 'It changed the same data later. Undo that one first.'}
       </p>
-      <Button onClick={() => openUndo({ ...props, target: { kind: 'commit', txId: all[0] }, isIncomplete: false })}>
+      <Button
+        onClick={() =>
+          targetOf(props.database, all[0]).then((target) => openUndo({ ...props, target, isIncomplete: false }), tell)
+        }
+      >
         Go to commit {all[0]}
       </Button>
     </div>

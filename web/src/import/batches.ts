@@ -30,7 +30,7 @@ const batchAt = (rows: Row[], from: number): Row[] => {
 };
 
 // These errors of the server promise that nothing was committed. A lost connection does not.
-const hadNoEffect = ({ code }: Failure): boolean => /^Neo\.(Client|Transient)Error\./.test(code);
+const hadNoEffect = ({ effect = 'none' }: Failure): boolean => effect === 'none';
 
 // Resumes the import from `account`. Yields an updated account before the first batch and after each batch. If the
 // import fails, the last account has the failure.

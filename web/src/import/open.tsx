@@ -1,7 +1,7 @@
 // Opens the import dialog for a file that the user chooses, or drops anywhere on the page.
 import { useEffect, useState } from 'preact/hooks';
+import { mayChange } from '../app/rights';
 import { system } from '../bolt/connections';
-import { isPast } from '../database/name';
 import { database, trouble } from '../database/state';
 import { dialogOpen, openDialog, toast } from '../ui/overlay';
 
@@ -9,7 +9,7 @@ const mostMegabytes = 50; // the whole table is held in memory
 
 const refusal = (files: File[]): string | undefined => {
   if (dialogOpen()) return 'Close the dialog first.';
-  if (database.value === system || trouble.value || isPast(database.value))
+  if (database.value === system || trouble.value || !mayChange('create', database.value))
     return `Nothing can be imported into “${database.value}”. Choose another database.`;
   if (files.length > 1) return 'Drop one file at a time: first the nodes, then the relationships.';
   if (files[0].size > mostMegabytes * 1e6)

@@ -1,5 +1,6 @@
 // The Performance view shows a database's missing indexes and its costliest statements.
 import { useState } from 'preact/hooks';
+import { mayChange } from '../app/rights';
 import { connections, session } from '../app/session';
 import { system } from '../bolt/connections';
 import { isForbidden, readFailure, type Failure } from '../bolt/errors';
@@ -15,7 +16,6 @@ import { useLoaded, type Loaded } from '../ui/load';
 import { openDialog, toast } from '../ui/overlay';
 import { list, number, plural } from '../ui/text';
 import { Costs } from './costs';
-import { isOwn } from './own';
 import { clearFigures, readAdvice, readCosts, type Advice } from './source';
 
 const mostQueries = 3; // the maximum number of statements that are listed under an advised index
@@ -64,9 +64,11 @@ const Advised = ({ advice, database, refresh }: Place & { advice: Advice }) => {
           </p>
         )}
       </div>
-      <Button icon="plus" aria-disabled={busy || undefined} onClick={create}>
-        Create index
-      </Button>
+      {mayChange('index', database) && (
+        <Button icon="plus" aria-disabled={busy || undefined} onClick={create}>
+          Create index
+        </Button>
+      )}
     </li>
   );
 };
@@ -130,7 +132,7 @@ const Figures = ({ database }: { database: string }) => {
   const { value: costs, failure } = useLoaded(() => readCosts(database), [looks]);
   const advice = useLoaded(() => readAdvice(database), [looks]);
   const admin = session.value?.admin;
-  const listed = costs?.filter((cost) => !isOwn(cost.query)) ?? [];
+  const listed = costs ?? [];
   return (
     <main class="page performance" id="main">
       <header class="verdict">

@@ -1,12 +1,49 @@
-import { isNode, isPath, isRelationship, toDisplayText, type Node, type Relationship } from '../bolt/values';
+import {
+  isNode,
+  isPath,
+  isRelationship,
+  toDisplayText,
+  toJsonText,
+  toLiteral,
+  toShownText,
+  type Node,
+  type Relationship,
+} from '../bolt/values';
 import { captionKey, colourOf } from '../schema/look';
 import { uniqueKeys } from '../schema/names';
+import { Button } from '../ui/controls';
+import { closeDialog, openDialog } from '../ui/overlay';
 
-const longest = 400; // characters of a cell; the whole value is in JSON and in exports
+const longest = 400; // characters of a cell; a click shows the whole value
 const longestCaption = 120;
 const longestProperty = 60;
 
 const cut = (text: string, most = longest) => (text.length > most ? `${text.slice(0, most)}…` : text);
+
+// On one line. A text with line ends gets quotes and escapes.
+export const cellText = (value: unknown): string => {
+  if (ArrayBuffer.isView(value)) return toDisplayText(value);
+  return typeof value === 'string' && /[\n\r\t]/.test(value) ? toLiteral(value) : toShownText(value);
+};
+
+export const showWhole = (column: string, value: unknown) => {
+  const isEntity = isNode(value) || isRelationship(value) || isPath(value);
+  openDialog(
+    'Value',
+    <>
+      <h2>{column}</h2>
+      <pre class="call whole-value" tabIndex={0}>
+        {isEntity ? toJsonText(value, true) : toShownText(value)}
+      </pre>
+      <footer>
+        <Button data-autofocus onClick={closeDialog}>
+          Close
+        </Button>
+      </footer>
+    </>,
+    'wide',
+  );
+};
 
 export const captionOf = (labels: string[], properties: Record<string, unknown>): string => {
   const key = captionKey(labels[0], properties);
@@ -20,8 +57,10 @@ export const entityText = (entity: Node | Relationship): string => {
   const first = isNode(entity) ? [uniqueKeys.value.get(tokens[0]), captionKey(tokens[0], properties)] : [];
   const keys = Object.keys(properties);
   const pairs = [...new Set([...first.flatMap((key) => keys.filter((own) => own === key)), ...keys])].map((key) => {
-    const text = cut(toDisplayText(properties[key]), longestProperty);
-    return `${key}: ${typeof properties[key] === 'string' ? JSON.stringify(text) : text}`;
+    const value = properties[key];
+    const text =
+      typeof value === 'string' ? toLiteral(cut(value, longestProperty)) : cut(cellText(value), longestProperty);
+    return `${key}: ${text}`;
   });
   const head = tokens.map((token) => `:${token}`).join('');
   return head && !pairs.length ? head : `${head} {${pairs.join(', ')}}`.trim();
@@ -56,5 +95,5 @@ export const Cell = ({ value }: { value: unknown }) => {
       </span>
     );
   }
-  return <>{cut(toDisplayText(value))}</>;
+  return <>{cut(cellText(value))}</>;
 };

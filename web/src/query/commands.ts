@@ -7,7 +7,7 @@ import { fromInput } from '../bolt/values';
 import { unquoted } from '../cypher/tokens';
 import { readDatabases } from '../database/list';
 import { chooseDatabase, homeDatabase } from '../database/state';
-import { assignParameter, parameters, parameterValues } from './parameters';
+import { assignParameter, parameters, parameterValues, storable } from './parameters';
 
 // A row of dbms.help.
 export interface HelpEntry {
@@ -78,7 +78,7 @@ const evaluate = async (database: string, expression: string): Promise<unknown> 
 const param = async (database: string, rest: string): Promise<Answer> => {
   if (rest === 'clear') parameters.value = new Map();
   else if (rest.startsWith('{')) {
-    const json = fromInput(rest); // stays a string unless the input is JSON; a Cypher map has unquoted keys
+    const json = storable(fromInput(rest)); // stays a string unless the input is JSON; a Cypher map has unquoted keys
     const map = typeof json === 'string' ? await evaluate(database, rest) : json;
     if (!map || Object.getPrototypeOf(map) !== Object.prototype)
       throw new CommandError('Write `:param {NAME: VALUE, ...}`.');

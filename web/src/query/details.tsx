@@ -2,6 +2,7 @@
 import type { ComponentChildren } from 'preact';
 import { toJsonText, type Node, type Relationship } from '../bolt/values';
 import { bundlesOf, collapse, mostExpanded, type Bundle } from '../graph/explore';
+import { homeOf } from '../graph/homes';
 import { selected } from '../graph/selection';
 import { PathButton } from '../graph/tools';
 import { expandSelected, hideSelected } from '../graph/view';
@@ -60,6 +61,9 @@ interface PanelProps {
   children: ComponentChildren;
 }
 
+const Home = ({ name, source }: { name?: string; source: string }) =>
+  name && name !== source ? <p class="note">In “{name}”</p> : null;
+
 const Panel = ({ result, entity, kind, title, counts, action, children }: PanelProps) => (
   <aside class="details" aria-label="Details">
     <header>
@@ -67,6 +71,7 @@ const Panel = ({ result, entity, kind, title, counts, action, children }: PanelP
       <IconButton icon="close" label="Close details" onClick={select(null)} />
     </header>
     <h2>{title}</h2>
+    <Home name={homeOf(result.homes, entity.elementId)} source={result.source} />
     {counts}
     <Properties key={entity.elementId} result={result} entity={entity} />
     {children}
@@ -102,8 +107,9 @@ const Counts = ({ relationships }: { relationships: ReturnType<typeof relationsh
 );
 
 const NodeDetails = ({ result, node }: { result: Result; node: Node }) => {
-  const counted = useLoaded(() => bundlesOf(result.source, node.elementId), [result.rows]);
+  const counted = useLoaded(() => bundlesOf(result.homes, node.elementId), [result.rows]);
   const relationships = relationshipsOf(result, node.elementId, counted.value ?? []);
+  const isStored = !!homeOf(result.homes, node.elementId);
   const other = (r: Relationship) =>
     result.graph.nodes.get(r.startNodeElementId === node.elementId ? r.endNodeElementId : r.startNodeElementId)!;
   return (
@@ -117,8 +123,8 @@ const NodeDetails = ({ result, node }: { result: Result; node: Node }) => {
       counts={relationships.length > 0 && <Counts relationships={relationships} />}
       action={
         <>
-          <PathButton result={result} node={node} />
-          {result.graph.expansions.has(node.elementId) ? (
+          {isStored && <PathButton result={result} node={node} />}
+          {!isStored ? null : result.graph.expansions.has(node.elementId) ? (
             <Button title="Takes back what Expand has added" onClick={() => collapse(node.elementId)}>
               Collapse
             </Button>

@@ -62,7 +62,7 @@ export const editExample = (example: Example) => {
   for (const [name, value] of Object.entries(example.inputs ?? {})) typeParameter(name, value);
 };
 
-export const runExample = (example: Example) => {
+export const runExample = (example: Example, where?: string) => {
   editExample(example);
-  void run(example.text, { show: example.view });
+  void run(example.text, { show: example.view, where });
 };

@@ -1,6 +1,6 @@
 // A result as a file. Made here: nothing is sent anywhere.
-import { toText } from '../bolt/values';
-import { rowAsJson } from './json';
+import { toExportedJson, toText } from '../bolt/values';
+import { rowOf } from './json';
 import type { Result } from './run';
 
 const slice = 5000; // rows for each part, so that no single string holds a million of them
@@ -13,7 +13,7 @@ export const csvField = (value: unknown): string => {
   const plain = toText(value);
   const isNumber = typeof value === 'bigint' || Number.isFinite(value);
   const text = !isNumber && formula.test(plain) ? `'${plain}` : plain;
-  return /[",;\t\r\n]|^\s|\s$/.test(text) ? `"${text.replaceAll('"', '""')}"` : text;
+  return /[",;\t\r\n]|^\s|\s$|^$/.test(text) ? `"${text.replaceAll('"', '""')}"` : text;
 };
 
 export const toCsv = ({ columns, rows }: Pick<Result, 'columns' | 'rows'>): string[] => {
@@ -34,7 +34,7 @@ export const toJsonParts = (result: Result): string[] => {
   for (let from = 0; from < result.rows.length; from += slice) {
     const end = Math.min(result.rows.length, from + slice);
     const some = [];
-    for (let i = from; i < end; i++) some.push(rowAsJson(result, i));
+    for (let i = from; i < end; i++) some.push(toExportedJson(rowOf(result, i)));
     parts.push(some.join(',\n'), end < result.rows.length ? ',\n' : '\n');
   }
   return [...parts, ']\n'];

@@ -2,10 +2,11 @@
 import { WithManualLinks } from '../app/manual';
 import { consequenceOf, titleOf, type Failure } from '../bolt/errors';
 import { Cypher } from '../cypher/highlight';
+import { database } from '../database/state';
 import { Button } from '../ui/controls';
 import { Icon } from '../ui/icons';
 import { lengthOfName } from './check';
-import { correct, run, text, type Script } from './run';
+import { correct, run, text, type Placed } from './run';
 
 const Place = ({
   statement,
@@ -54,17 +55,20 @@ export const Sentence = ({ text: sentence }: { text: string }) => (
   </>
 );
 
-interface Props extends Script {
+// Ends the caption of a button that runs in another database than the chosen one.
+export const inOther = (where: string) => (where === database.value ? '' : ` in “${where}”`);
+
+interface Props extends Placed {
   failure: Failure;
   wrote: boolean;
   part: number; // of a script; those before it have run
 }
 
-export const FailureView = ({ script, range, failure, wrote, part }: Props) => {
+export const FailureView = ({ script, range, where, failure, wrote, part }: Props) => {
   const { line, column = 1, offset = 0, wrong, suggestion } = failure;
   const fix = () => {
     const mended = correct({ script, range }, offset, wrong!, suggestion!);
-    void run(text.value, { range: mended, first: part });
+    void run(text.value, { range: mended, first: part, where });
   };
   return (
     <div class="failure" role="alert">
@@ -84,7 +88,7 @@ export const FailureView = ({ script, range, failure, wrote, part }: Props) => {
       <div class="row">
         {suggestion && wrong && (
           <Button class="primary" onClick={fix}>
-            Use “{suggestion}” and run
+            Use “{suggestion}” and run{inOther(where)}
           </Button>
         )}
         <span class="note">

@@ -1,7 +1,9 @@
 // Before the first result: a small graph to load, and queries to begin with.
 import { ManualLink } from '../app/manual';
+import { mayChange } from '../app/rights';
 import { system } from '../bolt/connections';
 import { NoGraph } from '../database/banner';
+import { openChooser } from '../database/chooser';
 import { isPast } from '../database/name';
 import { database, trouble } from '../database/state';
 import { chooseFile } from '../import/open';
@@ -15,8 +17,9 @@ import { phase, run } from './run';
 import { shop, shopTour, type Example } from './shop';
 
 const load = async (statement: string, [first]: Example[]) => {
+  const where = database.value;
   await run(statement);
-  if (phase.value.name === 'idle') runExample(first); // else there is an error to be seen
+  if (phase.value.name === 'idle') runExample(first, where); // else there is an error to be seen
 };
 
 const Tour = ({ list, disabled }: { list: Example[]; disabled: boolean }) => (
@@ -49,6 +52,15 @@ export const First = () => {
     return (
       <div class="waiting">
         <p>The database was empty at that moment.</p>
+      </div>
+    );
+  if (empty && !mayChange('create', database.value))
+    return (
+      <div class="waiting">
+        <p>“{database.value}” has no nodes that you may see.</p>
+        <Button icon="database" onClick={openChooser}>
+          Choose another database
+        </Button>
       </div>
     );
   return (

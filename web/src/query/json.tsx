@@ -3,14 +3,14 @@ import { toJsonText } from '../bolt/values';
 import { useVirtualRows } from '../ui/virtual';
 import type { Result } from './run';
 
-export const rowAsJson = (result: Result, index: number, indented = false): string =>
-  toJsonText(Object.fromEntries(result.columns.map((name, i) => [name, result.rows[index][i]])), indented);
+export const rowOf = ({ columns, rows }: Result, index: number): object =>
+  Object.fromEntries(columns.map((name, i) => [name, rows[index][i]]));
 
 const sign = /("(?:[^"\\]|\\.)*")(?=:)|("(?:[^"\\]|\\.)*")|(-?\b\d[\d.eE+-]*)/g;
 
 // A row as a part of one list: brackets before the first and after the last.
 const rowText = (result: Result, index: number, count: number) => {
-  const row = rowAsJson(result, index, true).replaceAll('\n', '\n ');
+  const row = toJsonText(rowOf(result, index), true).replaceAll('\n', '\n ');
   return `${index === 0 ? '[' : ' '}${row}${index === count - 1 ? ']' : ','}`;
 };
 

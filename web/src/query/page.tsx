@@ -1,11 +1,14 @@
 // The query page: editor above, result below, lists at the side.
 import { useEffect, useReducer } from 'preact/hooks';
-import { linkTo, route } from '../app/routes';
+import { mayChange } from '../app/rights';
+import { go, linkTo, route } from '../app/routes';
+import { connections } from '../app/session';
 import { noticesOf } from '../bolt/errors';
 import { nameOfMember } from '../cluster/state';
 import { isCommand } from '../cypher/script';
 import { isSecret, parametersOf } from '../cypher/tokens';
-import { database } from '../database/state';
+import { tell } from '../database/banner';
+import { chooseDatabase, database } from '../database/state';
 import { openFinder } from '../graph/finder';
 import { selected } from '../graph/selection';
 import { GraphView, picture } from '../graph/view';
@@ -22,7 +25,7 @@ import { DetailsSlot } from './details-slot';
 import { Earlier } from './earlier';
 import { Editor } from './editor';
 import { download, toCsv, toJsonParts } from './export';
-import { FailureView } from './failure';
+import { FailureView, inOther } from './failure';
 import { First } from './first';
 import { Help } from './help';
 import { history } from './history';
@@ -44,7 +47,7 @@ import {
   text,
   view,
   type Result,
-  type Script,
+  type Placed,
   type View,
 } from './run';
 import { saveQuery, Side, sideOpen, toggleSide } from './side';
@@ -116,7 +119,9 @@ const EditorSection = () => {
           onClick={toggleSide}
         />
         <IconButton icon="save" class="quiet" label="Save this query" onClick={saveQuery} />
-        <IconButton icon="import" class="quiet" label="Import a CSV file" onClick={chooseFile} />
+        {mayChange('create', database.value) && (
+          <IconButton icon="import" class="quiet" label="Import a CSV file" onClick={chooseFile} />
+        )}
         <Button icon="search" class="quiet find-node" onClick={openFinder}>
           Find a node
         </Button>
@@ -146,6 +151,11 @@ const EditorSection = () => {
   );
 };
 
+const sourceText = ({ source, wrote, summary }: Result) => {
+  if (!summary) return 'cut short';
+  return wrote ? `in ${source}` : `from ${source || 'several graphs'}`;
+};
+
 const Summary = ({ shown }: { shown: Result }) => {
   const state = phase.value;
   useClock(state.name === 'running');
@@ -171,7 +181,12 @@ const Summary = ({ shown }: { shown: Result }) => {
   return (
     <p class="sum">
       <b>{shown.cut ? `the first ${number(mostRows)} rows` : size}</b>
-      {!isCommand(shown) && shown.source !== database.value && <span class="tag source">from {shown.source}</span>}
+      {!isCommand(shown) && shown.source !== database.value && <span class="tag source">{sourceText(shown)}</span>}
+      {shown.edited && !graph && (
+        <span class="tag" title="Nodes and relationships show the edit. Run the query again for the other columns.">
+          edited since
+        </span>
+      )}
       <span hidden={isCommand(shown)}>
         {changes && `${changes}, `}
         {shown.wrote ? 'written through' : 'read on'} {nameOfMember(shown.address)} in {duration(shown.ms ?? 0)}
@@ -214,6 +229,11 @@ const deleted = ({ summary }: Result) => {
   return !!(counts?.nodesDeleted || counts?.relationshipsDeleted);
 };
 
+const openHistory = (event: Event, name: string) => {
+  event.preventDefault();
+  chooseDatabase(connections(), name).then(() => go('history'), tell);
+};
+
 const Body = ({ shown }: { shown: Result }) => {
   const count = arrived.value;
   if (view.value === 'plan' && !isCommand(shown)) return <Plan result={shown} />;
@@ -230,9 +250,12 @@ const Body = ({ shown }: { shown: Result }) => {
               : 'Nothing in the database fits the statement.'}
           </p>
         )}
-        {deleted(shown) && shown.source === database.value && (
+        {deleted(shown) && (
           <p class="note">
-            Deleted by mistake? <a href="#/history">Find the commit and undo it</a>
+            Deleted by mistake?{' '}
+            <a href="#/history" onClick={(event) => openHistory(event, shown.source)}>
+              Find the commit and undo it
+            </a>
           </p>
         )}
       </div>
@@ -293,12 +316,12 @@ const Waiting = ({ since }: { since: number }) => {
   );
 };
 
-const Stopped = ({ script, range }: Script) => (
+const Stopped = ({ script, range, where }: Placed) => (
   <div class="waiting">
     <h2>Stopped</h2>
     <p>The server has been told to end the statement. What it had not committed is undone.</p>
-    <Button icon="play" onClick={() => run(script, { range })}>
-      Run it again
+    <Button icon="play" onClick={() => run(script, { range, where })}>
+      Run it again{inOther(where)}
     </Button>
   </div>
 );

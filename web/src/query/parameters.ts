@@ -1,7 +1,8 @@
 // The values of $names: typed into their fields, or computed by :param.
 import { signal } from '@preact/signals';
 import type { Parameters } from '../bolt/connections';
-import { fromInput, toText } from '../bolt/values';
+import { CommandError } from '../bolt/errors';
+import { fromInput, toText, Unstorable } from '../bolt/values';
 import { parametersOf } from '../cypher/tokens';
 
 interface Parameter {
@@ -19,5 +20,11 @@ export const assignParameter = (name: string, value: unknown) => set(name, { tex
 
 export const parameterOf = (name: string): Parameter => parameters.value.get(name) ?? { text: '', value: '' };
 
+export const storable = (value: unknown): unknown => {
+  if (value instanceof Unstorable) throw new CommandError(value.reason);
+  return value;
+};
+
+// Throws if a value cannot be sent as it was typed.
 export const parameterValues = (statement: string): Parameters =>
-  Object.fromEntries(parametersOf(statement).map((name) => [name, parameterOf(name).value]));
+  Object.fromEntries(parametersOf(statement).map((name) => [name, storable(parameterOf(name).value)]));

@@ -5,7 +5,8 @@ import { connections } from '../app/session';
 import { readFailure } from '../bolt/errors';
 import { isNode, toJsonText, type Node, type Relationship } from '../bolt/values';
 import { Cypher } from '../cypher/highlight';
-import { amend } from '../graph/explore';
+import { showEdit } from '../graph/explore';
+import { homeOf } from '../graph/homes';
 import { Button } from '../ui/controls';
 import type { Result } from './run';
 
@@ -51,10 +52,11 @@ export const PropertyForm = (props: Props) => {
     if (disabled) return;
     setBusy(true);
     try {
-      const [row] = await connections().write(result.source, statement, { id: entity.elementId, ...parameters });
+      const home = homeOf(result.homes, entity.elementId)!;
+      const [row] = await connections().write(home, statement, { id: entity.elementId, ...parameters });
       if (!row)
         throw new Error('Nothing was saved, because the data was changed or deleted meanwhile. Run the query again.');
-      await amend(result, (graph) => graph.replacing(row.e as Node | Relationship));
+      await showEdit(result, row.e as Node | Relationship);
       close();
     } catch (error) {
       setFailure(readFailure(error).message);

@@ -1,9 +1,12 @@
 // The properties in the details panel, which can be edited, added and removed. An edit keeps the value's type.
 import { useState } from 'preact/hooks';
-import { toDisplayText, toText } from '../bolt/values';
+import { mayChange } from '../app/rights';
+import { toShownText, toText } from '../bolt/values';
 import { quoted } from '../cypher/tokens';
 import { isPast } from '../database/name';
+import { homeOf, isVirtual } from '../graph/homes';
 import { Button, IconButton } from '../ui/controls';
+import { Folded } from '../ui/folded';
 import { PropertyForm, type Target } from './property-form';
 import { typeToKeep, valueTypes, type ValueType } from './value-types';
 
@@ -86,26 +89,20 @@ const AddForm = (form: FormProps) => {
   );
 };
 
-const longestUnfolded = 160; // characters
-
-const Folded = ({ text }: { text: string }) => {
-  const [open, setOpen] = useState(false);
-  if (text.length <= longestUnfolded) return <span>{text}</span>;
-  return (
-    <span>
-      {open ? text : `${text.slice(0, longestUnfolded)}…`}{' '}
-      <Button class="quiet" aria-expanded={open} onClick={() => setOpen(!open)}>
-        {open ? 'Show less' : 'Show all'}
-      </Button>
-    </span>
-  );
+// Why the entity's properties cannot be changed here, if they cannot.
+const obstacleOf = ({ result, entity }: Target): string | undefined => {
+  const home = homeOf(result.homes, entity.elementId);
+  if (isVirtual(entity.elementId)) return 'It exists only in this result, so it cannot be changed or expanded.';
+  if (!home) return 'Its database could not be found out. Run the query again to change or expand it.';
+  if (isPast(home)) return `It is from “${home}”, and the past is read-only.`;
+  return mayChange('edit', home) ? undefined : `You may not change properties in “${home}”.`;
 };
 
 const Property = (props: Target & { name: string }) => {
   const [open, setOpen] = useState<'Edit' | 'Remove' | null>(null);
-  const { result, entity, name } = props;
+  const { entity, name } = props;
   const type = typeToKeep(entity.properties[name]);
-  const writable = !isPast(result.source);
+  const writable = !obstacleOf(props);
   const close = () => setOpen(null);
   const toggle = (action: 'Edit' | 'Remove') => ({
     label: `${action} ${name}`,
@@ -116,7 +113,7 @@ const Property = (props: Target & { name: string }) => {
     <div>
       <dt>{name}</dt>
       <dd>
-        <Folded text={toDisplayText(entity.properties[name])} />
+        <Folded text={toShownText(entity.properties[name])} />
         {writable && type && <IconButton icon="edit" class="quiet" {...toggle('Edit')} />}
         {writable && <IconButton icon="close" class="quiet" {...toggle('Remove')} />}
       </dd>
@@ -132,6 +129,7 @@ const Property = (props: Target & { name: string }) => {
 
 export const Properties = (target: Target) => {
   const [adding, setAdding] = useState(false);
+  const obstacle = obstacleOf(target);
   return (
     <div>
       <dl>
@@ -139,7 +137,9 @@ export const Properties = (target: Target) => {
           <Property key={name} {...target} name={name} />
         ))}
       </dl>
-      {!isPast(target.result.source) && (
+      {obstacle ? (
+        <p class="note">{obstacle}</p>
+      ) : (
         <Button icon="plus" class="quiet" aria-expanded={adding} onClick={() => setAdding(!adding)}>
           Add a property
         </Button>

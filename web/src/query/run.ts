@@ -4,9 +4,11 @@ import type { ResultSummary } from 'neo4j-driver-lite';
 import { connections, session } from '../app/session';
 import type { Mode, Parameters, Receiver, Stream } from '../bolt/connections';
 import { leaderIn, readFailure, type Failure } from '../bolt/errors';
-import { inScript, isCommand, replaceAt, split, useClause, type Part, type Range } from '../cypher/script';
+import { inScript, isCommand, replaceAt, split, type Part, type Range } from '../cypher/script';
+import { isPast } from '../database/name';
 import { checkDatabase, database, refreshDatabase, resolve } from '../database/state';
 import { GraphData } from '../graph/data';
+import { readHomes, type Homes } from '../graph/homes';
 import { metadataFor } from '../history/undos';
 import { say } from '../ui/overlay';
 import { plural } from '../ui/text';
@@ -23,9 +25,15 @@ export interface Script {
   script: string; // the editor's text
   range?: Range; // the part of it that was selected: nothing else runs
 }
+// With the database in which a repetition has to start, whichever one is chosen by then.
+export interface Placed extends Script {
+  where: string;
+}
 export interface Result extends Part, Script {
   database: string; // that it was sent to
-  source: string; // the database, and moment, that its rows are from: USE may name another one
+  source: string; // the graph that it wrote, or else the one that it read, with its moment; '' if it read several
+  homes: Homes;
+  edited?: boolean; // a property has been changed since the run
   parameters: Parameters;
   columns: string[];
   rows: unknown[][];
@@ -46,9 +54,9 @@ export interface Run {
 }
 export type Phase =
   | { name: 'idle' }
-  | ({ name: 'running'; since: number } & Script)
-  | ({ name: 'failed'; failure: Failure; wrote: boolean; part: number } & Script)
-  | ({ name: 'stopped' } & Script);
+  | ({ name: 'running'; since: number } & Placed)
+  | ({ name: 'failed'; failure: Failure; wrote: boolean; part: number } & Placed)
+  | ({ name: 'stopped' } & Placed);
 
 export const text = signal('');
 export const selection = signal<Range | undefined>(undefined); // in the editor; never all of its text
@@ -75,7 +83,8 @@ const resultOf = ({ script, range }: Script, part: Part, database: string): Resu
   range,
   database,
   source: database,
-  parameters: parameterValues(part.text),
+  homes: new Map(),
+  parameters: {},
   columns: [],
   rows: [],
   graph: new GraphData(),
@@ -101,7 +110,7 @@ export const run = async (script = text.value, { show, range, first = 0, where =
   const number = ++current;
   const since = performance.now();
   const at = Date.now();
-  phase.value = { name: 'running', since, script, range };
+  phase.value = { name: 'running', since, script, range, where };
   progress.value = { ...(first ? progress.value : { id: number, results: [] }), total: parts.length, done: first };
   for (let part = first; part < parts.length && number === current; part++) {
     const next = resultOf({ script, range }, parts[part], where);
@@ -121,7 +130,7 @@ export const run = async (script = text.value, { show, range, first = 0, where =
     } catch (error) {
       if (number !== current) break;
       const failure = inScript(readFailure(error), script, next);
-      phase.value = { name: 'failed', script, range, failure, wrote: next.wrote, part };
+      phase.value = { name: 'failed', script, range, where, failure, wrote: next.wrote, part };
       say(failure.message);
       void checkDatabase();
       remember({ text: asked, at, failed: true });
@@ -149,6 +158,7 @@ const execute = async (next: Result, number: number, visible: boolean, show?: Vi
   const since = performance.now();
   if (isCommand(next)) Object.assign(next, await runCommand(next.database, next.text));
   else {
+    next.parameters = parameterValues(next.text);
     const mode = await modeOf(next);
     if (number !== current) return;
     next.wrote = mode === 'WRITE';
@@ -162,15 +172,17 @@ const execute = async (next: Result, number: number, visible: boolean, show?: Vi
     });
   }
   const ms = performance.now() - since;
-  next.source = await sourceOf(next);
+  if (!isCommand(next)) await locate(next);
   next.ms = ms;
 };
 
-const sourceOf = async ({ text: statement, database: sentTo, summary }: Result): Promise<string> => {
-  const use = useClause(statement);
-  if (!use) return sentTo;
-  const named = summary?.database.name ?? sentTo;
-  return resolve(connections(), sentTo, use, parameterValues(use)).catch(() => named);
+// Takes from the server's summary which graphs the statement has used. The statement has succeeded, whatever happens here.
+const locate = async (next: Result) => {
+  const named = next.summary?.database.name ?? '';
+  next.source =
+    isPast(named) && named !== next.database ? await resolve(connections(), named).catch(() => named) : named;
+  const only = next.source && !next.wrote ? next.source : undefined;
+  next.homes = await readHomes(connections(), next.graph, next.database, only).catch(() => new Map());
 };
 
 // Shows the result as soon as it has rows, and updates the displayed count several times a second.
@@ -242,7 +254,7 @@ const finish = (next: Result, show?: View) => {
   say(`${plural(next.rows.length, 'row')}.`);
 };
 
-// An error belongs to the database that gave it: its correction must not run in another one.
+// After a change of the database, an error of the previous one would mislead.
 effect(() => {
   if (database.value && /failed|stopped/.test(phase.peek().name)) phase.value = { name: 'idle' };
 });
@@ -260,7 +272,7 @@ export const setGraph = (shown: Result, graph: GraphData) => {
 export const stop = async () => {
   if (phase.value.name !== 'running') return;
   current++;
-  phase.value = { name: 'stopped', script: phase.value.script, range: phase.value.range };
+  phase.value = { ...phase.value, name: 'stopped' };
   say('Stopped.');
   await stream?.stop().catch(() => {});
   stream = null;

@@ -1,8 +1,8 @@
 // The result as rows and columns. Only the visible part is in the DOM, so that a million rows scroll like ten.
 import { useMemo } from 'preact/hooks';
-import { isNode, isPath, isRelationship, toDisplayText } from '../bolt/values';
+import { isNode, isPath, isRelationship } from '../bolt/values';
 import { useVirtualRows } from '../ui/virtual';
-import { Cell, entityText } from './cell';
+import { Cell, cellText, entityText, showWhole } from './cell';
 import type { Result } from './run';
 
 const rowHeight = 32;
@@ -13,7 +13,7 @@ const padding = 24; // px
 const width = (value: unknown, ruler: CanvasRenderingContext2D): number => {
   if (isNode(value) || isRelationship(value)) return (entityText(value).length + 3) * letter;
   if (isPath(value)) return (value.length + 1) * 16 * letter;
-  const text = toDisplayText(value).slice(0, 100);
+  const text = cellText(value).slice(0, 100);
   return Math.max(text.length * letter, ruler.measureText(text).width);
 };
 
@@ -28,6 +28,9 @@ const widths = ({ columns, rows }: Result): number[] => {
     return Math.round(Math.min(420, Math.max(64, widest + padding)));
   });
 };
+
+// A click that ends a selection of text opens nothing.
+const open = (column: string, value: unknown) => getSelection()?.isCollapsed !== false && showWhole(column, value);
 
 export const Table = ({ result, count }: { result: Result; count: number }) => {
   const { scroller, items, height } = useVirtualRows({ count, estimate: () => rowHeight });
@@ -76,7 +79,7 @@ export const Table = ({ result, count }: { result: Result; count: number }) => {
               {index + 1}
             </span>
             {result.rows[index]?.map((value, i) => (
-              <span key={i} role="cell" class={numbers[i] ? 'num' : ''}>
+              <span key={i} role="cell" class={numbers[i] ? 'num' : ''} onClick={() => open(result.columns[i], value)}>
                 <Cell value={value} />
               </span>
             ))}

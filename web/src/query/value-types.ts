@@ -1,6 +1,6 @@
 // The types of property that the details panel can write, and how a typed text becomes a value of each type.
 import neo4j from 'neo4j-driver-lite';
-import { fromInput, toJsonText } from '../bolt/values';
+import { fromInput, toJsonText, typeOfInput } from '../bolt/values';
 
 export interface ValueType {
   name: string;
@@ -16,6 +16,10 @@ const checked = (type: ValueType): ValueType => ({
   read: (text) => [type.read(text)].find(type.has),
 });
 
+// An integer counts as a float if the float has the same value.
+const asFloat = (value: unknown) =>
+  typeof value === 'bigint' && BigInt(Number(value)) === value ? Number(value) : value;
+
 const string: ValueType = {
   name: 'text',
   expected: 'a text',
@@ -27,7 +31,7 @@ const integer = checked({
   name: 'integer',
   expected: 'an integer',
   example: '42',
-  has: (value) => typeof value === 'bigint' && BigInt.asIntN(64, value) === value,
+  has: (value) => typeof value === 'bigint',
   read: fromInput,
 });
 const float = checked({
@@ -35,7 +39,7 @@ const float = checked({
   expected: 'a number, such as 1.5',
   example: '1.5',
   has: Number.isFinite,
-  read: (text) => text.trim() && Number(text),
+  read: (text) => asFloat(fromInput(text)),
 });
 const boolean = checked({
   name: 'boolean',
@@ -53,7 +57,7 @@ const listOf = (item: ValueType, example: string): ValueType =>
     has: (value) => Array.isArray(value) && value.every(item.has),
     read: (text) => {
       const list = fromInput(text);
-      return item === float && Array.isArray(list) ? list.map((x) => (typeof x === 'bigint' ? Number(x) : x)) : list;
+      return item === float && Array.isArray(list) ? list.map(asFloat) : list;
     },
   });
 const lists = [
@@ -77,8 +81,8 @@ const point: ValueType = {
   // point() gives null for null or for a map with a null, and setting null would remove the property.
   read: (text) => {
     const map = fromInput(text);
-    const isMap = typeof map === 'object' && map !== null && !Array.isArray(map);
-    return isMap && !Object.values(map).includes(null) ? map : undefined;
+    const isMap = typeOfInput(map) === 'map';
+    return isMap && !Object.values(map as object).includes(null) ? map : undefined;
   },
   convert: 'point',
 };

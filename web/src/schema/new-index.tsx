@@ -1,66 +1,112 @@
+// The dialog that creates an index or a unique constraint on one property.
 import { useState } from 'preact/hooks';
 import { connections } from '../app/session';
-import { readFailure } from '../bolt/errors';
-import { Cypher } from '../cypher/highlight';
 import { quoted } from '../cypher/tokens';
-import { database } from '../database/state';
-import { Button } from '../ui/controls';
-import { closeDialog, openDialog, toast } from '../ui/overlay';
+import { Action } from '../ui/action';
+import { openDialog } from '../ui/overlay';
 import { names } from './names';
+import type { IndexInfo } from './source';
 
 type Kind = 'unique' | 'range' | 'text';
+type Entity = 'NODE' | 'RELATIONSHIP';
 const kinds: { id: Kind; name: string; note: string }[] = [
   { id: 'range', name: 'Range index', note: 'Finds equal values, ranges and beginnings of text.' },
-  { id: 'unique', name: 'Unique constraint', note: 'No two nodes have the same value. Comes with an index.' },
+  { id: 'unique', name: 'Unique constraint', note: 'No value occurs twice. Comes with an index.' },
   { id: 'text', name: 'Text index', note: 'For long strings that are searched for parts.' },
 ];
 
-const statementFor = (kind: Kind, label: string, key: string): string => {
-  const on = `FOR (n:${quoted(label)})`;
+const statementFor = (kind: Kind, entity: Entity, token: string, key: string): string => {
+  const on = entity === 'NODE' ? `FOR (n:${quoted(token)})` : `FOR ()-[n:${quoted(token)}]-()`;
   if (kind === 'unique') return `CREATE CONSTRAINT ${on} REQUIRE n.${quoted(key)} IS UNIQUE`;
   return `CREATE ${kind === 'text' ? 'TEXT ' : ''}INDEX ${on} ON (n.${quoted(key)})`;
 };
 
-const Form = ({ done }: { done: () => void }) => {
+interface Props {
+  database: string;
+  indexes: IndexInfo[];
+  done: () => void;
+}
+
+const Form = ({ database, indexes, done }: Props) => {
+  const { labels, types, keys } = names.value;
   const [kind, setKind] = useState<Kind>('range');
-  const [label, setLabel] = useState([...names.value.labels.keys()][0] ?? '');
-  const [key, setKey] = useState('');
-  const [problem, setProblem] = useState('');
-  const statement = statementFor(kind, label || 'Label', key || 'key');
-  const submit = async (event: SubmitEvent) => {
-    event.preventDefault();
+  const [entity, setEntity] = useState<Entity>('NODE');
+  const [typedToken, setToken] = useState([...labels.keys()][0] ?? '');
+  const [typedKey, setKey] = useState('');
+  const [token, key] = [typedToken.trim(), typedKey.trim()];
+  const [noun, tokens] = entity === 'NODE' ? ['label', labels] : ['type', types];
+  // A unique constraint brings an index of its own, and so cannot be created beside a range index.
+  const replaced = indexes.find(
+    (index) =>
+      kind === 'unique' &&
+      !index.owningConstraint &&
+      JSON.stringify([index.type, index.entityType, index.labelsOrTypes, index.properties]) ===
+        JSON.stringify(['RANGE', entity, [token], [key]]),
+  );
+  const statements = [
+    ...(replaced ? [`DROP INDEX ${quoted(replaced.name)}`] : []),
+    statementFor(kind, entity, token, key),
+  ];
+  const unknown = [
+    token && !tokens.has(token) && `Nothing has the ${noun} “${token}” yet.`,
+    key && !keys.includes(key) && `Nothing has a property called “${key}” yet.`,
+  ].filter(Boolean);
+  const create = async () => {
     try {
-      await connections().write(database.value, statement);
-      closeDialog();
-      toast('Created');
-      done();
+      await connections().writeTogether(
+        database,
+        statements.map((text) => ({ text })),
+      );
     } catch (error) {
-      setProblem(readFailure(error).message);
+      // On a large graph, duplicates are found only after the commit that has dropped the index.
+      if (replaced)
+        await connections().write(database, replaced.createStatement.replace(/ FOR /, ' IF NOT EXISTS FOR '));
+      throw error;
+    } finally {
+      done();
     }
+    return 'Created';
   };
   return (
-    <form onSubmit={submit}>
-      <h2>New index</h2>
+    <Action title="New index" act="Create it" statements={token && key ? statements : []} run={create}>
+      <label class="field">
+        For
+        <select value={entity} onChange={(e) => setEntity(e.currentTarget.value as Entity)}>
+          <option value="NODE">Nodes</option>
+          <option value="RELATIONSHIP">Relationships</option>
+        </select>
+      </label>
       <div class="form two-fields">
         <label class="field">
-          Label
-          <input required list="known-labels" value={label} onInput={(e) => setLabel(e.currentTarget.value)} />
+          {entity === 'NODE' ? 'Label' : 'Type'}
+          <input required list="known-tokens" value={typedToken} onInput={(e) => setToken(e.currentTarget.value)} />
         </label>
         <label class="field">
           Property
-          <input required list="known-keys" data-autofocus value={key} onInput={(e) => setKey(e.currentTarget.value)} />
+          <input
+            required
+            list="known-keys"
+            data-autofocus
+            value={typedKey}
+            onInput={(e) => setKey(e.currentTarget.value)}
+          />
         </label>
       </div>
-      <datalist id="known-labels">
-        {[...names.value.labels.keys()].map((name) => (
+      <datalist id="known-tokens">
+        {[...tokens.keys()].map((name) => (
           <option key={name} value={name} />
         ))}
       </datalist>
       <datalist id="known-keys">
-        {names.value.keys.map((name) => (
+        {keys.map((name) => (
           <option key={name} value={name} />
         ))}
       </datalist>
+      {unknown.length > 0 && (
+        <p class="warn" role="status">
+          {unknown.join(' ')} Check the spelling.
+        </p>
+      )}
       <fieldset>
         <legend>Kind</legend>
         {kinds.map((each) => (
@@ -73,22 +119,8 @@ const Form = ({ done }: { done: () => void }) => {
           </label>
         ))}
       </fieldset>
-      <pre class="call">
-        <Cypher text={statement} />
-      </pre>
-      {problem && (
-        <p class="form-error" role="alert">
-          {problem}
-        </p>
-      )}
-      <footer>
-        <Button onClick={closeDialog}>Cancel</Button>
-        <button type="submit" class="btn primary">
-          Create it
-        </button>
-      </footer>
-    </form>
+    </Action>
   );
 };
 
-export const newIndex = (done: () => void) => openDialog('New index', <Form done={done} />);
+export const newIndex = (props: Props) => openDialog('New index', <Form {...props} />);

@@ -1,6 +1,7 @@
 // Labels and types with their counts and keys, their patterns, indexes, constraints, triggers and jobs.
 import { signal } from '@preact/signals';
 import { useEffect } from 'preact/hooks';
+import { mayChange } from '../app/rights';
 import { go } from '../app/routes';
 import { connections } from '../app/session';
 import { system } from '../bolt/connections';
@@ -130,11 +131,11 @@ const TokenCard = ({ token, entity, all }: { token: TokenInfo; entity: 'NODE' | 
             <th scope="row">{key.key}</th>
             <td>
               <code>{key.type}</code>
-              {key.share < 0.995 && (
+              {key.share < 1 && (
                 <small>
                   {' '}
                   {token.sampled && 'about '}
-                  {Math.max(1, Math.round(key.share * 100))} %
+                  {Math.min(99, Math.max(1, Math.round(key.share * 100)))} %
                 </small>
               )}
             </td>
@@ -200,9 +201,11 @@ const actions = (event: Event, rule: IndexInfo | ConstraintInfo, isIndex: boolea
       bad: true,
       disabled: isPast(database.value)
         ? 'The past is read-only'
-        : owner
-          ? `It belongs to the constraint ${owner}`
-          : undefined,
+        : !mayChange('dropIndex', database.value)
+          ? 'You may not drop it'
+          : owner
+            ? `It belongs to the constraint ${owner}`
+            : undefined,
       run: () => openDialog('Drop', <Drop statement={statement} note={note} />, 'small'),
     },
   ]);
@@ -311,8 +314,11 @@ export const SchemaPage = () => {
             {!all.rulesHidden && (rules === 1 ? ', 1 index or constraint' : `, ${rules} indexes and constraints`)}
           </p>
         </div>
-        {!isPast(database.value) && (
-          <Button icon="plus" onClick={() => newIndex(refresh)}>
+        {mayChange('index', database.value) && (
+          <Button
+            icon="plus"
+            onClick={() => newIndex({ database: database.value, indexes: all.indexes, done: refresh })}
+          >
             New index
           </Button>
         )}
@@ -342,7 +348,7 @@ export const SchemaPage = () => {
         ) : (
           <div class="row">
             <p class="note">No labels yet.</p>
-            <Button onClick={() => go('query')}>Write the first nodes</Button>
+            {mayChange('create', database.value) && <Button onClick={() => go('query')}>Write the first nodes</Button>}
           </div>
         )}
       </section>
